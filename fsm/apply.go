@@ -44,15 +44,15 @@ func (s *State) Apply(index, term uint64, data []byte) ([]*fsmpb.Outcome, error)
 	s.base().Tick(entry.WallMs, entry.PauseMs)
 	outcomes := make([]*fsmpb.Outcome, len(bodies))
 	for i, body := range bodies {
-		s.Position = uint32(i)
+		s.PositionInEntry = uint32(i)
 		outcomes[i] = s.Step(entry.Commands[i], body)
-		if s.unreadable != nil {
+		if s.unreadableBackupErr != nil {
 			// The command restores a backup that this build can't read. A restore is always the first command of
 			// its entry, so no other command needs to be undone.
 			s.LastIndex = indexBefore
 			s.LastTerm = termBefore
 			s.Now = clockBefore
-			return nil, fmt.Errorf("index %d, command %d: %w", index, i, s.unreadable)
+			return nil, fmt.Errorf("index %d, command %d: %w", index, i, s.unreadableBackupErr)
 		}
 	}
 	return outcomes, nil
@@ -138,7 +138,7 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	o := &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
 	// Clear the lists that the previous command has collected.
 	s.seats().FreedContracts = nil
-	s.StoredContracts = nil
+	s.ChangedContracts = nil
 	s.RecountedContracts = s.RecountedContracts[:0]
 	metaBefore := s.Meta
 	revision := RulesFor(body)
@@ -183,7 +183,7 @@ func (s *State) decideWithAuditDetails(o *fsmpb.Outcome, c *fsmpb.Command, body 
 
 // updateAccountsAndMeters brings named users and usage statistics up to date with what a command has changed.
 func (s *State) updateAccountsAndMeters(o *fsmpb.Outcome) {
-	s.accounts().FollowContracts(nil)
+	s.accounts().UpdateChangedGroups(nil)
 	s.accounts().EndSharedEpisodes() // an episode is a period in which an area lacks licenses
 	s.seats().MeterAccounts()
 	contractsWithChangedExtras := o.GetExpired().GetLines() // extra seats have begun or ended
@@ -195,12 +195,12 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 	if handler := kindFor(body).decide; handler != nil {
 		handler(s, o, body)
 	}
-	s.followContracts()
+	s.resizeFollowingPools()
 	s.seats().FinishCommand(o, body)
-	// followContracts resizes the pools that take their size from their contracts, and FinishCommand serves the queues.
-	// Serving can end a lease that kept such a pool from shrinking. FollowMarks then notes the pool, so repeat both.
+	// FinishCommand serves the queues, which can end a lease that kept a pool from shrinking to the size of its
+	// contracts. That pool is then in FollowMarks, so repeat both steps.
 	for len(s.seats().FollowMarks) > 0 {
-		s.followContracts()
+		s.resizeFollowingPools()
 		s.seats().FinishCommand(o, body)
 	}
 }
@@ -211,8 +211,7 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 func (s *State) decideAndRecordChanges(o *fsmpb.Outcome, body *fsmpb.Body, bodyLost bool) {
 	o.Rules = s.Meta.Rules
 	s.seats().Recorder = seats.ChangeRecorder{Out: o, BodyLost: bodyLost}
-	// version returns the values that the command can change, or nil if it changes no existing object.
-	before := s.version(body, beforeCommand)
+	before := s.editableValues(body, beforeCommand)
 	if expected := s.Command.GetExpected(); expected != 0 {
 		o.Refusal = s.Outdated(body, expected) // nil if the object is still at that revision
 	}
@@ -221,7 +220,7 @@ func (s *State) decideAndRecordChanges(o *fsmpb.Outcome, body *fsmpb.Body, bodyL
 	}
 	s.seats().Recorder = seats.ChangeRecorder{}
 	if before != nil && o.Refusal == nil {
-		o.Before, o.After = store.Difference(before, s.version(body, afterCommand))
+		o.Before, o.After = store.Difference(before, s.editableValues(body, afterCommand))
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 // The audit trail shows what a command has changed. For this, the state machine takes a version of the affected object,
 // which is a copy of its editable values, before and after the command, and records the difference. command_kinds.go
 // says which function below returns the version for which kind of command. The functions share one signature, so all
-// have the parameter applied, although only renamedVersion needs it.
+// have the parameter applied, although only renamedAccountVersion needs it.
 
 // The values for the parameter applied, which says whether the command has been applied yet.
 const (
@@ -18,17 +18,16 @@ const (
 	afterCommand  = true
 )
 
-// version returns the present values of the object that a command changes. It returns nil if the object doesn't exist,
-// or if this kind of command records no difference.
-func (t *tables) version(body *fsmpb.Body, applied bool) *fsmpb.Version {
-	versionOf := kindFor(body).version
+// editableValues returns the present values of the object that a command changes. It returns nil if the object doesn't
+// exist, or if this kind of command records no difference.
+func (t *tables) editableValues(body *fsmpb.Body, applied bool) *fsmpb.Version {
+	versionOf := kindFor(body).editableValues
 	if versionOf == nil {
 		return nil
 	}
 	return versionOf(t, body, applied)
 }
 
-// settingsVersion returns the cluster's settings.
 func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
 	settings := t.Meta.Settings
 	record := settings.Proto()
@@ -49,19 +48,16 @@ func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Settings{Settings: record}}
 }
 
-// contactVersion returns a contract's contact address.
 func contactVersion(t *tables, cmd *fsmpb.SetResponsible, _ bool) *fsmpb.Version {
 	r := &fsmpb.ResponsibleStatus{Address: t.ContractContact(cmd.GetContract())}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Responsible{Responsible: r}}
 }
 
-// definitionVersion returns the pool that a command defines.
-func definitionVersion(t *tables, cmd *fsmpb.PutPool, _ bool) *fsmpb.Version {
+func poolDefinitionVersion(t *tables, cmd *fsmpb.PutPool, _ bool) *fsmpb.Version {
 	return t.PoolVersion(cmd.GetPool().GetName())
 }
 
-// activationVersion returns the pool that a command activates or deactivates.
-func activationVersion(t *tables, cmd *fsmpb.ActivatePool, _ bool) *fsmpb.Version {
+func poolActivationVersion(t *tables, cmd *fsmpb.ActivatePool, _ bool) *fsmpb.Version {
 	return t.PoolVersion(cmd.GetPool())
 }
 
@@ -74,8 +70,8 @@ func instanceVersion[C interface{ GetSerial() uint64 }](t *tables, cmd C, _ bool
 	return &fsmpb.Version{Kind: &fsmpb.Version_Instance{Instance: r}}
 }
 
-// renamedVersion finds the account under its old name before the command, and under its new name afterwards.
-func renamedVersion(t *tables, cmd *fsmpb.RenameAccount, applied bool) *fsmpb.Version {
+// renamedAccountVersion finds the account under its old name before the command, and under its new name afterwards.
+func renamedAccountVersion(t *tables, cmd *fsmpb.RenameAccount, applied bool) *fsmpb.Version {
 	if !applied {
 		return accountVersion(t, cmd, applied)
 	}
@@ -93,8 +89,8 @@ func accountVersion[C accountCommand](t *tables, cmd C, _ bool) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Account{Account: r}}
 }
 
-// shareVersion returns a site's quota of a contract. It is empty if the site has none.
-func shareVersion(t *tables, cmd *fsmpb.PutShare, _ bool) *fsmpb.Version {
+// siteQuotaVersion returns a site's quota of a contract. It is empty if the site has none.
+func siteQuotaVersion(t *tables, cmd *fsmpb.PutShare, _ bool) *fsmpb.Version {
 	share := cmd.GetShare()
 	r := new(fsmpb.ShareRecord)
 	if stored, ok := t.ShareTable.Get(store.NameKey(share.GetContract(), share.GetSite())); ok {

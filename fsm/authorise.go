@@ -115,15 +115,15 @@ func outlivesToken(p roles.Principal, body *fsmpb.Body) bool {
 // end. Other missing objects are outside every scope.
 func (v *View) MayRead(p roles.Principal, r ReadTarget) bool {
 	result, _ := v.authoriseTarget(p, target{
-		right:       r.Right,
-		serial:      r.Instance,
-		contract:    r.Contract,
-		pool:        r.Pool,
-		lease:       r.Lease,
-		ticket:      r.Ticket,
-		user:        r.User,
-		choice:      r.Choice,
-		needsHandle: r.Lease != 0 || r.Ticket != 0,
+		right:          r.Right,
+		instanceSerial: r.Instance,
+		contract:       r.Contract,
+		pool:           r.Pool,
+		leaseID:        r.Lease,
+		ticketID:       r.Ticket,
+		user:           r.User,
+		poolChoice:     r.Choice,
+		needsHandle:    r.Lease != 0 || r.Ticket != 0,
 	})
 	return result == Granted
 }
@@ -148,7 +148,7 @@ func (v *View) authoriseTarget(p roles.Principal, t target) (AuthResult, string)
 		return Granted, ""
 	}
 	// A checkout that names no pool has a choice, which describes the pools from which licet may pick one.
-	if t.choice != nil && !p.MayChoose(t.choice) {
+	if t.poolChoice != nil && !p.MayChoose(t.poolChoice) {
 		return Denied, "the request could select a pool outside the caller's scope"
 	}
 	switch p.Role {
@@ -171,7 +171,7 @@ func (v *View) authoriseInstance(p roles.Principal, t target) (AuthResult, strin
 		if i, ok := v.InstanceTable.Get(p.Scope.Instance); !ok || i.Contract != t.contract {
 			return Denied, "the caller's instance belongs to a different contract"
 		}
-	} else if t.serial != p.Scope.Instance {
+	} else if t.instanceSerial != p.Scope.Instance {
 		return Denied, "the caller is limited to a different instance"
 	}
 	return Granted, ""
@@ -179,14 +179,14 @@ func (v *View) authoriseInstance(p roles.Principal, t target) (AuthResult, strin
 
 // authoriseClient limits a client to the pools and the user in its scope.
 func (v *View) authoriseClient(p roles.Principal, t target) (AuthResult, string) {
-	pool, user, seen := v.poolOfTarget(t)
-	if !seen && t.needsHandle {
+	pool, user, exists := v.poolOfTarget(t)
+	if !exists && t.needsHandle {
 		// The lease or ticket is unknown here. Its secret handle protects it, and the state machine checks the handle.
 		return Granted, ""
 	}
 	// With a choice, the target has no pool yet, and authoriseTarget has already checked the candidates.
-	if t.choice == nil {
-		poolInScope := seen && v.ScopeCoversPool(p.Scope, pool)
+	if t.poolChoice == nil {
+		poolInScope := exists && v.ScopeCoversPool(p.Scope, pool)
 		if !poolInScope {
 			return Denied, "the caller has no access to this pool"
 		}
@@ -218,7 +218,7 @@ func isOwnUser(p roles.Principal, user string) bool {
 
 // authoriseVendor limits a vendor to its own contracts, requests and keys (rule V2).
 func (v *View) authoriseVendor(p roles.Principal, t target) (AuthResult, string) {
-	ownVendor, ok := v.VendorOfRole(p)
+	ownVendor, ok := v.VendorOfPrincipal(p)
 	if !ok {
 		return Undecided, "the caller's vendor has not been added, or has been removed"
 	}
@@ -262,25 +262,25 @@ func (v *View) CoversPool(p roles.Principal, name string) bool {
 func (v *View) authoriseSite(p roles.Principal, t target) (AuthResult, string) {
 	// The command that creates a pool can also replace one, and so move it to another site. A caller who is limited
 	// to a site needs no such check, because both the old and the new site are compared with their own below.
-	movesPool := t.creates && p.Scope.Site == "" && v.hasOtherSite(t.pool, t.site)
+	movesPool := t.mayCreate && p.Scope.Site == "" && v.hasOtherSite(t.pool, t.site)
 	switch {
 	case t.changesSite, movesPool:
 		return Denied, "only operators can assign or remove a site"
-	case t.choice != nil:
+	case t.poolChoice != nil:
 		return Granted, "" // authoriseTarget has already checked the choice
-	case t.rejects:
+	case t.rejectsRequest:
 		return Denied, "the caller can withdraw a license request, but not reject it"
 	case slices.Contains(roles.CustomerRights, t.right), t.right == roles.MayReadShares:
 		// These rights concern a contract, which has no site. With the caller's own site, Covers checks only the
 		// customer.
 		inScope := v.Covers(p, p.Scope.Site, t.contract)
-		return scopeCheck{seen: t.contract != "", inScope: inScope}.result()
-	case t.creates && !v.coversContracts(p, t):
+		return scopeCheck{exists: t.contract != "", inScope: inScope}.result()
+	case t.mayCreate && !v.coversContracts(p, t):
 		return Denied, "the request is for a different site or customer"
-	case t.serial != 0: // the target is an instance
-		instance, seen := v.InstanceTable.Get(t.serial)
-		inScope := seen && v.Covers(p, instance.Site, instance.Contract)
-		return scopeCheck{seen: seen, inScope: inScope, needsHandle: t.needsHandle}.result()
+	case t.instanceSerial != 0:
+		instance, exists := v.InstanceTable.Get(t.instanceSerial)
+		inScope := exists && v.Covers(p, instance.Site, instance.Contract)
+		return scopeCheck{exists: exists, inScope: inScope, needsHandle: t.needsHandle}.result()
 	}
 	return v.authoriseSitePool(p, t)
 }
@@ -288,12 +288,12 @@ func (v *View) authoriseSite(p roles.Principal, t target) (AuthResult, string) {
 // authoriseSitePool is the last step of authoriseSite. It checks the pool that the target names, or that has its lease
 // or ticket.
 func (v *View) authoriseSitePool(p roles.Principal, t target) (AuthResult, string) {
-	pool, _, seen := v.poolOfTarget(t)
+	pool, _, namesPool := v.poolOfTarget(t)
 	_, exists := v.PoolTable.Get(pool)
-	if t.creates && !exists {
+	if t.mayCreate && !exists {
 		return Granted, "" // authoriseSite has already checked the new object's site and contracts
 	}
-	return scopeCheck{seen: seen && exists, inScope: v.CoversPool(p, pool), needsHandle: t.needsHandle}.result()
+	return scopeCheck{exists: namesPool && exists, inScope: v.CoversPool(p, pool), needsHandle: t.needsHandle}.result()
 }
 
 // coversContracts applies Covers to the target's site and each of its contracts.
@@ -310,17 +310,17 @@ func (v *View) hasOtherSite(pool, site string) bool {
 
 // scopeCheck holds the facts that decide whether a principal may use one object.
 type scopeCheck struct {
-	// seen is true if the view has the object, and inScope if the principal's scope covers it.
-	seen, inScope bool
-	// needsHandle is true if the command has no effect without a secret handle. It may then name an unseen object.
+	// exists is true if the view has the object, and inScope if the principal's scope covers it.
+	exists, inScope bool
+	// needsHandle is true if the command has no effect without a secret handle. It may then name an unknown object.
 	needsHandle bool
 }
 
 func (c scopeCheck) result() (AuthResult, string) {
 	switch {
-	case c.inScope, !c.seen && c.needsHandle:
+	case c.inScope, !c.exists && c.needsHandle:
 		return Granted, ""
-	case !c.seen:
+	case !c.exists:
 		return Undecided, "the object does not exist, or belongs to a different site or customer"
 	}
 	return Denied, "the object belongs to a different site or customer"

@@ -12,33 +12,32 @@ import (
 // few fields that apply to it.
 type target struct {
 	right roles.Right
-	// serial identifies an instance. site is the site of a new instance or pool.
-	serial uint64
-	pool   string
-	site   string
+	// site is the site of a new instance or pool.
+	instanceSerial uint64
+	pool           string
+	site           string
 	// contract is the contract that the caller reads, makes a request about, or creates something
 	// in.
 	contract string
-	// customer owns the group or token. token is the id of an existing token, and newToken is the
+	// customer owns the group or token. newToken is the
 	// token as the command would leave it.
 	customer string
-	token    uint64
+	tokenID  uint64
 	newToken *tokens.Token
 	// moreContracts holds the further contracts of a pool.
 	moreContracts []string
 	// document is the signed contract or key rotation record in the command.
 	document string
-	// creates is true if the command may create its target. changesSite is true if it changes the
-	// target's site.
-	creates, changesSite bool
-	// rejects is true if the command rejects a license request on the vendor's behalf.
-	rejects bool
-	// lease and ticket are checked through their pool.
-	lease, ticket uint64
+	// These say whether the command may create its target, and whether it changes the target's site.
+	mayCreate, changesSite bool
+	// rejectsRequest is true if the command rejects a license request on the vendor's behalf.
+	rejectsRequest bool
+	// A leaseID or ticket is checked through their pool.
+	leaseID, ticketID uint64
 	// user is the person for whom a seat is requested or borrowed.
 	user string
-	// choice stands in place of pool if licet is to choose one.
-	choice *fsmpb.Choice
+	// poolChoice stands in place of pool if licet is to choose one.
+	poolChoice *fsmpb.Choice
 	// needsHandle is true if the command has no effect without the handle, a secret that only the holder of a lease or
 	// ticket has. Such a command may name a lease or ticket that does not exist.
 	needsHandle bool
@@ -65,14 +64,14 @@ func invalidDocumentTarget() target { return target{right: roles.MaySelf} }
 // pool, or a lease or ticket that the view doesn't have.
 func (v *View) poolOfTarget(t target) (pool, user string, found bool) {
 	switch {
-	case t.lease != 0:
-		l, refusal := v.FindLease(t.lease)
+	case t.leaseID != 0:
+		l, refusal := v.FindLease(t.leaseID)
 		if refusal != nil {
 			return "", "", false
 		}
 		return v.PoolByID(l.PoolID).Name, l.User, true
-	case t.ticket != 0:
-		x, refusal := v.FindTicket(t.ticket)
+	case t.ticketID != 0:
+		x, refusal := v.FindTicket(t.ticketID)
 		if refusal != nil {
 			return "", "", false
 		}
@@ -84,15 +83,15 @@ func (v *View) poolOfTarget(t target) (pool, user string, found bool) {
 // The functions below return the target of one or more kinds of command. command_kinds.go says which.
 
 func instanceTarget[C interface{ GetSerial() uint64 }](_ *View, cmd C) target {
-	return target{serial: cmd.GetSerial()}
+	return target{instanceSerial: cmd.GetSerial()}
 }
 
 func newInstanceTarget(_ *View, cmd *fsmpb.CreateInstance) target {
-	return target{creates: true, site: cmd.GetSite(), contract: cmd.GetContract()}
+	return target{mayCreate: true, site: cmd.GetSite(), contract: cmd.GetContract()}
 }
 
 func resizeTarget(_ *View, cmd *fsmpb.ResizeInstance) target {
-	return target{serial: cmd.GetSerial(), changesSite: cmd.Site != nil}
+	return target{instanceSerial: cmd.GetSerial(), changesSite: cmd.Site != nil}
 }
 
 func licenseKeyTarget(v *View, cmd *fsmpb.ActivateInstance) target {
@@ -100,7 +99,7 @@ func licenseKeyTarget(v *View, cmd *fsmpb.ActivateInstance) target {
 	if err != nil {
 		return invalidDocumentTarget()
 	}
-	return target{serial: key.Serial}
+	return target{instanceSerial: key.Serial}
 }
 
 func contractTarget(_ *View, cmd *fsmpb.PutContract) target {
@@ -116,7 +115,7 @@ func newRequestTarget(_ *View, cmd *fsmpb.OpenLicenseRequest) target {
 }
 
 func requestTarget(v *View, cmd *fsmpb.CloseLicenseRequest) target {
-	t := target{rejects: !cmd.GetWithdrawn()}
+	t := target{rejectsRequest: !cmd.GetWithdrawn()}
 	if r, ok := v.RequestTable.Get(cmd.GetId()); ok {
 		t.contract = r.Contract
 	}
@@ -127,33 +126,33 @@ func poolTarget[C interface{ GetPool() string }](_ *View, cmd C) target {
 	return target{pool: cmd.GetPool()}
 }
 
-func definitionTarget(_ *View, cmd *fsmpb.PutPool) target {
+func poolDefinitionTarget(_ *View, cmd *fsmpb.PutPool) target {
 	spec := cmd.GetPool()
 	return target{
 		pool:          spec.GetName(),
 		site:          spec.GetSite(),
 		contract:      spec.GetContract(),
 		moreContracts: spec.GetMoreContracts(),
-		creates:       true,
+		mayCreate:     true,
 	}
 }
 
 func checkoutTarget(_ *View, cmd *fsmpb.Checkout) target {
-	return target{pool: cmd.GetPool(), user: cmd.GetUser(), choice: cmd.GetChoice()}
+	return target{pool: cmd.GetPool(), user: cmd.GetUser(), poolChoice: cmd.GetChoice()}
 }
 
 func projectTarget(_ *View, cmd *fsmpb.ConvertProject) target {
 	return target{pool: cmd.GetPool(), needsHandle: true}
 }
 
-func leaseTarget(_ *View, cmd *fsmpb.Revoke) target { return target{lease: cmd.GetLease()} }
+func leaseTarget(_ *View, cmd *fsmpb.Revoke) target { return target{leaseID: cmd.GetLease()} }
 
 func heldLeaseTarget[C interface{ GetLease() uint64 }](_ *View, cmd C) target {
-	return target{lease: cmd.GetLease(), needsHandle: true}
+	return target{leaseID: cmd.GetLease(), needsHandle: true}
 }
 
 func heldTicketTarget[C interface{ GetTicket() uint64 }](_ *View, cmd C) target {
-	return target{ticket: cmd.GetTicket(), needsHandle: true}
+	return target{ticketID: cmd.GetTicket(), needsHandle: true}
 }
 
 // borrowTarget returns the pool and the user of a borrow token.
@@ -179,7 +178,7 @@ func newTokenTarget(_ *View, cmd *fsmpb.CreateToken) target {
 // tokenTarget returns the target for an existing token. It also finds a revoked token, so that its revocation can be
 // repeated (rule E1).
 func (v *View) tokenTarget(id uint64) target {
-	t := target{token: id}
+	t := target{tokenID: id}
 	if x := v.TokenEvenIfRevoked(id); x != nil {
 		t.customer = x.Scope.Customer
 	}

@@ -51,7 +51,7 @@ func benchView(b *testing.B, n int) *fsm.View {
 	for i := range n {
 		x := &accounts.Instance{
 			Serial: uint64(i + 1), Contract: benchContract(i / instancesPerContract), Name: fmt.Sprint("n", i),
-			Allocation: base.Quantities{{Name: "primary", N: 15}}, KeyBase: 1, CreatedMs: Epoch.UnixMilli(),
+			Allocation: base.Quantities{{Name: "primary", N: 15}}, KeyRevisionOffset: 1, CreatedMs: Epoch.UnixMilli(),
 			KeepsOwnAccounts: true, Active: base.Quantities{{Name: "primary", N: 12}},
 		}
 		s.InstanceTable.Set(&s.Checksum, x.Serial, x)

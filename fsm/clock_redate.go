@@ -24,8 +24,10 @@ func (s *State) redateRows() {
 	s.redateSentNotices()
 	s.dropFutureDenials()
 	// Discard unfinished uploads: lists of accounts with a future date, and the parts of a backup.
-	s.accounts().DropStagingsWhere(func(_ string, staging accounts.Staging) bool { return staging.LastMs > s.Now.WallMs })
-	s.dropRestoration()
+	s.accounts().DropStagingsWhere(func(_ string, staging accounts.Staging) bool {
+		return staging.LastMs > s.Now.WallMs
+	})
+	s.dropRestorationParts()
 	s.redateMeta()
 }
 
@@ -69,9 +71,9 @@ func (s *State) redateTables() {
 // cancelDormantBlocking cancels any unfinished blocking of dormant accounts, because the wrong time selected them.
 func (s *State) cancelDormantBlocking() {
 	for _, i := range s.InstanceTable.Rows.Values() {
-		if i.IdleCutoffMs != 0 { // set only while the blocking is under way
+		if i.SweepCutoffMs != 0 { // set only while the blocking is under way
 			i = store.Edit(i)
-			i.IdleCutoffMs = 0
+			i.SweepCutoffMs = 0
 			s.accounts().SetInstanceAndDormancy(i)
 		}
 	}

@@ -19,16 +19,16 @@ import (
 // A clock that was ahead may have ended pools and contracts too early, or started a contract's pending revision (Next),
 // such as next year's renewal. Setting the clock back undoes these changes.
 
-// setClock sets the wall clock to the timestamp of the command's log entry, s.Stamp.Ms (rule D5). s.Stamp.BeforeMs is
-// the wall clock before that entry. A difference below ClockTolerance is not treated as a correction.
+// setClock sets the wall clock to the timestamp of the command's log entry (rule D5). A difference below ClockTolerance
+// is not treated as a correction.
 func (s *State) setClock(cmd *fsmpb.SetClock) (fsmpb.Result, *fsmpb.Refusal) {
 	now := s.Now.WallMs
 	result := &fsmpb.ClockSet{FromMs: now, ToMs: now}
 	switch {
-	case cmd.Forward && now-s.Stamp.BeforeMs >= base.ClockTolerance.Milliseconds():
+	case cmd.Forward && now-s.Stamp.PreviousWallMs >= base.ClockTolerance.Milliseconds():
 		// The entry's timestamp has already moved the clock forward.
-		result.FromMs = s.Stamp.BeforeMs
-		result.Contracts = s.contractsChangingBetween(s.Stamp.BeforeMs, now, base.MaxClockContracts)
+		result.FromMs = s.Stamp.PreviousWallMs
+		result.Contracts = s.contractsChangingBetween(s.Stamp.PreviousWallMs, now, base.MaxClockContracts)
 	case !cmd.Forward && s.Stamp.Ms > 0 && now-s.Stamp.Ms >= base.ClockTolerance.Milliseconds():
 		var setback *fsmpb.ClockSetback
 		result, setback = s.setClockBack(s.Stamp.Ms)
@@ -50,7 +50,7 @@ func (t *tables) contractsChangingBetween(fromMs, toMs int64, limit int) []strin
 	return lists.Map(lists.UpTo(limit, affected), (*contracts.Contract).Key)
 }
 
-// EndsContract reports whether a jump of the wall clock would end a contract or start its next
+// JumpAffectsContract reports whether a jump of the wall clock would end a contract or start its next
 // revision (rule D3). The times are in Unix milliseconds.
 func (v *View) EndsContract(fromMs, toMs int64) bool {
 	return len(v.contractsChangingBetween(fromMs, toMs, 1)) > 0
@@ -76,7 +76,7 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 	}
 
 	// Bring instances, pools and queues up to date with the restored contracts.
-	s.accounts().FollowAllContracts()
+	s.accounts().UpdateAllGroups()
 	s.seats().RestockAll()
 	s.seats().MarkContractsChanged(s.ContractTable.Rows.Keys()...)
 	s.seats().WakePassing() // waiting tickets are younger now, so later requests may overtake them again
@@ -99,7 +99,7 @@ func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) b
 		s.undoEarlyRevision(old, former)
 		return !former.Ended
 	}
-	trialBeganInFuture := old.TrialMs > max(now, old.StartMs())
+	trialBeganInFuture := old.TrialStartMs > max(now, old.StartMs())
 	extraSeatsChangedTooEarly := old.ExtrasAppliedMs > now
 	endedTooEarly := old.Ended && old.EndsMs() > now
 	if !trialBeganInFuture && !extraSeatsChangedTooEarly && !endedTooEarly {
@@ -119,7 +119,7 @@ func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) b
 func (s *State) undoEarlyRevision(early, former *contracts.Contract) {
 	pending := &contracts.Contract{
 		Vendor:    early.Vendor,
-		StoredKey: early.StoredKey,
+		CachedKey: early.CachedKey,
 		Doc:       early.Doc,
 		Document:  early.Document,
 		Users:     early.Users,
@@ -156,22 +156,22 @@ func (s *State) formerRevision(c *contracts.Contract) *contracts.Contract {
 	return former
 }
 
-// keepFormer sets next.Former when the revision next replaces old. Former is the last revision that started before
-// next. It comes back into force if next turns out to have started only because the clock was wrong.
-func (s *State) keepFormer(old, next *contracts.Contract) {
+// rememberFormerRevision sets next.Former when the revision next replaces old. Former is the last revision that started
+// before next. It comes back into force if next turns out to have started only because the clock was wrong.
+func (s *State) rememberFormerRevision(old, next *contracts.Contract) {
 	if !s.Follows(rules.BackupsKeepTheClock) || next.Former != nil {
 		return
 	}
 	// If next has a lower number than old, old is normally being undone, and must not come back. The exception is a
 	// renewal that was signed in advance: revision 2, for next year, follows revision 3, which added seats this year.
-	// next.Highest.Number is then 3.
-	undoesOld := max(next.Doc.Revision, next.Highest.Number) < old.Doc.Revision
+	// next.HighestReplaced.Number is then 3.
+	undoesOld := max(next.Doc.Revision, next.HighestReplaced.Number) < old.Doc.Revision
 	if undoesOld {
 		return
 	}
 	switch {
 	case old.StartMs() < next.StartMs() && next.StartMs() <= s.Now.WallMs:
-		next.Former = &fsmpb.ContractRecord{Document: old.Document, Binding: old.Binding, TrialMs: old.TrialMs}
+		next.Former = &fsmpb.ContractRecord{Document: old.Document, Binding: old.Binding, TrialMs: old.TrialStartMs}
 	case old.StartMs() == next.StartMs():
 		next.Former = old.Former // with the same start, both have the same predecessor
 	}

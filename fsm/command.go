@@ -68,7 +68,7 @@ func EncodeEntry(e *fsmpb.Entry) ([]byte, error) {
 // change data afterwards. The error wraps store.ErrUnknown if a newer build wrote the entry.
 func DecodeEntry(data []byte) (*fsmpb.Entry, error) {
 	e := new(entryDecoder) // an Entry whose UnmarshalVT doesn't copy the bodies
-	if err := decodeKnown(data, e, entryShape()); err != nil {
+	if err := decodeStrictly(data, e, entryShape()); err != nil {
 		return nil, fmt.Errorf("entry: %w", err)
 	}
 	if e.Format == 0 || e.Format > entryFormat {
@@ -81,7 +81,7 @@ func DecodeEntry(data []byte) (*fsmpb.Entry, error) {
 // DecodeBody decodes a command body. The error wraps store.ErrUnknown if a newer build wrote it.
 func DecodeBody(data []byte) (*fsmpb.Body, error) {
 	b := new(fsmpb.Body)
-	if err := decodeKnown(data, b, bodyShape()); err != nil {
+	if err := decodeStrictly(data, b, bodyShape()); err != nil {
 		return nil, fmt.Errorf("command: %w", err)
 	}
 	if b.Kind == nil {
@@ -112,8 +112,8 @@ func lazyShape(m proto.Message) func() *shape {
 	return sync.OnceValue(func() *shape { return shapeCache{}.shapeOf(m.ProtoReflect().Descriptor()) })
 }
 
-// decodeKnown decodes data into m, and rejects unknown fields.
-func decodeKnown(data []byte, m fastMessage, s *shape) error {
+// decodeStrictly decodes data into m, and rejects unknown fields.
+func decodeStrictly(data []byte, m fastMessage, s *shape) error {
 	if s.fits(data, maxNesting) {
 		// Accept the fast decoder's result if it accounts for every byte.
 		if err := m.UnmarshalVT(data); err == nil && m.SizeVT() == len(data) {

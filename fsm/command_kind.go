@@ -17,8 +17,7 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// commandKind is all that the state machine knows about one kind of command. command_kinds.go has a
-// row for each.
+// commandKind is all that the state machine knows about one kind of command. command_kinds.go registers them.
 type commandKind struct {
 	// matches reports whether a body is of this kind.
 	matches func(*fsmpb.Body) bool
@@ -40,8 +39,8 @@ type commandKind struct {
 	requiredRules func(*fsmpb.Body) uint32
 	// describeReplaced describes the object that the command replaces, and returns that object's current revision.
 	describeReplaced func(*tables, *fsmpb.Body) (what string, revision uint64)
-	// version returns the values that the command can change, before it runs or, if done is true, afterwards.
-	version func(t *tables, body *fsmpb.Body, done bool) *fsmpb.Version
+	// editableValues returns the values that the command can change, before it runs or, if done is true, afterwards.
+	editableValues func(t *tables, body *fsmpb.Body, done bool) *fsmpb.Version
 }
 
 // rootOnlyRight is the right of a kind that names none.
@@ -54,18 +53,18 @@ var unknownKind = &commandKind{right: rootOnlyRight, decide: func(_ *State, o *f
 	o.Refusal = refusals.BadInput(fmt.Errorf("kind %T", body.GetKind()))
 }}
 
-// kindFor returns the row for a command. The frequent kinds come first, so a search is faster than
+// kindFor returns a command's kind. The frequent kinds come first, so a search is faster than
 // asking protobuf for the field's number.
 func kindFor(body *fsmpb.Body) *commandKind {
 	if kind := findKind(body); kind != unknownKind {
 		return kind
 	}
-	// A body that was built in code may have a kind with a nil message, which matches no row. Cloning the body
+	// A body that was built in code may have a kind with a nil message, which matches no kind. Cloning the body
 	// replaces nil with an empty message.
 	return findKind(store.Clone(body))
 }
 
-// findKind returns the first row that matches a body, or unknownKind.
+// findKind returns the first kind that matches a body, or unknownKind.
 func findKind(body *fsmpb.Body) *commandKind {
 	for _, kind := range commandKinds {
 		if kind.matches(body) {
@@ -75,36 +74,36 @@ func findKind(body *fsmpb.Body) *commandKind {
 	return unknownKind
 }
 
-// kindRow builds a commandKind from functions that take the command's own message, whose type is C. register
-// returns a kindRow, and its methods can be chained to set the kind's options.
-type kindRow[C any] struct {
+// kindBuilder builds a commandKind from functions that take the command's own message, whose type is C. register
+// returns a kindBuilder, and its methods can be chained to set the kind's options.
+type kindBuilder[C any] struct {
 	*commandKind
-	get func(*fsmpb.Body) *C
+	messageOf func(*fsmpb.Body) *C
 }
 
 // registerRaw adds a kind whose handler fills in the outcome itself. handler is nil if there is nothing to decide.
-func registerRaw[S, C any](get func(*fsmpb.Body) *C, handler func(*S, *fsmpb.Outcome, *C)) kindRow[C] {
+func registerRaw[S, C any](get func(*fsmpb.Body) *C, handler func(*S, *fsmpb.Outcome, *C)) kindBuilder[C] {
 	k := &commandKind{matches: func(body *fsmpb.Body) bool { return get(body) != nil }, right: rootOnlyRight}
 	if handler != nil {
-		k.decide = func(s *State, o *fsmpb.Outcome, body *fsmpb.Body) { handler(subjectOf[S](s), o, get(body)) }
+		k.decide = func(s *State, o *fsmpb.Outcome, body *fsmpb.Body) { handler(handlerState[S](s), o, get(body)) }
 	}
 	commandKinds = append(commandKinds, k)
-	return kindRow[C]{k, get}
+	return kindBuilder[C]{k, get}
 }
 
 // register adds a kind whose handler returns a result or a refusal, which is all that most outcomes have.
 // get returns the command's message, or nil for a body of another kind. S is the State of the handler's package.
-func register[S, C any](get func(*fsmpb.Body) *C, handler func(*S, *C) (fsmpb.Result, *fsmpb.Refusal)) kindRow[C] {
+func register[S, C any](get func(*fsmpb.Body) *C, handler func(*S, *C) (fsmpb.Result, *fsmpb.Refusal)) kindBuilder[C] {
 	r := registerRaw[S](get, nil) // the handler is set below
 	r.decide = func(s *State, o *fsmpb.Outcome, body *fsmpb.Body) {
-		o.Result, o.Refusal = handler(subjectOf[S](s), get(body))
+		o.Result, o.Refusal = handler(handlerState[S](s), get(body))
 	}
 	return r
 }
 
-// subjectOf returns the receiver for a handler. Each subject, such as seats or accounts, has a package with its own
+// handlerState returns the receiver for a handler. Each package, such as seats or accounts, has its own
 // State type, and S is one of those types. If S is this package's State, the result is s.
-func subjectOf[S any](s *State) *S {
+func handlerState[S any](s *State) *S {
 	var subject any = s
 	var wanted *S // only its type matters
 	switch any(wanted).(type) {
@@ -129,44 +128,46 @@ func subjectOf[S any](s *State) *S {
 }
 
 // fromLeader marks a command that nodes propose themselves, and no caller sends.
-func (r kindRow[C]) fromLeader() kindRow[C] {
+func (r kindBuilder[C]) fromLeader() kindBuilder[C] {
 	r.leaderOnly = true
 	return r
 }
 
 // allowInBulk lets the command be an item of a Bulk.
-func (r kindRow[C]) allowInBulk() { r.inBulk = true }
+func (r kindBuilder[C]) allowInBulk() { r.inBulk = true }
 
 // requires names the right that the sender needs. find returns the objects that scopes are checked
 // against, and may name another right. It is nil if the command touches none.
-func (r kindRow[C]) requires(right roles.Right, find func(*View, *C) target) kindRow[C] {
+func (r kindBuilder[C]) requires(right roles.Right, find func(*View, *C) target) kindBuilder[C] {
 	r.right = right
 	if find != nil {
-		r.findTarget = func(v *View, body *fsmpb.Body) target { return find(v, r.get(body)) }
+		r.findTarget = func(v *View, body *fsmpb.Body) target { return find(v, r.messageOf(body)) }
 	}
 	return r
 }
 
 // minRulesFunc names a function that returns the rules revision that a command needs.
-func (r kindRow[C]) minRulesFunc(revision func(*C) uint32) kindRow[C] {
-	r.requiredRules = func(body *fsmpb.Body) uint32 { return revision(r.get(body)) }
+func (r kindBuilder[C]) minRulesFunc(revision func(*C) uint32) kindBuilder[C] {
+	r.requiredRules = func(body *fsmpb.Body) uint32 { return revision(r.messageOf(body)) }
 	return r
 }
 
 // minRules names the rules revision that all commands of the kind need.
-func (r kindRow[C]) minRules(revision uint32) kindRow[C] {
+func (r kindBuilder[C]) minRules(revision uint32) kindBuilder[C] {
 	return r.minRulesFunc(func(*C) uint32 { return revision })
 }
 
 // checksRevision lets the sender name the revision of the object that they expect to replace, to detect concurrent
 // edits (rule E4). replaced returns a description of the object, which must name no person, and its revision or 0.
-func (r kindRow[C]) checksRevision(replaced func(*tables, *C) (string, uint64)) kindRow[C] {
-	r.describeReplaced = func(t *tables, body *fsmpb.Body) (string, uint64) { return replaced(t, r.get(body)) }
+func (r kindBuilder[C]) checksRevision(replaced func(*tables, *C) (string, uint64)) kindBuilder[C] {
+	r.describeReplaced = func(t *tables, body *fsmpb.Body) (string, uint64) { return replaced(t, r.messageOf(body)) }
 	return r
 }
 
 // recordsDiff puts what the command changed into its outcome. version is called before the handler with done false,
 // and after it with done true. It returns the values that the command can change, or nil if the object doesn't exist.
-func (r kindRow[C]) recordsDiff(version func(t *tables, cmd *C, done bool) *fsmpb.Version) {
-	r.version = func(t *tables, body *fsmpb.Body, done bool) *fsmpb.Version { return version(t, r.get(body), done) }
+func (r kindBuilder[C]) recordsDiff(version func(t *tables, cmd *C, done bool) *fsmpb.Version) {
+	r.editableValues = func(t *tables, body *fsmpb.Body, done bool) *fsmpb.Version {
+		return version(t, r.messageOf(body), done)
+	}
 }

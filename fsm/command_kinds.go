@@ -61,7 +61,8 @@ func init() {
 	register((*body).GetMoveAccount, (*accounts.State).MoveAccount).
 		requires(roles.MayKeepAccounts, instanceTarget).checksRevision(replacedAccount).recordsDiff(accountVersion)
 	register((*body).GetRenameAccount, (*accounts.State).RenameAccount).
-		requires(roles.MayKeepAccounts, instanceTarget).checksRevision(replacedAccount).recordsDiff(renamedVersion)
+		requires(roles.MayKeepAccounts, instanceTarget).checksRevision(replacedAccount).
+		recordsDiff(renamedAccountVersion)
 	register((*body).GetDeleteAccount, (*accounts.State).DeleteAccount).
 		requires(roles.MayKeepAccounts, instanceTarget)
 	register((*body).GetPutProfile, (*accounts.State).PutProfile).requires(roles.MayKeepAccounts, instanceTarget)
@@ -69,7 +70,7 @@ func init() {
 		requires(roles.MayKeepAccounts, instanceTarget)
 	register((*body).GetStageAccounts, (*accounts.State).StageAccounts).
 		requires(roles.MayKeepAccounts, instanceTarget)
-	registerRaw((*body).GetDropStaged, (*accounts.State).DropStaged).requires(roles.MayKeepAccounts, instanceTarget)
+	registerRaw((*body).GetDropStaged, (*accounts.State).CancelStaging).requires(roles.MayKeepAccounts, instanceTarget)
 	register((*body).GetSyncAccounts, (*accounts.State).SyncAccounts).
 		requires(roles.MayKeepAccounts, instanceTarget).checksRevision(replacedAccounts)
 	register((*body).GetBlockDormant, (*accounts.State).BlockDormant).
@@ -91,14 +92,15 @@ func init() {
 		requires(roles.MayManageInstances, instanceTarget).minRules(uint32(rules.KeysCanBeReplaced))
 	register((*body).GetActivateInstance, (*accounts.State).ActivateInstance).
 		requires(roles.MayActivate, licenseKeyTarget)
-	register((*body).GetAddReported, (*accounts.State).AddReported).requires(roles.MayActivate, instanceTarget)
+	register((*body).GetAddReported, (*accounts.State).AddReportedUser).requires(roles.MayActivate, instanceTarget)
 	register((*body).GetForgetReport, (*accounts.State).ForgetReport).requires(roles.MayActivate, instanceTarget)
 
 	// Pools.
 	registerRaw((*body).GetPutPool, (*seats.State).PutAnyPool).
-		requires(roles.MayManagePools, definitionTarget).minRulesFunc(rulesForPutPool).recordsDiff(definitionVersion)
+		requires(roles.MayManagePools, poolDefinitionTarget).minRulesFunc(rulesForPutPool).
+		recordsDiff(poolDefinitionVersion)
 	register((*body).GetActivatePool, (*seats.State).ActivatePool).
-		requires(roles.MayManagePools, poolTarget).recordsDiff(activationVersion)
+		requires(roles.MayManagePools, poolTarget).recordsDiff(poolActivationVersion)
 	register((*body).GetDeletePool, (*seats.State).DeletePool).requires(roles.MayManagePools, poolTarget)
 	register((*body).GetObserve, (*monitoring.State).Observe).
 		requires(roles.MayObserve, nil).minRulesFunc(monitoring.RulesForObserve)
@@ -107,8 +109,8 @@ func init() {
 	register((*body).GetMoveSeats, (*seats.State).MoveSeats).minRules(rules.Revision4)
 	register((*body).GetChangeGroup, (*seats.State).ChangeGroup).
 		requires(roles.MayKeepGroups, groupTarget).minRulesFunc(rulesForGroup).checksRevision(replacedGroup)
-	register((*body).GetPutShare, (*State).putShare).requires(roles.MayAdminister, nil).
-		minRules(rules.Revision3).checksRevision(replacedShare).recordsDiff(shareVersion)
+	register((*body).GetPutShare, (*State).putSiteQuota).requires(roles.MayAdminister, nil).
+		minRules(rules.Revision3).checksRevision(replacedSiteQuota).recordsDiff(siteQuotaVersion)
 	register((*body).GetDeclareDark, (*seats.State).MarkSiteDown).
 		requires(roles.MayAdminister, nil).minRules(rules.Revision4)
 
@@ -157,13 +159,13 @@ func init() {
 	register((*body).GetDeleteWebhook, (*notices.State).DeleteWebhook).
 		requires(roles.MayAdminister, nil).checksRevision(replacedWebhook)
 	registerRaw((*body).GetResendDelivery, (*notices.State).ResendDelivery).requires(roles.MayAdminister, nil)
-	register((*body).GetTestNotice, (*notices.State).TestNotice).requires(roles.MayAdminister, nil)
+	register((*body).GetTestNotice, (*notices.State).AddTestNotice).requires(roles.MayAdminister, nil)
 
 	// The cluster.
 	register((*body).GetPutSettings, (*base.State).PutSettings).requires(roles.MayAdminister, nil).
 		minRulesFunc(rulesForSettings).checksRevision(replacedSettings).recordsDiff(settingsVersion)
 	register((*body).GetSetClock, (*State).setClock).requires(roles.MayAdminister, nil)
-	registerRaw((*body).GetNoteSetback, (*base.State).NoteSetback).requires(roles.MaySelf, nil)
+	registerRaw((*body).GetNoteSetback, (*base.State).RecordDataRollback).requires(roles.MaySelf, nil)
 	// These two restore a backup. They leave no audit entries of their own, so State.stepRestoration applies them
 	// in place of a handler.
 	registerRaw[State]((*body).GetStageRestoration, nil)

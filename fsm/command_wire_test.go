@@ -24,7 +24,7 @@ var shaped = []struct {
 	{"header", fsm.HeaderShape(), func() fsm.FastMessage { return new(fsmpb.SnapshotHeader) }},
 }
 
-// byReflection is the reference for decodeKnown. It decodes with the protobuf library, and reports
+// byReflection is the reference for decodeStrictly. It decodes with the protobuf library, and reports
 // whether all bytes were understood.
 func byReflection(data []byte, m proto.Message) (whole bool, err error) {
 	err = (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(data, m)

@@ -21,7 +21,7 @@ import (
 // keeps the revisions that are needed to put such a late arrival in its proper place. In this file, present is the
 // revision in force, and next is the one that arrives.
 //
-// The file ends with the command that sets a site's quota of a contract, which identifiers call a share.
+// The file ends with the command that sets a site's quota of a contract.
 
 // putContract imports a contract or its next revision (rules C2, C3, C4).
 func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
@@ -48,12 +48,12 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	var dropped []uint64
 	switch {
 	case s.IsOvertaken(present, next), mayJoinOtherPending:
-		dropped, o.Refusal = s.placeRevision(present, next, backlog)
+		dropped, o.Refusal = s.scheduleRevision(present, next, backlog)
 		if o.Refusal != nil {
 			return
 		}
 		inForce := s.ContractNamed(next.Key())
-		reported = inForce.Find(next.Document) // searches the pending revisions too
+		reported = inForce.RevisionWithDocument(next.Document) // searches the pending revisions too
 		if reported == nil {
 			reported = inForce // next was overtaken, and a higher revision has already replaced it
 		}
@@ -112,48 +112,48 @@ func (s *State) checkRevisionOrder(
 		refusal = s.contracts().CheckRevision(previous, next, replacesRevoked)
 	}
 	if refusal.GetCode() == string(refusals.RevisionStale) && s.Follows(rules.RevisionsMayArriveLate) {
-		// A vendor's shop treats revision_stale as success. RefuseLower reports a conflict instead if a purchase
-		// would be lost.
-		return previous, s.RefuseLower(present, next)
+		// A vendor's shop treats revision_stale as success. LowerRevisionRefusal reports a conflict instead if a
+		// purchase would be lost.
+		return previous, s.LowerRevisionRefusal(present, next)
 	}
 	return previous, refusal
 }
 
-// placeRevision puts next into force, or among the pending revisions (rule C3). It returns the numbers of the
+// scheduleRevision puts next into force, or among the pending revisions (rule C3). It returns the numbers of the
 // renewals that next cancels. backlog includes next.
-func (s *State) placeRevision(
+func (s *State) scheduleRevision(
 	present, next *contracts.Contract, backlog *fsmpb.Backlog,
 ) (dropped []uint64, refusal *fsmpb.Refusal) {
-	// first is the revision that is to be in force. The pending revisions are linked to it through Next.
-	first, presentStays := contracts.Schedule(present, next, s.Now)
+	// The pending revisions are linked to inForce through Next.
+	inForce, presentStays := contracts.Schedule(present, next, s.Now)
 	if s.IsOvertaken(present, next) {
-		first, refusal = s.contracts().RescheduleBacklog(present, next, backlog)
+		inForce, refusal = s.contracts().ReplayBacklog(present, next, backlog)
 		if refusal != nil {
 			return nil, refusal
 		}
-		presentStays = first.Document == present.Document
+		presentStays = inForce.Document == present.Document
 	}
-	if len(first.Waiting()) > contracts.MaxWaiting {
+	if len(inForce.Waiting()) > contracts.MaxWaiting {
 		return nil, refusals.BadInput(fmt.Errorf("contract %s has reached its limit of %d pending revisions; "+
 			"apply this one after the first of them has started", next.Key(), contracts.MaxWaiting))
 	}
-	renewals := s.renewalsAtStake(present, first)
+	renewals := s.renewalsAtStake(present, inForce)
 	if presentStays {
-		s.contracts().SetNextRevision(present, first.Next)
-		return cancelledRenewals(renewals, first.Next, next), nil
+		s.contracts().SetNextRevision(present, inForce.Next)
+		return cancelledRenewals(renewals, inForce.Next, next), nil
 	}
-	if s.leavesGap(present, first) {
-		present = s.endNow(present)
+	if s.leavesGap(present, inForce) {
+		present = s.endContractNow(present)
 	}
-	s.replaceContract(present, first)
-	return cancelledRenewals(renewals, first, next), nil
+	s.replaceContract(present, inForce)
+	return cancelledRenewals(renewals, inForce, next), nil
 }
 
-// renewalsAtStake returns the renewals that may be cancelled when the revision first comes into force. These are the
-// pending revisions, and present itself if it covers a period after first has expired.
-func (s *State) renewalsAtStake(present, first *contracts.Contract) []*contracts.Contract {
+// renewalsAtStake returns the renewals that may be cancelled when the revision inForce takes effect. These are the
+// pending revisions, and present itself if it covers a period after inForce has expired.
+func (s *State) renewalsAtStake(present, inForce *contracts.Contract) []*contracts.Contract {
 	renewals := present.Waiting()
-	if s.Follows(rules.RevisionsMayArriveLate) && first.Precedes(present, s.Now) {
+	if s.Follows(rules.RevisionsMayArriveLate) && inForce.ExpiresBeforeRenewal(present, s.Now) {
 		return slices.Insert(renewals, 0, present)
 	}
 	return renewals
@@ -163,7 +163,7 @@ func (s *State) renewalsAtStake(present, first *contracts.Contract) []*contracts
 // renewal with the same number as next doesn't count, because next takes its place.
 func cancelledRenewals(renewals []*contracts.Contract, kept, next *contracts.Contract) (numbers []uint64) {
 	for _, renewal := range renewals {
-		if renewal.Doc.Revision != next.Doc.Revision && kept.Find(renewal.Document) == nil {
+		if renewal.Doc.Revision != next.Doc.Revision && kept.RevisionWithDocument(renewal.Document) == nil {
 			numbers = append(numbers, renewal.Doc.Revision)
 		}
 	}
@@ -178,9 +178,9 @@ func (s *State) leavesGap(present, next *contracts.Contract) bool {
 	return s.Follows(rules.RevisionsMayArriveLate) && present.StartMs() <= now && now < next.StartMs()
 }
 
-// endNow ends a contract that is about to be replaced, and returns the ended contract. Its leases move to other
+// endContractNow ends a contract that is about to be replaced, and returns the ended contract. Its leases move to other
 // contracts or end. replaceContract later drains the pools that have no other contract.
-func (s *State) endNow(c *contracts.Contract) *contracts.Contract {
+func (s *State) endContractNow(c *contracts.Contract) *contracts.Contract {
 	if !c.HasEnded(s.Now) {
 		c = store.Edit(c)
 		c.Doc = store.Edit(c.Doc)
@@ -225,7 +225,7 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 	}
 	s.contracts().SetContract(next)
 	s.seats().RematchForNewCustomer(old, next)
-	s.revisePools(next)
+	s.applyContractToPools(next)
 	pooling.MarkRevision(s.seats(), old, next)
 	s.accounts().AnswerLicenseRequests(next)
 }
@@ -233,7 +233,7 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 // carryOverContractHistory records what must be remembered of the revision old when next replaces it.
 func (s *State) carryOverContractHistory(old, next *contracts.Contract) {
 	s.contracts().RememberHighestRevision(old, next)
-	s.keepFormer(old, next)
+	s.rememberFormerRevision(old, next)
 	s.contracts().NoteReductions(old, next)
 	s.seats().CloseMonths(old, next)
 	next.Backlog = old.Backlog
@@ -246,9 +246,9 @@ func (s *State) carryOverContractHistory(old, next *contracts.Contract) {
 	}
 }
 
-// revisePools applies a contract change to its pools. It marks ended pools, drops tickets that can
+// applyContractToPools applies a contract change to its pools. It marks ended pools, drops tickets that can
 // never be served, and offers any new seats.
-func (s *State) revisePools(c *contracts.Contract) {
+func (s *State) applyContractToPools(c *contracts.Contract) {
 	for _, p := range s.ContractPools(c.Key()) {
 		p = s.seats().Restock(p)
 		s.UpdateEndingPools(p)
@@ -260,11 +260,11 @@ func (s *State) revisePools(c *contracts.Contract) {
 	s.seats().WakeContracts(c.Key())
 }
 
-// putShare sets or removes a site's quota. A site that is already above its new quota keeps what it
+// putSiteQuota sets or removes a site's quota. A site that is already above its new quota keeps what it
 // has, but can't grow.
-func (s *State) putShare(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal) {
-	areas, areasErr := base.CheckAreas("areas", cmd.Share.GetAreas())
-	products, productsErr := base.CheckAreas("products", cmd.Share.GetProducts())
+func (s *State) putSiteQuota(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal) {
+	areas, areasErr := base.ParseAreas("areas", cmd.Share.GetAreas())
+	products, productsErr := base.ParseAreas("products", cmd.Share.GetProducts())
 	quota := &contracts.Share{
 		Contract: cmd.Share.GetContract(),
 		Site:     cmd.Share.GetSite(),
@@ -281,12 +281,12 @@ func (s *State) putShare(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal) {
 		return nil, refusals.New(refusals.ContractNotFound, "contract", quota.Contract)
 	}
 	if cmd.Remove {
-		s.accounts().ReviewGroup(quota.Contract)
+		s.accounts().MarkGroupForReview(quota.Contract)
 		s.ShareTable.Delete(&s.Checksum, store.NameKey(quota.Contract, quota.Site))
 		s.seats().RestockSite(quota)
 		return nil, nil
 	}
-	if err := s.contracts().CheckShare(c, quota); err != nil {
+	if err := s.contracts().CheckSiteQuota(c, quota); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	s.ShareTable.Set(&s.Checksum, store.NameKey(quota.Contract, quota.Site), quota)

@@ -154,7 +154,7 @@ func (v *View) Suspension(scope roles.Scope) string {
 	return refusals.Detail(refusal) + " " + refusals.Next(refusal)
 }
 
-// OwnerOfName returns the customer who has a pool of this name, or had it last (rule M2). It is "" for a free name.
+// OwnerOfPoolName returns the customer who has a pool of this name, or had it last (rule M2). It is "" for a free name.
 func (v *View) OwnerOfName(pool string) string {
 	if p, ok := v.PoolTable.Get(pool); ok {
 		return v.CustomerOf(p.Contract)

@@ -11,9 +11,9 @@ import (
 
 // This file tells a vendor what each of the customers that it hosts has to renew next.
 
-// lapsedMs is how long an expired pool is shown as overdue. Only a customer's most urgent renewal is shown, so a pool
-// that stayed overdue for ever would hide all others.
-const lapsedMs = 30 * 24 * base.HourMs
+// overduePeriodMs is how long an expired pool is shown as overdue. Only a customer's most urgent renewal is shown, so a
+// pool that stayed overdue for ever would hide all others.
+const overduePeriodMs = 30 * 24 * base.HourMs
 
 // Renewal is the contract or pool that a customer has to renew next. If all have ended, it is the one that ended last.
 type Renewal struct {
@@ -59,7 +59,7 @@ func (v *View) Renewals() (list []Renewal) {
 func (v *View) RenewalOf(customer string) (next Renewal) {
 	var renewals []Renewal
 	for _, c := range v.CustomerContracts(customer) {
-		renewals = append(renewals, v.renewalsOf(c)...)
+		renewals = append(renewals, v.contractRenewals(c)...)
 	}
 	anyInForce := slices.ContainsFunc(renewals, func(r Renewal) bool { return !r.Ended })
 	for _, r := range renewals {
@@ -84,12 +84,12 @@ func (t *tables) hasLapsed(r Renewal) bool {
 	p := t.PoolDefinition(r.Pool)
 	// The vendor has either locked the pool's expiry (Fixed), or given that date in the order for the contract.
 	expirySetByVendor := p.GetFixed() || p.ValidUntilMs == r.Contract.Order.GetValidUntilMs()
-	return expirySetByVendor && !p.Deleting && t.Now.WallMs < p.ValidUntilMs+lapsedMs
+	return expirySetByVendor && !p.Deleting && t.Now.WallMs < p.ValidUntilMs+overduePeriodMs
 }
 
-// renewalsOf returns a contract's renewals. Each pool has one, because a contract for seats is of no use once all its
-// pools have ended. A trial that was followed by a purchase has none.
-func (t *tables) renewalsOf(c *contracts.Contract) (list []Renewal) {
+// contractRenewals returns a contract's renewals. Each pool has one, because a contract for seats is of no use once all
+// its pools have ended. A trial that was followed by a purchase has none.
+func (t *tables) contractRenewals(c *contracts.Contract) (list []Renewal) {
 	if t.IsSuperseded(c) {
 		return nil
 	}

@@ -24,7 +24,7 @@ func (v *View) authoriseCustomerAdmin(p roles.Principal, t target) (AuthResult, 
 	switch {
 	case !v.Follows(rules.CustomersAreApart):
 		return Undecided, "the upgrade to this version is not finalised yet"
-	case t.token > v.Counters.LastToken: // the token is newer than this view, if it exists at all
+	case t.tokenID > v.Counters.LastToken: // the token is newer than this view, if it exists at all
 		return Undecided, foreignReason
 	case t.customer != p.Scope.Customer:
 		return Denied, foreignReason
@@ -80,8 +80,8 @@ func (t *tables) foreignObject(scope roles.Scope) (object string, exists bool) {
 	return "", false
 }
 
-// foreignRefusal refuses a scope with a pool or instance that doesn't belong to its customer.
-func (t *tables) foreignRefusal(scope roles.Scope) *fsmpb.Refusal {
+// foreignScopeRefusal refuses a scope with a pool or instance that doesn't belong to its customer.
+func (t *tables) foreignScopeRefusal(scope roles.Scope) *fsmpb.Refusal {
 	if object, _ := t.foreignObject(scope); object != "" {
 		return refusals.BadInput(fmt.Errorf("customer: %s does not belong to %s", object, scope.Customer))
 	}

@@ -59,7 +59,7 @@ func TestShareOfStagedLists(t *testing.T) {
 		"This upload would result in 3 staged lists of one customer, but the limit is 2.")
 	r.Must(RemoveInstanceBody(4))
 	Equal(t, "lists after an instance has gone", r.State.Stagings.Len(), 1)
-	for n := range contracts.CustomerStagings + 1 {
+	for n := range contracts.MaxCustomerStagings + 1 {
 		r.Must(StageBody(3, fmt.Sprint("s", n), 1, ann))
 	}
 	long := ManyListed("primary", strings.Repeat("u", 240), 1900)
@@ -148,27 +148,27 @@ func TestShareOfNotices(t *testing.T) {
 		CheckRestored(t, r.State)
 	}
 	notify("b", 1, true)
-	notify("a", contracts.CustomerNotices+5, true)
-	notify("plain", contracts.CustomerNotices+5, true)
-	kept := map[string]int{"a": contracts.CustomerNotices, "b": 1, "plain": contracts.CustomerNotices + 5}
+	notify("a", contracts.MaxCustomerNotices+5, true)
+	notify("plain", contracts.MaxCustomerNotices+5, true)
+	kept := map[string]int{"a": contracts.MaxCustomerNotices, "b": 1, "plain": contracts.MaxCustomerNotices + 5}
 	want(kept, kept)
 	Equal(t, "her oldest", r.State.View().Notices(1, 1)[0].ID, 7)
-	notify("a", contracts.CustomerNotices+5, false)
-	want(kept, map[string]int{"b": 1, "plain": contracts.CustomerNotices + 5})
+	notify("a", contracts.MaxCustomerNotices+5, false)
+	want(kept, map[string]int{"b": 1, "plain": contracts.MaxCustomerNotices + 5})
 }
 
 // M6, R1
 func TestShareOfRevokedTokens(t *testing.T) {
 	r := CustomersReplica(t, "a", "b")
 	r.Must(RevokeTokenBody(2))
-	for range contracts.CustomerRevokedTokens + 5 {
+	for range contracts.MaxCustomerRevokedTokens + 5 {
 		create := TokenBody("x", roles.SiteOperator, &fsmpb.TokenScope{Customer: "a", Site: "paris"})
 		r.Must(RevokeTokenBody(r.Must(create).GetToken().Id))
 	}
 	list := r.State.View().RevokedTokens(0, math.MaxInt)
 	Equal(t, "number and first two", []uint64{
 		uint64(len(list)), list[0].ID, list[1].ID,
-	}, []uint64{contracts.CustomerRevokedTokens + 1, 2, 8})
+	}, []uint64{contracts.MaxCustomerRevokedTokens + 1, 2, 8})
 	CheckState(t, r.State)
 }
 
@@ -274,8 +274,8 @@ func TestShareOfNoticesHasHerTokens(t *testing.T) {
 	r.Now = r.Now.Add(20 * time.Hour)
 	r.Must(PostBody(&fsmpb.PostNotices{Tokens: []uint64{id}}))
 	Equal(t, "first", r.State.View().Notices(0, 1)[0].Kind, notices.TokenExpires)
-	for range contracts.CustomerNotices {
+	for range contracts.MaxCustomerNotices {
 		r.Notices().AddNotice(&notices.Notice{Kind: notices.AreaLimit, Contract: "a"})
 	}
-	Equal(t, "notices", r.State.NoticeTable.Len(), contracts.CustomerNotices)
+	Equal(t, "notices", r.State.NoticeTable.Len(), contracts.MaxCustomerNotices)
 }

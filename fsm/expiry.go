@@ -15,23 +15,23 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 		// A node that may extend leases during a network partition confirms that it has stopped doing so (rule S3).
 		s.seats().ApplyConfirmation(c)
 	}
-	s.accounts().SweepAccounts()               // deletes the accounts of removed instances
-	s.accounts().ExpireDormant(result)         // blocks accounts without a recent login
-	s.accounts().DropExpiredStagings()         // deletes abandoned uploads of account lists
-	s.dropOldRestoration()                     // deletes an abandoned upload of a backup
+	s.accounts().DeleteOrphanedAccounts()
+	s.accounts().BlockDueDormantAccounts(result)
+	s.accounts().DropExpiredStagings() // deletes abandoned uploads of account lists
+	s.dropExpiredRestorationParts()
 	s.continueErasure()                        // goes on erasing a person's name
 	s.seats().ExpireSightings(s.Now.LeaseMs()) // marks monitored pools without a recent observation as stale
 
 	s.applyDueDeadlines(result)
 	// The deadlines may have changed contracts. Update their instances, and then "review" the instances, which gives
 	// free licenses to waiting accounts.
-	s.accounts().FollowContracts(result)
+	s.accounts().UpdateChangedGroups(result)
 	s.accounts().ScheduleReviews()
 	s.accounts().ReviewInstances(result)
 
 	s.drainEndedPools(result)
 	s.expireLeasesAndTickets(result)
-	due, ok := s.nextDue()
+	due, ok := s.nextExpireMs()
 	result.More = ok && due <= s.Now.WallMs
 	return &fsmpb.Outcome_Expired{Expired: result}, nil
 }
@@ -92,12 +92,12 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 	case base.ContractEnds:
 		s.applyContractEnd(deadline.Name)
 		result.Contracts++
-	case base.LineChanges: // a contract's temporary extra seats start or end
+	case base.ExtraSeatsChange:
 		old, _ := s.ContractTable.Get(deadline.Name)
 		c := store.Edit(old)
 		c.ApplyExtras(deadline.Ms)
 		s.contracts().SetContract(c)
-		s.revisePools(c)
+		s.applyContractToPools(c)
 		result.Lines = append(result.Lines, deadline.Name)
 	case base.StockChanges: // one of a pool's contracts starts or ends
 		p, _ := s.PoolTable.Get(deadline.Name)
@@ -110,7 +110,7 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		s.seats().SetPool(p)
 		s.UpdateEndingPools(p)
 		result.Pools++
-	case base.UsersChange: // a contract's named users start, or those of an ended trial are blocked
+	case base.NamedUsersChange: // a contract's named users start, or those of an ended trial are blocked
 		s.accounts().ClearGrantDeadline(deadline.Name)
 	case base.TicketWakes: // a queued request that names no pool searches for one again
 		t, _ := s.TicketTable.Get(deadline.ID)
@@ -137,8 +137,8 @@ func (s *State) applyContractEnd(key string) {
 	s.seats().MarkFollowers(seats.FollowMark{Contract: key})
 }
 
-// nextDue returns the wall time at which an Expire command next has work to do.
-func (t *tables) nextDue() (earliestMs int64, found bool) {
+// nextExpireMs returns the wall time at which an Expire command next has work to do.
+func (t *tables) nextExpireMs() (earliestMs int64, found bool) {
 	// Unfinished work is due at once. Orphans are removed instances whose accounts have yet to be deleted.
 	if t.EndingPools.Len() > 0 || t.Orphans.Len() > 0 || t.Meta.Erasure.GetRunning() {
 		return t.Now.WallMs, true
@@ -151,11 +151,11 @@ func (t *tables) nextDue() (earliestMs int64, found bool) {
 			found = true
 		}
 	}
-	consider(t.StagingsDue())
-	consider(t.restorationDue())
-	consider(t.retentionDue())
-	consider(t.NextDormancy())
-	consider(t.NextReview())
+	consider(t.NextStagingExpiryMs())
+	consider(t.restorationExpiryMs())
+	consider(t.nextErasureMs())
+	consider(t.NextDormancyMs())
+	consider(t.NextReviewMs())
 	for _, deadlines := range []store.Index[base.LeaseDeadline]{t.LeaseDue, t.StaleDue} {
 		first, pending := deadlines.Keys.Min()
 		// These deadlines are on the lease clock, which is PauseMs behind the wall clock.
@@ -166,4 +166,4 @@ func (t *tables) nextDue() (earliestMs int64, found bool) {
 
 // NextDue returns when the next Expire command is due, in Unix milliseconds on the wall clock. It
 // returns false if nothing is pending.
-func (v *View) NextDue() (ms int64, ok bool) { return v.nextDue() }
+func (v *View) NextDue() (ms int64, ok bool) { return v.nextExpireMs() }

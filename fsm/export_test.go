@@ -15,9 +15,9 @@ const (
 	MaxForgotten        = maxForgotten
 	MaxRestorationPart  = maxRestorationPart
 	MaxRestorationParts = maxRestorationParts
-	RestorationTTL      = restorationTTL
+	RestorationTTL      = restorationTTLSeconds
 	ErasureBatch        = erasureBatch
-	MaxFrame            = maxFrame
+	MaxFrame            = maxFrameBytes
 	MaxIDsPerMs         = maxIDsPerMs
 	MaxNesting          = maxNesting
 	ScanBatch           = scanBatch
@@ -34,7 +34,7 @@ type (
 var (
 	BodyShape   = bodyShape
 	Castagnoli  = castagnoli
-	DecodeKnown = decodeKnown
+	DecodeKnown = decodeStrictly
 	EntryShape  = entryShape
 	HeaderShape = headerShape
 	Marshal     = marshal
@@ -46,14 +46,14 @@ func (s *shape) Fits(data []byte, nesting int) bool { return s.fits(data, nestin
 func (t *tables) EachDerived(visit func(string, store.Derived)) { t.eachDerived(visit) }
 func (t *tables) RestorationParts() int                         { return t.restoration.Len() }
 func (t *tables) SentNoticeCount() int                          { return t.sentNotices.Len() }
-func (t *tables) Stored() []store.Stored                        { return t.stored() }
+func (t *tables) Stored() []store.Stored                        { return t.primaryTables() }
 
-func (v *View) AfterRecall() *State { return v.afterRecall() }
+func (v *View) AfterRecall() *State { return v.forkWithStandbyFree() }
 
 func (s *State) AdoptRules(revision uint32)                             { s.adoptRules(revision) }
-func (s *State) DropRestoration()                                       { s.dropRestoration() }
+func (s *State) DropRestoration()                                       { s.dropRestorationParts() }
 func (s *State) Execute(c *fsmpb.Command, b *fsmpb.Body) *fsmpb.Outcome { return s.execute(c, b) }
-func (s *State) KeepForgotten(next *trail.Forgotten)                    { s.keepForgotten(next) }
+func (s *State) KeepForgotten(next *trail.Forgotten)                    { s.storeForgottenPerson(next) }
 func (s *State) Load(r *fsmpb.Record) error                             { return s.load(r) }
 func (s *State) PostNotices(o *fsmpb.Outcome, cmd *fsmpb.PostNotices)   { s.postNotices(o, cmd) }
 func (s *State) RecountAll(o *fsmpb.Outcome)                            { s.recountAll(o) }

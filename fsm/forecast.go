@@ -42,7 +42,7 @@ func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) []seats.L
 // network partition are free in the copy, if licet can recall them.
 func (v *View) copyForForecast(nowMs int64) *State {
 	const noPause = 0
-	s := v.afterRecall()
+	s := v.forkWithStandbyFree()
 	s.base().Tick(nowMs, noPause)
 	return s
 }
@@ -67,7 +67,7 @@ func poolLossesBetween(before, after *State, contractKeys []string, redefined ma
 // redefinedPoolsOf returns the names of the pools that a command has defined, and the keys of their contracts.
 func redefinedPoolsOf(outcome *fsmpb.Outcome) (names map[string]bool, contractKeys []string) {
 	names = map[string]bool{}
-	for _, item := range withItems(outcome) { // a bulk command has an outcome for each item
+	for _, item := range outcomeAndBulkItems(outcome) { // a bulk command has an outcome for each item
 		if changed := item.GetPool(); changed != nil {
 			definition := &seats.Pool{Pool: changed.Pool.Pool}
 			names[definition.Name] = true
@@ -93,7 +93,7 @@ func (s *State) fastForward(ms int64) {
 			s.applyDeadline(next, new(fsmpb.Expired))
 		}
 	}
-	s.followContracts()
+	s.resizeFollowingPools()
 }
 
 // isInService reports whether a pool is active and has not ended.

@@ -82,9 +82,9 @@ func (x *transition) refusals() string {
 		return "" // Staging first drops the lists that have expired.
 	}
 	was, now := x.was.Counters, x.now.Counters
-	was.LastWrite, was.Chain, was.ChainBase, was.LastNotice = now.LastWrite, now.Chain, now.ChainBase, now.LastNotice
-	was.RememberUntil = now.RememberUntil // This counter follows the clock, so a refusal may change it.
-	was.UsageFrom = now.UsageFrom         // Counting a refusal can push the oldest hour out.
+	was.LastWrite, was.ChainHead, was.ChainBase, was.LastNotice = now.LastWrite, now.ChainHead, now.ChainBase, now.LastNotice
+	was.KeepOutcomesUntilMs = now.KeepOutcomesUntilMs // This counter follows the clock, so a refusal may change it.
+	was.UsageFrom = now.UsageFrom                     // Counting a refusal can push the oldest hour out.
 	if was != now || LicensingDigest(x.was.Fork()) != LicensingDigest(x.now.Fork()) {
 		return fmt.Sprint(x.outcomes)
 	}
@@ -96,7 +96,7 @@ func (x *transition) allocations() string {
 		if was, ok := x.was.Contract(
 			now.Doc.ID,
 		); ok && was.Doc.Revision == now.Doc.Revision &&
-			len(now.Over.Above(was.Over)) > 0 {
+			len(now.Overallocated.Above(was.Overallocated)) > 0 {
 			return "contract " + now.Doc.ID
 		}
 	}

@@ -12,8 +12,8 @@ import (
 )
 
 // A notification ("notice" in names) is about a subject, such as a contract, a pool or a node. The leader looks for
-// subjects that need one, and lists them in a PostNotices command. Applying the command has two steps: to "notify" is
-// to store a notification, and to "post" it is to queue a delivery for each of its receivers.
+// subjects that need one, and lists them in a PostNotices command. Applying the command has two steps: it stores the
+// notifications, and then posts them, which queues a delivery for each receiver.
 
 // maxSubjects is the maximum number of subjects in one PostNotices command.
 const maxSubjects = 1000
@@ -27,73 +27,72 @@ func (s *State) postNotices(o *fsmpb.Outcome, cmd *fsmpb.PostNotices) {
 		o.Refusal = refusals.BadInput(fmt.Errorf("%d subjects exceed the limit of %d", subjects, maxSubjects))
 		return
 	}
-	s.notifyAll(cmd)
-	s.postNewNotices()
+	s.createDueNotices(cmd)
+	s.queueNewDeliveries()
 }
 
-// postNewNotices creates the deliveries for up to PostedAtOnce new notifications. A notification gets none if it is
-// already older than DeliveryTime, the time for which deliveries are retried.
-func (s *State) postNewNotices() {
+// queueNewDeliveries creates the deliveries for up to PostedAtOnce new notifications. A notification gets none if it is
+// already older than RetryPeriodMs.
+func (s *State) queueNewDeliveries() {
 	for range notices.PostedAtOnce {
 		notice := s.NextUnpostedNotice()
 		if notice == nil {
 			return
 		}
 		s.Counters.LastPosted = notice.ID
-		if s.Now.WallMs-notice.WallMs < notices.DeliveryTime {
+		if s.Now.WallMs-notice.WallMs < notices.RetryPeriodMs {
 			s.notices().PostNotice(notice)
 		}
 	}
 }
 
-// notifyAll creates the notifications that are due for the subjects in cmd.
-func (s *State) notifyAll(cmd *fsmpb.PostNotices) {
+// createDueNotices creates the notifications that are due for the subjects in cmd.
+func (s *State) createDueNotices(cmd *fsmpb.PostNotices) {
 	for _, id := range cmd.Contracts {
-		s.notify(s.checkContractExpiry(id))
-		s.notify(s.checkContractGrace(id, notices.GraceBegun))
-		s.notify(s.checkContractGrace(id, notices.ContractOver))
+		s.applyNoticeCheck(s.checkContractExpiry(id))
+		s.applyNoticeCheck(s.checkContractGrace(id, notices.GraceBegun))
+		s.applyNoticeCheck(s.checkContractGrace(id, notices.ContractOver))
 	}
 	for _, name := range cmd.Pools {
-		s.notify(s.checkPoolExpiry(name))
-		s.notify(s.checkPoolUsage(name))
-		s.notify(s.checkPoolShrinking(name))
+		s.applyNoticeCheck(s.checkPoolExpiry(name))
+		s.applyNoticeCheck(s.checkPoolUsage(name))
+		s.applyNoticeCheck(s.checkPoolShrinking(name))
 		s.seats().ReportShortages(name)
 	}
 	for _, x := range cmd.Areas {
-		s.notify(s.checkAreaExcess(x.Serial, x.Area))
-		s.notify(s.checkAreaUsage(x.Serial, x.Area))
+		s.applyNoticeCheck(s.checkAreaExcess(x.Serial, x.Area))
+		s.applyNoticeCheck(s.checkAreaUsage(x.Serial, x.Area))
 	}
 	for _, id := range cmd.Requests {
 		s.notifyRequest(id)
 	}
 	for _, x := range cmd.Nodes {
-		s.notify(s.checkNodeLost(x.Node, x.LostMs))
+		s.applyNoticeCheck(s.checkNodeLost(x.Node, x.LostMs))
 	}
 	for _, x := range cmd.Certificates {
-		s.notify(s.checkCertificateExpiry(x.Node, x.EndMs))
+		s.applyNoticeCheck(s.checkCertificateExpiry(x.Node, x.EndMs))
 	}
 	for _, id := range cmd.Tickets {
-		s.notify(s.checkOffer(id))
+		s.applyNoticeCheck(s.checkOffer(id))
 	}
 	for _, id := range cmd.Tokens {
-		s.notify(s.checkTokenExpiry(id))
+		s.applyNoticeCheck(s.checkTokenExpiry(id))
 	}
 	for _, server := range cmd.Servers {
 		for _, check := range s.checkServer(server) {
-			s.notify(check)
+			s.applyNoticeCheck(check)
 		}
 	}
 }
 
-// notify acts on the result of a check. It deletes the record of the previous notification (check.sent) if that no
-// longer applies. If a notification is due, it creates the notification and stores its record (check.next).
-func (s *State) notify(check noticeCheck) {
-	if check.obsolete {
-		s.sentNotices.Delete(&s.Checksum, check.sent.key())
+// applyNoticeCheck deletes an obsolete record, and creates and records a notification that is due.
+func (s *State) applyNoticeCheck(check noticeCheck) {
+	if check.previousObsolete {
+		s.sentNotices.Delete(&s.Checksum, check.previous.key())
 	}
 	if check.notice != nil {
-		check.next.SentMs = s.Now.WallMs
-		s.sentNotices.Set(&s.Checksum, check.next.key(), check.next)
+		check.newRecord.SentMs = s.Now.WallMs
+		s.sentNotices.Set(&s.Checksum, check.newRecord.key(), check.newRecord)
 		if !s.IsNoticeIrrelevant(check.notice) {
 			s.accounts().Notify(check.notice)
 		}
@@ -101,7 +100,7 @@ func (s *State) notify(check noticeCheck) {
 }
 
 // notifyRequest creates the notification about the vendor's answer to a license request (rule A7). It
-// skips answers older than DeliveryTime.
+// skips answers older than RetryPeriodMs.
 func (s *State) notifyRequest(id uint64) {
 	old, ok := s.RequestTable.Get(id)
 	if !ok || !old.NeedsNotice() {
@@ -110,7 +109,7 @@ func (s *State) notifyRequest(id uint64) {
 	request := store.Edit(old)
 	request.Notified = true
 	s.accounts().SetLicenseRequest(request)
-	if s.Now.WallMs-request.ClosedMs < notices.DeliveryTime {
+	if s.Now.WallMs-request.ClosedMs < notices.RetryPeriodMs {
 		notice := &notices.Notice{
 			Kind:     notices.RequestDone,
 			Contract: request.Contract,
@@ -148,7 +147,7 @@ type sentNotice struct {
 
 // Message returns the row's snapshot record, whose protobuf name is ToldRecord.
 func (x *sentNotice) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindTold, &fsmpb.ToldRecord{
+	return store.KindSentNotice, &fsmpb.ToldRecord{
 		Kind:   string(x.Kind),
 		Name:   x.Name,
 		Serial: x.Serial,
@@ -178,9 +177,9 @@ func (s *State) loadSentNotice(r *fsmpb.ToldRecord) {
 	s.sentNotices.Set(&s.Checksum, x.key(), x)
 }
 
-// lastSent returns the record of the previous notification about a subject. The argument needs only the fields that
-// make up its key. If there is no record, lastSent returns the argument as a blank record, and false.
-func (t *tables) lastSent(subject *sentNotice) (x *sentNotice, known bool) {
+// previousNotice returns the record of the previous notification about a subject. The argument needs only the fields
+// that make up its key. If there is no record, previousNotice returns the argument as a blank record, and false.
+func (t *tables) previousNotice(subject *sentNotice) (x *sentNotice, known bool) {
 	if x, ok := t.sentNotices.Get(subject.key()); ok {
 		return x, true
 	}

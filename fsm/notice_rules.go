@@ -16,14 +16,14 @@ import (
 // has added is sent only once the cluster follows that revision (t.Meta.Rules, t.Follows).
 
 const (
-	// quietMs is the minimum time between two usage warnings for the same subject, unless use
+	// usageWarningIntervalMs is the minimum time between two usage warnings for the same subject, unless use
 	// reaches a higher threshold.
-	quietMs = base.DayMs
+	usageWarningIntervalMs = base.DayMs
 	// minWarnedSize is the smallest area or pool that gets usage warnings. Smaller ones are full as
 	// soon as they are used.
 	minWarnedSize = 5
-	// reliefPercent is how far use must fall below the lower threshold before a warning is cleared.
-	reliefPercent = 10
+	// clearMarginPercent is how far use must fall below the lower threshold before a warning is cleared.
+	clearMarginPercent = 10
 	// recentEndMs is how long after its end a contract can still trigger a ContractOver notification.
 	recentEndMs = 30 * base.DayMs
 )
@@ -33,17 +33,17 @@ var reminderDays = []uint64{60, 30, 7, 1}
 
 // noticeCheck is the result of checking whether a subject needs a notification.
 type noticeCheck struct {
-	// sent is the record of the previous notification. If there was none, it only identifies the subject.
-	sent *sentNotice
-	// notice is the notification to send, or nil. next is the record to store with it.
-	notice *notices.Notice
-	next   *sentNotice
-	// obsolete is true if the previous notification no longer applies, so that its record is to be deleted.
-	obsolete bool
+	// previous is the record of the previous notification. If there was none, it only identifies the subject.
+	previous *sentNotice
+	// notice is the notification to send, or nil. newRecord is stored with it, to prevent a repetition.
+	notice    *notices.Notice
+	newRecord *sentNotice
+	// previousObsolete is true if the previous notification no longer applies, so that its record is to be deleted.
+	previousObsolete bool
 }
 
 // hasWork reports whether there is a notification to create, or a record to delete.
-func (check noticeCheck) hasWork() bool { return check.notice != nil || check.obsolete }
+func (check noticeCheck) hasWork() bool { return check.notice != nil || check.previousObsolete }
 
 // reminderStep returns the latest step of reminderDays that has been reached. It returns 0 if the end
 // is too far away or has passed. For example, with 20 days left the step is 30.
@@ -61,20 +61,20 @@ func reminderStep(nowMs, endMs int64) (days uint64) {
 // start again if the end has changed. subject is a record with only its identifying fields, and notice is the
 // reminder to send, still without its dates.
 func (t *tables) checkReminder(subject *sentNotice, endMs int64, notice notices.Notice) noticeCheck {
-	sent, wasSent := t.lastSent(subject)
-	check := noticeCheck{sent: sent}
+	sent, wasSent := t.previousNotice(subject)
+	check := noticeCheck{previous: sent}
 	step := reminderStep(t.Now.WallMs, endMs)
 	alreadyReminded := wasSent && sent.EndMs == endMs && sent.Step <= step
 	switch {
 	case step == 0:
-		check.obsolete = wasSent
+		check.previousObsolete = wasSent
 	case !alreadyReminded:
 		notice.EndMs = endMs
 		// A part of a day counts as a whole one.
 		daysLeft := (endMs - t.Now.WallMs + base.DayMs - 1) / base.DayMs
 		notice.Days = uint64(daysLeft) //nolint:gosec // G115: the end is in the future
 		check.notice = &notice
-		check.next = &sentNotice{
+		check.newRecord = &sentNotice{
 			Kind:   subject.Kind,
 			Name:   subject.Name,
 			Serial: subject.Serial,
@@ -115,13 +115,13 @@ func (t *tables) checkContractGrace(id string, kind notices.NoticeKind) noticeCh
 	if kind == notices.ContractOver {
 		fromMs, untilMs = endMs, endMs+recentEndMs
 	}
-	sent, wasSent := t.lastSent(&sentNotice{Kind: kind, Name: id})
-	check := noticeCheck{sent: sent, obsolete: wasSent && sent.EndMs != endMs}
+	sent, wasSent := t.previousNotice(&sentNotice{Kind: kind, Name: id})
+	check := noticeCheck{previous: sent, previousObsolete: wasSent && sent.EndMs != endMs}
 	isDue := fromMs <= t.Now.WallMs && t.Now.WallMs < untilMs
 	alreadyAnnounced := sent.EndMs == endMs
 	if isDue && !alreadyAnnounced {
 		check.notice = &notices.Notice{Kind: kind, Contract: id, Address: t.ContractContact(id), EndMs: endMs}
-		check.next = &sentNotice{Kind: kind, Name: id, EndMs: endMs}
+		check.newRecord = &sentNotice{Kind: kind, Name: id, EndMs: endMs}
 	}
 	return check
 }
@@ -150,8 +150,8 @@ func (t *tables) checkPoolExpiry(name string) noticeCheck {
 // notification. The warning is cleared once use is well below the lower threshold and a day has
 // passed, so that fluctuating use does not flood anybody.
 func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notices.Notice) noticeCheck {
-	sent, wasSent := t.lastSent(subject)
-	check := noticeCheck{sent: sent}
+	sent, wasSent := t.previousNotice(subject)
+	check := noticeCheck{previous: sent}
 	settings := t.Meta.Settings
 	var percent uint64
 	if size >= minWarnedSize {
@@ -165,7 +165,7 @@ func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notic
 		notice.Size = size
 		notice.Percent = reachedThreshold
 		check.notice = &notice
-		check.next = &sentNotice{
+		check.newRecord = &sentNotice{
 			Kind:   subject.Kind,
 			Name:   subject.Name,
 			Serial: subject.Serial,
@@ -173,9 +173,9 @@ func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notic
 			Step:   reachedThreshold,
 		}
 	case wasSent:
-		wellBelow := percent+reliefPercent <= min(settings.WarnPercent, settings.AlarmPercent)
-		dayHasPassed := t.Now.WallMs-sent.SentMs >= quietMs
-		check.obsolete = size == 0 || (wellBelow && dayHasPassed)
+		wellBelow := percent+clearMarginPercent <= min(settings.WarnPercent, settings.AlarmPercent)
+		dayHasPassed := t.Now.WallMs-sent.SentMs >= usageWarningIntervalMs
+		check.previousObsolete = size == 0 || (wellBelow && dayHasPassed)
 	}
 	return check
 }
@@ -266,11 +266,11 @@ func (t *tables) checkAreaUsage(serial uint64, area string) noticeCheck {
 // checkAreaExcess checks whether an area has more active accounts than seats (rule I5). The
 // notification goes out once, and again if the instance's limit is lowered further.
 func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
-	sent, wasSent := t.lastSent(&sentNotice{Kind: notices.AreaOver, Serial: serial, Area: area})
+	sent, wasSent := t.previousNotice(&sentNotice{Kind: notices.AreaOver, Serial: serial, Area: area})
 	instance, ok := t.InstanceTable.Get(serial)
 	counts, _ := t.AccountCounts.Get(serial)
 	if !ok || counts.Active.Get(area) <= t.Limits(instance).Get(area) || t.Meta.Rules < rules.Revision2 {
-		return noticeCheck{sent: sent, obsolete: wasSent}
+		return noticeCheck{previous: sent, previousObsolete: wasSent}
 	}
 	limit := t.Limits(instance).Get(area)
 	reportedLimit := sent.Step
@@ -278,8 +278,8 @@ func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
 		return noticeCheck{}
 	}
 	return noticeCheck{
-		notice: t.AreaNotice(notices.AreaOver, instance, area),
-		next:   &sentNotice{Kind: notices.AreaOver, Serial: serial, Area: area, Step: limit},
+		notice:    t.AreaNotice(notices.AreaOver, instance, area),
+		newRecord: &sentNotice{Kind: notices.AreaOver, Serial: serial, Area: area, Step: limit},
 	}
 }
 
@@ -287,9 +287,9 @@ func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
 // the node is reachable.
 func (t *tables) checkNodeLost(node string, sinceMs int64) noticeCheck {
 	subject := &sentNotice{Kind: notices.NodeLost, Name: node}
-	sent, wasSent := t.lastSent(subject)
+	sent, wasSent := t.previousNotice(subject)
 	reachable := sinceMs == 0
-	check := noticeCheck{sent: sent, obsolete: wasSent && reachable}
+	check := noticeCheck{previous: sent, previousObsolete: wasSent && reachable}
 	if !wasSent && !reachable {
 		check.notice = &notices.Notice{
 			Kind:    notices.NodeLost,
@@ -297,7 +297,7 @@ func (t *tables) checkNodeLost(node string, sinceMs int64) noticeCheck {
 			SinceMs: sinceMs,
 			Address: t.Meta.Settings.OperatorAddress,
 		}
-		check.next = subject
+		check.newRecord = subject
 	}
 	return check
 }
@@ -317,9 +317,9 @@ func (t *tables) checkCertificateExpiry(node string, endMs int64) noticeCheck {
 // Only pools with MailOffers send it.
 func (t *tables) checkOffer(id uint64) noticeCheck {
 	subject := &sentNotice{Kind: notices.SeatsOffered, Serial: id}
-	sent, wasSent := t.lastSent(subject)
+	sent, wasSent := t.previousNotice(subject)
 	ticket, exists := t.TicketTable.Get(id)
-	check := noticeCheck{sent: sent, obsolete: wasSent && !exists}
+	check := noticeCheck{previous: sent, previousObsolete: wasSent && !exists}
 	if !exists || wasSent || !ticket.Offered {
 		return check
 	}
@@ -336,7 +336,7 @@ func (t *tables) checkOffer(id uint64) noticeCheck {
 			Ticket:   id,
 			EndMs:    ticket.EndsMs + t.Now.PauseMs, // converts the lease clock to the wall clock
 		}
-		check.next = subject
+		check.newRecord = subject
 	}
 	return check
 }

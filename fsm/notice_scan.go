@@ -25,8 +25,8 @@ const scanBatch = 1000
 // The zero value is ready to use. It is not safe for concurrent use.
 type NoticeScan struct {
 	// Each field is the key at which the last batch of a table ended.
-	contract, pool, shortage, sentKey string
-	instance, token                   uint64
+	lastContract, lastPool, lastShortage, lastSentNotice string
+	lastInstance, lastToken                              uint64
 }
 
 // Next scans the next batch of rows at wall time nowMs. It returns a command with the subjects that
@@ -34,31 +34,31 @@ type NoticeScan struct {
 func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 	t := v.tablesAtTime(nowMs)
 	found := new(fsmpb.PostNotices)
-	scan.contract = walkBatch(t.ContractTable, scan.contract, func(id string, _ *contracts.Contract) {
+	scan.lastContract = walkBatch(t.ContractTable, scan.lastContract, func(id string, _ *contracts.Contract) {
 		t.collectContract(found, id)
 	})
 	var servers []string
-	scan.pool = walkBatch(t.PoolTable, scan.pool, func(name string, p *seats.Pool) {
+	scan.lastPool = walkBatch(t.PoolTable, scan.lastPool, func(name string, p *seats.Pool) {
 		if p.Monitoring != nil { // the pool monitors another license server
 			servers = append(servers, p.Monitoring.Server)
 		}
 		t.collectPool(found, name, p)
 	})
-	scan.shortage = walkBatch(t.ShortageTable, scan.shortage, func(_ string, s *seats.ProductShortage) {
+	scan.lastShortage = walkBatch(t.ShortageTable, scan.lastShortage, func(_ string, s *seats.ProductShortage) {
 		t.collectShortage(found, s)
 	})
 	for _, server := range lists.SortedSet(servers) {
-		t.addServerIfDue(found, server)
+		t.collectServer(found, server)
 	}
-	scan.instance = walkBatch(t.InstanceTable, scan.instance, func(serial uint64, i *accounts.Instance) {
+	scan.lastInstance = walkBatch(t.InstanceTable, scan.lastInstance, func(serial uint64, i *accounts.Instance) {
 		t.collectAreas(found, serial, i)
 	})
-	scan.token = walkBatch(t.TokenTable, scan.token, func(id uint64, _ *tokens.Token) {
+	scan.lastToken = walkBatch(t.TokenTable, scan.lastToken, func(id uint64, _ *tokens.Token) {
 		if t.checkTokenExpiry(id).hasWork() {
 			found.Tokens = append(found.Tokens, id)
 		}
 	})
-	scan.sentKey = walkBatch(t.sentNotices, scan.sentKey, func(_ string, sent *sentNotice) {
+	scan.lastSentNotice = walkBatch(t.sentNotices, scan.lastSentNotice, func(_ string, sent *sentNotice) {
 		t.collectDeletedSubject(found, sent)
 	})
 	// Unnotified has the license requests whose answer still needs a notification.
@@ -141,7 +141,7 @@ func (t *tables) collectDeletedSubject(found *fsmpb.PostNotices, sent *sentNotic
 		}
 	case notices.ServerDown, notices.LicensesExpire:
 		if lists.First(t.PoolsOfServer(sent.Name)) == nil {
-			t.addServerIfDue(found, sent.Name)
+			t.collectServer(found, sent.Name)
 		}
 	case notices.TokenExpires:
 		if _, ok := t.TokenTable.Get(sent.Serial); !ok {

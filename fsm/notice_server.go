@@ -16,17 +16,14 @@ import (
 // pool whose Monitoring field is set. A server can have hundreds of features, so it gets one notification for all of
 // them (rule O9).
 //
-// A check changes nothing, but returns a noticeCheck that says what to do:
-//
-//   - If notice is set: send it, and store the field next as a record that prevents a repetition.
-//   - If obsolete is true: delete the record of the previous notification, which is in the field sent.
-//   - Otherwise: nothing.
+// A check changes nothing, but returns a noticeCheck with any notification to send. Each sent notification leaves a
+// record (a sentNotice), which prevents a repetition until a later check finds it obsolete.
 
-// outageQuietMs is the least time between two notifications about a server that keeps going down.
-const outageQuietMs = base.HourMs
+// outageNoticeIntervalMs is the least time between two notifications about a server that keeps going down.
+const outageNoticeIntervalMs = base.HourMs
 
-// addServerIfDue adds a monitored server to found if one of its checks has work to do.
-func (t *tables) addServerIfDue(found *fsmpb.PostNotices, server string) {
+// collectServer adds a monitored server to found if one of its checks has work to do.
+func (t *tables) collectServer(found *fsmpb.PostNotices, server string) {
 	if slices.ContainsFunc(t.checkServer(server), noticeCheck.hasWork) {
 		found.Servers = append(found.Servers, server)
 	}
@@ -53,14 +50,14 @@ func (t *tables) serverNotice(kind notices.NoticeKind, pools []*seats.Pool) noti
 
 // checkServerDown checks whether all pools of a server are stale, which means that no recent status has arrived.
 func (t *tables) checkServerDown(server string, pools []*seats.Pool) noticeCheck {
-	sent, wasSent := t.lastSent(&sentNotice{Kind: notices.ServerDown, Name: server})
-	if wasSent && t.Now.WallMs-sent.SentMs < outageQuietMs {
+	sent, wasSent := t.previousNotice(&sentNotice{Kind: notices.ServerDown, Name: server})
+	if wasSent && t.Now.WallMs-sent.SentMs < outageNoticeIntervalMs {
 		return noticeCheck{}
 	}
 	hasRecentStatus := func(p *seats.Pool) bool { return !p.Monitoring.Stale }
 	if len(pools) == 0 || slices.ContainsFunc(pools, hasRecentStatus) {
 		// The server is up, or is no longer monitored, so any reported outage is over.
-		return noticeCheck{sent: sent, obsolete: wasSent}
+		return noticeCheck{previous: sent, previousObsolete: wasSent}
 	}
 	notice := t.serverNotice(notices.ServerDown, pools)
 	notice.SinceMs = t.serverLastSeenMs(pools)
@@ -69,7 +66,7 @@ func (t *tables) checkServerDown(server string, pools []*seats.Pool) noticeCheck
 	if alreadyReported := wasSent && sent.Step == outageID; alreadyReported {
 		return noticeCheck{}
 	}
-	return noticeCheck{notice: &notice, next: &sentNotice{Kind: notices.ServerDown, Name: server, Step: outageID}}
+	return noticeCheck{notice: &notice, newRecord: &sentNotice{Kind: notices.ServerDown, Name: server, Step: outageID}}
 }
 
 // serverLastSeenMs returns the time of the latest status of any of a server's pools.
@@ -115,7 +112,7 @@ func (t *tables) appendReminderCleanup(checks []noticeCheck, server string) []no
 	// The keys of the records begin with "KIND\x00SERVER\x00".
 	prefix := store.NameKey(string(notices.LicensesExpire), store.NameKey(server, ""))
 	for sent := range store.RowsUnder(t.sentNotices, prefix) {
-		checks = append(checks, noticeCheck{sent: sent, obsolete: sent.EndMs <= t.Now.WallMs})
+		checks = append(checks, noticeCheck{previous: sent, previousObsolete: sent.EndMs <= t.Now.WallMs})
 	}
 	return checks
 }

@@ -65,8 +65,8 @@ func (s *State) placeOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) *fsmpb.Refu
 	return pooling.Settle(s.seats())
 }
 
-// followContracts updates the pools for any marks that the current command has left.
-func (s *State) followContracts() {
+// resizeFollowingPools updates the pools for any marks that the current command has left.
+func (s *State) resizeFollowingPools() {
 	if len(s.seats().FollowMarks) > 0 {
 		// Settle fails only if an order can't have its pool. placeOrder has settled any new order, so a failure here
 		// concerns an earlier one, and must not fail this command. The health checks show what is missing.
@@ -74,9 +74,9 @@ func (s *State) followContracts() {
 	}
 }
 
-// startFollowing makes the existing pools of hosted customers follow their contracts. It runs when the cluster adopts
-// the rules that allow this. Under the older rules, each order enlarged a pool once.
-func (s *State) startFollowing() {
+// makeHostedPoolsFollow makes the existing pools of hosted customers follow their contracts. It runs when the cluster
+// adopts the rules that allow this. Under the older rules, each order enlarged a pool once.
+func (s *State) makeHostedPoolsFollow() {
 	for _, customer := range s.CustomerTable.Rows.Keys() {
 		pooling.StartFollowing(s.seats(), customer)
 	}

@@ -19,9 +19,9 @@ import (
 
 // Limits for blocked names. Each spelling of a name counts.
 const (
-	// maxBlocks limits the blocks that apply to the whole cluster.
-	maxBlocks = 100_000
-	// CustomerBlocks limits the blocks of each customer.
+	// maxClusterBlocks limits the blocks that apply to the whole cluster.
+	maxClusterBlocks = 100_000
+	// MaxCustomerBlocks limits the blocks of each customer.
 	CustomerBlocks = 2000
 	// maxSpellings bounds the other spellings in one BlockPerson.
 	maxSpellings = 16
@@ -45,13 +45,13 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 		return nil, refusals.New(refusals.PersonBlocked, "user", sender)
 	}
 	pass := &blockPass{State: s, customer: cmd.Customer, result: new(fsmpb.BlockChanged)}
-	pass.names = seats.NormalList(append([]string{cmd.User}, cmd.Users...))
+	pass.spellings = seats.NormalList(append([]string{cmd.User}, cmd.Users...))
 	user := plain.Lower(cmd.User)
 	var refusal *fsmpb.Refusal
 	if cmd.Lift {
-		refusal = pass.lift(user)
+		refusal = pass.liftBlock(user)
 	} else {
-		refusal = pass.add(user)
+		refusal = pass.addBlock(user)
 	}
 	if refusal != nil {
 		return nil, refusal
@@ -59,13 +59,13 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 	return &fsmpb.Outcome_Block{Block: pass.result}, nil
 }
 
-// key returns the key in BlockTable for one spelling of the name.
-func (b *blockPass) key(name string) string {
+// blockKey returns the key in BlockTable for one spelling of the name.
+func (b *blockPass) blockKey(name string) string {
 	return accounts.BlockKey(b.customer, accounts.NameHash(name))
 }
 
-// add stores a block and enforces it. The checks need the stored block, so a refusal rolls the tables back.
-func (b *blockPass) add(user string) *fsmpb.Refusal {
+// addBlock stores a block and enforces it. The checks need the stored block, so a refusal rolls the tables back.
+func (b *blockPass) addBlock(user string) *fsmpb.Refusal {
 	before := b.View() // an immutable copy of the tables
 	b.storeBlockRecords(user)
 	refusal := b.checkAddedBlock(user)
@@ -84,11 +84,11 @@ func (b *blockPass) add(user string) *fsmpb.Refusal {
 // time of that block, and a block by an operator remains one.
 func (b *blockPass) storeBlockRecords(user string) {
 	record := &fsmpb.BlockRecord{Customer: b.customer, SinceMs: b.Now.WallMs}
-	if old, ok := b.BlockTable.Get(b.key(user)); ok {
+	if old, ok := b.BlockTable.Get(b.blockKey(user)); ok {
 		record = old.BlockRecord
 		b.result.Already = true
 	}
-	for _, name := range b.names {
+	for _, name := range b.spellings {
 		next := store.Clone(record)
 		next.User = user
 		next.Hash = accounts.NameHash(name)
@@ -108,7 +108,7 @@ func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 	if blocksSender || blocksSendersToken {
 		return refusals.New(refusals.BlockOfSelf, "user", user)
 	}
-	limit := maxBlocks
+	limit := maxClusterBlocks
 	if b.customer != "" {
 		limit = CustomerBlocks
 	}
@@ -121,9 +121,9 @@ func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 	return nil
 }
 
-// lift deletes a block. The person's accounts stay blocked, because the directory may have disabled them since.
-func (b *blockPass) lift(user string) *fsmpb.Refusal {
-	old, ok := b.BlockTable.Get(b.key(user))
+// liftBlock deletes a block. The person's accounts stay blocked, because the directory may have disabled them since.
+func (b *blockPass) liftBlock(user string) *fsmpb.Refusal {
+	old, ok := b.BlockTable.Get(b.blockKey(user))
 	// A customer can't lift an operator's block, and gets the same answer as if there were no block.
 	needsOperator := ok && old.ByOperator && !b.contracts().SentByOperator()
 	if !ok || needsOperator {
@@ -132,17 +132,17 @@ func (b *blockPass) lift(user string) *fsmpb.Refusal {
 	// The result must list the instances in which the person's accounts stay blocked. blockAccounts makes that list,
 	// and blocks nothing new, because the block has been in force until now.
 	b.blockAccounts()
-	for _, name := range b.names {
-		b.BlockTable.Delete(&b.Checksum, b.key(name))
+	for _, name := range b.spellings {
+		b.BlockTable.Delete(&b.Checksum, b.blockKey(name))
 	}
 	b.result.StillBlocked = b.BlockedAt(b.customer, user) // by another block, such as a cluster-wide one
 	return nil
 }
 
-// keepBlocks runs on a restored backup, and copies the blocks from present, the state just before the restore.
+// carryOverBlocks runs on a restored backup, and copies the blocks from present, the state just before the restore.
 // sameHistory is true if the backup is an earlier version of that state. The backup's own blocks are then deleted,
 // because any that present lacks have been lifted since.
-func (s *State) keepBlocks(present *View, sameHistory bool) {
+func (s *State) carryOverBlocks(present *View, sameHistory bool) {
 	if sameHistory {
 		everyBlock := func(*accounts.Block) bool { return true }
 		store.DeleteRows(&s.Checksum, s.BlockTable, everyBlock)
@@ -161,7 +161,7 @@ func (s *State) enforceBlocks() {
 	}
 	if s.Follows(rules.LeaversLoseReservations) {
 		// Update the pools that follow their contracts, and then offer the freed seats.
-		s.followContracts()
+		s.resizeFollowingPools()
 		s.seats().ServeQueues()
 	}
 }

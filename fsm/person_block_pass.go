@@ -20,21 +20,21 @@ import (
 // jdoe@example.com. The pass runs after the blocks have been stored.
 type blockPass struct {
 	*State
-	// names holds the spellings of the person's name, and customer is the owner of the block. Without names, the
+	// spellings holds the spellings of the person's name, and customer is the owner of the block. Without names, the
 	// pass enforces all blocks.
-	names    []string
-	customer string
-	result   *fsmpb.BlockChanged
+	spellings []string
+	customer  string
+	result    *fsmpb.BlockChanged
 }
 
-func (b *blockPass) enforcesAllBlocks() bool { return b.names == nil }
+func (b *blockPass) enforcesAllBlocks() bool { return b.spellings == nil }
 
-// enforces reports whether a block is one of those that the pass is about.
-func (b *blockPass) enforces(block *accounts.Block) bool {
+// includesBlock reports whether a block is one of those that the pass is about.
+func (b *blockPass) includesBlock(block *accounts.Block) bool {
 	if b.enforcesAllBlocks() {
 		return true
 	}
-	return block.Customer == b.customer && slices.Contains(b.names, block.User)
+	return block.Customer == b.customer && slices.Contains(b.spellings, block.User)
 }
 
 // mayCover compares only logins, the part of a name before any "@". If it returns false, none of the pass's blocks
@@ -42,17 +42,17 @@ func (b *blockPass) enforces(block *accounts.Block) bool {
 func (b *blockPass) mayCover(user string) bool {
 	login := seats.LoginOf(plain.Lower(user))
 	sameLogin := func(name string) bool { return seats.LoginOf(name) == login }
-	return b.enforcesAllBlocks() || slices.ContainsFunc(b.names, sameLogin)
+	return b.enforcesAllBlocks() || slices.ContainsFunc(b.spellings, sameLogin)
 }
 
 // covers reports whether one of the pass's blocks applies to a user of a customer.
 func (b *blockPass) covers(customer, loginDomain, user string) bool {
 	return user != "" && b.mayCover(user) &&
-		slices.ContainsFunc(b.BlocksOn(customer, loginDomain, accounts.NameHash(user)), b.enforces)
+		slices.ContainsFunc(b.BlocksOn(customer, loginDomain, accounts.NameHash(user)), b.includesBlock)
 }
 
-// coversIn reports whether one of the pass's blocks applies to a user of a pool.
-func (b *blockPass) coversIn(p *seats.Pool, user string) bool {
+// coversPoolUser reports whether one of the pass's blocks applies to a user of a pool.
+func (b *blockPass) coversPoolUser(p *seats.Pool, user string) bool {
 	return b.covers(b.CustomerOf(p.Contract), p.LoginDomain, user)
 }
 
@@ -67,7 +67,7 @@ func addIfRoom[T comparable](list *[]T, x T) {
 func (b *blockPass) enforce() {
 	for _, p := range b.View().ForCustomer(b.customer).PoolDefinitions() {
 		b.dropTicketsIn(p)
-		isBlocked := func(user string) bool { return b.coversIn(p, user) }
+		isBlocked := func(user string) bool { return b.coversPoolUser(p, user) }
 		if freed := b.freeReservations(p, isBlocked); freed {
 			addIfRoom(&b.result.Unreserved, p.Name)
 		}
@@ -78,7 +78,7 @@ func (b *blockPass) enforce() {
 
 // dropTicketsIn removes the blocked users' tickets from a pool's queue.
 func (b *blockPass) dropTicketsIn(p *seats.Pool) {
-	ofBlockedUser := func(t *seats.Ticket) bool { return b.coversIn(p, t.Ask.User) }
+	ofBlockedUser := func(t *seats.Ticket) bool { return b.coversPoolUser(p, t.Ask.User) }
 	if !slices.ContainsFunc(b.PoolTickets(p, math.MaxInt), ofBlockedUser) {
 		return
 	}
@@ -93,7 +93,7 @@ func (b *blockPass) endLeases() {
 	// Scan all leases. The index by user is no help, because the login jdoe matches jdoe@ at any domain.
 	filter := seats.LeaseFilter{Named: b.mayCover, Limit: math.MaxInt}
 	for _, status := range b.View().ForCustomer(b.customer).Leases(filter) {
-		if l, ok := b.LeaseTable.Get(status.Lease.Id); ok && b.coversIn(b.PoolByID(l.PoolID), l.User) {
+		if l, ok := b.LeaseTable.Get(status.Lease.Id); ok && b.coversPoolUser(b.PoolByID(l.PoolID), l.User) {
 			b.endLease(l)
 		}
 	}
@@ -151,8 +151,8 @@ func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool
 // blockAccounts blocks the accounts that the pass covers, and lists their instances in the result.
 func (b *blockPass) blockAccounts() {
 	for _, i := range b.View().ForCustomer(b.customer).ListedInstances() {
-		for _, a := range b.candidates(i.Serial) {
-			if isCovered := b.BlockedAs(i, a, b.enforces) != ""; isCovered {
+		for _, a := range b.candidateAccounts(i.Serial) {
+			if isCovered := b.BlockedNameHash(i, a, b.includesBlock) != ""; isCovered {
 				b.accounts().ApplyBlock(i, a)
 				addIfRoom(&b.result.Instances, i.Serial)
 			}
@@ -160,13 +160,13 @@ func (b *blockPass) blockAccounts() {
 	}
 }
 
-// candidates returns the accounts of an instance that the pass may cover, each once: those whose name begins with
-// the person's login, and those with the person's e-mail address.
-func (b *blockPass) candidates(serial uint64) (list []*accounts.Account) {
+// candidateAccounts returns the accounts of an instance that the pass may cover, each once: those whose name begins
+// with the person's login, and those with the person's e-mail address.
+func (b *blockPass) candidateAccounts(serial uint64) (list []*accounts.Account) {
 	if b.enforcesAllBlocks() {
 		return slices.Collect(b.InstanceAccounts(serial))
 	}
-	for _, name := range b.names {
+	for _, name := range b.spellings {
 		list = slices.AppendSeq(list, store.RowsUnder(b.AccountTable, accounts.AccountKey(serial, seats.LoginOf(name))))
 		const skipNone = 0
 		list = slices.AppendSeq(list, b.FindAccounts(serial, accounts.WithEmail, name, skipNone))

@@ -58,9 +58,10 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 			"leases", uint64(len(leases)), "tickets", uint64(len(tickets)))
 	}
 	pass.run()
-	s.keepForgotten(person)
-	s.base().BeginErasure(noRowsSearched)
-	result := &fsmpb.PersonForgotten{Records: uint64(len(pass.found)), Row: person.Row, Customer: pass.onlyCustomer}
+	s.storeForgottenPerson(person)
+	s.base().RunErasureAfterRow(noRowsSearched)
+	records := uint64(len(pass.matchedRecords))
+	result := &fsmpb.PersonForgotten{Records: records, Row: person.Row, Customer: pass.onlyCustomer}
 	return &fsmpb.Outcome_Forgotten{Forgotten: result}, nil
 }
 
@@ -106,9 +107,9 @@ func (s *State) usedForgettingQuota(customer string) (used int) {
 	return used
 }
 
-// keepForgotten stores the record of a forgotten person. Each customer has a limit on such records, and the operators
-// share another. Above the limit, the requester's oldest records are deleted.
-func (s *State) keepForgotten(person *trail.Forgotten) {
+// storeForgottenPerson stores the record of a forgotten person. Each customer has a limit on such records, and the
+// operators share another. Above the limit, the requester's oldest records are deleted.
+func (s *State) storeForgottenPerson(person *trail.Forgotten) {
 	s.ForgottenTable.Set(&s.Checksum, person.Row, person)
 	byCustomer := person.RequestedBy() != ""
 	if !byCustomer && s.ForgottenTable.Len() <= maxForgotten {
@@ -130,17 +131,17 @@ func (s *State) keepForgotten(person *trail.Forgotten) {
 	}
 }
 
-// forgetAgain erases from a restored backup the people who were forgotten after the backup's last
+// repeatErasures erases from a restored backup the people who were forgotten after the backup's last
 // row. s is the backup, and present is the state that it replaces.
-func (s *State) forgetAgain(present *View, backupRow uint64) {
+func (s *State) repeatErasures(present *View, backupRow uint64) {
 	store.ReplaceRows(&s.Checksum, s.ForgottenTable, present.ForgottenTable)
 	store.ReplaceRows(&s.Checksum, s.BackupTable, present.BackupTable)
 	pass := &erasurePass{State: s, eraser: s.Eraser(backupRow)}
-	anybodyForgottenSince := pass.eraser.LastRow != 0
+	anybodyForgottenSince := pass.eraser.LastForgettingRow != 0
 	if anybodyForgottenSince {
 		pass.endSeats()
 		pass.run()
-		s.base().BeginErasure(noRowsSearched)
+		s.base().RunErasureAfterRow(noRowsSearched)
 	}
 }
 

@@ -49,9 +49,19 @@ func goldenPrivacy() []goldenEntry {
 			},
 		},
 		{"create_token", 0, auditorBody("zoe", 0)},
-		{"limit_token", 0, &fsmpb.Body{Kind: &fsmpb.Body_LimitToken{LimitToken: &fsmpb.LimitToken{Token: 4, MaxLeases: new(uint64)}}}},
+		{
+			"limit_token",
+			0,
+			&fsmpb.Body{Kind: &fsmpb.Body_LimitToken{LimitToken: &fsmpb.LimitToken{Token: 4, MaxLeases: new(uint64)}}},
+		},
 		{"revoke_token", 0, &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: 4}}}},
-		{"note_access", 0, &fsmpb.Body{Kind: &fsmpb.Body_NoteAccess{NoteAccess: &fsmpb.NoteAccess{What: trail.AccessBackup, Of: "lyon"}}}},
+		{
+			"note_access",
+			0,
+			&fsmpb.Body{
+				Kind: &fsmpb.Body_NoteAccess{NoteAccess: &fsmpb.NoteAccess{What: trail.AccessBackup, Of: "lyon"}},
+			},
+		},
 		{
 			"put_webhook", 0, &fsmpb.Body{
 				Kind: &fsmpb.Body_PutWebhook{
@@ -129,7 +139,13 @@ func TestFreeTextsOfAPool(t *testing.T) {
 			continue
 		}
 		taken := func(text string) bool {
-			p := &fsmpb.Pool{Name: "lab", Contract: "acme", Size: 1, Shared: true, Products: []*fsmpb.PoolProduct{{Name: "a"}}}
+			p := &fsmpb.Pool{
+				Name:     "lab",
+				Contract: "acme",
+				Size:     1,
+				Shared:   true,
+				Products: []*fsmpb.PoolProduct{{Name: "a"}},
+			}
 			if f.IsList() {
 				p.ProtoReflect().Mutable(f).List().Append(protoreflect.ValueOfString(text))
 			} else {
@@ -229,8 +245,10 @@ func TestErasingLateGivesTheSameRows(t *testing.T) {
 		r.FinishErasure()
 	}
 	early, _ := r.State.WriteTable.Get(row)
-	if late := r.State.Eraser(0).EraseRow(original); !early.Erased() || !bytes.Equal(late.Text, early.Text) {
-		t.Errorf("%q instead of %q", late.Text, early.Text)
+	if late := r.State.Eraser(0).
+		EraseRow(original); !early.Erased() ||
+		!bytes.Equal(late.BodyAndOutcome, early.BodyAndOutcome) {
+		t.Errorf("%q instead of %q", late.BodyAndOutcome, early.BodyAndOutcome)
 	}
 	CheckRestored(t, r.State)
 }

@@ -17,9 +17,9 @@ import (
 // customer to another. It is not safe for concurrent use.
 type Owners struct {
 	tables *tables
-	// pools has the successive owners of each pool name. lastRow is the last audit row about the name.
-	pools   map[string][]poolOwner
-	lastRow map[string]uint64
+	// pools has the successive owners of each pool name. lastRowOfPool has the last audit row about the name.
+	pools         map[string][]poolOwner
+	lastRowOfPool map[string]uint64
 	// instances has the owner of each serial number.
 	instances map[uint64]string
 	// restoreRow is the audit row of the last restore.
@@ -28,14 +28,14 @@ type Owners struct {
 
 // poolOwner says that a customer owned a pool name from an audit row on.
 type poolOwner struct {
-	from     uint64
+	fromRow  uint64
 	customer string
 }
 
 // NewOwners returns empty Owners. Call SetView, then AddRow for each audit row, and then Finish. Repeat these calls to
 // catch up with a later view.
 func NewOwners() *Owners {
-	return &Owners{pools: map[string][]poolOwner{}, lastRow: map[string]uint64{}, instances: map[uint64]string{}}
+	return &Owners{pools: map[string][]poolOwner{}, lastRowOfPool: map[string]uint64{}, instances: map[uint64]string{}}
 }
 
 // SetView sets the view whose audit rows AddRow gets next.
@@ -57,7 +57,7 @@ func (x *Owners) AddRow(row *trail.Write) {
 	if i := outcome.GetInstance().GetInstance(); i != nil {
 		x.instances[i.Serial] = x.contractOwner(i.Contract)
 	}
-	for _, item := range withItems(outcome) { // the outcome itself and, for a batch, those of its commands
+	for _, item := range outcomeAndBulkItems(outcome) { // the outcome itself and, for a batch, those of its commands
 		x.addAutomaticPools(row, item)
 		x.addPool(row, item)
 	}
@@ -69,7 +69,7 @@ func (x *Owners) addAutomaticPools(row *trail.Write, outcome *fsmpb.Outcome) {
 		// The list also has pools that licet has only changed. Their records lack the id, or have a former size.
 		if created := record.Id != 0 && record.FormerSize == 0; created {
 			x.noteOwner(record.Pool.GetName(), x.contractOwner(record.Pool.GetContract()), row.Seq)
-			x.lastRow[record.Pool.GetName()] = row.Seq
+			x.lastRowOfPool[record.Pool.GetName()] = row.Seq
 		}
 	}
 }
@@ -93,7 +93,7 @@ func (x *Owners) addPool(row *trail.Write, outcome *fsmpb.Outcome) {
 		x.noteEarlierOwner(name, customer)
 	}
 	x.noteOwner(name, customer, row.Seq)
-	x.lastRow[name] = row.Seq
+	x.lastRowOfPool[name] = row.Seq
 }
 
 // noteEarlierOwner is called when a customer turns out to own a pool already. If the rows so far can't have shown how
@@ -103,7 +103,7 @@ func (x *Owners) noteEarlierOwner(pool, customer string) {
 	case len(x.pools[pool]) == 0:
 		// No row has mentioned the pool, so the customer has owned it from the start.
 		x.noteOwner(pool, customer, 0)
-	case x.restoreRow > x.lastRow[pool]:
+	case x.restoreRow > x.lastRowOfPool[pool]:
 		// A backup was restored after the last row about the pool, and may have brought back a former owner.
 		x.noteOwner(pool, customer, x.restoreRow)
 	}
@@ -122,7 +122,7 @@ func (x *Owners) Finish() {
 		customer := x.tables.CustomerOfPool(name)
 		x.noteEarlierOwner(name, customer)
 		// If no row explains how the present owner got the pool, they own it from after the last row about it.
-		x.noteOwner(name, customer, x.lastRow[name]+1)
+		x.noteOwner(name, customer, x.lastRowOfPool[name]+1)
 	}
 	for _, i := range x.tables.InstanceTable.Rows.Values() {
 		x.instances[i.Serial] = x.contractOwner(i.Contract)
@@ -142,7 +142,7 @@ func (x *Owners) poolOwnerAt(name string, row uint64) (customer string) {
 		return x.tables.CustomerOfPool(name)
 	}
 	for _, o := range x.pools[name] {
-		if o.from <= row {
+		if o.fromRow <= row {
 			customer = o.customer
 		}
 	}
@@ -153,7 +153,7 @@ func (x *Owners) poolOwnerAt(name string, row uint64) (customer string) {
 // where a name was found: in the records of a customer, a contract, an instance or some pools.
 func (x *Owners) locationOwner(location *trail.Location) string {
 	switch {
-	case !location.Known():
+	case !location.IdentifiesOwner():
 		return ""
 	case location.Customer != "":
 		return location.Customer
@@ -182,8 +182,8 @@ func (t *tables) resolveLocation(location trail.Location) *trail.Location {
 	return &location
 }
 
-// locationOfToken returns a token's location. A token that names no customer still belongs to one if it gives access only
-// to their pools or their instance.
+// locationOfToken returns a token's location. A token that names no customer still belongs to one if it gives access
+// only to their pools or their instance.
 func (t *tables) locationOfToken(x *tokens.Token) *trail.Location {
 	return t.resolveLocation(trail.Location{Customer: x.Scope.Customer, Serial: x.Scope.Instance, Pools: x.Scope.Pools})
 }
@@ -225,9 +225,9 @@ func (x *Owners) poolTenures(customer string) (tenures []*fsmpb.Tenure) {
 		var nextOwnerRow uint64 // 0 for the latest owner, whose tenure has no end
 		for _, owner := range slices.Backward(x.pools[name]) {
 			if owner.customer == customer {
-				tenures = append(tenures, &fsmpb.Tenure{Pool: name, From: owner.from, Before: nextOwnerRow})
+				tenures = append(tenures, &fsmpb.Tenure{Pool: name, From: owner.fromRow, Before: nextOwnerRow})
 			}
-			nextOwnerRow = owner.from
+			nextOwnerRow = owner.fromRow
 		}
 	}
 	return tenures

@@ -26,18 +26,17 @@ type erasurePass struct {
 	location *trail.Location
 	// onlyCustomer, if set, is the customer to whom all the names belong.
 	onlyCustomer string
-	// found holds copies of the records that contained a name. To show a person's data, licet runs the pass on a copy
-	// of the state and returns these records.
-	found []proto.Message
+	// matchedRecords holds copies of the records that contained a name. To show a person's data, licet runs the pass on
+	// a copy of the state and returns these records.
+	matchedRecords []proto.Message
 }
 
 // isForgotten reports whether a name in the current record is one of those to erase.
 func (f *erasurePass) isForgotten(name string) bool {
-	return f.eraser.ForgottenAt(name, f.location) != 0 // 0 means never
+	return f.eraser.RowThatForgot(name, f.location) != 0 // 0 means never
 }
 
-// enterPool sets the pool to which the next records belong.
-func (f *erasurePass) enterPool(pool uint64) {
+func (f *erasurePass) setLocationToPool(pool uint64) {
 	f.location = f.resolveLocation(trail.Location{Contract: f.PoolByID(pool).Contract})
 }
 
@@ -54,9 +53,9 @@ func (f *erasurePass) affectedPools() []*seats.Pool {
 	return f.PoolTable.Rows.Values()
 }
 
-// erase searches a record for the names. If it finds one, it adds the record to f.found, and calls onFound with a copy
-// in which placeholders replace the names. erase itself changes no table: onFound either stores the copy, or deletes
-// the row or the field. To search only some fields of a row, callers pass a record with just those fields.
+// erase searches a record for the names. If it finds one, it adds the record to f.matchedRecords, and calls onFound
+// with a copy in which placeholders replace the names. erase itself changes no table: onFound either stores the copy,
+// or deletes the row or the field. To search only some fields of a row, callers pass a record with just those fields.
 func erase[M proto.Message](f *erasurePass, record M, onFound func(M)) {
 	if f.belongsToOtherCustomer() {
 		return
@@ -64,7 +63,7 @@ func erase[M proto.Message](f *erasurePass, record M, onFound func(M)) {
 	erased := store.Clone(record)
 	changed := f.eraser.EraseMessage(erased, f.location)
 	if changed {
-		f.found = append(f.found, store.Clone(record))
+		f.matchedRecords = append(f.matchedRecords, store.Clone(record))
 		onFound(erased)
 	}
 }
@@ -72,11 +71,11 @@ func erase[M proto.Message](f *erasurePass, record M, onFound func(M)) {
 // heldSeats returns the leases and tickets of the people to forget.
 func (f *erasurePass) heldSeats() (leases []*seats.Lease, tickets []*seats.Ticket) {
 	leases = slices.DeleteFunc(f.LeaseTable.Rows.Values(), func(l *seats.Lease) bool {
-		f.enterPool(l.PoolID)
+		f.setLocationToPool(l.PoolID)
 		return !f.isForgotten(l.User)
 	})
 	tickets = slices.DeleteFunc(f.TicketTable.Rows.Values(), func(t *seats.Ticket) bool {
-		f.enterPool(t.PoolID)
+		f.setLocationToPool(t.PoolID)
 		return !f.isForgotten(t.Ask.User)
 	})
 	return leases, tickets
@@ -88,12 +87,12 @@ func (f *erasurePass) endSeats() {
 	for _, old := range tickets {
 		// Look the ticket up again: dropping an earlier ticket may have given it an offer.
 		if t, ok := f.TicketTable.Get(old.ID); ok {
-			f.found = append(f.found, store.Clone(f.TicketStatus(t).Ticket))
+			f.matchedRecords = append(f.matchedRecords, store.Clone(f.TicketStatus(t).Ticket))
 			f.seats().DropTicket(f.PoolByID(t.PoolID), t, seats.CauseRevoked)
 		}
 	}
 	for _, l := range leases {
-		f.found = append(f.found, store.Clone(l.Record(new(fsmpb.LeaseRecord))))
+		f.matchedRecords = append(f.matchedRecords, store.Clone(l.Record(new(fsmpb.LeaseRecord))))
 		// End the lease as checked in. With any other cause, its seats could stay counted in a lease that still has the
 		// name.
 		f.seats().EndLease(l, seats.CauseReturned)
@@ -101,7 +100,7 @@ func (f *erasurePass) endSeats() {
 }
 
 // run erases the names from all tables except the audit trail. Don't reorder the steps: eraseInAccountProfile builds
-// ids from len(f.found), and every build must arrive at the same state.
+// ids from len(f.matchedRecords), and every build must arrive at the same state.
 func (f *erasurePass) run() {
 	f.eraseInAccounts()
 	f.eraseInStagedLists()
@@ -145,7 +144,6 @@ func (f *erasurePass) eraseInInstances() {
 	}
 }
 
-// eraseInRequests erases the names from license requests.
 func (f *erasurePass) eraseInRequests() {
 	for _, x := range f.RequestTable.Rows.Values() {
 		f.location = f.resolveLocation(trail.Location{Contract: x.Contract})
@@ -155,7 +153,6 @@ func (f *erasurePass) eraseInRequests() {
 	}
 }
 
-// eraseInBackups erases the names from the records of backups.
 func (f *erasurePass) eraseInBackups() {
 	f.location = new(trail.Location)
 	for _, x := range f.BackupTable.Rows.Values() {
@@ -174,7 +171,7 @@ func (f *erasurePass) eraseInAccounts() {
 			continue
 		case f.isForgotten(account.Name):
 			f.deleteForgottenAccount(account)
-		case account.Profile != nil || account.FixedID != "":
+		case account.Profile != nil || account.FixedDirectoryID != "":
 			f.eraseInAccountProfile(account)
 		}
 	}
@@ -182,24 +179,24 @@ func (f *erasurePass) eraseInAccounts() {
 
 // deleteForgottenAccount deletes the account of one of the people, and frees its license.
 func (f *erasurePass) deleteForgottenAccount(account *accounts.Account) {
-	f.found = append(f.found, store.Clone(account.Proto()))
+	f.matchedRecords = append(f.matchedRecords, store.Clone(account.Proto()))
 	f.accounts().DropAccount(account)
 	if i, ok := f.InstanceTable.Get(account.Serial); ok {
 		f.accounts().SubtractAccountCounts(i, accounts.CountsOf(account))
-		f.accounts().EndEpisode(i, account.Area) // a free license ends any series of denials
+		f.accounts().EndEpisodeIfLicenseFree(i, account.Area) // a free license ends any series of denials
 	}
 }
 
-// eraseInAccountProfile erases the names from the profile of somebody else's account, and from its FixedID. Only a
-// renamed account has a FixedID, which encodes its former name.
+// eraseInAccountProfile erases the names from the profile of somebody else's account, and from its FixedDirectoryID.
+// Only a renamed account has a FixedDirectoryID, which encodes its former name.
 func (f *erasurePass) eraseInAccountProfile(account *accounts.Account) {
 	erase(f, account.Proto(), func(r *fsmpb.AccountRecord) {
 		next := store.Edit(account)
 		next.Profile = r.Profile
-		if r.Id != account.FixedID {
+		if r.Id != account.FixedDirectoryID {
 			// The former name is one of those to erase. Make up a unique id from the erasure's audit row and a running
 			// number. No normal id contains a dot.
-			next.FixedID = fmt.Sprintf("%d.%d", f.eraser.LastRow, len(f.found))
+			next.FixedDirectoryID = fmt.Sprintf("%d.%d", f.eraser.LastForgettingRow, len(f.matchedRecords))
 		}
 		f.accounts().DropAccount(account)
 		f.accounts().SetAccount(next)
@@ -212,7 +209,7 @@ func (f *erasurePass) eraseInStagedLists() {
 		f.location = f.resolveLocation(trail.Location{Serial: part.Serial})
 		i := slices.IndexFunc(part.Accounts, func(a *fsmpb.ListedAccount) bool { return f.isForgotten(a.Name) })
 		if i >= 0 {
-			f.found = append(f.found, store.Clone(part.Accounts[i]))
+			f.matchedRecords = append(f.matchedRecords, store.Clone(part.Accounts[i]))
 			f.accounts().DropStaging(part.StagingKey())
 		}
 	}
@@ -285,7 +282,7 @@ func (f *erasurePass) eraseInLeaseDetails(eraseText func(string) string) {
 		if old == nil {
 			continue
 		}
-		f.enterPool(l.PoolID)
+		f.setLocationToPool(l.PoolID)
 		if f.belongsToOtherCustomer() {
 			continue
 		}
@@ -310,10 +307,11 @@ func (f *erasurePass) eraseInLeaseDetails(eraseText func(string) string) {
 func (f *erasurePass) eraseInTicketDetails(eraseText func(string) string) {
 	hasName := func(text string) bool { return eraseText(text) != text }
 	for _, t := range f.TicketTable.Rows.Values() {
-		f.enterPool(t.PoolID)
+		f.setLocationToPool(t.PoolID)
 		centre, job := t.Ask.CostCentre, t.Ask.Job
 		if hasName(centre) || hasName(job) {
-			f.found = append(f.found, &fsmpb.TicketRecord{Id: t.ID, Ask: &fsmpb.Checkout{CostCentre: centre, Job: job}})
+			record := &fsmpb.TicketRecord{Id: t.ID, Ask: &fsmpb.Checkout{CostCentre: centre, Job: job}}
+			f.matchedRecords = append(f.matchedRecords, record)
 			next := store.Edit(t)
 			next.Ask = store.Clone(t.Ask)
 			next.Ask.CostCentre = eraseText(centre)
@@ -337,13 +335,13 @@ func (f *erasurePass) eraseInGroups() {
 			continue
 		}
 		found := &fsmpb.GroupRecord{Name: g.Name, Customer: g.Customer, Members: removed.Members(seats.MaxMembers)}
-		f.found = append(f.found, found)
+		f.matchedRecords = append(f.matchedRecords, found)
 		next := &fsmpb.GroupRecord{Name: g.Name, Customer: g.Customer, Members: kept.Members(seats.MaxMembers)}
 		f.seats().SetGroup(next)
 	}
 	// Erasing ann@example.com from a group or a pool also affects the leases and tickets of the login "ann", which
 	// matched that address. So match them with the pools' rules again.
-	if f.Follows(rules.PoolsKnowWhoAsks) && len(f.found) > 0 {
+	if f.Follows(rules.PoolsKnowWhoAsks) && len(f.matchedRecords) > 0 {
 		f.seats().RematchGroups(f.affectedPools(), new(fsmpb.PoolChanged))
 	}
 }
@@ -386,7 +384,7 @@ func (f *erasurePass) eraseInTokens() {
 		f.location = f.locationOfToken(token)
 		erase(f, token.Proto(), func(r *fsmpb.TokenRecord) {
 			if f.isForgotten(token.Scope.User) || f.isForgotten(token.Person) {
-				f.tokens().DropToken(tokens.TokenFromProto(r))
+				f.tokens().RevokeUnchecked(tokens.TokenFromProto(r))
 			} else {
 				f.tokens().SetToken(tokens.TokenFromProto(r))
 			}
@@ -394,7 +392,6 @@ func (f *erasurePass) eraseInTokens() {
 	}
 }
 
-// eraseInNotices erases the names from notifications.
 func (f *erasurePass) eraseInNotices() {
 	for _, x := range f.NoticeTable.Rows.Values() {
 		f.location = f.locationOfAddress(x)
@@ -490,7 +487,7 @@ func (f *erasurePass) eraseInOtherLogins() {
 		// Search each login in a record of its own. The record is shown as the person's data, so it must not contain
 		// the other logins.
 		for _, name := range l.OtherLogins() {
-			f.enterPool(l.PoolID)
+			f.setLocationToPool(l.PoolID)
 			erase(f, &fsmpb.LeaseRecord{Id: l.ID, User: name}, func(*fsmpb.LeaseRecord) {
 				f.seats().DropLogin(l.ID, name)
 			})

@@ -18,14 +18,14 @@ import (
 // erasureBatch is the number of audit rows that one command examines.
 const erasureBatch = 1000
 
-// retentionDue returns when the next daily erasure is due: at the first midnight (UTC) after the last one. ok is false
+// nextErasureMs returns when the next daily erasure is due: at the first midnight (UTC) after the last one. ok is false
 // if history is kept for ever.
-func (t *tables) retentionDue() (ms int64, ok bool) {
+func (t *tables) nextErasureMs() (ms int64, ok bool) {
 	lastDay := t.Meta.Erasure.GetWallMs() / base.DayMs
 	return (lastDay + 1) * base.DayMs, t.Meta.Settings.RetentionDays != base.ForEver
 }
 
-// RetainedFrom returns the wall time before which history is deleted.
+// RetainedFromMs returns the wall time before which history is deleted.
 func (t *tables) RetainedFrom() int64 {
 	if t.Meta.Settings.RetentionDays == base.ForEver {
 		return 0
@@ -46,7 +46,7 @@ func (v *View) Erased() uint64 {
 // continueErasure does the next batch of an erasure that is running or due. It first drops old audit
 // rows, then erases names from the remaining ones, and finally drops other old records.
 func (s *State) continueErasure() {
-	dueMs, historyExpires := s.retentionDue()
+	dueMs, historyExpires := s.nextErasureMs()
 	isDue := historyExpires && dueMs <= s.Now.WallMs
 	if !isDue && !s.Meta.Erasure.GetRunning() {
 		return
@@ -57,8 +57,8 @@ func (s *State) continueErasure() {
 		lastSearchedRow, workRemains = s.eraseNamesAfterRow(lastSearchedRow)
 	}
 	if workRemains {
-		// Save the progress and mark the erasure as running, so that the next Expire command continues it.
-		s.base().BeginErasure(lastSearchedRow)
+		// The next Expire command continues from here.
+		s.base().RunErasureAfterRow(lastSearchedRow)
 		return
 	}
 	s.dropOldRecords()
@@ -78,15 +78,14 @@ func (s *State) eraseNamesAfterRow(after uint64) (lastSearched uint64, more bool
 		s.replaceAuditRow(row, eraser.EraseRow(row))
 	}
 	lastSearched = rows[len(rows)-1].Seq
-	// The search ends at eraser.LastRow, the row of the latest command that forgot somebody.
-	return lastSearched, lastSearched < eraser.LastRow
+	return lastSearched, lastSearched < eraser.LastForgettingRow
 }
 
 // dropOldAuditRows drops a batch of audit rows past the retention period, and reports whether more may be left.
 func (s *State) dropOldAuditRows() (more bool) {
 	for range erasureBatch {
 		_, oldest, ok := s.WriteTable.Rows.Min()
-		if !ok || s.WriteDate(oldest) >= s.RetainedFrom() {
+		if !ok || s.CorrectedWallMs(oldest) >= s.RetainedFrom() {
 			return false
 		}
 		s.trail().DropWrite(oldest)

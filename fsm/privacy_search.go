@@ -25,7 +25,7 @@ func (v *View) RecordsAbout(person *trail.Eraser) []proto.Message {
 	pass := &erasurePass{State: v.Fork(), eraser: person, onlyCustomer: v.OnlyCustomer}
 	pass.endSeats()
 	pass.run()
-	return pass.found
+	return pass.matchedRecords
 }
 
 // OtherNames returns the person's other logins and e-mail addresses from their accounts, sorted. It
@@ -65,7 +65,7 @@ func (v *View) FormerNames(spellings []string) (former []string) {
 				continue
 			}
 			// An account's id survives a renaming, and has the original name encoded in it.
-			if original := base.NameOfID(a.FixedID); original != "" {
+			if original := base.NameInDirectoryID(a.FixedDirectoryID); original != "" {
 				former = append(former, plain.Lower(original))
 			}
 		}
@@ -81,7 +81,7 @@ func (v *View) HasAccount(name string) bool {
 	})
 }
 
-// TokensEver returns the view's tokens in force and the revoked ones that the state still knows.
+// TokensIncludingRevoked returns the view's tokens in force and the revoked ones that the state still knows.
 func (v *View) TokensEver() []*tokens.Token {
 	all := slices.Concat(v.TokenTable.Rows.Values(), v.RevokedTokenTable.Rows.Values())
 	return slices.DeleteFunc(all, func(x *tokens.Token) bool {
@@ -89,7 +89,7 @@ func (v *View) TokensEver() []*tokens.Token {
 	})
 }
 
-// ListedMachines visits the entries of groups and pools that name one of the machines, with or without a domain.
+// VisitListedMachines visits the entries of groups and pools that name one of the machines, with or without a domain.
 // Forgetting a person doesn't erase these entries, because the machine's next user would then escape an exclusion or a
 // limit. visit gets the entry as it is written, the kind of its owner ("group" or "pool"), and the owner's name.
 func (v *View) ListedMachines(machines []string, visit func(entry, kind, name string)) {

@@ -25,11 +25,11 @@ func (v *View) Miscounted(yield func() error) ([]string, error) {
 		return nil, err
 	}
 	// Compare on a fork, because eachDerived writes to the tables' fields, and other goroutines may be reading v.
-	return v.Fork().differences(&rebuilt.tables), nil
+	return v.Fork().differingDerivedData(&rebuilt.tables), nil
 }
 
-// differences returns the names of the counts and indexes in which t and other differ.
-func (t *tables) differences(other *tables) (names []string) {
+// differingDerivedData returns the names of the counts and indexes in which t and other differ.
+func (t *tables) differingDerivedData(other *tables) (names []string) {
 	// eachDerived visits both states in the same order.
 	var otherData []store.Derived
 	other.eachDerived(func(_ string, data store.Derived) { otherData = append(otherData, data) })
@@ -70,7 +70,7 @@ func (s *State) reloadAllRows(from *tables, yield func() error) error {
 		return s.reload(r, &encoder)
 	}
 	var err error
-	for _, table := range from.stored() {
+	for _, table := range from.primaryTables() {
 		table.Scan(func(r store.Row) bool {
 			err = yieldAndReload(r)
 			return err == nil
@@ -102,7 +102,7 @@ func (s *State) reload(r store.Row, encoder *store.Encoder) error {
 		s.CountLease(p, row)
 	default:
 		record := new(fsmpb.Record)
-		if err := decodeKnown(encoder.Record(r), record, recordShape()); err != nil {
+		if err := decodeStrictly(encoder.Record(r), record, recordShape()); err != nil {
 			return err
 		}
 		return s.load(record)

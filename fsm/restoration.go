@@ -89,15 +89,15 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 		return earlierOutcome
 	case s.Meta.ClusterID == "":
 		return s.base().RefusedOutcome(refusals.New(refusals.NotInitialised))
-	case s.Position > 0:
+	case s.PositionInEntry > 0:
 		// The audit rows of earlier commands in this entry would be lost before any view held them.
 		refusal := refusals.BadInput(errors.New("a restore must be the first command of its log entry"))
 		return s.base().RefusedOutcome(refusal)
 	}
-	restored, refusal, err := s.loadStaged(cmd)
+	restored, refusal, err := s.loadRestorationParts(cmd)
 	if restored == nil {
 		// Either there is a refusal, or err says that only a newer build can read the backup.
-		s.unreadable = err
+		s.unreadableBackupErr = err
 		return s.base().RefusedOutcome(refusal)
 	}
 	err = restored.TakeOverFrom(&View{tables: s.tables}, Restoration{
@@ -153,15 +153,15 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	if otherCluster {
 		s.skipIDs(wallMs - backupClock.WallMs)
 	}
-	s.keepTokensAndCustomers(present, otherCluster)
+	s.carryOverTokensAndCustomers(present, otherCluster)
 	if !otherCluster && s.Follows(rules.RestoresKeepContracts) {
-		s.keepLaterContracts(present)
+		s.carryOverLaterContracts(present)
 	}
 	s.dropOutsideKnowledge()
-	s.accounts().FollowRestoredContracts(present.ContractTable.Rows.Values())
+	s.accounts().UpdateRestoredGroups(present.ContractTable.Rows.Values())
 	s.seats().MergeMeters(&present.Tables, backupClock.WallMs)
 	s.notices().GiveUpOldDeliveries()
-	s.dropRestoration() // the backup may itself contain staged parts
+	s.dropRestorationParts() // the backup may itself contain staged parts
 
 	// backupRow is the last row of this cluster's audit trail that the backup includes. Read it before continueTrail
 	// overwrites the counter.
@@ -170,7 +170,7 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 		backupRow = 0
 	}
 	s.continueTrail(present)
-	s.followContracts() // resizes the pools that take their size from their contracts
+	s.resizeFollowingPools()
 
 	s.seats().NoteForgotten(lastBackupLease, wallMs) // records which lease ids the restore has lost
 	s.repeatIrreversibleChanges(present, otherCluster, backupRow)
@@ -190,11 +190,11 @@ func (s *State) repeatIrreversibleChanges(present *View, otherCluster bool, back
 	}
 	s.seats().KeepDenialsOf(&present.Tables)
 	presentContinuesBackup := !otherCluster && present.Counters.LastWrite >= backupRow
-	s.keepBlocks(present, presentContinuesBackup)
-	s.forgetAgain(present, backupRow) // repeats the erasures
+	s.carryOverBlocks(present, presentContinuesBackup)
+	s.repeatErasures(present, backupRow)
 	s.enforceBlocks()
 	allInstances := present.Instances("", 0, present.InstanceTable.Len())
-	s.accounts().KeepKeyRevisions(allInstances)
+	s.accounts().CarryOverKeyRevisions(allInstances)
 }
 
 // continueClock moves the backup's wall clock to the present time. If it has to set the clock back for that, it returns
@@ -217,8 +217,8 @@ func (s *State) continueClock(present *View, nowMs int64) *fsmpb.ClockSetback {
 	return setback
 }
 
-// keepTokensAndCustomers carries the present API tokens and hosted customers over, as TakeOverFrom describes.
-func (s *State) keepTokensAndCustomers(present *View, otherCluster bool) {
+// carryOverTokensAndCustomers carries the present API tokens and hosted customers over, as TakeOverFrom describes.
+func (s *State) carryOverTokensAndCustomers(present *View, otherCluster bool) {
 	tokensCopied := present.CopyTokensTo(s.tokens(), otherCluster)
 	if tokensCopied && otherCluster {
 		s.seats().ClearAPITokens() // the token ids in the backup's leases and tickets would name the wrong tokens
@@ -237,7 +237,7 @@ func (s *State) dropOutsideKnowledge() {
 // recordRestoration moves the state to the restoration's position in the log, and adds the audit row.
 func (s *State) recordRestoration(r Restoration) {
 	s.LastIndex, s.LastTerm = r.Index, r.Term
-	s.Position = 0
+	s.PositionInEntry = 0
 	s.RecountIndex = r.Index // loading the backup has rebuilt all counts and indexes
 	outcome := &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
 	const idNotReused = false
@@ -263,7 +263,7 @@ func (s *State) mergeIdentity(present *View, signing ed25519.PublicKey) error {
 		meta.DetailedMs = s.seats().EarlierTime(meta.DetailedMs, s.Meta.DetailedMs)
 	}
 	var err error
-	if meta.VendorKeys, err = s.mergeKeys(meta.VendorKeys, s.Meta.VendorKeys); err != nil {
+	if meta.VendorKeys, err = s.mergeVendorKeys(meta.VendorKeys, s.Meta.VendorKeys); err != nil {
 		return err
 	}
 	if err := meta.MergeSigningKeys(s.Meta, signing); err != nil {
@@ -281,7 +281,7 @@ func (s *State) mergeIdentity(present *View, signing ed25519.PublicKey) error {
 // have a replacement for the contract. Otherwise a backup could bypass a revocation (rule C2).
 func (s *State) mergeContracts(present *View) error {
 	for _, fromBackup := range slices.Clone(s.ContractTable.Rows.Values()) {
-		fromBackup = s.keepVerifiedPending(fromBackup)
+		fromBackup = s.dropUnverifiedPending(fromBackup)
 		if err := s.mergeContract(fromBackup, present); err != nil {
 			return err
 		}
@@ -289,16 +289,16 @@ func (s *State) mergeContracts(present *View) error {
 	return nil
 }
 
-// keepVerifiedPending drops a contract's pending revisions unless a key in force signed them.
-func (s *State) keepVerifiedPending(c *contracts.Contract) *contracts.Contract {
-	return s.contracts().FilterWaiting(c, func(pending *contracts.Contract) bool {
+// dropUnverifiedPending drops a contract's pending revisions unless a key in force signed them.
+func (s *State) dropUnverifiedPending(c *contracts.Contract) *contracts.Contract {
+	return s.contracts().FilterPending(c, func(pending *contracts.Contract) bool {
 		return s.verifyAgain(pending) == nil && !s.SignerRevoked(pending)
 	})
 }
 
 // mergeContract does the work of mergeContracts for one contract of the backup.
 func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) error {
-	if fromBackup.Own != nil { // a contract for shared resources has no signature
+	if fromBackup.Own != nil { // such a contract has no signature
 		return nil
 	}
 	signatureErr := s.verifyAgain(fromBackup)
@@ -307,7 +307,7 @@ func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) err
 		if inPresent && s.supersedes(fromPresent, fromBackup) {
 			// Keep the later revision, so that a backup can't bring back grants that the vendor has
 			// reduced.
-			s.keepContract(fromBackup, fromPresent)
+			s.carryOverContract(fromBackup, fromPresent)
 		}
 		return nil
 	}
@@ -315,7 +315,7 @@ func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) err
 	hasReplacement := inPresent && fromPresent.Doc.Revision >= fromBackup.Doc.Revision
 	if hasReplacement {
 		if fromPresent.Document != fromBackup.Document {
-			s.keepContract(fromBackup, fromPresent)
+			s.carryOverContract(fromBackup, fromPresent)
 		}
 		return nil
 	}
@@ -337,22 +337,22 @@ func (s *State) supersedes(fromPresent, fromBackup *contracts.Contract) bool {
 	// The higher top revision wins. If both have the same, the contract that has skipped fewer revisions wins.
 	order := cmp.Or(
 		cmp.Compare(s.TopRevision(fromPresent), s.TopRevision(fromBackup)),
-		cmp.Compare(fromBackup.MissingRevisions(), fromPresent.MissingRevisions()))
+		cmp.Compare(fromBackup.MissingRevisionCount(), fromPresent.MissingRevisionCount()))
 	return order > 0 && !s.SignerRevoked(fromPresent)
 }
 
-// keepContract puts a contract of the present state in place of the backup's, which may be nil.
-func (s *State) keepContract(fromBackup, fromPresent *contracts.Contract) {
+// carryOverContract puts a contract of the present state in place of the backup's, which may be nil.
+func (s *State) carryOverContract(fromBackup, fromPresent *contracts.Contract) {
 	s.replaceContract(fromBackup, store.Edit(fromPresent))
 	s.contracts().SetBacklog(fromPresent.Key(), fromPresent.Backlog)
 }
 
-// keepLaterContracts keeps the contracts that the backup lacks. Otherwise a restore would lose purchases, and let
+// carryOverLaterContracts keeps the contracts that the backup lacks. Otherwise a restore would lose purchases, and let
 // trials and refunded orders be loaded again.
-func (s *State) keepLaterContracts(present *View) {
-	for _, c := range present.contractsAndShelved() {
+func (s *State) carryOverLaterContracts(present *View) {
+	for _, c := range present.contractsIncludingShelved() {
 		if _, known := s.ContractOrShelved(c.Key()); !known && c.Own == nil {
-			s.keepContract(nil, c)
+			s.carryOverContract(nil, c)
 		}
 	}
 }
@@ -380,8 +380,8 @@ func (s *State) continueTrail(present *View) {
 		*n = max(*n, *otherCounters[i])
 	}
 	s.Counters.LastWrite = presentCounters.LastWrite
-	s.Counters.Chain = presentCounters.Chain
-	s.Counters.ChainBase = presentCounters.Chain
+	s.Counters.ChainHead = presentCounters.ChainHead
+	s.Counters.ChainBase = presentCounters.ChainHead
 }
 
 // PrepareRecovery prepares the state of a node that continues without the other nodes. It skips the ids

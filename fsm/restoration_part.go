@@ -23,8 +23,8 @@ const (
 	maxRestorationPart = 256 << 10
 	// maxRestorationParts is the maximum number of parts.
 	maxRestorationParts = 32 << 10
-	// restorationTTL is how long the parts are kept after the last one arrived, in seconds.
-	restorationTTL = 600
+	// restorationTTLSeconds is how long the parts are kept after the last one arrived.
+	restorationTTLSeconds = 600
 )
 
 // restorationPart is one staged part of a backup. It is immutable.
@@ -52,7 +52,7 @@ func (s *State) stageRestoration(cmd *fsmpb.StageRestoration) *fsmpb.Refusal {
 		return refusals.BadInput(fmt.Errorf("part: %d is not between 1 and %d", cmd.Part, maxRestorationParts))
 	}
 	if cmd.Part == 1 {
-		s.dropRestoration()
+		s.dropRestorationParts()
 	}
 	earlierParts := cmd.Part - 1
 	if refusal := s.requireStagedParts(earlierParts, cmd.Part); refusal != nil {
@@ -74,31 +74,31 @@ func (s *State) requireStagedParts(needed, total uint32) *fsmpb.Refusal {
 		"staging", "restoration", "part", firstWrong, "parts", uint64(total))
 }
 
-// dropRestoration deletes all staged parts.
-func (s *State) dropRestoration() {
+func (s *State) dropRestorationParts() {
 	store.DeleteRows(&s.Checksum, s.restoration, func(*restorationPart) bool { return true })
 }
 
-// dropOldRestoration deletes the parts if none has arrived for restorationTTL. By then their leader
+// dropExpiredRestorationParts deletes the parts if none has arrived for restorationTTLSeconds. By then their leader
 // has failed or given up.
-func (s *State) dropOldRestoration() {
-	if due, ok := s.restorationDue(); ok && due <= s.Now.WallMs {
-		s.dropRestoration()
+func (s *State) dropExpiredRestorationParts() {
+	if due, ok := s.restorationExpiryMs(); ok && due <= s.Now.WallMs {
+		s.dropRestorationParts()
 	}
 }
 
-// restorationDue returns the wall time at which the staged parts expire.
-func (t *tables) restorationDue() (ms int64, ok bool) {
+// restorationExpiryMs returns the wall time at which the staged parts expire.
+func (t *tables) restorationExpiryMs() (ms int64, ok bool) {
 	_, last, ok := t.restoration.Rows.Max()
 	if !ok {
 		return 0, false
 	}
-	return last.StagedMs + restorationTTL*1000, true
+	return last.StagedMs + restorationTTLSeconds*1000, true
 }
 
-// loadStaged assembles the parts and loads them as a state. Exactly one result is not nil: the state, a refusal if the
-// parts are incomplete or damaged, or an error that wraps store.ErrSnapshotVersion if they need a newer build.
-func (s *State) loadStaged(cmd *fsmpb.CompleteRestoration) (*State, *fsmpb.Refusal, error) {
+// loadRestorationParts assembles the parts and loads them as a state. Exactly one result is not nil: the state, a
+// refusal if the parts are incomplete or damaged, or an error that wraps store.ErrSnapshotVersion if they need a newer
+// build.
+func (s *State) loadRestorationParts(cmd *fsmpb.CompleteRestoration) (*State, *fsmpb.Refusal, error) {
 	if cmd.Parts == 0 {
 		return nil, refusals.BadInput(errors.New("parts: at least one is needed")), nil
 	}
@@ -134,7 +134,7 @@ func (s *State) SplitForRestore(stage func(*fsmpb.StageRestoration) error) (*fsm
 	for _, w := range s.WriteTable.Rows.Values() {
 		s.trail().DropWrite(w)
 	}
-	s.dropRestoration() // the backup may itself contain staged parts
+	s.dropRestorationParts() // the backup may itself contain staged parts
 	var compressed bytes.Buffer
 	deflate, _ := flate.NewWriter(&compressed, flate.BestSpeed) // It only refuses an unknown level.
 	if err := errors.Join(s.View().Snapshot(deflate), deflate.Close()); err != nil {

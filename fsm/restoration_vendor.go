@@ -15,9 +15,9 @@ import (
 // cluster's state before the restore. The cluster's first vendor has the id "", and its keys are in the meta row. The
 // shelf (ShelfTable) holds the contracts of removed vendors.
 
-// mergeKeys returns a vendor's present keys, and revokes those that a backup has revoked (rule C2). If
+// mergeVendorKeys returns a vendor's present keys, and revokes those that a backup has revoked (rule C2). If
 // the cluster doesn't know the vendor, it returns the backup's.
-func (s *State) mergeKeys(present, backup base.VendorKeys) (base.VendorKeys, error) {
+func (s *State) mergeVendorKeys(present, backup base.VendorKeys) (base.VendorKeys, error) {
 	if len(present) == 0 {
 		return backup, nil
 	}
@@ -50,7 +50,7 @@ func (s *State) mergeVendors(present *View) error {
 		}
 		if !isFirstVendor { // the first vendor's keys are not in this row
 			var err error
-			if merged.Keys, err = s.mergeKeys(current.Keys, s.VendorKeysOf(merged.ID)); err != nil {
+			if merged.Keys, err = s.mergeVendorKeys(current.Keys, s.VendorKeysOf(merged.ID)); err != nil {
 				return fmt.Errorf("vendor %s: %w", merged.Name, err)
 			}
 		}
@@ -91,7 +91,7 @@ func (s *State) reindexVendors() error {
 // present contracts of each vendor that is removed after the merge.
 func (s *State) mergeShelf(present *View) {
 	store.DeleteRows(&s.Checksum, s.ShelfTable, s.shelvedFailsVerification)
-	for _, c := range present.contractsAndShelved() {
+	for _, c := range present.contractsIncludingShelved() {
 		vendorRemoved := s.VendorRemovedRefusal(c.Vendor) != nil
 		if vendorRemoved {
 			s.contracts().ShelveContract(c)
@@ -100,7 +100,7 @@ func (s *State) mergeShelf(present *View) {
 }
 
 // shelvedFailsVerification reports whether a shelved contract is no longer signed by a key of its own vendor.
-func (s *State) shelvedFailsVerification(shelved *contracts.Shelved) bool {
+func (s *State) shelvedFailsVerification(shelved *contracts.ShelvedContract) bool {
 	// Rebuilding a contract from its snapshot record verifies the signature, and looks up the signer's vendor.
 	_, record := shelved.Contract.Message(nil)
 	rebuilt, err := s.contracts().ContractFromRecord(record.(*fsmpb.ContractRecord))
@@ -111,8 +111,8 @@ func (s *State) shelvedFailsVerification(shelved *contracts.Shelved) bool {
 	return vendorChanged
 }
 
-// contractsAndShelved returns all contracts, including those of removed vendors.
-func (t *tables) contractsAndShelved() []*contracts.Contract {
+// contractsIncludingShelved returns all contracts, including those of removed vendors.
+func (t *tables) contractsIncludingShelved() []*contracts.Contract {
 	all := t.ContractTable.Rows.Values()
 	for _, x := range t.ShelfTable.Rows.Values() {
 		all = append(all, x.Contract)

@@ -34,8 +34,9 @@ func (t *tables) AccountsRevision(serial uint64) uint64 {
 	return store.AsRevision(sum)
 }
 
-// RecommendationInputs returns a hash that shows whether the recommendations of how many seats to buy need computing
-// again. It covers all their inputs apart from the usage history: pools, contracts, settings and prices. It is never 0.
+// RecommendationInputsHash returns a hash that shows whether the recommendations of how many seats to buy need
+// computing again. It covers all their inputs apart from the usage history: pools, contracts, settings and prices. It
+// is never 0.
 func (v *View) RecommendationInputs() uint64 {
 	const prime = 1099511628211 // the 64-bit FNV prime
 	hash := store.RevisionOf(&fsmpb.Settings{Prices: v.Meta.Prices.Proto()}) + v.Meta.Settings.Revision()
@@ -73,9 +74,9 @@ func (t *tables) Outdated(body *fsmpb.Body, expected uint64) *fsmpb.Refusal {
 	return refusals.New(refusals.ChangedMeanwhile, "what", what, "how", how, "revision", revision, "expected", expected)
 }
 
-// Outdated calls one of the functions below, depending on the kind of command (see checksRevision). Each finds the
-// object that the command would replace, and returns a description for the refusal, and the current revision. A missing
-// group, site quota (share) or webhook is nil, and its Revision method then returns store.AbsentRevision.
+// OutdatedRefusal calls one of the functions below, depending on the kind of command (see checksRevision). Each finds
+// the object that the command would replace, and returns a description for the refusal, and the current revision. A
+// missing group, site quota or webhook is nil, and its Revision method then returns store.AbsentRevision.
 
 func replacedInstance[C interface{ GetSerial() uint64 }](t *tables, cmd C) (what string, revision uint64) {
 	if i, ok := t.InstanceTable.Get(cmd.GetSerial()); ok {
@@ -133,7 +134,7 @@ func replacedGroup(t *tables, cmd *fsmpb.ChangeGroup) (what string, revision uin
 	return fmt.Sprintf("group %.64s", cmd.GetGroup()), g.Revision()
 }
 
-func replacedShare(t *tables, cmd *fsmpb.PutShare) (what string, revision uint64) {
+func replacedSiteQuota(t *tables, cmd *fsmpb.PutShare) (what string, revision uint64) {
 	share := cmd.GetShare()
 	x, _ := t.ShareTable.Get(store.NameKey(share.GetContract(), share.GetSite()))
 	return fmt.Sprintf("the share of site %.64s", share.GetSite()), x.Revision()

@@ -34,7 +34,7 @@ func (v *View) LeaseCount() int {
 	return v.LeaseTable.Len() - v.LingeringLeases.Keys.Len() - v.StandbyCount()
 }
 
-// WaitingCount returns the number of tickets that wait for an offer. A ticket that waits in several pools has an
+// WaitingTicketCount returns the number of tickets that wait for an offer. A ticket that waits in several pools has an
 // extra queue entry for each further pool, but counts once.
 func (v *View) WaitingCount() int { return v.WaitingTickets.Keys.Len() - v.ExtraQueueEntries }
 

@@ -117,10 +117,10 @@ func (s *State) adoptRules(revision uint32) {
 	}
 	meta := store.Edit(s.Meta)
 	if meta.Rules == 0 {
-		meta.MeteredMs = s.Now.WallMs // monthly peaks are recorded from now on
+		meta.MeteredMs = s.Now.WallMs
 	}
 	if !rules.MetersHaveDetails.In(meta.Rules) && rules.MetersHaveDetails.In(revision) {
-		meta.DetailedMs = s.Now.WallMs // seat hours and the peaks of named users are recorded from now on
+		meta.DetailedMs = s.Now.WallMs
 	}
 	meta.Rules = revision
 	s.SetMetaAndRules(meta)
@@ -147,7 +147,7 @@ func (s *State) SetMetaAndRules(m *base.Meta) {
 		s.deleteCustomerRecords()
 	}
 	if adopted(rules.PoolsFollowContracts) {
-		s.startFollowing()
+		s.makeHostedPoolsFollow()
 	}
 	if adopted(rules.InstancesFollowContracts) {
 		s.accounts().GroupOlderContracts()

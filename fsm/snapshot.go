@@ -34,8 +34,8 @@ const (
 	snapshotMagic = "LICETSNP"
 	// SnapshotVersion is the version that this build writes, and the newest that it reads.
 	SnapshotVersion = 1
-	// maxFrame limits how much memory a corrupt length can make the reader allocate.
-	maxFrame = 4 << 20
+	// maxFrameBytes limits how much memory a corrupt length can make the reader allocate.
+	maxFrameBytes = 4 << 20
 	// snapshotBufferSize is the size of the read and write buffers.
 	snapshotBufferSize = 64 << 10
 )
@@ -61,7 +61,7 @@ func (v *View) Snapshot(w io.Writer) error {
 	writeFrame(out, store.AppendSized(nil, header, header.SizeVT()))
 	writeFrame(out, encoder.Record(v.Meta))
 	writeFrame(out, store.AppendRecord(nil, kind, counters))
-	for _, table := range v.stored() {
+	for _, table := range v.primaryTables() {
 		table.Scan(func(r store.Row) bool { return writeFrame(out, encoder.Record(r)) })
 	}
 	if err := out.Flush(); err != nil {
@@ -72,7 +72,7 @@ func (v *View) Snapshot(w io.Writer) error {
 
 // recordCount counts the records of a snapshot: one for the meta row, one for the counters, and one for each other row.
 func (t *tables) recordCount() uint64 {
-	rows := lists.Sum(t.stored(), func(table store.Stored) uint64 {
+	rows := lists.Sum(t.primaryTables(), func(table store.Stored) uint64 {
 		return uint64(table.Len()) //nolint:gosec // G115: a count is not negative
 	})
 	const metaAndCounters = 2
@@ -109,7 +109,7 @@ func Restore(r io.Reader) (*State, error) {
 			return nil, fmt.Errorf("record %d of %d: %w", n+1, header.Records, err)
 		}
 	}
-	s.Checksum.Loading = nil // was set by loadNextRecord
+	s.Checksum.LoadedRecord = nil // was set by loadNextRecord
 	if _, err := in.r.ReadByte(); err != io.EOF {
 		return nil, fmt.Errorf("%w: it has extra data after its %d records", store.ErrSnapshotDamaged, header.Records)
 	}
@@ -131,7 +131,7 @@ func (s *State) loadNextRecord(in *frameReader) error {
 	}
 	// Storing a row adds the hash of its encoding to the state's checksum. Supply the bytes that were just read, so
 	// that the row needn't be encoded again.
-	s.Checksum.Loading = in.payload
+	s.Checksum.LoadedRecord = in.payload
 	return s.load(record)
 }
 
@@ -203,7 +203,7 @@ func (s *State) load(r *fsmpb.Record) error {
 	case *fsmpb.Record_Account:
 		return s.accounts().LoadAccount(k.Account)
 	case *fsmpb.Record_Stage:
-		return s.accounts().LoadStage(k.Stage)
+		return s.accounts().LoadStagedPart(k.Stage)
 	case *fsmpb.Record_LicenseRequest:
 		return s.accounts().LoadLicenseRequest(k.LicenseRequest)
 	case *fsmpb.Record_Responsible:
@@ -285,7 +285,7 @@ func (f *frameReader) readFrame(into fastMessage, wireFormat *shape) error {
 	if couldHoldTooMany && wireFormat.countMessages(f.payload, maxNesting) > maxMessages {
 		return fmt.Errorf("%w: a frame holds more than %d messages", store.ErrSnapshotDamaged, maxMessages)
 	}
-	err := decodeKnown(f.payload, into, wireFormat)
+	err := decodeStrictly(f.payload, into, wireFormat)
 	switch {
 	case errors.Is(err, store.ErrUnknown): // the frame has something that only a newer build knows
 		return fmt.Errorf("%w (%w)", store.ErrSnapshotVersion, err)
@@ -303,10 +303,10 @@ func (f *frameReader) readPayload() error {
 	}
 	size := binary.BigEndian.Uint32(head[:4])
 	wantSum := binary.BigEndian.Uint32(head[4:])
-	if size > maxFrame {
-		return fmt.Errorf("%w: a frame of %d bytes is longer than %d", store.ErrSnapshotDamaged, size, maxFrame)
+	if size > maxFrameBytes {
+		return fmt.Errorf("%w: a frame of %d bytes is longer than %d", store.ErrSnapshotDamaged, size, maxFrameBytes)
 	}
-	if uint32(cap(f.scratch)) < size { //nolint:gosec // G115: it is at most maxFrame
+	if uint32(cap(f.scratch)) < size { //nolint:gosec // G115: it is at most maxFrameBytes
 		f.scratch = make([]byte, size)
 	}
 	f.payload = f.scratch[:size]

@@ -227,7 +227,7 @@ func TestSnapshotForged(t *testing.T) {
 	})
 }
 
-// A corrupt length can't make the reader allocate more than maxFrame.
+// A corrupt length can't make the reader allocate more than maxFrameBytes.
 func TestSnapshotHugeLengths(t *testing.T) {
 	head := binary.BigEndian.AppendUint32([]byte(fsm.SnapshotMagic), fsm.SnapshotVersion)
 	records := slices.Concat(head, messageFrame(t, &fsmpb.SnapshotHeader{Records: math.MaxUint64}))

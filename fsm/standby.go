@@ -36,7 +36,7 @@ func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome
 		return nil
 	}
 	v := s.View()
-	penaltyAfterReleasing := func(n int) int { return v.forkWithout(leases[:n]).runForPenalty(c, body) }
+	penaltyAfterReleasing := func(n int) int { return v.forkWithoutLeases(leases[:n]).runForPenalty(c, body) }
 	// Releasing all the leases gives the best outcome. Search for the fewest that do as well.
 	lowestPenalty := penaltyAfterReleasing(len(leases))
 	needed := sort.Search(len(leases), func(n int) bool { return penaltyAfterReleasing(n) <= lowestPenalty })
@@ -67,8 +67,8 @@ func (s *State) standbyRecallCandidates(body *fsmpb.Body) []*seats.Lease {
 	return s.StandbyNear(anyPool, anyProduct)
 }
 
-// forkWithout returns a fork in which some standby leases have been released.
-func (v *View) forkWithout(leases []*seats.Lease) *State {
+// forkWithoutLeases returns a fork in which some standby leases have been released.
+func (v *View) forkWithoutLeases(leases []*seats.Lease) *State {
 	s := v.Fork()
 	for _, l := range leases {
 		s.seats().EndLease(l, seats.CauseReturned)
@@ -84,7 +84,7 @@ func (s *State) runForPenalty(c *fsmpb.Command, body *fsmpb.Body) (penalty int) 
 	s.Actor = c.Actor
 	s.Command = c
 	outcome := s.execute(c, store.Clone(body))
-	for _, o := range withItems(outcome) {
+	for _, o := range outcomeAndBulkItems(outcome) {
 		queued := o.GetTicket() != nil
 		// ConfirmBorrow returns a lease if it takes seats, and otherwise the status of the borrow.
 		borrowGotNoSeat := o.GetBorrow() != nil
@@ -97,16 +97,16 @@ func (s *State) runForPenalty(c *fsmpb.Command, body *fsmpb.Body) (penalty int) 
 	return penalty
 }
 
-// afterRecall returns a fork in which all standby leases that can be recalled have been released.
-func (v *View) afterRecall() *State { return v.forkWithout(v.RecallableStandby()) }
+// forkWithStandbyFree returns a fork in which all standby leases that can be recalled have been released.
+func (v *View) forkWithStandbyFree() *State { return v.forkWithoutLeases(v.RecallableStandby()) }
 
 // withStandbyFree returns the tables with recallable standby seats counted as free, as a checkout would find them.
 func (v *View) withStandbyFree() *tables {
 	if v.StandbyCount() == 0 {
 		return &v.tables
 	}
-	v.freeOnce.Do(func() {
-		s := v.afterRecall()
+	v.standbyFreeOnce.Do(func() {
+		s := v.forkWithStandbyFree()
 		s.OnlyCustomer = v.OnlyCustomer // keep the view's restriction to one customer
 		v.standbyFree = &s.tables
 	})

@@ -18,8 +18,8 @@ type State struct {
 	// seatState applies the commands of package seats, and points to the two fields above. The other packages' States
 	// are built for each call, but seatState is kept because it collects data during a command.
 	seatState seats.State
-	// unreadable is set by a command that this build can't apply but a newer build may.
-	unreadable error
+	// unreadableBackupErr is set by a command that this build can't apply but a newer build may.
+	unreadableBackupErr error
 }
 
 // New returns the empty state that every log starts from.

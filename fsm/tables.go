@@ -32,9 +32,9 @@ func (t *tables) eachDerived(visit func(name string, data store.Derived)) {
 	})
 }
 
-// stored returns the primary tables in snapshot order. Each table comes after the tables that it
+// primaryTables returns the primary tables in snapshot order. Each table comes after the tables that it
 // refers to.
-func (t *tables) stored() []store.Stored {
+func (t *tables) primaryTables() []store.Stored {
 	return []store.Stored{
 		store.Rows(&t.VendorTable),
 		store.Rows(&t.ShelfTable),

@@ -35,14 +35,13 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	// foreignRefusal rejects pools and instances that don't belong to the scope's customer.
-	if refusal := cmp.Or(s.tokenRefusal(cmd), s.foreignRefusal(scope)); refusal != nil {
+	if refusal := cmp.Or(s.tokenRefusal(cmd), s.foreignScopeRefusal(scope)); refusal != nil {
 		return nil, refusal
 	}
 	scope.Pools, _ = s.ResolveTokenPools(scope.Pools) // tokenRefusal has checked the pools
 	// tokenRefusal has checked that the person has no role in force, so any token of theirs has expired.
 	if expired := s.TokenOfPerson(cmd.Person); expired != nil {
-		s.tokens().DropToken(expired)
+		s.tokens().RevokeUnchecked(expired)
 	}
 	s.Counters.LastToken++
 	token := &tokens.Token{
@@ -68,8 +67,8 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 
 // tokenRefusal checks a well-formed CreateToken against the state.
 func (s *State) tokenRefusal(cmd *fsmpb.CreateToken) *fsmpb.Refusal {
-	if cmd.Bootstrap && s.PermanentOperatorTokens() > 0 {
-		return refusals.New(refusals.AlreadyBootstrapped, "operators", s.PermanentOperatorTokens())
+	if cmd.Bootstrap && s.PermanentOperatorTokenCount() > 0 {
+		return refusals.New(refusals.AlreadyBootstrapped, "operators", s.PermanentOperatorTokenCount())
 	}
 	if refusal := s.tokens().CheckTokenQuota(cmd.GetScope().GetCustomer()); refusal != nil {
 		return refusal
@@ -120,7 +119,7 @@ func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal)
 		if refusal != nil {
 			return nil, refusal
 		}
-		if refusal := s.foreignRefusal(token.Scope); refusal != nil {
+		if refusal := s.foreignScopeRefusal(token.Scope); refusal != nil {
 			return nil, refusal
 		}
 	}

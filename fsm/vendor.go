@@ -19,7 +19,7 @@ func (s *State) removeVendor(cmd *fsmpb.RemoveVendor) (fsmpb.Result, *fsmpb.Refu
 	}
 	ofAnotherVendor := func(c *contracts.Contract) bool { return c.Vendor != old.ID }
 	vendorContracts := slices.DeleteFunc(s.ContractTable.Rows.Values(), ofAnotherVendor)
-	if refusal := s.vendorInUse(old, vendorContracts); refusal != nil {
+	if refusal := s.vendorInUseRefusal(old, vendorContracts); refusal != nil {
 		return nil, refusal
 	}
 	vendor := store.Edit(old)
@@ -31,8 +31,8 @@ func (s *State) removeVendor(cmd *fsmpb.RemoveVendor) (fsmpb.Result, *fsmpb.Refu
 		status.Contracts++
 	}
 	for _, token := range s.TokenTable.Rows.Values() {
-		if vendorID, ok := s.VendorOfRole(token.Principal()); ok && vendorID == vendor.ID {
-			s.tokens().DropToken(token)
+		if vendorID, ok := s.VendorOfPrincipal(token.Principal()); ok && vendorID == vendor.ID {
+			s.tokens().RevokeUnchecked(token)
 			status.Tokens++
 		}
 	}
@@ -40,8 +40,8 @@ func (s *State) removeVendor(cmd *fsmpb.RemoveVendor) (fsmpb.Result, *fsmpb.Refu
 	return &fsmpb.Outcome_Vendor{Vendor: status}, nil
 }
 
-// vendorInUse refuses to remove a vendor if one of its contracts still has a pool or an instance.
-func (t *tables) vendorInUse(vendor *contracts.VendorRow, vendorContracts []*contracts.Contract) *fsmpb.Refusal {
+// vendorInUseRefusal refuses to remove a vendor if one of its contracts still has a pool or an instance.
+func (t *tables) vendorInUseRefusal(vendor *contracts.VendorRow, vendorContracts []*contracts.Contract) *fsmpb.Refusal {
 	for _, c := range vendorContracts {
 		name := vendor.Name + ":" + c.Doc.ID
 		if pools := t.ContractPools(c.Key()); len(pools) > 0 {

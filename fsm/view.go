@@ -14,16 +14,16 @@ import (
 // snapshots can use it while the state applies further entries. Its tables are copy-on-write trees.
 //
 // Nodes keep some seats on standby for a network partition, and the cluster recalls those when a command needs them. So
-// the methods that predict a command's outcome run it on afterRecall(), a private copy in which such seats are free.
+// the methods that predict a command's outcome run it on a private copy in which such seats are free.
 type View struct {
 	tables
 	// forkMu serialises Fork, which marks the trees as shared.
 	forkMu sync.Mutex
 	// unfiltered is set by ForCustomer. It is the view with which this one shares its trees.
 	unfiltered *View
-	// standbyFree caches the tables in which the standby seats are free. freeOnce guards it.
-	standbyFree *tables
-	freeOnce    sync.Once
+	// standbyFree caches the tables in which the standby seats are free. standbyFreeOnce guards it.
+	standbyFree     *tables
+	standbyFreeOnce sync.Once
 }
 
 // DryRun returns the outcome that a command would have at wall time nowMs. It changes nothing (rule
@@ -33,7 +33,7 @@ func (v *View) DryRun(c *fsmpb.Command, nowMs int64) (*fsmpb.Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := v.afterRecall()
+	s := v.forkWithStandbyFree()
 	s.base().Tick(nowMs, 0)
 	outcome := s.Step(c, body)
 	if outcome.Repeated {
@@ -41,7 +41,7 @@ func (v *View) DryRun(c *fsmpb.Command, nowMs int64) (*fsmpb.Outcome, error) {
 		return outcome, nil
 	}
 	// For each changed pool, add to the outcome the holders whom the new definition excludes.
-	for _, item := range withItems(outcome) {
+	for _, item := range outcomeAndBulkItems(outcome) {
 		if changed := item.GetPool(); changed != nil && !changed.Deleted {
 			definition := changed.Pool.Pool
 			p, _ := s.PoolTable.Get(definition.Name)
@@ -51,14 +51,14 @@ func (v *View) DryRun(c *fsmpb.Command, nowMs int64) (*fsmpb.Outcome, error) {
 	return outcome, nil
 }
 
-// withItems returns an outcome and, if it is a bulk, its items.
-func withItems(o *fsmpb.Outcome) []*fsmpb.Outcome {
+// outcomeAndBulkItems returns an outcome and, if it is a bulk, its items.
+func outcomeAndBulkItems(o *fsmpb.Outcome) []*fsmpb.Outcome {
 	return append([]*fsmpb.Outcome{o}, o.GetBulk().GetOutcomes()...)
 }
 
 // After returns the view that a command would leave at wall time nowMs.
 func (v *View) After(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) *View {
-	s := v.afterRecall()
+	s := v.forkWithStandbyFree()
 	s.base().Tick(nowMs, 0)
 	s.Step(c, body)
 	return s.View()
@@ -88,13 +88,13 @@ func (v *View) StartLocally(x seats.LocalStart) *fsmpb.Outcome {
 // failure where it can (rule K7). It takes the caller's IP address and verified groups from cmd. It returns
 // an error for a malformed request.
 func (v *View) Explain(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]seats.Condition, error) {
-	return v.afterRecall().seats().ExplainCheckout(cmd, actor, nowMs)
+	return v.forkWithStandbyFree().seats().ExplainCheckout(cmd, actor, nowMs)
 }
 
 // ExplainChoice is Explain for a checkout that names no pool. It returns the answer of each pool in
 // the order of trying, or a refusal if the request is malformed or no pool can be chosen.
 func (v *View) ExplainChoice(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]seats.PoolAnswer, *fsmpb.Refusal) {
-	return v.afterRecall().seats().ExplainPoolChoice(cmd, actor, nowMs)
+	return v.forkWithStandbyFree().seats().ExplainPoolChoice(cmd, actor, nowMs)
 }
 
 // At returns a copy of the view with its clock advanced to wall time nowMs.
@@ -128,7 +128,7 @@ func (v *View) WithoutCredentials() *View {
 		host := notices.HostsOnly(old.URL)
 		maxHostLength := notices.MaxWebhookURL - len(notices.WithheldPath)
 		webhook.URL = host[:min(len(host), maxHostLength)] + notices.WithheldPath
-		webhook.EndedMs = max(old.EndedMs, v.Now.WallMs) // a webhook with an end time is disabled
+		webhook.EndedMs = max(old.EndedMs, v.Now.WallMs)
 		s.WebhookTable.Set(&s.Checksum, webhook.Name, webhook)
 	}
 	return s.View()

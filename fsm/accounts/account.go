@@ -46,7 +46,7 @@ type Account struct {
 	BlockedSeq uint64
 	// CreatedMs and ChangedMs are wall clock milliseconds.
 	CreatedMs, ChangedMs int64
-	// LoginMs is the start of the day (UTC) of the last login, or 0 if none is recorded (rule A8).
+	// LastLoginDayMs is the start of the day (UTC) of the last login, or 0 if none is recorded (rule A8).
 	LoginMs int64
 	// ActivatedMs is when the account last got a license after its creation, or 0 if that is not known
 	// (rule A9).
@@ -55,21 +55,21 @@ type Account struct {
 	ExemptUntilMs int64
 	// Profile is nil unless a directory sent one. It must not be changed.
 	Profile *fsmpb.Profile
-	// FixedID is empty until the account is renamed. The id by which directories know the account (DirectoryID) is
-	// derived from its name, so a rename stores the original id here.
-	FixedID string
-	// blockedAs is set if the account's owner is blocked as a person, in all instances. It is the NameHash of the name
-	// or address that matched the block (rule R7).
-	blockedAs string
-	// An identity provider manages each area through a separate SCIM address. scimAreas holds the areas in which the
-	// provider has listed the account. enabledIn holds the areas in which it has enabled the account, the most recent
-	// last (rule A10).
-	scimAreas, enabledIn []string
+	// FixedDirectoryID is empty until the account is renamed. The id by which directories know the account
+	// (DirectoryID) is derived from its name, so a rename stores the original id here.
+	FixedDirectoryID string
+	// blockedNameHash is set if the account's owner is blocked as a person, in all instances. It is the NameHash of the
+	// name or address that matched the block (rule R7).
+	blockedNameHash string
+	// An identity provider manages each area through a separate SCIM address. scimListedAreas holds the areas in which
+	// the provider has listed the account. scimEnabledAreas holds the areas in which it has enabled the account, the
+	// most recent last (rule A10).
+	scimListedAreas, scimEnabledAreas []string
 	// blockedByHand is true if an administrator blocked the account, and false if an identity provider deactivated it.
 	// Blocked is BlockedByAdmin in both cases.
 	blockedByHand bool
-	// afterTrial is true while the account waits for a license because a trial has ended (rule A11).
-	afterTrial bool
+	// waitsAfterTrial is true while the account waits for a license because a trial has ended (rule A11).
+	waitsAfterTrial bool
 	store.Hashed
 }
 
@@ -103,12 +103,12 @@ func (a *Account) Proto() *fsmpb.AccountRecord {
 		CreatedMs:     a.CreatedMs,
 		ChangedMs:     a.ChangedMs,
 		Profile:       a.Profile,
-		Id:            a.FixedID,
-		BlockedAs:     a.blockedAs,
-		ScimAreas:     a.scimAreas,
-		EnabledIn:     a.enabledIn,
+		Id:            a.FixedDirectoryID,
+		BlockedAs:     a.blockedNameHash,
+		ScimAreas:     a.scimListedAreas,
+		EnabledIn:     a.scimEnabledAreas,
 		BlockedByHand: a.blockedByHand,
-		AfterTrial:    a.afterTrial,
+		AfterTrial:    a.waitsAfterTrial,
 		LoginMs:       a.LoginMs,
 		ActivatedMs:   a.ActivatedMs,
 		ExemptUntilMs: a.ExemptUntilMs,
@@ -118,23 +118,23 @@ func (a *Account) Proto() *fsmpb.AccountRecord {
 // AccountFromProto converts the account record of an outcome or snapshot.
 func AccountFromProto(r *fsmpb.AccountRecord) *Account {
 	return &Account{
-		Serial:        r.GetSerial(),
-		Name:          r.GetName(),
-		Area:          r.GetArea(),
-		Blocked:       r.GetBlocked(),
-		BlockedSeq:    r.GetBlockedSeq(),
-		CreatedMs:     r.GetCreatedMs(),
-		ChangedMs:     r.GetChangedMs(),
-		Profile:       r.GetProfile(),
-		FixedID:       r.GetId(),
-		blockedAs:     r.GetBlockedAs(),
-		scimAreas:     r.GetScimAreas(),
-		enabledIn:     r.GetEnabledIn(),
-		blockedByHand: r.GetBlockedByHand(),
-		afterTrial:    r.GetAfterTrial(),
-		LoginMs:       r.GetLoginMs(),
-		ActivatedMs:   r.GetActivatedMs(),
-		ExemptUntilMs: r.GetExemptUntilMs(),
+		Serial:           r.GetSerial(),
+		Name:             r.GetName(),
+		Area:             r.GetArea(),
+		Blocked:          r.GetBlocked(),
+		BlockedSeq:       r.GetBlockedSeq(),
+		CreatedMs:        r.GetCreatedMs(),
+		ChangedMs:        r.GetChangedMs(),
+		Profile:          r.GetProfile(),
+		FixedDirectoryID: r.GetId(),
+		blockedNameHash:  r.GetBlockedAs(),
+		scimListedAreas:  r.GetScimAreas(),
+		scimEnabledAreas: r.GetEnabledIn(),
+		blockedByHand:    r.GetBlockedByHand(),
+		waitsAfterTrial:  r.GetAfterTrial(),
+		LoginMs:          r.GetLoginMs(),
+		ActivatedMs:      r.GetActivatedMs(),
+		ExemptUntilMs:    r.GetExemptUntilMs(),
 	}
 }
 
@@ -249,7 +249,7 @@ func (s *State) NewAccount(i *Instance, name, area string, blocked fsmpb.BlockRe
 		a.CreatedMs++
 	}
 	s.setBlockReason(a, blocked)
-	s.putAccount(i, nil, a)
+	s.storeAndCountAccount(i, nil, a)
 	return a
 }
 
@@ -262,7 +262,7 @@ func (s *State) changeAccount(i *Instance, a *Account, area string, blocked fsmp
 	next.Area = area
 	next.ChangedMs = s.Now.WallMs
 	s.setBlockReason(next, blocked)
-	s.putAccount(i, a, next)
+	s.storeAndCountAccount(i, a, next)
 	return next
 }
 
@@ -290,15 +290,15 @@ func (s *State) setBlockReason(a *Account, reason fsmpb.BlockReason) {
 		a.blockedByHand = false
 	}
 	if reason != BlockedByLimit {
-		a.afterTrial = false
+		a.waitsAfterTrial = false
 	}
 }
 
-// putAccount stores next and updates the totals. old is the account that it replaces, or nil. If next is a blocked
-// person's, it is stored as blocked, whatever the command asked for (rule R7).
-func (s *State) putAccount(i *Instance, old, next *Account) {
-	next.blockedAs = s.BlockedAs(i, next, anyBlock)
-	personIsBlocked := next.blockedAs != ""
+// storeAndCountAccount stores next and updates the totals. old is the account that it replaces, or nil. If next is a
+// blocked person's, it is stored as blocked, whatever the command asked for (rule R7).
+func (s *State) storeAndCountAccount(i *Instance, old, next *Account) {
+	next.blockedNameHash = s.BlockedNameHash(i, next, anyBlock)
+	personIsBlocked := next.blockedNameHash != ""
 	if personIsBlocked {
 		s.setBlockReason(next, BlockedByAdmin)
 	}
@@ -310,12 +310,12 @@ func (s *State) putAccount(i *Instance, old, next *Account) {
 	s.SetAccount(next)
 	if personIsBlocked {
 		// The block may have freed a license, which ends the area's period of denials (its episode).
-		s.EndEpisode(i, next.Area)
+		s.EndEpisodeIfLicenseFree(i, next.Area)
 	}
 }
 
-// removeAccount deletes an account and updates the totals.
-func (s *State) removeAccount(i *Instance, a *Account) {
+// dropAndUncountAccount deletes an account and updates the totals.
+func (s *State) dropAndUncountAccount(i *Instance, a *Account) {
 	s.DropAccount(a)
 	s.SubtractAccountCounts(i, CountsOf(a))
 }
@@ -325,8 +325,8 @@ func (s *State) SetAccount(a *Account) {
 	key := a.key()
 	old := s.AccountTable.Set(&s.Checksum, key, a)
 	s.indexAccount(key, old, a)
-	if a.FixedID != "" {
-		s.fixedIDs.Set(InstanceKey(a.Serial, a.FixedID), a.key())
+	if a.FixedDirectoryID != "" {
+		s.fixedIDs.Set(InstanceKey(a.Serial, a.FixedDirectoryID), a.key())
 	}
 }
 
@@ -335,7 +335,7 @@ func (s *State) DropAccount(a *Account) {
 	key := a.key()
 	s.AccountTable.Delete(&s.Checksum, key)
 	s.indexAccount(key, a, nil)
-	if a.FixedID != "" {
-		s.fixedIDs.Delete(InstanceKey(a.Serial, a.FixedID))
+	if a.FixedDirectoryID != "" {
+		s.fixedIDs.Delete(InstanceKey(a.Serial, a.FixedDirectoryID))
 	}
 }

@@ -47,10 +47,10 @@ func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Re
 		return s.enableInArea(i, created, cmd.Area)
 	}
 	// An administrator may have blocked the person before they had an account.
-	if refusal := s.blockRefusal(i, &Account{Name: cmd.Name}); refusal != nil {
+	if refusal := s.blockedPersonRefusal(i, &Account{Name: cmd.Name}); refusal != nil {
 		return nil, refusal
 	}
-	if refusal := s.checkFreeLicense(i, cmd.Area); refusal != nil {
+	if refusal := s.denyIfAreaFull(i, cmd.Area); refusal != nil {
 		return nil, refusal
 	}
 	created := s.NewAccount(i, cmd.Name, cmd.Area, NotBlocked)
@@ -87,13 +87,13 @@ func (s *State) UnblockAccount(cmd *fsmpb.UnblockAccount) (fsmpb.Result, *fsmpb.
 		return s.enableInArea(i, a, cmd.ScimArea)
 	}
 	// A block on the person is separate from the account's own block, and this command doesn't lift it.
-	if refusal := s.blockRefusal(i, a); refusal != nil {
+	if refusal := s.blockedPersonRefusal(i, a); refusal != nil {
 		return nil, refusal
 	}
 	if a.Active() {
 		return s.accountResult(i, a), nil
 	}
-	refusal = s.checkCanActivate(i, a.Area)
+	refusal = s.denyUnlessActivatable(i, a.Area)
 	switch {
 	case refusal == nil:
 		a = s.changeAccount(i, a, a.Area, NotBlocked)
@@ -118,7 +118,7 @@ func (s *State) MoveAccount(cmd *fsmpb.MoveAccount) (fsmpb.Result, *fsmpb.Refusa
 		return nil, refusal
 	}
 	if a.Area != cmd.Area && a.Active() {
-		if refusal := s.checkCanActivate(i, cmd.Area); refusal != nil {
+		if refusal := s.denyUnlessActivatable(i, cmd.Area); refusal != nil {
 			return nil, refusal
 		}
 	}
@@ -126,13 +126,13 @@ func (s *State) MoveAccount(cmd *fsmpb.MoveAccount) (fsmpb.Result, *fsmpb.Refusa
 	return s.accountResult(i, a), nil
 }
 
-// changeAndEndEpisode sets an account's area and block reason, and returns the updated account. If that frees a license,
-// it ends the episode of the account's old area.
+// changeAndEndEpisode sets an account's area and block reason, and returns the updated account. If that frees a
+// license, it ends the episode of the account's old area.
 func (s *State) changeAndEndEpisode(i *Instance, a *Account, area string, blocked fsmpb.BlockReason) *Account {
 	next := s.changeAccount(i, a, area, blocked)
 	changed := next.Area != a.Area || next.Blocked != a.Blocked
 	if a.Active() && changed {
-		s.EndEpisode(i, a.Area)
+		s.EndEpisodeIfLicenseFree(i, a.Area)
 	}
 	return next
 }
@@ -146,20 +146,20 @@ func (s *State) DeleteAccount(cmd *fsmpb.DeleteAccount) (fsmpb.Result, *fsmpb.Re
 	// otherAreas is always empty for a command without a ScimArea.
 	if otherAreas := a.EnabledBesides(cmd.ScimArea); len(otherAreas) > 0 {
 		// The identity provider still has the user enabled in another area, so the account only leaves this one.
-		a = s.setScimAreas(i, a, withoutArea(a.scimAreas, cmd.ScimArea), otherAreas)
+		a = s.setScimAreas(i, a, withoutArea(a.scimListedAreas, cmd.ScimArea), otherAreas)
 		a = s.leaveArea(i, a, cmd.ScimArea)
 		return s.accountResult(i, a), nil
 	}
-	s.removeAccount(i, a)
+	s.dropAndUncountAccount(i, a)
 	if a.Active() {
-		s.EndEpisode(i, a.Area)
+		s.EndEpisodeIfLicenseFree(i, a.Area)
 	}
 	result := s.accountResult(i, a)
 	result.Account.Deleted = true
 	return result, nil
 }
 
-// MaxProfile is the maximum size of an encoded account profile, in bytes.
+// MaxProfileBytes is the maximum size of an encoded account profile, in bytes.
 const MaxProfile = 4 << 10
 
 // PutProfile replaces an account's directory profile. It needs no license, so it works in a full area too.
@@ -178,7 +178,7 @@ func (s *State) PutProfile(cmd *fsmpb.PutProfile) (fsmpb.Result, *fsmpb.Refusal)
 	if size > 0 {
 		next.Profile = cmd.Profile
 	}
-	s.putAccount(i, a, next)
+	s.storeAndCountAccount(i, a, next)
 	return s.accountResult(i, next), nil
 }
 
@@ -210,7 +210,7 @@ func (t *Tables) managedInstance(serial uint64) (*Instance, *fsmpb.Refusal) {
 func (s *State) managedInstanceInForce(serial uint64) (*Instance, *fsmpb.Refusal) {
 	i, refusal := s.managedInstance(serial)
 	if refusal == nil {
-		_, refusal = s.contracts().StartedContract(s.leadingContract(i.Contract))
+		_, refusal = s.contracts().StartedContract(s.leadingContractKey(i.Contract))
 	}
 	return i, refusal
 }
@@ -224,21 +224,21 @@ func checkArea(i *Instance, area string) *fsmpb.Refusal {
 	return nil
 }
 
-// checkFreeLicense refuses another active account if the area has no free license. It then also begins an
+// denyIfAreaFull denies another active account if the area has no free license. It then also begins an
 // episode, which notifies the contact address (rules A2, A6, I6).
-func (s *State) checkFreeLicense(i *Instance, area string) *fsmpb.Refusal {
+func (s *State) denyIfAreaFull(i *Instance, area string) *fsmpb.Refusal {
 	if s.freeLicenses(i, area) > 0 {
 		return nil
 	}
-	return s.denyAddition(i, area, s.activeIn(i, area))
+	return s.denyAddition(i, area, s.activeCount(i, area))
 }
 
-// checkCanActivate is like checkFreeLicense, but first checks that the contract is in force.
-func (s *State) checkCanActivate(i *Instance, area string) *fsmpb.Refusal {
+// denyUnlessActivatable is like denyIfAreaFull, but first checks that the contract is in force.
+func (s *State) denyUnlessActivatable(i *Instance, area string) *fsmpb.Refusal {
 	if _, refusal := s.managedInstanceInForce(i.Serial); refusal != nil {
 		return refusal
 	}
-	return s.checkFreeLicense(i, area)
+	return s.denyIfAreaFull(i, area)
 }
 
 // blockedIf returns the block reason of an account that an administrator creates.

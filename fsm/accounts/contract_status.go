@@ -13,8 +13,8 @@ type ContractStatus struct {
 	// Allocated is how many of the contract's named users are allocated to instances (installations of the
 	// application), for each area (class of users).
 	Allocated base.Quantities
-	// Over is the amount by which Allocated exceeds the contract's grant (rule C4).
-	Over base.Quantities
+	// Overallocated is the amount by which Allocated exceeds the contract's grant (rule C4).
+	Overallocated base.Quantities
 	// Ended is true if expiry and grace have passed (rule C5).
 	Ended bool
 	// KeyRevoked is true if the signer's key has been revoked. The contract stays in force.
@@ -28,14 +28,14 @@ type ContractStatus struct {
 
 func (t *Tables) contractStatus(c *contracts.Contract) ContractStatus {
 	// The named users of a customer's contracts can add up. Instances then draw on the whole group of contracts, and
-	// Charge computes this contract's part of the total.
+	// PartChargedTo computes this contract's part of the total.
 	group := t.GroupOf(c.Key())
-	groupTotal := t.allocatedIn(group)
+	groupTotal := t.groupAllocation(group)
 	allocated := group.Charge(c.Key(), groupTotal)
 	return ContractStatus{
 		Contract:        c,
 		Allocated:       allocated,
-		Over:            allocated.Above(c.Users),
+		Overallocated:   allocated.Above(c.Users),
 		Ended:           c.HasEnded(t.Now),
 		KeyRevoked:      t.SignerRevoked(c),
 		NotStarted:      t.Now.WallMs < c.StartMs(),

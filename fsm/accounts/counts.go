@@ -83,7 +83,7 @@ func (s *State) SubtractAccountCounts(i *Instance, less Counts) {
 }
 
 // rememberActiveAccounts saves how many active accounts were charged to each contract of a group before the current
-// command. The usage statistics later read these numbers from RecountedContracts, so call it before changing the group
+// command. The usage statistics later read these numbers from AccountCountsBefore, so call it before changing the group
 // or its totals.
 func (s *State) rememberActiveAccounts(contract string) {
 	if !s.Follows(rules.MetersHaveDetails) {
@@ -109,7 +109,7 @@ func (t *Tables) ActiveAccounts(contract string) base.Quantities {
 
 // chargeableAccounts counts a group's active accounts, except those that are about to be blocked after a trial.
 func (t *Tables) chargeableAccounts(group contracts.Group) base.Quantities {
-	return withoutTrialUsers(group, t.countsIn(group).Active)
+	return withoutTrialUsers(group, t.groupCounts(group).Active)
 }
 
 // Totals holds the account counts of one area (rule A5).
@@ -155,7 +155,7 @@ func (t *Tables) ContractTotals(id string) ([]Totals, *fsmpb.Refusal) {
 		return nil, refusals.New(refusals.ContractNotFound, "contract", id)
 	}
 	group := t.GroupOf(id)
-	counts := t.countsIn(group)
+	counts := t.groupCounts(group)
 	counts.Active = group.Charge(id, counts.Active)
 	// Blocked accounts take no license. Show them only once, under the group's current contract that ends last.
 	if group.Leading(t.Now) != c {

@@ -13,8 +13,8 @@ import (
 // never reused, not even for a later account with the same name. It has no characters that need
 // escaping in a URL.
 func (a *Account) DirectoryID() string {
-	if a.FixedID != "" {
-		return a.FixedID
+	if a.FixedDirectoryID != "" {
+		return a.FixedDirectoryID
 	}
 	created := strconv.FormatInt(a.CreatedMs, 36) // base 36 keeps the id short
 	return created + "-" + base64.RawURLEncoding.EncodeToString([]byte(a.Name))
@@ -34,11 +34,11 @@ func (t *Tables) AccountByID(serial uint64, id string) (*Account, *fsmpb.Refusal
 	// An id contains the account's original name, so only renamed accounts need an index (fixedIDs).
 	key, renamed := t.fixedIDs.Get(InstanceKey(serial, id))
 	if !renamed {
-		key = AccountKey(serial, base.NameOfID(id))
+		key = AccountKey(serial, base.NameInDirectoryID(id))
 	}
 	a, ok := t.AccountTable.Get(key)
 	if !ok || a.DirectoryID() != id {
-		return nil, refusals.New(refusals.AccountNotFound, "serial", serial, "account", base.NameOfID(id))
+		return nil, refusals.New(refusals.AccountNotFound, "serial", serial, "account", base.NameInDirectoryID(id))
 	}
 	return a, nil
 }

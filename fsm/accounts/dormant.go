@@ -19,14 +19,14 @@ import (
 // standing rule (Instance.DormantDays). An instance is the installation to which the accounts belong.
 //
 // Either way starts a sweep, which blocks in batches all accounts that have been idle since a cutoff time.
-// Instance.IdleCutoffMs holds that time during the sweep, and is 0 otherwise.
+// Instance.SweepCutoffMs holds that time during the sweep, and is 0 otherwise.
 
 // MaxDormantDays is the longest period without a login that a command can specify (rule A9).
 const MaxDormantDays = 3650
 
-// idleFromMs returns the start of the first whole day (UTC) after the account last logged in, got its license
+// idleSinceMs returns the start of the first whole day (UTC) after the account last logged in, got its license
 // or was exempt. The state keeps only the day of a login, so it counts whole days.
-func (a *Account) idleFromMs() int64 {
+func (a *Account) idleSinceMs() int64 {
 	lastExemptMs := a.ExemptUntilMs - 1
 	lastMs := max(a.CreatedMs, a.ActivatedMs, a.LoginMs, lastExemptMs)
 	return startOfNextDay(lastMs)
@@ -79,14 +79,14 @@ func (s *State) reactivateDormant(i *Instance, a *Account) *Account {
 	if !a.Dormant() {
 		return a
 	}
-	if refusal := s.checkCanActivate(i, a.Area); refusal != nil {
+	if refusal := s.denyUnlessActivatable(i, a.Area); refusal != nil {
 		return a
 	}
 	return s.changeAccount(i, a, a.Area, NotBlocked)
 }
 
 // HasRecordedLogins reports whether some account of an instance has a login on record.
-func (t *Tables) HasRecordedLogins(serial uint64) bool { return t.hasAccountsWith(serial, loggedIn) }
+func (t *Tables) HasRecordedLogins(serial uint64) bool { return t.hasAccountsWith(serial, withLogin) }
 
 // dormancyRuleApplies reports whether an instance has a standing rule that may block accounts. The rule waits
 // for the first recorded login. If the application never reported logins, everybody would look dormant, and
@@ -113,18 +113,18 @@ func (a *Account) Dormant() bool { return a.Blocked == BlockedAsDormant }
 // IdleFor reports whether the account is active and, at wall time nowMs, has had no login for the
 // given number of whole days (rule A9).
 func (a *Account) IdleFor(days uint32, nowMs int64) bool {
-	return a.Active() && a.idleFromMs() <= nowMs-int64(days)*base.DayMs
+	return a.Active() && a.idleSinceMs() <= nowMs-int64(days)*base.DayMs
 }
 
 // idleSearchEntry returns the index key for an instance's active accounts that have been idle since
 // fromMs.
 func idleSearchEntry(serial uint64, fromMs int64) searchEntry {
-	return searchEntry{serial: serial, term: idle, order: uint64(max(fromMs, 0))}
+	return searchEntry{serial: serial, term: byIdleTime, order: uint64(max(fromMs, 0))}
 }
 
 // longestIdleAccount returns the active account of an instance that has been idle longest, or nil.
 func (t *Tables) longestIdleAccount(serial uint64) *Account {
-	longestIdleFirst := t.FindAccounts(serial, idle, "", 0)
+	longestIdleFirst := t.FindAccounts(serial, byIdleTime, "", 0)
 	return lists.First(longestIdleFirst)
 }
 
@@ -164,16 +164,16 @@ func (s *State) PutDormancyRule(cmd *fsmpb.PutDormancyRule) (fsmpb.Result, *fsmp
 }
 
 // isSweepingDormant reports whether the instance has a sweep with batches still to come.
-func (i *Instance) isSweepingDormant() bool { return i.IdleCutoffMs != 0 }
+func (i *Instance) isSweepingDormant() bool { return i.SweepCutoffMs != 0 }
 
 // beginDormancySweep creates one notification for all accounts that have been idle for the given days. It blocks
-// up to limit of them, and ExpireDormant blocks the rest. It changes and stores next, which must be a copy of
+// up to limit of them, and BlockDueDormantAccounts blocks the rest. It changes and stores next, which must be a copy of
 // the instance.
 func (s *State) beginDormancySweep(next *Instance, days uint32, limit int) *fsmpb.DormantAccounts {
 	cutoffMs := s.Now.WallMs - int64(days)*base.DayMs
-	next.IdleCutoffMs = max(next.IdleCutoffMs, cutoffMs) // a running sweep may already cover more accounts
+	next.SweepCutoffMs = max(next.SweepCutoffMs, cutoffMs) // a running sweep may already cover more accounts
 	// Count the accounts that have been idle since the cutoff or longer.
-	total := s.countEntriesBetween(idleSearchEntry(next.Serial, 0), idleSearchEntry(next.Serial, next.IdleCutoffMs+1))
+	total := s.countEntriesBetween(idleSearchEntry(next.Serial, 0), idleSearchEntry(next.Serial, next.SweepCutoffMs+1))
 	if total > 0 {
 		s.notices().AddNotice(&notices.Notice{
 			Kind:     notices.AccountsDormant,
@@ -197,23 +197,24 @@ func (s *State) continueDormancySweep(next *Instance, limit int) *fsmpb.DormantA
 	result := &fsmpb.DormantAccounts{Serial: next.Serial}
 	for {
 		a := s.longestIdleAccount(next.Serial)
-		if a == nil || a.idleFromMs() > next.IdleCutoffMs {
-			next.IdleCutoffMs = 0 // the sweep is complete
+		if a == nil || a.idleSinceMs() > next.SweepCutoffMs {
+			next.SweepCutoffMs = 0 // the sweep is complete
 			break
 		}
 		if len(result.Names) == limit {
 			break
 		}
 		s.changeAccount(next, a, a.Area, BlockedAsDormant)
-		s.EndEpisode(next, a.Area) // the freed license may end a shortage
+		s.EndEpisodeIfLicenseFree(next, a.Area)
 		result.Names = append(result.Names, a.Name)
 	}
 	s.SetInstanceAndDormancy(next)
 	return result
 }
 
-// ExpireDormant blocks up to base.ExpireLimit accounts that are due, over all instances, and lists them in done.
-func (s *State) ExpireDormant(done *fsmpb.Expired) {
+// BlockDueDormantAccounts blocks up to base.ExpireLimit accounts that are due, over all instances, and lists them in
+// done.
+func (s *State) BlockDueDormantAccounts(done *fsmpb.Expired) {
 	for budget := base.ExpireLimit; budget > 0; {
 		due, ok := s.dormancyDue.Keys.Min()
 		if !ok || due.Ms > s.Now.WallMs {
@@ -268,12 +269,13 @@ func (t *Tables) nextDormantBatchMs(i *Instance) (dueMs int64, ok bool) {
 	if a == nil || a.ExemptUntilMs == base.MaxDateMs {
 		return 0, false
 	}
-	dormantMs := a.idleFromMs() + int64(i.DormantDays)*base.DayMs
+	dormantMs := a.idleSinceMs() + int64(i.DormantDays)*base.DayMs
 	return max(dormantMs, i.dormancyRuleStartMs()), true
 }
 
-// NextDormancy returns the wall time at which ExpireDormant next has an account to block, or false if there is none.
-func (t *Tables) NextDormancy() (ms int64, ok bool) {
+// NextDormancyMs returns the wall time at which BlockDueDormantAccounts next has an account to block, or false if there
+// is none.
+func (t *Tables) NextDormancyMs() (ms int64, ok bool) {
 	due, ok := t.dormancyDue.Keys.Min()
 	return max(due.Ms, t.Now.WallMs), ok
 }

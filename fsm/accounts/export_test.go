@@ -5,12 +5,12 @@ import "github.com/licet/licet/fsm/refusals"
 // This file gives the tests in package accounts_test the private names that they need.
 
 const (
-	StagingTTL = stagingTTL
+	StagingTTL = stagingTTLSeconds
 	SweepLimit = sweepLimit
 )
 
 func (s *State) BeginEpisode(i *Instance, area string, code refusals.Code) {
-	s.noteLimitDenial(i, area, code)
+	s.beginEpisodeOnce(i, area, code)
 }
 
 func (t *Tables) LongestIdleAccount(serial uint64) *Account { return t.longestIdleAccount(serial) }

@@ -19,13 +19,13 @@ import (
 // CheckExternalID validates the permanent id that a directory gives a person. The id may be empty.
 func CheckExternalID(field, id string) error { return plain.CheckOptional(plain.CheckLine, field, id) }
 
-// renaming is an account that a sync lists under a new name, with the index of its entry in the list.
+// renaming is an account that a sync lists under a new name.
 type renaming struct {
-	account *Account
-	index   int
+	account   *Account
+	listIndex int
 }
 
-// BelongsToAnother reports whether the account has a permanent id that differs from id. The two are
+// HasOtherExternalID reports whether the account has a permanent id that differs from id. The two are
 // then different people, even if they have the same name (rule A3).
 func (a *Account) BelongsToAnother(id string) bool {
 	storedID := a.Profile.GetExternalId()
@@ -42,10 +42,10 @@ func (t *Tables) belongsToPredecessor(a *Account, entry *fsmpb.ListedAccount) bo
 	return t.Follows(rules.IdsTellPeopleApart) && a.BelongsToAnother(entry.ExternalId)
 }
 
-// findRenamed uses permanent ids to find the accounts that are listed under a new name (rule A3).
+// collectRenamed uses permanent ids to find the accounts that are listed under a new name (rule A3).
 // It collects them in r.renamed. It ignores an id that two entries share. Before rules.IdsTellPeopleApart, it also
 // ignores an id that two accounts share.
-func (r *syncRun) findRenamed() {
+func (r *syncRun) collectRenamed() {
 	// Use this map for lookups only. Its iteration order is not deterministic (rule D1).
 	entriesWithID := map[string]int{}
 	for _, entry := range r.list {
@@ -55,7 +55,7 @@ func (r *syncRun) findRenamed() {
 		if entriesWithID[entry.ExternalId] > 1 {
 			continue
 		}
-		owners := r.state.withExternalID(r.instance.Serial, entry.ExternalId)
+		owners := r.state.accountsWithExternalID(r.instance.Serial, entry.ExternalId)
 		if len(owners) > 1 && !r.state.Follows(rules.IdsTellPeopleApart) {
 			continue
 		}
@@ -72,25 +72,25 @@ func (r *syncRun) findRenamed() {
 // account if that belongs to a different person.
 func (r *syncRun) applyRenames() (indexes []uint32) {
 	for _, rename := range r.renamed {
-		r.state.removeAccount(r.instance, rename.account)
+		r.state.dropAndUncountAccount(r.instance, rename.account)
 	}
 	for _, rename := range r.renamed {
-		entry := r.list[rename.index]
+		entry := r.list[rename.listIndex]
 		next := store.Edit(rename.account)
-		if other, taken := r.findAccount(rename.index); taken {
+		if other, taken := r.findAccount(rename.listIndex); taken {
 			if !r.state.belongsToPredecessor(other, entry) {
 				next = mergeAccounts(rename.account, other)
 			}
-			r.state.removeAccount(r.instance, other)
+			r.state.dropAndUncountAccount(r.instance, other)
 			lists.AddOnce(&r.vacatedAreas, other.Area)
 		}
 		next.Name = entry.Name
 		next.ChangedMs = r.state.Now.WallMs
 		// DirectoryID is licet's own id for the account, not the permanent id. It is derived from the name, so store it
 		// to make it survive the rename.
-		next.FixedID = rename.account.DirectoryID()
-		r.state.putAccount(r.instance, nil, next)
-		indexes = append(indexes, uint32(rename.index)) //nolint:gosec // G115: the index is below MaxListed
+		next.FixedDirectoryID = rename.account.DirectoryID()
+		r.state.storeAndCountAccount(r.instance, nil, next)
+		indexes = append(indexes, uint32(rename.listIndex)) //nolint:gosec // G115: the index is below MaxListed
 	}
 	// An index repeats if several accounts had the same permanent id.
 	return slices.Compact(indexes)
@@ -107,7 +107,7 @@ func (r *syncRun) reassignNames() {
 			continue
 		}
 		if !a.Active() {
-			r.state.removeAccount(r.instance, a)
+			r.state.dropAndUncountAccount(r.instance, a)
 			continue
 		}
 		next := store.Edit(a)
@@ -120,16 +120,16 @@ func (r *syncRun) reassignNames() {
 	}
 }
 
-// identities holds the names and permanent ids seen so far in a list. Use its maps for lookups
+// seenIdentities holds the names and permanent ids seen so far in a list. Use its maps for lookups
 // only, because their iteration order is not deterministic (rule D1).
-type identities struct {
+type seenIdentities struct {
 	names map[string]bool
 	// ids is nil under older rules, which allow a list to repeat an id.
 	ids map[string]bool
 }
 
-func (t *Tables) newIdentities(entries int) identities {
-	seen := identities{names: make(map[string]bool, entries)}
+func (t *Tables) newIdentities(entries int) seenIdentities {
+	seen := seenIdentities{names: make(map[string]bool, entries)}
 	if t.Follows(rules.IdsTellPeopleApart) {
 		seen.ids = map[string]bool{}
 	}
@@ -137,7 +137,7 @@ func (t *Tables) newIdentities(entries int) identities {
 }
 
 // addAndCheckDuplicate records an entry, and reports whether an earlier entry had the same name or permanent id.
-func (seen identities) addAndCheckDuplicate(entry *fsmpb.ListedAccount) bool {
+func (seen seenIdentities) addAndCheckDuplicate(entry *fsmpb.ListedAccount) bool {
 	name := plain.Lower(entry.Name)
 	duplicate := seen.names[name] || seen.ids[entry.ExternalId]
 	seen.names[name] = true
@@ -147,14 +147,15 @@ func (seen identities) addAndCheckDuplicate(entry *fsmpb.ListedAccount) bool {
 	return duplicate
 }
 
-// hasAccount reports whether an existing account prevents the creation of one for an entry. That is an account with the
-// entry's name or permanent id. The exception is a blocked account of a different person who had the name before.
-func (t *Tables) hasAccount(i *Instance, entry *fsmpb.ListedAccount) bool {
+// hasConflictingAccount reports whether an existing account prevents the creation of one for an entry. That is an
+// account with the entry's name or permanent id. The exception is a blocked account of a different person who had the
+// name before.
+func (t *Tables) hasConflictingAccount(i *Instance, entry *fsmpb.ListedAccount) bool {
 	a, taken := t.AccountTable.Get(AccountKey(i.Serial, entry.Name))
 	if taken && (a.Active() || !t.belongsToPredecessor(a, entry)) {
 		return true
 	}
-	return t.Follows(rules.IdsTellPeopleApart) && len(t.withExternalID(i.Serial, entry.ExternalId)) > 0
+	return t.Follows(rules.IdsTellPeopleApart) && len(t.accountsWithExternalID(i.Serial, entry.ExternalId)) > 0
 }
 
 // hasNewExternalID reports whether a list entry has a permanent id that is not yet stored in the account of
@@ -189,7 +190,7 @@ func (r *syncRun) renamesForAudit() (list []*fsmpb.RenameAccount) {
 	}
 	shown := min(len(r.renamed), base.NamedAtOnce)
 	for _, x := range r.renamed[:shown] {
-		list = append(list, &fsmpb.RenameAccount{Name: x.account.Name, NewName: r.list[x.index].Name})
+		list = append(list, &fsmpb.RenameAccount{Name: x.account.Name, NewName: r.list[x.listIndex].Name})
 	}
 	return list
 }

@@ -18,40 +18,40 @@ import (
 // An instance is one installation of an application. Its allocation says how many named users it may have in each area
 // (a class of users), and its license key passes these limits on to the application.
 //
-// Contracts whose named users add up form a group. When the group's total changes, its instances "follow". For example,
-// a customer has one instance with all their 10 users, and buys a second contract for 5. The allocation then grows to
-// 15, and the license key gets a new revision. Each contract has a UserGrant, which records the total and the dates
-// that were last applied, so that the next change can be compared with them.
+// Contracts whose named users add up form a group. When the group's total changes, its instances are updated. For
+// example, a customer has one instance with all their 10 users, and buys a second contract for 5. The allocation then
+// grows to 15, and the license key gets a new revision. Each contract has a UserGrant, which records the total and the
+// dates that were last applied, so that the next change can be compared with them.
 
-// FollowContracts updates the groups of the contracts that the command has stored, and their instances (rules I8 to
-// I10).
+// UpdateChangedGroups updates the groups of the contracts that the command has changed, and their instances (rules I8
+// to I10).
 //
 // When a trial has ended, the users beyond the purchased number must be blocked. Only the Expire command does that, and
 // it passes its result as expired. Other commands pass nil, which schedules the blocking for the next Expire.
-func (s *State) FollowContracts(expired *fsmpb.Expired) {
-	if len(s.StoredContracts) == 0 || !s.Follows(rules.InstancesFollowContracts) {
+func (s *State) UpdateChangedGroups(expired *fsmpb.Expired) {
+	if len(s.ChangedContracts) == 0 || !s.Follows(rules.InstancesFollowContracts) {
 		return
 	}
 	var groups []string
-	for _, key := range lists.SortedSet(slices.Clone(s.StoredContracts)) {
+	for _, key := range lists.SortedSet(slices.Clone(s.ChangedContracts)) {
 		if c := s.ContractNamed(key); c != nil && s.needsGroup(c) {
 			oldGroup := c.UserGrant.GetGroup()
-			newGroup := s.enterGroup(c)
+			newGroup := s.moveIntoGroup(c)
 			groups = append(groups, oldGroup, newGroup)
 		}
 	}
 	for _, name := range lists.SortedSet(groups) {
 		if g := s.GroupNamed(name); len(g) > 0 {
-			s.followGroup(g, expired)
+			s.updateGroup(g, expired)
 		}
 	}
-	s.StoredContracts = nil
+	s.ChangedContracts = nil
 }
 
-// FollowAllContracts is like FollowContracts, for when the rules, the clock or the whole state have changed.
-func (s *State) FollowAllContracts() {
-	s.StoredContracts = s.ContractTable.Rows.Keys()
-	s.FollowContracts(nil)
+// UpdateAllGroups is like UpdateChangedGroups, for when the rules, the clock or the whole state have changed.
+func (s *State) UpdateAllGroups() {
+	s.ChangedContracts = s.ContractTable.Rows.Keys()
+	s.UpdateChangedGroups(nil)
 }
 
 // needsGroup reports whether a contract has, or has had, named users or instances.
@@ -64,13 +64,13 @@ func (t *Tables) hasInstances(g contracts.Group) bool {
 	return len(t.InstancesOf(g, limit)) > 0
 }
 
-// enterGroup moves a contract to the group that it belongs to, and returns the group's name.
-func (s *State) enterGroup(c *contracts.Contract) string {
+// moveIntoGroup moves a contract to the group that it belongs to, and returns the group's name.
+func (s *State) moveIntoGroup(c *contracts.Contract) string {
 	// The application that a contract names normally determines its group. If a hosted customer's contract names none,
-	// joinGroup chooses a group once, and records the choice in c.Joined.
+	// chooseGroup chooses a group once.
 	orderedByHostedCustomer := c.Order != nil
-	if orderedByHostedCustomer && c.Joined == "" && c.Doc.Application == "" {
-		c = s.joinGroup(c, s.joinCandidates(c))
+	if orderedByHostedCustomer && c.ChosenGroup == "" && c.Doc.Application == "" {
+		c = s.chooseGroup(c, s.partnerCandidates(c))
 	}
 	name := c.GroupName()
 	if c.UserGrant.GetGroup() == name {
@@ -129,13 +129,13 @@ func areaNames(areas base.Quantities) []string {
 	return lists.Map(areas, func(x base.Quantity) string { return x.Name })
 }
 
-// followGroup applies what a group grants now to its instances, and records it in each contract.
-func (s *State) followGroup(group contracts.Group, expired *fsmpb.Expired) {
+// updateGroup applies what a group grants now to its instances, and records it in each contract.
+func (s *State) updateGroup(group contracts.Group, expired *fsmpb.Expired) {
 	s.rememberActiveAccounts(group[0].Key())
 	total := group.Users(s.Now)
 	// The license keys get the expiry and the grace period of the contract that ends last.
-	lastToEnd := group.Longest(s.Now).Doc
-	s.followTotal(group, total, lastToEnd)
+	lastToEnd := group.LastToEnd(s.Now).Doc
+	s.applyGroupTotal(group, total, lastToEnd)
 	current := group.Current(s.Now)
 	for _, c := range group {
 		grant := &fsmpb.UserGrant{
@@ -150,7 +150,7 @@ func (s *State) followGroup(group contracts.Group, expired *fsmpb.Expired) {
 			grant.Own = c.Users.Proto() // the contract's part of the total
 		}
 		var moreToBlock bool
-		grant.TrialAreas, moreToBlock = s.followTrial(group, c, expired)
+		grant.TrialAreas, moreToBlock = s.blockExcessTrialUsers(group, c, expired)
 		// DueMs schedules the next update of the group.
 		if moreToBlock {
 			grant.DueMs = s.Now.WallMs
@@ -185,7 +185,7 @@ func (s *State) setGrant(c *contracts.Contract, grant *fsmpb.UserGrant) {
 }
 
 // ClearGrantDeadline runs when the DueMs of a contract's grant has come. It only stores the contract without that
-// deadline. FollowContracts then updates the group, after the other deadlines of the same moment.
+// deadline. UpdateChangedGroups then updates the group, after the other deadlines of the same moment.
 func (s *State) ClearGrantDeadline(contract string) {
 	c := s.ContractNamed(contract)
 	grant := store.Clone(c.UserGrant)
@@ -193,13 +193,13 @@ func (s *State) ClearGrantDeadline(contract string) {
 	s.setGrant(c, grant)
 }
 
-// appliedTotal returns what a contract's group granted when its instances last followed it.
+// appliedTotal returns what a contract's group granted when its instances were last updated.
 func appliedTotal(c *contracts.Contract) base.Quantities {
 	return base.QuantitiesFromProto(c.UserGrant.GetTotal())
 }
 
-// followTotal updates the allocations and license keys of a group's instances if its total has changed.
-func (s *State) followTotal(group contracts.Group, total base.Quantities, lastToEnd *signed.Contract) {
+// applyGroupTotal updates the allocations and license keys of a group's instances if its total has changed.
+func (s *State) applyGroupTotal(group contracts.Group, total base.Quantities, lastToEnd *signed.Contract) {
 	isOutdated := func(c *contracts.Contract) bool { return !appliedTotal(c).Equal(total) }
 	if !slices.ContainsFunc(group, isOutdated) {
 		return
@@ -210,7 +210,7 @@ func (s *State) followTotal(group contracts.Group, total base.Quantities, lastTo
 		oldTotal := appliedTotal(c)
 		next := store.Edit(old)
 		if len(instances) == 1 { // several instances keep their allocations
-			next.Allocation = s.followingAllocation(old, oldTotal, total)
+			next.Allocation = s.soleInstanceAllocation(old, oldTotal, total)
 		}
 		// Even with the same allocation, the license key can change, because its limits never exceed the total.
 		sameLimits := loweredLimits(old.Allocation, oldTotal).Equal(loweredLimits(old.Allocation, total))
@@ -220,7 +220,7 @@ func (s *State) followTotal(group contracts.Group, total base.Quantities, lastTo
 		// An episode is a period in which an area denies new users for lack of licenses. More licenses end it.
 		grownAreas := total.Above(oldTotal)
 		for _, area := range grownAreas {
-			s.EndEpisode(next, area.Name)
+			s.EndEpisodeIfLicenseFree(next, area.Name)
 		}
 	}
 }
@@ -230,19 +230,19 @@ func (s *State) followTotal(group contracts.Group, total base.Quantities, lastTo
 func (s *State) storeWithRevisedKey(old, next *Instance, applied *fsmpb.UserGrant, lastToEnd *signed.Contract) {
 	sameDates := applied.ExpiryMs == lastToEnd.Expiry.UnixMilli() && applied.GraceDays == lastToEnd.GraceDays
 	if sameDates {
-		next.KeyBase++ // the instance's part of the revision number
+		next.KeyRevisionOffset++
 	}
-	s.reallocate(old.Contract, old.Allocation, next.Allocation)
+	s.updateAllocatedTotals(old.Contract, old.Allocation, next.Allocation)
 	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
 }
 
-// followingAllocation returns the allocation of a group's only instance after the group's total has changed (rule
+// soleInstanceAllocation returns the allocation of a group's only instance after the group's total has changed (rule
 // I9). If the instance had all licenses of an area, it gets the area's new total. If it had all licenses of every
 // area, it also gets any new area.
-func (t *Tables) followingAllocation(i *Instance, oldTotal, total base.Quantities) base.Quantities {
+func (t *Tables) soleInstanceAllocation(i *Instance, oldTotal, total base.Quantities) base.Quantities {
 	unallocated := oldTotal.Above(i.Allocation)
 	hadEverything := len(unallocated) == 0
-	quota := t.siteQuota(i.Contract, i.Site)
+	quota := t.totalSiteQuota(i.Contract, i.Site)
 	next := i.Allocation
 	oldAndNewAreas := areaNames(oldTotal.Plus(total))
 	for _, area := range oldAndNewAreas {

@@ -33,7 +33,7 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 	for _, entry := range list {
 		if earlier, taken := s.AccountTable.Get(AccountKey(i.Serial, entry.Name)); taken {
 			// rejectRows accepts a taken name only if it belongs to another person's blocked account (rule A3).
-			s.removeAccount(i, earlier)
+			s.dropAndUncountAccount(i, earlier)
 		}
 		created := s.NewAccount(i, entry.Name, entry.Area, blockedIf(entry.Blocked))
 		if !created.Active() {
@@ -59,15 +59,15 @@ func (s *State) rejectRows(i *Instance, list []*fsmpb.ListedAccount, summary *fs
 		switch {
 		case !i.Allocation.Has(entry.Area):
 			code = refusals.AreaNotFound
-		case s.hasAccount(i, entry):
+		case s.hasConflictingAccount(i, entry):
 			code = refusals.AccountExists
 		case duplicate:
 			code = refusals.AccountTwice
 		case entry.Blocked || s.isNameOfBlockedPerson(i, entry.Name):
 			// The account will be created as blocked, and so takes no license.
-		case licensesTaken[entry.Area] >= s.freeWithin(ceilings, i, entry.Area):
+		case licensesTaken[entry.Area] >= s.freeBelowCeiling(ceilings, i, entry.Area):
 			code = refusals.SeatLimitReached
-			s.noteLimitDenial(i, entry.Area, code) // notifies the contact address that the area is full
+			s.beginEpisodeOnce(i, entry.Area, code) // notifies the contact address that the area is full
 		default:
 			licensesTaken[entry.Area]++
 		}
@@ -83,5 +83,5 @@ func (s *State) rejectRows(i *Instance, list []*fsmpb.ListedAccount, summary *fs
 
 // isNameOfBlockedPerson reports whether a new account with the given name would belong to a person who is blocked.
 func (t *Tables) isNameOfBlockedPerson(i *Instance, name string) bool {
-	return t.blockRefusal(i, &Account{Name: name}) != nil
+	return t.blockedPersonRefusal(i, &Account{Name: name}) != nil
 }

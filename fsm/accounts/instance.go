@@ -20,9 +20,9 @@ type Instance struct {
 	Contract   string
 	Name       string
 	Allocation base.Quantities
-	// KeyBase plus the contract's DateChanges is the revision of the instance's license key. KeyBase grows with each
-	// new allocation, and when the key is replaced.
-	KeyBase int64
+	// KeyRevisionOffset plus the contract's DateChanges is the revision of the instance's license key.
+	// KeyRevisionOffset grows with each new allocation, and when the key is replaced.
+	KeyRevisionOffset int64
 	// CreatedMs and ActivatedMs are wall clock milliseconds; ActivatedMs is 0 until the first
 	// activation.
 	CreatedMs, ActivatedMs int64
@@ -36,16 +36,16 @@ type Instance struct {
 	Site string
 	// Note is one line of free text.
 	Note string
-	// A reporting instance asks for permission before it adds users. promised holds the counts that it will have once
-	// it has added them, and PromisedMs is the time of the last permission (rule I6).
-	promised   base.Quantities
-	PromisedMs int64
+	// A reporting instance asks for permission before it adds users. promisedTotals holds the counts that it will have
+	// once it has added them, and PromisedMs is the time of the last permission (rule I6).
+	promisedTotals base.Quantities
+	PromisedMs     int64
 	// DormantDays is the number of days without a login after which an account is blocked, or 0 for
 	// never (rule A9).
 	DormantDays uint32
-	// IdleCutoffMs is set while dormant accounts are being blocked in several steps. Accounts that were
+	// SweepCutoffMs is set while dormant accounts are being blocked in several steps. Accounts that were
 	// idle by this time are due.
-	IdleCutoffMs int64
+	SweepCutoffMs int64
 	// FirstLoginMs is the day of the instance's first login. It is set only if DormantDays was set before that login.
 	FirstLoginMs int64
 	// Senders holds the last report of each running copy of the application, oldest first. It is empty until a report
@@ -55,25 +55,25 @@ type Instance struct {
 	Disputed bool
 	// minKeyRevision is the revision of the oldest license key that hasn't been replaced (rule I14).
 	minKeyRevision uint64
-	// reviewMs is the wall time of the instance's next review, or 0. A review gives free licenses to waiting accounts,
-	// and forgets the senders that have stopped reporting.
-	reviewMs int64
+	// nextReviewMs is the wall time of the instance's next review, or 0. A review gives free licenses to waiting
+	// accounts, and forgets the senders that have stopped reporting.
+	nextReviewMs int64
 	store.Hashed
 }
 
 // Message implements store.Row.
 func (i *Instance) Message(e *store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindInstance, i.record(&e.InstanceRecord, i.Allocation.ProtoIn(e), i.Active.ProtoIn(e))
+	return store.KindInstance, i.fillRecord(&e.InstanceRecord, i.Allocation.ProtoIn(e), i.Active.ProtoIn(e))
 }
 
-// record writes the instance to dst, and returns dst. The caller supplies the memory, to save allocations.
-func (i *Instance) record(dst *fsmpb.InstanceRecord, allocation, active []*fsmpb.Quantity) *fsmpb.InstanceRecord {
+// fillRecord writes the instance to dst, and returns dst. The caller supplies the memory, to save allocations.
+func (i *Instance) fillRecord(dst *fsmpb.InstanceRecord, allocation, active []*fsmpb.Quantity) *fsmpb.InstanceRecord {
 	*dst = fsmpb.InstanceRecord{
 		Serial:            i.Serial,
 		Contract:          i.Contract,
 		Name:              i.Name,
 		Allocation:        allocation,
-		KeyBase:           i.KeyBase,
+		KeyBase:           i.KeyRevisionOffset,
 		CreatedMs:         i.CreatedMs,
 		ActivatedMs:       i.ActivatedMs,
 		ActivatedRevision: i.ActivatedRevision,
@@ -82,15 +82,15 @@ func (i *Instance) record(dst *fsmpb.InstanceRecord, allocation, active []*fsmpb
 		Site:              i.Site,
 		Note:              i.Note,
 		DormantDays:       i.DormantDays,
-		IdleByMs:          i.IdleCutoffMs,
+		IdleByMs:          i.SweepCutoffMs,
 		FirstLoginMs:      i.FirstLoginMs,
 		Senders:           i.Senders,
 		Disputed:          i.Disputed,
 		MinKeyRevision:    i.minKeyRevision,
-		ReviewMs:          i.reviewMs,
+		ReviewMs:          i.nextReviewMs,
 	}
-	if len(i.promised) > 0 {
-		dst.Promised = i.promised.Proto()
+	if len(i.promisedTotals) > 0 {
+		dst.Promised = i.promisedTotals.Proto()
 		dst.PromisedMs = i.PromisedMs
 	}
 	return dst
@@ -102,7 +102,7 @@ func instanceFromProto(r *fsmpb.InstanceRecord) *Instance {
 		Contract:          r.GetContract(),
 		Name:              r.GetName(),
 		Allocation:        base.QuantitiesFromProto(r.GetAllocation()),
-		KeyBase:           r.GetKeyBase(),
+		KeyRevisionOffset: r.GetKeyBase(),
 		CreatedMs:         r.GetCreatedMs(),
 		ActivatedMs:       r.GetActivatedMs(),
 		ActivatedRevision: r.GetActivatedRevision(),
@@ -110,15 +110,15 @@ func instanceFromProto(r *fsmpb.InstanceRecord) *Instance {
 		Active:            base.QuantitiesFromProto(r.GetActive()),
 		Site:              r.GetSite(),
 		Note:              r.GetNote(),
-		promised:          base.QuantitiesFromProto(r.GetPromised()),
+		promisedTotals:    base.QuantitiesFromProto(r.GetPromised()),
 		PromisedMs:        r.GetPromisedMs(),
 		DormantDays:       r.GetDormantDays(),
-		IdleCutoffMs:      r.GetIdleByMs(),
+		SweepCutoffMs:     r.GetIdleByMs(),
 		FirstLoginMs:      r.GetFirstLoginMs(),
 		Senders:           r.GetSenders(),
 		Disputed:          r.GetDisputed(),
 		minKeyRevision:    r.GetMinKeyRevision(),
-		reviewMs:          r.GetReviewMs(),
+		nextReviewMs:      r.GetReviewMs(),
 	}
 }
 
@@ -137,7 +137,7 @@ func (i *Instance) Revision() uint64 {
 // keyRevision returns the license key's revision. It grows with every change of the instance's allocation, and of the
 // contract's expiry or grace period.
 func (i *Instance) keyRevision(c *contracts.Contract) uint64 {
-	return uint64(i.KeyBase + int64(c.DateChanges)) //nolint:gosec // G115: revisions are positive and far below 2^63
+	return uint64(i.KeyRevisionOffset + int64(c.DateChanges)) //nolint:gosec // G115: positive, and far below 2^63
 }
 
 // InstanceKey returns the key of something that has a name within an instance.
@@ -147,7 +147,7 @@ func InstanceKey(serial uint64, name string) string {
 
 // IndexInstance adds a new instance to the indexes and to its contract's totals.
 func (t *Tables) IndexInstance(i *Instance) {
-	t.reallocate(i.Contract, nil, i.Allocation)
+	t.updateAllocatedTotals(i.Contract, nil, i.Allocation)
 	t.InstancesByContract.Keys.Set(store.OwnedID{Owner: i.Contract, ID: i.Serial})
 	t.InstancesByName.Set(store.NameKey(i.Contract, i.Name), i.Serial)
 	t.indexPromises(i)
@@ -159,7 +159,7 @@ func (t *Tables) IndexInstance(i *Instance) {
 }
 
 func (t *Tables) unindexInstance(i *Instance) {
-	t.reallocate(i.Contract, i.Allocation, nil)
+	t.updateAllocatedTotals(i.Contract, i.Allocation, nil)
 	t.InstancesByContract.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
 	t.withPromises.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
 	t.reviewCandidates.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
@@ -168,8 +168,8 @@ func (t *Tables) unindexInstance(i *Instance) {
 	t.ScheduleDormancy(i.Serial) // for a removed instance, this only cancels the deadline
 }
 
-// reallocate updates a contract's allocated totals when the allocation of an instance changes.
-func (t *Tables) reallocate(contract string, from, to base.Quantities) {
+// updateAllocatedTotals updates a contract's allocated totals when the allocation of an instance changes.
+func (t *Tables) updateAllocatedTotals(contract string, from, to base.Quantities) {
 	allocated, _ := t.Allocated.Get(contract)
 	// This computes allocated - from + to. combine saves a copy if its second argument is empty.
 	allocated = combine(allocated, from, base.Quantities.Minus)
@@ -205,7 +205,7 @@ type InstanceStatus struct {
 	// the contract has shrunk (rules C4, I15).
 	Adjusted base.Quantities
 	// keyLimits holds the contracts' total for each area in which that total is below the allocation. The license key
-	// states these limits and not those of Adjusted, which can change whenever another instance gains a user.
+	// states these limits and not AdjustedLimits, which can change whenever another instance gains a user.
 	keyLimits base.Quantities
 }
 
@@ -289,8 +289,8 @@ func (t *Tables) Instances(contract string, after uint64, limit int) []InstanceS
 	return lists.Map(page, t.instanceStatus)
 }
 
-// InstancesUsing is like Instances, but includes the instances of all contracts in the given one's group. The contracts
-// of a group combine their named-user licenses.
+// InstancesInGroupOf is like Instances, but includes the instances of all contracts in the given one's group. The
+// contracts of a group combine their named-user licenses.
 func (t *Tables) InstancesUsing(contract string, after uint64, limit int) []InstanceStatus {
 	if contract == "" || after >= t.Counters.LastSerial {
 		return t.Instances(contract, after, limit)

@@ -25,7 +25,7 @@ import (
 
 // CreateInstance allocates users of a contract to a new instance (rules I1, I4).
 func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.Refusal) {
-	allocation, err := base.CheckAreas("allocation", cmd.Allocation)
+	allocation, err := base.ParseAreas("allocation", cmd.Allocation)
 	err = cmp.Or(
 		err,
 		signed.CheckName("name", cmd.Name),
@@ -38,23 +38,23 @@ func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	_, refusal := s.contracts().UnendedContract(s.leadingContract(cmd.Contract))
+	_, refusal := s.contracts().UnendedContract(s.leadingContractKey(cmd.Contract))
 	if refusal != nil {
 		return nil, refusal
 	}
 	c := s.ContractNamed(cmd.Contract)
-	// A license key's revision is KeyBase plus the number of changes to the contract's dates. The first key must have
-	// revision 1.
-	keyBase := 1 - int64(c.DateChanges) //nolint:gosec // G115: the count is far below 2^63
+	// A license key's revision is KeyRevisionOffset plus the number of changes to the contract's dates. The first key
+	// must have revision 1.
+	revisionOffset := 1 - int64(c.DateChanges) //nolint:gosec // G115: the count is far below 2^63
 	i := &Instance{
-		Serial:     s.Counters.LastSerial + 1,
-		Contract:   c.Key(),
-		Name:       cmd.Name,
-		Allocation: allocation,
-		KeyBase:    keyBase,
-		CreatedMs:  s.Now.WallMs,
-		Site:       cmd.Site,
-		Note:       cmd.Note,
+		Serial:            s.Counters.LastSerial + 1,
+		Contract:          c.Key(),
+		Name:              cmd.Name,
+		Allocation:        allocation,
+		KeyRevisionOffset: revisionOffset,
+		CreatedMs:         s.Now.WallMs,
+		Site:              cmd.Site,
+		Note:              cmd.Note,
 	}
 	refusal = cmp.Or(
 		s.checkInstanceName(i.Contract, i.Name),
@@ -68,7 +68,7 @@ func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.
 	s.Counters.LastSerial++
 	s.InstanceTable.Set(&s.Checksum, i.Serial, i)
 	s.IndexInstance(i)
-	s.ReviewGroup(i.Contract) // the limits of the group's other instances may change too
+	s.MarkGroupForReview(i.Contract) // the limits of the group's other instances may change too
 	return s.instanceResult(i), nil
 }
 
@@ -84,7 +84,7 @@ func (s *State) checkInstanceName(contract, name string) *fsmpb.Refusal {
 // always passes (rule I2), even if the contract is over-allocated (rule C4).
 func (s *State) checkAllocation(c *contracts.Contract, from, to base.Quantities) *fsmpb.Refusal {
 	group := s.GroupOf(c.Key())
-	allocated := s.allocatedIn(group)
+	allocated := s.groupAllocation(group)
 	users := group.Users(s.Now)
 	for _, area := range to {
 		before := from.Get(area.Name)
@@ -106,7 +106,7 @@ func (s *State) checkAllocation(c *contracts.Contract, from, to base.Quantities)
 // ResizeInstance changes the allocation of the listed areas (rules I1, I2, I4). It can also change
 // the site and the note.
 func (s *State) ResizeInstance(cmd *fsmpb.ResizeInstance) (fsmpb.Result, *fsmpb.Refusal) {
-	changes, err := base.CheckAreas("allocation", cmd.Allocation)
+	changes, err := base.ParseAreas("allocation", cmd.Allocation)
 	empty := len(changes) == 0 && cmd.Site == nil && cmd.Note == nil
 	err = cmp.Or(
 		err,
@@ -138,11 +138,11 @@ func (s *State) ResizeInstance(cmd *fsmpb.ResizeInstance) (fsmpb.Result, *fsmpb.
 		return nil, refusal
 	}
 	if !i.Allocation.Equal(next.Allocation) {
-		next.KeyBase++ // the license key contains the allocation, so it gets a new revision
-		s.reallocate(i.Contract, i.Allocation, next.Allocation)
+		next.KeyRevisionOffset++ // the license key contains the allocation, so it gets a new revision
+		s.updateAllocatedTotals(i.Contract, i.Allocation, next.Allocation)
 		s.endEpisodesAfterResize(next, i.Allocation)
 	}
-	s.ReviewGroup(i.Contract) // the limits of the group's other instances may change too
+	s.MarkGroupForReview(i.Contract) // the limits of the group's other instances may change too
 	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
 	return s.instanceResult(next), nil
 }
@@ -153,7 +153,7 @@ func (s *State) checkEnlargement(c *contracts.Contract, from, to base.Quantities
 	if len(to.Above(from)) == 0 {
 		return nil
 	}
-	if _, refusal := s.contracts().UnendedContract(s.leadingContract(c.Key())); refusal != nil {
+	if _, refusal := s.contracts().UnendedContract(s.leadingContractKey(c.Key())); refusal != nil {
 		return refusal
 	}
 	return s.checkAllocation(c, from, to)
@@ -175,7 +175,7 @@ func (s *State) RemoveInstance(cmd *fsmpb.RemoveInstance) (fsmpb.Result, *fsmpb.
 
 // ActivateInstance verifies a license key and records the instance's report (rules I4, I5, I6).
 func (s *State) ActivateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fsmpb.Refusal) {
-	active, err := base.CheckAreas("active", cmd.Active)
+	active, err := base.ParseAreas("active", cmd.Active)
 	err = cmp.Or(err, plain.ErrorIf(!cmd.Reports && len(active) > 0,
 		"active: only an instance that reports its own users can send this"))
 	err = cmp.Or(err, plain.CheckOptional(signed.CheckName, "sender", cmd.Sender))
@@ -190,7 +190,7 @@ func (s *State) ActivateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fs
 	if refusal != nil {
 		return nil, refusal
 	}
-	if refusal := s.checkActivation(i, key, active); refusal != nil {
+	if refusal := s.denyInvalidActivation(i, key, active); refusal != nil {
 		return nil, refusal
 	}
 	next := store.Edit(i)
@@ -208,10 +208,10 @@ func (s *State) ActivateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fs
 	return s.instanceResult(next), nil
 }
 
-// checkActivation refuses an activation if the contract is not in force or the key is stale. Before
+// denyInvalidActivation refuses an activation if the contract is not in force or the key is stale. Before
 // rules.Revision2, it also refuses a count that grows above the allocation.
-func (s *State) checkActivation(i *Instance, key *signed.LicenseKey, active base.Quantities) *fsmpb.Refusal {
-	_, refusal := s.contracts().StartedContract(s.leadingContract(i.Contract))
+func (s *State) denyInvalidActivation(i *Instance, key *signed.LicenseKey, active base.Quantities) *fsmpb.Refusal {
+	_, refusal := s.contracts().StartedContract(s.leadingContractKey(i.Contract))
 	if refusal != nil {
 		return refusal
 	}
@@ -220,19 +220,19 @@ func (s *State) checkActivation(i *Instance, key *signed.LicenseKey, active base
 	}
 	hasReportedBefore := i.KeepsOwnAccounts
 	if hasReportedBefore && s.Meta.Rules < rules.Revision2 {
-		return s.checkReportedGrowth(i, active)
+		return s.denyReportedGrowth(i, active)
 	}
 	return nil
 }
 
-// checkReportedGrowth refuses a report in which an area's active users exceed both the allocation and the last report.
-func (s *State) checkReportedGrowth(i *Instance, active base.Quantities) *fsmpb.Refusal {
+// denyReportedGrowth refuses a report in which an area's active users exceed both the allocation and the last report.
+func (s *State) denyReportedGrowth(i *Instance, active base.Quantities) *fsmpb.Refusal {
 	for _, excess := range active.Above(i.Allocation) {
 		reported := active.Get(excess.Name)
 		before := i.Active.Get(excess.Name)
 		if reported > before {
 			// The command is refused, but the notification still goes out (rule A6).
-			s.noteLimitDenial(i, excess.Name, refusals.AreaFull)
+			s.beginEpisodeOnce(i, excess.Name, refusals.AreaFull)
 			return refusals.New(refusals.AreaFull,
 				"serial", i.Serial, "area", excess.Name, "active", reported, "before", before,
 				"allocation", i.Allocation.Get(excess.Name), "excess", excess.N)
@@ -252,7 +252,7 @@ func (s *State) instanceResult(i *Instance) *fsmpb.Outcome_Instance {
 	}
 	result.Instance = &result.status
 	result.status = fsmpb.InstanceStatus{
-		Instance:    i.record(&result.record, i.Allocation.Proto(), current.Active.Proto()),
+		Instance:    i.fillRecord(&result.record, i.Allocation.Proto(), current.Active.Proto()),
 		KeyRevision: current.KeyRevision,
 		ExpiryMs:    current.Expiry.UnixMilli(),
 		GraceDays:   current.GraceDays,

@@ -14,14 +14,15 @@ import (
 
 // Some applications keep their own accounts, and only report how many are active (rule I5). Such an application asks
 // for permission before it adds a user. The license is then promised to it, and counts as taken until a report confirms
-// the new count or promiseMs has passed. A promise is stored as the expected total: with 7 active users, it is 8.
+// the new count or promiseLifetimeMs has passed. A promise is stored as the expected total: with 7 active users, it is
+// 8.
 //
 // Counts are base.Quantities, with a number for each area of the application. a.With(b) overwrites a's numbers with
-// those in b, and a.Above(b) has the areas in which a exceeds b.
+// those in b.
 
-// promiseMs is how long an application has to create an account after it got permission. During this time the
+// promiseLifetimeMs is how long an application has to create an account after it got permission. During this time the
 // license stays taken, even if another copy of the application reports an older count (rule I6).
-const promiseMs = 60_000
+const promiseLifetimeMs = 60_000
 
 // applyReport applies a report to next, a copy of an instance that the caller then stores (rule I5). sender identifies
 // the reporting copy of the application, and may be empty.
@@ -44,8 +45,8 @@ func (s *State) applyReport(next *Instance, sender string, active base.Quantitie
 	}
 	// Keep only the promises that have neither expired nor been confirmed by this report.
 	confirmed := func(x base.Quantity) bool { return active.Get(x.Name) >= x.N }
-	promised := slices.Clone(s.promisedCounts(next))
-	next.promised = slices.DeleteFunc(promised, confirmed)
+	promised := slices.Clone(s.unexpiredPromises(next))
+	next.promisedTotals = slices.DeleteFunc(promised, confirmed)
 	s.updateReportedCounts(next, before)
 	return nil
 }
@@ -59,13 +60,13 @@ func (s *State) updateReportedCounts(i *Instance, before base.Quantities) {
 	s.indexReviewCandidate(i)
 	s.trackDispute(i) // notifies the contact address if the senders keep disagreeing
 	for _, shrunkArea := range before.Above(i.Active) {
-		s.EndEpisode(i, shrunkArea.Name)
+		s.EndEpisodeIfLicenseFree(i, shrunkArea.Name)
 	}
 }
 
 // indexPromises updates the index of the instances whose last report is below their promised counts.
 func (t *Tables) indexPromises(i *Instance) {
-	unconfirmed := len(i.promised.Above(i.Active)) > 0
+	unconfirmed := len(i.promisedTotals.Above(i.Active)) > 0
 	store.UpdateIndex(&t.withPromises, store.AddIf(unconfirmed), store.OwnedID{Owner: i.Contract, ID: i.Serial})
 }
 
@@ -79,12 +80,12 @@ func (s *State) checkNoManagedAccounts(i *Instance) *fsmpb.Refusal {
 	return refusals.New(refusals.InstanceKeepsAccounts, "serial", i.Serial, "accounts", total)
 }
 
-// promisedCounts returns the totals that were promised to an instance, or nil if the promises have expired.
-func (t *Tables) promisedCounts(i *Instance) base.Quantities {
-	if t.Now.WallMs-i.PromisedMs >= promiseMs {
+// unexpiredPromises returns the totals that were promised to an instance, or nil if the promises have expired.
+func (t *Tables) unexpiredPromises(i *Instance) base.Quantities {
+	if t.Now.WallMs-i.PromisedMs >= promiseLifetimeMs {
 		return nil
 	}
-	return i.promised
+	return i.promisedTotals
 }
 
 // reportingInstance finds an instance that keeps its own accounts.
@@ -96,9 +97,9 @@ func (t *Tables) reportingInstance(serial uint64) (*Instance, *fsmpb.Refusal) {
 	return i, refusal
 }
 
-// AddReported lets a reporting instance add one account. It counts the account at once, so that two callers
+// AddReportedUser lets a reporting instance add one account. It counts the account at once, so that two callers
 // can't both get the last license (rule I6).
-func (s *State) AddReported(cmd *fsmpb.AddReported) (fsmpb.Result, *fsmpb.Refusal) {
+func (s *State) AddReportedUser(cmd *fsmpb.AddReported) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := signed.CheckName("area", cmd.Area); err != nil {
 		return nil, refusals.BadInput(err)
 	}
@@ -106,13 +107,13 @@ func (s *State) AddReported(cmd *fsmpb.AddReported) (fsmpb.Result, *fsmpb.Refusa
 	if refusal != nil {
 		return nil, refusal
 	}
-	if _, refusal = s.contracts().StartedContract(s.leadingContract(i.Contract)); refusal != nil {
+	if _, refusal = s.contracts().StartedContract(s.leadingContractKey(i.Contract)); refusal != nil {
 		return nil, refusal
 	}
 	if refusal = checkArea(i, cmd.Area); refusal != nil {
 		return nil, refusal
 	}
-	promised := s.promisedCounts(i)
+	promised := s.unexpiredPromises(i)
 	active := max(i.Active.Get(cmd.Area), promised.Get(cmd.Area))
 	if active >= s.ceilings(i).Get(cmd.Area) {
 		return nil, s.denyAddition(i, cmd.Area, active)
@@ -120,7 +121,7 @@ func (s *State) AddReported(cmd *fsmpb.AddReported) (fsmpb.Result, *fsmpb.Refusa
 	raised := base.Quantities{{Name: cmd.Area, N: active + 1}}
 	next := store.Edit(i)
 	next.Active = i.Active.With(raised)
-	next.promised = promised.With(raised)
+	next.promisedTotals = promised.With(raised)
 	next.PromisedMs = s.Now.WallMs
 	s.updateReportedCounts(next, i.Active)
 	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
@@ -138,7 +139,7 @@ func (s *State) ForgetReport(cmd *fsmpb.ForgetReport) (fsmpb.Result, *fsmpb.Refu
 	next.KeepsOwnAccounts = false
 	next.Active = nil
 	next.Senders = nil
-	next.promised = nil
+	next.promisedTotals = nil
 	next.PromisedMs = 0
 	s.updateReportedCounts(next, i.Active)
 	s.InstanceTable.Set(&s.Checksum, next.Serial, next)

@@ -13,21 +13,22 @@ import (
 // The contracts of a group add up: with contracts for 100 and for 50 named users, their instances can have 150.
 // Contracts normally form a group by naming the same application. But when a vendor hosts licet for its customers, a
 // contract from an order may name no application. This file chooses the group that such a contract joins. The choice is
-// stored in Contract.Joined, and takes effect in updateJoinedGroups or at the end of the command.
+// stored in Contract.ChosenGroup, and takes effect in applyChosenGroups or at the end of the command.
 
-// otherGroups returns the contracts for named users that have c's vendor and customer, but don't add up with c.
-func (t *Tables) otherGroups(c *contracts.Contract) []*contracts.Contract {
+// contractsInOtherGroups returns the contracts for named users that have c's vendor and customer, but don't add up with
+// c.
+func (t *Tables) contractsInOtherGroups(c *contracts.Contract) []*contracts.Contract {
 	return slices.DeleteFunc(t.CustomerContracts(c.Customer()), func(other *contracts.Contract) bool {
 		keep := other.Vendor == c.Vendor && t.needsGroup(other) && other.GroupName() != c.GroupName()
 		return !keep
 	})
 }
 
-// joinCandidates returns the contracts that a hosted customer's contract without an application could join (rule I8).
-// It leaves out those that name an application, or may be for a different one.
-func (t *Tables) joinCandidates(c *contracts.Contract) []*contracts.Contract {
+// partnerCandidates returns the contracts that a hosted customer's contract without an application could join (rule
+// I8). It leaves out those that name an application, or may be for a different one.
+func (t *Tables) partnerCandidates(c *contracts.Contract) []*contracts.Contract {
 	hasOwnInstances := t.hasInstances(t.GroupOf(c.Key()))
-	return slices.DeleteFunc(t.otherGroups(c), func(other *contracts.Contract) bool {
+	return slices.DeleteFunc(t.contractsInOtherGroups(c), func(other *contracts.Contract) bool {
 		if other.Doc.Application != "" {
 			return true
 		}
@@ -36,24 +37,24 @@ func (t *Tables) joinCandidates(c *contracts.Contract) []*contracts.Contract {
 	})
 }
 
-// joinGroup decides permanently which contracts c adds up with, and returns c as stored. It prefers a partner with
+// chooseGroup decides permanently which contracts c adds up with, and returns c as stored. It prefers a partner with
 // an area in common, then one with an instance, and then the one that ends last.
-func (s *State) joinGroup(c *contracts.Contract, partners []*contracts.Contract) *contracts.Contract {
+func (s *State) chooseGroup(c *contracts.Contract, partners []*contracts.Contract) *contracts.Contract {
 	if len(partners) == 0 {
-		return s.setJoined(c, c.Key()) // c starts a group of its own
+		return s.setChosenGroup(c, c.Key()) // c starts a group of its own
 	}
 	best := slices.MaxFunc(partners, func(a, b *contracts.Contract) int {
-		byScore := cmp.Compare(s.joinScore(c, a), s.joinScore(c, b))
+		byScore := cmp.Compare(s.partnerScore(c, a), s.partnerScore(c, b))
 		return cmp.Or(byScore, a.Ends().Compare(b.Ends()))
 	})
 	// If the partner has not joined a group yet, the new group is named after the partner.
-	group := cmp.Or(best.Joined, best.Key())
-	s.setJoined(best, group)
-	return s.setJoined(c, group)
+	group := cmp.Or(best.ChosenGroup, best.Key())
+	s.setChosenGroup(best, group)
+	return s.setChosenGroup(c, group)
 }
 
-// joinScore rates how well a partner's group suits c. A higher score is better.
-func (s *State) joinScore(c, partner *contracts.Contract) (score int) {
+// partnerScore rates how well a partner's group suits c. A higher score is better.
+func (s *State) partnerScore(c, partner *contracts.Contract) (score int) {
 	const commonAreaScore, instanceScore = 2, 1
 	instances := s.InstancesOf(s.GroupOf(partner.Key()), math.MaxInt)
 	// Check the instances too, because they keep their areas even while their contracts grant no users.
@@ -67,15 +68,15 @@ func (s *State) joinScore(c, partner *contracts.Contract) (score int) {
 	return score
 }
 
-// updateJoinedGroups updates the groups and instances of the contracts that the command has stored so far.
-func (s *State) updateJoinedGroups() {
-	s.FollowContracts(nil) // only an Expire command passes a result to fill in
+// applyChosenGroups updates the groups and instances of the contracts that the command has stored so far.
+func (s *State) applyChosenGroups() {
+	s.UpdateChangedGroups(nil) // only an Expire command passes a result to fill in
 }
 
-// setJoined stores and returns a copy of c with a new value of Joined. Contracts with the same value add up.
-func (s *State) setJoined(c *contracts.Contract, name string) *contracts.Contract {
+// setChosenGroup stores and returns a copy of c with a new ChosenGroup. Contracts with the same value add up.
+func (s *State) setChosenGroup(c *contracts.Contract, name string) *contracts.Contract {
 	next := store.Edit(c)
-	next.Joined = name
+	next.ChosenGroup = name
 	s.contracts().SetContract(next)
 	return next
 }
@@ -88,7 +89,7 @@ func haveCommonArea(a, b *contracts.Contract) bool {
 // customer's trial joins one of their purchases. Each purchase gets a group of its own, because two purchases may be
 // for different applications. They stay separate even when orders renew them.
 func (s *State) GroupOlderContracts() {
-	s.FollowAllContracts() // gives each contract with named users a UserGrant
+	s.UpdateAllGroups() // gives each contract with named users a UserGrant
 	isTrial := func(c *contracts.Contract) bool { return c.Doc.TrialDays > 0 }
 	for _, key := range s.ContractTable.Rows.Keys() {
 		c := s.ContractNamed(key)
@@ -97,22 +98,22 @@ func (s *State) GroupOlderContracts() {
 		}
 		var partners []*contracts.Contract
 		if isTrial(c) {
-			partners = slices.DeleteFunc(s.joinCandidates(c), isTrial)
+			partners = slices.DeleteFunc(s.partnerCandidates(c), isTrial)
 		}
-		s.joinGroup(c, partners)
-		s.updateJoinedGroups()
+		s.chooseGroup(c, partners)
+		s.applyChosenGroups()
 	}
 }
 
-// FollowRestoredContracts updates the instances of a restored backup. present holds the contracts from just before the
+// UpdateRestoredGroups updates the instances of a restored backup. present holds the contracts from just before the
 // restore. They stay in their groups, even if the backup is from before they joined them.
-func (s *State) FollowRestoredContracts(present []*contracts.Contract) {
+func (s *State) UpdateRestoredGroups(present []*contracts.Contract) {
 	for _, current := range present {
-		if restored := s.ContractNamed(current.Key()); restored != nil && current.Joined != "" {
-			s.setJoined(restored, current.Joined)
+		if restored := s.ContractNamed(current.Key()); restored != nil && current.ChosenGroup != "" {
+			s.setChosenGroup(restored, current.ChosenGroup)
 		}
 	}
-	s.FollowAllContracts()
+	s.UpdateAllGroups()
 	// Two fields record history that the restore doesn't repeat, so copy them: Position is the order in which the
 	// contracts entered their group, and ValuesOnly says that no revision of the contract has ever granted a user.
 	for _, current := range present {
@@ -124,19 +125,19 @@ func (s *State) FollowRestoredContracts(present []*contracts.Contract) {
 			s.setGrant(restored, grant)
 		}
 	}
-	s.updateJoinedGroups()
+	s.applyChosenGroups()
 }
 
-// SeparateFrom returns the contracts that the given one was probably meant to add up with, but doesn't. For example,
-// a customer buys more users, but the new contract lands in a group without instances, where nobody can use them.
-// The result lists the customer's contracts that do have instances, and have an area in common with the given one.
-// If the vendor has named an application in both contracts, they are separate on purpose.
+// UnintentionallySeparateFrom returns the contracts that the given one was probably meant to add up with, but doesn't.
+// For example, a customer buys more users, but the new contract lands in a group without instances, where nobody can
+// use them. The result lists the customer's contracts that do have instances, and have an area in common with the given
+// one. If the vendor has named an application in both contracts, they are separate on purpose.
 func (t *Tables) SeparateFrom(contract string) (keys []string) {
 	c := t.ContractNamed(contract)
 	if c == nil || len(c.Users) == 0 || t.hasInstances(t.GroupOf(contract)) {
 		return nil
 	}
-	for _, other := range t.otherGroups(c) {
+	for _, other := range t.contractsInOtherGroups(c) {
 		lacksApplication := c.Doc.Application == "" || other.Doc.Application == ""
 		if lacksApplication && haveCommonArea(c, other) && t.hasInstances(contracts.Group{other}) {
 			keys = append(keys, other.Key())

@@ -7,8 +7,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Each license key of an instance has a revision number. The current revision is the instance's KeyBase plus the number
-// of changes to its contract's dates, so raising KeyBase makes a new key. Keys below minKeyRevision are revoked.
+// Each license key of an instance has a revision number. The current revision is the instance's KeyRevisionOffset plus
+// the number of changes to its contract's dates, so raising KeyRevisionOffset makes a new key. Keys below
+// minKeyRevision are revoked.
 
 // ReplaceLicenseKey gives an instance a new license key, and revokes all earlier ones (rule I14).
 func (s *State) ReplaceLicenseKey(cmd *fsmpb.ReplaceLicenseKey) (fsmpb.Result, *fsmpb.Refusal) {
@@ -17,7 +18,7 @@ func (s *State) ReplaceLicenseKey(cmd *fsmpb.ReplaceLicenseKey) (fsmpb.Result, *
 		return nil, refusal
 	}
 	next := store.Edit(i)
-	next.KeyBase++ // raises the key's revision
+	next.KeyRevisionOffset++
 	next.minKeyRevision = next.keyRevision(s.ContractNamed(i.Contract))
 	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
 	return s.instanceResult(next), nil
@@ -30,10 +31,10 @@ func (t *Tables) KeyReplaced(key *signed.LicenseKey) bool {
 	return ok && key.Revision < i.minKeyRevision
 }
 
-// KeepKeyRevisions runs on a restored backup, and keeps revoked license keys revoked. present holds the instances from
-// before the restore. It also raises each key's revision to the present one. Otherwise a later replacement, which
+// CarryOverKeyRevisions runs on a restored backup, and keeps revoked license keys revoked. present holds the instances
+// from before the restore. It also raises each key's revision to the present one. Otherwise a later replacement, which
 // revokes only lower revisions, would miss the keys that were issued since the backup.
-func (s *State) KeepKeyRevisions(present []InstanceStatus) {
+func (s *State) CarryOverKeyRevisions(present []InstanceStatus) {
 	for _, current := range present {
 		i, ok := s.InstanceTable.Get(current.Serial)
 		sameInstance := ok && i.CreatedMs == current.CreatedMs // and not just the same serial number
@@ -43,11 +44,11 @@ func (s *State) KeepKeyRevisions(present []InstanceStatus) {
 		next := store.Edit(i)
 		next.minKeyRevision = max(i.minKeyRevision, current.minKeyRevision)
 		if restored := i.keyRevision(s.ContractNamed(i.Contract)); restored < current.KeyRevision {
-			next.KeyBase += int64(current.KeyRevision - restored) //nolint:gosec // G115: revisions are far below 2^63
+			next.KeyRevisionOffset += int64(current.KeyRevision - restored) //nolint:gosec // G115: far below 2^63
 			// The restored key now has the present key's revision. If their allocations differ, they are different
 			// keys, and must not share a revision.
 			if !i.Allocation.Equal(current.Allocation) {
-				next.KeyBase++
+				next.KeyRevisionOffset++
 			}
 		}
 		s.InstanceTable.Set(&s.Checksum, next.Serial, next)

@@ -32,8 +32,8 @@ func (t *Tables) InstancesOf(g contracts.Group, limit int) []*Instance {
 	return store.RowsOwned(t.InstanceTable, t.InstancesByContract, g.Keys(), 0, limit)
 }
 
-// allocatedIn returns the sum of the allocations of a group's instances.
-func (t *Tables) allocatedIn(g contracts.Group) (sum base.Quantities) {
+// groupAllocation returns the sum of the allocations of a group's instances.
+func (t *Tables) groupAllocation(g contracts.Group) (sum base.Quantities) {
 	for _, c := range g {
 		allocated, _ := t.Allocated.Get(c.Key())
 		sum = combine(allocated, sum, base.Quantities.Plus)
@@ -41,8 +41,8 @@ func (t *Tables) allocatedIn(g contracts.Group) (sum base.Quantities) {
 	return sum
 }
 
-// countsIn returns the numbers of accounts of a group's instances.
-func (t *Tables) countsIn(g contracts.Group) (sum Counts) {
+// groupCounts returns the numbers of accounts of a group's instances.
+func (t *Tables) groupCounts(g contracts.Group) (sum Counts) {
 	for _, c := range g {
 		counts, _ := t.ContractCounts.Get(c.Key())
 		sum = counts.plus(sum)
@@ -50,13 +50,13 @@ func (t *Tables) countsIn(g contracts.Group) (sum Counts) {
 	return sum
 }
 
-func (t *Tables) activeIn(i *Instance, area string) uint64 {
+func (t *Tables) activeCount(i *Instance, area string) uint64 {
 	counts, _ := t.AccountCounts.Get(i.Serial)
 	return counts.Active.Get(area)
 }
 
-// leadingContract returns the key of the contract that decides whether the instances of a contract work.
-func (t *Tables) leadingContract(contract string) string {
+// leadingContractKey returns the key of the contract that decides whether the instances of a contract work.
+func (t *Tables) leadingContractKey(contract string) string {
 	if g := t.GroupOf(contract); g != nil {
 		return g.Leading(t.Now).Key()
 	}
@@ -70,11 +70,11 @@ func (t *Tables) ceilings(i *Instance) base.Quantities {
 		return i.Allocation
 	}
 	group := t.GroupOf(i.Contract)
-	taken := combine(t.countsIn(group).Active, t.promisedToOthers(group, i), base.Quantities.Plus)
+	taken := combine(t.groupCounts(group).Active, t.promisedToOthers(group, i), base.Quantities.Plus)
 	granted := group.Users(t.Now)
 	ceilings := i.Allocation
 	for _, area := range i.Allocation {
-		takenByOthers := taken.Get(area.Name) - t.activeIn(i, area.Name)
+		takenByOthers := taken.Get(area.Name) - t.activeCount(i, area.Name)
 		overdraft := group.Overdraft(area.Name, t.Now)
 		remaining := contracts.Excess(granted.Get(area.Name)+overdraft, takenByOthers)
 		withOverdraft := area.N + t.usableOverdraft(group, i, area.Name, overdraft)
@@ -92,14 +92,14 @@ func (t *Tables) usableOverdraft(g contracts.Group, i *Instance, area string, ov
 	if overdraft == 0 || i.Allocation.Get(area) == 0 {
 		return 0
 	}
-	hasUnallocated := t.allocatedIn(g).Get(area) < g.Users(t.Now).Get(area)
-	if hasUnallocated || t.siteQuota(i.Contract, i.Site) != nil {
+	hasUnallocated := t.groupAllocation(g).Get(area) < g.Users(t.Now).Get(area)
+	if hasUnallocated || t.totalSiteQuota(i.Contract, i.Site) != nil {
 		return 0
 	}
 	var usedByOthers uint64
 	for _, other := range t.InstancesOf(g, math.MaxInt) {
 		if other.Serial != i.Serial {
-			taken := max(t.activeIn(other, area), t.promisedCounts(other).Get(area))
+			taken := max(t.activeCount(other, area), t.unexpiredPromises(other).Get(area))
 			usedByOthers += contracts.Excess(taken, other.Allocation.Get(area))
 		}
 	}
@@ -111,7 +111,7 @@ func (t *Tables) usableOverdraft(g contracts.Group, i *Instance, area string, ov
 func (t *Tables) Limits(i *Instance) base.Quantities {
 	limits := t.ceilings(i)
 	for _, area := range limits {
-		activeWithinAllocation := min(t.activeIn(i, area.Name), i.Allocation.Get(area.Name))
+		activeWithinAllocation := min(t.activeCount(i, area.Name), i.Allocation.Get(area.Name))
 		ceiling := area.N
 		if activeWithinAllocation > ceiling {
 			limit := activeWithinAllocation - t.partOfReduction(i, area.Name)
@@ -128,7 +128,7 @@ func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quan
 	}
 	for _, other := range store.RowsOwned(t.InstanceTable, t.withPromises, g.Keys(), 0, math.MaxInt) {
 		if other.Serial != i.Serial {
-			unreported := t.promisedCounts(other).Above(other.Active)
+			unreported := t.unexpiredPromises(other).Above(other.Active)
 			sum = sum.Plus(unreported)
 		}
 	}
@@ -142,14 +142,14 @@ func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quan
 func (t *Tables) partOfReduction(i *Instance, area string) uint64 {
 	group := t.GroupOf(i.Contract)
 	granted := group.MaxUsers(area, t.Now)
-	allocated := t.allocatedIn(group).Get(area)
+	allocated := t.groupAllocation(group).Get(area)
 	if allocated <= granted {
 		return 0
 	}
 	var totalActive, ownRemovable, newerRemovable uint64
 	for _, instance := range t.InstancesOf(group, math.MaxInt) {
 		allocation := instance.Allocation.Get(area)
-		active := min(t.activeIn(instance, area), allocation)
+		active := min(t.activeCount(instance, area), allocation)
 		totalActive += active
 		fairShare := allocation * granted / allocated
 		removable := contracts.Excess(active, fairShare)
@@ -166,18 +166,19 @@ func (t *Tables) partOfReduction(i *Instance, area string) uint64 {
 
 // freeLicenses returns the number of free licenses in an area (rules A2, I6).
 func (t *Tables) freeLicenses(i *Instance, area string) uint64 {
-	return t.freeWithin(t.ceilings(i), i, area)
+	return t.freeBelowCeiling(t.ceilings(i), i, area)
 }
 
-// freeWithin is like freeLicenses, for a command that has worked out the instance's ceilings once for a whole list.
-func (t *Tables) freeWithin(ceilings base.Quantities, i *Instance, area string) uint64 {
-	return contracts.Excess(ceilings.Get(area), t.activeIn(i, area))
+// freeBelowCeiling is like freeLicenses, for a command that has worked out the instance's ceilings once for a whole
+// list.
+func (t *Tables) freeBelowCeiling(ceilings base.Quantities, i *Instance, area string) uint64 {
+	return contracts.Excess(ceilings.Get(area), t.activeCount(i, area))
 }
 
 // denyAddition denies another user in a full area. The first of a series of such denials (an "episode") notifies the
 // contact address.
 func (s *State) denyAddition(i *Instance, area string, active uint64) *fsmpb.Refusal {
-	s.noteLimitDenial(i, area, refusals.SeatLimitReached)
+	s.beginEpisodeOnce(i, area, refusals.SeatLimitReached)
 	counts, _ := s.AccountCounts.Get(i.Serial)
 	limit := s.Limits(i).Get(area)
 	facts := []any{
@@ -193,7 +194,7 @@ func (s *State) denyAddition(i *Instance, area string, active uint64) *fsmpb.Ref
 
 // loweredLimits returns the limits that are below the allocation.
 func loweredLimits(allocation, limits base.Quantities) base.Quantities {
-	// Above selects the right areas, but returns the differences. Replace each difference with the limit.
+	// ExcessOver selects the right areas, but returns the differences. Replace each difference with the limit.
 	lowered := allocation.Above(limits)
 	for n, area := range lowered {
 		lowered[n].N = limits.Get(area.Name)

@@ -32,9 +32,9 @@ func (e *Episode) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindEpisode, &fsmpb.EpisodeRecord{Serial: e.Serial, Area: e.Area, SinceMs: e.SinceMs, Notice: e.Notice}
 }
 
-// noteLimitDenial records that somebody was denied because of a limit. The first denial opens an episode and
+// beginEpisodeOnce records that somebody was denied because of a limit. The first denial opens an episode and
 // creates its notification. Later denials change nothing (rule A6).
-func (s *State) noteLimitDenial(i *Instance, area string, code refusals.Code) {
+func (s *State) beginEpisodeOnce(i *Instance, area string, code refusals.Code) {
 	key := InstanceKey(i.Serial, area)
 	// Skip areas without an allocation: callers could invent any number of them.
 	if _, open := s.EpisodeTable.Get(key); open || !i.Allocation.Has(area) {
@@ -51,9 +51,9 @@ func (s *State) notifyAndStoreEpisode(n *notices.Notice) {
 	s.EpisodeTable.Set(&s.Checksum, InstanceKey(n.Serial, n.Area), e)
 }
 
-// EndEpisode ends an area's episode if a license is free. Call it after an account has left the area or the
-// allocation has grown.
-func (s *State) EndEpisode(i *Instance, area string) {
+// EndEpisodeIfLicenseFree ends an area's episode if a license is free. Call it after an account has left the area or
+// the allocation has grown.
+func (s *State) EndEpisodeIfLicenseFree(i *Instance, area string) {
 	key := InstanceKey(i.Serial, area)
 	if _, open := s.EpisodeTable.Get(key); open && s.freeLicenses(i, area) > 0 {
 		s.EpisodeTable.Delete(&s.Checksum, key)
@@ -66,7 +66,6 @@ func (s *State) EndSharedEpisodes() {
 	if s.EpisodeTable.Len() == 0 || !s.Follows(rules.InstancesFollowContracts) {
 		return
 	}
-	// RecountedContracts has the earlier counts of each contract whose named users the command has changed.
 	for _, before := range s.RecountedContracts {
 		s.endEpisodesOfGroup(before.Contract, before.Active)
 	}
@@ -86,7 +85,7 @@ func (s *State) endEpisodesOfGroup(contract string, activeBefore base.Quantities
 		hasOverdraft := c.Doc.UserOverdraft[area] > 0
 		if wasUsedUp || hasOverdraft {
 			for _, i := range s.InstancesOf(s.GroupOf(contract), math.MaxInt) {
-				s.EndEpisode(i, area)
+				s.EndEpisodeIfLicenseFree(i, area)
 			}
 		}
 	}
@@ -95,7 +94,7 @@ func (s *State) endEpisodesOfGroup(contract string, activeBefore base.Quantities
 // endEpisodesAfterResize ends the episodes of the areas that grew.
 func (s *State) endEpisodesAfterResize(i *Instance, before base.Quantities) {
 	for _, area := range i.Allocation.Above(before) {
-		s.EndEpisode(i, area.Name)
+		s.EndEpisodeIfLicenseFree(i, area.Name)
 	}
 }
 
@@ -130,7 +129,7 @@ func (t *Tables) instanceContact(i *Instance) string {
 	if setByAdministrator || !t.ContractNamed(i.Contract).HasEnded(t.Now) {
 		return t.ContractContact(i.Contract)
 	}
-	return t.ContractContact(t.leadingContract(i.Contract))
+	return t.ContractContact(t.leadingContractKey(i.Contract))
 }
 
 // Shortage describes the lack of licenses in an area of an instance (rules A3, A6).

@@ -59,15 +59,15 @@ func (s *State) LoadAccount(r *fsmpb.AccountRecord) error {
 	return nil
 }
 
-// LoadStage validates and stores a part of a staged list from a snapshot. A list of accounts is staged while it is
+// LoadStagedPart validates and stores a part of a staged list from a snapshot. A list of accounts is staged while it is
 // being uploaded in parts.
-func (s *State) LoadStage(r *fsmpb.StageRecord) error {
-	part := newStage(r)
-	err := errors.Join(signed.CheckName("staging", part.Staging), checkPart(part.Part), checkListed(part.Accounts))
+func (s *State) LoadStagedPart(r *fsmpb.StageRecord) error {
+	part := newStagedPart(r)
+	err := errors.Join(signed.CheckName("staging", part.Staging), checkPart(part.Part), checkAccountList(part.Accounts))
 	if err != nil {
 		return store.Damaged(fmt.Errorf("staging of instance %d: %w", part.Serial, err))
 	}
-	s.putStage(part)
+	s.putStagedPart(part)
 	return nil
 }
 

@@ -91,10 +91,10 @@ func (t *Tables) hasFreeLicenseFor(a *Account) bool {
 	return t.freeLicenses(i, a.Area) > 0
 }
 
-// LoginNoted reports whether a login is already recorded for the day (UTC) of nowMs, or for a later
+// HasLoginOnDay reports whether a login is already recorded for the day (UTC) of nowMs, or for a later
 // day.
 func (a *Account) LoginNoted(nowMs int64) bool {
-	endOfLoginDayMs := a.LoginMs + base.DayMs // LoginMs is the start of a day
+	endOfLoginDayMs := a.LoginMs + base.DayMs
 	return nowMs < endOfLoginDayMs
 }
 
@@ -143,7 +143,7 @@ func (s *State) NoteLogin(o *fsmpb.Outcome, cmd *fsmpb.NoteLogin) {
 func (t *Tables) Permit(instance InstanceStatus, accounts []string, nowMs int64) *signed.Permit {
 	clock := t.clockAdvancedTo(nowMs)
 	// The instance stops when lastContract ends, because no renewal follows it without a gap.
-	lastContract := t.GroupOf(instance.Contract).Last(clock)
+	lastContract := t.GroupOf(instance.Contract).LastWithoutGap(clock)
 	now := clock.Wall().UTC().Truncate(time.Second)
 	offline := time.Duration(t.Meta.Settings.OfflineHours) * time.Hour //nolint:gosec // G115: the setting is bounded
 	permit := &signed.Permit{

@@ -31,8 +31,8 @@ func (s *State) Notify(notice *notices.Notice) {
 	}
 }
 
-// UsersAfter returns how many named users the rest of a contract's group grants once the contract has ended. replaced
-// is true if the customer then loses nothing, so that the contract needs no renewal.
+// UsersAfterEndOf returns how many named users the rest of a contract's group grants once the contract has ended.
+// replaced is true if the customer then loses nothing, so that the contract needs no renewal.
 func (t *Tables) UsersAfter(contract string) (users uint64, replaced bool) {
 	group := t.GroupOf(contract)
 	if len(group) < 2 {
@@ -43,7 +43,7 @@ func (t *Tables) UsersAfter(contract string) (users uint64, replaced bool) {
 	// The customer needs as many users as they had just before the expiry or, after a trial, as many as are active.
 	needed := group.UsersAt(c.Expires().UnixMilli() - 1)
 	if c.Doc.TrialDays > 0 {
-		needed = t.countsIn(group).Active
+		needed = t.groupCounts(group).Active
 	}
 	if len(remaining) == 0 {
 		return 0, false
@@ -65,6 +65,6 @@ func (t *Tables) concernsOperators(notice *notices.Notice) bool {
 	if !t.IsHosted(group[0].Customer()) {
 		return false
 	}
-	activeUsers := t.countsIn(group).Active.Get(notice.Area)
+	activeUsers := t.groupCounts(group).Active.Get(notice.Area)
 	return activeUsers > group.MaxUsers(notice.Area, t.Now)
 }

@@ -126,33 +126,33 @@ func (t *Tables) blocksMatchAcrossDomains(owner, customer string) bool {
 	return !hostedWithOthers
 }
 
-// BlockedAt reports whether a user is blocked in the whole cluster or at a customer.
+// IsBlockedAtCustomer reports whether a user is blocked in the whole cluster or at a customer.
 func (t *Tables) BlockedAt(customer, user string) bool {
 	return t.BlockTable.Len() > 0 && t.BlocksOn(customer, "", NameHash(user)) != nil
 }
 
-// BlockedIn reports whether a block keeps a user out of a pool.
+// IsBlockedInPool reports whether a block keeps a user out of a pool.
 func (t *Tables) BlockedIn(p *fsmpb.Pool, user string) bool {
 	return t.BlockTable.Len() > 0 && t.BlocksOn(t.CustomerOf(p.Contract), p.LoginDomain, NameHash(user)) != nil
 }
 
-// anyBlock makes BlockedAs consider all blocks.
+// anyBlock makes BlockedNameHash consider all blocks.
 func anyBlock(*Block) bool { return true }
 
-// BlockedAs returns the NameHash under which an account is blocked, or "" if it isn't. Only blocks for which chosen
-// returns true count. It tries the hash under which the account was blocked before, which outlasts a renaming, then the
-// account's e-mail address, and then its name.
-func (t *Tables) BlockedAs(i *Instance, a *Account, chosen func(*Block) bool) string {
+// BlockedNameHash returns the NameHash under which an account is blocked, or "" if it isn't. Only blocks for which
+// chosen returns true count. It tries the hash under which the account was blocked before, which outlasts a renaming,
+// then the account's e-mail address, and then its name.
+func (t *Tables) BlockedNameHash(i *Instance, a *Account, chosen func(*Block) bool) string {
 	if t.BlockTable.Len() == 0 {
 		return ""
 	}
-	address := t.ownAddress(i, a)
+	address := t.unsharedAddress(i, a)
 	isBlocked := func(loginDomain, hash string) bool {
 		return slices.ContainsFunc(t.BlocksOn(t.CustomerOf(i.Contract), loginDomain, hash), chosen)
 	}
 	const anyDomain = ""
-	if a.blockedAs != "" && isBlocked(anyDomain, a.blockedAs) {
-		return a.blockedAs
+	if a.blockedNameHash != "" && isBlocked(anyDomain, a.blockedNameHash) {
+		return a.blockedNameHash
 	}
 	// The address must match exactly: a block on the login jdoe doesn't apply to an account "john" with the address
 	// jdoe@example.com. With a login domain that no address has, no login matches.
@@ -167,9 +167,9 @@ func (t *Tables) BlockedAs(i *Instance, a *Account, chosen func(*Block) bool) st
 	return ""
 }
 
-// ownAddress returns an account's main e-mail address, unless another account has it too. Its other addresses don't
-// count, because a colleague often takes over the mail of somebody who has left.
-func (t *Tables) ownAddress(i *Instance, a *Account) string {
+// unsharedAddress returns an account's main e-mail address, unless another account has it too. Its other addresses
+// don't count, because a colleague often takes over the mail of somebody who has left.
+func (t *Tables) unsharedAddress(i *Instance, a *Account) string {
 	emails := a.Profile.GetEmails()
 	if len(emails) == 0 {
 		return ""
@@ -191,20 +191,20 @@ func mainAddress(emails []*fsmpb.Email) string {
 	return plain.Lower(emails[0].Value)
 }
 
-// blockRefusal refuses to give a license to a blocked person's account, which needn't be stored yet.
-func (t *Tables) blockRefusal(i *Instance, a *Account) *fsmpb.Refusal {
-	if t.BlockedAs(i, a, anyBlock) == "" {
+// blockedPersonRefusal refuses to give a license to a blocked person's account, which needn't be stored yet.
+func (t *Tables) blockedPersonRefusal(i *Instance, a *Account) *fsmpb.Refusal {
+	if t.BlockedNameHash(i, a, anyBlock) == "" {
 		return nil
 	}
 	return refusals.New(refusals.PersonBlocked, "serial", i.Serial, "user", a.Name)
 }
 
 // ApplyBlock blocks the account of a person who is blocked. It only has to store the account again, because
-// putAccount looks for a matching block and then marks the account as BlockedByAdmin.
+// storeAndCountAccount looks for a matching block and then marks the account as BlockedByAdmin.
 func (s *State) ApplyBlock(i *Instance, a *Account) {
 	next := store.Edit(a)
 	if a.Blocked != BlockedByAdmin {
 		next.ChangedMs = s.Now.WallMs
 	}
-	s.putAccount(i, a, next)
+	s.storeAndCountAccount(i, a, next)
 }

@@ -10,10 +10,11 @@ import (
 
 // Identity providers manage accounts through SCIM. Each area has its own SCIM address (URL), which a provider treats as
 // a separate application. To move a user, the provider enables them at the new area's address and disables them at the
-// old one, in either order. So an account records at which addresses the provider has listed it (scimAreas), and at
-// which it has enabled it (enabledIn); see rule A10. For example, a move from area "basic" to area "pro" may go:
+// old one, in either order. So an account records at which addresses the provider has listed it (scimListedAreas), and
+// at which it has enabled it (scimEnabledAreas); see rule A10. For example, a move from area "basic" to area "pro" may
+// go:
 //
-//	                     scimAreas    enabledIn
+//	                     listed       enabled
 //	at first             basic        basic
 //	enabled at pro       basic, pro   basic, pro
 //	disabled at basic    pro, basic   pro
@@ -21,50 +22,53 @@ import (
 // The most recently changed area comes last. Both lists are empty if the account didn't come through SCIM, or came
 // under an earlier release. Account.Area is the one area whose license the account uses or waits for.
 
-// listedIn returns the areas whose SCIM addresses list the account. If none is on record, that is its own area.
-func (a *Account) listedIn() []string {
-	if len(a.scimAreas) == 0 {
+// listedAreasOrOwn returns the areas whose SCIM addresses list the account. If none is on record, that is its own area.
+func (a *Account) listedAreasOrOwn() []string {
+	if len(a.scimListedAreas) == 0 {
 		return []string{a.Area}
 	}
-	return a.scimAreas
+	return a.scimListedAreas
 }
 
 // ListedAt reports whether an area's SCIM address lists the account.
-func (a *Account) ListedAt(area string) bool { return slices.Contains(a.listedIn(), area) }
+func (a *Account) ListedAt(area string) bool { return slices.Contains(a.listedAreasOrOwn(), area) }
 
 // isListedOutside reports whether the provider is on record as having listed the account in any other area.
-func (a *Account) isListedOutside(area string) bool { return len(withoutArea(a.scimAreas, area)) > 0 }
+func (a *Account) isListedOutside(area string) bool {
+	return len(withoutArea(a.scimListedAreas, area)) > 0
+}
 
 // KnownAt reports whether the account's id is valid at an area's SCIM address. Without a recorded area it is valid at
 // all of them, because the account may have been moved since an earlier release provisioned it.
 func (a *Account) KnownAt(area string) bool {
-	return len(a.scimAreas) == 0 || a.Area == area || a.ListedAt(area)
+	return len(a.scimListedAreas) == 0 || a.Area == area || a.ListedAt(area)
 }
 
 // AssignedTo reports whether the provider is on record as having enabled the account at an area's SCIM address.
-func (a *Account) AssignedTo(area string) bool { return slices.Contains(a.enabledIn, area) }
+func (a *Account) AssignedTo(area string) bool { return slices.Contains(a.scimEnabledAreas, area) }
 
 // Enabled reports whether the account is active, or is blocked only because it is dormant or waits for a license.
 func (a *Account) Enabled() bool { return a.Active() || a.Dormant() || a.Blocked == BlockedByLimit }
 
 // Deactivated reports whether the account is blocked, and its identity provider has disabled it everywhere.
 func (a *Account) Deactivated() bool {
-	return a.Blocked == BlockedByAdmin && len(a.scimAreas) > 0 && len(a.enabledIn) == 0
+	return a.Blocked == BlockedByAdmin && len(a.scimListedAreas) > 0 && len(a.scimEnabledAreas) == 0
 }
 
 // EnabledAt returns the SCIM attribute "active" at an area's address. It is true even for waiting and dormant accounts.
 // If it were false, the provider would copy that value into its next update, and so deactivate the account.
 func (a *Account) EnabledAt(area string) bool {
-	return a.Enabled() && (len(a.enabledIn) == 0 || a.Area == area || a.AssignedTo(area))
+	return a.Enabled() && (len(a.scimEnabledAreas) == 0 || a.Area == area || a.AssignedTo(area))
 }
 
-// EnabledBesides returns the areas in which the account stays enabled after a deactivation at an area's SCIM address.
-// If that address doesn't list the account, the deactivation can't be part of a move, so it applies to all areas.
+// AreasEnabledBesides returns the areas in which the account stays enabled after a deactivation at an area's SCIM
+// address. If that address doesn't list the account, the deactivation can't be part of a move, so it applies to all
+// areas.
 func (a *Account) EnabledBesides(area string) []string {
 	if !a.ListedAt(area) {
 		return nil
 	}
-	return withoutArea(a.enabledIn, area)
+	return withoutArea(a.scimEnabledAreas, area)
 }
 
 // isQueued reports whether the account waits for a license, and gets the next free one without a directory sync (rule
@@ -73,8 +77,8 @@ func (a *Account) isQueued() bool {
 	if a == nil || a.Blocked != BlockedByLimit {
 		return false
 	}
-	// Earlier releases didn't record scimAreas, so their SCIM accounts are recognised by the profile.
-	return a.afterTrial || len(a.scimAreas) > 0 || a.hasScimProfile()
+	// Earlier releases didn't record scimListedAreas, so their SCIM accounts are recognised by the profile.
+	return a.waitsAfterTrial || len(a.scimListedAreas) > 0 || a.hasScimProfile()
 }
 
 // hasScimProfile reports whether the account's profile has any field besides ExternalId. Such a profile came through
@@ -95,22 +99,25 @@ func withAreaLast(areas []string, area string) []string {
 
 func (s *State) setScimAreas(i *Instance, a *Account, listed, enabled []string) *Account {
 	next := store.Edit(a)
-	next.scimAreas, next.enabledIn = listed, enabled
-	s.putAccount(i, a, next)
+	next.scimListedAreas = listed
+	next.scimEnabledAreas = enabled
+	s.storeAndCountAccount(i, a, next)
 	return next
 }
 
-// handleDuplicateCreate handles a CreateAccount for an account that exists. Normally that is an error. But a provider moves a
-// user by creating them again at the new area's address, and that enables the account there.
-func (s *State) handleDuplicateCreate(i *Instance, a *Account, cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Refusal) {
+// handleDuplicateCreate handles a CreateAccount for an account that exists. Normally that is an error. But a provider
+// moves a user by creating them again at the new area's address, and that enables the account there.
+func (s *State) handleDuplicateCreate(
+	i *Instance, a *Account, cmd *fsmpb.CreateAccount,
+) (fsmpb.Result, *fsmpb.Refusal) {
 	listedInOwnArea := a.Area == cmd.Area && a.ListedAt(cmd.Area)
 	alreadyInArea := a.AssignedTo(cmd.Area) || listedInOwnArea
 	enabledByProvider := cmd.ScimArea != "" && !cmd.Blocked
 	if !enabledByProvider || alreadyInArea {
 		return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", cmd.Name)
 	}
-	// If no area is on record, listedIn returns the account's own. Record it, so that enableInArea sees a move.
-	a = s.setScimAreas(i, a, a.listedIn(), a.enabledIn)
+	// If no area is on record, listedAreasOrOwn returns the account's own. Record it, so that enableInArea sees a move.
+	a = s.setScimAreas(i, a, a.listedAreasOrOwn(), a.scimEnabledAreas)
 	return s.enableInArea(i, a, cmd.Area)
 }
 
@@ -128,13 +135,13 @@ func (s *State) enableInArea(i *Instance, a *Account, area string) (fsmpb.Result
 	// Move the account only if the provider is assigning it to a new area. Repeating an activation must not undo a move
 	// that an administrator has made.
 	changesArea := !a.AssignedTo(area) && a.isListedOutside(area)
-	a = s.setScimAreas(i, a, withAreaLast(a.scimAreas, area), withAreaLast(a.enabledIn, area))
+	a = s.setScimAreas(i, a, withAreaLast(a.scimListedAreas, area), withAreaLast(a.scimEnabledAreas, area))
 	// While the new area is full, an active user keeps their license in the old one.
 	if changesArea && (!a.Active() || s.freeLicenses(i, area) > 0) {
 		a = s.relocateAccount(i, a, area)
 	}
 	// A provider can't lift a block that an administrator has put on the account or the person.
-	if !a.Enabled() && !a.blockedByHand && s.blockRefusal(i, a) == nil {
+	if !a.Enabled() && !a.blockedByHand && s.blockedPersonRefusal(i, a) == nil {
 		a = s.activateOrQueue(i, a, a.Area)
 	}
 	return s.accountResult(i, a), nil
@@ -145,7 +152,7 @@ func (s *State) disableInArea(i *Instance, a *Account, area string) (fsmpb.Resul
 	if refusal := checkArea(i, area); refusal != nil {
 		return nil, refusal
 	}
-	a = s.setScimAreas(i, a, withAreaLast(a.scimAreas, area), a.EnabledBesides(area))
+	a = s.setScimAreas(i, a, withAreaLast(a.scimListedAreas, area), a.EnabledBesides(area))
 	a = s.leaveArea(i, a, area)
 	return s.accountResult(i, a), nil
 }
@@ -153,10 +160,10 @@ func (s *State) disableInArea(i *Instance, a *Account, area string) (fsmpb.Resul
 // leaveArea moves an account out of an area in which it is no longer enabled, or blocks it if it is enabled nowhere.
 func (s *State) leaveArea(i *Instance, a *Account, area string) *Account {
 	switch {
-	case len(a.enabledIn) == 0:
+	case len(a.scimEnabledAreas) == 0:
 		return s.changeAndEndEpisode(i, a, a.Area, BlockedByAdmin)
 	case a.Area == area:
-		lastEnabledArea := a.enabledIn[len(a.enabledIn)-1]
+		lastEnabledArea := a.scimEnabledAreas[len(a.scimEnabledAreas)-1]
 		return s.relocateAccount(i, a, lastEnabledArea)
 	}
 	return a
@@ -180,6 +187,6 @@ func (s *State) activateOrQueue(i *Instance, a *Account, area string) *Account {
 	}
 	a = s.changeAndEndEpisode(i, a, area, BlockedByLimit)
 	// An episode is a period in which an area denies users. It triggers one notification.
-	s.noteLimitDenial(i, area, refusals.SeatLimitReached)
+	s.beginEpisodeOnce(i, area, refusals.SeatLimitReached)
 	return a
 }

@@ -15,10 +15,9 @@ import (
 // This file checks two kinds of quota:
 //
 //   - If a cluster hosts customers, each may have only so many instances and accounts (rule M6).
-//   - A site's quota (a contracts.Share) limits how many of a contract's named users the site may have (rule P8).
+//   - A site's quota limits how many of a contract's named users the site may have (rule P8).
 //
-// Named users are counted per area of the application, in base.Quantities. a.Above(b) is a - b in each area, but never
-// less than 0.
+// Named users are counted per area of the application.
 
 // instancesInQuota returns all instances of the contract's customer, or none if that customer has no quotas (rule M6).
 func (s *State) instancesInQuota(contract string) []*Instance {
@@ -101,8 +100,8 @@ func (t *Tables) siteQuotas(contract, site string) []*contracts.Share {
 	})
 }
 
-// siteQuota returns the sum of siteQuotas, or nil if the site has no quota.
-func (t *Tables) siteQuota(contract, site string) *contracts.Share {
+// totalSiteQuota returns the sum of siteQuotas, or nil if the site has no quota.
+func (t *Tables) totalSiteQuota(contract, site string) *contracts.Share {
 	quotas := t.siteQuotas(contract, site)
 	if len(quotas) == 0 {
 		return nil
@@ -156,7 +155,7 @@ func (t *Tables) quotaUsedByInstance(quota *contracts.Share, i *Instance) base.Q
 // checkSiteQuota refuses a new or changed instance if its site would exceed its quota (rule P8). old is nil
 // for a new instance.
 func (t *Tables) checkSiteQuota(old, next *Instance) *fsmpb.Refusal {
-	quota := t.siteQuota(next.Contract, next.Site)
+	quota := t.totalSiteQuota(next.Contract, next.Site)
 	if quota == nil {
 		return nil
 	}

@@ -37,11 +37,12 @@ func (s *State) RenameAccount(cmd *fsmpb.RenameAccount) (fsmpb.Result, *fsmpb.Re
 	}
 	next.ChangedMs = s.Now.WallMs
 	if cmd.KeepId {
-		// The company's user directory knows an account by an id that changes with the name, unless FixedID is set.
-		next.FixedID = account.DirectoryID()
+		// The company's user directory knows an account by an id that changes with the name, unless FixedDirectoryID is
+		// set.
+		next.FixedDirectoryID = account.DirectoryID()
 	}
-	s.removeAccount(instance, account)
-	s.putAccount(instance, nil, next)
+	s.dropAndUncountAccount(instance, account)
+	s.storeAndCountAccount(instance, nil, next)
 	return s.accountResult(instance, next), nil
 }
 
@@ -52,15 +53,15 @@ func (s *State) mergeIntoNamesake(instance *Instance, renamed, namesake *Account
 	merged.Name = cmd.NewName
 	merged.ChangedMs = s.Now.WallMs
 	if cmd.KeepId {
-		merged.FixedID = directoryAccount(renamed, namesake).DirectoryID()
+		merged.FixedDirectoryID = directoryAccount(renamed, namesake).DirectoryID()
 	}
-	s.removeAccount(instance, renamed)
-	// putAccount subtracts the namesake from the instance's totals. So delete it with DropAccount, which doesn't.
+	s.dropAndUncountAccount(instance, renamed)
+	// DropAccount leaves the totals alone, because storeAndCountAccount subtracts the namesake from them.
 	s.DropAccount(namesake)
-	s.putAccount(instance, namesake, merged)
+	s.storeAndCountAccount(instance, namesake, merged)
 	if renamed.Active() && namesake.Active() {
 		// The merge has freed a license, which may end a period (an "episode") in which the area was full.
-		s.EndEpisode(instance, renamed.Area)
+		s.EndEpisodeIfLicenseFree(instance, renamed.Area)
 	}
 	return merged
 }
@@ -68,10 +69,10 @@ func (s *State) mergeIntoNamesake(instance *Instance, renamed, namesake *Account
 // blockedNewNameRefusal refuses to give an account the name of a blocked person, unless its own person is blocked
 // too. The account would become blocked, and renaming it back wouldn't undo that.
 func (s *State) blockedNewNameRefusal(instance *Instance, account *Account, newName string) *fsmpb.Refusal {
-	if alreadyBlocked := s.blockRefusal(instance, account) != nil; alreadyBlocked {
+	if alreadyBlocked := s.blockedPersonRefusal(instance, account) != nil; alreadyBlocked {
 		return nil
 	}
-	return s.blockRefusal(instance, &Account{Name: newName})
+	return s.blockedPersonRefusal(instance, &Account{Name: newName})
 }
 
 // directoryAccount guesses which of two accounts the company's user directory knows. It picks namesake, unless
@@ -94,9 +95,9 @@ func mergeAccounts(into, from *Account) *Account {
 	next.LoginMs = max(into.LoginMs, from.LoginMs)
 	next.ActivatedMs = max(into.ActivatedMs, from.ActivatedMs)
 	next.ExemptUntilMs = max(into.ExemptUntilMs, from.ExemptUntilMs)
-	next.blockedAs = cmp.Or(into.blockedAs, from.blockedAs)
-	next.scimAreas = inDirectory.scimAreas
-	next.enabledIn = inDirectory.enabledIn
+	next.blockedNameHash = cmp.Or(into.blockedNameHash, from.blockedNameHash)
+	next.scimListedAreas = inDirectory.scimListedAreas
+	next.scimEnabledAreas = inDirectory.scimEnabledAreas
 	switch {
 	case into.Active():
 		// The result is already active in the right area.

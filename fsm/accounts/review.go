@@ -20,11 +20,13 @@ import (
 // A group is a list of contracts whose named-user licenses add up (rule I8). Its leading contract is the current one
 // that ends last.
 
-func (i *Instance) reviewDeadline() base.Deadline { return base.Deadline{Ms: i.reviewMs, ID: i.Serial} }
+func (i *Instance) reviewDeadline() base.Deadline {
+	return base.Deadline{Ms: i.nextReviewMs, ID: i.Serial}
+}
 
-// indexReview updates the indexes for an instance's next review. reviewMs is its time, or 0 if none is scheduled.
+// indexReview updates the indexes for an instance's next review. nextReviewMs is its time, or 0 if none is scheduled.
 func (t *Tables) indexReview(i *Instance) {
-	store.UpdateIndex(&t.reviewsDue, store.AddIf(i.reviewMs != 0), i.reviewDeadline())
+	store.UpdateIndex(&t.reviewsDue, store.AddIf(i.nextReviewMs != 0), i.reviewDeadline())
 	t.indexReviewCandidate(i)
 }
 
@@ -32,7 +34,7 @@ func (t *Tables) indexReview(i *Instance) {
 // senders that disagree, or with waiting users.
 func (t *Tables) indexReviewCandidate(i *Instance) {
 	counts, _ := t.AccountCounts.Get(i.Serial)
-	pending := i.reviewMs != 0 || i.sendersDiffer()
+	pending := i.nextReviewMs != 0 || i.sendersDiffer()
 	if !pending && len(counts.Blocked) > 0 { // waiting users are blocked, so there are none otherwise
 		pending = t.hasUsersAwaitingLicense(i)
 	}
@@ -49,22 +51,22 @@ func (t *Tables) instancesInIndex(index store.Index[store.OwnedID], contracts ..
 	return store.RowsOwned(t.InstanceTable, index, contracts, fromStart, noLimit)
 }
 
-// NextReview returns the wall time at which ReviewInstances next has work to do, or false if it has none.
-func (t *Tables) NextReview() (ms int64, ok bool) {
+// NextReviewMs returns the wall time at which ReviewInstances next has work to do, or false if it has none.
+func (t *Tables) NextReviewMs() (ms int64, ok bool) {
 	due, ok := t.reviewsDue.Keys.Min()
 	return due.Ms, ok
 }
 
-// ReviewGroup makes ScheduleReviews consider a contract's group. Call it if the group's limits may change although
-// its users and contracts don't.
-func (s *State) ReviewGroup(contract string) {
+// MarkGroupForReview makes ScheduleReviews consider a contract's group. Call it if the group's limits may change
+// although its users and contracts don't.
+func (s *State) MarkGroupForReview(contract string) {
 	if s.reviewCandidates.Keys.Len() > 0 {
-		s.rememberActiveAccounts(contract) // adds the group to RecountedContracts
+		s.rememberActiveAccounts(contract) // adds the group to AccountCountsBefore
 	}
 }
 
 // ScheduleReviews runs at the end of a command. It reschedules the reviews in the groups whose users, limits or
-// contracts the command has changed, which RecountedContracts lists.
+// contracts the command has changed, which AccountCountsBefore lists.
 func (s *State) ScheduleReviews() {
 	if s.reviewCandidates.Keys.Len() == 0 || !s.Follows(rules.ProvidersAssignAreas) {
 		return
@@ -82,11 +84,11 @@ func (s *State) scheduleReview(i *Instance) {
 	if times := s.reviewTimes(i); len(times) > 0 {
 		ms = slices.Min(times)
 	}
-	if ms == i.reviewMs {
+	if ms == i.nextReviewMs {
 		return
 	}
 	next := store.Edit(i)
-	next.reviewMs = ms
+	next.nextReviewMs = ms
 	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
 	s.reviewsDue.Keys.Delete(i.reviewDeadline())
 	s.indexReview(next)
@@ -107,27 +109,28 @@ func (t *Tables) reviewTimes(i *Instance) (times []int64) {
 	startMs := group.Leading(t.Now).StartMs()
 	if startMs > t.Now.WallMs {
 		times = append(times, startMs)
-	} else if canActivateUser := len(t.nextInQueue(i, 1)) > 0; canActivateUser {
+	} else if canActivateUser := len(t.activatableAccounts(i, 1)) > 0; canActivateUser {
 		times = append(times, t.Now.WallMs)
 	}
 	// An instance that got permission to add a user was promised a license. If it doesn't add the user, that license
-	// becomes free after promiseMs.
+	// becomes free after promiseLifetimeMs.
 	for _, other := range t.instancesInIndex(t.withPromises, group.Keys()...) {
-		if len(t.promisedCounts(other)) > 0 {
-			times = append(times, other.PromisedMs+promiseMs)
+		if len(t.unexpiredPromises(other)) > 0 {
+			times = append(times, other.PromisedMs+promiseLifetimeMs)
 		}
 	}
 	return times
 }
 
-// nextInQueue returns up to limit waiting accounts for which licenses are free, the longest-waiting of each area first.
-func (t *Tables) nextInQueue(i *Instance, limit int) (list []*Account) {
+// activatableAccounts returns up to limit waiting accounts for which licenses are free, the longest-waiting of each
+// area first.
+func (t *Tables) activatableAccounts(i *Instance, limit int) (list []*Account) {
 	if !t.GroupOf(i.Contract).Leading(t.Now).InForce(t.Now) {
 		return nil
 	}
 	ceilings := t.ceilings(i) // how many active users each area (class of users) may have
 	for _, area := range ceilings {
-		free := int(t.freeWithin(ceilings, i, area.Name)) //nolint:gosec // G115: at most MaxQuantity
+		free := int(t.freeBelowCeiling(ceilings, i, area.Name)) //nolint:gosec // G115: at most MaxQuantity
 		queue := t.FindAccounts(i.Serial, QueuedIn, area.Name, 0)
 		list = append(list, lists.UpTo(min(free, limit-len(list)), queue)...)
 	}
@@ -144,7 +147,7 @@ func (s *State) ReviewInstances(done *fsmpb.Expired) {
 		i, _ := s.InstanceTable.Get(due.ID)
 		i = s.dropSilentSenders(i)
 		activated := &fsmpb.DormantAccounts{Serial: i.Serial} // this type serves here as a plain list of names
-		for _, a := range s.nextInQueue(i, budget) {
+		for _, a := range s.activatableAccounts(i, budget) {
 			s.changeAccount(i, a, a.Area, NotBlocked)
 			activated.Names = append(activated.Names, a.Name)
 		}

@@ -28,10 +28,10 @@ const (
 	WithEmail
 	// WithExternalID finds the accounts with a directory's permanent id.
 	WithExternalID
-	// idle finds the active accounts, longest without a login first.
-	idle
-	// loggedIn finds the accounts with a login on record.
-	loggedIn
+	// byIdleTime finds the active accounts, longest without a login first.
+	byIdleTime
+	// withLogin finds the accounts with a login on record.
+	withLogin
 	// QueuedIn finds those accounts of WaitingIn that get a free license automatically. The others have to wait for the
 	// next directory sync (rule A11).
 	QueuedIn
@@ -45,10 +45,9 @@ type searchEntry struct {
 	// text is the area, e-mail address or external id, if the term has one.
 	text string
 	// order sorts the matches. For WaitingIn and QueuedIn it is the order in which the accounts were blocked, and for
-	// idle it is the time since which they have been idle.
-	order uint64
-	// key is the account's key in AccountTable.
-	key string
+	// idleEntry it is the time since which they have been idle.
+	order      uint64
+	accountKey string
 }
 
 func (a searchEntry) less(b searchEntry) bool {
@@ -62,7 +61,7 @@ func (a searchEntry) less(b searchEntry) bool {
 	case a.order != b.order:
 		return a.order < b.order
 	}
-	return a.key < b.key
+	return a.accountKey < b.accountKey
 }
 
 // appendSearchEntries appends the account's index entries. A nil account has none.
@@ -71,10 +70,10 @@ func (a *Account) appendSearchEntries(entries []searchEntry, key string) []searc
 		return entries
 	}
 	entry := func(term Term, text string, order uint64) searchEntry {
-		return searchEntry{serial: a.Serial, term: term, text: text, order: order, key: key}
+		return searchEntry{serial: a.Serial, term: term, text: text, order: order, accountKey: key}
 	}
 	const unordered = 0
-	for _, area := range a.listedIn() {
+	for _, area := range a.listedAreasOrOwn() {
 		entries = append(entries, entry(ListedIn, area, unordered))
 	}
 	if a.isQueued() {
@@ -84,12 +83,12 @@ func (a *Account) appendSearchEntries(entries []searchEntry, key string) []searc
 		entries = append(entries, entry(WaitingIn, a.Area, a.BlockedSeq))
 	}
 	if a.Active() {
-		byIdleTime := idleSearchEntry(a.Serial, a.idleFromMs())
-		byIdleTime.key = key
-		entries = append(entries, byIdleTime)
+		idleEntry := idleSearchEntry(a.Serial, a.idleSinceMs())
+		idleEntry.accountKey = key
+		entries = append(entries, idleEntry)
 	}
 	if a.LoginMs != 0 {
-		entries = append(entries, entry(loggedIn, "", unordered))
+		entries = append(entries, entry(withLogin, "", unordered))
 	}
 	if id := a.Profile.GetExternalId(); id != "" {
 		entries = append(entries, entry(WithExternalID, id, unordered))
@@ -174,15 +173,15 @@ func (t *Tables) FindAccounts(serial uint64, term Term, text string, skip int) i
 			if entry.serial != serial || entry.term != term || entry.text != text {
 				return false
 			}
-			a, _ := t.AccountTable.Get(entry.key)
+			a, _ := t.AccountTable.Get(entry.accountKey)
 			return yield(a)
 		})
 	}
 }
 
-// withExternalID returns an instance's accounts with the given permanent id. There is usually one
+// accountsWithExternalID returns an instance's accounts with the given permanent id. There is usually one
 // at most.
-func (t *Tables) withExternalID(serial uint64, id string) []*Account {
+func (t *Tables) accountsWithExternalID(serial uint64, id string) []*Account {
 	if id == "" {
 		return nil
 	}

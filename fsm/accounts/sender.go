@@ -26,12 +26,12 @@ import (
 const (
 	// maxSenders is the number of senders whose reports an instance keeps.
 	maxSenders = 16
-	// confirmMs is how long a contradicted sender has to report again. Applications check every five minutes whether
-	// they must report (see MustActivate).
-	confirmMs = 10 * 60_000
-	// disputeMs is how long a sender must keep reporting the same contradicted counts before the administrator is
+	// confirmWithinMs is how long a contradicted sender has to report again. Applications check every five minutes
+	// whether they must report (see MustActivate).
+	confirmWithinMs = 10 * 60_000
+	// disputeAfterMs is how long a sender must keep reporting the same contradicted counts before the administrator is
 	// notified.
-	disputeMs = 30 * 60_000
+	disputeAfterMs = 30 * 60_000
 )
 
 func reportedCounts(r *fsmpb.SenderReport) base.Quantities {
@@ -80,7 +80,7 @@ func (s *State) recordSender(next *Instance, sender string, active base.Quantiti
 	// The senders whom this report contradicts must now confirm their counts.
 	for _, other := range others {
 		if other.ExpiresMs == 0 && contradicts(other, active) {
-			other.ExpiresMs = s.Now.LeaseMs() + confirmMs
+			other.ExpiresMs = s.Now.LeaseMs() + confirmWithinMs
 		}
 	}
 	// Restart the dispute timer whenever the sender's own counts change. Healthy replicas differ for a few minutes
@@ -145,7 +145,7 @@ func (s *State) trackDispute(next *Instance) {
 		return
 	}
 	latest := next.Senders[len(next.Senders)-1]
-	if !next.Disputed && s.Now.LeaseMs()-latest.DiffersMs >= disputeMs {
+	if !next.Disputed && s.Now.LeaseMs()-latest.DiffersMs >= disputeAfterMs {
 		next.Disputed = true
 		const noArea = "" // the notification is about the whole instance
 		s.notices().AddNotice(s.AreaNotice(notices.SendersDisagree, next, noArea))

@@ -18,7 +18,7 @@ import (
 )
 
 // An account list that is too long for one command is staged: it is uploaded in parts, and an import or sync then
-// refers to it by name. In identifiers, a "stage" is one part, and a "staging" is the whole list. An account is a
+// refers to it by name. Such a list is called a staging. An account is a
 // named user of an instance (an installation of an application), and a serial number identifies the instance.
 
 // Limits for account lists and staging.
@@ -34,12 +34,12 @@ const (
 	// instances.
 	MaxStagings    = 16
 	MaxStagedBytes = 64 << 20
-	// stagingTTL is how long a staged list is kept after its last part arrived, in seconds.
-	stagingTTL = 3600
+	// stagingTTLSeconds is how long a staged list is kept after its last part arrived.
+	stagingTTLSeconds = 3600
 )
 
-// Stage is one part of an account list that is too long for one command. It is immutable.
-type Stage struct {
+// StagedPart is one part of an account list that is too long for one command. It is immutable.
+type StagedPart struct {
 	*fsmpb.StageRecord
 	// size is the encoded size of the row, in bytes.
 	size int
@@ -47,11 +47,13 @@ type Stage struct {
 }
 
 // Message implements store.Row.
-func (x *Stage) Message(*store.Encoder) (store.RecordKind, store.Message) {
+func (x *StagedPart) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindStage, x.StageRecord
 }
 
-func newStage(r *fsmpb.StageRecord) *Stage { return &Stage{StageRecord: r, size: r.SizeVT()} }
+func newStagedPart(r *fsmpb.StageRecord) *StagedPart {
+	return &StagedPart{StageRecord: r, size: r.SizeVT()}
+}
 
 // stagingKey returns the key prefix of a staged list's parts. NUL is a safe separator because names
 // can't contain it.
@@ -61,9 +63,9 @@ func stagingKey(serial uint64, staging string) string { return InstanceKey(seria
 func serialOfStaging(key string) uint64 { return binary.BigEndian.Uint64([]byte(key[:serialBytes])) }
 
 // StagingKey returns the key of the staged list that this part belongs to.
-func (x *Stage) StagingKey() string { return stagingKey(x.Serial, x.Staging) }
+func (x *StagedPart) StagingKey() string { return stagingKey(x.Serial, x.Staging) }
 
-func (x *Stage) key() string { return partKey(x.StagingKey(), x.Part) }
+func (x *StagedPart) key() string { return partKey(x.StagingKey(), x.Part) }
 
 func partKey(listKey string, part uint32) string {
 	return string(binary.BigEndian.AppendUint32([]byte(listKey), part))
@@ -72,17 +74,16 @@ func partKey(listKey string, part uint32) string {
 // Staging holds the totals over all parts of a staged list.
 type Staging struct {
 	Parts, Accounts, Bytes int
-	// LastMs is when the latest part arrived.
-	LastMs int64
+	LastMs                 int64
 }
 
 // expiresMs returns the wall time at which the list is deleted, unless another part arrives.
-func (x Staging) expiresMs() int64 { return x.LastMs + stagingTTL*1000 }
+func (x Staging) expiresMs() int64 { return x.LastMs + stagingTTLSeconds*1000 }
 
 func checkPart(part uint32) error { return plain.CheckRange("part", uint64(part), 1, MaxParts) }
 
-// checkListed validates a list of accounts. An error for an entry includes its line number.
-func checkListed(list []*fsmpb.ListedAccount) error {
+// checkAccountList validates a list of accounts. An error for an entry includes its line number.
+func checkAccountList(list []*fsmpb.ListedAccount) error {
 	if len(list) == 0 || len(list) > MaxInline {
 		return fmt.Errorf("accounts: the list has %d entries, but must have 1 to %d", len(list), MaxInline)
 	}
@@ -109,7 +110,7 @@ func lineOf(n int, a *fsmpb.ListedAccount) uint32 {
 
 // StageAccounts stores one part of a list for a later import or sync.
 func (s *State) StageAccounts(cmd *fsmpb.StageAccounts) (fsmpb.Result, *fsmpb.Refusal) {
-	err := errors.Join(signed.CheckName("staging", cmd.Staging), checkPart(cmd.Part), checkListed(cmd.Accounts))
+	err := errors.Join(signed.CheckName("staging", cmd.Staging), checkPart(cmd.Part), checkAccountList(cmd.Accounts))
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
@@ -118,7 +119,7 @@ func (s *State) StageAccounts(cmd *fsmpb.StageAccounts) (fsmpb.Result, *fsmpb.Re
 		return nil, refusal
 	}
 	s.DropExpiredStagings()
-	part := newStage(&fsmpb.StageRecord{
+	part := newStagedPart(&fsmpb.StageRecord{
 		Serial:   cmd.Serial,
 		Staging:  cmd.Staging,
 		Part:     cmd.Part,
@@ -128,7 +129,7 @@ func (s *State) StageAccounts(cmd *fsmpb.StageAccounts) (fsmpb.Result, *fsmpb.Re
 	if refusal := s.checkStagingLimits(i, part); refusal != nil {
 		return nil, refusal
 	}
-	s.putStage(part)
+	s.putStagedPart(part)
 	totals, _ := s.Stagings.Get(part.StagingKey())
 	return &fsmpb.Outcome_Staged{Staged: &fsmpb.StageDone{
 		Serial:    part.Serial,
@@ -140,7 +141,7 @@ func (s *State) StageAccounts(cmd *fsmpb.StageAccounts) (fsmpb.Result, *fsmpb.Re
 }
 
 // checkStagingLimits refuses a part that would exceed the staging limits, or the customer's quota of them (rule M6).
-func (s *State) checkStagingLimits(i *Instance, part *Stage) *fsmpb.Refusal {
+func (s *State) checkStagingLimits(i *Instance, part *StagedPart) *fsmpb.Refusal {
 	totals, listExists := s.Stagings.Get(part.StagingKey())
 	accounts := totals.Accounts + len(part.Accounts)
 	addedBytes := part.size
@@ -156,8 +157,8 @@ func (s *State) checkStagingLimits(i *Instance, part *Stage) *fsmpb.Refusal {
 	all.bytes += addedBytes
 	customer.bytes += addedBytes
 	// A customer's quota shrinks in proportion to how much of the total the others use.
-	listQuota := contracts.ScaledQuota(contracts.CustomerStagings, MaxStagings, all.lists-customer.lists)
-	byteQuota := contracts.ScaledQuota(contracts.CustomerStagedBytes, MaxStagedBytes, all.bytes-customer.bytes)
+	listQuota := contracts.ScaledQuota(contracts.MaxCustomerStagings, MaxStagings, all.lists-customer.lists)
+	byteQuota := contracts.ScaledQuota(contracts.MaxCustomerStagedBytes, MaxStagedBytes, all.bytes-customer.bytes)
 
 	refuse := func(what string, asked, limit any) *fsmpb.Refusal {
 		return refusals.New(refusals.StagingLimitReached, "what", what, "asked", asked, "max", limit)
@@ -194,8 +195,8 @@ func (t *Tables) stagingUsage(customerContracts []string) (all, customer stagedA
 	return all, customer
 }
 
-// putStage stores a part, replacing any part with the same number, and updates the totals of its list.
-func (s *State) putStage(part *Stage) {
+// putStagedPart stores a part, replacing any part with the same number, and updates the totals of its list.
+func (s *State) putStagedPart(part *StagedPart) {
 	totals, _ := s.Stagings.Get(part.StagingKey())
 	if old, ok := s.StageTable.Get(part.key()); ok {
 		totals.Parts--
@@ -219,7 +220,7 @@ func (s *State) DropStaging(key string) {
 }
 
 // stagedParts returns the parts of a staged list in order.
-func (t *Tables) stagedParts(key string) []*Stage {
+func (t *Tables) stagedParts(key string) []*StagedPart {
 	if _, ok := t.Stagings.Get(key); !ok {
 		return nil
 	}
@@ -234,8 +235,8 @@ func (t *Tables) StagedAccounts(serial uint64, staging string) (list []*fsmpb.Li
 	return list
 }
 
-// DropStaged applies the command with which a caller cancels an upload. It refuses a list that doesn't exist.
-func (s *State) DropStaged(o *fsmpb.Outcome, cmd *fsmpb.DropStaged) {
+// CancelStaging applies the command with which a caller cancels an upload. It refuses a list that doesn't exist.
+func (s *State) CancelStaging(o *fsmpb.Outcome, cmd *fsmpb.DropStaged) {
 	key := stagingKey(cmd.Serial, cmd.Staging)
 	if _, ok := s.Stagings.Get(key); !ok {
 		o.Refusal = NotStaged(cmd.Staging)
@@ -244,7 +245,7 @@ func (s *State) DropStaged(o *fsmpb.Outcome, cmd *fsmpb.DropStaged) {
 	s.DropStaging(key)
 }
 
-// DropExpiredStagings deletes the lists that have received no part for stagingTTL.
+// DropExpiredStagings deletes the lists that have received no part for stagingTTLSeconds.
 func (s *State) DropExpiredStagings() {
 	s.DropStagingsWhere(func(_ string, totals Staging) bool { return totals.expiresMs() <= s.Now.WallMs })
 }
@@ -267,8 +268,8 @@ func (s *State) DropStagingsWhere(shouldDrop func(key string, totals Staging) bo
 	}
 }
 
-// StagingsDue returns the wall time at which the next staged list expires.
-func (t *Tables) StagingsDue() (ms int64, ok bool) {
+// NextStagingExpiryMs returns the wall time at which the next staged list expires.
+func (t *Tables) NextStagingExpiryMs() (ms int64, ok bool) {
 	for _, totals := range t.Stagings.Scan {
 		if due := totals.expiresMs(); !ok || due < ms {
 			ms = due
@@ -284,7 +285,7 @@ func (s *State) accountList(
 	serial uint64, inline []*fsmpb.ListedAccount, staged *fsmpb.StagedList,
 ) ([]*fsmpb.ListedAccount, *fsmpb.Refusal) {
 	if staged == nil {
-		if err := checkListed(inline); err != nil {
+		if err := checkAccountList(inline); err != nil {
 			return nil, refusals.BadInput(err)
 		}
 		return inline, nil
@@ -327,7 +328,7 @@ func (s *State) stagedList(key string, staged *fsmpb.StagedList) ([]*fsmpb.Liste
 	return list, nil
 }
 
-// ListedSum returns the SHA-256 checksum of a staged list; see fsmpb.StagedList for the format.
+// AccountListChecksum returns the SHA-256 checksum of a staged list; see fsmpb.StagedList for the format.
 func ListedSum(list []*fsmpb.ListedAccount) [sha256.Size]byte {
 	hash := sha256.New()
 	for _, a := range list {
@@ -356,7 +357,7 @@ func (t *Tables) maxListed() int {
 	return MaxListed
 }
 
-// NotStaged returns the refusal for a staged list that doesn't exist.
+// NotStagedRefusal returns the refusal for a staged list that doesn't exist.
 func NotStaged(staging string) *fsmpb.Refusal {
 	return refusals.New(refusals.StagingNotFound, "staging", staging)
 }

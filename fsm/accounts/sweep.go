@@ -19,8 +19,8 @@ func (s *State) orphanAccounts(i *Instance) {
 	s.dropEpisodes(i)
 }
 
-// SweepAccounts deletes up to sweepLimit accounts of removed instances.
-func (s *State) SweepAccounts() {
+// DeleteOrphanedAccounts deletes up to sweepLimit accounts of removed instances.
+func (s *State) DeleteOrphanedAccounts() {
 	for range sweepLimit {
 		serial, _, ok := s.Orphans.Min()
 		if !ok {

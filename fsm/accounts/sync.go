@@ -43,9 +43,9 @@ func (s *State) SyncAccounts(cmd *fsmpb.SyncAccounts) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusal
 	}
 	run := &syncRun{state: s, instance: i, list: list, ceilings: s.ceilings(i), results: make([]byte, len(list))}
-	run.findRenamed()
+	run.collectRenamed()
 	refusal = cmp.Or(
-		run.findMissing(cmd.BlockMissing, cmd.Areas),
+		run.collectMissing(cmd.BlockMissing, cmd.Areas),
 		s.checkAccountQuota(i, run.renamed, list...),
 	)
 	if refusal != nil {
@@ -135,17 +135,17 @@ type syncRun struct {
 	vacatedAreas []string
 }
 
-// waitingEntry is an account that waits for a license, with its index in the list. seq is its BlockedSeq, which is
+// waitingEntry is an account that waits for a license. blockedSeq is
 // lower for those who have waited longer.
 type waitingEntry struct {
-	index int
-	seq   uint64
+	listIndex  int
+	blockedSeq uint64
 }
 
-// findMissing collects the active and dormant accounts that are not in the list. It looks in the list's areas
+// collectMissing collects the active and dormant accounts that are not in the list. It looks in the list's areas
 // and in the extra areas given. It refuses the sync if more than limit are missing. With a limit of 0, it
 // collects none.
-func (r *syncRun) findMissing(limit uint32, extraAreas []string) *fsmpb.Refusal {
+func (r *syncRun) collectMissing(limit uint32, extraAreas []string) *fsmpb.Refusal {
 	if limit == 0 {
 		return nil
 	}
@@ -163,7 +163,7 @@ func (r *syncRun) findMissing(limit uint32, extraAreas []string) *fsmpb.Refusal 
 		areas[area] = true
 	}
 	for a := range r.state.InstanceAccounts(r.instance.Serial) {
-		mayUseLicense := a.Active() || a.Dormant() || a.afterTrial
+		mayUseLicense := a.Active() || a.Dormant() || a.waitsAfterTrial
 		if mayUseLicense && areas[a.Area] && !listed[a.key()] {
 			r.missing = append(r.missing, a)
 		}
@@ -189,16 +189,16 @@ func (r *syncRun) apply() {
 		lists.AddOnce(&r.vacatedAreas, a.Area)
 	}
 	for index := range r.list {
-		r.classify(index)
+		r.applyOrDeferEntry(index)
 	}
-	slices.SortFunc(r.waiting, func(a, b waitingEntry) int { return cmp.Compare(a.seq, b.seq) })
+	slices.SortFunc(r.waiting, func(a, b waitingEntry) int { return cmp.Compare(a.blockedSeq, b.blockedSeq) })
 	r.activateWaiting()
 	r.moveAccounts()
 	// The moves may have freed licenses.
 	r.activateWaiting()
 	for _, w := range r.waiting {
-		r.setResult(w.index, syncStillBlocked)
-		r.noteShortage(r.list[w.index].Area)
+		r.setResult(w.listIndex, syncStillBlocked)
+		r.noteShortage(r.list[w.listIndex].Area)
 	}
 	for _, index := range r.newcomers {
 		r.createAccount(index)
@@ -210,11 +210,11 @@ func (r *syncRun) apply() {
 // notification. This step comes last, so that a license that was only briefly free does not end an episode.
 func (r *syncRun) updateEpisodes() {
 	for _, area := range r.vacatedAreas {
-		r.state.EndEpisode(r.instance, area)
+		r.state.EndEpisodeIfLicenseFree(r.instance, area)
 	}
 	slices.Sort(r.fullAreas)
 	for _, area := range r.fullAreas {
-		r.state.noteLimitDenial(r.instance, area, refusals.SeatLimitReached)
+		r.state.beginEpisodeOnce(r.instance, area, refusals.SeatLimitReached)
 	}
 }
 
@@ -230,9 +230,9 @@ func (r *syncRun) findAccount(index int) (*Account, bool) {
 // noteShortage records that somebody got no license in an area.
 func (r *syncRun) noteShortage(area string) { lists.AddOnce(&r.fullAreas, area) }
 
-// classify handles a list entry at once if it needs no license. Otherwise it adds the entry to waiting,
+// applyOrDeferEntry handles a list entry at once if it needs no license. Otherwise it adds the entry to waiting,
 // moving or newcomers. A blocked account takes no license, so it moves to its listed area at once.
-func (r *syncRun) classify(index int) {
+func (r *syncRun) applyOrDeferEntry(index int) {
 	a, exists := r.findAccount(index)
 	area := r.list[index].Area
 	switch {
@@ -259,14 +259,14 @@ func (r *syncRun) classify(index int) {
 func (r *syncRun) activateWaiting() {
 	var stillWaiting []waitingEntry
 	for _, w := range r.waiting {
-		area := r.list[w.index].Area
-		if r.state.freeWithin(r.ceilings, r.instance, area) == 0 {
+		area := r.list[w.listIndex].Area
+		if r.state.freeBelowCeiling(r.ceilings, r.instance, area) == 0 {
 			stillWaiting = append(stillWaiting, w)
 			continue
 		}
-		a, _ := r.findAccount(w.index)
+		a, _ := r.findAccount(w.listIndex)
 		r.state.changeAccount(r.instance, a, area, NotBlocked)
-		r.setResult(w.index, syncActivated)
+		r.setResult(w.listIndex, syncActivated)
 	}
 	r.waiting = stillWaiting
 }
@@ -277,7 +277,7 @@ func (r *syncRun) moveAccounts() {
 	for _, index := range r.moving {
 		a, _ := r.findAccount(index)
 		area := r.list[index].Area
-		if r.state.freeWithin(r.ceilings, r.instance, area) == 0 {
+		if r.state.freeBelowCeiling(r.ceilings, r.instance, area) == 0 {
 			r.setResult(index, syncNotMoved)
 			r.noteShortage(area)
 			continue
@@ -297,7 +297,7 @@ func (r *syncRun) createAccount(index int) {
 	case r.state.isNameOfBlockedPerson(r.instance, entry.Name):
 		reason = BlockedByAdmin
 		result = syncAdminBlocked
-	case r.state.freeWithin(r.ceilings, r.instance, entry.Area) == 0:
+	case r.state.freeBelowCeiling(r.ceilings, r.instance, entry.Area) == 0:
 		reason = BlockedByLimit
 		result = syncCreatedBlocked
 		r.noteShortage(entry.Area)

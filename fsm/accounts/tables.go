@@ -17,7 +17,7 @@ type Tables struct {
 	InstanceTable store.Table[uint64, *Instance]
 	AccountTable  store.Table[string, *Account]
 	// StageTable holds the parts of account lists that are too long for one command, and are therefore staged.
-	StageTable store.Table[string, *Stage]
+	StageTable store.Table[string, *StagedPart]
 	// RequestTable holds the customers' requests to the vendor for more or different licenses.
 	RequestTable store.Table[uint64, *LicenseRequest]
 	// EpisodeTable holds the periods in which people are denied a license in an area of an instance.
@@ -62,8 +62,7 @@ type Tables struct {
 	Unnotified store.Ordered[uint64, struct{}]
 }
 
-// Each visits all tables and indexes, beginning with the embedded ones. Primary marks a table of rows, and Values and
-// Keys mark a map and an index that are derived from the rows.
+// Each visits all tables and indexes, beginning with the embedded ones.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
 	visit(store.Primary("blockTable", &t.BlockTable))

@@ -25,9 +25,9 @@ import (
 // trialIsOver reports whether a contract that has been a trial has ended, or has become a purchase.
 func trialIsOver(c *contracts.Contract) bool { return c.Doc.TrialDays == 0 || c.Ended }
 
-// followTrial blocks the users beyond the purchase once c's trial is over (rule I10). It returns the areas that may
-// still have users of the trial, and whether an Expire command has more of them to block now.
-func (s *State) followTrial(
+// blockExcessTrialUsers blocks the users beyond the purchase once c's trial is over (rule I10). It returns the areas
+// that may still have users of the trial, and whether an Expire command has more of them to block now.
+func (s *State) blockExcessTrialUsers(
 	g contracts.Group, c *contracts.Contract, expired *fsmpb.Expired,
 ) (areas []string, moreToBlock bool) {
 	if !trialIsOver(c) {
@@ -54,7 +54,7 @@ func (s *State) areasDuringTrial(g contracts.Group, trial *contracts.Contract) [
 		return recorded
 	}
 	// An area that a revision of the trial has dropped stays for as long as it has users.
-	active := s.countsIn(g).Active
+	active := s.groupCounts(g).Active
 	stillUsed := slices.Collect(lists.Where(slices.Values(recorded), active.Has))
 	return lists.SortedSet(append(stillUsed, areaNames(trial.Users)...))
 }
@@ -73,7 +73,7 @@ func (s *State) blockBeyondGrant(g contracts.Group, area string, expired *fsmpb.
 	keepsOwnUsers := func(i *Instance) bool { return i.KeepsOwnAccounts }
 	instances := slices.DeleteFunc(s.InstancesOf(g, math.MaxInt), keepsOwnUsers)
 	granted := g.MaxUsers(area, s.Now)
-	if lists.Sum(instances, func(i *Instance) uint64 { return s.activeIn(i, area) }) <= granted {
+	if lists.Sum(instances, func(i *Instance) uint64 { return s.activeCount(i, area) }) <= granted {
 		return true
 	}
 	if expired == nil {
@@ -104,7 +104,7 @@ func (s *State) blockTrialUsers(instance *Instance, area string, batch []*Accoun
 			continue
 		}
 		blocked := store.Edit(s.changeAccount(instance, account, area, BlockedByLimit))
-		blocked.afterTrial = true
+		blocked.waitsAfterTrial = true
 		s.SetAccount(blocked)
 		listed.Names = append(listed.Names, account.Name)
 	}
@@ -114,7 +114,7 @@ func (s *State) blockTrialUsers(instance *Instance, area string, batch []*Accoun
 	expired.Waiting = append(expired.Waiting, listed)
 	notice := s.AreaNotice(notices.AreaLimit, instance, area)
 	notice.Size = uint64(len(listed.Names))
-	s.notifyAndStoreEpisode(notice) // sends the notification
+	s.notifyAndStoreEpisode(notice)
 }
 
 // activeByAge returns the active accounts of an area in the order in which they got their licenses. It reads the

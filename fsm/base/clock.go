@@ -58,14 +58,14 @@ func (c Clock) Tick(stampMs, pauseMs int64) Clock {
 type Stamp struct {
 	// Ms is the leader's timestamp of the entry. It may be earlier than the wall clock.
 	Ms int64
-	// BeforeMs is the wall clock before the entry.
-	BeforeMs int64
+	// PreviousWallMs is the wall clock before the entry.
+	PreviousWallMs int64
 }
 
 // Tick advances the state's clock to the timestamp of a log entry, as Clock.Tick does.
 func (s *State) Tick(stampMs, pauseMs int64) {
 	before := s.Now
-	s.Stamp = Stamp{Ms: stampMs, BeforeMs: before.WallMs}
+	s.Stamp = Stamp{Ms: stampMs, PreviousWallMs: before.WallMs}
 	s.Now = before.Tick(stampMs, pauseMs)
 
 	pausedMs := s.Now.PauseMs - before.PauseMs
@@ -73,7 +73,7 @@ func (s *State) Tick(stampMs, pauseMs int64) {
 		// The state remembers the outcome of each request for RequestTTL, to answer retries. A clock jump or an outage
 		// makes all outcomes look old, just when clients retry. Keep them for another RequestTTL (rule E1).
 		ttlMs := int64(s.Meta.Settings.RequestTTL) * 1000 //nolint:gosec // G115: settings are bounded
-		s.Counters.RememberUntil = s.Now.LeaseMs() + ttlMs
+		s.Counters.KeepOutcomesUntilMs = s.Now.LeaseMs() + ttlMs
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 // Counters holds the id counters, which only grow, and a few other single values of the state. They change with most
 // commands, so they are not part of the running checksum of rows. Digest hashes them when it is called.
 type Counters struct {
-	// These are the last ids that were issued. LastSerial numbers instances, and LastWrite numbers audit rows.
-	// LastBlock numbers the blocked named users, in the order in which they wait for a license.
+	// These are the last ids that were issued. LastSerial numbers instances.
+	// LastBlockedSeq numbers the blocked named users, in the order in which they wait for a license.
 	LastSerial         uint64
 	LastWrite          uint64
 	LastLease          uint64
@@ -24,16 +24,16 @@ type Counters struct {
 	LastToken          uint64
 	LastDelivery       uint64
 
-	// LastPosted is the last notification whose deliveries have been created.
+	// LastPostedNotice is the last notification whose deliveries have been created.
 	LastPosted uint64
-	// UsageFrom is the first hour from which the usage rows are complete.
+	// UsageFromHour is the first hour from which the usage rows are complete.
 	UsageFrom int64
-	// RememberUntil keeps the outcomes of commands from expiring after an outage or a clock jump, so that retries still
-	// find them. It is in milliseconds on the lease clock, which stops while the cluster has no leader.
-	RememberUntil int64
-	// The audit rows form a hash chain. Chain is the hash after the last row, and ChainBase is the hash before the
+	// KeepOutcomesUntilMs keeps the outcomes of commands from expiring after an outage or a clock jump, so that retries
+	// still find them. It is in milliseconds on the lease clock, which stops while the cluster has no leader.
+	KeepOutcomesUntilMs int64
+	// The audit rows form a hash chain. ChainHead is the hash after the last row, and ChainBase is the hash before the
 	// oldest row that the state still has.
-	Chain, ChainBase [sha256.Size]byte
+	ChainHead, ChainBase [sha256.Size]byte
 }
 
 // Message returns the counters' snapshot record and its field number in fsmpb.Record.
@@ -51,8 +51,8 @@ func (c *Counters) Message() (store.RecordKind, store.Message) {
 		LastDelivery:       c.LastDelivery,
 		LastPosted:         c.LastPosted,
 		UsageFrom:          c.UsageFrom,
-		RememberUntilMs:    c.RememberUntil,
-		Chain:              c.Chain[:],
+		RememberUntilMs:    c.KeepOutcomesUntilMs,
+		Chain:              c.ChainHead[:],
 		ChainBase:          c.ChainBase[:],
 	}
 }
@@ -63,27 +63,27 @@ func (c *Counters) Load(r *fsmpb.CountersRecord) error {
 		return fmt.Errorf("counters: chains of %d and %d bytes", len(r.Chain), len(r.ChainBase))
 	}
 	*c = Counters{
-		LastSerial:         r.LastSerial,
-		LastWrite:          r.LastWrite,
-		LastLease:          r.LastLease,
-		LastTicket:         r.LastTicket,
-		LastBlock:          r.LastBlock,
-		LastLicenseRequest: r.LastLicenseRequest,
-		LastNotice:         r.LastNotice,
-		LastPool:           r.LastPool,
-		LastToken:          r.LastToken,
-		LastDelivery:       r.LastDelivery,
-		LastPosted:         r.LastPosted,
-		UsageFrom:          r.UsageFrom,
-		RememberUntil:      r.RememberUntilMs,
-		Chain:              [sha256.Size]byte(r.Chain),
-		ChainBase:          [sha256.Size]byte(r.ChainBase),
+		LastSerial:          r.LastSerial,
+		LastWrite:           r.LastWrite,
+		LastLease:           r.LastLease,
+		LastTicket:          r.LastTicket,
+		LastBlock:           r.LastBlock,
+		LastLicenseRequest:  r.LastLicenseRequest,
+		LastNotice:          r.LastNotice,
+		LastPool:            r.LastPool,
+		LastToken:           r.LastToken,
+		LastDelivery:        r.LastDelivery,
+		LastPosted:          r.LastPosted,
+		UsageFrom:           r.UsageFrom,
+		KeepOutcomesUntilMs: r.RememberUntilMs,
+		ChainHead:           [sha256.Size]byte(r.Chain),
+		ChainBase:           [sha256.Size]byte(r.ChainBase),
 	}
 	return nil
 }
 
 // IDCounters returns pointers to the id counters, so that a restore can advance them past ids that may be in use.
-// It leaves out LastWrite, because audit rows are numbered without gaps.
+// It leaves out LastAuditRow, because audit rows are numbered without gaps.
 func (c *Counters) IDCounters() []*uint64 {
 	return []*uint64{
 		&c.LastSerial, &c.LastLease, &c.LastTicket, &c.LastBlock, &c.LastLicenseRequest,

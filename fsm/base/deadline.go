@@ -14,7 +14,7 @@ type deadlineKind uint8
 
 // The kinds of deadline. Deadlines with the same time are applied in this order.
 const (
-	// ContractRenews replaces a contract with its waiting revision. It sorts before ContractEnds, so that a
+	// ContractRenews replaces a contract with its pending revision. It sorts before ContractEnds, so that a
 	// revision that starts at the old one's end follows it without a gap.
 	ContractRenews deadlineKind = iota
 	// ContractEnds marks a contract as ended.
@@ -23,15 +23,15 @@ const (
 	PoolEnds
 	// BorrowEnds ends the lease of a borrowed seat.
 	BorrowEnds
-	// LineChanges starts or ends a contract's temporary extra seats (signed.Extra).
-	LineChanges
+	// ExtraSeatsChange starts or ends a contract's temporary extra seats (signed.Extra).
+	ExtraSeatsChange
 	// StockChanges updates the seats that a pool gets from its contracts. It sorts after the deadlines of contracts,
 	// so that the contracts are already up to date.
 	StockChanges
 	// TicketWakes repeats the search for a pool, for a queued request (a ticket) that names no pool itself.
 	TicketWakes
-	// UsersChange adds the named users of a contract that starts, or blocks more users of a trial that has ended.
-	UsersChange
+	// NamedUsersChange adds the named users of a contract that starts, or blocks more users of a trial that has ended.
+	NamedUsersChange
 )
 
 // Deadline is a wall clock time at which something ends or changes.

@@ -24,12 +24,11 @@ type Meta struct {
 	Prices     Quantities
 	// Rules is the revision of the state machine's behaviour (see package rules) that the cluster has adopted.
 	Rules uint32
-	// Setback is the last report that the cluster went back to an older copy of its data, or nil. It is unrelated to
-	// ClockSetbacks.
+	// Setback is the last report that the cluster went back to an older copy of its data, or nil.
 	Setback *fsmpb.Setback
-	// MeteredMs is when the cluster began to record monthly peaks.
+	// PeaksRecordedSinceMs is when the cluster began to record monthly peaks.
 	MeteredMs int64
-	// DetailedMs is when the cluster began to record seat hours and the peaks of named users.
+	// SeatHoursRecordedSinceMs is when the cluster began to record seat hours and the peaks of named users.
 	DetailedMs int64
 	// Erasure is the progress of erasing people's names and old history. It is nil before the first erasure.
 	Erasure *fsmpb.Erasure
@@ -116,10 +115,10 @@ func (t *Tables) Rules() uint32 { return t.Meta.Rules }
 // Follows reports whether the cluster has adopted the revision of the rules that introduced a change.
 func (t *Tables) Follows(change rules.Change) bool { return change.In(t.Meta.Rules) }
 
-// NoteSetback records a client's report that the cluster continued from an older copy of its data.
+// RecordDataRollback records a client's report that the cluster continued from an older copy of its data.
 // Seats that the cluster does not know about may then be in use. cmd.Seen is the highest log index that the client
 // had seen, and cmd.Met is the lower index that the cluster gave it afterwards.
-func (s *State) NoteSetback(_ *fsmpb.Outcome, cmd *fsmpb.NoteSetback) {
+func (s *State) RecordDataRollback(_ *fsmpb.Outcome, cmd *fsmpb.NoteSetback) {
 	if last := s.Meta.Setback; last != nil && cmd.Seen <= last.Seen {
 		return // the stored report already covers this one
 	}
@@ -131,13 +130,13 @@ func (s *State) NoteSetback(_ *fsmpb.Outcome, cmd *fsmpb.NoteSetback) {
 // Setback returns the last report that the cluster went back to an older state, or nil.
 func (t *Tables) Setback() *fsmpb.Setback { return t.Meta.Setback }
 
-// BeginErasure starts or continues the search of the audit trail for names to erase. searched is the last audit row
-// that needs no further search. Index and WallMs, which say when the previous erasure finished, are kept.
-func (s *State) BeginErasure(searched uint64) {
+// RunErasureAfterRow starts or continues the search of the audit trail for names to erase. Index and WallMs, which say
+// when the previous erasure finished, are kept.
+func (s *State) RunErasureAfterRow(lastSearchedRow uint64) {
 	last := s.Meta.Erasure
 	s.SetErasure(&fsmpb.Erasure{
 		Running:  true,
-		Searched: searched,
+		Searched: lastSearchedRow,
 		Index:    last.GetIndex(),
 		WallMs:   last.GetWallMs(),
 	})

@@ -25,9 +25,9 @@ func ContractKey(vendor, id string) string {
 // vendor is a vendor's id. The key has the same form as a ContractKey.
 func ProductKey(vendor, product string) string { return ContractKey(vendor, product) }
 
-// NameOfID extracts a named user's original name from their directory id, which has the name in base64url after its
-// first hyphen. It returns "" for a malformed id.
-func NameOfID(id string) string {
+// NameInDirectoryID extracts a named user's original name from their directory id, which has the name in base64url
+// after its first hyphen. It returns "" for a malformed id.
+func NameInDirectoryID(id string) string {
 	_, coded, _ := strings.Cut(id, "-")
 	name, err := base64.RawURLEncoding.DecodeString(coded)
 	if err != nil {

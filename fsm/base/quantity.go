@@ -158,9 +158,9 @@ func QuantitiesFromProto(p []*fsmpb.Quantity) Quantities {
 	return q
 }
 
-// CheckAreas validates a command's numbers of named users by area (class of users), and returns them sorted. It rejects
+// ParseAreas validates a command's numbers of named users by area (class of users), and returns them sorted. It rejects
 // duplicates. field names the list in error messages.
-func CheckAreas(field string, p []*fsmpb.Quantity) (Quantities, error) {
+func ParseAreas(field string, p []*fsmpb.Quantity) (Quantities, error) {
 	if len(p) > signed.MaxAreas {
 		return nil, fmt.Errorf("%s: %d areas exceed the limit of %d", field, len(p), signed.MaxAreas)
 	}

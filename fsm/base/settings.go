@@ -208,7 +208,7 @@ func (s *State) PutSettings(cmd *fsmpb.PutSettings) (fsmpb.Result, *fsmpb.Refusa
 	if given.RetentionDays != nil {
 		// An erasure deletes the history that is older than the new period. It also searches the audit trail for the
 		// names of erased people. That search need not start again, so pass on how far it has got.
-		s.BeginErasure(s.Meta.Erasure.GetSearched())
+		s.RunErasureAfterRow(s.Meta.Erasure.GetSearched())
 	}
 	return &fsmpb.Outcome_Settings{Settings: next.Proto()}, nil
 }

@@ -78,8 +78,7 @@ func (t *Tables) Digest() store.Digest {
 
 // Current describes the command that is being applied. It is not replicated.
 type Current struct {
-	// Position is the index of the command within its entry.
-	Position uint32
+	PositionInEntry uint32
 	// Stamp is the timestamp of the entry.
 	Stamp Stamp
 	// Actor is the sender. It is empty for a node's own commands.
@@ -89,9 +88,9 @@ type Current struct {
 
 	// The command's handler fills the following lists, for the steps that run after it.
 
-	// StoredContracts lists the contracts that were written in any way. Their instances have yet to be updated.
-	StoredContracts []string
-	// RecountedContracts has the earlier counts of the contracts whose named users change, for the usage statistics.
+	// ChangedContracts lists the contracts whose instances have yet to be updated.
+	ChangedContracts []string
+	// AccountCountsBefore has the earlier counts of the contracts whose named users change, for the usage statistics.
 	RecountedContracts []AccountsBefore
 	// RevisedContracts lists the contracts that the command replaces with another revision.
 	RevisedContracts []string

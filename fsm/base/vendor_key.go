@@ -17,16 +17,17 @@ const MaxVendorKeys = 64
 // records (signed.Statement), which are documents that one of its existing keys has signed.
 type VendorKey struct {
 	Key ed25519.PublicKey
-	// Name, AddedMs, AddedBy and AddedWith are empty for an initial key, which no key rotation record added.
+	// Name, AddedMs, AddedBy and AddedWithKeyID are empty for an initial key, which no key rotation record added.
 	Name string
 	// AddedMs and RevokedMs are wall clock milliseconds. AddedBy and RevokedBy are the actors who
-	// submitted the records. AddedWith and RevokedWith are the ids of the keys that signed them.
+	// submitted the records. AddedWithKeyID and RevokedWithKeyID are the ids of the keys that signed them.
 	AddedMs, RevokedMs                         int64
 	AddedBy, AddedWith, RevokedBy, RevokedWith string
-	// Limits is the text of the key rotation record that restricts what the key may sign, or "" for an unlimited key.
-	Limits string
-	// Limited is the parsed form of Limits, or nil for an unlimited key.
-	Limited *signed.Statement
+	// LimitsDocument is the text of the key rotation record that restricts what the key may sign, or "" for an
+	// unlimited key.
+	LimitsDocument string
+	// LimitsStatement is the parsed form of LimitsDocument, or nil for an unlimited key.
+	LimitsStatement *signed.Statement
 	// Endorsements are the key rotation records in which other keys add this one, oldest first (rule C9).
 	Endorsements []string
 }
@@ -39,7 +40,7 @@ func (k VendorKey) ID() string { return signed.KeyID(k.Key) }
 func (k VendorKey) Revoked() bool { return k.RevokedWith != "" }
 
 // CanRotateKeys reports whether the key may sign key rotation records, which takes an active key without limits.
-func (k VendorKey) CanRotateKeys() bool { return !k.Revoked() && k.Limited == nil }
+func (k VendorKey) CanRotateKeys() bool { return !k.Revoked() && k.LimitsStatement == nil }
 
 // isInitial reports whether this is an unchanged initial key, which has no data besides the key itself.
 func (k VendorKey) isInitial() bool {
@@ -57,7 +58,7 @@ func (k VendorKey) Proto() *fsmpb.VendorKeyRecord {
 		RevokedMs:    k.RevokedMs,
 		RevokedBy:    k.RevokedBy,
 		RevokedWith:  k.RevokedWith,
-		Limits:       k.Limits,
+		Limits:       k.LimitsDocument,
 		Endorsements: k.Endorsements,
 	}
 }
@@ -65,30 +66,30 @@ func (k VendorKey) Proto() *fsmpb.VendorKeyRecord {
 // VendorKeyFromProto converts the key record of a snapshot or outcome.
 func VendorKeyFromProto(p *fsmpb.VendorKeyRecord) VendorKey {
 	k := VendorKey{
-		Key:          p.GetKey(),
-		Name:         p.GetName(),
-		AddedMs:      p.GetAddedMs(),
-		AddedBy:      p.GetAddedBy(),
-		AddedWith:    p.GetAddedWith(),
-		RevokedMs:    p.GetRevokedMs(),
-		RevokedBy:    p.GetRevokedBy(),
-		RevokedWith:  p.GetRevokedWith(),
-		Limits:       p.GetLimits(),
-		Endorsements: p.GetEndorsements(),
+		Key:            p.GetKey(),
+		Name:           p.GetName(),
+		AddedMs:        p.GetAddedMs(),
+		AddedBy:        p.GetAddedBy(),
+		AddedWith:      p.GetAddedWith(),
+		RevokedMs:      p.GetRevokedMs(),
+		RevokedBy:      p.GetRevokedBy(),
+		RevokedWith:    p.GetRevokedWith(),
+		LimitsDocument: p.GetLimits(),
+		Endorsements:   p.GetEndorsements(),
 	}
-	// An unlimited key has no record to parse, so this fails and leaves Limited nil.
-	if s, err := signed.ReadStatement(k.Limits); err == nil {
-		k.Limited = s
+	// An unlimited key has no record to parse, so this fails and leaves LimitsStatement nil.
+	if s, err := signed.ReadStatement(k.LimitsDocument); err == nil {
+		k.LimitsStatement = s
 	}
 	return k
 }
 
 // SigningLimits returns the limits on the contracts that the key may sign, or nil if it has none.
 func (k VendorKey) SigningLimits() *signed.Limits {
-	if k.Limited == nil {
+	if k.LimitsStatement == nil {
 		return nil
 	}
-	return k.Limited.Limits
+	return k.LimitsStatement.Limits
 }
 
 // VendorKeys lists the keys of one vendor, highest rank first. A key may revoke itself and the keys after it.

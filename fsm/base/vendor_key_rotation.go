@@ -15,7 +15,7 @@ import (
 //
 // A record that adds a key without limits is an endorsement: if key A endorses key B, a program that trusts only A
 // also accepts contracts signed by B. A record can instead limit what the added key may sign. The key then keeps that
-// record, as text in VendorKey.Limits and parsed in VendorKey.Limited.
+// record.
 //
 // Records have two formats. Older programs follow only the format signed.LimitedKind. Despite its name, an endorsement
 // can have that format too.
@@ -23,11 +23,11 @@ import (
 // MaxEndorsements is the maximum number of key rotation records that are kept for one vendor key.
 const MaxEndorsements = 4
 
-// SupersededBy reports whether a key rotation record changes the limits of a key that is already active. Only a
+// LimitsChangedBy reports whether a key rotation record changes the limits of a key that is already active. Only a
 // newer record does, so replaying an old one can't bring back wider limits.
-func (k VendorKey) SupersededBy(s *signed.Statement) bool {
-	if k.Limited != nil {
-		return k.Limited.Issued.Before(s.Issued)
+func (k VendorKey) LimitsChangedBy(s *signed.Statement) bool {
+	if k.LimitsStatement != nil {
+		return k.LimitsStatement.Issued.Before(s.Issued)
 	}
 	// The key has no limits so far, so only a record that sets some is a change.
 	return s.Limits != nil && s.Issued.UnixMilli() > k.AddedMs
@@ -52,7 +52,7 @@ func (keys VendorKeys) CheckAddition(statement *signed.Statement, signer string)
 		return 0, refusals.BadInput(fmt.Errorf("adds: another key already has the id %s", keys[i].ID()))
 	case keys[i].Revoked():
 		return 0, refusals.New(refusals.VendorKeyRevoked, "key", keys[i].ID())
-	case keys[i].SupersededBy(statement) && keys.outranksSigner(i, signer):
+	case keys[i].LimitsChangedBy(statement) && keys.outranksSigner(i, signer):
 		return 0, refusals.New(refusals.VendorKeyOutranked, "key", keys[i].ID(), "signer", signer)
 	}
 	return 0, nil
@@ -96,7 +96,7 @@ func (keys VendorKeys) CheckCount(statement *signed.Statement, added, revoked in
 // key accept k (rule C9). It keeps each signer's latest record. It changes k, which must be a copy that is not
 // stored yet.
 func (k *VendorKey) AddEndorsement(document string, statement *signed.Statement, signer string) {
-	if k.Limited != nil || statement.Limits != nil || signer == k.ID() {
+	if k.LimitsStatement != nil || statement.Limits != nil || signer == k.ID() {
 		return // only an unlimited key can be endorsed, and only by another key
 	}
 	list := slices.Clone(k.Endorsements)
@@ -150,7 +150,7 @@ func (keys VendorKeys) RotationChain(id string, olderProgram bool) (chain []stri
 		if i < 0 {
 			continue
 		}
-		if isSigner := n > 0; isSigner && keys[i].Limited != nil {
+		if isSigner := n > 0; isSigner && keys[i].LimitsStatement != nil {
 			continue // a limited key can't endorse other keys
 		}
 		for _, document := range slices.Backward(keys[i].addingRecords()) {
@@ -182,8 +182,8 @@ func (keys VendorKeys) chainForOlderProgram(id string) []string {
 // addingRecords returns the key rotation records in which other keys add k, oldest first. For a limited key, only the
 // record with its limits counts.
 func (k VendorKey) addingRecords() []string {
-	if k.Limits != "" {
-		return []string{k.Limits}
+	if k.LimitsDocument != "" {
+		return []string{k.LimitsDocument}
 	}
 	return k.Endorsements
 }

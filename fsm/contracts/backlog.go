@@ -31,8 +31,8 @@ const (
 	maxBacklogBytes = 4 * signed.MaxDocument
 )
 
-// MissingRevisions returns how many revisions were skipped and can still be loaded.
-func (c *Contract) MissingRevisions() uint64 { return countMissing(c.Backlog) }
+// MissingRevisionCount returns how many revisions were skipped and can still be loaded.
+func (c *Contract) MissingRevisionCount() uint64 { return countMissing(c.Backlog) }
 
 func countMissing(b *fsmpb.Backlog) uint64 {
 	if len(b.GetLoaded()) == 0 {
@@ -68,7 +68,7 @@ func (t *Tables) IsOvertaken(present, next *Contract) bool {
 // wrong binding.
 func (s *State) CheckOvertaken(present, next *Contract) *fsmpb.Refusal {
 	if s.checkBinding(present, next) != nil {
-		return s.RefuseLower(present, next)
+		return s.LowerRevisionRefusal(present, next)
 	}
 	return nil
 }
@@ -86,12 +86,12 @@ func (t *Tables) BacklogWith(present, next *Contract) *fsmpb.Backlog {
 	if !t.Follows(rules.RevisionsMayArriveLate) {
 		return nil
 	}
-	backlog := t.openBacklog(present)
+	backlog := t.copyOrStartBacklog(present)
 	index, found := findInBacklog(backlog, next.Doc.Revision)
 	if found || next.Doc.Revision <= backlog.Floor {
 		return backlog
 	}
-	loaded := next.asLoaded()
+	loaded := next.asBacklogEntry()
 	loaded.LoadedMs = t.Now.WallMs
 	if index < len(backlog.Loaded) {
 		// Treat a late revision as if it had arrived just before the one that overtook it.
@@ -101,22 +101,22 @@ func (t *Tables) BacklogWith(present, next *Contract) *fsmpb.Backlog {
 	return backlog
 }
 
-// openBacklog returns a copy of a contract's backlog, or a new one that begins with the contract as it is.
-func (t *Tables) openBacklog(c *Contract) *fsmpb.Backlog {
+// copyOrStartBacklog returns a copy of a contract's backlog, or a new one that begins with the contract as it is.
+func (t *Tables) copyOrStartBacklog(c *Contract) *fsmpb.Backlog {
 	if c == nil {
 		return new(fsmpb.Backlog)
 	}
-	if c.MissingRevisions() > 0 && !t.hasRevokedBacklog(c) {
+	if c.MissingRevisionCount() > 0 && !t.hasRevokedBacklog(c) {
 		return store.Clone(c.Backlog)
 	}
-	b := &fsmpb.Backlog{Floor: t.TopRevision(c), Abandoned: highestMissingRevision(c.Backlog), TrialMs: c.TrialMs}
+	b := &fsmpb.Backlog{Floor: t.TopRevision(c), Abandoned: highestMissingRevision(c.Backlog), TrialMs: c.TrialStartMs}
 	for x := c; x != nil; x = x.Next {
-		b.Base = append(b.Base, x.asLoaded())
+		b.Base = append(b.Base, x.asBacklogEntry())
 	}
 	return b
 }
 
-func (c *Contract) asLoaded() *fsmpb.LoadedRevision {
+func (c *Contract) asBacklogEntry() *fsmpb.LoadedRevision {
 	return &fsmpb.LoadedRevision{Revision: c.Doc.Revision, Document: c.Document, Binding: c.Binding}
 }
 
@@ -152,9 +152,9 @@ func (s *State) SetBacklog(key string, b *fsmpb.Backlog) {
 	}
 }
 
-// RescheduleBacklog returns the contract that would have resulted if the overtaken revision, late, had arrived in
+// ReplayBacklog returns the contract that would have resulted if the overtaken revision, late, had arrived in
 // order. present is the stored contract, and b is its backlog including the late revision.
-func (s *State) RescheduleBacklog(present, late *Contract, b *fsmpb.Backlog) (*Contract, *fsmpb.Refusal) {
+func (s *State) ReplayBacklog(present, late *Contract, b *fsmpb.Backlog) (*Contract, *fsmpb.Refusal) {
 	index, _ := findInBacklog(b, late.Doc.Revision)
 	revisions, err := s.verifyBacklog(present, b)
 	if err != nil {
@@ -170,17 +170,17 @@ func (s *State) RescheduleBacklog(present, late *Contract, b *fsmpb.Backlog) (*C
 	for i, revision := range loaded {
 		// Replay each revision at the time when it arrived, or now if the clock has been set back since.
 		arrival := base.Clock{WallMs: min(b.Loaded[i].LoadedMs, s.Now.WallMs)}
-		inForce := s.advanceRevision(result, arrival.WallMs)
+		inForce := s.revisionInForceAt(result, arrival.WallMs)
 		result, _ = Schedule(inForce, revision, arrival)
 		result.InheritTrial(inForce, arrival.WallMs)
 		replacesLate := inForce != nil && inForce.Document == late.Document && late.StartMs() <= arrival.WallMs
-		if replacesLate && result.Precedes(inForce, s.Now) {
+		if replacesLate && result.ExpiresBeforeRenewal(inForce, s.Now) {
 			// This revision ends before the late one starts. It may refund the late one, or it may be an order for the
 			// period before it. The cluster can't tell which, so it refuses the late revision.
-			return nil, s.RefuseLower(present, late)
+			return nil, s.LowerRevisionRefusal(present, late)
 		}
 	}
-	return s.advanceRevision(result, s.Now.WallMs), nil
+	return s.revisionInForceAt(result, s.Now.WallMs), nil
 }
 
 // contractBeforeGap rebuilds a contract from the revisions in its backlog's Base, and from the recorded start of its
@@ -208,9 +208,9 @@ func (c *Contract) restates(before *Contract) bool {
 // Loaded.
 func (t *Tables) verifyBacklog(present *Contract, b *fsmpb.Backlog) (list []*Contract, err error) {
 	for _, loaded := range slices.Concat(b.Base, b.Loaded) {
-		if stored := present.Find(loaded.Document); stored != nil {
+		if stored := present.RevisionWithDocument(loaded.Document); stored != nil {
 			// Prefer the stored revision, which may have got a new binding since.
-			loaded = stored.asLoaded()
+			loaded = stored.asBacklogEntry()
 		}
 		c, err := t.VerifyContract(loaded.Document, loaded.Binding)
 		if err != nil {
@@ -224,8 +224,8 @@ func (t *Tables) verifyBacklog(present *Contract, b *fsmpb.Backlog) (list []*Con
 	return list, nil
 }
 
-// advanceRevision returns the revision of c, which may be nil, that is in force at wall time ms.
-func (s *State) advanceRevision(c *Contract, ms int64) *Contract {
+// revisionInForceAt returns the revision of c, which may be nil, that is in force at wall time ms.
+func (s *State) revisionInForceAt(c *Contract, ms int64) *Contract {
 	for c != nil && c.Next != nil && c.Next.StartMs() <= ms {
 		next := store.Edit(c.Next)
 		next.InheritTrial(c, next.StartMs())
@@ -235,10 +235,10 @@ func (s *State) advanceRevision(c *Contract, ms int64) *Contract {
 	return c
 }
 
-// RefuseLower returns the error for a revision that is lower than the contract's highest and can't be scheduled. The
-// error is normally revision_stale, which a vendor's shop treats as success. It is revision_conflict if the cluster may
-// never have seen the document, and the document would still grant something.
-func (t *Tables) RefuseLower(present, next *Contract) *fsmpb.Refusal {
+// LowerRevisionRefusal returns the error for a revision that is lower than the contract's highest and can't be
+// scheduled. The error is normally revision_stale, which a vendor's shop treats as success. It is revision_conflict if
+// the cluster may never have seen the document, and the document would still grant something.
+func (t *Tables) LowerRevisionRefusal(present, next *Contract) *fsmpb.Refusal {
 	if mayBeUnseenRevision(present.Backlog, next) && !next.HasEnded(t.Now) && !present.covers(next, t.Now) {
 		return t.conflictRefusal(present, next)
 	}

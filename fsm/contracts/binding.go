@@ -19,7 +19,7 @@ import (
 // Older programs can read only one key rotation record: the one that states the limits of the contract's signer. By
 // default, a chain therefore has no other record.
 
-// BoundTo returns the id of the cluster key that the vendor bound the contract to, or "" for an
+// BoundKeyID returns the id of the cluster key that the vendor bound the contract to, or "" for an
 // unbound contract (rule C6).
 func (c *Contract) BoundTo() string {
 	if c.Binding == "" {
@@ -54,8 +54,8 @@ func (t *Tables) Origin(contract string) (binding string, documents []string) {
 	return t.OriginUntil(contract, untilMs, allRotations)
 }
 
-// OriginUntil is like Origin, for a proof that must stay valid until untilMs. If allRotations is true, the chain has
-// all key rotation records, which only newer programs can read (rule C9).
+// BindingAndChainUntil is like Origin, for a proof that must stay valid until untilMs. If allRotations is true, the
+// chain has all key rotation records, which only newer programs can read (rule C9).
 func (t *Tables) OriginUntil(contract string, untilMs int64, allRotations bool) (binding string, documents []string) {
 	c, ok := t.ContractOrShelved(contract) // also finds the contracts of a removed vendor
 	if !ok {

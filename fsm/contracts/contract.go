@@ -26,16 +26,16 @@ type Contract struct {
 	Document string
 	// Vendor is the id of the contract's vendor. It is empty for the cluster's first vendor.
 	Vendor string
-	// StoredKey caches the result of Key, to save a concatenation in each checkout. It is empty for the first vendor.
-	StoredKey string
+	// CachedKey caches the result of Key, to save a concatenation in each checkout. It is empty for the first vendor.
+	CachedKey string
 	// Own describes the company's shared resources, such as test rigs. Their contract has no signed Document
-	// (rule V4). Own is nil in a vendor's contract.
+	// (rule V4). It is nil in a vendor's contract.
 	Own *fsmpb.OwnSeats
 	// Users is Doc.Users as a sorted list: the number of named users in each area (a class of users).
 	Users base.Quantities
-	// Joined links a hosted customer's contracts that name no application. The named users of contracts with the same
-	// value add up (rule I8).
-	Joined string
+	// ChosenGroup links a hosted customer's contracts that name no application. The named users of contracts with the
+	// same value add up (rule I8).
+	ChosenGroup string
 	// UserGrant records the contract's Group, and the totals and dates that were last applied to the group's instances.
 	// It is nil if the contract has never had named users, and before rules.InstancesFollowContracts.
 	UserGrant *fsmpb.UserGrant
@@ -51,29 +51,30 @@ type Contract struct {
 	Binding string
 	// BoundKey is the cluster key that Binding names.
 	BoundKey ed25519.PublicKey
-	// TrialMs is when the trial began. It is 0 if the contract is not a trial, or is a pending
+	// TrialStartMs is when the trial began. It is 0 if the contract is not a trial, or is a pending
 	// revision.
-	TrialMs int64
+	TrialStartMs int64
 	// ExtrasAppliedMs is the wall time up to which the starts and ends of extra seats have been applied (rule D4).
 	ExtrasAppliedMs int64
-	// extra caches the extra seats in force at ExtrasAppliedMs by product, so that a checkout need not scan Doc.Extra.
-	extra map[string]uint64
+	// extraSeats caches the extra seats in force at ExtrasAppliedMs by product, so that a checkout need not scan
+	// Doc.Extra.
+	extraSeats map[string]uint64
 	// Next is the revision that waits for its start date, or nil (rule C3). Its own Next waits
 	// behind it.
 	Next *Contract
-	// Highest is set if a pending renewal has replaced a revision with a higher number. It identifies that revision, so
-	// that it can't be loaded again.
-	Highest signedRevision
+	// HighestReplaced is set if a pending renewal has replaced a revision with a higher number. It identifies that
+	// revision, so that it can't be loaded again.
+	HighestReplaced signedRevision
 	// Backlog is set while a revision number is missing, for example if 4 has arrived but 3 has not (rule C3).
 	Backlog *fsmpb.Backlog
-	// ReducedAfter maps each product whose quantity a revision has reduced to the id of the last lease that was granted
-	// before the reduction (rule C4).
+	// ReducedAfterLease maps each product whose quantity a revision has reduced to the id of the last lease that was
+	// granted before the reduction (rule C4).
 	ReducedAfter base.Quantities
 	// Former is the last revision with an earlier start, or nil. A clock setback may bring it back
 	// (rule D5).
 	Former *fsmpb.ContractRecord
-	// customer is the id of the hosted customer. It is empty if the id equals Doc.Customer.
-	customer string
+	// customerID is the id of the hosted customer. It is empty if the id equals Doc.Customer.
+	customerID string
 	// Pooled is set once a pool has used the contract. If a shop then repeats its order, the seats are not put into a
 	// pool again, even if the first pool has been deleted.
 	Pooled bool
@@ -84,8 +85,8 @@ type Contract struct {
 
 // Customer returns the id of the contract's customer (rule M1).
 func (c *Contract) Customer() string {
-	if c.customer != "" {
-		return c.customer
+	if c.customerID != "" {
+		return c.customerID
 	}
 	return c.Doc.Customer
 }
@@ -93,8 +94,8 @@ func (c *Contract) Customer() string {
 // Key returns the name under which the state keeps the contract: the id in its document for the
 // cluster's first vendor, and VENDOR:ID for any other. Only signed documents use the bare id.
 func (c *Contract) Key() string {
-	if c.StoredKey != "" {
-		return c.StoredKey
+	if c.CachedKey != "" {
+		return c.CachedKey
 	}
 	return c.Doc.ID
 }
@@ -155,7 +156,7 @@ func (c *Contract) HasEnded(now base.Clock) bool { return c.Ended || now.WallMs 
 func (c *Contract) ProjectedEnd() (trial bool, endsMs int64) {
 	for c.continuesAfter(c.Doc.Ends()) {
 		next := store.Edit(c.Next)
-		trialStartMs := cmp.Or(c.TrialMs, next.StartMs()) // a new revision doesn't restart a trial
+		trialStartMs := cmp.Or(c.TrialStartMs, next.StartMs()) // a new revision doesn't restart a trial
 		next.BeginTrial(trialStartMs)
 		c = next
 	}
@@ -170,7 +171,7 @@ func (c *Contract) BeginTrial(ms int64) {
 	if c.Doc.TrialDays == 0 {
 		return
 	}
-	c.TrialMs = ms
+	c.TrialStartMs = ms
 	doc := store.Edit(c.Doc)
 	// Times in documents are whole seconds.
 	start := time.UnixMilli(ms).UTC().Truncate(time.Second)
@@ -184,10 +185,10 @@ func (c *Contract) BeginTrial(ms int64) {
 // InheritTrial sets the start of the trial of c, which replaces old at wall time ms. old is nil for a new contract.
 func (c *Contract) InheritTrial(old *Contract, ms int64) {
 	switch {
-	case c.TrialMs != 0:
+	case c.TrialStartMs != 0:
 		// The trial has already begun.
-	case old != nil && old.TrialMs != 0:
-		c.BeginTrial(old.TrialMs)
+	case old != nil && old.TrialStartMs != 0:
+		c.BeginTrial(old.TrialStartMs)
 	default:
 		c.BeginTrial(max(ms, c.StartMs()))
 	}
@@ -203,10 +204,10 @@ func (c *Contract) deadlines() (list []base.Deadline) {
 		list = append(list, base.Deadline{Ms: c.EndsMs(), Kind: base.ContractEnds, Name: c.Key()})
 	}
 	if ms := c.UserGrant.GetDueMs(); ms != 0 {
-		list = append(list, base.Deadline{Ms: ms, Kind: base.UsersChange, Name: c.Key()})
+		list = append(list, base.Deadline{Ms: ms, Kind: base.NamedUsersChange, Name: c.Key()})
 	}
 	if ms, ok := c.nextExtraChange(); ok && !c.Ended {
-		list = append(list, base.Deadline{Ms: ms, Kind: base.LineChanges, Name: c.Key()})
+		list = append(list, base.Deadline{Ms: ms, Kind: base.ExtraSeatsChange, Name: c.Key()})
 	}
 	return list
 }
@@ -265,14 +266,14 @@ func (c *Contract) EndedRefusal() *fsmpb.Refusal {
 	return refusals.New(refusals.ContractEnded, "contract", c.Key(), "end", c.Ends().Format(time.RFC3339))
 }
 
-// SetContract stores a contract and updates the indexes. It also lists the contract in StoredContracts, so that the
+// SetContract stores a contract and updates the indexes. It also lists the contract in ChangedContracts, so that the
 // current command goes on to update the contract's instances.
 func (s *State) SetContract(c *Contract) {
 	if old := s.ContractTable.Set(&s.Checksum, c.Key(), c); old != nil {
 		s.IndexContract(store.Remove, old)
 	}
 	s.IndexContract(store.Add, c)
-	s.StoredContracts = append(s.StoredContracts, c.Key())
+	s.ChangedContracts = append(s.ChangedContracts, c.Key())
 }
 
 // IndexContract adds a contract to the indexes and deadlines, or removes it from them.

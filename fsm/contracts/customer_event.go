@@ -39,8 +39,8 @@ func (t *Tables) CheckEventTime(cmd *fsmpb.ChangeCustomer) error {
 // the time at which the state was changed, or else 0.
 func (x *Customer) LastEventMs() int64 { return cmp.Or(x.EventMs, x.ChangedMs) }
 
-// ResolveEventTime returns the event time of a command that sets a customer's state. overtaken is true if a later event has
-// already been applied, so that the command must be ignored (rule M8).
+// ResolveEventTime returns the event time of a command that sets a customer's state. overtaken is true if a later event
+// has already been applied, so that the command must be ignored (rule M8).
 func (t *Tables) ResolveEventTime(customer *Customer, cmd *fsmpb.ChangeCustomer) (ms int64, overtaken bool) {
 	lastMs := customer.LastEventMs()
 	const implausibleLeadMs = 2 * maxEventLeadMs

@@ -26,20 +26,20 @@ const (
 )
 
 // The quotas below apply no matter who sends the command, because an application's token need not name its customer.
-// CustomerInstances is the exception.
+// MaxCustomerInstances is the exception.
 const (
 	CustomerInstances = 100
-	// CustomerStagings and CustomerStagedBytes limit the number and the total size of the account lists that a customer
-	// is uploading in parts.
-	CustomerStagings    = 2
-	CustomerStagedBytes = 8 << 20
-	// A customer may have CustomerAccounts accounts, plus AccountsPerUser for each named user that their contracts
+	// MaxCustomerStagings and MaxCustomerStagedBytes limit the number and the total size of the account lists that a
+	// customer is uploading in parts.
+	MaxCustomerStagings    = 2
+	MaxCustomerStagedBytes = 8 << 20
+	// A customer may have BaseCustomerAccounts accounts, plus AccountsPerUser for each named user that their contracts
 	// grant. Blocked accounts count too.
 	CustomerAccounts = 10_000
 	AccountsPerUser  = 10
-	// CustomerSessions limits the sessions on one shared seat or project token, unless its contract sets a limit.
+	// MaxCustomerSessions limits the sessions on one shared seat or project token, unless its contract sets a limit.
 	CustomerSessions = 250
-	// CustomerTickets limits a customer's tickets in all queues together.
+	// MaxCustomerTickets limits a customer's tickets in all queues together.
 	CustomerTickets = 10_000
 	// CustomerUsageDivisor is a divisor: one customer's usage statistics may fill a twentieth of Settings.UsageLimit.
 	CustomerUsageDivisor = 20
@@ -47,10 +47,10 @@ const (
 
 // How many recent records of each kind the state keeps for a customer. A new one displaces the same customer's oldest.
 const (
-	CustomerNotices       = 500  // notifications
-	CustomerRevokedTokens = 200  // revoked tokens
-	CustomerEndings       = 500  // reasons why leases were revoked
-	CustomerDenials       = 1000 // denials
+	MaxCustomerNotices       = 500
+	MaxCustomerRevokedTokens = 200
+	CustomerEndings          = 500 // reasons why leases were revoked
+	CustomerDenials          = 1000
 )
 
 // SentByOperator reports whether the current command's sender is limited to neither a customer nor a site.

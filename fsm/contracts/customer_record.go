@@ -104,7 +104,7 @@ func (t *Tables) CustomerFor(next *Contract) string {
 }
 
 // AssignCustomer sets the customer of next, which is about to replace old. old is nil for a new contract. next also
-// inherits whether a pool has used the contract (Pooled), and the customer's latest order unless it brings a new one.
+// inherits whether a pool has used the contract, and the customer's latest order unless it brings a new one.
 func (s *State) AssignCustomer(old, next *Contract) {
 	if !s.Follows(rules.CustomersHaveRecords) {
 		return
@@ -122,9 +122,9 @@ func (s *State) AssignCustomer(old, next *Contract) {
 		id = owner
 	}
 	// The id is stored only if it differs from the name in the document.
-	next.customer = ""
+	next.customerID = ""
 	if id != next.Doc.Customer {
-		next.customer = id
+		next.customerID = id
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 // A vendor can host licet for its customers. This file tells where such a hosted customer stands: whether the vendor
 // has suspended or removed them, and whether they have gone from a trial to a purchase.
 
-// StoppedCustomer returns a contract's customer if it is suspended or removed, and otherwise nil.
+// InactiveCustomer returns a contract's customer if it is suspended or removed, and otherwise nil.
 func (t *Tables) StoppedCustomer(contract string) *Customer {
 	if t.stoppedCustomers == 0 {
 		return nil // the usual case, which needs no lookup
@@ -47,7 +47,7 @@ func (t *Tables) VendorContact(x *Customer) string {
 // isPurchased reports whether the contract was bought, as opposed to being a trial.
 func (c *Contract) isPurchased() bool { return c.Doc.TrialDays == 0 }
 
-// IsSuperseded reports whether a contract is a trial that a purchase takes over from without a gap (rule U3). The
+// IsSupersededTrial reports whether a contract is a trial that a purchase takes over from without a gap (rule U3). The
 // purchase starts no later than the trial's end, and lasts beyond it.
 func (t *Tables) IsSuperseded(c *Contract) bool {
 	if c.isPurchased() || !t.IsHosted(c.Customer()) {
@@ -59,8 +59,8 @@ func (t *Tables) IsSuperseded(c *Contract) bool {
 	})
 }
 
-// IsConverted reports whether a contract is a trial that has led to a purchase, with or without a gap. Either the trial
-// is superseded, or it has ended and a matching purchase is in force now.
+// IsConvertedTrial reports whether a contract is a trial that has led to a purchase, with or without a gap. Either the
+// trial is superseded, or it has ended and a matching purchase is in force now.
 func (t *Tables) IsConverted(c *Contract) bool {
 	if c.isPurchased() || !t.IsHosted(c.Customer()) {
 		return false

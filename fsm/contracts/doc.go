@@ -4,9 +4,9 @@
 //
 //   - A [VendorRow] is a vendor, with the keys that sign its contracts (vendor.go, vendor_key.go).
 //   - A [Contract] is a verified contract document, which grants seats and named users (contract.go). The table
-//     holds the revision in force, and later revisions wait behind it in the list Contract.Next (waiting.go).
+//     holds the revision in force, and later revisions wait behind it in the list Contract.Next (pending.go).
 //     A binding ties a contract to one cluster, so that programs can verify their seats (binding.go).
-//   - A [Share] is one site's quota of a contract (site_quota.go).
+//   - A [SiteQuota] is one site's quota of a contract (site_quota.go).
 //   - A [Customer] is a hosted customer, which the cluster isolates from the others (customer_record.go) and
 //     limits with quotas (customer_quota.go).
 //

@@ -57,7 +57,7 @@ func (t *Tables) VerifyContract(document, binding string) (*Contract, error) {
 	}
 	if vendor != "" { // the cluster's first vendor has no id
 		c.Vendor = vendor
-		c.StoredKey = base.ContractKey(vendor, doc.ID)
+		c.CachedKey = base.ContractKey(vendor, doc.ID)
 	}
 	if c.Binding == "" {
 		return c, nil
@@ -119,7 +119,7 @@ func IDLengthRefusal(c *Contract) *fsmpb.Refusal {
 // KeyLimitRefusal refuses a contract that exceeds the limits of the vendor key that signed it.
 func KeyLimitRefusal(keys base.VendorKeys, c *Contract) *fsmpb.Refusal {
 	i := keys.IndexOf(c.Signer)
-	if i < 0 || keys[i].Limited == nil {
+	if i < 0 || keys[i].LimitsStatement == nil {
 		return nil
 	}
 	excess := keys[i].SigningLimits().Exceeded(c.Doc)

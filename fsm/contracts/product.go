@@ -22,14 +22,14 @@ import (
 // false if the contract does not list the product.
 func (c *Contract) ProductLine(product string) (signed.Product, bool) {
 	line, ok := c.Doc.Products[product]
-	line.Quantity += c.extra[product]
+	line.Quantity += c.extraSeats[product]
 	return line, ok
 }
 
-// ApplyExtras sets the extra seats to those in force at wall time ms.
+// ApplyExtraSeats sets the extra seats to those in force at wall time ms.
 func (c *Contract) ApplyExtras(ms int64) {
 	c.ExtrasAppliedMs = ms
-	c.extra = c.Doc.ExtraAt(time.UnixMilli(ms))
+	c.extraSeats = c.Doc.ExtraAt(time.UnixMilli(ms))
 }
 
 // nextExtraChange returns when extra seats next begin or end, or false if none will.
@@ -104,8 +104,8 @@ func (c *Contract) lastLeaseBeforeReduction(product string) uint64 {
 	return c.ReducedAfter.Get(product)
 }
 
-// noteLastLeaseBeforeReduction adds an entry to ReducedAfter, which serves as a sorted map from products to lease ids.
-// Products must be added in the order of their names.
+// noteLastLeaseBeforeReduction adds an entry to ReducedAfterLease, which serves as a sorted map from products to lease
+// ids. Products must be added in the order of their names.
 func (c *Contract) noteLastLeaseBeforeReduction(product string, leaseID uint64) {
 	c.ReducedAfter = append(c.ReducedAfter, base.Quantity{Name: product, N: leaseID})
 }

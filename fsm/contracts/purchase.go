@@ -40,5 +40,5 @@ func (g Group) AreaEnds(area string, now base.Clock) time.Time {
 		}
 		return c != nil
 	}
-	return g.filterOrAll(anyRevisionHasArea).Last(now).Ends()
+	return g.filterOrAll(anyRevisionHasArea).LastWithoutGap(now).Ends()
 }

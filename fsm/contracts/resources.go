@@ -9,13 +9,13 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// OwnContract returns the key of the contract behind a pool of shared resources, such as test rigs (rule V4).
+// ResourceContractKey returns the key of the contract behind a pool of shared resources, such as test rigs (rule V4).
 func OwnContract(pool string) string { return base.ContractKey(OwnVendor, pool) }
 
-// IsOwn reports whether a contract's key belongs to a pool of shared resources.
+// IsResourceContract reports whether a contract's key belongs to a pool of shared resources.
 func IsOwn(contract string) bool { return VendorOf(contract) == OwnVendor }
 
-// NewOwnContract builds the unsigned contract that lets a pool of shared resources work like any other pool. The
+// NewResourceContract builds the unsigned contract that lets a pool of shared resources work like any other pool. The
 // contract has no binding, so its seats come without proofs.
 func NewOwnContract(own *fsmpb.OwnSeats) *Contract {
 	doc := &signed.Contract{
@@ -26,7 +26,7 @@ func NewOwnContract(own *fsmpb.OwnSeats) *Contract {
 		Expiry:   signed.Never,
 		Products: map[string]signed.Product{own.Product: {Model: signed.Floating, Quantity: own.Seats}},
 	}
-	return &Contract{Vendor: OwnVendor, StoredKey: OwnContract(own.Pool), Own: own, Doc: doc}
+	return &Contract{Vendor: OwnVendor, CachedKey: OwnContract(own.Pool), Own: own, Doc: doc}
 }
 
 // CheckVendorContract validates the key of a contract that must come from a vendor.

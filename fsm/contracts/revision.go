@@ -13,7 +13,7 @@ import (
 //
 // A revision can start after one with a higher number. For example, revision 2 is next year's renewal, and revision 3
 // adds seats for this year. Next year, revision 2 replaces revision 3. Revision 3 must not be loaded again then,
-// because it would end the renewal. So the contract remembers it in the field Highest.
+// because it would end the renewal. So the contract remembers it in the field HighestReplaced.
 //
 // Follows reports whether the cluster has adopted a change of the rules. Until it has, the old behaviour must stay.
 
@@ -21,9 +21,9 @@ import (
 type signedRevision struct {
 	Number uint64
 	signer string
-	// content is a hash of the document. It shows whether a document with the same number is a repeat. Earlier rules
+	// contentHash shows whether a document with the same number is a repeat. Earlier rules
 	// leave it 0.
-	content uint64
+	contentHash uint64
 }
 
 func (c *Contract) contentHash() uint64 { return store.Hash64(signed.Payload(c.Document)) }
@@ -49,15 +49,15 @@ func (s *State) PriorRevision(present, incoming *Contract) (*Contract, *fsmpb.Re
 	return s.revisionToExceed(present), nil
 }
 
-// notAboveHighestRefusal refuses a revision whose number doesn't exceed present.Highest. A Highest that was signed with
-// a revoked key doesn't count.
+// notAboveHighestRefusal refuses a revision whose number doesn't exceed present.HighestReplaced. A replaced revision
+// that was signed with a revoked key doesn't count.
 func (s *State) notAboveHighestRefusal(present, incoming *Contract) *fsmpb.Refusal {
 	revision := incoming.Doc.Revision
-	highest := present.Highest
+	highest := present.HighestReplaced
 	if revision > highest.Number || s.VendorKeysOf(incoming.Vendor).Revoked(highest.signer) {
 		return nil
 	}
-	reusesNumber := revision == highest.Number && highest.content != incoming.contentHash()
+	reusesNumber := revision == highest.Number && highest.contentHash != incoming.contentHash()
 	if reusesNumber {
 		nextFree := s.TopRevision(present) + 1
 		return refusals.New(refusals.RevisionConflict,
@@ -98,7 +98,7 @@ func (s *State) RepeatsRevision(prior, incoming *Contract) bool {
 	return incoming.Binding == "" || incoming.Binding == prior.Binding
 }
 
-// lastRevision returns the revision that starts last, which may still be waiting. It returns nil for a nil
+// lastRevision returns the revision that starts last, which may still be pending. It returns nil for a nil
 // contract.
 func (c *Contract) lastRevision() *Contract {
 	for c != nil && c.Next != nil {
@@ -122,24 +122,24 @@ func (t *Tables) revisionToExceed(c *Contract) *Contract {
 	return toExceed
 }
 
-// TopRevision returns the highest revision number of a contract, whether in effect, pending or replaced.
+// HighestRevisionNumber returns the highest revision number of a contract, whether in effect, pending or replaced.
 func (t *Tables) TopRevision(c *Contract) uint64 {
-	return max(t.revisionToExceed(c).Doc.Revision, c.Highest.Number)
+	return max(t.revisionToExceed(c).Doc.Revision, c.HighestReplaced.Number)
 }
 
-// RememberHighestRevision sets incoming.Highest if incoming replaces a revision with a higher number. That can be
-// old itself, or the revision that old remembers. Revisions that were signed with a revoked key don't count.
+// RememberHighestRevision sets incoming.HighestReplaced if incoming replaces a revision with a higher number. That can
+// be old itself, or the revision that old remembers. Revisions that were signed with a revoked key don't count.
 func (s *State) RememberHighestRevision(old, incoming *Contract) {
 	if !s.Follows(rules.RenewalsSurviveRevisions) {
 		return
 	}
 	replaced := signedRevision{Number: old.Doc.Revision, signer: old.Signer}
 	if s.Follows(rules.RevisionsMayArriveLate) {
-		replaced.content = old.contentHash()
+		replaced.contentHash = old.contentHash()
 	}
-	for _, candidate := range []signedRevision{old.Highest, replaced} {
+	for _, candidate := range []signedRevision{old.HighestReplaced, replaced} {
 		if candidate.Number > s.TopRevision(incoming) && !s.VendorKeysOf(incoming.Vendor).Revoked(candidate.signer) {
-			incoming.Highest = candidate
+			incoming.HighestReplaced = candidate
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 // maxShares is the maximum number of sites with a quota of one contract.
 const maxShares = 1000
 
-// Share is a site's quota of a contract; identifiers say "share" for such a quota. It limits the named users that the
+// Share is a site's quota of a contract, stored as a "share". It limits the named users that the
 // site's instances may have in each area (a class of users), and the seats that its pools may have of each product
 // (rule P8). The limit is 0 for areas and products that it does not list. It is immutable.
 type Share struct {
@@ -24,7 +24,7 @@ type Share struct {
 
 // Message implements store.Row.
 func (x *Share) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindShare, x.Proto()
+	return store.KindSiteQuota, x.Proto()
 }
 
 // Proto converts the quota to its record.
@@ -37,7 +37,7 @@ func (x *Share) Proto() *fsmpb.ShareRecord {
 	}
 }
 
-// ShareFromProto converts the quota record of an outcome or snapshot.
+// SiteQuotaFromProto converts the quota record of an outcome or snapshot.
 func ShareFromProto(r *fsmpb.ShareRecord) *Share {
 	return &Share{
 		Contract: r.GetContract(),
@@ -62,7 +62,7 @@ func (t *Tables) Shares(contract string) []*Share {
 	return slices.Collect(store.RowsUnder(t.ShareTable, keyPrefix))
 }
 
-// HasShare reports whether a site has a quota of a contract.
+// HasSiteQuota reports whether a site has a quota of a contract.
 func (t *Tables) HasShare(contract, site string) bool {
 	if t.ShareTable.Len() == 0 {
 		return false // this saves building the key
@@ -71,9 +71,9 @@ func (t *Tables) HasShare(contract, site string) bool {
 	return exists
 }
 
-// CheckShare checks that a site's quota names only areas and products of contract c, and that c would not have more
+// CheckSiteQuota checks that a site's quota names only areas and products of contract c, and that c would not have more
 // than maxShares quotas.
-func (s *State) CheckShare(c *Contract, quota *Share) error {
+func (s *State) CheckSiteQuota(c *Contract, quota *Share) error {
 	for _, area := range quota.Areas {
 		if !c.Users.Has(area.Name) {
 			return fmt.Errorf("areas: contract %s has no area %s", quota.Contract, area.Name)

@@ -16,29 +16,28 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		Terms:        c.DateChanges,
 		Ended:        c.Ended,
 		Binding:      c.Binding,
-		TrialMs:      c.TrialMs,
+		TrialMs:      c.TrialStartMs,
 		LinesMs:      c.ExtrasAppliedMs,
 		Former:       c.Former,
 		Backlog:      c.Backlog,
 		Own:          c.Own,
-		Customer:     c.customer,
+		Customer:     c.customerID,
 		Pooled:       c.Pooled,
 		Order:        c.Order,
 		ReducedAfter: c.ReducedAfter.Proto(),
-		Joined:       c.Joined,
+		Joined:       c.ChosenGroup,
 		UserGrant:    c.UserGrant,
 	}
-	// Highest is the highest revision that the contract has had, if one with a lower number has since taken effect.
-	r.Highest = c.Highest.Number
-	r.HighestSigner = c.Highest.signer
-	r.HighestContent = c.Highest.content
-	c.saveWaiting(r)
+	r.Highest = c.HighestReplaced.Number
+	r.HighestSigner = c.HighestReplaced.signer
+	r.HighestContent = c.HighestReplaced.contentHash
+	c.savePending(r)
 	return store.KindContract, r
 }
 
-// saveWaiting writes the revisions that wait for their start date into a contract's record. The first goes into
+// savePending writes the revisions that wait for their start date into a contract's record. The first goes into
 // NextDocument and NextBinding, and the others go into Later.
-func (c *Contract) saveWaiting(r *fsmpb.ContractRecord) {
+func (c *Contract) savePending(r *fsmpb.ContractRecord) {
 	if c.Next == nil {
 		return
 	}
@@ -63,7 +62,7 @@ func (s *State) LoadContract(r *fsmpb.ContractRecord, put func(*Contract)) error
 	return nil
 }
 
-// ContractFromRecord rebuilds a contract with its waiting revisions, and verifies their documents again.
+// ContractFromRecord rebuilds a contract with its pending revisions, and verifies their documents again.
 func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	if r.Own != nil {
 		return NewOwnContract(r.Own), nil // the company's shared resources have no signed document
@@ -72,36 +71,36 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.Joined = r.Joined
+	c.ChosenGroup = r.Joined
 	c.UserGrant = r.UserGrant
 	c.DateChanges = r.Terms
 	c.Ended = r.Ended
 	c.Former = r.Former
 	c.Backlog = r.Backlog
 	c.ReducedAfter = base.QuantitiesFromProto(r.ReducedAfter)
-	c.customer = r.Customer
+	c.customerID = r.Customer
 	c.Pooled = r.Pooled
 	c.Order = r.Order
-	c.ApplyExtras(r.LinesMs) // restores the temporary extra seats that were in force
+	c.ApplyExtras(r.LinesMs)
 	if r.TrialMs != 0 {
 		c.BeginTrial(r.TrialMs)
 	}
-	c.Highest = signedRevision{Number: r.Highest, signer: r.HighestSigner, content: r.HighestContent}
-	if err := s.loadWaiting(c, r); err != nil {
+	c.HighestReplaced = signedRevision{Number: r.Highest, signer: r.HighestSigner, contentHash: r.HighestContent}
+	if err := s.loadPending(c, r); err != nil {
 		return nil, err
 	}
 	return c, nil
 }
 
-// loadWaiting reads what saveWaiting wrote.
-func (t *Tables) loadWaiting(c *Contract, r *fsmpb.ContractRecord) error {
+// loadPending reads what savePending wrote.
+func (t *Tables) loadPending(c *Contract, r *fsmpb.ContractRecord) error {
 	if r.NextDocument == "" {
 		return nil
 	}
 	first := &fsmpb.ContractRecord{Document: r.NextDocument, Binding: r.NextBinding}
 	last := c // the revisions form a linked list
-	for _, waiting := range append([]*fsmpb.ContractRecord{first}, r.Later...) {
-		next, err := t.VerifyContract(waiting.GetDocument(), waiting.GetBinding())
+	for _, pending := range append([]*fsmpb.ContractRecord{first}, r.Later...) {
+		next, err := t.VerifyContract(pending.GetDocument(), pending.GetBinding())
 		if err != nil {
 			return err
 		}

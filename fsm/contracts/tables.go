@@ -13,7 +13,7 @@ type Tables struct {
 
 	// VendorTable is keyed by vendor id. ShelfTable holds the contracts of removed vendors.
 	VendorTable store.Table[string, *VendorRow]
-	ShelfTable  store.Table[string, *Shelved]
+	ShelfTable  store.Table[string, *ShelvedContract]
 	// ContractTable is keyed by Contract.Key.
 	ContractTable store.Table[string, *Contract]
 	// ShareTable holds the quotas that limit a site's use of a contract. It is keyed by contract and site.

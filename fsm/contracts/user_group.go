@@ -15,8 +15,8 @@ import (
 // (installations of the application). A contract's Next is its pending revision, which waits for its start date.
 //
 // For example, contract A runs from January to June, B from March to September, and C from September to December. In
-// April, Current returns A and B, Leading returns B, and Last and Longest return C. If C were instead a pending
-// revision of B, Longest would return B, because it looks only at the revisions that are not pending.
+// April, Current returns A and B, Leading returns B, and LastWithoutGap and LastToEnd return C. If C were instead a
+// pending revision of B, LastToEnd would return B, because it looks only at the revisions that are not pending.
 type Group []*Contract
 
 // GroupName returns the name of the group to which the contract belongs. Only the vendor's signature or order can
@@ -26,8 +26,8 @@ func (c *Contract) GroupName() string {
 	if c.Doc.Application != "" {
 		return store.NameKey(owner, "application "+c.Doc.Application)
 	}
-	// Joined links a hosted customer's contracts that name no application. Without it, the contract is alone.
-	return store.NameKey(owner, cmp.Or(c.Joined, c.Key()))
+	// ChosenGroup links a hosted customer's contracts that name no application. Without it, the contract is alone.
+	return store.NameKey(owner, cmp.Or(c.ChosenGroup, c.Key()))
 }
 
 // GroupOf returns the group of a stored contract. Before rules.InstancesFollowContracts, each contract is alone.
@@ -168,9 +168,9 @@ func (g Group) UsersAt(ms int64) (sum base.Quantities) {
 	return sum
 }
 
-// Last returns the contract or pending revision at whose end the group's instances stop, because no other follows
-// without a gap.
-func (g Group) Last(now base.Clock) *Contract {
+// LastWithoutGap returns the contract or pending revision at whose end the group's instances stop, because no other
+// follows without a gap.
+func (g Group) LastWithoutGap(now base.Clock) *Contract {
 	last := g.Leading(now)
 	for {
 		later := g.continuationOf(last)
@@ -195,10 +195,10 @@ func (g Group) continuationOf(last *Contract) *Contract {
 	return last
 }
 
-// Longest returns the contract whose present revision ends last. It ignores contracts that start only after a gap. The
-// license keys of the group's instances have the expiry and grace period of this contract.
-func (g Group) Longest(now base.Clock) *Contract {
-	endMs := g.Last(now).EndsMs()
+// LastToEnd returns the contract whose present revision ends last. It ignores contracts that start only after a gap.
+// The license keys of the group's instances have the expiry and grace period of this contract.
+func (g Group) LastToEnd(now base.Clock) *Contract {
+	endMs := g.LastWithoutGap(now).EndsMs()
 	g = g.filterOrAll(func(c *Contract) bool { return c.hasUsers() && c.StartMs() <= endMs })
 	return slices.MaxFunc(g, func(a, b *Contract) int { return a.Doc.Ends().Compare(b.Doc.Ends()) })
 }
@@ -221,14 +221,14 @@ func (g Group) AreaHasEnded(area string, now base.Clock) bool {
 // licensed this cluster. It is the longest-lasting contract that is bound to the cluster (rule C6).
 func (t *Tables) InstanceProofContract(contract string) string {
 	bound := t.GroupOf(contract).filterOrAll(func(c *Contract) bool { return t.ProofChain(c) != nil })
-	return bound.Longest(t.Now).Key()
+	return bound.LastToEnd(t.Now).Key()
 }
 
 // Charge returns the part of a total for the whole group, such as its active users, that is charged to one contract.
 // The total fills the contracts in order, and then their overdrafts. Any remainder is charged to the first contract
 // that has the area. For example, if two contracts grant 10 users each and 14 are active, the first is charged 10 and
-// the second 4. Charge doesn't read the clock, so its result can't change between commands, unnoticed by the usage
-// statistics.
+// the second 4. The function doesn't read the clock, so its result can't change between commands, unnoticed by the
+// usage statistics.
 func (g Group) Charge(contract string, total base.Quantities) (part base.Quantities) {
 	if len(g) < 2 {
 		return total
@@ -242,7 +242,7 @@ func (g Group) Charge(contract string, total base.Quantities) (part base.Quantit
 	return part
 }
 
-// chargeInArea is Charge for the total of one area.
+// chargeInArea is PartChargedTo for the total of one area.
 func (g Group) chargeInArea(contract string, area base.Quantity) uint64 {
 	// The payers are the contracts that contribute users to the area now. If there are none, they are the contracts
 	// that list the area, or else all contracts.
@@ -281,6 +281,6 @@ func InheritGroup(old, next *Contract) {
 	next.UserGrant = nil
 	if old != nil {
 		next.UserGrant = old.UserGrant
-		next.Joined = cmp.Or(next.Joined, old.Joined)
+		next.ChosenGroup = cmp.Or(next.ChosenGroup, old.ChosenGroup)
 	}
 }

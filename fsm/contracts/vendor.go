@@ -146,7 +146,7 @@ type VendorInfo struct {
 // Vendors returns the vendors that a caller may see, in the order of AllVendors. A caller with the role Vendor sees
 // only the vendor that they act for, and everybody else sees all.
 func (t *Tables) Vendors(p roles.Principal) (list []VendorInfo) {
-	callerVendorID, actsForVendor := t.VendorOfRole(p)
+	callerVendorID, actsForVendor := t.VendorOfPrincipal(p)
 	for _, vendor := range t.AllVendors() {
 		isCallersVendor := actsForVendor && callerVendorID == vendor.ID
 		if p.Role != roles.Vendor || isCallersVendor {
@@ -160,7 +160,7 @@ func (t *Tables) Vendors(p roles.Principal) (list []VendorInfo) {
 // one vendor at most, and output needn't say which vendor is meant.
 func (t *Tables) HasVendorRecords() bool { return t.VendorTable.Len() > 0 }
 
-// VendorNamed returns the id of the vendor with the given name, which may be OwnVendor. If there is
+// VendorIDByName returns the id of the vendor with the given name, which may be OwnVendor. If there is
 // none, it returns the name and false.
 func (t *Tables) VendorNamed(name string) (id string, ok bool) {
 	if vendor, ok := t.FindVendor(name); ok {

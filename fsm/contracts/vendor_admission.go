@@ -27,7 +27,7 @@ func (s *State) AddVendor(cmd *fsmpb.AdmitVendor) (fsmpb.Result, *fsmpb.Refusal)
 		return nil, refusals.BadInput(err)
 	}
 	vendor := &VendorRow{ID: cmd.Name, Name: cmd.Name, Keys: keys, addedMs: s.Now.WallMs}
-	if refusal := s.admissionRefusal(vendor); refusal != nil {
+	if refusal := s.newVendorRefusal(vendor); refusal != nil {
 		return nil, refusal
 	}
 	s.SetVendor(vendor)
@@ -60,8 +60,8 @@ func checkNewVendorName(field, name string) error {
 	return signed.CheckName(field, name)
 }
 
-// admissionRefusal refuses a new vendor whose name or keys are taken, or for which there is no room.
-func (t *Tables) admissionRefusal(vendor *VendorRow) *fsmpb.Refusal {
+// newVendorRefusal refuses a new vendor whose name or keys are taken, or for which there is no room.
+func (t *Tables) newVendorRefusal(vendor *VendorRow) *fsmpb.Refusal {
 	if refusal := t.VendorNameRefusal(vendor.Name, nil); refusal != nil {
 		return refusal
 	}

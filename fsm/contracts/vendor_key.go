@@ -131,7 +131,7 @@ func (s *State) applyKeyRotation(
 		case i < 0: // the key is new
 			i = rank
 			keys = slices.Insert(keys, i, added)
-		case keys[i].SupersededBy(statement): // the record changes the limits of a known key
+		case keys[i].LimitsChangedBy(statement): // the record changes the limits of a known key
 			keys[i] = added
 		}
 		changed.Added = protoWithoutEndorsements(&keys[i])
@@ -165,8 +165,8 @@ func (s *State) newVendorKeyEntry(
 ) base.VendorKey {
 	entry := base.VendorKey{Key: key, Name: statement.Name, AddedMs: s.Now.WallMs, AddedBy: s.Actor, AddedWith: signer}
 	if statement.Limits != nil {
-		entry.Limits = strings.TrimSpace(document)
-		entry.Limited = statement
+		entry.LimitsDocument = strings.TrimSpace(document)
+		entry.LimitsStatement = statement
 	}
 	return entry
 }
@@ -185,7 +185,7 @@ func (s *State) rotationRefusal(vendor string, statement *signed.Statement, sign
 	signerKey := keys[keys.IndexOf(signer)]
 	onlyRevokesItself := statement.Adds == "" && statement.Revokes == signer
 	switch {
-	case signerKey.Limited != nil && !onlyRevokesItself:
+	case signerKey.LimitsStatement != nil && !onlyRevokesItself:
 		// A key with limits may sign contracts, but must not change other keys.
 		return refusals.New(refusals.VendorKeyLimited, "key", signer, "name", signerKey.Name,
 			"what", "the document", "asked", "a statement", "allowed", "contracts")

@@ -2,22 +2,22 @@ package contracts
 
 import "github.com/licet/licet/fsm/store"
 
-// Shelved is a contract of a removed vendor. The state keeps it because a customer could otherwise remove a
+// ShelvedContract is a contract of a removed vendor. The state keeps it because a customer could otherwise remove a
 // vendor and add it again to restart a trial, load an older revision or erase a month's usage.
-type Shelved struct {
+type ShelvedContract struct {
 	Contract *Contract
 	store.Hashed
 }
 
 // Message implements store.Row.
-func (x *Shelved) Message(e *store.Encoder) (store.RecordKind, store.Message) {
+func (x *ShelvedContract) Message(e *store.Encoder) (store.RecordKind, store.Message) {
 	_, r := x.Contract.Message(e)
 	return store.KindShelvedContract, r
 }
 
 // ShelveContract stores a contract of a removed vendor in ShelfTable.
 func (s *State) ShelveContract(c *Contract) {
-	s.ShelfTable.Set(&s.Checksum, c.Key(), &Shelved{Contract: c})
+	s.ShelfTable.Set(&s.Checksum, c.Key(), &ShelvedContract{Contract: c})
 }
 
 // ContractOrShelved finds a contract, even one of a removed vendor, whose last months must still be billed.

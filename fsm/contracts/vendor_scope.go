@@ -13,9 +13,9 @@ import (
 // A cluster can hold the contracts of several vendors. This file works out which vendor is meant by a principal (an
 // authenticated caller), by a contract id, or by a request for an API token.
 
-// VendorOfRole returns the vendor that a principal of the role Vendor acts for. It returns false
+// VendorOfPrincipal returns the vendor that a principal of the role Vendor acts for. It returns false
 // for other roles, and if that vendor is unknown or removed.
-func (t *Tables) VendorOfRole(p roles.Principal) (id string, ok bool) {
+func (t *Tables) VendorOfPrincipal(p roles.Principal) (id string, ok bool) {
 	if p.Role != roles.Vendor {
 		return "", false
 	}

@@ -19,12 +19,12 @@ import (
 
 // The retry schedule for deliveries, in milliseconds.
 const (
-	// DeliveryTime is how long a delivery is retried. A delivery that is already older when its turn comes
+	// RetryPeriodMs is how long a delivery is retried. A delivery that is already older when its turn comes
 	// gets one attempt. A notification that is older when it is posted gets no deliveries.
-	DeliveryTime = 24 * base.HourMs
-	// firstPause follows the first failed attempt. Each further pause doubles, up to maxPause.
-	firstPause = 1000
-	maxPause   = base.HourMs
+	RetryPeriodMs = 24 * base.HourMs
+	// firstPauseMs follows the first failed attempt. Each further pause doubles, up to maxPauseMs.
+	firstPauseMs = 1000
+	maxPauseMs   = base.HourMs
 )
 
 // PostedAtOnce is the maximum number of notifications that get their deliveries from one command.
@@ -51,7 +51,7 @@ type Delivery struct {
 	// resent.
 	Attempts uint64
 	SinceMs  int64
-	// NextMs is the earliest time for the next attempt. DoneMs is when the delivery succeeded or
+	// NextAttemptMs is the earliest time for the next attempt. DoneMs is when the delivery succeeded or
 	// was given up.
 	NextMs, DoneMs int64
 	// Reason says why the last attempt failed.
@@ -261,7 +261,7 @@ func (s *State) NoteDelivery(o *fsmpb.Outcome, cmd *fsmpb.NoteDelivery) {
 	s.updateWebhookAfterAttempt(old.Webhook, cmd)
 	d := store.Edit(old)
 	d.Reason = cmd.Reason
-	outOfTime := s.Now.WallMs-d.SinceMs >= DeliveryTime
+	outOfTime := s.Now.WallMs-d.SinceMs >= RetryPeriodMs
 	switch {
 	case cmd.Delivered:
 		d.State = DeliveryDelivered
@@ -272,8 +272,8 @@ func (s *State) NoteDelivery(o *fsmpb.Outcome, cmd *fsmpb.NoteDelivery) {
 		d.DoneMs = s.Now.WallMs
 	default:
 		d.Attempts++
-		// A receiver may ask for a longer pause, but not beyond the end of DeliveryTime.
-		remainingMs := d.SinceMs + DeliveryTime - s.Now.WallMs
+		// A receiver may ask for a longer pause, but not beyond the end of RetryPeriodMs.
+		remainingMs := d.SinceMs + RetryPeriodMs - s.Now.WallMs
 		requestedMs := min(cmd.PauseMs, remainingMs)
 		d.NextMs = s.Now.WallMs + max(pauseAfter(d.Attempts), requestedMs)
 	}
@@ -282,11 +282,11 @@ func (s *State) NoteDelivery(o *fsmpb.Outcome, cmd *fsmpb.NoteDelivery) {
 
 // pauseAfter returns the pause after the given number of failed attempts, in milliseconds.
 func pauseAfter(attempts uint64) int64 {
-	pause := int64(firstPause)
-	for n := uint64(1); n < attempts && pause < maxPause; n++ {
+	pause := int64(firstPauseMs)
+	for n := uint64(1); n < attempts && pause < maxPauseMs; n++ {
 		pause *= 2
 	}
-	return min(pause, maxPause)
+	return min(pause, maxPauseMs)
 }
 
 // ResendDelivery makes a delivery due at once, even if it has succeeded or was given up.
@@ -307,11 +307,11 @@ func (s *State) ResendDelivery(o *fsmpb.Outcome, cmd *fsmpb.ResendDelivery) {
 	o.Result = &fsmpb.Outcome_Delivery{Delivery: d.Proto()}
 }
 
-// GiveUpOldDeliveries gives up the waiting deliveries of a restored backup that are older than DeliveryTime.
+// GiveUpOldDeliveries gives up the waiting deliveries of a restored backup that are older than RetryPeriodMs.
 func (s *State) GiveUpOldDeliveries() {
 	for _, row := range s.Outbox.Keys.Items() {
 		old, _ := s.DeliveryTable.Get(row.ID)
-		if s.Now.WallMs-old.SinceMs < DeliveryTime {
+		if s.Now.WallMs-old.SinceMs < RetryPeriodMs {
 			continue
 		}
 		d := store.Edit(old)

@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// firstPause is the expected pause after the first failed attempt.
+// firstPauseMs is the expected pause after the first failed attempt.
 const firstPause = 1000
 
 // stateWith returns a state with one posted notification for each address. Ids count from 1.
@@ -51,7 +51,7 @@ func TestFailedDelivery(t *testing.T) {
 	s.Now.WallMs += firstPause
 	expectDue(t, s, 1)
 
-	s.Now.WallMs += notices.DeliveryTime
+	s.Now.WallMs += notices.RetryPeriodMs
 	record(s, 1, notices.Attempt{Reason: "busy"})
 	expectDue(t, s, 2)
 	if waiting, dead := s.DeliveryCounts(); waiting != 1 || dead != 1 {

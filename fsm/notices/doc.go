@@ -9,7 +9,7 @@
 //  3. The leader asks [Tables.DueLetters] what to send. A [Letter] is a delivery with its notification and webhook.
 //     Each receiver gets one letter at a time, in order, so a failing receiver delays only its own notifications.
 //  4. The leader records each [Attempt] with [State.NoteDelivery]. A failed delivery is retried with growing
-//     pauses, and is given up after [DeliveryTime].
+//     pauses, and is given up after [RetryPeriodMs].
 //
 // Notifications about a contract go to its contact address, which a [Contact] row can override. The state
 // keeps at most [MaxNotices] notifications, and deletes their deliveries with them.

@@ -94,8 +94,7 @@ func (l *Letter) canSendWith(others []*Letter, limit int) bool {
 // Attempt is the result of one attempt to send a delivery.
 type Attempt struct {
 	Delivered bool
-	// Hopeless is true if the failure is permanent.
-	Hopeless bool
+	Hopeless  bool
 	// PauseMs is the pause that the receiver asked for, or 0.
 	PauseMs int64
 	// Gone is the webhook's URL if the webhook answered that it wants no more notifications.

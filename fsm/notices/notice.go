@@ -250,7 +250,7 @@ func (s *State) AddNotice(n *Notice) *Notice {
 	n.ID = s.Counters.LastNotice
 	n.WallMs = s.Now.WallMs
 	n.Customer = cmp.Or(n.Customer, s.contracts().QuotaCustomer(n.Contract))
-	oldestOfCustomer, quotaFull := contracts.OldestOwned(s.noticesOf, n.Customer, contracts.CustomerNotices)
+	oldestOfCustomer, quotaFull := contracts.OldestOwned(s.noticesOf, n.Customer, contracts.MaxCustomerNotices)
 	switch {
 	case quotaFull:
 		s.DropNotice(oldestOfCustomer)
@@ -286,8 +286,8 @@ func (t *Tables) Notices(after uint64, limit int) []*Notice {
 	return store.RowsAfter(t.NoticeTable, after, limit)
 }
 
-// TestNotice creates a test notification for an address or a webhook.
-func (s *State) TestNotice(cmd *fsmpb.TestNotice) (fsmpb.Result, *fsmpb.Refusal) {
+// AddTestNotice creates a test notification for an address or a webhook.
+func (s *State) AddTestNotice(cmd *fsmpb.TestNotice) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := checkReceiver(cmd.Address, cmd.Webhook); err != nil {
 		return nil, refusals.BadInput(err)
 	}

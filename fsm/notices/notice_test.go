@@ -94,7 +94,7 @@ func TestDeliveriesWaitAsLongAsReceiversAsk(t *testing.T) {
 		r.Now = r.Now.Add(time.Millisecond)
 		WantNotices(t, fmt.Sprint("due after ", x.pause), dueDeliveries(r), "1 mail a@example.com")
 	}
-	if r.Now.Sub(began) != notices.DeliveryTime*time.Millisecond {
+	if r.Now.Sub(began) != notices.RetryPeriodMs*time.Millisecond {
 		t.Errorf("the last attempt is %s after the first", r.Now.Sub(began))
 	}
 	r.Must(notices.Attempt{Reason: "busy", PauseMs: 1000}.Command(1))

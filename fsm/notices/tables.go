@@ -29,7 +29,7 @@ type Tables struct {
 }
 
 // Each visits all tables and indexes, beginning with the embedded ones, so that the caller can create, copy or check
-// them. store.Primary describes a table of rows. The other constructors describe data that is derived from the rows.
+// them.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
 	visit(store.Primary("noticeTable", &t.NoticeTable))

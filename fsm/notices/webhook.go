@@ -30,7 +30,7 @@ type Webhook struct {
 	Name, URL string
 	// Kinds lists the notification kinds to send, sorted. Empty means all kinds.
 	Kinds []NoticeKind
-	// ChangedMs and EndedMs are wall clock milliseconds. EndedMs is when licet disabled the webhook, because it
+	// ChangedMs and DisabledMs are wall clock milliseconds. DisabledMs is when licet disabled the webhook, because it
 	// answered that it wants no more notifications. It is 0 while the webhook is enabled.
 	ChangedMs, EndedMs int64
 	store.Hashed
@@ -205,7 +205,7 @@ func (s *State) webhookResult(w *Webhook) *fsmpb.Outcome_Webhook {
 	return &fsmpb.Outcome_Webhook{Webhook: shown}
 }
 
-// HostsOnly cuts each https URL in a text down to its host. The rest of a webhook's URL is secret,
+// StripURLPaths cuts each https URL in a text down to its host. The rest of a webhook's URL is secret,
 // because anybody who knows it can post there.
 func HostsOnly(text string) string {
 	const schemeAndHost = "$1"

@@ -4,7 +4,7 @@
 // and each route and each kind of command requires one [Right]. The scope narrows the role, for example to one
 // site, one customer, some pools or one task.
 //
-// Authorisation takes two steps. [Principal.WhyNot] checks whether the caller has the right at all. Package fsm
+// Authorisation takes two steps. [Principal.DenialReason] checks whether the caller has the right at all. Package fsm
 // then checks whether the pool, instance or contract in question is within the scope, because that takes the
 // state's data.
 //

@@ -63,8 +63,8 @@ func LicenseeOf(serial uint64) Principal {
 	}
 }
 
-// WhyNot returns the reason why the principal lacks a right, or "" if it has the right. It doesn't check whether a
-// particular object, such as a pool, is within the principal's scope.
+// DenialReason returns the reason why the principal lacks a right, or "" if it has the right. It doesn't check whether
+// a particular object, such as a pool, is within the principal's scope.
 func (p Principal) WhyNot(r Right) string {
 	switch {
 	case r == MaySeeNames && p.Scope.Names:
@@ -181,14 +181,14 @@ func IssuedID(issuer, subject string) (string, error) {
 	return issuer + "#" + subject, err
 }
 
-// shownSubject is how many bytes of a subject appear in its actor name.
-const shownSubject = 38
+// shownSubjectBytes is how many bytes of a subject appear in its actor name.
+const shownSubjectBytes = 38
 
 // IssuedActor builds a valid actor name for an IssuedID. The name holds a readable part of the
 // subject for the audit trail. An 80-bit hash of issuer and subject makes it unique.
 func IssuedActor(id string) string {
 	_, subject, _ := strings.Cut(id, "#")
-	shown := []byte(subject[:min(len(subject), shownSubject)])
+	shown := []byte(subject[:min(len(subject), shownSubjectBytes)])
 	for i, c := range shown {
 		alphanumeric := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
 		if !alphanumeric && c != '.' && c != '-' {

@@ -37,22 +37,22 @@ func Roles() []Role { return []Role{Operator, SiteOperator, Auditor, Instance, C
 type Right string
 
 // The rights. A right marked "scoped" applies only within the caller's scope, such as one site, one customer or some
-// pools. In these names, "keep" means to manage.
+// pools.
 const (
 	// MaySelf covers the basics for an authenticated caller: the node's status, the public keys and
 	// the caller's own token.
 	MaySelf Right = "self"
-	// MayMeasure reads metrics.
+	// MayReadMetrics reads metrics.
 	MayMeasure Right = "measure"
 	// MayRead reads cluster-wide data: members, settings, the audit trail, notifications and backups.
 	MayRead Right = "read"
 	// MayAdminister changes cluster-wide data: members, settings, gossip keys and contact
 	// addresses. It also restores backups and profiles a node.
 	MayAdminister Right = "administer"
-	// MayReadGroups reads groups and the list of blocked people, and MayKeepGroups changes groups (scoped).
+	// MayReadGroups reads groups and the list of blocked people, and MayManageGroups changes groups (scoped).
 	MayReadGroups Right = "read-groups"
 	MayKeepGroups Right = "keep-groups"
-	// MayReadTokens lists API tokens, and MayMakeTokens creates and revokes them (scoped).
+	// MayReadTokens lists API tokens, and MayManageTokens creates and revokes them (scoped).
 	MayReadTokens Right = "read-tokens"
 	MayMakeTokens Right = "tokens"
 	// MayReadPeople collects all that is stored about a person, and MayForget erases it (scoped).
@@ -82,7 +82,7 @@ const (
 	MayLogIn Right = "log-in"
 	// MayManageInstances creates, resizes and removes instances (scoped).
 	MayManageInstances Right = "manage-instances"
-	// MayKeepAccounts changes an instance's named users (scoped).
+	// MayManageAccounts changes an instance's named users (scoped).
 	MayKeepAccounts Right = "keep-accounts"
 	// MayActivate activates an instance and reports its counts (scoped).
 	MayActivate Right = "activate"
@@ -109,7 +109,7 @@ const (
 	MaySeeNames Right = "see-names"
 	// MayReadVendorKeys lists the vendors and their keys (scoped).
 	MayReadVendorKeys Right = "read-vendor-keys"
-	// MayReadShares reads the sites' quotas of a contract (scoped).
+	// MayReadSiteQuotas reads the sites' quotas of a contract (scoped).
 	MayReadShares Right = "read-shares"
 	// MaySell places the orders of hosted customers, and suspends and resumes them.
 	MaySell Right = "sell"

@@ -14,7 +14,7 @@ import (
 // MaxTokenPools is the maximum number of pools in a client token's scope.
 const MaxTokenPools = 64
 
-// MaxGroupsAsked is the maximum number of groups in a request or in a token.
+// MaxRequestGroups is the maximum number of groups in a request or in a token.
 const MaxGroupsAsked = 64
 
 // Scope limits what a role can access. Each role uses only some of the fields, and the others must

@@ -35,7 +35,7 @@ type Derived interface {
 }
 
 // Named is a collection with the name of its field. Each package lists its collections once, in a method Each,
-// which is used to create, copy and check them. Primary, Keys, Values and Total build the entries of that list.
+// which is used to create, copy and check them. The functions below build the entries of that list.
 type Named struct {
 	Name string
 	Collection

@@ -30,14 +30,14 @@ type Checksum struct {
 	Lanes Lanes
 	// Scratch is the reusable encoder. Copies of a state must not share it.
 	Scratch *Encoder
-	// Loading is nil except while a snapshot is loaded. It then holds the encoding of the row that is about to be
+	// LoadedRecord is nil except while a snapshot is loaded. It then holds the encoding of the row that is about to be
 	// added, as read from the snapshot, so that Add need not encode the row again.
-	Loading []byte
+	LoadedRecord []byte
 }
 
 // Add hashes a row, stores the hash in the row, and adds it to the sum.
 func (c *Checksum) Add(r Row) {
-	record := c.Loading
+	record := c.LoadedRecord
 	if record == nil {
 		record = c.Encoder().Record(r)
 	}

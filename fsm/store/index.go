@@ -121,7 +121,7 @@ func (a OwnedName) Less(b OwnedName) bool {
 	return a.Name < b.Name
 }
 
-// NamesIn returns an owner's names, sorted.
+// NamesOwnedBy returns an owner's names, sorted.
 func NamesIn(x Index[OwnedName], owner string) (list []string) {
 	sameOwner := func(k OwnedName) bool { return k.Owner == owner }
 	for k := range KeysWhile(x, OwnedName{Owner: owner}, sameOwner) {

@@ -5,7 +5,7 @@ import "google.golang.org/protobuf/encoding/protowire"
 // RecordKind says which type of row a record of a snapshot holds. It is a field number of fsmpb.Record.
 type RecordKind = protowire.Number
 
-// Each kind has the name and the number of its field in fsmpb.Record. Snapshots and digests contain the numbers, so
+// Each kind has the number of its field in fsmpb.Record. Snapshots and digests contain the numbers, so
 // they never change.
 const (
 	KindMeta     RecordKind = 1
@@ -37,12 +37,12 @@ const (
 
 	KindDelivery        RecordKind = 70
 	KindWebhook         RecordKind = 71
-	KindTold            RecordKind = 72 // a notification that has been sent
+	KindSentNotice      RecordKind = 72
 	KindDenial          RecordKind = 74
 	KindShortage        RecordKind = 75
 	KindRestorationPart RecordKind = 80
 
-	KindShare        RecordKind = 100 // a site's quota
+	KindSiteQuota    RecordKind = 100
 	KindRevokedToken RecordKind = 101
 	KindBackup       RecordKind = 102
 	KindForgotten    RecordKind = 103 // a person whose name was erased

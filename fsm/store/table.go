@@ -59,8 +59,8 @@ func DeleteWithPrefix[R Row](sum *Checksum, t Table[string, R], prefix string) {
 	}
 }
 
-// MakeRoom drops the row with the lowest id if the table has limit rows or more.
-func MakeRoom[R Row](sum *Checksum, t Table[uint64, R], limit int) {
+// DropOldestIfFull drops the row with the lowest id if the table has limit rows or more.
+func DropOldestIfFull[R Row](sum *Checksum, t Table[uint64, R], limit int) {
 	if t.Len() >= limit {
 		first, _, _ := t.Rows.Min()
 		t.Delete(sum, first)

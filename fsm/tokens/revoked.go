@@ -23,16 +23,16 @@ func (s *State) RevokeToken(cmd *fsmpb.RevokeToken) (fsmpb.Result, *fsmpb.Refusa
 	if refusal != nil {
 		return nil, refusal
 	}
-	if token.isPermanentOperator() && s.PermanentOperatorTokens() == 1 {
+	if token.isPermanentOperator() && s.PermanentOperatorTokenCount() == 1 {
 		return nil, refusals.New(refusals.LastOperator, "token", token.ID, "name", token.Name)
 	}
-	s.DropToken(token)
+	s.RevokeUnchecked(token)
 	return TokenResult(token), nil
 }
 
-// DropToken revokes a token without any checks. The state remembers up to MaxTokens revoked tokens, so that
+// RevokeUnchecked revokes a token without any checks. The state remembers up to MaxTokens revoked tokens, so that
 // the audit trail can still identify them (rule R1).
-func (s *State) DropToken(token *Token) {
+func (s *State) RevokeUnchecked(token *Token) {
 	s.removeToken(token.ID)
 	if s.Meta.Rules < rules.Revision3 {
 		return // earlier rules don't remember revoked tokens
@@ -49,7 +49,7 @@ func (s *State) DropToken(token *Token) {
 // their quota of revoked tokens loses their own oldest, so that they can't displace those of others (rule M6).
 func (s *State) makeRoomForRevokedToken(token *Token) {
 	customer := token.Scope.Customer
-	oldestOwn, quotaFull := contracts.OldestOwned(s.revokedOf, customer, contracts.CustomerRevokedTokens)
+	oldestOwn, quotaFull := contracts.OldestOwned(s.revokedOf, customer, contracts.MaxCustomerRevokedTokens)
 	switch {
 	case quotaFull && s.QuotasApplyTo(customer, token.Scope):
 		s.ForgetRevokedToken(oldestOwn)
@@ -108,7 +108,7 @@ func (t *Tables) TokensCreatedBy(maker *Token) (created []*Token) {
 	slices.SortFunc(later, func(a, b *Token) int { return cmp.Compare(a.ID, b.ID) })
 	descendants := map[string]bool{maker.Principal().Actor(): true}
 	for _, token := range later {
-		isDescendant := descendants[token.Maker] // Maker is the actor name of the token's creator
+		isDescendant := descendants[token.Maker]
 		descendants[token.Principal().Actor()] = isDescendant
 		if isDescendant && token.RevokedMs == 0 {
 			created = append(created, token)

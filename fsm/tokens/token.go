@@ -23,7 +23,7 @@ const (
 	MaxTokens = 10_000
 	// tokenUsesAtOnce is the maximum number of tokens in one NoteTokenUses command.
 	tokenUsesAtOnce = 1000
-	// TokenUseStep is the minimum time between two recorded uses of a token, in milliseconds.
+	// TokenUseIntervalMs is the minimum time between two recorded uses of a token, in milliseconds.
 	TokenUseStep = 3600 * 1000
 )
 
@@ -37,8 +37,8 @@ type Token struct {
 	// Hash is the SHA-256 of the secret. The secret has 256 random bits, so it needs no slow
 	// password hash.
 	Hash [sha256.Size]byte
-	// CreatedMs, ExpiryMs and UsedMs are wall clock milliseconds. ExpiryMs is 0 if the token never
-	// expires, and UsedMs is 0 until a use is recorded.
+	// CreatedMs, ExpiryMs and LastUsedMs are wall clock milliseconds. ExpiryMs is 0 if the token never
+	// expires, and LastUsedMs is 0 until a use is recorded.
 	CreatedMs, ExpiryMs, UsedMs int64
 	// MaxLeases and MaxTickets limit how many leases and tickets a client token may hold at once. 0
 	// means no limit.
@@ -125,7 +125,7 @@ func (t *Token) Revision() uint64 {
 // Expired reports whether the token has expired at wall time nowMs.
 func (t *Token) Expired(nowMs int64) bool { return t.ExpiryMs != 0 && nowMs >= t.ExpiryMs }
 
-// WarnsFrom returns when expiry warnings for the token may start, in wall clock milliseconds. That
+// ExpiryWarningsFromMs returns when expiry warnings for the token may start, in wall clock milliseconds. That
 // is halfway through its life. warns is false for a token that never expires or lasts a day at
 // most, because its maker expects the end.
 func (t *Token) WarnsFrom() (ms int64, warns bool) {
@@ -151,8 +151,8 @@ func (t *Token) isPermanentOperator() bool {
 	return t.Role == roles.Operator && unrestricted && t.ExpiryMs == 0 && t.Person == ""
 }
 
-// PermanentOperatorTokens returns the number of unrestricted operator tokens that have a secret and never expire.
-func (t *Tables) PermanentOperatorTokens() uint64 {
+// PermanentOperatorTokenCount returns the number of unrestricted operator tokens that have a secret and never expire.
+func (t *Tables) PermanentOperatorTokenCount() uint64 {
 	return uint64(t.operators.Len()) //nolint:gosec // G115: a length is not negative
 }
 
@@ -228,7 +228,7 @@ func (t *Tables) indexToken(d store.Direction, token *Token) {
 	}
 }
 
-// NoteTokenUses sets the tokens' last use to now, at most once every TokenUseStep. It skips tokens
+// NoteTokenUses sets the tokens' last use to now, at most once every TokenUseIntervalMs. It skips tokens
 // that no longer exist.
 func (s *State) NoteTokenUses(o *fsmpb.Outcome, cmd *fsmpb.NoteTokenUses) {
 	if n := len(cmd.Tokens); n == 0 || n > tokenUsesAtOnce {
@@ -264,12 +264,12 @@ func (s *State) LoadToken(r *fsmpb.TokenRecord) error {
 }
 
 // CopyTokensTo replaces the tokens of a restored backup with those of the running cluster, t, so that revoked tokens
-// stay revoked. It reports whether it has replaced them. foreign is true if the backup is from another cluster.
-func (t *Tables) CopyTokensTo(backup *State, foreign bool) bool {
+// stay revoked. It reports whether it has replaced them. otherCluster is true if the backup is from another cluster.
+func (t *Tables) CopyTokensTo(backup *State, otherCluster bool) bool {
 	// The running cluster continues the backup's history if it is the same cluster, and has issued all of its tokens.
-	continuesHistory := !foreign && t.Follows(rules.RestoresKeepTokens) &&
+	continuesHistory := !otherCluster && t.Follows(rules.RestoresKeepTokens) &&
 		t.Counters.LastToken >= backup.Counters.LastToken
-	if t.PermanentOperatorTokens() == 0 && !continuesHistory {
+	if t.PermanentOperatorTokenCount() == 0 && !continuesHistory {
 		// The cluster was newly set up for the restore. Keep the backup's tokens, so applications need no new ones.
 		return false
 	}

@@ -55,7 +55,7 @@ func (s *State) NoteAccess(o *fsmpb.Outcome, cmd *fsmpb.NoteAccess) {
 func (s *State) rememberBackup(node string) {
 	auditRow := s.Counters.LastWrite + 1 // the number that this command's audit row will get
 	record := &fsmpb.BackupRecord{Row: auditRow, WallMs: s.Now.WallMs, Actor: s.Actor, Node: node}
-	store.MakeRoom(&s.Checksum, s.BackupTable, MaxBackups) // drops the oldest record if the table is full
+	store.DropOldestIfFull(&s.Checksum, s.BackupTable, MaxBackups)
 	s.BackupTable.Set(&s.Checksum, auditRow, &TakenBackup{BackupRecord: record})
 }
 

@@ -12,12 +12,12 @@ import (
 // previous row's chain value. Changing or removing a row therefore breaks the chain.
 //
 // The state keeps only the recent rows. Counters.ChainBase is the chain value before the oldest of them, and
-// Counters.Chain is the value after the newest.
+// Counters.ChainHead is the value after the newest.
 
 // Chain returns the number of the last audit row and the chain value after it. base is the chain
 // value before the oldest row in the state.
 func (t *Tables) Chain() (last uint64, head, base [sha256.Size]byte) {
-	return t.Counters.LastWrite, t.Counters.Chain, t.Counters.ChainBase
+	return t.Counters.LastWrite, t.Counters.ChainHead, t.Counters.ChainBase
 }
 
 // NextChain returns the chain value after row p. That is the SHA-256 over the previous value and
@@ -49,7 +49,7 @@ func chainOverHash(previous, hash [sha256.Size]byte) [sha256.Size]byte {
 // originalHash returns the hash of the row as it was first written, before any erasure.
 func (w *Write) originalHash(e *store.Encoder) [sha256.Size]byte {
 	if w.erased != nil {
-		return [sha256.Size]byte(w.erased.original)
+		return [sha256.Size]byte(w.erased.originalHash)
 	}
 	return sha256.Sum256(w.encodeForChain(e))
 }
@@ -90,7 +90,7 @@ func (s *State) CheckTrail() error {
 		lastSeq = last.Seq
 		head = last.Chain
 	}
-	if lastSeq != s.Counters.LastWrite || head != s.Counters.Chain {
+	if lastSeq != s.Counters.LastWrite || head != s.Counters.ChainHead {
 		return store.Damaged(fmt.Errorf("the audit trail ends with entry %d (expected: %d), or its hash chain differs",
 			lastSeq, s.Counters.LastWrite))
 	}

@@ -15,8 +15,8 @@ import (
 
 // erasedRow holds the extra fields of a row from which names were erased.
 type erasedRow struct {
-	// original is the row's hash before the erasure.
-	original []byte
+	// originalHash is the row's hash before the erasure.
+	originalHash []byte
 	// seal is the cluster's signature of the row after the erasure.
 	seal []byte
 }
@@ -39,7 +39,7 @@ func (w *Write) Sealed(key ed25519.PrivateKey) *Write {
 		return w
 	}
 	next := store.Edit(w)
-	next.erased = &erasedRow{w.erased.original, ed25519.Sign(key, w.sealText())}
+	next.erased = &erasedRow{w.erased.originalHash, ed25519.Sign(key, w.sealText())}
 	return next
 }
 
@@ -53,7 +53,7 @@ func (w *Write) SealedBy(keys []ed25519.PublicKey) bool {
 // EraseRow returns a copy of w without the names of people who were forgotten after w was written. It returns w
 // itself if there is nothing to erase.
 func (e *Eraser) EraseRow(w *Write) *Write {
-	if w.Seq >= e.LastRow {
+	if w.Seq >= e.LastForgettingRow {
 		return w // nobody was forgotten after this row
 	}
 	record := w.Proto()
@@ -85,9 +85,9 @@ func (e *Eraser) eraseRowRecord(w *Write, record *fsmpb.WriteRecord) bool {
 	}
 
 	// The outcome names the actor too. That name is erased separately, because its location is different.
-	actorNameForgotten := outcome.ActorName != "" && e.ForgottenAt(outcome.ActorName, actorLocation) != 0
+	actorNameForgotten := outcome.ActorName != "" && e.RowThatForgot(outcome.ActorName, actorLocation) != 0
 	if actorNameForgotten {
-		outcome.ActorName = e.eraseText(asPerson, outcome.ActorName, actorLocation)
+		outcome.ActorName = e.eraseText(personField, outcome.ActorName, actorLocation)
 	}
 	othersErased := outcomeReadable && e.eraseOutcomeExceptActor(outcome, location)
 	outcomeChanged := outcomeReadable && (actorNameForgotten || othersErased)

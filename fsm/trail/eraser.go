@@ -26,10 +26,10 @@ import (
 type Eraser struct {
 	// names holds the marks of people's names, and words those of their hosts, tokens and actors.
 	names, words markSet
-	// LastRow is the latest audit row that forgot somebody, or 0.
-	LastRow uint64
-	// lengths says which lengths the marked texts have, modulo 256. Texts of other lengths needn't be hashed.
-	lengths [math.MaxUint8 + 1]bool
+	// LastForgettingRow is the latest audit row that forgot somebody, or 0.
+	LastForgettingRow uint64
+	// markedLengths says which lengths the marked texts have, modulo 256. Texts of other lengths needn't be hashed.
+	markedLengths [math.MaxUint8 + 1]bool
 	// poolTransfers holds, by pool, the last row in which one of the people's customers gained or lost the pool.
 	poolTransfers map[string]uint64
 	// OnMatch, if set, is called with each location at which the Eraser finds somebody who was forgotten for the
@@ -69,8 +69,8 @@ func (e *Eraser) add(set markSet, person *Forgotten, marks [][]byte) {
 			continue
 		}
 		m := Mark(raw)
-		e.lengths[m[0]] = true // a mark begins with the length of its text
-		e.LastRow = person.Row
+		e.markedLengths[m[0]] = true // a mark begins with the length of its text
+		e.LastForgettingRow = person.Row
 		if person.Within == nil {
 			set.everywhere[m] = person.Row
 		} else {
@@ -101,7 +101,7 @@ func EraserWithin(b *fsmpb.Belongings, spellings, words []string) *Eraser {
 
 // Last returns the latest audit row that forgot somebody, or 0. The Eraser changes only earlier
 // rows.
-func (e *Eraser) Last() uint64 { return e.LastRow }
+func (e *Eraser) Last() uint64 { return e.LastForgettingRow }
 
 // findForgettingRow returns the audit row that forgot a mark at a location, or 0. Only rows after the location's own
 // row count. If both a customer and the whole cluster have forgotten the mark, it returns the earlier row, so that the
@@ -124,10 +124,12 @@ func (e *Eraser) findForgettingRow(set markSet, m Mark, at *Location) uint64 {
 }
 
 // hasMarkedLength reports whether any mark is for a text of this length. It is much cheaper than hashing the text.
-func (e *Eraser) hasMarkedLength(text string) bool { return e.lengths[len(text)%len(e.lengths)] }
+func (e *Eraser) hasMarkedLength(text string) bool {
+	return e.markedLengths[len(text)%len(e.markedLengths)]
+}
 
-// ForgottenAt returns the audit row that forgot a name at a location, or 0.
-func (e *Eraser) ForgottenAt(name string, at *Location) uint64 {
+// RowThatForgot returns the audit row that forgot a name at a location, or 0.
+func (e *Eraser) RowThatForgot(name string, at *Location) uint64 {
 	if !e.hasMarkedLength(name) {
 		return 0
 	}
@@ -152,9 +154,9 @@ func (e *Eraser) isForgottenText(text string, at *Location) bool {
 func (e *Eraser) isForgottenActor(actor string, at *Location) bool {
 	if strings.HasPrefix(actor, "oidc-") {
 		// A sign-in's actor ends with a hash. It is marked either whole, as a word, or without the hash, as a name.
-		return e.IsForgottenWord(actor, at) || e.ForgottenAt(withoutHash(actor), at) != 0
+		return e.IsForgottenWord(actor, at) || e.RowThatForgot(withoutHash(actor), at) != 0
 	}
-	return strings.HasPrefix(actor, "cert-") && e.ForgottenAt(actor, at) != 0
+	return strings.HasPrefix(actor, "cert-") && e.RowThatForgot(actor, at) != 0
 }
 
 // locationOf returns the Location of an audit row. It works out to which customer the row belongs only if that matters:
@@ -181,7 +183,7 @@ func (e *Eraser) ForPool(pool string, after uint64) (erase func(proto.Message) b
 	noPool := pool == "" && len(e.names.byCustomer) > 0
 	changedOwner := e.poolTransfers[pool] > after
 	ownerUnknown := noPool || changedOwner
-	at := &Location{Row: after, Pools: []string{pool}, anywhere: ownerUnknown}
+	at := &Location{Row: after, Pools: []string{pool}, matchesAnyCustomer: ownerUnknown}
 	erase = func(m proto.Message) bool { return e.EraseMessage(m, at) }
 	return erase, !ownerUnknown
 }
@@ -193,24 +195,24 @@ func (e *Eraser) EraseMessage(m proto.Message, at *Location) bool {
 
 // eraseText returns the value that a personal field has after the erasure. kind says what the field holds.
 func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string {
-	if kind == asActor {
+	if kind == actorField {
 		// If a person was forgotten for one customer, only that customer's own actors are erased. One of the vendor's
 		// staff may have the same name, and may appear in the customer's rows, for example by creating a token. So
 		// add the actor to a copy of the location, where belongsTo checks it.
 		at = store.Edit(at)
-		at.actor = text
+		at.requiredActor = text
 	}
 	switch {
-	case kind == asPerson && e.ForgottenAt(text, at) != 0:
+	case kind == personField && e.RowThatForgot(text, at) != 0:
 		// Use a distinct address for each person, so that reports still count people and
 		// address lists stay valid.
-		return fmt.Sprintf("%s-%d@%[1]s.invalid", base.ErasedName, e.ForgottenAt(text, at))
-	case kind == asWord && e.IsForgottenWord(text, at), // a group that is named after the person
-		kind == asLabel && e.isForgottenText(text, at),              // the name of another object
-		kind == asActor && e.isForgottenActor(text, at),             // the sender of a command
-		kind == asID && e.ForgottenAt(base.NameOfID(text), at) != 0: // an account's id, which encodes its name
+		return fmt.Sprintf("%s-%d@%[1]s.invalid", base.ErasedName, e.RowThatForgot(text, at))
+	case kind == groupNameField && e.IsForgottenWord(text, at),
+		kind == labelField && e.isForgottenText(text, at),
+		kind == actorField && e.isForgottenActor(text, at),
+		kind == directoryIDField && e.RowThatForgot(base.NameInDirectoryID(text), at) != 0:
 		return base.ErasedName
-	case kind == asProse:
+	case kind == proseField:
 		return e.EraseProse(text, at)
 	}
 	return text
@@ -219,9 +221,9 @@ func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string 
 // HideOthers prepares a message for the export of one person's data. It uses the Eraser the other way round: the names
 // that the Eraser matches are that person's and stay, and all other people's names are replaced.
 func (e *Eraser) HideOthers(m proto.Message) {
-	anywhere := &Location{anywhere: true}
+	anywhere := &Location{matchesAnyCustomer: true}
 	rewriteFields(m.ProtoReflect(), anywhere, func(kind personalKind, text string, _ *Location) string {
-		if kind == asPerson && e.ForgottenAt(text, anywhere) == 0 {
+		if kind == personField && e.RowThatForgot(text, anywhere) == 0 {
 			return "somebody else"
 		}
 		return text

@@ -65,14 +65,14 @@ func namesByNumber(fields protoreflect.FieldDescriptors) (names []string) {
 }
 
 var (
-	// documentKinds lists the command kinds whose bodies stay out of the audit trail. Its readers
+	// confidentialKinds lists the command kinds whose bodies stay out of the audit trail. Its readers
 	// must not see license keys, borrow tokens, API token hashes or personal data.
-	documentKinds = kindsNamed(
+	confidentialKinds = kindsNamed(
 		"put_contract", "activate_instance", "put_profile", "note_login",
 		"return_borrow", "confirm_borrow", "create_token", "forget_person", "observe", "keep_standby", "report_outage",
 	)
-	// addressKinds lists the command kinds that can contain a webhook's secret URL.
-	addressKinds = kindsNamed("put_webhook", "note_delivery")
+	// webhookURLKinds lists the command kinds that can contain a webhook's secret URL.
+	webhookURLKinds = kindsNamed("put_webhook", "note_delivery")
 )
 
 // kindsNamed returns a function that lists the numbers of the named kinds. It looks them up on its first call.

@@ -30,23 +30,23 @@ type Location struct {
 	// The id of a lease or of a delivery identifies the customer if none of the fields above is set.
 	Lease, delivery uint64
 	// actor, if set, narrows the location: it belongs to a customer only if their Belongings list this actor.
-	actor string
-	// anywhere makes the location belong to every customer who passes the check of actor.
-	anywhere bool
+	requiredActor string
+	// matchesAnyCustomer makes the location belong to every customer who passes the check of requiredActor.
+	matchesAnyCustomer bool
 	// items holds a location for each part of a batch: the commands and outcomes of a Bulk, or the pools of a
 	// PutPools.
 	items map[proto.Message]Location
 }
 
-// Known reports whether the location has a customer, a contract, an instance or a pool.
-func (loc *Location) Known() bool {
+// IdentifiesOwner reports whether the location has a customer, a contract, an instance or a pool.
+func (loc *Location) IdentifiesOwner() bool {
 	return loc.Customer != "" || loc.Contract != "" || loc.Serial != 0 || len(loc.Pools) > 0
 }
 
 // fillFrom fills in an unknown location from the fields of a message. If those don't suffice, it tries the nested
 // messages, except for repeated ones.
 func (loc *Location) fillFrom(m protoreflect.Message) {
-	if loc.Known() || !m.IsValid() {
+	if loc.IdentifiesOwner() || !m.IsValid() {
 		return
 	}
 	var nested []protoreflect.Message
@@ -111,7 +111,7 @@ func locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) Location {
 	loc.fillFromOneof(o.ProtoReflect())
 	loc.fillFromOneof(body.ProtoReflect())
 	switch {
-	case loc.Known():
+	case loc.IdentifiesOwner():
 		// No fallback is needed.
 	case len(o.SeatChanges) > 0 && (o.GetLeaseEnded() != nil || o.GetTicket() != nil):
 		// The command has only the id of its lease or ticket, but the change of seats names the pool.
@@ -180,7 +180,7 @@ func (loc *Location) partLocation(part proto.Message) *Location {
 		}
 	case *fsmpb.PoolRecord:
 		// The state machine creates pools in commands that name none (rule M11).
-		if !loc.Known() {
+		if !loc.IdentifiesOwner() {
 			return &Location{Row: loc.Row, Contract: x.GetPool().GetContract()}
 		}
 	case *fsmpb.DormantAccounts:
@@ -213,10 +213,10 @@ func (loc *Location) actorLocation(w *Write, o *fsmpb.Outcome) *Location {
 		// The outcome names the sender's customer, and the location has it already.
 	case endsOwnLease || slices.Contains(seatKinds, w.KindName()):
 		// A user belongs to the customer whose seat they use.
-		if !sender.Known() {
+		if !sender.IdentifiesOwner() {
 			// The seat's customer is unknown, so accept any customer whose Belongings list the actor.
-			sender.actor = w.Actor()
-			sender.anywhere = true
+			sender.requiredActor = w.Actor()
+			sender.matchesAnyCustomer = true
 		}
 	case rules.CustomersAreApart.In(o.Rules):
 		// The row was written under rules that set ActorCustomer for a customer's staff. It is empty, so the sender
@@ -225,7 +225,7 @@ func (loc *Location) actorLocation(w *Write, o *fsmpb.Outcome) *Location {
 	default:
 		// An older row doesn't say whether the customer's or the vendor's staff sent it, so the customer's Belongings
 		// must list the actor too.
-		sender.actor = w.Actor()
+		sender.requiredActor = w.Actor()
 	}
 	return &sender
 }
@@ -233,9 +233,9 @@ func (loc *Location) actorLocation(w *Write, o *fsmpb.Outcome) *Location {
 // belongsTo reports whether the location belongs to the customer that owned describes.
 func (loc *Location) belongsTo(owned *fsmpb.Belongings) bool {
 	switch {
-	case loc.actor != "" && !hasActor(owned, loc.actor):
+	case loc.requiredActor != "" && !hasActor(owned, loc.requiredActor):
 		return false
-	case loc.anywhere:
+	case loc.matchesAnyCustomer:
 		return true
 	case loc.Customer != "":
 		return loc.Customer == owned.Customer

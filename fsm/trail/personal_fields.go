@@ -16,80 +16,80 @@ type personalKind int
 const (
 	// notPersonal is the kind of every field that personalFields doesn't list.
 	notPersonal personalKind = iota
-	// asPerson marks a field that holds a person's name or address.
-	asPerson
-	// asLabel marks a field that names an object but may equal a person's name.
-	asLabel
-	// asActor marks a field that holds the sender of a command, whose name may be derived from a person's.
-	asActor
-	// asProse marks free text that may contain the name as a word.
-	asProse
-	// asID marks an account's directory id, which encodes its original name.
-	asID
-	// asWord marks the name of a group, which may be named after a person. It is erased only if the command that erases
-	// the person lists it among the further words to remove (ForgetPerson.Words).
-	asWord
+	// personField marks a field that holds a person's name or address.
+	personField
+	// labelField marks a field that names an object but may equal a person's name.
+	labelField
+	// actorField marks a field that holds the sender of a command, whose name may be derived from a person's.
+	actorField
+	// proseField marks free text that may contain the name as a word.
+	proseField
+	// directoryIDField marks an account's directory id, which encodes its original name.
+	directoryIDField
+	// groupNameField marks the name of a group, which may be named after a person. It is erased only if the command
+	// that erases the person lists it among the further words to remove (ForgetPerson.Words).
+	groupNameField
 )
 
 // personalFields lists every field that can name a person, as FIELD (in any message) or MESSAGE.FIELD. A Fact is a
 // detail of a refusal, with a name and a text; Fact.user means the text of a fact named "user". Nodes with older and
 // newer builds must erase the same data (rule D1), so add entries only for new fields.
 var personalFields = map[string]personalKind{
-	"user":                  asPerson,
-	"users":                 asPerson,
-	"other_logins":          asPerson,
-	"include_users":         asPerson,
-	"exclude_users":         asPerson,
-	"include_emails":        asPerson,
-	"exclude_emails":        asPerson,
-	"missing":               asPerson,
-	"address":               asPerson,
-	"operator_address":      asPerson,
-	"new_name":              asPerson,
-	"actor_name":            asPerson,
-	"Email.value":           asPerson,
-	"CreateAccount.name":    asPerson,
-	"BlockAccount.name":     asPerson,
-	"UnblockAccount.name":   asPerson,
-	"MoveAccount.name":      asPerson,
-	"RenameAccount.name":    asPerson,
-	"DeleteAccount.name":    asPerson,
-	"ExemptAccount.name":    asPerson,
-	"ListedAccount.name":    asPerson,
-	"AccountRecord.name":    asPerson,
-	"DormantAccounts.names": asPerson,
-	"CreateToken.person":    asPerson,
-	"TokenRecord.person":    asPerson,
-	"Fact.user":             asPerson,
-	"Fact.account":          asPerson,
+	"user":                  personField,
+	"users":                 personField,
+	"other_logins":          personField,
+	"include_users":         personField,
+	"exclude_users":         personField,
+	"include_emails":        personField,
+	"exclude_emails":        personField,
+	"missing":               personField,
+	"address":               personField,
+	"operator_address":      personField,
+	"new_name":              personField,
+	"actor_name":            personField,
+	"Email.value":           personField,
+	"CreateAccount.name":    personField,
+	"BlockAccount.name":     personField,
+	"UnblockAccount.name":   personField,
+	"MoveAccount.name":      personField,
+	"RenameAccount.name":    personField,
+	"DeleteAccount.name":    personField,
+	"ExemptAccount.name":    personField,
+	"ListedAccount.name":    personField,
+	"AccountRecord.name":    personField,
+	"DormantAccounts.names": personField,
+	"CreateToken.person":    personField,
+	"TokenRecord.person":    personField,
+	"Fact.user":             personField,
+	"Fact.account":          personField,
 
-	"token_name":       asLabel,
-	"external_id":      asLabel,
-	"TokenRecord.name": asLabel,
-	"Fact.name":        asLabel,
+	"token_name":       labelField,
+	"external_id":      labelField,
+	"TokenRecord.name": labelField,
+	"Fact.name":        labelField,
 
-	"actor":      asActor,
-	"maker":      asActor,
-	"added_by":   asActor,
-	"revoked_by": asActor,
+	"actor":      actorField,
+	"maker":      actorField,
+	"added_by":   actorField,
+	"revoked_by": actorField,
 
-	"note":           asProse,
-	"answer":         asProse,
-	"reason":         asProse,
-	"display":        asProse,
-	"display_name":   asProse,
-	"formatted_name": asProse,
-	"cost_centre":    asProse,
-	"job":            asProse,
-	"out_of_service": asProse,
-	"contact":        asProse,
-	"Fact.note":      asProse,
-	"Fact.contact":   asProse,
+	"note":           proseField,
+	"answer":         proseField,
+	"reason":         proseField,
+	"display":        proseField,
+	"display_name":   proseField,
+	"formatted_name": proseField,
+	"cost_centre":    proseField,
+	"job":            proseField,
+	"out_of_service": proseField,
+	"contact":        proseField,
+	"Fact.note":      proseField,
+	"Fact.contact":   proseField,
 
-	"AccountRecord.id": asID,
+	"AccountRecord.id": directoryIDField,
 
-	"Checkout.groups":    asWord,
-	"LeaseRecord.groups": asWord,
+	"Checkout.groups":    groupNameField,
+	"LeaseRecord.groups": groupNameField,
 }
 
 // companionFields lists the fields that could still identify a person after the name in the same message is
@@ -136,7 +136,7 @@ func rewriteFields(
 			if next != v.String() {
 				set(protoreflect.ValueOfString(next))
 				changed = true
-				nameChanged = nameChanged || kind == asPerson
+				nameChanged = nameChanged || kind == personField
 			}
 		})
 		return true

@@ -24,7 +24,7 @@ func (s *State) RecordWrite(key, actor string, body []byte, o *fsmpb.Outcome, re
 	w := &Write{
 		Seq:         s.Counters.LastWrite,
 		Index:       s.LastIndex,
-		Position:    s.Position,
+		Position:    s.PositionInEntry,
 		WallMs:      s.Now.WallMs,
 		Kind:        uint32(kind), //nolint:gosec // G115: a field number is not negative
 		Fingerprint: sha256.Sum256(body),
@@ -33,22 +33,20 @@ func (s *State) RecordWrite(key, actor string, body []byte, o *fsmpb.Outcome, re
 		Stray:       reusedID,
 	}
 	// The row keeps only the fingerprint of a body that is long, or that readers of the audit trail must not see.
-	// The commands in documentKinds contain license keys, tokens or personal data.
-	if len(body) > MaxKeptBody || slices.Contains(documentKinds(), kind) || s.holdsSecretURL(kind, body) {
+	if len(body) > MaxKeptBody || slices.Contains(confidentialKinds(), kind) || s.holdsSecretURL(kind, body) {
 		body = nil
 	}
 	w.setBodyAndOutcome(body, withoutHint(o))
-	w.Chain = chainOverBytes(s.Counters.Chain, w.encodeForChain(s.Checksum.Encoder()))
-	s.Counters.Chain = w.Chain
+	w.Chain = chainOverBytes(s.Counters.ChainHead, w.encodeForChain(s.Checksum.Encoder()))
+	s.Counters.ChainHead = w.Chain
 	s.AddWrite(w)
 }
 
-// setBodyAndOutcome stores the body in Text, followed by the encoded outcome.
 func (w *Write) setBodyAndOutcome(body []byte, o *fsmpb.Outcome) {
 	outcomeSize := o.SizeVT()
 	text := make([]byte, 0, len(body)+outcomeSize)
 	text = append(text, body...)
-	w.Text = store.AppendSized(text, o, outcomeSize)
+	w.BodyAndOutcome = store.AppendSized(text, o, outcomeSize)
 	w.bodyLen = uint32(len(body)) //nolint:gosec // G115: it is at most MaxKeptBody
 }
 
@@ -69,7 +67,7 @@ func withoutHint(o *fsmpb.Outcome) *fsmpb.Outcome {
 
 // holdsSecretURL reports whether a body contains a webhook's secret URL. Earlier rules didn't treat URLs as secret.
 func (s *State) holdsSecretURL(kind protowire.Number, body []byte) bool {
-	return slices.Contains(addressKinds(), kind) && s.Meta.Rules >= rules.Revision3 && base.URLWithPath.Match(body)
+	return slices.Contains(webhookURLKinds(), kind) && s.Meta.Rules >= rules.Revision3 && base.URLWithPath.Match(body)
 }
 
 // AddWrite stores a row whose Chain is already set. The state's checksum uses Chain as the row's hash.
@@ -92,7 +90,7 @@ func (s *State) DropOldWrites() {
 			return
 		}
 		count := uint64(s.WriteTable.Len()) //nolint:gosec // G115: a length is not negative
-		recent := s.WriteDate(w) >= s.retentionCutoffMs()
+		recent := s.CorrectedWallMs(w) >= s.retentionCutoffMs()
 		if recent && count < limits.RequestLimit && s.WriteBytes <= limits.RequestBytes {
 			return
 		}
@@ -114,10 +112,9 @@ func (s *State) DropWrite(w *Write) {
 }
 
 // retentionCutoffMs returns the wall time before which outcomes are dropped. It returns 0 for a while after a
-// clock jump or an outage, so that retries still find their outcomes. RememberUntil is the end of that time on the
-// lease clock, which LeaseMs reads.
+// clock jump or an outage, so that retries still find their outcomes.
 func (t *Tables) retentionCutoffMs() int64 {
-	if until := t.Counters.RememberUntil; until != 0 && t.Now.LeaseMs() < until {
+	if until := t.Counters.KeepOutcomesUntilMs; until != 0 && t.Now.LeaseMs() < until {
 		return 0
 	}
 	return t.Now.WallMs - int64(t.Meta.Settings.RequestTTL)*1000 //nolint:gosec // G115: the setting is bounded
@@ -141,5 +138,7 @@ func (t *Tables) OldestWrite() uint64 {
 	return t.Counters.LastWrite + 1
 }
 
-// WriteDate returns the wall time of a row in Unix milliseconds, corrected for later setbacks of the clock.
-func (t *Tables) WriteDate(w *Write) int64 { return t.Meta.ClockSetbacks.CorrectedMs(w.Seq, w.WallMs) }
+// CorrectedWallMs returns the wall time of a row in Unix milliseconds, corrected for later setbacks of the clock.
+func (t *Tables) CorrectedWallMs(w *Write) int64 {
+	return t.Meta.ClockSetbacks.CorrectedMs(w.Seq, w.WallMs)
+}

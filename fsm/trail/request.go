@@ -51,7 +51,7 @@ func CheckRequestID(id string) error {
 // E1). key is the command's RequestKey.
 //
 // If a different request has used the id, or the recorded outcome is unreadable, it returns a refusal and sets stray.
-// The refusal's audit row must then be marked as Stray, so that it doesn't take the first attempt's place.
+// The refusal's audit row must then be marked as IgnoredByRetries, so that it doesn't take the first attempt's place.
 func (s *State) RecordedOutcome(c *fsmpb.Command, key string) (o *fsmpb.Outcome, stray bool) {
 	seq, ok := s.RequestIndex.Get(key)
 	if !ok {

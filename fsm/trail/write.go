@@ -37,11 +37,11 @@ type Write struct {
 	Fingerprint [sha256.Size]byte
 	// Chain is the SHA-256 over the previous chain value and this row's hash.
 	Chain [sha256.Size]byte
-	// Key and Text each pack two values, because there are many rows, and every pointer slows down garbage collection.
-	// Key is the actor (actorLen bytes), a separator byte and the request id; see RequestKey. Text is the encoded
-	// command (bodyLen bytes), followed by the encoded outcome.
+	// Key and BodyAndOutcome each pack two values, because there are many rows, and every pointer slows down garbage
+	// collection. Key is the actor (actorLen bytes), a separator byte and the request id; see RequestKey.
+	// BodyAndOutcome is the encoded command (bodyLen bytes), followed by the encoded outcome.
 	Key               string
-	Text              []byte
+	BodyAndOutcome    []byte
 	actorLen, bodyLen uint32
 	// Stray is true if the row must not be used to answer a retry, because its request reused another request's id,
 	// or because its actor was erased.
@@ -62,10 +62,10 @@ func (w *Write) RequestID() string { return w.Key[w.actorLen+1:] }
 
 // Body returns the encoded command. It is empty if the command was too long or held a document or
 // secret. The caller must not change it.
-func (w *Write) Body() []byte { return w.Text[:w.bodyLen:w.bodyLen] }
+func (w *Write) Body() []byte { return w.BodyAndOutcome[:w.bodyLen:w.bodyLen] }
 
 // Outcome returns the encoded outcome. The caller must not change it.
-func (w *Write) Outcome() []byte { return w.Text[w.bodyLen:] }
+func (w *Write) Outcome() []byte { return w.BodyAndOutcome[w.bodyLen:] }
 
 // DecodeOutcome returns the decoded outcome. It lacks the refusal's hint, which only the original caller
 // received.
@@ -106,7 +106,7 @@ func (w *Write) RestoredJSON() json.RawMessage {
 }
 
 // MemoryBytes estimates how much memory the row takes.
-func (w *Write) MemoryBytes() uint64 { return uint64(len(w.Text)) + WriteOverhead }
+func (w *Write) MemoryBytes() uint64 { return uint64(len(w.BodyAndOutcome)) + WriteOverhead }
 
 // Proto returns the row in the form that nodes store in their audit files.
 func (w *Write) Proto() *fsmpb.WriteRecord {
@@ -131,7 +131,8 @@ func (w *Write) fillRecord(into *fsmpb.WriteRecord) *fsmpb.WriteRecord {
 		Stray:       w.Stray,
 	}
 	if w.erased != nil {
-		into.Original, into.Seal = w.erased.original, w.erased.seal
+		into.Original = w.erased.originalHash
+		into.Seal = w.erased.seal
 	}
 	return into
 }
@@ -150,19 +151,19 @@ func WriteFromProto(p *fsmpb.WriteRecord) (*Write, error) {
 		erased = &erasedRow{p.Original, p.Seal}
 	}
 	return &Write{
-		Seq:         p.Seq,
-		Index:       p.Index,
-		WallMs:      p.WallMs,
-		Position:    p.Position,
-		Kind:        p.Kind,
-		Fingerprint: [sha256.Size]byte(p.Fingerprint),
-		Chain:       [sha256.Size]byte(p.Chain),
-		Key:         RequestKey(p.Actor, p.RequestId),
-		Text:        slices.Concat(p.Body, p.Outcome),
-		actorLen:    uint32(len(p.Actor)), //nolint:gosec // G115: a record is far smaller than 4 GiB
-		bodyLen:     uint32(len(p.Body)),  //nolint:gosec // G115: a record is far smaller than 4 GiB
-		Stray:       p.Stray,
-		erased:      erased,
+		Seq:            p.Seq,
+		Index:          p.Index,
+		WallMs:         p.WallMs,
+		Position:       p.Position,
+		Kind:           p.Kind,
+		Fingerprint:    [sha256.Size]byte(p.Fingerprint),
+		Chain:          [sha256.Size]byte(p.Chain),
+		Key:            RequestKey(p.Actor, p.RequestId),
+		BodyAndOutcome: slices.Concat(p.Body, p.Outcome),
+		actorLen:       uint32(len(p.Actor)), //nolint:gosec // G115: a record is far smaller than 4 GiB
+		bodyLen:        uint32(len(p.Body)),  //nolint:gosec // G115: a record is far smaller than 4 GiB
+		Stray:          p.Stray,
+		erased:         erased,
 	}, nil
 }
 

@@ -7,9 +7,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A revision of a contract that starts in the future, such as a renewal, waits for its start; it is also called
-// pending. The waiting revisions form a list in the order of their starts, linked through Next from the one in force.
-// Each *Contract is one revision. A parameter called present is the revision in force.
+// A revision of a contract that starts in the future, such as a renewal, is pending. The pending revisions form a list
+// in the order of their starts, linked through Next from the one in force. Each *Contract is one revision. A parameter
+// called present is the revision in force.
 
 // MaxWaiting is the maximum number of revisions of one contract that can wait for their start (rule C3).
 const MaxWaiting = 8
@@ -27,8 +27,9 @@ func (s *State) CanWaitForStart(present, next *Contract) bool {
 	return !present.HasEnded(s.Now) && s.Now.WallMs < next.StartMs()
 }
 
-// Find returns the last revision with the given signed document, among c and those that wait behind it, or nil.
-func (c *Contract) Find(document string) (found *Contract) {
+// RevisionWithDocument returns the last revision with the given signed document, among c and those that wait behind it,
+// or nil.
+func (c *Contract) RevisionWithDocument(document string) (found *Contract) {
 	for ; c != nil; c = c.Next {
 		if c.Document == document {
 			found = c
@@ -37,20 +38,20 @@ func (c *Contract) Find(document string) (found *Contract) {
 	return found
 }
 
-// Precedes reports whether c expires no later than renewal starts, and renewal has not expired yet.
-func (c *Contract) Precedes(renewal *Contract, now base.Clock) bool {
+// ExpiresBeforeRenewal reports whether c expires no later than renewal starts, and renewal has not expired yet.
+func (c *Contract) ExpiresBeforeRenewal(renewal *Contract, now base.Clock) bool {
 	return c.Doc.Expiry.UnixMilli() <= renewal.StartMs() && now.Wall().Before(renewal.Doc.Expiry)
 }
 
-// Schedule adds the revision next to present, which is nil for a new contract (rule C3). first is a copy of the
-// revision that is then in force, with the waiting ones linked to it. pending is true if next has to wait.
-func Schedule(present, next *Contract, now base.Clock) (first *Contract, pending bool) {
+// Schedule adds the revision next to present, which is nil for a new contract (rule C3). inForce is a copy of the
+// revision that is then in force, with the pending ones linked to it.
+func Schedule(present, next *Contract, now base.Clock) (inForce *Contract, nextWaits bool) {
 	if present == nil {
 		return store.Edit(next), false
 	}
-	pending = !present.HasEnded(now) && now.WallMs < next.StartMs()
-	earlier, later := revisionsAround(present, next, pending)
-	return linkRevisions(slices.Concat(earlier, []*Contract{next}, later)), pending
+	nextWaits = !present.HasEnded(now) && now.WallMs < next.StartMs()
+	earlier, later := revisionsAround(present, next, nextWaits)
+	return linkRevisions(slices.Concat(earlier, []*Contract{next}, later)), nextWaits
 }
 
 // revisionsAround returns the revisions that stay before and after the new revision next. All others are dropped. If
@@ -60,16 +61,16 @@ func revisionsAround(present, next *Contract, nextWaits bool) (earlier, later []
 		earlier = append(earlier, present)
 	}
 	predecessor := present // the revision that next follows or replaces
-	for _, waiting := range present.Waiting() {
-		replacedByNext := waiting.Doc.Revision == next.Doc.Revision || waiting.StartMs() == next.StartMs()
+	for _, pending := range present.Waiting() {
+		replacedByNext := pending.Doc.Revision == next.Doc.Revision || pending.StartMs() == next.StartMs()
 		switch {
 		case replacedByNext:
-			predecessor = waiting
-		case waiting.StartMs() < next.StartMs() && nextWaits:
-			earlier = append(earlier, waiting)
-			predecessor = waiting
-		case waiting.StartMs() > next.StartMs() && renewalSurvives(waiting, predecessor, next):
-			later = append(later, waiting)
+			predecessor = pending
+		case pending.StartMs() < next.StartMs() && nextWaits:
+			earlier = append(earlier, pending)
+			predecessor = pending
+		case pending.StartMs() > next.StartMs() && renewalSurvives(pending, predecessor, next):
+			later = append(later, pending)
 		}
 	}
 	return earlier, later
@@ -98,29 +99,29 @@ func linkRevisions(revisions []*Contract) (first *Contract) {
 	return first
 }
 
-// SetNextRevision stores a copy of old with next as its waiting revision. A nil next removes all that wait.
+// SetNextRevision stores a copy of old with next as its pending revision. A nil next removes all that wait.
 func (s *State) SetNextRevision(old, next *Contract) {
 	c := store.Edit(old)
 	c.Next = next
 	s.SetContract(c)
 }
 
-// FilterWaiting drops the waiting revisions of c for which keep returns false. It returns the stored contract.
-func (s *State) FilterWaiting(c *Contract, keep func(*Contract) bool) *Contract {
-	waiting := c.Waiting()
-	oldCount := len(waiting)
-	waiting = slices.DeleteFunc(waiting, func(w *Contract) bool { return !keep(w) })
-	if len(waiting) < oldCount {
-		s.SetNextRevision(c, linkRevisions(waiting))
+// FilterPending drops the pending revisions of c for which keep returns false. It returns the stored contract.
+func (s *State) FilterPending(c *Contract, keep func(*Contract) bool) *Contract {
+	pending := c.Waiting()
+	oldCount := len(pending)
+	pending = slices.DeleteFunc(pending, func(w *Contract) bool { return !keep(w) })
+	if len(pending) < oldCount {
+		s.SetNextRevision(c, linkRevisions(pending))
 		c, _ = s.ContractTable.Get(c.Key())
 	}
 	return c
 }
 
-// dropRevokedRevisions drops the waiting revisions that a revoked key signed, so that they never come into
+// dropRevokedRevisions drops the pending revisions that a revoked key signed, so that they never come into
 // force (rule C2).
 func (s *State) dropRevokedRevisions() {
 	for _, c := range slices.Clone(s.ContractTable.Rows.Values()) {
-		s.FilterWaiting(c, func(w *Contract) bool { return !s.SignerRevoked(w) })
+		s.FilterPending(c, func(w *Contract) bool { return !s.SignerRevoked(w) })
 	}
 }
