@@ -17,8 +17,7 @@ import (
 // A log entry passes through these layers: Apply decodes it, Step handles each command's retries and audit row, execute
 // selects the revision of the rules, and decide calls the handler for the kind of command.
 
-// Apply applies the log entry at the given Raft index and term, and returns an outcome for each
-// command.
+// Apply applies the log entry at the given Raft index and term, and returns an outcome for each command.
 //
 // An error means that this build can't understand the entry. It wraps store.ErrUnknown if a newer build
 // wrote the entry. The state is then unchanged, and the caller must stop applying entries.

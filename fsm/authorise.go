@@ -98,8 +98,7 @@ func (v *View) authoriseMoves(p roles.Principal, cmd *fsmpb.MoveSeats) (AuthResu
 	return Granted, ""
 }
 
-// outlivesToken reports whether an expiring token asks for something that would last longer than itself
-// (rule R1).
+// outlivesToken reports whether an expiring token asks for something that would last longer than itself (rule R1).
 func outlivesToken(p roles.Principal, body *fsmpb.Body) bool {
 	if p.ExpiryMs == 0 {
 		return false
@@ -251,8 +250,7 @@ func (v *View) Covers(p roles.Principal, site, contract string) bool {
 	return ok && c.Customer() == p.Scope.Customer
 }
 
-// CoversPool applies Covers to a pool's site and contract. It returns false if the pool does not
-// exist.
+// CoversPool applies Covers to a pool's site and contract. It returns false if the pool does not exist.
 func (v *View) CoversPool(p roles.Principal, name string) bool {
 	x, ok := v.PoolTable.Get(name)
 	return ok && v.Covers(p, x.Site, x.Contract)

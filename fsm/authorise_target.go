@@ -16,11 +16,9 @@ type target struct {
 	instanceSerial uint64
 	pool           string
 	site           string
-	// contract is the contract that the caller reads, makes a request about, or creates something
-	// in.
+	// contract is the contract that the caller reads, makes a request about, or creates something in.
 	contract string
-	// customer owns the group or token. newToken is the
-	// token as the command would leave it.
+	// customer owns the group or token. newToken is the token as the command would leave it.
 	customer string
 	tokenID  uint64
 	newToken *tokens.Token

@@ -90,8 +90,7 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 	return result, setback
 }
 
-// reopenContract restores a contract to its state at the corrected time, and reports whether it is
-// in force again.
+// reopenContract restores a contract to its state at the corrected time, and reports whether it is in force again.
 func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) bool {
 	now := s.Now.WallMs
 	next := store.Edit(old)

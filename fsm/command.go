@@ -37,8 +37,7 @@ func Known() []int32 {
 
 var marshal = proto.MarshalOptions{Deterministic: true}
 
-// NewCommand builds a command for actor. The request id may be empty only for the leader's own
-// commands.
+// NewCommand builds a command for actor. The request id may be empty only for the leader's own commands.
 func NewCommand(actor, requestID string, body *fsmpb.Body) (*fsmpb.Command, error) {
 	size := body.SizeVT()
 	encoded := store.AppendSized(make([]byte, 0, size), body, size)
@@ -93,8 +92,7 @@ func DecodeBody(data []byte) (*fsmpb.Body, error) {
 	return b, nil
 }
 
-// fastMessage is a message that also has a generated decoder. Decoding by reflection takes five times
-// as long.
+// fastMessage is a message that also has a generated decoder. Decoding by reflection takes five times as long.
 type fastMessage interface {
 	store.Message
 	UnmarshalVT(b []byte) error

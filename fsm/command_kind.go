@@ -23,8 +23,7 @@ type commandKind struct {
 	matches func(*fsmpb.Body) bool
 	// decide runs the command's handler. It is nil if the kind has none.
 	decide func(*State, *fsmpb.Outcome, *fsmpb.Body)
-	// leaderOnly marks a command that nodes propose themselves. It is safe to repeat and needs no
-	// request id.
+	// leaderOnly marks a command that nodes propose themselves. It is safe to repeat and needs no request id.
 	leaderOnly bool
 	// inBulk lets the command be an item of a Bulk.
 	inBulk bool

@@ -152,12 +152,7 @@ func (m *boundsRun) catchUp() {
 }
 
 func (m *boundsRun) mirror(v *fsm.View) {
-	n := &naive{
-		wall:        v.Now.WallMs,
-		pause:       v.Now.PauseMs,
-		leasesEver:  v.Counters.LastLease,
-		ticketsEver: v.Counters.LastTicket,
-	}
+	n := &naive{wall: v.Now.WallMs, pause: v.Now.PauseMs, leasesEver: v.Counters.LastLease, ticketsEver: v.Counters.LastTicket}
 	for _, c := range v.ContractTable.Rows.Values() {
 		if len(c.Doc.Products) > 0 {
 			n.contracts = append(n.contracts, &naiveContract{doc: c.Doc, ended: c.Ended, lines: n.wall})
@@ -203,8 +198,7 @@ type aim func(*boundsRun, *rapid.T) []*fsmpb.Body
 // refusedFor recognises a refusal of a kind of command by words in its sentence, or by its code.
 func refusedFor(kind, words string) func(crossing) bool {
 	return func(x crossing) bool {
-		return x.out.Refusal != nil && kindOf(x.body) == kind &&
-			(x.out.Refusal.Code == words || strings.Contains(x.refusal, words))
+		return x.out.Refusal != nil && kindOf(x.body) == kind && (x.out.Refusal.Code == words || strings.Contains(x.refusal, words))
 	}
 }
 
@@ -255,10 +249,7 @@ func (m *boundsRun) crowd(t *rapid.T) (list []*fsmpb.Body) {
 func (m *boundsRun) moveSeats(t *rapid.T) []*fsmpb.Body {
 	cmd := &fsmpb.MoveSeats{Product: rapid.SampledFrom([]string{"f", "f", "t"}).Draw(t, "product")}
 	for range rapid.IntRange(1, seats.MaxMoves+1).Draw(t, "moves") {
-		from, to := rapid.SampledFrom([]string{"", "p0", "p1"}).
-			Draw(t, "from"),
-			rapid.SampledFrom([]string{"p0", "p2", "p3"}).
-				Draw(t, "to")
+		from, to := rapid.SampledFrom([]string{"", "p0", "p1"}).Draw(t, "from"), rapid.SampledFrom([]string{"p0", "p2", "p3"}).Draw(t, "to")
 		cmd.Moves = append(cmd.Moves, &fsmpb.SeatMove{From: from, To: to, Seats: 1})
 	}
 	return append(m.crowd(t), &fsmpb.Body{Kind: &fsmpb.Body_MoveSeats{MoveSeats: cmd}})
@@ -272,10 +263,7 @@ func (m *boundsRun) upset(t *rapid.T) []*fsmpb.Body {
 	}
 	p := store.Clone(m.n.pool(list[0].GetCheckout().Pool).Pool)
 	if OneIn(t, 3, "delete") {
-		return append(
-			list,
-			&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: p.Name, Force: true}}},
-		)
+		return append(list, &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: p.Name, Force: true}}})
 	}
 	before := store.Clone(p)
 	if OneIn(t, 2, "bar") {
@@ -287,14 +275,8 @@ func (m *boundsRun) upset(t *rapid.T) []*fsmpb.Body {
 }
 
 func (m *boundsRun) group(t *rapid.T) []*fsmpb.Body {
-	name, size := fmt.Sprint(
-		"g",
-		rapid.IntRange(0, 2).Draw(t, "group"),
-	), rapid.IntRange(1, len(seatUsers)).
-		Draw(t, "members")
-	return []*fsmpb.Body{
-		groupBody(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: &fsmpb.Members{Users: seatUsers[:size]}}),
-	}
+	name, size := fmt.Sprint("g", rapid.IntRange(0, 2).Draw(t, "group")), rapid.IntRange(1, len(seatUsers)).Draw(t, "members")
+	return []*fsmpb.Body{groupBody(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: &fsmpb.Members{Users: seatUsers[:size]}})}
 }
 
 func (m *boundsRun) expire(t *rapid.T) []*fsmpb.Body { return append(m.crowd(t), ExpireBody()) }
@@ -345,10 +327,7 @@ func (m *boundsRun) forget(t *rapid.T) []*fsmpb.Body {
 func (m *boundsRun) lowerLimits(t *rapid.T) []*fsmpb.Body {
 	limit := rapid.SampledFrom([]uint64{2, 20}).Draw(t, "limit")
 	settings := &fsmpb.Settings{RequestLimit: limit, UsageLimit: limit}
-	return append(
-		m.crowd(t),
-		&fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: settings}}},
-	)
+	return append(m.crowd(t), &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: settings}}})
 }
 
 func (m *boundsRun) tokens(t *rapid.T) []*fsmpb.Body {
@@ -395,10 +374,7 @@ func (m *boundsRun) endorsements(*rapid.T) []*fsmpb.Body {
 func (m *boundsRun) renewals(*rapid.T) (list []*fsmpb.Body) {
 	day := int(m.s.Now.Wall().Sub(Epoch) / (24 * time.Hour))
 	for i := range contracts.MaxWaiting + 2 {
-		list = append(
-			list,
-			Term{Revision: uint64(m.ids) + uint64(i), Start: day + 2*i, Expiry: day + 2*i + 2}.Body(m.tb),
-		)
+		list = append(list, Term{Revision: uint64(m.ids) + uint64(i), Start: day + 2*i, Expiry: day + 2*i + 2}.Body(m.tb))
 	}
 	return list
 }
@@ -441,31 +417,21 @@ var bounds = []bound{
 		lacks := func(p *seats.Pool) bool { return p.Product(ask.Product) == nil }
 		return ask.GetChoice() != nil && len(slices.DeleteFunc(x.was.PoolTable.Rows.Values(), lacks)) > seats.MaxChoices
 	}},
-	{
-		"MaxPassing",
-		(*boundsRun).crowd,
-		func(x crossing) bool { return x.now.WaiterCounts.Keys.Len() >= seats.MaxPassing },
-	},
+	{"MaxPassing", (*boundsRun).crowd, func(x crossing) bool { return x.now.WaiterCounts.Keys.Len() >= seats.MaxPassing }},
 	{"NamedAtOnce", (*boundsRun).upset, func(x crossing) bool {
-		return x.out.GetPool().GetTicketsTotal() > base.NamedAtOnce ||
-			x.did("delete_pool") && x.now.EndingPools.Len() > 0
+		return x.out.GetPool().GetTicketsTotal() > base.NamedAtOnce || x.did("delete_pool") && x.now.EndingPools.Len() > 0
 	}},
 	{"ExpireLimit", (*boundsRun).expire, func(x crossing) bool {
 		next, ok := x.now.LeaseDue.Keys.Min()
 		return x.did("expire") && ok && next.Ms <= x.now.Now.LeaseMs()
 	}},
 	{"FewLeases", (*boundsRun).crowd, func(x crossing) bool {
-		return x.did("checkout") &&
-			len(x.now.Leases(seats.LeaseFilter{Pool: x.body.GetCheckout().Pool, Limit: 10})) > seats.MaxSortedLeases
+		return x.did("checkout") && len(x.now.Leases(seats.LeaseFilter{Pool: x.body.GetCheckout().Pool, Limit: 10})) > seats.MaxSortedLeases
 	}},
 	{"sweepLimit", (*boundsRun).removeInstance, func(x crossing) bool {
 		return x.did("expire") && x.now.Orphans.Len() > 0
 	}},
-	{
-		"erasureBatch",
-		(*boundsRun).forget,
-		func(x crossing) bool { return x.did("expire") && x.now.Meta.Erasure.GetRunning() },
-	},
+	{"erasureBatch", (*boundsRun).forget, func(x crossing) bool { return x.did("expire") && x.now.Meta.Erasure.GetRunning() }},
 	{"MaxEndings", (*boundsRun).crowd, func(x crossing) bool {
 		return replaced(x.did("revoke"), x.was.EndingTable.Len(), seats.MaxEndings)
 	}},
@@ -479,23 +445,12 @@ var bounds = []bound{
 		return x.did("checkout") && uint64(x.was.UsageTable.Len()) >= x.was.Meta.Settings.UsageLimit
 	}},
 	{"MeteredMonths", (*boundsRun).nextMonth, func(x crossing) bool {
-		return slices.ContainsFunc(
-			x.was.MeterTable.Rows.Keys(),
-			func(key string) bool { _, ok := x.now.MeterTable.Get(key); return !ok },
-		)
+		return slices.ContainsFunc(x.was.MeterTable.Rows.Keys(), func(key string) bool { _, ok := x.now.MeterTable.Get(key); return !ok })
 	}},
 	{"MaxNotices", (*boundsRun).notify, func(x crossing) bool {
-		return replaced(
-			x.now.Counters.LastNotice > x.was.Counters.LastNotice,
-			x.was.NoticeTable.Len(),
-			notices.MaxNotices,
-		)
+		return replaced(x.now.Counters.LastNotice > x.was.Counters.LastNotice, x.was.NoticeTable.Len(), notices.MaxNotices)
 	}},
-	{
-		"PostedAtOnce",
-		(*boundsRun).notify,
-		func(x crossing) bool { return x.did("post_notices") && x.now.NextUnpostedNotice() != nil },
-	},
+	{"PostedAtOnce", (*boundsRun).notify, func(x crossing) bool { return x.did("post_notices") && x.now.NextUnpostedNotice() != nil }},
 	{"scanBatch", (*boundsRun).notify, func(x crossing) bool {
 		return x.did("post_notices") && x.now.PoolTable.Len() > fsm.ScanBatch
 	}},
@@ -521,9 +476,7 @@ var bounds = []bound{
 		refusedFor("put_webhook", string(refusals.WebhookLimitReached)),
 	},
 	{"MaxBackups", one(func(*boundsRun, int) *fsmpb.Body {
-		return &fsmpb.Body{
-			Kind: &fsmpb.Body_NoteAccess{NoteAccess: &fsmpb.NoteAccess{What: trail.AccessBackup, Of: "lyon"}},
-		}
+		return &fsmpb.Body{Kind: &fsmpb.Body_NoteAccess{NoteAccess: &fsmpb.NoteAccess{What: trail.AccessBackup, Of: "lyon"}}}
 	}), func(x crossing) bool {
 		return replaced(x.did("note_access"), x.was.BackupTable.Len(), trail.MaxBackups)
 	}},
@@ -549,8 +502,7 @@ var bounds = []bound{
 		return replaced(x.did("retire_signing_key"), len(x.was.Meta.RetiredKeys), base.MaxRetired)
 	}},
 	{"MaxVendorKeys", (*boundsRun).vendorKeys, func(x crossing) bool {
-		return x.out.Refusal.GetCode() == string(refusals.VendorKeyLimitReached) &&
-			len(x.was.Meta.VendorKeys) >= base.MaxVendorKeys
+		return x.out.Refusal.GetCode() == string(refusals.VendorKeyLimitReached) && len(x.was.Meta.VendorKeys) >= base.MaxVendorKeys
 	}},
 	{"MaxEndorsements", (*boundsRun).endorsements, func(x crossing) bool {
 		keys := x.was.VendorKeysOf("v9")

@@ -82,7 +82,10 @@ func (x *transition) refusals() string {
 		return "" // Staging first drops the lists that have expired.
 	}
 	was, now := x.was.Counters, x.now.Counters
-	was.LastWrite, was.ChainHead, was.ChainBase, was.LastNotice = now.LastWrite, now.ChainHead, now.ChainBase, now.LastNotice
+	was.LastWrite = now.LastWrite
+	was.ChainHead = now.ChainHead
+	was.ChainBase = now.ChainBase
+	was.LastNotice = now.LastNotice
 	was.KeepOutcomesUntilMs = now.KeepOutcomesUntilMs // This counter follows the clock, so a refusal may change it.
 	was.UsageFrom = now.UsageFrom                     // Counting a refusal can push the oldest hour out.
 	if was != now || LicensingDigest(x.was.Fork()) != LicensingDigest(x.now.Fork()) {

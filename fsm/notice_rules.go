@@ -196,8 +196,7 @@ func (t *tables) noUsageWarningDue(subject *sentNotice) noticeCheck {
 	return t.checkUsage(subject, used, size, notices.Notice{})
 }
 
-// checkPoolUsage checks a pool's use. It takes the hour's high-water mark, so that it sees a peak
-// between two scans.
+// checkPoolUsage checks a pool's use. It takes the hour's high-water mark, so that it sees a peak between two scans.
 func (t *tables) checkPoolUsage(name string) noticeCheck {
 	subject := &sentNotice{Kind: notices.PoolFilling, Name: name}
 	p, ok := t.PoolTable.Get(name)

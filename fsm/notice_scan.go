@@ -158,8 +158,7 @@ func (t *tables) collectDeletedSubject(found *fsmpb.PostNotices, sent *sentNotic
 	}
 }
 
-// limitSubjects cuts found down to maxSubjects, and returns nil if it is empty. The next round finds the
-// rest.
+// limitSubjects cuts found down to maxSubjects, and returns nil if it is empty. The next round finds the rest.
 func limitSubjects(found *fsmpb.PostNotices) *fsmpb.PostNotices {
 	left := maxSubjects
 	found.Contracts = takeUpTo(found.Contracts, &left)

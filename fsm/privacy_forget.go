@@ -31,8 +31,7 @@ const (
 	noRowsSearched = 0
 )
 
-// forgetPerson erases a name from the state at once, and starts erasing it from the audit trail
-// (rule R4).
+// forgetPerson erases a name from the state at once, and starts erasing it from the audit trail (rule R4).
 func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := checkMarks(cmd, s.MarkLimit()); err != nil {
 		return nil, refusals.BadInput(err)

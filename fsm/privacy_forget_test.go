@@ -49,19 +49,9 @@ func goldenPrivacy() []goldenEntry {
 			},
 		},
 		{"create_token", 0, auditorBody("zoe", 0)},
-		{
-			"limit_token",
-			0,
-			&fsmpb.Body{Kind: &fsmpb.Body_LimitToken{LimitToken: &fsmpb.LimitToken{Token: 4, MaxLeases: new(uint64)}}},
-		},
+		{"limit_token", 0, &fsmpb.Body{Kind: &fsmpb.Body_LimitToken{LimitToken: &fsmpb.LimitToken{Token: 4, MaxLeases: new(uint64)}}}},
 		{"revoke_token", 0, &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: 4}}}},
-		{
-			"note_access",
-			0,
-			&fsmpb.Body{
-				Kind: &fsmpb.Body_NoteAccess{NoteAccess: &fsmpb.NoteAccess{What: trail.AccessBackup, Of: "lyon"}},
-			},
-		},
+		{"note_access", 0, &fsmpb.Body{Kind: &fsmpb.Body_NoteAccess{NoteAccess: &fsmpb.NoteAccess{What: trail.AccessBackup, Of: "lyon"}}}},
 		{
 			"put_webhook", 0, &fsmpb.Body{
 				Kind: &fsmpb.Body_PutWebhook{
@@ -139,13 +129,7 @@ func TestFreeTextsOfAPool(t *testing.T) {
 			continue
 		}
 		taken := func(text string) bool {
-			p := &fsmpb.Pool{
-				Name:     "lab",
-				Contract: "acme",
-				Size:     1,
-				Shared:   true,
-				Products: []*fsmpb.PoolProduct{{Name: "a"}},
-			}
+			p := &fsmpb.Pool{Name: "lab", Contract: "acme", Size: 1, Shared: true, Products: []*fsmpb.PoolProduct{{Name: "a"}}}
 			if f.IsList() {
 				p.ProtoReflect().Mutable(f).List().Append(protoreflect.ValueOfString(text))
 			} else {

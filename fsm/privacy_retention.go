@@ -34,8 +34,7 @@ func (t *tables) RetainedFrom() int64 {
 	return t.Now.WallMs - days*base.DayMs
 }
 
-// Erased returns the log index at which the last erasure finished. It returns 0 if there was none
-// or one is running.
+// Erased returns the log index at which the last erasure finished. It returns 0 if there was none or one is running.
 func (v *View) Erased() uint64 {
 	if v.Meta.Erasure.GetRunning() {
 		return 0

@@ -305,8 +305,7 @@ func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) err
 	fromPresent, inPresent := present.ContractOrShelved(fromBackup.Key()) // a removed vendor's contracts are shelved
 	if signatureErr == nil && !s.SignerRevoked(fromBackup) {
 		if inPresent && s.supersedes(fromPresent, fromBackup) {
-			// Keep the later revision, so that a backup can't bring back grants that the vendor has
-			// reduced.
+			// Keep the later revision, so that a backup can't bring back grants that the vendor has reduced.
 			s.carryOverContract(fromBackup, fromPresent)
 		}
 		return nil

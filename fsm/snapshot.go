@@ -28,8 +28,7 @@ import (
 //	frame    one Record each, as many as the header says
 //
 // A frame consists of a uint32 length, a uint32 CRC-32C of the payload, and the protobuf payload.
-// Numbers are big-endian. The reader recomputes the state's digest from the records and compares it
-// with the header.
+// Numbers are big-endian. The reader recomputes the state's digest from the records and compares it with the header.
 const (
 	snapshotMagic = "LICETSNP"
 	// SnapshotVersion is the version that this build writes, and the newest that it reads.

@@ -32,8 +32,7 @@ func (t *tables) eachDerived(visit func(name string, data store.Derived)) {
 	})
 }
 
-// primaryTables returns the primary tables in snapshot order. Each table comes after the tables that it
-// refers to.
+// primaryTables returns the primary tables in snapshot order. Each table comes after the tables that it refers to.
 func (t *tables) primaryTables() []store.Stored {
 	return []store.Stored{
 		store.Rows(&t.VendorTable),

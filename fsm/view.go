@@ -26,8 +26,7 @@ type View struct {
 	standbyFreeOnce sync.Once
 }
 
-// DryRun returns the outcome that a command would have at wall time nowMs. It changes nothing (rule
-// K7).
+// DryRun returns the outcome that a command would have at wall time nowMs. It changes nothing (rule K7).
 func (v *View) DryRun(c *fsmpb.Command, nowMs int64) (*fsmpb.Outcome, error) {
 	body, err := DecodeBody(c.Body)
 	if err != nil {

@@ -41,15 +41,13 @@ type Account struct {
 	Name, Area string
 	// Blocked says why the account is blocked. It is NotBlocked for an active account.
 	Blocked fsmpb.BlockReason
-	// BlockedSeq orders accounts by when they were blocked (rule A3). It is 0 for an active
-	// account.
+	// BlockedSeq orders accounts by when they were blocked (rule A3). It is 0 for an active account.
 	BlockedSeq uint64
 	// CreatedMs and ChangedMs are wall clock milliseconds.
 	CreatedMs, ChangedMs int64
 	// LastLoginDayMs is the start of the day (UTC) of the last login, or 0 if none is recorded (rule A8).
 	LoginMs int64
-	// ActivatedMs is when the account last got a license after its creation, or 0 if that is not known
-	// (rule A9).
+	// ActivatedMs is when the account last got a license after its creation, or 0 if that is not known (rule A9).
 	ActivatedMs int64
 	// ExemptUntilMs is when its exemption from being blocked as dormant ends or ended, or 0 if it never had one.
 	ExemptUntilMs int64
@@ -210,8 +208,7 @@ func (t *Tables) findAccount(serial uint64, name string) (*Account, *fsmpb.Refus
 	return a, nil
 }
 
-// Accounts returns up to limit accounts of an instance in name order, starting after the given
-// name.
+// Accounts returns up to limit accounts of an instance in name order, starting after the given name.
 func (t *Tables) Accounts(serial uint64, after string, limit int) ([]*Account, *fsmpb.Refusal) {
 	if _, refusal := t.managedInstance(serial); refusal != nil {
 		return nil, refusal

@@ -18,8 +18,7 @@ import (
 // An identity provider manages users through SCIM, with one address for each area. A command's ScimArea is the area
 // whose address the provider called, and is empty for all other callers. provision.go has the rules for SCIM.
 
-// CreateAccount adds an account. It is active unless the command asks for a blocked one (rules A1,
-// A2).
+// CreateAccount adds an account. It is active unless the command asks for a blocked one (rules A1, A2).
 func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := errors.Join(CheckAccountName("name", cmd.Name), signed.CheckName("area", cmd.Area)); err != nil {
 		return nil, refusals.BadInput(err)
@@ -57,8 +56,7 @@ func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Re
 	return s.accountResult(i, created), nil
 }
 
-// BlockAccount frees an account's license but keeps the account. It works even after the contract has ended
-// (rule A4).
+// BlockAccount frees an account's license but keeps the account. It works even after the contract has ended (rule A4).
 func (s *State) BlockAccount(cmd *fsmpb.BlockAccount) (fsmpb.Result, *fsmpb.Refusal) {
 	i, a, refusal := s.findInstanceAndAccount(cmd.Serial, cmd.Name)
 	if refusal != nil {
@@ -215,8 +213,7 @@ func (s *State) managedInstanceInForce(serial uint64) (*Instance, *fsmpb.Refusal
 	return i, refusal
 }
 
-// checkArea refuses an area that is not in the instance's allocation. This keeps the number of areas
-// bounded.
+// checkArea refuses an area that is not in the instance's allocation. This keeps the number of areas bounded.
 func checkArea(i *Instance, area string) *fsmpb.Refusal {
 	if !i.Allocation.Has(area) {
 		return refusals.New(refusals.AreaNotFound, "serial", i.Serial, "area", area)

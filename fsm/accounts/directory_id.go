@@ -10,8 +10,7 @@ import (
 )
 
 // DirectoryID returns the id that directories use for the account. The id survives a rename and is
-// never reused, not even for a later account with the same name. It has no characters that need
-// escaping in a URL.
+// never reused, not even for a later account with the same name. It has no characters that need escaping in a URL.
 func (a *Account) DirectoryID() string {
 	if a.FixedDirectoryID != "" {
 		return a.FixedDirectoryID

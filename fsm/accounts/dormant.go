@@ -116,8 +116,7 @@ func (a *Account) IdleFor(days uint32, nowMs int64) bool {
 	return a.Active() && a.idleSinceMs() <= nowMs-int64(days)*base.DayMs
 }
 
-// idleSearchEntry returns the index key for an instance's active accounts that have been idle since
-// fromMs.
+// idleSearchEntry returns the index key for an instance's active accounts that have been idle since fromMs.
 func idleSearchEntry(serial uint64, fromMs int64) searchEntry {
 	return searchEntry{serial: serial, term: byIdleTime, order: uint64(max(fromMs, 0))}
 }
@@ -239,8 +238,7 @@ func (s *State) SetInstanceAndDormancy(next *Instance) {
 }
 
 // ScheduleDormancy works out when an instance next has an account to block. It runs after each
-// change to the instance's rule or accounts, so that the leader writes nothing until an account is
-// due (rule D4).
+// change to the instance's rule or accounts, so that the leader writes nothing until an account is due (rule D4).
 func (t *Tables) ScheduleDormancy(serial uint64) {
 	// The schedule is kept twice: by instance in Dormancies, and in order of time in dormancyDue.
 	if ms, ok := t.Dormancies.Delete(serial); ok {

@@ -36,8 +36,7 @@ func (a *Account) BelongsToAnother(id string) bool {
 	return plain.Lower(storedID) != plain.Lower(id)
 }
 
-// belongsToPredecessor reports whether the account belongs to a different person who had the entry's name
-// before.
+// belongsToPredecessor reports whether the account belongs to a different person who had the entry's name before.
 func (t *Tables) belongsToPredecessor(a *Account, entry *fsmpb.ListedAccount) bool {
 	return t.Follows(rules.IdsTellPeopleApart) && a.BelongsToAnother(entry.ExternalId)
 }
@@ -158,8 +157,7 @@ func (t *Tables) hasConflictingAccount(i *Instance, entry *fsmpb.ListedAccount) 
 	return t.Follows(rules.IdsTellPeopleApart) && len(t.accountsWithExternalID(i.Serial, entry.ExternalId)) > 0
 }
 
-// hasNewExternalID reports whether a list entry has a permanent id that is not yet stored in the account of
-// that name.
+// hasNewExternalID reports whether a list entry has a permanent id that is not yet stored in the account of that name.
 func (t *Tables) hasNewExternalID(i *Instance, entry *fsmpb.ListedAccount) bool {
 	if entry.ExternalId == "" {
 		return false

@@ -23,8 +23,7 @@ type Instance struct {
 	// KeyRevisionOffset plus the contract's DateChanges is the revision of the instance's license key.
 	// KeyRevisionOffset grows with each new allocation, and when the key is replaced.
 	KeyRevisionOffset int64
-	// CreatedMs and ActivatedMs are wall clock milliseconds; ActivatedMs is 0 until the first
-	// activation.
+	// CreatedMs and ActivatedMs are wall clock milliseconds; ActivatedMs is 0 until the first activation.
 	CreatedMs, ActivatedMs int64
 	// ActivatedRevision is the revision of the license key used in the last activation.
 	ActivatedRevision uint64
@@ -40,8 +39,7 @@ type Instance struct {
 	// once it has added them, and PromisedMs is the time of the last permission (rule I6).
 	promisedTotals base.Quantities
 	PromisedMs     int64
-	// DormantDays is the number of days without a login after which an account is blocked, or 0 for
-	// never (rule A9).
+	// DormantDays is the number of days without a login after which an account is blocked, or 0 for never (rule A9).
 	DormantDays uint32
 	// SweepCutoffMs is set while dormant accounts are being blocked in several steps. Accounts that were
 	// idle by this time are due.

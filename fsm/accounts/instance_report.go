@@ -128,8 +128,7 @@ func (s *State) AddReportedUser(cmd *fsmpb.AddReported) (fsmpb.Result, *fsmpb.Re
 	return s.instanceResult(next), nil
 }
 
-// ForgetReport undoes all reports of an instance, so that the cluster can manage its accounts (rule
-// I5).
+// ForgetReport undoes all reports of an instance, so that the cluster can manage its accounts (rule I5).
 func (s *State) ForgetReport(cmd *fsmpb.ForgetReport) (fsmpb.Result, *fsmpb.Refusal) {
 	i, refusal := s.reportingInstance(cmd.Serial)
 	if refusal != nil {

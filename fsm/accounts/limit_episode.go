@@ -15,8 +15,7 @@ import (
 // each area, which is a category of users. This file makes a full area cause one notification, not one for each denial.
 
 // Episode is a period in which people are denied a license in one area of an instance (rule A6). It begins
-// with the first denial. It ends when a license becomes free because an account leaves or the allocation
-// grows.
+// with the first denial. It ends when a license becomes free because an account leaves or the allocation grows.
 type Episode struct {
 	// Serial is the serial number of the instance.
 	Serial  uint64

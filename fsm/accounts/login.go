@@ -91,8 +91,7 @@ func (t *Tables) hasFreeLicenseFor(a *Account) bool {
 	return t.freeLicenses(i, a.Area) > 0
 }
 
-// HasLoginOnDay reports whether a login is already recorded for the day (UTC) of nowMs, or for a later
-// day.
+// HasLoginOnDay reports whether a login is already recorded for the day (UTC) of nowMs, or for a later day.
 func (a *Account) LoginNoted(nowMs int64) bool {
 	endOfLoginDayMs := a.LoginMs + base.DayMs
 	return nowMs < endOfLoginDayMs

@@ -179,8 +179,7 @@ func (t *Tables) FindAccounts(serial uint64, term Term, text string, skip int) i
 	}
 }
 
-// accountsWithExternalID returns an instance's accounts with the given permanent id. There is usually one
-// at most.
+// accountsWithExternalID returns an instance's accounts with the given permanent id. There is usually one at most.
 func (t *Tables) accountsWithExternalID(serial uint64, id string) []*Account {
 	if id == "" {
 		return nil

@@ -30,8 +30,7 @@ const (
 	MaxInline = 50_000
 	// MaxParts is the maximum number of parts in a staged list.
 	MaxParts = 1000
-	// MaxStagings and MaxStagedBytes limit the number and total size of staged lists, over all
-	// instances.
+	// MaxStagings and MaxStagedBytes limit the number and total size of staged lists, over all instances.
 	MaxStagings    = 16
 	MaxStagedBytes = 64 << 20
 	// stagingTTLSeconds is how long a staged list is kept after its last part arrived.
@@ -55,8 +54,7 @@ func newStagedPart(r *fsmpb.StageRecord) *StagedPart {
 	return &StagedPart{StageRecord: r, size: r.SizeVT()}
 }
 
-// stagingKey returns the key prefix of a staged list's parts. NUL is a safe separator because names
-// can't contain it.
+// stagingKey returns the key prefix of a staged list's parts. NUL is a safe separator because names can't contain it.
 func stagingKey(serial uint64, staging string) string { return InstanceKey(serial, staging+"\x00") }
 
 // serialOfStaging returns the serial number in a stagingKey.
@@ -279,8 +277,7 @@ func (t *Tables) NextStagingExpiryMs() (ms int64, ok bool) {
 	return ms, ok
 }
 
-// accountList returns the accounts of an import or sync. They are either inline in the command or
-// staged.
+// accountList returns the accounts of an import or sync. They are either inline in the command or staged.
 func (s *State) accountList(
 	serial uint64, inline []*fsmpb.ListedAccount, staged *fsmpb.StagedList,
 ) ([]*fsmpb.ListedAccount, *fsmpb.Refusal) {
@@ -303,8 +300,7 @@ func (s *State) accountList(
 	return s.stagedList(stagingKey(serial, staged.Staging), staged)
 }
 
-// stagedList assembles a staged list. It refuses the list if a part is missing or the checksum
-// differs.
+// stagedList assembles a staged list. It refuses the list if a part is missing or the checksum differs.
 func (s *State) stagedList(key string, staged *fsmpb.StagedList) ([]*fsmpb.ListedAccount, *fsmpb.Refusal) {
 	parts := s.stagedParts(key)
 	if len(parts) == 0 {

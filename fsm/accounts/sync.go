@@ -135,8 +135,7 @@ type syncRun struct {
 	vacatedAreas []string
 }
 
-// waitingEntry is an account that waits for a license. blockedSeq is
-// lower for those who have waited longer.
+// waitingEntry is an account that waits for a license. blockedSeq is lower for those who have waited longer.
 type waitingEntry struct {
 	listIndex  int
 	blockedSeq uint64

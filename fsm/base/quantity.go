@@ -18,8 +18,7 @@ type Quantity struct {
 	N    uint64
 }
 
-// Quantities is a list of counts, sorted by name and without duplicates. It is never changed in
-// place.
+// Quantities is a list of counts, sorted by name and without duplicates. It is never changed in place.
 type Quantities []Quantity
 
 // QuantitiesOf converts a map to a sorted list.
@@ -148,8 +147,7 @@ func (q Quantities) Proto() []*fsmpb.Quantity {
 	return list
 }
 
-// QuantitiesFromProto converts a list without validating or sorting it. Use it for rows that the state machine
-// wrote.
+// QuantitiesFromProto converts a list without validating or sorting it. Use it for rows that the state machine wrote.
 func QuantitiesFromProto(p []*fsmpb.Quantity) Quantities {
 	q := make(Quantities, len(p))
 	for i, x := range p {

@@ -22,14 +22,12 @@ type Settings struct {
 	RequestBytes uint64
 	// UsageHours is how long hourly usage is kept.
 	UsageHours uint64
-	// UsageLimit is the maximum number of usage rows. There is one row for each pool, product and
-	// hour with a change.
+	// UsageLimit is the maximum number of usage rows. There is one row for each pool, product and hour with a change.
 	UsageLimit uint64
 	// WarnPercent and AlarmPercent are the levels of use in an area or pool that trigger the first
 	// and the second warning.
 	WarnPercent, AlarmPercent uint64
-	// OperatorAddress receives the notifications that concern no contract, such as a lost node. It may be
-	// empty.
+	// OperatorAddress receives the notifications that concern no contract, such as a lost node. It may be empty.
 	OperatorAddress string
 	// OfflineHours is how long an instance can work without reaching the cluster (rule I7).
 	OfflineHours uint64
@@ -151,8 +149,7 @@ func nilIfDefault[T comparable](value, defaultValue T) *T {
 	return new(value)
 }
 
-// SettingsFromProto converts the settings of an outcome or snapshot, and fills in defaults for
-// omitted fields.
+// SettingsFromProto converts the settings of an outcome or snapshot, and fills in defaults for omitted fields.
 func SettingsFromProto(p *fsmpb.Settings) Settings {
 	x := DefaultSettings
 	// Proto never omits these fields, so take them from p as they are, even if they are 0.

@@ -35,8 +35,7 @@ type VendorKey struct {
 // ID returns the id that identifies the key in documents.
 func (k VendorKey) ID() string { return signed.KeyID(k.Key) }
 
-// Revoked reports whether the key was revoked. The cluster accepts no new documents from a revoked
-// key.
+// Revoked reports whether the key was revoked. The cluster accepts no new documents from a revoked key.
 func (k VendorKey) Revoked() bool { return k.RevokedWith != "" }
 
 // CanRotateKeys reports whether the key may sign key rotation records, which takes an active key without limits.
@@ -117,8 +116,7 @@ func (keys VendorKeys) Active() VendorKeys {
 	return slices.DeleteFunc(slices.Clone(keys), VendorKey.Revoked)
 }
 
-// PublicKeys returns all public keys. It includes revoked ones, so that their signatures can still be
-// recognised.
+// PublicKeys returns all public keys. It includes revoked ones, so that their signatures can still be recognised.
 func (keys VendorKeys) PublicKeys() []ed25519.PublicKey {
 	return lists.Map(keys, func(k VendorKey) ed25519.PublicKey { return k.Key })
 }

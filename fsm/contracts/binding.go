@@ -29,8 +29,7 @@ func (c *Contract) BoundTo() string {
 }
 
 // checkBinding refuses a contract that is bound to another cluster. It also refuses an unbound
-// revision of a bound contract, because programs that require proofs would lose their seats (rule
-// C6).
+// revision of a bound contract, because programs that require proofs would lose their seats (rule C6).
 func (s *State) checkBinding(old, next *Contract) *fsmpb.Refusal {
 	if next.Binding == "" {
 		if wasBoundHere := old != nil && s.ProofChain(old) != nil; wasBoundHere {

@@ -20,8 +20,7 @@ import (
 // A vendor changes or renews a contract by signing a revision with a higher number. A revision whose start date lies
 // ahead is pending, and waits in Next. A contract "expires" on its expiry date, but "ends" only after its grace period.
 type Contract struct {
-	// Doc is the parsed contract and Document is its signed text. For a trial, Doc.Expiry is the
-	// end of the trial.
+	// Doc is the parsed contract and Document is its signed text. For a trial, Doc.Expiry is the end of the trial.
 	Doc      *signed.Contract
 	Document string
 	// Vendor is the id of the contract's vendor. It is empty for the cluster's first vendor.
@@ -39,8 +38,7 @@ type Contract struct {
 	// UserGrant records the contract's Group, and the totals and dates that were last applied to the group's instances.
 	// It is nil if the contract has never had named users, and before rules.InstancesFollowContracts.
 	UserGrant *fsmpb.UserGrant
-	// DateChanges counts the changes to expiry or grace. Each change gives the license keys a new
-	// revision (rule I4).
+	// DateChanges counts the changes to expiry or grace. Each change gives the license keys a new revision (rule I4).
 	DateChanges uint64
 	// Signer is the id of the vendor key that signed Document.
 	Signer string
@@ -51,16 +49,14 @@ type Contract struct {
 	Binding string
 	// BoundKey is the cluster key that Binding names.
 	BoundKey ed25519.PublicKey
-	// TrialStartMs is when the trial began. It is 0 if the contract is not a trial, or is a pending
-	// revision.
+	// TrialStartMs is when the trial began. It is 0 if the contract is not a trial, or is a pending revision.
 	TrialStartMs int64
 	// ExtrasAppliedMs is the wall time up to which the starts and ends of extra seats have been applied (rule D4).
 	ExtrasAppliedMs int64
 	// extraSeats caches the extra seats in force at ExtrasAppliedMs by product, so that a checkout need not scan
 	// Doc.Extra.
 	extraSeats map[string]uint64
-	// Next is the revision that waits for its start date, or nil (rule C3). Its own Next waits
-	// behind it.
+	// Next is the revision that waits for its start date, or nil (rule C3). Its own Next waits behind it.
 	Next *Contract
 	// HighestReplaced is set if a pending renewal has replaced a revision with a higher number. It identifies that
 	// revision, so that it can't be loaded again.
@@ -70,8 +66,7 @@ type Contract struct {
 	// ReducedAfterLease maps each product whose quantity a revision has reduced to the id of the last lease that was
 	// granted before the reduction (rule C4).
 	ReducedAfter base.Quantities
-	// Former is the last revision with an earlier start, or nil. A clock setback may bring it back
-	// (rule D5).
+	// Former is the last revision with an earlier start, or nil. A clock setback may bring it back (rule D5).
 	Former *fsmpb.ContractRecord
 	// customerID is the id of the hosted customer. It is empty if the id equals Doc.Customer.
 	customerID string
@@ -100,8 +95,7 @@ func (c *Contract) Key() string {
 	return c.Doc.ID
 }
 
-// VendorOf returns the id of the vendor in a contract's key. It is empty for the cluster's first
-// vendor.
+// VendorOf returns the id of the vendor in a contract's key. It is empty for the cluster's first vendor.
 func VendorOf(contract string) string {
 	vendor, _, found := strings.Cut(contract, ":")
 	if !found {
@@ -146,8 +140,7 @@ func (c *Contract) continuesAfter(end time.Time) bool {
 	return c.Next != nil && c.Next.StartMs() <= end.UnixMilli()
 }
 
-// HasEnded reports whether expiry and grace have passed, even if no Expire command has applied that
-// yet (rule C5).
+// HasEnded reports whether expiry and grace have passed, even if no Expire command has applied that yet (rule C5).
 func (c *Contract) HasEnded(now base.Clock) bool { return c.Ended || now.WallMs >= c.EndsMs() }
 
 // ProjectedEnd follows a contract through the pending revisions that leave no gap. It returns whether the

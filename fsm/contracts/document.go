@@ -137,8 +137,7 @@ func RefuseDocument(code refusals.Code, err error) *fsmpb.Refusal {
 	return r
 }
 
-// documentErrorReason returns a stable code for a verification error. The code must be the same in every
-// build.
+// documentErrorReason returns a stable code for a verification error. The code must be the same in every build.
 func documentErrorReason(err error) string {
 	switch {
 	case errors.Is(err, signed.ErrUnknownKey):

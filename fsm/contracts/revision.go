@@ -21,8 +21,7 @@ import (
 type signedRevision struct {
 	Number uint64
 	signer string
-	// contentHash shows whether a document with the same number is a repeat. Earlier rules
-	// leave it 0.
+	// contentHash shows whether a document with the same number is a repeat. Earlier rules leave it 0.
 	contentHash uint64
 }
 
@@ -98,8 +97,7 @@ func (s *State) RepeatsRevision(prior, incoming *Contract) bool {
 	return incoming.Binding == "" || incoming.Binding == prior.Binding
 }
 
-// lastRevision returns the revision that starts last, which may still be pending. It returns nil for a nil
-// contract.
+// lastRevision returns the revision that starts last, which may still be pending. It returns nil for a nil contract.
 func (c *Contract) lastRevision() *Contract {
 	for c != nil && c.Next != nil {
 		c = c.Next

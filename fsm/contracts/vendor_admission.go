@@ -80,8 +80,7 @@ func (t *Tables) newVendorRefusal(vendor *VendorRow) *fsmpb.Refusal {
 	return nil
 }
 
-// VendorNameRefusal refuses a name that a vendor already has, ignoring case. It skips except, which may be
-// nil.
+// VendorNameRefusal refuses a name that a vendor already has, ignoring case. It skips except, which may be nil.
 func (t *Tables) VendorNameRefusal(name string, except *VendorRow) *fsmpb.Refusal {
 	for _, x := range t.AllVendors() {
 		if strings.EqualFold(x.Name, name) && (except == nil || x.ID != except.ID) {

@@ -47,12 +47,10 @@ type Delivery struct {
 	// Exactly one of Address and Webhook names the receiver.
 	Address, Webhook string
 	State            fsmpb.DeliveryState
-	// Attempts counts the failed attempts since SinceMs, when the delivery was created or last
-	// resent.
+	// Attempts counts the failed attempts since SinceMs, when the delivery was created or last resent.
 	Attempts uint64
 	SinceMs  int64
-	// NextAttemptMs is the earliest time for the next attempt. DoneMs is when the delivery succeeded or
-	// was given up.
+	// NextAttemptMs is the earliest time for the next attempt. DoneMs is when the delivery succeeded or was given up.
 	NextMs, DoneMs int64
 	// Reason says why the last attempt failed.
 	Reason string
@@ -247,8 +245,7 @@ func (s *State) addDelivery(n *Notice, address, webhook string) {
 	})
 }
 
-// NoteDelivery records the result of an attempt. It ignores the result if the delivery is no longer
-// waiting.
+// NoteDelivery records the result of an attempt. It ignores the result if the delivery is no longer waiting.
 func (s *State) NoteDelivery(o *fsmpb.Outcome, cmd *fsmpb.NoteDelivery) {
 	if err := plain.CheckNote("reason", cmd.Reason); err != nil {
 		o.Refusal = refusals.BadInput(err)
@@ -338,8 +335,7 @@ func (s *State) LoadDelivery(r *fsmpb.DeliveryRecord) error {
 // DeliveryCounts returns the numbers of waiting and dead deliveries, in constant time.
 func (t *Tables) DeliveryCounts() (waiting, dead int) { return t.Outbox.Keys.Len(), t.DeadDeliveries }
 
-// DeliveryPage selects the deliveries after the id After. Notice and State filter them further
-// unless they are 0.
+// DeliveryPage selects the deliveries after the id After. Notice and State filter them further unless they are 0.
 type DeliveryPage struct {
 	After, Notice uint64
 	State         fsmpb.DeliveryState

@@ -99,8 +99,7 @@ type Attempt struct {
 	PauseMs int64
 	// Gone is the webhook's URL if the webhook answered that it wants no more notifications.
 	Gone string
-	// Reason tells people what went wrong and what to do about it. It may contain text from the
-	// receiver.
+	// Reason tells people what went wrong and what to do about it. It may contain text from the receiver.
 	Reason string
 }
 

@@ -35,8 +35,7 @@ const (
 	// PoolShrinks warns some days before one of a pool's contracts ends. The pool's seats of Product then
 	// drop from Size to Allocation (rule U1).
 	PoolShrinks NoticeKind = "pool_shrinks"
-	// GraceBegun means that a contract has expired. ContractOver means that its grace has ended too
-	// (rule C5).
+	// GraceBegun means that a contract has expired. ContractOver means that its grace has ended too (rule C5).
 	GraceBegun   NoticeKind = "contract_in_grace"
 	ContractOver NoticeKind = "contract_ended"
 	// RequestDone means that the vendor has answered or rejected a license request (rule A7).
@@ -101,8 +100,7 @@ var occasions = map[NoticeKind]string{
 // Occasion says when a notification of this kind is sent. It is empty for an unknown kind.
 func (k NoticeKind) Occasion() string { return occasions[k] }
 
-// Notice is a notification (rule A6). Its Kind determines which fields are set. It is
-// immutable.
+// Notice is a notification (rule A6). Its Kind determines which fields are set. It is immutable.
 type Notice struct {
 	ID     uint64
 	WallMs int64
@@ -137,8 +135,7 @@ type Notice struct {
 	// Token and TokenName identify the API token that expires.
 	Token     uint64
 	TokenName string
-	// Webhook, if set, is the only receiver. Otherwise the notification goes to Address and to all subscribed
-	// webhooks.
+	// Webhook, if set, is the only receiver. Otherwise the notification goes to Address and to all subscribed webhooks.
 	Webhook string
 	// Customer is the hosted customer towards whose quota the notification counts, or "" (rule M6).
 	Customer string
@@ -243,8 +240,7 @@ func RequestStateName(state fsmpb.RequestState) string {
 }
 
 // AddNotice gives a notification its id and time, stores it and returns it. If the customer's quota is used
-// up, it drops that customer's oldest notification (rule M6). Otherwise it drops the oldest of all beyond
-// MaxNotices.
+// up, it drops that customer's oldest notification (rule M6). Otherwise it drops the oldest of all beyond MaxNotices.
 func (s *State) AddNotice(n *Notice) *Notice {
 	s.Counters.LastNotice++
 	n.ID = s.Counters.LastNotice

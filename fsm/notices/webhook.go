@@ -155,8 +155,7 @@ func (s *State) DeleteWebhook(cmd *fsmpb.DeleteWebhook) (fsmpb.Result, *fsmpb.Re
 }
 
 // updateWebhookAfterAttempt disables a webhook that wants no more notifications, unless its URL has changed
-// since the attempt. A successful delivery enables it again; test notifications still reach a disabled
-// webhook.
+// since the attempt. A successful delivery enables it again; test notifications still reach a disabled webhook.
 func (s *State) updateWebhookAfterAttempt(name string, cmd *fsmpb.NoteDelivery) {
 	old, ok := s.WebhookTable.Get(name)
 	if !ok {
@@ -195,8 +194,7 @@ const WithheldPath = "/withheld-from-backup"
 // Withheld reports whether the webhook was restored from a backup without its full URL.
 func (w *Webhook) Withheld() bool { return strings.HasSuffix(w.URL, WithheldPath) }
 
-// webhookResult builds the outcome. It cuts the URL down to its host, to keep the secret part out
-// of the audit trail.
+// webhookResult builds the outcome. It cuts the URL down to its host, to keep the secret part out of the audit trail.
 func (s *State) webhookResult(w *Webhook) *fsmpb.Outcome_Webhook {
 	shown := w.Proto()
 	if s.Meta.Rules >= rules.Revision3 {

@@ -43,13 +43,11 @@ type Principal struct {
 	Scope Scope
 	// Users holds other spellings of Scope.User, in lower case (rule N1).
 	Users []string
-	// Person is the user name that an issuer vouches for. It gives access only to that user's own
-	// seats.
+	// Person is the user name that an issuer vouches for. It gives access only to that user's own seats.
 	Person string
 	// Groups are those that an issuer vouches for (rule W2). Only the node that received the request has them.
 	Groups []string
-	// ExpiryMs is when the API token expires. It is 0 for a token without expiry and for other
-	// authentication methods.
+	// ExpiryMs is when the API token expires. It is 0 for a token without expiry and for other authentication methods.
 	ExpiryMs int64
 }
 

@@ -98,13 +98,11 @@ const (
 	MayReadSeats Right = "read-seats"
 	// MayHaveSeats checks out, renews, checks in and queues for seats (scoped).
 	MayHaveSeats Right = "have-seats"
-	// MayEndSeats revokes leases (scoped). A client token must name one user, and can revoke only
-	// that user's leases.
+	// MayEndSeats revokes leases (scoped). A client token must name one user, and can revoke only that user's leases.
 	MayEndSeats Right = "end-seats"
 	// MayListSeats lists leases (scoped).
 	MayListSeats Right = "list-seats"
-	// MayReport reads reports (scoped). MaySeeNames shows real names in them instead of pseudonyms
-	// (rule R5).
+	// MayReport reads reports (scoped). MaySeeNames shows real names in them instead of pseudonyms (rule R5).
 	MayReport   Right = "report"
 	MaySeeNames Right = "see-names"
 	// MayReadVendorKeys lists the vendors and their keys (scoped).

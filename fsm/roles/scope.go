@@ -17,8 +17,7 @@ const MaxTokenPools = 64
 // MaxRequestGroups is the maximum number of groups in a request or in a token.
 const MaxGroupsAsked = 64
 
-// Scope limits what a role can access. Each role uses only some of the fields, and the others must
-// be empty.
+// Scope limits what a role can access. Each role uses only some of the fields, and the others must be empty.
 type Scope struct {
 	// Site and Customer limit the instances and pools that a site-operator or report reader can
 	// access. Empty means any. Clients and instances can have a customer, too.

@@ -130,8 +130,7 @@ func NamesIn(x Index[OwnedName], owner string) (list []string) {
 	return list
 }
 
-// NameKey joins two names with a NUL, which names can't contain. A string key compares twice as
-// fast as a struct.
+// NameKey joins two names with a NUL, which names can't contain. A string key compares twice as fast as a struct.
 func NameKey(owner, name string) string { return owner + "\x00" + name }
 
 // Hash64 hashes a string for use in index keys, because numbers compare faster and need no extra

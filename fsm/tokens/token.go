@@ -34,20 +34,17 @@ type Token struct {
 	Name  string
 	Role  roles.Role
 	Scope roles.Scope
-	// Hash is the SHA-256 of the secret. The secret has 256 random bits, so it needs no slow
-	// password hash.
+	// Hash is the SHA-256 of the secret. The secret has 256 random bits, so it needs no slow password hash.
 	Hash [sha256.Size]byte
 	// CreatedMs, ExpiryMs and LastUsedMs are wall clock milliseconds. ExpiryMs is 0 if the token never
 	// expires, and LastUsedMs is 0 until a use is recorded.
 	CreatedMs, ExpiryMs, UsedMs int64
-	// MaxLeases and MaxTickets limit how many leases and tickets a client token may hold at once. 0
-	// means no limit.
+	// MaxLeases and MaxTickets limit how many leases and tickets a client token may hold at once. 0 means no limit.
 	MaxLeases, MaxTickets uint64
 	// MaxPriority is the highest priority that the token may request in a queue, even if the pool allows less. A
 	// request with priority n queues as if it had arrived n seconds earlier (rule Q8).
 	MaxPriority uint32
-	// Maker is the actor who created the token (rule R1). It is empty for tokens created before
-	// rules.Revision3.
+	// Maker is the actor who created the token (rule R1). It is empty for tokens created before rules.Revision3.
 	Maker string
 	// RevokedMs is when the token was revoked, or 0.
 	RevokedMs int64
@@ -88,8 +85,7 @@ func (t *Token) Proto() *fsmpb.TokenRecord {
 	}
 }
 
-// TokenFromProto converts the token record of a snapshot or outcome. In an outcome, the hash is
-// absent.
+// TokenFromProto converts the token record of a snapshot or outcome. In an outcome, the hash is absent.
 func TokenFromProto(p *fsmpb.TokenRecord) *Token {
 	x := &Token{
 		ID:          p.GetId(),
@@ -156,8 +152,7 @@ func (t *Tables) PermanentOperatorTokenCount() uint64 {
 	return uint64(t.operators.Len()) //nolint:gosec // G115: a length is not negative
 }
 
-// Token returns the token with the given id, or nil if it does not exist or was revoked. It does
-// not scan the tokens.
+// Token returns the token with the given id, or nil if it does not exist or was revoked. It does not scan the tokens.
 func (t *Tables) Token(id uint64) *Token {
 	x, _ := t.TokenTable.Get(id)
 	return x

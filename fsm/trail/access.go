@@ -59,8 +59,7 @@ func (s *State) rememberBackup(node string) {
 	s.BackupTable.Set(&s.Checksum, auditRow, &TakenBackup{BackupRecord: record})
 }
 
-// BackupsBefore returns the backups that were taken before an audit row, oldest first. The caller
-// must not change them.
+// BackupsBefore returns the backups that were taken before an audit row, oldest first. The caller must not change them.
 func (t *Tables) BackupsBefore(row uint64) (list []*fsmpb.BackupRecord) {
 	for _, x := range t.BackupTable.Rows.Values() {
 		if x.Row < row {

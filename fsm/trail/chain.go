@@ -59,8 +59,7 @@ func (w *Write) encodeForChain(e *store.Encoder) []byte {
 	return e.Marshal(w.fillRecord(&e.WriteRecord))
 }
 
-// LoadWrite loads an audit row from a snapshot and verifies its chain value. Rows must arrive in
-// order.
+// LoadWrite loads an audit row from a snapshot and verifies its chain value. Rows must arrive in order.
 func (s *State) LoadWrite(p *fsmpb.WriteRecord) error {
 	w, err := WriteFromProto(p)
 	if err != nil {

@@ -21,8 +21,7 @@ import (
 // The state must not keep the forgotten texts, so it keeps a hash of each, called a Mark. A Location says in which
 // audit row a text occurs, and to which customer it belongs. An actor is the sender of a command.
 
-// Eraser removes the names of some people from audit rows and messages. It is safe for concurrent
-// use.
+// Eraser removes the names of some people from audit rows and messages. It is safe for concurrent use.
 type Eraser struct {
 	// names holds the marks of people's names, and words those of their hosts, tokens and actors.
 	names, words markSet
@@ -87,8 +86,7 @@ func (t *Tables) Eraser(after uint64) *Eraser {
 // EraserOf returns an Eraser that matches one person's spellings in all rows.
 func EraserOf(spellings, words []string) *Eraser { return EraserWithin(nil, spellings, words) }
 
-// EraserWithin is like EraserOf, but matches only in what belongs to one customer. If b is nil, it matches
-// everywhere.
+// EraserWithin is like EraserOf, but matches only in what belongs to one customer. If b is nil, it matches everywhere.
 func EraserWithin(b *fsmpb.Belongings, spellings, words []string) *Eraser {
 	record := &fsmpb.ForgottenRecord{
 		Row:    math.MaxUint64, // as if the person were forgotten after all rows
@@ -99,8 +97,7 @@ func EraserWithin(b *fsmpb.Belongings, spellings, words []string) *Eraser {
 	return NewEraser(&Forgotten{ForgottenRecord: record})
 }
 
-// Last returns the latest audit row that forgot somebody, or 0. The Eraser changes only earlier
-// rows.
+// Last returns the latest audit row that forgot somebody, or 0. The Eraser changes only earlier rows.
 func (e *Eraser) Last() uint64 { return e.LastForgettingRow }
 
 // findForgettingRow returns the audit row that forgot a mark at a location, or 0. Only rows after the location's own
@@ -204,8 +201,7 @@ func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string 
 	}
 	switch {
 	case kind == personField && e.RowThatForgot(text, at) != 0:
-		// Use a distinct address for each person, so that reports still count people and
-		// address lists stay valid.
+		// Use a distinct address for each person, so that reports still count people and address lists stay valid.
 		return fmt.Sprintf("%s-%d@%[1]s.invalid", base.ErasedName, e.RowThatForgot(text, at))
 	case kind == groupNameField && e.IsForgottenWord(text, at),
 		kind == labelField && e.isForgottenText(text, at),
@@ -257,8 +253,7 @@ func wordStartsAt(text string, i int) bool {
 	return i == 0 || before == '@' || strings.ContainsRune(wordSeparators, before)
 }
 
-// wordEndsAt reports whether a name can end before byte i. A full stop ends a name in "ask ann.", but not in
-// "ann.lee".
+// wordEndsAt reports whether a name can end before byte i. A full stop ends a name in "ask ann.", but not in "ann.lee".
 func wordEndsAt(text string, i int) bool {
 	after, size := utf8.DecodeRuneInString(strings.TrimLeft(text[i:], "."))
 	atEnd := size == 0

@@ -6,7 +6,7 @@ import "crypto/sha256"
 // heartbeats and repeated refusals out of its audit files. Each node does so independently, so a Fold is not part of
 // the replicated state or of the row's hash.
 type Fold struct {
-	// Rows is how many rows directly before this one were left out. If there are any, Before is the
+	// Rows is how many rows directly before this one were left out. If there are any, PreviousChain is the
 	// chain value after the last of them.
 	Rows   uint64
 	Before [sha256.Size]byte

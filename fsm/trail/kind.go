@@ -17,8 +17,7 @@ import (
 // this one row. fsmpb.Body reserves the number, so no command can use it.
 const KindRestore = 10_000
 
-// KindName returns the name of the command's kind, such as create_instance, or "" if this build
-// does not know it.
+// KindName returns the name of the command's kind, such as create_instance, or "" if this build does not know it.
 func (w *Write) KindName() string { return KindName(w.Kind) }
 
 // KindName returns the name of a command kind, or "" if this build does not know the number.

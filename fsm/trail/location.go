@@ -33,8 +33,7 @@ type Location struct {
 	requiredActor string
 	// matchesAnyCustomer makes the location belong to every customer who passes the check of requiredActor.
 	matchesAnyCustomer bool
-	// items holds a location for each part of a batch: the commands and outcomes of a Bulk, or the pools of a
-	// PutPools.
+	// items holds a location for each part of a batch: the commands and outcomes of a Bulk, or the pools of a PutPools.
 	items map[proto.Message]Location
 }
 
@@ -170,8 +169,7 @@ func itemLocations(row uint64, bodies []*fsmpb.Body, outcomes []*fsmpb.Outcome) 
 	return items
 }
 
-// partLocation returns the location of a nested message. One row can concern the seats and accounts of many
-// customers.
+// partLocation returns the location of a nested message. One row can concern the seats and accounts of many customers.
 func (loc *Location) partLocation(part proto.Message) *Location {
 	switch x := part.(type) {
 	case *fsmpb.SeatChange:

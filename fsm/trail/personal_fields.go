@@ -92,8 +92,7 @@ var personalFields = map[string]personalKind{
 	"LeaseRecord.groups": groupNameField,
 }
 
-// companionFields lists the fields that could still identify a person after the name in the same message is
-// erased.
+// companionFields lists the fields that could still identify a person after the name in the same message is erased.
 var companionFields = []protoreflect.Name{
 	"client", "machine", "external_id", "id", "ip", "spelled_client", "job", "fingerprint", "move_from",
 }

@@ -30,8 +30,7 @@ func CheckCaller(c *fsmpb.Command) error {
 	return CheckRequestID(c.RequestId)
 }
 
-// CheckRequestID validates a request id. It must have 1 to MaxRequestID characters from A-Z a-z 0-9
-// . _ : -.
+// CheckRequestID validates a request id. It must have 1 to MaxRequestID characters from A-Z a-z 0-9 . _ : -.
 func CheckRequestID(id string) error {
 	if id == "" || len(id) > MaxRequestID {
 		return fmt.Errorf("request id: its length of %d is not between 1 and %d", len(id), MaxRequestID)
@@ -74,8 +73,7 @@ func (s *State) RecordedOutcome(c *fsmpb.Command, key string) (o *fsmpb.Outcome,
 	return o, false
 }
 
-// WriteForRequest returns the audit row that answers an actor's request id, or nil if there is none (rule
-// E1).
+// WriteForRequest returns the audit row that answers an actor's request id, or nil if there is none (rule E1).
 func (t *Tables) WriteForRequest(actor, requestID string) *Write {
 	seq, ok := t.RequestIndex.Get(RequestKey(actor, requestID))
 	if !ok {

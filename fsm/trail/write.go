@@ -67,8 +67,7 @@ func (w *Write) Body() []byte { return w.BodyAndOutcome[:w.bodyLen:w.bodyLen] }
 // Outcome returns the encoded outcome. The caller must not change it.
 func (w *Write) Outcome() []byte { return w.BodyAndOutcome[w.bodyLen:] }
 
-// DecodeOutcome returns the decoded outcome. It lacks the refusal's hint, which only the original caller
-// received.
+// DecodeOutcome returns the decoded outcome. It lacks the refusal's hint, which only the original caller received.
 func (w *Write) DecodeOutcome() (*fsmpb.Outcome, error) {
 	o := new(fsmpb.Outcome)
 	if err := o.UnmarshalVT(w.Outcome()); err != nil {
