@@ -374,7 +374,10 @@ func (m *boundsRun) endorsements(*rapid.T) []*fsmpb.Body {
 func (m *boundsRun) renewals(*rapid.T) (list []*fsmpb.Body) {
 	day := int(m.s.Now.Wall().Sub(Epoch) / (24 * time.Hour))
 	for i := range contracts.MaxWaiting + 2 {
-		list = append(list, Term{Revision: uint64(m.ids) + uint64(i), Start: day + 2*i, Expiry: day + 2*i + 2}.Body(m.tb))
+		list = append(list, Term{
+			Revision: uint64(m.ids) + uint64(i), Start: day + 2*i,
+			Expiry: day + 2*i + 2,
+		}.Body(m.tb))
 	}
 	return list
 }
@@ -426,7 +429,10 @@ var bounds = []bound{
 		return x.did("expire") && ok && next.Ms <= x.now.Now.LeaseMs()
 	}},
 	{"FewLeases", (*boundsRun).crowd, func(x crossing) bool {
-		return x.did("checkout") && len(x.now.Leases(seats.LeaseFilter{Pool: x.body.GetCheckout().Pool, Limit: 10})) > seats.MaxSortedLeases
+		return x.did("checkout") && len(x.now.Leases(seats.LeaseFilter{
+			Pool:  x.body.GetCheckout().Pool,
+			Limit: 10,
+		})) > seats.MaxSortedLeases
 	}},
 	{"sweepLimit", (*boundsRun).removeInstance, func(x crossing) bool {
 		return x.did("expire") && x.now.Orphans.Len() > 0
