@@ -23,42 +23,43 @@ import (
 // This file is the entry point for reports. Source.Answer starts a reportRun for a Question, and one of the run's
 // answer methods fills in the Answer, which the run embeds.
 
-// Source says where a report's data comes from, and what the user who asked for it may see. Only Path and Yield are
-// required.
+// Source says where a report's data comes from, and what the user who asked for it may see. Only Path and OnProgress
+// are required.
 type Source struct {
 	// Path is the directory of the audit trail, or a file of exported audit entries.
 	Path string
-	// On a running node, Last is the number of the newest audit entry, and Now is the node's time. Both are zero for a
-	// report from files alone. Such a report ends where the files end. It prefers the audit entries to the statistics
+	// On a running node, LastSeq is the number of the newest audit entry, and Now is the node's time. Both are zero for
+	// a report from files alone. Such a report ends where the files end. It prefers the audit entries to the statistics
 	// that were derived from them, because only the entries can be verified.
 	Last uint64
 	Now  time.Time
-	// Setbacks are the times at which the cluster's clock was set back. If Last is 0, they are read from the files.
+	// ClockSetbacks are read from the files if LastSeq is 0.
 	Setbacks base.ClockSetbacks
 	// Stats holds the node's hourly statistics and caches, which make reports fast.
 	Stats *HourlyStats
 	// State is the node's state. It has each lease's last renewal, which the audit trail may have compacted. If it is
 	// one hosted customer's view, the report reads only that customer's pools.
 	State *fsm.View
-	// Covers reports whether the user may see a pool, as it was defined at a time. If the audit trail lacks the
+	// MaySeePool reports whether the user may see a pool, as it was defined at a time. If the audit trail lacks the
 	// definition, the pool has only a name.
 	Covers func(pool *fsmpb.Pool, at time.Time) bool
-	// Unpooled returns how many of a contract's seats of a product are in no pool. Only a node knows.
+	// UnallocatedSeats returns how many of a contract's seats of a product are in no pool. Only a node knows.
 	Unpooled func(contract, product string) uint64
 	// Prices are the prices that the user may see.
 	Prices base.Quantities
-	// Name returns the name or the pseudonym to show for an event at a given time. what is "person" or "machine".
+	// DisplayName returns the name or the pseudonym to show for an event at a given time. what is "person" or
+	// "machine".
 	Name func(what, name string, at time.Time) string
-	// Yield is called between small steps, with the progress so far. If it returns an error, the report stops.
+	// OnProgress is called between small steps, with the progress so far. If it returns an error, the report stops.
 	Yield func(percent int) error
 
-	// ownPools lists the pools of the hosted customer who asked. It is nil for any other user.
-	ownPools core.CustomerPools
+	// customerPools lists the pools of the hosted customer who asked. It is nil for any other user.
+	customerPools core.CustomerPools
 }
 
-// Answer runs a report. It returns a *core.Fault, or the error of Yield.
+// Answer runs a report. It returns a *core.Fault, or the error of OnProgress.
 func (s Source) Answer(question Question) (*Answer, error) {
-	s.ownPools = core.CustomerPoolsOf(s.State)
+	s.customerPools = core.CustomerPoolsOf(s.State)
 	s.Name = withRealNameFallback(s.Name)
 	question = s.withQuestionDefaults(question)
 	run := &reportRun{
@@ -83,12 +84,12 @@ func (s Source) Answer(question Question) (*Answer, error) {
 	if _, isFault := errors.AsType[*core.Fault](err); err != nil && !isFault {
 		err = core.Faultf(core.Unreadable, "licet could not read the audit trail: %v", err)
 	}
-	// If Yield has stopped the report, its error (stopErr) takes precedence.
+	// If OnProgress has stopped the report, its error (stopErr) takes precedence.
 	return &run.Answer, cmp.Or(run.stopErr, run.hideOtherCustomers(err))
 }
 
-// withRealNameFallback wraps Source.Name, so that reports can always call it. The result leaves a name as it is if
-// pseudonymise is nil, or if the name is the placeholder for no user.
+// withRealNameFallback wraps Source.DisplayName, so that reports can always call it. The result leaves a name as it is
+// if pseudonymise is nil, or if the name is the placeholder for no user.
 func withRealNameFallback(pseudonymise func(string, string, time.Time) string) func(string, string, time.Time) string {
 	return func(what, name string, at time.Time) string {
 		if pseudonymise == nil || name == seats.UnnamedUser {
@@ -162,8 +163,8 @@ func (r *reportRun) answerUsageForecast() error {
 func (r *reportRun) collectUsageFrom(from time.Time) (*stats.Usage, error) {
 	usage := &stats.Usage{Step: r.question.Step(), SinglePoint: r.question.By == "all", Until: r.endTime(r.source.Now)}
 	// Check the size after every step, so that a report with too many rows stops early.
-	yield := r.source.Yield
-	r.source.Yield = func(percent int) error { return cmp.Or(usage.CheckSize(), yield(percent)) }
+	onProgress := r.source.Yield
+	r.source.Yield = func(percent int) error { return cmp.Or(usage.CheckSize(), onProgress(percent)) }
 	if split := cmp.Or(stats.Split(r.question.Per), stats.ByPool); split != stats.Total {
 		return usage, r.visitHours(from, split.Level(), usage.Add)
 	}
@@ -199,12 +200,12 @@ func (r *reportRun) answerDenials() error {
 // answerHolders makes the report "holders", which lists the leases at the end of the period and says which seem idle.
 func (r *reportRun) answerHolders() error {
 	// Read only the last stretch of the audit trail. A seat that was checked out earlier has been held for longer than
-	// question.Idle, and so counts as idle whatever else happened.
+	// question.IdleAfter, and so counts as idle whatever else happened.
 	start := r.endTime(r.source.Now).Add(-r.question.Idle)
 	if err := r.seek(start); err != nil {
 		return err
 	}
-	holders := &HolderList{Span: r.question.Span, Idle: r.question.Idle}
+	holders := &HolderList{Span: r.question.Span, IdleAfter: r.question.Idle}
 	read := r.readEvents
 	isAboutPresent := !r.isPastEnd(r.source.Now)
 	if r.source.askedByHostedCustomer() && isAboutPresent {
@@ -240,7 +241,7 @@ func (r *reportRun) answerWhatIf() error {
 		return err
 	}
 	// A change of 0 is always simulated too, because it shows how accurate the simulation is.
-	for _, change := range withZero(demand.WithWholeSeats(r.question.SeatChanges)) {
+	for _, change := range sortedWithZero(demand.WithWholeSeats(r.question.SeatChanges)) {
 		scenario, err := demand.WhatIf(change, r.Until)
 		switch {
 		case errors.Is(err, replay.ErrNoPool):
@@ -297,7 +298,7 @@ func addHourToSum(sum, hour *stats.Hour) {
 		sum.From = hour.From
 	}
 	sum.To = calc.Later(sum.To, hour.To)
-	if !hour.Gone { // the pool or product still existed at the end of the hour
+	if !hour.Deleted {
 		sum.Size += hour.Size
 	}
 	// StaleMs is the time without data from a monitored server. The sum lacks data only while all of its parts do.

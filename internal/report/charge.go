@@ -30,14 +30,14 @@ type Charge struct {
 }
 
 // bill adds up seat time, in milliseconds, for each payer and product. A payer is a site, a group, a user or a cost
-// centre, as question.By selects. For privacy, people appear under a pseudonym in older data, and to readers who may
-// not see names (rule R5).
+// centre, as question.GroupBy selects. For privacy, people appear under a pseudonym in older data, and to readers who
+// may not see names (rule R5).
 type bill struct {
 	*reportRun
 	seatMs map[chargeKey]float64
-	// spellings maps each cost centre in lower case to the spelling that the report shows: the first in alphabetical
-	// order.
-	spellings map[string]string
+	// costCentreSpellings maps each cost centre in lower case to the spelling that the report shows: the first in
+	// alphabetical order.
+	costCentreSpellings map[string]string
 	// hasNames and hasPseudonyms say whether the bill has people by name, and by pseudonym.
 	hasNames, hasPseudonyms bool
 }
@@ -45,15 +45,14 @@ type bill struct {
 type chargeKey struct {
 	payer, product string
 	// billedAs is the pool and product whose price applies.
-	billedAs poolProduct
-	// hidden is true if the payer is a person who must appear under a pseudonym.
-	hidden bool
+	billedAs       poolProduct
+	needsPseudonym bool
 }
 
 // answerSeatHours makes the report "seat-hours", which splits usage and cost between sites, groups, users or cost
 // centres.
 func (r *reportRun) answerSeatHours() error {
-	b := &bill{reportRun: r, seatMs: map[chargeKey]float64{}, spellings: map[string]string{}}
+	b := &bill{reportRun: r, seatMs: map[chargeKey]float64{}, costCentreSpellings: map[string]string{}}
 	var err error
 	if r.question.By == "" || r.question.By == "site" {
 		err = b.addFromStatistics()
@@ -118,8 +117,8 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 	})
 }
 
-// hidesNamesAt reports whether people appear under pseudonyms for their usage at a time. source.Name returns either the
-// name that it is given or a pseudonym, and decides alike for everybody. So any name will do as a test.
+// hidesNamesAt reports whether people appear under pseudonyms for their usage at a time. source.DisplayName returns
+// either the name that it is given or a pseudonym, and decides alike for everybody. So any name will do as a test.
 func (b *bill) hidesNamesAt(at time.Time) bool {
 	const anyName = ""
 	return b.source.Name("person", anyName, at) != anyName
@@ -144,23 +143,23 @@ func (b *bill) addSeatTime(pool string, checkout *fsmpb.Checkout, ms int64, name
 		isPerson := payer != "" && (strings.EqualFold(payer, checkout.User) || strings.EqualFold(payer, login))
 		if isPerson && namesHidden {
 			b.hasPseudonyms = true
-			key.hidden = true
+			key.needsPseudonym = true
 			key.payer = checkout.User // charges replaces the name with its pseudonym
 		} else if isPerson {
 			b.hasNames = true
 		}
-		if !key.hidden && b.question.By == "cost-centre" {
+		if !key.needsPseudonym && b.question.By == "cost-centre" {
 			key.payer = b.recordSpelling(payer)
 		}
 		b.seatMs[key] += float64(ms) / float64(len(payers))
 	}
 }
 
-// recordSpelling adds a cost centre to b.spellings, and returns its name in lower case.
+// recordSpelling adds a cost centre to b.costCentreSpellings, and returns its name in lower case.
 func (b *bill) recordSpelling(costCentre string) string {
 	lower := strings.ToLower(costCentre)
-	if shown, known := b.spellings[lower]; !known || costCentre < shown {
-		b.spellings[lower] = costCentre
+	if shown, known := b.costCentreSpellings[lower]; !known || costCentre < shown {
+		b.costCentreSpellings[lower] = costCentre
 	}
 	return lower
 }
@@ -187,8 +186,8 @@ func (b *bill) charges(centsPerSeatMs map[poolProduct]float64) []Charge {
 func (b *bill) mergeCharges(centsPerSeatMs map[poolProduct]float64) map[chargeKey]Charge {
 	merged := make(map[chargeKey]Charge, len(b.seatMs))
 	for key, ms := range b.seatMs {
-		shown := chargeKey{payer: cmp.Or(b.spellings[key.payer], key.payer), product: key.product}
-		if key.hidden {
+		shown := chargeKey{payer: cmp.Or(b.costCentreSpellings[key.payer], key.payer), product: key.product}
+		if key.needsPseudonym {
 			shown.payer = b.source.Name("person", key.payer, b.From)
 		}
 		merged[shown] = Charge{

@@ -13,9 +13,9 @@ import (
 // A vendor can host several customers on one cluster. This file keeps their reports from revealing anything about
 // each other (rule M1).
 
-// wholeState returns the state of all customers. Shared caches need it, because they must not depend on who asked
-// first.
-func (s Source) wholeState() *fsm.View {
+// stateOfAllCustomers returns the state of all customers. Shared caches need it, because they must not depend on who
+// asked first.
+func (s Source) stateOfAllCustomers() *fsm.View {
 	if s.State == nil {
 		return nil
 	}
@@ -23,11 +23,11 @@ func (s Source) wholeState() *fsm.View {
 }
 
 // askedByCustomer reports whether a hosted customer has asked for the report.
-func (r *reportRun) askedByCustomer() bool { return r.source.ownPools != nil }
+func (r *reportRun) askedByCustomer() bool { return r.source.customerPools != nil }
 
-// unlessCustomer returns text, or "" for a hosted customer. Use it for details that may reveal the node's files or
+// hideFromCustomer returns text, or "" for a hosted customer. Use it for details that may reveal the node's files or
 // other pools.
-func (r *reportRun) unlessCustomer(text string) string {
+func (r *reportRun) hideFromCustomer(text string) string {
 	if r.askedByCustomer() {
 		return ""
 	}
@@ -57,7 +57,7 @@ func (r *reportRun) remarkText(note core.Remark) string {
 	switch {
 	case !r.askedByCustomer():
 		return remarkWording.Replace(note.Text)
-	case note.Gap:
+	case note.IsGap:
 		return fmt.Sprintf("history is missing from %s to %s; the report leaves that period out",
 			calc.FormatTime(note.From), calc.FormatTime(note.To))
 	case note.From.IsZero():

@@ -233,7 +233,7 @@ func TestCustomerIsToldToDropSeatsOnlyIfTheVendorAllows(t *testing.T) {
 		n.Do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeCustomer{ChangeCustomer: change}})
 		verdicts := answer(t, n.sourceOf("Acme"), report.Question{Kind: "verdict"}).Recommendations
 		drops := slices.ContainsFunc(verdicts, func(x recommend.Recommendation) bool {
-			return x.Drop+x.Unused+x.Pools[0].Spare > 0 || x.Advice == recommend.HardlyUsed
+			return x.Drop+x.Unused+x.Pools[0].SpareSeats > 0 || x.Advice == recommend.HardlyUsed
 		})
 		if drops != allowed {
 			t.Errorf("allowed: %t; %+v", allowed, verdicts)

@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// A day record stores one day's events, so that reports needn't read the audit entries again. For each pool, it has
-// two pages of encoded events: one with the requests, and one with the time for which each account used seats.
+// A day record stores one day's events, so that reports needn't read the audit entries again. For each pool, it has two
+// pages of encoded events: one with the requests, and one with the time for which each user used seats.
 
 // dayBuilder reads audit entries, and sorts their events into one dayrecord.Record for each day.
 type dayBuilder struct {
@@ -23,41 +23,42 @@ type dayBuilder struct {
 	// date is the day that is being built. Reading may start before the run's period, to learn which leases and tickets
 	// exist when the period begins. Until then, date is zero.
 	date time.Time
-	// dayStartsAfter is the number of an audit entry after which a reader finds all of that day's events.
-	dayStartsAfter uint64
-	// lastSeq is the number of the audit entry before that of the latest event. It is the next day's dayStartsAfter.
-	lastSeq uint64
-	pools   map[string]*poolDay
-	onDay   func(*dayrecord.Record) error
-	err     error
+	// dayStartsAfterSeq is the number of an audit entry after which a reader finds all of that day's events.
+	dayStartsAfterSeq uint64
+	// seqBeforeLastEvent becomes the next day's dayStartsAfterSeq.
+	seqBeforeLastEvent uint64
+	pools              map[string]*poolDay
+	onDayFinished      func(*dayrecord.Record) error
+	err                error
 }
 
 // poolDay has a pool's encoded events of the current day, and the state with which the next day must start.
 type poolDay struct {
 	definition      *events.Event
 	leases, tickets map[uint64]*events.Event
-	accounts        map[account]*balance
-	pages           [dayrecord.PageKinds][]byte
+	consumers       map[consumer]*consumption
+	pages           [dayrecord.PageKindCount][]byte
 	// products are the products that occur in the events. hasDenials is true if a request got no seat at once.
 	products   map[string]bool
 	hasDenials bool
 }
 
-// account says who is charged for seat time. Its groups are joined into one string, so that it can be a map key.
-type account struct{ product, user, costCentre, groups string }
+// consumer says who is charged for seat time. Its groups are joined into one string, so that it can be a map key.
+type consumer struct{ product, user, costCentre, groups string }
 
 const groupSeparator = "\n"
 
-// balance is an account's seats in use, and its seat time up to a moment.
-type balance struct {
+// consumption is a consumer's seats in use, and its seat time up to a moment.
+type consumption struct {
 	seats, seatMs int64
 	countedUntil  time.Time
 }
 
-// newDayBuilder returns a builder that starts where the report does. It calls onDay with each finished day.
+// newDayBuilder returns a builder that starts where the report does. It calls onDayFinished with each finished day.
 func (r *reportRun) newDayBuilder(onDay func(*dayrecord.Record) error) (*dayBuilder, error) {
 	err := r.seek(r.question.From)
-	return &dayBuilder{reportRun: r, lastSeq: r.startAfter, pools: map[string]*poolDay{}, onDay: onDay}, err
+	pools := map[string]*poolDay{}
+	return &dayBuilder{reportRun: r, seqBeforeLastEvent: r.startAfterSeq, pools: pools, onDayFinished: onDay}, err
 }
 
 // readNewEntries processes the audit entries that it has not seen yet.
@@ -72,31 +73,30 @@ func (b *dayBuilder) readNewEntries() error {
 // addEvent updates the state of an event's pool, and adds the event to the current day.
 func (b *dayBuilder) addEvent(event *events.Event) {
 	otherPool := b.question.Pool != "" && b.question.Pool != event.Pool
-	if event.Pool == "" || otherPool || !b.source.ownPools.Contains([]byte(event.Pool)) {
+	if event.Pool == "" || otherPool || !b.source.customerPools.Contains([]byte(event.Pool)) {
 		return
 	}
-	// ledger.End and ledger.Last are the time and the number of the audit entry that was read last.
-	b.advance(b.ledger.End)
-	b.lastSeq = max(b.ledger.Last, 1) - 1 // the entry before it, or 0
+	b.advance(b.ledger.Now)
+	b.seqBeforeLastEvent = max(b.ledger.LastSeq, 1) - 1 // the entry before it, or 0
 	pool := b.findOrAddPool(event.Pool)
 	switch event.Kind {
 	case events.UsageChanged:
 		b.addUsage(pool, event)
 		return
-	case events.Defined:
+	case events.PoolDefined:
 		// The pool may have a new owner, so the seat time so far is written before the new definition.
 		pool.pages[dayrecord.SeatTimePage] = b.encodeSeatTime(pool, event.At)
 		pool.definition = event
-		pool.clearAccounts()
+		pool.resetSeatTime()
 	case events.Granted:
-		pool.leases[event.Lease] = event
-	case events.Returned:
-		delete(pool.leases, event.Lease)
-	case events.Queued, events.Moved:
+		pool.leases[event.LeaseID] = event
+	case events.Released:
+		delete(pool.leases, event.LeaseID)
+	case events.Queued, events.TicketMoved:
 		event = event.AsQueued() // a ticket that has moved here counts as queued in this pool
-		pool.tickets[event.Ticket] = event
+		pool.tickets[event.TicketID] = event
 	case events.Dequeued:
-		delete(pool.tickets, event.Ticket)
+		delete(pool.tickets, event.TicketID)
 	default:
 	}
 	if b.periodHasBegun() {
@@ -110,10 +110,10 @@ func (b *dayBuilder) findOrAddPool(name string) *poolDay {
 	pool := b.pools[name]
 	if pool == nil {
 		pool = &poolDay{
-			leases:   map[uint64]*events.Event{},
-			tickets:  map[uint64]*events.Event{},
-			accounts: map[account]*balance{},
-			products: map[string]bool{},
+			leases:    map[uint64]*events.Event{},
+			tickets:   map[uint64]*events.Event{},
+			consumers: map[consumer]*consumption{},
+			products:  map[string]bool{},
 		}
 		b.pools[name] = pool
 	}
@@ -124,8 +124,8 @@ func (b *dayBuilder) findOrAddPool(name string) *poolDay {
 func (p *poolDay) appendToPages(date time.Time, event *events.Event) {
 	p.pages[dayrecord.RequestsPage] = dayrecord.AppendEvent(p.pages[dayrecord.RequestsPage], date, event)
 	p.products[event.Product] = true
-	p.hasDenials = p.hasDenials || event.Code != "" // Code says why a request got no seat
-	if event.Kind == events.Defined {
+	p.hasDenials = p.hasDenials || event.Reason != "" // only a request that got no seat has a Reason
+	if event.Kind == events.PoolDefined {
 		p.pages[dayrecord.SeatTimePage] = dayrecord.AppendEvent(p.pages[dayrecord.SeatTimePage], date, event)
 		p.products[event.Definition.Stock.GetUnits()] = true // the product that grants the pool's units, if any
 		for _, product := range event.Definition.Pool.Products {
@@ -134,23 +134,23 @@ func (p *poolDay) appendToPages(date time.Time, event *events.Event) {
 	}
 }
 
-// addUsage applies a change of usage to its account.
+// addUsage applies a change of usage to its consumer.
 func (b *dayBuilder) addUsage(pool *poolDay, event *events.Event) {
 	groups := event.Groups
 	if len(groups) > 1 {
 		groups = slices.Compact(slices.Sorted(slices.Values(groups)))
 	}
-	key := account{event.Product, event.User, event.CostCentre, strings.Join(groups, groupSeparator)}
-	if pool.accounts[key] == nil {
-		pool.accounts[key] = new(balance)
+	key := consumer{event.Product, event.User, event.CostCentre, strings.Join(groups, groupSeparator)}
+	if pool.consumers[key] == nil {
+		pool.consumers[key] = new(consumption)
 	}
-	b.accumulate(pool.accounts[key], event.At)
-	pool.accounts[key].seats += event.Seats
-	pool.accounts[key].seatMs += int64(event.EarlierSeatMs) //nolint:gosec // G115: it is far below 2^63
+	b.addSeatTimeUntil(pool.consumers[key], event.At)
+	pool.consumers[key].seats += event.Seats
+	pool.consumers[key].seatMs += int64(event.PartitionSeatMs) //nolint:gosec // G115: it is far below 2^63
 }
 
-// accumulate adds an account's seat time up to a moment, leaving out the gaps in the history.
-func (b *dayBuilder) accumulate(total *balance, until time.Time) {
+// addSeatTimeUntil adds a consumer's seat time up to a moment, leaving out the gaps in the history.
+func (b *dayBuilder) addSeatTimeUntil(total *consumption, until time.Time) {
 	from := calc.Later(total.countedUntil, b.From)
 	total.countedUntil = calc.Later(total.countedUntil, until)
 	if total.seats <= 0 || !until.After(from) {
@@ -166,11 +166,11 @@ func (b *dayBuilder) accumulate(total *balance, until time.Time) {
 	total.seatMs += total.seats * max(ms, 0)
 }
 
-// encodeSeatTime returns a pool's seat time page, with the time that its accounts have used up to a moment.
+// encodeSeatTime returns a pool's seat time page, with the time that its consumers have used up to a moment.
 func (b *dayBuilder) encodeSeatTime(pool *poolDay, until time.Time) []byte {
 	encoded := slices.Clone(pool.pages[dayrecord.SeatTimePage])
-	for key, total := range pool.accounts {
-		b.accumulate(total, until)
+	for key, total := range pool.consumers {
+		b.addSeatTimeUntil(total, until)
 		if total.seatMs > 0 {
 			checkout := &fsmpb.Checkout{
 				Product:    key.product,
@@ -190,17 +190,18 @@ func (b *dayBuilder) encodeSeatTime(pool *poolDay, until time.Time) []byte {
 	return encoded
 }
 
-// clearAccounts resets the seat time of all accounts, and drops those without seats.
-func (p *poolDay) clearAccounts() {
-	for key, total := range p.accounts {
+// resetSeatTime resets the seat time of all consumers, and drops those without seats.
+func (p *poolDay) resetSeatTime() {
+	for key, total := range p.consumers {
 		total.seatMs = 0
 		if total.seats == 0 {
-			delete(p.accounts, key)
+			delete(p.consumers, key)
 		}
 	}
 }
 
-// advance opens the first day once the report's period has begun, and passes each day that has ended by now to onDay.
+// advance opens the first day once the report's period has begun, and passes each day that has ended by now to
+// onDayFinished.
 func (b *dayBuilder) advance(now time.Time) {
 	if !b.periodHasBegun() && !now.Before(b.From) {
 		b.openDay(b.From)
@@ -209,10 +210,10 @@ func (b *dayBuilder) advance(now time.Time) {
 		return
 	}
 	for end := b.date.Add(calc.Day); !now.Before(end) && b.err == nil; end = end.Add(calc.Day) {
-		dayErr := b.onDay(b.record(end, nil))
+		dayErr := b.onDayFinished(b.buildRecord(end, nil))
 		// Let the report pause or stop after each day, because years can lie between two audit entries.
-		yieldErr := b.yield()
-		b.err = cmp.Or(dayErr, yieldErr)
+		stopErr := b.reportProgress()
+		b.err = cmp.Or(dayErr, stopErr)
 		b.openDay(end)
 	}
 }
@@ -220,19 +221,19 @@ func (b *dayBuilder) advance(now time.Time) {
 // openDay starts a day with the current pools, leases and tickets, so that each day's record can be read alone.
 func (b *dayBuilder) openDay(at time.Time) {
 	b.date = at.Truncate(calc.Day)
-	b.dayStartsAfter = b.lastSeq
+	b.dayStartsAfterSeq = b.seqBeforeLastEvent
 	for name, pool := range b.pools {
-		pool.clearAccounts()
-		pool.pages = [dayrecord.PageKinds][]byte{}
+		pool.resetSeatTime()
+		pool.pages = [dayrecord.PageKindCount][]byte{}
 		pool.products = map[string]bool{}
 		pool.hasDenials = false
-		if pool.definition != nil && !pool.definition.Deleted {
+		if pool.definition != nil && !pool.definition.PoolDeleted {
 			pool.appendToPages(b.date, &events.Event{
-				Kind:       events.Defined,
+				Kind:       events.PoolDefined,
 				At:         at,
 				Definition: pool.definition.Definition,
 			})
-		} else if len(pool.leases)+len(pool.tickets)+len(pool.accounts) == 0 {
+		} else if len(pool.leases)+len(pool.tickets)+len(pool.consumers) == 0 {
 			delete(b.pools, name) // the pool doesn't exist, and nothing of it is left to carry over
 		}
 		for _, active := range []map[uint64]*events.Event{pool.leases, pool.tickets} {
@@ -243,24 +244,24 @@ func (b *dayBuilder) openDay(at time.Time) {
 	}
 }
 
-// record returns the current day up to a moment. The record has the pages that reader wants, or all pages if reader
-// is nil.
-func (b *dayBuilder) record(until time.Time, reader *dayReader) *dayrecord.Record {
+// buildRecord returns the current day up to a moment. The record has the pages that reader wants, or all pages if
+// reader is nil.
+func (b *dayBuilder) buildRecord(until time.Time, reader *dayReader) *dayrecord.Record {
 	record := &dayrecord.Record{
-		Date:        b.date,
-		StartsAfter: b.dayStartsAfter,
-		Pages:       map[dayrecord.PageKey]dayrecord.Page{},
+		Date:           b.date,
+		StartsAfterSeq: b.dayStartsAfterSeq,
+		Pages:          map[dayrecord.PageKey]dayrecord.Page{},
 	}
 	record.HasRemarks = slices.ContainsFunc(b.remarks, func(r core.Remark) bool { return r.Overlaps(b.date, until) })
 	var customerPools core.CustomerPools // nil means all pools
 	if reader != nil {
-		customerPools = reader.source.ownPools
+		customerPools = reader.source.customerPools
 	}
 	for name, pool := range core.OnlyPools(customerPools, b.pools) {
 		if reader != nil && reader.question.Product != "" && !pool.products[reader.question.Product] {
 			continue
 		}
-		pages := [dayrecord.PageKinds][]byte{
+		pages := [dayrecord.PageKindCount][]byte{
 			dayrecord.RequestsPage: pool.pages[dayrecord.RequestsPage],
 			dayrecord.SeatTimePage: b.encodeSeatTime(pool, until),
 		}

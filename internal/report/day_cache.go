@@ -45,7 +45,7 @@ func (h *HourlyStats) ClearCaches() {
 // with a gap, or a part of a day. Many hosted customers ask for the same periods.
 type periodKey struct {
 	fromMs, toMs int64
-	setbacks     int
+	setbackCount int
 }
 
 type cachedPeriod struct {
@@ -54,10 +54,10 @@ type cachedPeriod struct {
 	until   time.Time
 }
 
-func (s Source) askedByHostedCustomer() bool { return s.ownPools != nil }
+func (s Source) askedByHostedCustomer() bool { return s.customerPools != nil }
 
-// canShare reports whether the records of a period should be built once for all hosted customers.
-func (r *dayReader) canShare(from, to time.Time) bool {
+// canCacheForCustomers reports whether the records of a period should be built once for all hosted customers.
+func (r *dayReader) canCacheForCustomers(from, to time.Time) bool {
 	source := r.source
 	if !source.askedByHostedCustomer() || source.Stats == nil {
 		return false
@@ -74,7 +74,7 @@ func (h *HourlyStats) sharedDayRecords(run *reportRun) ([]*dayrecord.Record, err
 	cached, known := cache.Get(key)
 	if !known {
 		span := core.Span{From: run.question.From, To: run.question.To}
-		sharedRun := &reportRun{source: run.source.unrestricted(run.yield), question: Question{Span: span}}
+		sharedRun := &reportRun{source: run.source.unrestricted(run.reportProgress), question: Question{Span: span}}
 		list, err := sharedRun.buildDayRecords(nil)
 		if err != nil {
 			return nil, err
@@ -88,40 +88,38 @@ func (h *HourlyStats) sharedDayRecords(run *reportRun) ([]*dayrecord.Record, err
 }
 
 // unrestricted returns the source without anything that depends on the user, for results that all users share.
-func (s Source) unrestricted(yield func() error) Source {
+func (s Source) unrestricted(pauseOrStop func() error) Source {
 	return Source{
 		Path:     s.Path,
 		Last:     s.Last,
 		Now:      s.Now,
 		Setbacks: s.Setbacks,
 		Stats:    s.Stats,
-		Yield:    func(int) error { return yield() },
+		Yield:    func(int) error { return pauseOrStop() },
 	}
 }
 
 // currentDays caches the records of the last day or two, which are not stored yet. Each report continues where the
 // previous one stopped, so that a node reads today's audit entries only once.
 type currentDays struct {
-	from     time.Time
-	setbacks int
+	from         time.Time
+	setbackCount int
 	// semaphore guards the fields below. Unlike with a mutex, a wait for it can time out.
 	semaphore chan struct{}
 	// builder has the unfinished day. It is nil before the first update and after a failed one.
-	builder *dayBuilder
-	// finished has the records of the days that have ended.
-	finished []*dayrecord.Record
-	// failed is true if the last update has failed.
-	failed bool
+	builder          *dayBuilder
+	finishedDays     []*dayrecord.Record
+	lastUpdateFailed bool
 }
 
 func newCurrentDays(from time.Time, source Source) *currentDays {
-	return &currentDays{from: from, setbacks: len(source.Setbacks), semaphore: make(chan struct{}, 1)}
+	return &currentDays{from: from, setbackCount: len(source.Setbacks), semaphore: make(chan struct{}, 1)}
 }
 
-// tryLock waits for the lock up to the given number of times, and stops early if yield fails. It doesn't wait for
+// tryLock waits for the lock up to the given number of times, and stops early if pauseOrStop fails. It doesn't wait for
 // ever, because the report that has the lock may be blocked by a slow client.
-func (c *currentDays) tryLock(waits int, yield func() error) bool {
-	for ; waits > 0 && yield() == nil; waits-- {
+func (c *currentDays) tryLock(waits int, pauseOrStop func() error) bool {
+	for ; waits > 0 && pauseOrStop() == nil; waits-- {
 		select {
 		case c.semaphore <- struct{}{}:
 			return true
@@ -144,7 +142,7 @@ func (c *currentDays) tryLockNow() bool {
 func (c *currentDays) unlock() { <-c.semaphore }
 
 // UpdateToday adds the new audit entries to today's record. Otherwise a hosted customer's report would first have to
-// read what all customers have done since the last report. The audit files must have all entries up to source.Last,
+// read what all customers have done since the last report. The audit files must have all entries up to source.LastSeq,
 // and source.Now must be that entry's time.
 func (h *HourlyStats) UpdateToday(source Source) {
 	h.currentDays.CompareAndSwap(nil, newCurrentDays(source.Now.UTC().Truncate(calc.Day), source))
@@ -152,7 +150,7 @@ func (h *HourlyStats) UpdateToday(source Source) {
 	if current == nil {
 		return // ClearCaches has run in between
 	}
-	isOutdated := current.setbacks != len(source.Setbacks) || source.Now.Sub(current.from) > maxCachedSpan
+	isOutdated := current.setbackCount != len(source.Setbacks) || source.Now.Sub(current.from) > maxCachedSpan
 	if isOutdated {
 		return // the next report replaces the cache
 	}
@@ -162,12 +160,12 @@ func (h *HourlyStats) UpdateToday(source Source) {
 	defer current.unlock()
 	isBehind := current.builder == nil || current.lastEntryRead() < source.Last
 	// After a failure, the next report tries again and reports the error.
-	if current.failed || !isBehind {
+	if current.lastUpdateFailed || !isBehind {
 		return
 	}
 	updated := current.update(source)
 	if updated {
-		// Each report says how many audit entries it has read (Rows). Don't count these towards the next report.
+		// Don't count these entries towards the next report.
 		current.builder.Rows = 0
 	}
 }
@@ -214,16 +212,16 @@ func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
 		waits = lockAttempts
 	}
 	current := h.currentDaysFrom(from, reader.source)
-	if !current.tryLock(waits, reader.yield) {
+	if !current.tryLock(waits, reader.reportProgress) {
 		return false
 	}
 	defer current.unlock()
-	if !current.update(reader.source.unrestricted(reader.yield)) {
+	if !current.update(reader.source.unrestricted(reader.reportProgress)) {
 		return false
 	}
 	builder := current.builder
-	reader.records = append(reader.records, current.finished...)
-	reader.records = append(reader.records, builder.record(builder.Until, reader))
+	reader.records = append(reader.records, current.finishedDays...)
+	reader.records = append(reader.records, builder.buildRecord(builder.Until, reader))
 	reader.Until = builder.Until
 	// Count the newly read entries for this report alone, and keep no reference to the report in the cache.
 	reader.Rows += builder.Rows
@@ -235,7 +233,7 @@ func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
 // currentDaysFrom returns the cached records that start at a time, and replaces the cache if it has others.
 func (h *HourlyStats) currentDaysFrom(from time.Time, source Source) *currentDays {
 	current := h.currentDays.Load()
-	if current == nil || !current.from.Equal(from) || current.setbacks != len(source.Setbacks) {
+	if current == nil || !current.from.Equal(from) || current.setbackCount != len(source.Setbacks) {
 		current = newCurrentDays(from, source)
 		h.currentDays.Store(current)
 	}
@@ -246,12 +244,12 @@ func (h *HourlyStats) currentDaysFrom(from time.Time, source Source) *currentDay
 // report then reads the entries itself, and reports the problem.
 func (c *currentDays) update(source Source) bool {
 	err := c.feedBuilder(source)
-	c.failed = err != nil || len(c.builder.remarks) > 0 // each remark describes a flaw
-	if c.failed {
+	c.lastUpdateFailed = err != nil || len(c.builder.remarks) > 0 // each remark describes a flaw
+	if c.lastUpdateFailed {
 		c.builder = nil
-		c.finished = nil
+		c.finishedDays = nil
 	}
-	return !c.failed
+	return !c.lastUpdateFailed
 }
 
 // feedBuilder passes the new audit entries to the builder, which it first creates if necessary.
@@ -259,13 +257,13 @@ func (c *currentDays) feedBuilder(source Source) (err error) {
 	if c.builder == nil {
 		run := &reportRun{source: source, question: Question{Span: core.Span{From: c.from}}}
 		c.builder, err = run.newDayBuilder(func(record *dayrecord.Record) error {
-			c.finished = append(c.finished, record)
+			c.finishedDays = append(c.finishedDays, record)
 			return nil
 		})
 		if err != nil {
 			return err
 		}
-	} else if source.Last <= c.lastEntryRead()+maxLag {
+	} else if source.Last <= c.lastEntryRead()+maxEntriesBehind {
 		// Only a few entries are new. Read them all even if this report is cancelled, because an error discards the
 		// builder, and the next report would have to read the whole day.
 		source.Yield = func(int) error { return nil }
@@ -274,5 +272,4 @@ func (c *currentDays) feedBuilder(source Source) (err error) {
 	return c.builder.readNewEntries()
 }
 
-// lastEntryRead returns the number of the last audit entry that the builder has read.
-func (c *currentDays) lastEntryRead() uint64 { return c.builder.ledger.Last }
+func (c *currentDays) lastEntryRead() uint64 { return c.builder.ledger.LastSeq }

@@ -34,7 +34,7 @@ func (s Source) dayRecordPath(date time.Time) string {
 // daysWithRecord lists the days that have a stored record, the oldest first. A report without a running node uses
 // none, because only audit entries can be verified.
 func (s Source) daysWithRecord() (days []time.Time) {
-	if s.Last == 0 { // only a running node sets Last
+	if s.isOfflineReport() {
 		return nil
 	}
 	for _, path := range dayRecordFiles(s.Path) {
@@ -55,7 +55,7 @@ func dayRecordFiles(dir string) (paths []string) {
 }
 
 // UpdateDayRecords stores a record for each whole day that has none yet, and deletes the records whose audit entries
-// are gone. The files must have all entries up to source.Last, and source.Now is that entry's time. It must not run
+// are gone. The files must have all entries up to source.LastSeq, and source.Now is that entry's time. It must not run
 // at the same time as EraseDayRecords or audit.Erase.
 func UpdateDayRecords(source Source) error {
 	today := source.Now.UTC().Truncate(calc.Day)
@@ -130,12 +130,12 @@ func (s Source) writeMissingDayRecords(from, today time.Time, stored map[string]
 }
 
 // EraseDayRecords removes the names of forgotten users from the day records (rule R4), and deletes the records that
-// start before a time (rule R3). dir is the audit directory. yield is called between steps; it may pause, and its
+// start before a time (rule R3). dir is the audit directory. pauseOrStop is called between steps; it may pause, and its
 // error ends the work.
-func EraseDayRecords(dir string, eraser *trail.Eraser, beforeMs int64, yield func() error) error {
+func EraseDayRecords(dir string, eraser *trail.Eraser, beforeMs int64, pauseOrStop func() error) error {
 	for _, path := range dayRecordFiles(dir) {
-		eraseErr := eraseDayRecord(path, eraser, beforeMs, yield)
-		stopErr := yield()
+		eraseErr := eraseDayRecord(path, eraser, beforeMs, pauseOrStop)
+		stopErr := pauseOrStop()
 		if err := cmp.Or(eraseErr, stopErr); err != nil {
 			return err
 		}
@@ -145,7 +145,7 @@ func EraseDayRecords(dir string, eraser *trail.Eraser, beforeMs int64, yield fun
 
 // eraseDayRecord rewrites one file without the forgotten names. It deletes the file if it is too old, is damaged, or
 // can't be erased with certainty.
-func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, yield func() error) error {
+func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, pauseOrStop func() error) error {
 	allPages := func(_, _ []byte, _ int) bool { return true }
 	allPools := dayrecord.GroupMask(nil)
 	scratch := new([]byte)
@@ -158,7 +158,7 @@ func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, yield fun
 		return os.Remove(path)
 	}
 	// Both are numbers of audit entries: one from before this day, and the last one that forgot a user.
-	forgottenSinceDayBegan := record.StartsAfter < eraser.Last()
+	forgottenSinceDayBegan := record.StartsAfterSeq < eraser.Last()
 	if !forgottenSinceDayBegan {
 		return nil
 	}
@@ -171,7 +171,7 @@ func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, yield fun
 		page.Compressed = dayrecord.Compress(erased)
 		changed = changed || hadName
 		record.Pages[key] = page
-		if err := yield(); err != nil {
+		if err := pauseOrStop(); err != nil {
 			return err
 		}
 	}
@@ -187,7 +187,7 @@ func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, yield fun
 func eraseDayPage(record *dayrecord.Record, key dayrecord.PageKey, eraser *trail.Eraser) (
 	erased []byte, hadName, ok bool,
 ) {
-	erase, customerKnown := eraser.ForPool(key.Pool, record.StartsAfter)
+	erase, customerKnown := eraser.ForPool(key.Pool, record.StartsAfterSeq)
 	encoded, err := record.ReadPage(key, nil)
 	if err != nil {
 		return nil, false, false

@@ -18,16 +18,16 @@ import (
 // A day record stores one day's events. For each pool, it has two kinds of page: one with the requests, and one with
 // the time for which seats were used. A node stores the records of past days. The records of other periods are built on
 // demand. A vendor may host many customers on one cluster. Their reports need the same records, so those of a short
-// period in the past are built once and cached (see canShare).
+// period in the past are built once and cached (see canCacheForCustomers).
 
 // dayReader reads the events of a report's period pool by pool, from one kind of page. It uses the stored day
 // records, and builds the missing ones from the audit entries.
 type dayReader struct {
 	*reportRun
 	pageKind int
-	// start is when reading begins, which may be before the report's period.
-	start   time.Time
-	records []*dayrecord.Record
+	// readFrom is when reading begins, which may be before the report's period.
+	readFrom time.Time
+	records  []*dayrecord.Record
 	// clusterCreated is the time of audit entry 1, if the audit trail still has it.
 	clusterCreated time.Time
 	// productPattern is the question's product with spaces around it, as a page lists its products.
@@ -46,15 +46,15 @@ func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 	reader := &dayReader{
 		reportRun:      r,
 		pageKind:       kind,
-		start:          r.From,
+		readFrom:       r.From,
 		productPattern: []byte(" " + r.question.Product + " "),
 	}
-	hasFirstEntry := wholeTrail.startAfter == 0
+	hasFirstEntry := wholeTrail.startAfterSeq == 0
 	if hasFirstEntry {
 		reader.clusterCreated = wholeTrail.From
 	}
 	if kind == dayrecord.RequestsPage {
-		reader.start = calc.Later(r.From.Truncate(calc.Day).Add(-calc.Day), wholeTrail.From)
+		reader.readFrom = calc.Later(r.From.Truncate(calc.Day).Add(-calc.Day), wholeTrail.From)
 	}
 	defer func() {
 		for _, record := range reader.records {
@@ -74,7 +74,7 @@ func (r *dayReader) wantsPage(pool, products []byte, kind int) bool {
 		return false
 	case r.question.Pool != "":
 		return string(pool) == r.question.Pool
-	case !r.source.ownPools.Contains(pool): // a hosted customer's report reads only their own pools
+	case !r.source.customerPools.Contains(pool): // a hosted customer's report reads only their own pools
 		return false
 	}
 	return r.question.Product == "" || bytes.Contains(products, r.productPattern)
@@ -83,9 +83,9 @@ func (r *dayReader) wantsPage(pool, products []byte, kind int) bool {
 // openRecords opens the stored records of the period, and builds the records for the time before, between and after
 // them.
 func (r *dayReader) openRecords() error {
-	coveredUntil := r.start // r.records has the records up to this time
+	coveredUntil := r.readFrom // r.records has the records up to this time
 	end := r.endTime(r.source.Now)
-	groups := dayrecord.GroupMask(r.source.ownPools)
+	groups := dayrecord.GroupMask(r.source.customerPools)
 	for _, date := range r.source.daysWithRecord() {
 		if date.Before(coveredUntil) || date.Add(calc.Day).After(end) {
 			continue // the day is not entirely within the period
@@ -105,7 +105,7 @@ func (r *dayReader) openRecords() error {
 		r.records = append(r.records, record)
 		coveredUntil = date.Add(calc.Day)
 		r.Until = date.Add(calc.Day)
-		if err := cmp.Or(err, r.yield()); err != nil {
+		if err := cmp.Or(err, r.reportProgress()); err != nil {
 			return err
 		}
 	}
@@ -117,7 +117,7 @@ func (r *dayReader) addRemainingRecords(coveredUntil time.Time) error {
 	// The audit trail, or a day in the user's time zone, may start in the middle of a day of UTC. The cache of the
 	// current days starts at midnight, so build the part before midnight separately.
 	midnight := coveredUntil.Add(calc.Day - time.Nanosecond).Truncate(calc.Day) // coveredUntil, rounded up
-	if !r.isPastEnd(midnight) && r.canShare(coveredUntil, midnight) {
+	if !r.isPastEnd(midnight) && r.canCacheForCustomers(coveredUntil, midnight) {
 		before, err := r.buildRecords(coveredUntil, midnight)
 		r.records = append(r.records, before...)
 		coveredUntil = midnight
@@ -144,9 +144,10 @@ func (r *dayReader) buildRecords(from, to time.Time) (list []*dayrecord.Record, 
 	}
 	// The number of calls is not known in advance, so each moves the progress halfway to buildPercent: 25 %, 37 %, ...
 	const buildPercent = 50
-	donePercent := r.percent + max(buildPercent-r.percent, 0)/2
-	err = r.runPart(core.Span{Pool: r.question.Pool, From: from, To: to}, donePercent, func(part *reportRun) error {
-		if r.canShare(from, to) {
+	donePercent := r.percentDone + max(buildPercent-r.percentDone, 0)/2
+	span := core.Span{Pool: r.question.Pool, From: from, To: to}
+	err = r.runSubreport(span, donePercent, func(part *reportRun) error {
+		if r.canCacheForCustomers(from, to) {
 			list, err = r.source.Stats.sharedDayRecords(part)
 		} else {
 			list, err = part.buildDayRecords(r)
@@ -177,7 +178,7 @@ func (r *reportRun) buildDayRecords(reader *dayReader) (list []*dayrecord.Record
 	// The builder has passed on only the finished days.
 	hasUnfinishedDay := !builder.date.IsZero() && !builder.date.Equal(r.question.To)
 	if hasUnfinishedDay {
-		list = append(list, builder.record(r.Until, reader))
+		list = append(list, builder.buildRecord(r.Until, reader))
 	}
 	return list, nil
 }
@@ -195,7 +196,7 @@ func (r *dayReader) eachPool(onlyDenied bool, visit func(pool string) error) err
 		}
 	}
 	for i, pool := range slices.Sorted(maps.Keys(pools)) {
-		r.percent = max(r.percent, 100*i/len(pools))
+		r.percentDone = max(r.percentDone, 100*i/len(pools))
 		if err := visit(pool); err != nil {
 			return err
 		}
@@ -210,24 +211,24 @@ func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) error {
 	pageDecoder := dayrecord.Decoder{Pool: pool}
 	key := dayrecord.PageKey{Pool: pool, Kind: r.pageKind}
 	site := ""
-	visible := isVisible(&fsmpb.Pool{Name: pool}, r.start)
+	visible := isVisible(&fsmpb.Pool{Name: pool}, r.readFrom)
 	for i := range r.records {
 		if err := r.loadPage(i, key); err != nil {
 			return err
 		}
 		decodeErr := pageDecoder.Decode(r.buffer, r.records[i].Date, func(event *events.Event) {
-			if event.Kind == events.Defined {
+			if event.Kind == events.PoolDefined {
 				site = event.Definition.Pool.Site
 				visible = isVisible(event.Definition.Pool, event.At)
 			}
 			event.Site = site
 			r.poolFound = r.poolFound || visible
 			// Always pass on the end of a lease or ticket, which would otherwise seem to last for ever.
-			if visible || event.Kind == events.Returned || event.Kind == events.Dequeued {
+			if visible || event.Kind == events.Released || event.Kind == events.Dequeued {
 				visit(event)
 			}
 		})
-		if err := cmp.Or(decodeErr, r.yield()); err != nil {
+		if err := cmp.Or(decodeErr, r.reportProgress()); err != nil {
 			return err
 		}
 	}
@@ -254,12 +255,12 @@ func (r *dayReader) loadPage(i int, key dayrecord.PageKey) (err error) {
 // readDemand collects the requests of a pool.
 func (r *dayReader) readDemand(pool, product string, onlyDenied bool) (*replay.Demand, error) {
 	demand := &replay.Demand{
-		Span:       core.Span{Pool: pool, Product: product, From: r.From, To: r.question.To},
-		Within:     r.question.Within,
-		Yield:      r.yield,
-		StartMs:    r.start.UnixMilli(),
-		OnlyDenied: onlyDenied,
-		Gaps:       r.gaps,
+		Span:        core.Span{Pool: pool, Product: product, From: r.From, To: r.question.To},
+		AllowedWait: r.question.Within,
+		PauseOrStop: r.reportProgress,
+		StartMs:     r.readFrom.UnixMilli(),
+		OnlyDenied:  onlyDenied,
+		Gaps:        r.gaps,
 	}
 	return demand, r.visitEvents(pool, demand.Add)
 }

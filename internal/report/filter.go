@@ -79,7 +79,7 @@ func (r *reportRun) matchesVendor(pool string) bool {
 		(r.question.Vendor == "" || contracts.VendorOf(definition.Contract) == r.vendorID(r.question.Vendor))
 }
 
-// restrictTo hides all pools that wanted rejects. source.Covers decides which pools are visible, and nil means all.
+// restrictTo hides all pools that wanted rejects.
 func (r *reportRun) restrictTo(wanted func(*fsmpb.Pool) bool) {
 	covers := r.source.Covers
 	r.source.Covers = func(p *fsmpb.Pool, at time.Time) bool { return wanted(p) && (covers == nil || covers(p, at)) }
@@ -124,7 +124,7 @@ func (r *reportRun) isVisible(pool string, at time.Time) bool {
 // onlyVisible wraps visit, so that it gets only the events of pools that the user may see.
 func (r *reportRun) onlyVisible(visit func(*events.Event)) func(*events.Event) {
 	return func(event *events.Event) {
-		if event.Kind == events.Defined && r.source.Covers != nil {
+		if event.Kind == events.PoolDefined && r.source.Covers != nil {
 			r.visiblePools[event.Pool] = r.source.Covers(event.Definition.Pool, event.At)
 		}
 		if r.isVisible(event.Pool, event.At) {

@@ -78,8 +78,8 @@ func FuzzRow(f *testing.F) {
 			t.Fatal(err)
 		}
 		usage, denials, holders := reporttest.NewCounter(24*time.Hour,
-			stats.ByProduct), new(replay.DenialCounter), &report.HolderList{Idle: time.Hour}
-		demand := &replay.Demand{Span: core.Span{Pool: "design"}, Within: time.Hour}
+			stats.ByProduct), new(replay.DenialCounter), &report.HolderList{IdleAfter: time.Hour}
+		demand := &replay.Demand{Span: core.Span{Pool: "design"}, AllowedWait: time.Hour}
 		ledger := events.NewLedger(func(e *events.Event) {
 			usage.Add(e)
 			holders.Add(e)
@@ -88,12 +88,12 @@ func FuzzRow(f *testing.F) {
 		for _, row := range append(rows[:len(rows)-1:len(rows)-1], w, rows[len(rows)-1]) {
 			_ = ledger.Apply(row) // it may be refused
 		}
-		points, _ := usage.Points(ledger.End)
+		points, _ := usage.Points(ledger.Now)
 		stats.Forecasts(points)
-		if err := denials.Add(demand, ledger.End); err != nil {
+		if err := denials.Add(demand, ledger.Now); err != nil {
 			t.Error(err)
 		}
-		holders.List(ledger, ledger.End)
-		_, _ = demand.WhatIf(1, ledger.End) // what nobody could have asked for can't be replayed
+		holders.List(ledger, ledger.Now)
+		_, _ = demand.WhatIf(1, ledger.Now) // what nobody could have asked for can't be replayed
 	})
 }

@@ -27,7 +27,7 @@ type Holder struct {
 	LastRenewal time.Time `json:"sign"`
 	// Idle is the sign that the seat is idle, or empty if there is none.
 	Idle Idleness `json:"idle,omitempty"`
-	// Elsewhere is the host on which the user has since checked out the same product.
+	// OtherHost is the host on which the user has since checked out the same product.
 	Elsewhere string `json:"elsewhere,omitempty"`
 }
 
@@ -50,8 +50,8 @@ const (
 // HolderList builds the report on who has seats, and which of these seats seem idle.
 type HolderList struct {
 	core.Span
-	// Idle is how long a lease may be held before it is presumed idle. Borrows are exempt.
-	Idle time.Duration
+	// IdleAfter is how long a lease may be held before it is presumed idle. Borrows are exempt.
+	IdleAfter time.Duration
 
 	lastCheckout map[events.UserKey]*events.Event
 }
@@ -66,7 +66,7 @@ func (h *HolderList) Add(event *events.Event) {
 	}
 	key := events.UserKey{Pool: event.Pool, Product: event.Product, User: event.User}
 	if last := h.lastCheckout[key]; last == nil || !event.At.Before(last.At) {
-		h.lastCheckout[key] = &events.Event{At: event.At, Client: event.Client}
+		h.lastCheckout[key] = &events.Event{At: event.At, Host: event.Host}
 	}
 }
 
@@ -90,11 +90,11 @@ func (h *HolderList) List(ledger *events.Ledger, at time.Time) []Holder {
 			Pool:        lease.Pool,
 			Product:     lease.Product,
 			User:        lease.User,
-			Client:      lease.Client,
+			Client:      lease.Host,
 			Project:     lease.Project,
 			Seats:       lease.Seats,
-			Since:       lease.Since,
-			LastRenewal: lease.Renewed,
+			Since:       lease.GrantedAt,
+			LastRenewal: lease.RenewedAt,
 		}
 		if lease.IsSession() {
 			perSession, total := ledger.SharedSeats(lease)
@@ -115,7 +115,7 @@ func (h *HolderList) List(ledger *events.Ledger, at time.Time) []Holder {
 func (r *reportRun) readCustomerSeats(visit func(*events.Event)) error {
 	r.Until = calc.Later(r.source.Now, r.source.State.Clock().Wall()).UTC()
 	r.ledger = events.NewLedger(visit)
-	r.ledger.End = r.Until
+	r.ledger.Now = r.Until
 	for outcome := range r.source.State.Seats {
 		r.ledger.AddSnapshotItem(outcome)
 	}
@@ -128,7 +128,7 @@ func (r *reportRun) visitRecentCheckouts(visit func(*events.Event)) error {
 	span := core.Span{Pool: r.question.Pool, Product: r.question.Product, From: r.Until.Add(-r.question.Idle)}
 	const donePercent = 100  // the report's progress after this part
 	const onlyDenied = false // also visit the pools without denials
-	return r.runPart(span, donePercent, func(part *reportRun) error {
+	return r.runSubreport(span, donePercent, func(part *reportRun) error {
 		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
 			return reader.eachPool(onlyDenied, func(pool string) error { return reader.visitEvents(pool, visit) })
 		})
@@ -141,14 +141,14 @@ func (r *reportRun) visitRecentCheckouts(visit func(*events.Event)) error {
 func (r *reportRun) updateRenewals() {
 	missing := false
 	for _, lease := range r.ledger.Leases {
-		renews := !lease.Borrowed && !lease.Lingering && !lease.External
+		renews := !lease.Borrowed && !lease.Lingering && !lease.AtMonitoredServer
 		otherPool := r.question.Pool != "" && r.question.Pool != lease.Pool
-		mayLackRenewals := renews && lease.Renewed.Before(r.lastCompacted)
-		if !mayLackRenewals || otherPool || !r.isVisible(lease.Pool, lease.Since) {
+		mayLackRenewals := renews && lease.RenewedAt.Before(r.lastCompactedAt)
+		if !mayLackRenewals || otherPool || !r.isVisible(lease.Pool, lease.GrantedAt) {
 			continue
 		}
 		if renewed, known := r.lastRenewal(lease.ID); known && !renewed.After(r.Until) {
-			lease.Renewed = calc.Later(lease.Renewed, renewed)
+			lease.RenewedAt = calc.Later(lease.RenewedAt, renewed)
 		} else {
 			missing = true
 		}
@@ -182,20 +182,20 @@ func (r *reportRun) lastRenewal(lease uint64) (at time.Time, known bool) {
 }
 
 // latestCheckout returns when and on which host a user last checked out a product. newest is their latest active lease
-// of it. A recent checkout counts even if its lease has ended. One that is older than h.Idle doesn't, because the
+// of it. A recent checkout counts even if its lease has ended. One that is older than h.IdleAfter doesn't, because the
 // report may not have read the events that far back.
 func (h *HolderList) latestCheckout(newest *events.Lease, at time.Time) (checkedOutAt time.Time, host string) {
-	if last := h.lastCheckout[newest.UserKey()]; last != nil && at.Sub(last.At) <= h.Idle {
-		return last.At, last.Client
+	if last := h.lastCheckout[newest.UserKey()]; last != nil && at.Sub(last.At) <= h.IdleAfter {
+		return last.At, last.Host
 	}
-	return newest.Since, newest.Client
+	return newest.GrantedAt, newest.Host
 }
 
 // setIdleness notes why a seat seems idle, if it does. newest is the same user's latest lease.
 func (h *HolderList) setIdleness(holder *Holder, lease, newest *events.Lease, at time.Time) {
 	sharesWithNewest := lease.IsSession() && newest.SharedKey == lease.SharedKey
 	latestAt, latestHost := h.latestCheckout(newest, at)
-	movedToOtherHost := latestHost != lease.Client && latestAt.After(lease.Since)
+	movedToOtherHost := latestHost != lease.Host && latestAt.After(lease.GrantedAt)
 	switch {
 	case lease.Lingering:
 		holder.Idle = Lingers
@@ -204,7 +204,7 @@ func (h *HolderList) setIdleness(holder *Holder, lease, newest *events.Lease, at
 	case movedToOtherHost && !sharesWithNewest:
 		holder.Idle = Elsewhere
 		holder.Elsewhere = latestHost
-	case !lease.Borrowed && at.Sub(lease.Since) >= h.Idle:
+	case !lease.Borrowed && at.Sub(lease.GrantedAt) >= h.IdleAfter:
 		holder.Idle = Unbroken
 	}
 }

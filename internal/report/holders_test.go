@@ -18,7 +18,8 @@ import (
 // H1: a second window is no second seat among the holders, in what-if or on the page of usage.
 func TestSecondWindowIsNoSecondSeat(t *testing.T) {
 	t.Parallel()
-	d, h := &replay.Demand{Span: core.Span{Pool: "design"}, Within: time.Minute}, &report.HolderList{Idle: time.Hour}
+	d := &replay.Demand{Span: core.Span{Pool: "design"}, AllowedWait: time.Minute}
+	h := &report.HolderList{IdleAfter: time.Hour}
 	c, ledger := reporttest.NewOffice(t, 2, d.Add, h.Add)
 	c.SellPerPerson("cad", 0)
 	for _, user := range []string{"ann", "ann", "bob", "ann", "cho"} {
@@ -90,7 +91,7 @@ func TestHoldersOfUnitsAndIdleSeats(t *testing.T) {
 
 func TestHolders(t *testing.T) {
 	t.Parallel()
-	h := &report.HolderList{Idle: 12 * time.Hour}
+	h := &report.HolderList{IdleAfter: 12 * time.Hour}
 	c, ledger := reporttest.NewOffice(t, 9, h.Add)
 	forgotten := c.Request("ann", "cad")
 	c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "bob", BorrowDays: 3}))

@@ -34,38 +34,36 @@ type hourReader struct {
 	// relabelled is a buffer that relabel reuses.
 	relabelled stats.Hour
 	// recent has the latest changes, which a running node keeps in memory. It may be nil.
-	recent *stats.RecentChanges
-	// position is the time up to which the hours have been visited.
-	position time.Time
+	recent       *stats.RecentChanges
+	visitedUntil time.Time
 	// entriesFrom is the time from which the audit entries show who had seats, and trailComplete is true if none has
-	// been deleted. Both are valid once trailChecked is true.
-	entriesFrom                 time.Time
-	trailComplete, trailChecked bool
-	// notedMixed is true once the report has a note about errMixedSum.
-	notedMixed bool
+	// been deleted. Both are valid once trailStartKnown is true.
+	entriesFrom                    time.Time
+	trailComplete, trailStartKnown bool
+	notedHiddenPools               bool
 }
 
 // visitHours visits the hourly statistics from a time to the report's end, except hours that overlap a gap. Each
 // series is visited in order of time. The Hour is valid only during the call.
 func (r *reportRun) visitHours(from time.Time, levels stats.Level, visit func(*stats.Hour)) error {
-	reader := &hourReader{reportRun: r, wantedLevels: levels, visit: visit, position: from}
-	reader.recent = r.source.Stats.recentOf(r.source, r.question.Pool)
+	reader := &hourReader{reportRun: r, wantedLevels: levels, visit: visit, visitedUntil: from}
+	reader.recent = r.source.Stats.recentChangesOf(r.source, r.question.Pool)
 	for level := range levels.All {
 		reader.sourceLevel[level] = sourceLevelFor(level, r.question.Span)
 		reader.storedLevels |= reader.sourceLevel[level]
 	}
 	days := reader.usableDays()
 	for i, date := range days {
-		r.percent = 100 * i / len(days)
-		if err := cmp.Or(reader.visitDay(date), r.yield()); err != nil {
+		r.percentDone = 100 * i / len(days)
+		if err := cmp.Or(reader.visitDay(date), r.reportProgress()); err != nil {
 			return err
 		}
 	}
-	if r.isPastEnd(reader.position) {
-		r.Until = reader.position
+	if r.isPastEnd(reader.visitedUntil) {
+		r.Until = reader.visitedUntil
 		return nil
 	}
-	return reader.compute(r.question.To)
+	return reader.computeHoursUntil(r.question.To)
 }
 
 // sourceLevelFor returns the stored level that has a level's statistics, once they are limited to a span's pool or
@@ -84,14 +82,13 @@ func sourceLevelFor(level stats.Level, span core.Span) stats.Level {
 
 // usableDays lists the stored days that the report can use.
 func (r *hourReader) usableDays() (list []time.Time) {
-	// A report on the last few hours needs no files, because the recent changes cover it. However, if the changes are
-	// Complete (they go back to the cluster's first event), Covers is true for any time, however early. The files are
-	// then used as usual.
-	if r.recent.Covers(r.position) && !r.recent.Complete {
+	// A report on the last few hours needs no files, because the recent changes cover it. Changes that go back to the
+	// cluster's creation cover any period, however long, so the files are then used as usual.
+	if r.recent.Covers(r.visitedUntil) && !r.recent.CoversAllHistory {
 		return nil
 	}
 	for _, date := range stats.StoredDays(r.source.Path) {
-		if date.Add(calc.Day).After(r.position) && !r.isPastEnd(date) {
+		if date.Add(calc.Day).After(r.visitedUntil) && !r.isPastEnd(date) {
 			list = append(list, date)
 		}
 	}
@@ -102,8 +99,7 @@ func (r *hourReader) usableDays() (list []time.Time) {
 // the audit entries if they still exist.
 func (r *hourReader) visitDay(date time.Time) error {
 	// An offline report prefers the audit entries to the stored statistics, because entries can be verified.
-	offline := r.source.Last == 0 // only a running node sets Last
-	if offline && r.entriesCover(date) {
+	if r.source.isOfflineReport() && r.entriesCover(date) {
 		return nil
 	}
 	stored, err := r.readDay(date)
@@ -123,20 +119,21 @@ func (r *hourReader) visitDay(date time.Time) error {
 	r.setStartOnce(from)
 	r.addRemarks(stored.Remarks, from, to)
 	stored.VisitHours(from, to, r.emit)
-	r.position = to
+	r.visitedUntil = to
 	return nil
 }
 
 // noteOmittedDay tells the user why the report leaves out a day. err is the error of readDay.
 func (r *hourReader) noteOmittedDay(date time.Time, err error) {
-	if !errors.Is(err, errMixedSum) {
-		r.notef("the statistics of %s can't be read%s", date.Format(time.DateOnly), r.unlessCustomer(": "+err.Error()))
+	if !errors.Is(err, errSumHasHiddenPools) {
+		r.notef("the statistics of %s can't be read%s", date.Format(time.DateOnly),
+			r.hideFromCustomer(": "+err.Error()))
 		return
 	}
-	if !r.notedMixed {
-		r.notedMixed = true
+	if !r.notedHiddenPools {
+		r.notedHiddenPools = true
 		r.notef("the report leaves out days whose audit entries were deleted%s; run it for each pool separately",
-			r.unlessCustomer(" and whose totals include pools that you may not see"))
+			r.hideFromCustomer(" and whose totals include pools that you may not see"))
 	}
 }
 
@@ -146,8 +143,7 @@ func (r *hourReader) noteOmittedDay(date time.Time, err error) {
 func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) {
 	widenedNote := "the audit entries of %s were deleted, so the report counts that whole hour"
 	canComputePartHour := r.canCompute
-	forHostedCustomer := r.source.ownPools != nil
-	if forHostedCustomer && r.source.State.HostsSeveralCustomers() {
+	if r.askedByCustomer() && r.source.State.HostsSeveralCustomers() {
 		// A vendor runs this cluster for several customers, and one of them asks. Use only the recent changes, because
 		// computing from the audit trail would mean reading the entries of all customers.
 		widenedNote = "the report counts the whole hour of %s"
@@ -155,12 +151,12 @@ func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) 
 	}
 	from = stored.From
 	to = stored.To
-	startsThisDay := r.position.After(from) && r.position.Before(to)
+	startsThisDay := r.visitedUntil.After(from) && r.visitedUntil.Before(to)
 	if startsThisDay {
-		from = calc.CeilHour(r.position)
-		if from.After(r.position) && !canComputePartHour(r.position) {
-			from = calc.Later(stored.From, r.position.Truncate(time.Hour))
-			r.notef(widenedNote, calc.FormatTime(r.position))
+		from = calc.CeilHour(r.visitedUntil)
+		if from.After(r.visitedUntil) && !canComputePartHour(r.visitedUntil) {
+			from = calc.Later(stored.From, r.visitedUntil.Truncate(time.Hour))
+			r.notef(widenedNote, calc.FormatTime(r.visitedUntil))
 		}
 	}
 	end := r.question.To
@@ -172,34 +168,34 @@ func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) 
 			r.notef(widenedNote, calc.FormatTime(end))
 		}
 	}
-	if !r.position.Before(stored.To) || r.isPastEnd(from) {
+	if !r.visitedUntil.Before(stored.To) || r.isPastEnd(from) {
 		return to, to // an empty period, because the report needs nothing from this day
 	}
 	return from, to
 }
 
-// fillUpTo computes the hours between the position and the next stored hour, or else notes a gap.
+// fillUpTo computes the hours between visitedUntil and the next stored hour, or else notes a gap.
 func (r *hourReader) fillUpTo(to time.Time) error {
-	if !r.position.Before(to) {
+	if !r.visitedUntil.Before(to) {
 		return nil
 	}
 	// It is enough that the end of the period can be computed, because compute reports a missing beginning.
 	lastMoment := to.Add(-time.Millisecond)
 	if r.canCompute(lastMoment) {
-		return r.compute(to)
+		return r.computeHoursUntil(to)
 	}
 	// The time before the report's first data is not a gap.
-	if r.hasStarted() {
+	if r.hasFoundData() {
 		r.addGapUpTo(to)
 	}
 	return nil
 }
 
-// addGapUpTo tells the user that there is no data between the position and a later time.
+// addGapUpTo tells the user that there is no data between visitedUntil and a later time.
 func (r *hourReader) addGapUpTo(to time.Time) {
-	r.addGapf(r.position, to.Add(-time.Millisecond),
+	r.addGapf(r.visitedUntil, to.Add(-time.Millisecond),
 		"this node has no figures from %s to %s; the report leaves that time out. Another node may have them",
-		calc.FormatTime(r.position), calc.FormatTime(to))
+		calc.FormatTime(r.visitedUntil), calc.FormatTime(to))
 }
 
 // canCompute reports whether the statistics since a time can be computed without the stored files.
@@ -209,7 +205,7 @@ func (r *hourReader) canCompute(from time.Time) bool {
 
 // entriesCover reports whether the audit entries show who had seats at a time.
 func (r *hourReader) entriesCover(at time.Time) bool {
-	if !r.trailChecked {
+	if !r.trailStartKnown {
 		r.findTrailStart()
 	}
 	if r.trailComplete {
@@ -221,7 +217,7 @@ func (r *hourReader) entriesCover(at time.Time) bool {
 // findTrailStart sets trailComplete and entriesFrom. If old entries have been deleted, the trail shows who had seats
 // only from the first snapshot of the seats after which no entry is missing.
 func (r *hourReader) findTrailStart() {
-	r.trailChecked = true
+	r.trailStartKnown = true
 	first, _ := r.source.firstEntry() // whoever goes on to read the audit entries reports the error
 	if first == nil {
 		return
@@ -238,71 +234,71 @@ func (r *hourReader) findTrailStart() {
 	}
 }
 
-// compute computes and visits the hours up to a time, or up to the report's end if to is zero.
-func (r *hourReader) compute(to time.Time) (err error) {
+// computeHoursUntil computes and visits the hours up to a time, or up to the report's end if to is zero.
+func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 	// part is the same report, limited to the period to compute.
-	part := &reportRun{source: r.source, question: r.question, percent: r.percent, unitPools: r.unitPools}
-	part.question.From = r.position
+	part := &reportRun{source: r.source, question: r.question, percentDone: r.percentDone, unitPools: r.unitPools}
+	part.question.From = r.visitedUntil
 	part.question.To = to
 	aggregator := &stats.Aggregator{
-		Span:      part.question.Span,
-		Levels:    r.storedLevels,
-		Covers:    r.source.Covers,
-		AfterHour: func(time.Time) error { return r.yield() },
+		Span:         part.question.Span,
+		Levels:       r.storedLevels,
+		IncludesPool: r.source.Covers,
+		AfterHour:    func(time.Time) error { return r.reportProgress() },
 	}
-	inRecentChanges := r.recent.Covers(r.position) && !part.isPastEnd(r.recent.From)
+	inRecentChanges := r.recent.Covers(r.visitedUntil) && !part.isPastEnd(r.recent.From)
 	if inRecentChanges {
 		r.computeFromRecent(part, aggregator)
 	} else {
 		err = r.computeFromEntries(part, aggregator)
 		// A period without entries is not an error if the report has stored hours before or after it.
 		storedHoursFollow := !to.Equal(r.question.To)
-		if core.IsNoEntries(err) && (r.hasStarted() || storedHoursFollow) {
-			r.Until = r.position
+		if core.IsNoEntries(err) && (r.hasFoundData() || storedHoursFollow) {
+			r.Until = r.visitedUntil
 			return nil
 		}
 	}
 	if err == nil {
 		err = aggregator.Finish(r.Until)
 	}
-	r.position = r.Until
+	r.visitedUntil = r.Until
 	return err
 }
 
 // computeFromRecent feeds the recent changes to the aggregator, and extends the report to the end of part.
 func (r *hourReader) computeFromRecent(part *reportRun, aggregator *stats.Aggregator) {
-	r.setStartOnce(calc.Later(r.position, r.recent.From))
-	r.addRemarks(r.recent.Remarks, r.position, part.question.To)
-	aggregator.Visit = r.emit
+	r.setStartOnce(calc.Later(r.visitedUntil, r.recent.From))
+	r.addRemarks(r.recent.Remarks, r.visitedUntil, part.question.To)
+	aggregator.VisitHour = r.emit
 	r.recent.Feed(aggregator)
-	r.Until = part.endTime(calc.Later(r.source.Now, r.recent.End))
+	r.Until = part.endTime(calc.Later(r.source.Now, r.recent.LastEntryAt))
 	r.poolFound = r.poolFound || r.recent.HasPool(r.question.Pool)
 }
 
 // computeFromEntries feeds the audit entries of part to the aggregator, and extends the report to the end of part.
 func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggregator) error {
-	if err := part.seek(r.position); err != nil {
+	if err := part.seek(r.visitedUntil); err != nil {
 		return err
 	}
-	if r.hasStarted() {
+	if r.hasFoundData() {
 		// The stored statistics cover the earlier time, so drop the remarks about where the audit trail begins.
 		part.remarks = nil
-		if part.From.After(r.position) {
+		if part.From.After(r.visitedUntil) {
 			r.addGapUpTo(part.From)
 		}
 	}
 	r.setStartOnce(part.From)
-	aggregator.Visit = func(hour *stats.Hour) {
+	aggregator.VisitHour = func(hour *stats.Hour) {
 		if !part.gaps.Overlap(hour.From, hour.To) {
 			r.emit(hour)
 		}
 	}
 	part.source.Yield = func(percent int) error {
-		r.percent = max(r.percent, percent)
-		return cmp.Or(r.yield(), aggregator.Err)
+		r.percentDone = max(r.percentDone, percent)
+		return cmp.Or(r.reportProgress(), aggregator.Err)
 	}
 	err := part.readEvents(aggregator.AddEvent)
-	stepStart := r.position.Truncate(r.question.Step()) // the start of the report's current hour or day
+	stepStart := r.visitedUntil.Truncate(r.question.Step()) // the start of the report's current hour or day
 	var noEnd time.Time
 	r.addRemarks(part.remarks, stepStart, noEnd)
 	r.Rows += part.Rows
@@ -311,12 +307,11 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggre
 	return err
 }
 
-// hasStarted reports whether the report has found any data yet.
-func (r *hourReader) hasStarted() bool { return !r.From.IsZero() }
+func (r *hourReader) hasFoundData() bool { return !r.From.IsZero() }
 
 // setStartOnce sets the time at which the report's data begins, unless earlier data has been found.
 func (r *hourReader) setStartOnce(at time.Time) {
-	if !r.hasStarted() {
+	if !r.hasFoundData() {
 		r.From = at
 	}
 }
@@ -330,16 +325,16 @@ func (r *hourReader) addRemarks(list []core.Remark, from, to time.Time) {
 	}
 }
 
-// errMixedSum means that a stored sum over several pools, such as a site's, includes both pools that the user may see
-// and others.
-var errMixedSum = errors.New("the sum includes other pools")
+// errSumHasHiddenPools means that a stored sum over several pools, such as a site's, includes both pools that the user
+// may see and others.
+var errSumHasHiddenPools = errors.New("the sum includes other pools")
 
 // readDay reads a stored day's series that belong in the report. A user who may see only some pools gets a sum only
 // if they may see all pools in it.
 func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
 	levels := r.storedLevels
-	maySeePool := r.source.Covers  // nil if the user may see all pools
-	onlyPools := r.source.ownPools // nil reads all pools
+	maySeePool := r.source.Covers       // nil if the user may see all pools
+	onlyPools := r.source.customerPools // nil reads all pools
 	if maySeePool != nil && levels&stats.SumLevels != 0 {
 		// A stored sum doesn't list its pools. To find them, also look at the label of every single pool, including the
 		// hidden ones.
@@ -387,14 +382,14 @@ func (s sumVisibility) recordVisibility(label *stats.Label) bool {
 	return visible
 }
 
-// dropHiddenSums removes from a day the sums that have only hidden pools. It returns errMixedSum if a remaining sum
-// includes a hidden pool.
+// dropHiddenSums removes from a day the sums that have only hidden pools. It returns errSumHasHiddenPools if a
+// remaining sum includes a hidden pool.
 func (s sumVisibility) dropHiddenSums(stored *stats.StoredDay) (*stats.StoredDay, error) {
 	stored.Series = slices.DeleteFunc(stored.Series, func(series stats.Series) bool {
 		return series.Level&stats.SumLevels != 0 && !s.hasVisible[series.Label]
 	})
 	if slices.ContainsFunc(stored.Series, func(series stats.Series) bool { return s.hasHidden[series.Label] }) {
-		return nil, errMixedSum
+		return nil, errSumHasHiddenPools
 	}
 	return stored, nil
 }

@@ -67,12 +67,12 @@ func (h *HourlyStats) readCached(key levelKey, hosted bool) (*stats.StoredDay, e
 	}
 	// A full cache evicts nothing for a large level. Reports read the days in order, so that would evict the very day
 	// with which the next report begins.
-	hasRoom := h.cachedSeries.Load()+int64(len(stored.Series)) <= maxHostedSeries
+	hasRoom := h.cachedSeriesCount.Load()+int64(len(stored.Series)) <= maxHostedSeries
 	isSmall := len(stored.Series) <= maxSeriesPerLevel
 	mayCacheLarge := hosted && hasRoom
 	if isSmall || mayCacheLarge {
 		if known, _ := h.levelCache.ContainsOrAdd(key, stored); !known {
-			h.cachedSeries.Add(int64(len(stored.Series)))
+			h.cachedSeriesCount.Add(int64(len(stored.Series)))
 		}
 	}
 	return stored, nil

@@ -30,9 +30,9 @@ const (
 	maxSilence = 35 * calc.Day
 	// MaxDays is how many days of statistics a node keeps: five years with two leap days, and room for one such jump.
 	MaxDays = 5*365 + 2 + int(maxSilence/calc.Day)
-	// maxLag is how many audit entries a cache may be behind for a report to update and use it. A report does without a
-	// cache that is further behind.
-	maxLag = 20_000
+	// maxEntriesBehind is how many audit entries a cache may be behind for a report to update and use it. A report does
+	// without a cache that is further behind.
+	maxEntriesBehind = 20_000
 )
 
 // HourlyStats follows a node's audit trail, and stores its hourly statistics in one file for each day. It also holds
@@ -46,17 +46,14 @@ type HourlyStats struct {
 	// Outcomes caches decoded outcomes. It may be set before the first update.
 	Outcomes *fold.OutcomeCache
 
-	dir string
-	// lastSeq is the last audit entry that was counted. snapshotWanted is the entry for which a seat snapshot is
-	// missing.
-	lastSeq, snapshotWanted atomic.Uint64
+	dir                               string
+	lastCountedSeq, neededSnapshotSeq atomic.Uint64
 
 	// The caches that reports share.
-	currentDays atomic.Pointer[currentDays]
-	levelCache  *lru.Cache[levelKey, *stats.StoredDay]
-	// cachedSeries counts the series in levelCache.
-	cachedSeries atomic.Int64
-	periodCache  atomic.Pointer[lru.Cache[periodKey, *cachedPeriod]]
+	currentDays       atomic.Pointer[currentDays]
+	levelCache        *lru.Cache[levelKey, *stats.StoredDay]
+	cachedSeriesCount atomic.Int64
+	periodCache       atomic.Pointer[lru.Cache[periodKey, *cachedPeriod]]
 
 	firstEntryCache auditdir.FirstEntryCache
 
@@ -66,17 +63,17 @@ type HourlyStats struct {
 	aggregator *stats.Aggregator
 	// recent has the latest changes of seats one by one, for reports that need more detail than whole hours.
 	recent *stats.RecentChanges
-	// today is the day that is being counted. unsaved is true if it differs from its file.
-	today   *stats.DayWriter
-	unsaved bool
-	// setbackSeq is the newestSetback at the time when run started. Another setback makes the run start again.
+	// today is the day that is being counted.
+	today        *stats.DayWriter
+	todayUnsaved bool
+	// setbackSeq is the newestSetbackSeq at the time when run started. Another setback makes the run start again.
 	setbackSeq uint64
 }
 
 // NewHourlyStats returns the statistics of the audit trail in a directory.
 func NewHourlyStats(dir string) *HourlyStats {
 	h := &HourlyStats{dir: dir}
-	onEvict := func(_ levelKey, evicted *stats.StoredDay) { h.cachedSeries.Add(-int64(len(evicted.Series))) }
+	onEvict := func(_ levelKey, evicted *stats.StoredDay) { h.cachedSeriesCount.Add(-int64(len(evicted.Series))) }
 	h.levelCache, _ = lru.NewWithEvict(maxCachedLevels, onEvict) // it fails only for sizes below one
 	h.ClearCaches()
 	return h
@@ -84,21 +81,21 @@ func NewHourlyStats(dir string) *HourlyStats {
 
 // NeededSnapshot returns the number of an audit entry if the statistics can't go on until there is a seat snapshot at
 // or after that entry.
-func (h *HourlyStats) NeededSnapshot() uint64 { return h.snapshotWanted.Load() }
+func (h *HourlyStats) NeededSnapshot() uint64 { return h.neededSnapshotSeq.Load() }
 
 // Update counts the audit entries up to last, and stores the hours that are complete. setbacks must include all clock
-// setbacks up to that entry. view may be nil; it saves reading recent entries from the files. yield is called
+// setbacks up to that entry. view may be nil; it saves reading recent entries from the files. pauseOrStop is called
 // regularly, and can pause the work or stop it with an error.
-func (h *HourlyStats) Update(view *fsm.View, last uint64, setbacks base.ClockSetbacks, yield func() error) error {
+func (h *HourlyStats) Update(view *fsm.View, last uint64, setbacks base.ClockSetbacks, pauseOrStop func() error) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if last <= h.lastSeq.Load() {
+	if last <= h.lastCountedSeq.Load() {
 		return nil
 	}
-	source := Source{Path: h.dir, Last: last, Setbacks: setbacks, Yield: func(int) error { return yield() }}
+	source := Source{Path: h.dir, Last: last, Setbacks: setbacks, Yield: func(int) error { return pauseOrStop() }}
 	if err := h.catchUp(source, view); err != nil {
 		h.run = nil
-		h.lastSeq.Store(0)
+		h.lastCountedSeq.Store(0)
 		return fmt.Errorf("hourly statistics: %w", err)
 	}
 	return nil
@@ -106,8 +103,8 @@ func (h *HourlyStats) Update(view *fsm.View, last uint64, setbacks base.ClockSet
 
 // catchUp counts the source's new entries. It first starts a run if there is none, or if the clock was set back.
 func (h *HourlyStats) catchUp(source Source, view *fsm.View) error {
-	if h.run == nil || h.setbackSeq != newestSetback(source.Setbacks) {
-		if err := h.start(source); err != nil {
+	if h.run == nil || h.setbackSeq != newestSetbackSeq(source.Setbacks) {
+		if err := h.startRun(source); err != nil {
 			return err
 		}
 	}
@@ -117,20 +114,20 @@ func (h *HourlyStats) catchUp(source Source, view *fsm.View) error {
 	return h.readNewEntries(source, view)
 }
 
-// newestSetback returns the number of the audit entry at which the cluster's clock was last set back, or 0.
-func newestSetback(list base.ClockSetbacks) uint64 {
+// newestSetbackSeq returns the number of the audit entry at which the cluster's clock was last set back, or 0.
+func newestSetbackSeq(list base.ClockSetbacks) uint64 {
 	if len(list) == 0 {
 		return 0
 	}
 	return list[len(list)-1].Row
 }
 
-// start continues where the files end. It leaves h.run nil if it has to wait for audit entries or for a snapshot.
-func (h *HourlyStats) start(source Source) error {
+// startRun continues where the files end. It leaves h.run nil if it has to wait for audit entries or for a snapshot.
+func (h *HourlyStats) startRun(source Source) error {
 	h.run = nil
-	h.unsaved = false
-	h.setbackSeq = newestSetback(source.Setbacks)
-	h.lastSeq.Store(0)
+	h.todayUnsaved = false
+	h.setbackSeq = newestSetbackSeq(source.Setbacks)
+	h.lastCountedSeq.Store(0)
 	if err := h.loadNewestDay(source.Setbacks); err != nil {
 		return err
 	}
@@ -143,10 +140,10 @@ func (h *HourlyStats) start(source Source) error {
 		return err
 	}
 	hasSnapshot := run.pendingSnapshot != nil
-	startsAtFirstEntry := run.startAfter == 0
+	startsAtFirstEntry := run.startAfterSeq == 0
 	if !hasSnapshot && !startsAtFirstEntry {
 		// The oldest entries are gone, so only a snapshot can say which seats were in use.
-		h.snapshotWanted.Store(run.startAfter)
+		h.neededSnapshotSeq.Store(run.startAfterSeq)
 		return nil
 	}
 	coversWholeHistory := !hasSnapshot
@@ -166,7 +163,7 @@ func (h *HourlyStats) start(source Source) error {
 		}
 	}
 	h.attachRun(run, storedUntil)
-	return run.loadDueSnapshot(run.startAfter)
+	return run.loadDueSnapshot(run.startAfterSeq)
 }
 
 // attachRun makes run the source of the statistics for the time after storedUntil.
@@ -174,7 +171,7 @@ func (h *HourlyStats) attachRun(run *reportRun, storedUntil time.Time) {
 	h.aggregator = &stats.Aggregator{
 		Span:      core.Span{From: storedUntil},
 		Levels:    stats.AllLevels,
-		Visit:     h.addHour,
+		VisitHour: h.addHour,
 		AfterHour: h.finishHour,
 	}
 	run.ledger = events.NewLedger(func(event *events.Event) {
@@ -185,8 +182,8 @@ func (h *HourlyStats) attachRun(run *reportRun, storedUntil time.Time) {
 		}
 	})
 	h.run = run
-	run.ledger.Outcomes = h.Outcomes
-	h.lastSeq.Store(run.startAfter)
+	run.ledger.OutcomeCache = h.Outcomes
+	h.lastCountedSeq.Store(run.startAfterSeq)
 }
 
 // loadNewestDay reads the newest day's file. It first removes the hours that a clock setback has made wrong.
@@ -206,7 +203,7 @@ func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
 			continue // the day is counted again if its audit entries are still there
 		}
 		// If the clock was set back after the file was written, the file is valid only up to the time that was set.
-		end := calc.TimeFromMs(setbacks.CorrectedMs(stored.Setback, stored.To.UnixMilli())).Truncate(time.Hour)
+		end := calc.TimeFromMs(setbacks.CorrectedMs(stored.LastSetbackSeq, stored.To.UnixMilli())).Truncate(time.Hour)
 		if !end.After(stored.From) { // none of the day's hours is valid
 			if err := os.Remove(stats.DayPath(h.dir, date)); err != nil {
 				return err
@@ -216,10 +213,10 @@ func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
 		stored.VisitHours(stored.From, end, h.today.Add)
 		h.today.DayHeader = stored.DayHeader
 		h.today.To = end
-		h.unsaved = !end.Equal(stored.To)
+		h.todayUnsaved = !end.Equal(stored.To)
 		break
 	}
-	return h.save()
+	return h.saveToday()
 }
 
 // readNewEntries processes the new audit entries. It stops before an audit entry that needs a seat snapshot which
@@ -229,18 +226,18 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 	snapshotsListed := false
 	run.source = source
 	var failure error
-	err := auditdir.Follow(h.dir, view, h.lastSeq.Load(), func(entry *trail.Write) bool {
+	err := auditdir.Follow(h.dir, view, h.lastCountedSeq.Load(), func(entry *trail.Write) bool {
 		if entry.Seq > source.Last {
 			return false
 		}
 		// After a gap or a restored backup, only a snapshot can say which seats are in use.
-		if seq := run.snapshotNeeded(entry); seq > 0 {
+		if seq := run.neededSnapshotSeq(entry); seq > 0 {
 			if !snapshotsListed {
 				run.listSnapshots()
 				snapshotsListed = true
 			}
-			if run.snapshotFrom(seq) == nil {
-				h.snapshotWanted.Store(seq)
+			if run.firstSnapshotFrom(seq) == nil {
+				h.neededSnapshotSeq.Store(seq)
 				return false
 			}
 		}
@@ -248,7 +245,7 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 		failure = run.applyEntry(entry)
 		if failure == nil {
 			h.advance(calc.TimeFromMs(entry.WallMs))
-			h.lastSeq.Store(entry.Seq)
+			h.lastCountedSeq.Store(entry.Seq)
 		}
 		failure = cmp.Or(failure, h.aggregator.Err)
 		return failure == nil && entry.Seq < source.Last
@@ -256,19 +253,19 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 	if err := cmp.Or(failure, err); err != nil {
 		return err
 	}
-	run.ledger.Flush()
+	run.ledger.FlushPendingChange()
 	if run.ledger.CanSwitchToTotals(view) {
 		// The ledger has caught up. From now on it needs only the totals, and can forget the single leases.
 		run.ledger.SwitchToTotals(view)
 	}
-	return h.save()
+	return h.saveToday()
 }
 
 // advance moves the statistics forward to a time, which completes the hours before it.
 func (h *HourlyStats) advance(to time.Time) {
 	h.aggregator.SkipSilence(to, maxSilence)
-	h.aggregator.Advance(to.UnixMilli())
-	h.recent.End = calc.Later(h.recent.End, to)
+	h.aggregator.AdvanceTo(to.UnixMilli())
+	h.recent.LastEntryAt = calc.Later(h.recent.LastEntryAt, to)
 }
 
 // addHour puts an hour into its day.
@@ -281,7 +278,7 @@ func (h *HourlyStats) addHour(hour *stats.Hour) {
 func (h *HourlyStats) switchDay(hour time.Time) {
 	if !hour.Truncate(calc.Day).Equal(h.today.From.Truncate(calc.Day)) {
 		// The aggregator calls this function, so an error is stored there for readNewEntries to find.
-		h.aggregator.Err = cmp.Or(h.aggregator.Err, h.save())
+		h.aggregator.Err = cmp.Or(h.aggregator.Err, h.saveToday())
 		h.today = &stats.DayWriter{DayHeader: stats.DayHeader{From: calc.Later(hour, h.run.From)}}
 	}
 }
@@ -290,14 +287,14 @@ func (h *HourlyStats) switchDay(hour time.Time) {
 func (h *HourlyStats) finishHour(end time.Time) error {
 	h.switchDay(end.Add(-time.Hour))
 	h.today.To = end
-	h.unsaved = true
+	h.todayUnsaved = true
 	h.copyRemarksToDay(end)
-	recentFrom := end.Add(-stats.RecentTime)
-	h.recent.Trim(recentFrom)
+	recentFrom := end.Add(-stats.RecentPeriod)
+	h.recent.CollapseBefore(recentFrom)
 	h.run.remarks = slices.DeleteFunc(h.run.remarks, func(r core.Remark) bool { return r.To.Before(recentFrom) })
 	h.run.gaps = nil
 	h.run.ledger.ForgetDeletedPools()
-	const percentDone = 0 // Update's yield function ignores the progress
+	const percentDone = 0 // Update's pauseOrStop function ignores the progress
 	return cmp.Or(h.aggregator.Err, h.run.source.Yield(percentDone))
 }
 
@@ -311,13 +308,13 @@ func (h *HourlyStats) copyRemarksToDay(end time.Time) {
 	}
 }
 
-// save writes the current day if it has changed, and deletes the days beyond MaxDays.
-func (h *HourlyStats) save() error {
-	if !h.unsaved {
+// saveToday writes the current day if it has changed, and deletes the days beyond MaxDays.
+func (h *HourlyStats) saveToday() error {
+	if !h.todayUnsaved {
 		return nil
 	}
-	h.today.Setback = h.setbackSeq
-	h.unsaved = false
+	h.today.LastSetbackSeq = h.setbackSeq
+	h.todayUnsaved = false
 	err := h.today.Write(h.dir)
 	days := stats.StoredDays(h.dir)
 	for _, date := range days[:max(0, len(days)-MaxDays)] {
@@ -326,22 +323,22 @@ func (h *HourlyStats) save() error {
 	return err
 }
 
-// recentOf returns the recent changes of one pool, or of all if pool is empty, at least up to the source's last audit
-// entry. It returns nil if the statistics are too far behind. h may be nil.
-func (h *HourlyStats) recentOf(source Source, pool string) *stats.RecentChanges {
-	if h == nil || source.Last > h.lastSeq.Load()+maxLag {
+// recentChangesOf returns the recent changes of one pool, or of all if pool is empty, at least up to the source's last
+// audit entry. It returns nil if the statistics are too far behind. h may be nil.
+func (h *HourlyStats) recentChangesOf(source Source, pool string) *stats.RecentChanges {
+	if h == nil || source.Last > h.lastCountedSeq.Load()+maxEntriesBehind {
 		return nil
 	}
-	err := h.Update(source.wholeState(), source.Last, source.Setbacks, func() error { return nil })
+	err := h.Update(source.stateOfAllCustomers(), source.Last, source.Setbacks, func() error { return nil })
 	if err != nil {
 		return nil // the node's upkeep logs the error
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.run == nil || h.lastSeq.Load() < source.Last {
+	if h.run == nil || h.lastCountedSeq.Load() < source.Last {
 		return nil
 	}
-	recent := h.recent.CopyFor(pool, source.ownPools)
+	recent := h.recent.CopyFor(pool, source.customerPools)
 	recent.Remarks = slices.Clone(h.run.remarks)
 	return recent
 }

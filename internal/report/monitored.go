@@ -18,11 +18,10 @@ import (
 type monitoredSummary struct {
 	// worstOrigin is the least reliable source of any hour so far. From best to worst, the sources are licet itself, a
 	// monitored server, and a monitored server whose data was stale.
-	worstOrigin stats.Origin
-	// inEntries is true if the audit entries have mentioned a monitored pool.
-	inEntries bool
-	// polled is true if licet had only a server's status for some time, and not its log.
-	polled bool
+	worstOrigin      stats.Origin
+	seenInAuditTrail bool
+	// lackedLog is true if licet had only a server's status for some time, and not its log.
+	lackedLog bool
 	// staleFrom and staleTo span the hours in which a pool was stale.
 	staleFrom, staleTo time.Time
 }
@@ -32,7 +31,7 @@ func (m *monitoredSummary) add(hour *stats.Hour) {
 		return
 	}
 	m.worstOrigin = max(m.worstOrigin, hour.Origin)
-	m.polled = m.polled || hour.OnlyPolled()
+	m.lackedLog = m.lackedLog || hour.OnlyPolled()
 	if hour.Origin == stats.OriginStale {
 		if m.staleFrom.IsZero() || hour.From.Before(m.staleFrom) {
 			m.staleFrom = hour.From
@@ -44,7 +43,7 @@ func (m *monitoredSummary) add(hour *stats.Hour) {
 // noteMonitored adds notes on which of the report's pools are monitored, and on what licet therefore doesn't know.
 func (r *reportRun) noteMonitored() {
 	lastUpdates := r.monitoredServers()
-	hasMonitoredPools := len(lastUpdates) > 0 || r.monitored.inEntries
+	hasMonitoredPools := len(lastUpdates) > 0 || r.monitored.seenInAuditTrail
 	hasReadTheirHours := r.monitored.worstOrigin != stats.OriginLicet
 	if hasMonitoredPools && !hasReadTheirHours {
 		r.scanMonitoredHours()
@@ -53,7 +52,7 @@ func (r *reportRun) noteMonitored() {
 		r.notef("the pools of server %s are monitored, and were last updated at %s",
 			server, calc.FormatTime(lastUpdates[server]))
 	}
-	if r.monitored.polled {
+	if r.monitored.lackedLog {
 		r.notef("without its log (`licet observe --log`), licet can't see a monitored server's denials, " +
 			"or seats that are checked out and in again between two observations")
 	}
@@ -68,10 +67,10 @@ func (r *reportRun) noteMonitored() {
 func (r *reportRun) scanMonitoredHours() {
 	// A separate run leaves the report's period and progress unchanged. visitHours itself adds each hour to the shared
 	// summary, so the visitor has nothing to do.
-	scan := &reportRun{source: r.source, question: r.question, percent: r.percent, monitored: r.monitored}
+	scan := &reportRun{source: r.source, question: r.question, percentDone: r.percentDone, monitored: r.monitored}
 	if err := scan.visitHours(r.From, stats.PerPoolProduct, func(*stats.Hour) {}); err != nil {
 		r.notef("licet could not tell whether a monitored pool was stale in this period%s",
-			r.unlessCustomer(": "+err.Error()))
+			r.hideFromCustomer(": "+err.Error()))
 	}
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// prices returns the prices that the user may see, and sets the answer's currency.
-func (r *reportRun) prices() base.Quantities {
+// loadPrices returns the prices that the user may see, and sets the answer's currency.
+func (r *reportRun) loadPrices() base.Quantities {
 	if len(r.source.Prices) > 0 {
 		r.Currency = r.settings().Currency
 	}
@@ -26,7 +26,7 @@ func (r *reportRun) billedAs(pool, product string) poolProduct {
 // centsPerSeatMs returns the price of using a seat for a millisecond, by pool and product. A pool's whole cost is
 // spread over the time in which it was used, so its users also pay for its idle time.
 func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
-	if len(r.prices()) == 0 {
+	if len(r.loadPrices()) == 0 {
 		return nil, nil
 	}
 	costs, err := r.sumPoolCosts()
@@ -59,7 +59,7 @@ func (r *reportRun) sumPoolCosts() (map[poolProduct]*poolCost, error) {
 		levels = stats.PerPool | stats.PerPoolProduct
 	}
 	costs := map[poolProduct]*poolCost{}
-	scan := &reportRun{source: r.source, question: Question{Span: span}, percent: r.percent}
+	scan := &reportRun{source: r.source, question: Question{Span: span}, percentDone: r.percentDone}
 	err := scan.visitHours(span.From, levels, func(hour *stats.Hour) {
 		// A pool of units is priced as a whole, and any other pool by product.
 		isWholePool := hour.Level == stats.PerPool

@@ -33,19 +33,20 @@ type Question struct {
 	Vendor string
 	// Server chooses the pools of one monitored server.
 	Server string
-	// By and Per say how to group the results. Choices lists their values, of which the first is the default.
+	// GroupBy and SplitBy say how to group the results. Choices lists their values, of which the first is the default.
 	By, Per string
-	// Within is how soon a request must get a seat to count as served, and Idle is when a held seat counts as idle.
+	// AllowedWait is how soon a request must get a seat to count as served, and IdleAfter is when a held seat counts as
+	// idle.
 	Within, Idle time.Duration
 	// SeatChanges are the changes to the number of seats that the what-if report tries, in addition to 0.
 	SeatChanges []int64
 	// Zone is the time zone of the "week" report; nil means UTC.
 	Zone *time.Location
-	// Names asks a cluster for names where it would show pseudonyms.
+	// ShowRealNames asks a cluster for names where it would show pseudonyms.
 	Names bool
 }
 
-// Choices returns the valid values of Question.By and Question.Per for a report.
+// Choices returns the valid values of Question.GroupBy and Question.SplitBy for a report.
 func Choices(kind string) (by, per []string) {
 	switch kind {
 	case "usage":
@@ -72,7 +73,7 @@ func IsPseudonym(name string) bool {
 	return hasPrefix && len(code) == hexDigits && strings.Trim(code, "0123456789abcdef") == ""
 }
 
-// Step is the length of time that one point of usage covers. With By "all", hourly steps make up a single point.
+// Step is the length of time that one point of usage covers. With GroupBy "all", hourly steps make up a single point.
 func (q Question) Step() time.Duration {
 	if q.By == "hour" || q.By == "all" {
 		return time.Hour
@@ -89,15 +90,15 @@ func ParseChanges(text string) (changes []int64, err error) {
 		}
 		changes = append(changes, n)
 	}
-	changes = withZero(changes)
+	changes = sortedWithZero(changes)
 	if len(changes) > MaxScenarios {
 		return nil, fmt.Errorf("you gave %d numbers; %d is the limit", len(changes)-1, MaxScenarios-1)
 	}
 	return changes, nil
 }
 
-// withZero sorts the changes and adds 0. The replay with today's seats shows how accurate the others are.
-func withZero(changes []int64) []int64 {
+// sortedWithZero sorts the changes and adds 0. The replay with today's seats shows how accurate the others are.
+func sortedWithZero(changes []int64) []int64 {
 	return slices.Compact(slices.Sorted(slices.Values(append([]int64{0}, changes...))))
 }
 

@@ -24,8 +24,7 @@ import (
 // This file gathers the data for recommendations. Most pools count seats. Others count units: their contract grants the
 // units as a product of its own, and each seat of the pool's products costs some of them.
 //
-// A replay simulates a pool's recorded requests with other numbers of seats. r.runPart runs one step of the report as a
-// separate run (part), and moves the report's progress up to the given percentage.
+// A replay simulates a pool's recorded requests with other numbers of seats.
 
 // statisticsPercent is the progress of a recommendation once it has read the statistics. The replays take the rest.
 const statisticsPercent = 20
@@ -47,16 +46,16 @@ func (r *reportRun) answerRecommendations() error {
 	if err := r.countDaysFilledTogether(products); err != nil {
 		return err
 	}
-	prices := r.prices()
+	prices := r.loadPrices()
 	r.Recommendations = []recommend.Recommendation{}
 	for _, product := range products {
 		r.countOwnedSeats(product)
 		product.PriceCents = float64(prices.Get(base.ProductKey(product.VendorID, product.Name)))
 		result := product.Recommend(recommend.Recommendation{Target: r.target(), Currency: r.Currency}, r.Until)
-		if slices.ContainsFunc(products, product.HasSameName) { // another vendor has a product of this name
+		if slices.ContainsFunc(products, product.ClashesWithOtherVendor) {
 			result.Vendor = r.vendorName(product.VendorID)
 		}
-		result.Units = product.Measure == "unit"
+		result.Units = product.SeatOrUnit == "unit"
 		r.Recommendations = append(r.Recommendations, result)
 	}
 	if len(products) == 0 && r.question.Product != "" {
@@ -81,7 +80,7 @@ func (r *reportRun) countDaysFilledTogether(products []*recommend.ProductUsage) 
 		return nil
 	}
 	span := core.Span{From: r.question.From, To: r.question.To}
-	scan := &reportRun{source: r.source, question: Question{Span: span}, percent: r.percent}
+	scan := &reportRun{source: r.source, question: Question{Span: span}, percentDone: r.percentDone}
 	return scan.visitHours(r.question.From, stats.PerPool, func(hour *stats.Hour) {
 		for _, pool := range usagesByPool[hour.Pool] {
 			pool.CountFullDay(hour)
@@ -95,7 +94,7 @@ func (r *reportRun) readProductUsage() ([]*recommend.ProductUsage, error) {
 	findOrAddProduct := func(pool *recommend.PoolUsage) *recommend.ProductUsage {
 		key := recommend.ProductKey{Name: pool.Product, VendorID: contracts.VendorOf(pool.Contract)}
 		if products[key] == nil {
-			products[key] = &recommend.ProductUsage{ProductKey: key, Measure: "seat"}
+			products[key] = &recommend.ProductUsage{ProductKey: key, SeatOrUnit: "seat"}
 		}
 		return products[key]
 	}
@@ -111,7 +110,7 @@ func (r *reportRun) readProductUsage() ([]*recommend.ProductUsage, error) {
 	for _, pool := range pools {
 		product := findOrAddProduct(pool)
 		product.AddPool(pool.DailyUsage)
-		if !pool.Gone && pool.Size > 0 {
+		if !pool.Deleted && pool.Size > 0 {
 			product.PoolUsages = append(product.PoolUsages, pool)
 			product.HasGaps = hasGaps
 		} else {
@@ -136,11 +135,11 @@ func completeProductUsage(list []*recommend.ProductUsage, totals map[string]*rec
 		// Pools peak at different times, so the stored total is more exact than their sum. It can't be used if it
 		// includes another vendor's product of the same name.
 		total := totals[product.Name]
-		if total != nil && product.Measure == "seat" && !slices.ContainsFunc(list, product.HasSameName) {
+		if total != nil && product.SeatOrUnit == "seat" && !slices.ContainsFunc(list, product.ClashesWithOtherVendor) {
 			product.DailyUsage = *total
 		}
 		for _, pool := range product.PoolUsages {
-			pool.InheritedPeak = product.DeletedPoolsPeak
+			pool.DeletedPoolsPeak = product.DeletedPoolsPeak
 		}
 		slices.SortFunc(product.PoolUsages, func(a, b *recommend.PoolUsage) int { return cmp.Compare(a.Pool, b.Pool) })
 	}
@@ -164,7 +163,7 @@ func (r *reportRun) readPoolUsage() (
 		r.notef("the recommendations cover only your pools, and a product's peak is the sum of those pools' peaks")
 	}
 	span := core.Span{Product: r.question.Product, From: r.question.From, To: r.question.To}
-	err = r.runPart(span, statisticsPercent, func(part *reportRun) error {
+	err = r.runSubreport(span, statisticsPercent, func(part *reportRun) error {
 		if usesTotals && r.question.Vendor != "" {
 			// Turn off the filters on pools, so that the products' peaks stay exact. readProductUsage drops the other
 			// vendors' products afterwards.
@@ -211,7 +210,7 @@ func addHourToPoolProduct(pools map[poolProduct]*recommend.PoolUsage, hour *stat
 func (r *reportRun) readUnitUsage(findOrAddProduct func(*recommend.PoolUsage) *recommend.ProductUsage) error {
 	pools := map[string]*recommend.PoolUsage{}
 	span := core.Span{From: r.question.From, To: r.question.To}
-	return r.runPart(span, statisticsPercent, func(part *reportRun) error {
+	return r.runSubreport(span, statisticsPercent, func(part *reportRun) error {
 		err := part.visitHours(r.question.From, stats.PerPool, func(hour *stats.Hour) {
 			stock := r.unitPools[hour.Pool] // names the product that grants the units, and what each seat costs
 			if stock == nil || !r.asksAboutUnitsOf(stock) {
@@ -224,9 +223,9 @@ func (r *reportRun) readUnitUsage(findOrAddProduct func(*recommend.PoolUsage) *r
 		})
 		for _, pool := range pools {
 			product := findOrAddProduct(pool)
-			if !pool.Gone && pool.Size > 0 {
+			if !pool.Deleted && pool.Size > 0 {
 				product.PoolUsages = append(product.PoolUsages, pool)
-				product.Measure = "unit"
+				product.SeatOrUnit = "unit"
 				product.HasGaps = part.gaps.Overlap(part.From, part.Until)
 				product.AddPool(pool.DailyUsage)
 			} else {
@@ -248,7 +247,7 @@ func (r *reportRun) asksAboutUnitsOf(stock *fsmpb.Stock) bool {
 func (r *reportRun) simulateDemand(products []*recommend.ProductUsage) error {
 	span := core.Span{Product: r.question.Product, From: r.From, To: r.question.To}
 	const donePercent = 100
-	err := r.runPart(span, donePercent, func(part *reportRun) error {
+	err := r.runSubreport(span, donePercent, func(part *reportRun) error {
 		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
 			return reader.simulatePools(products)
 		})
@@ -259,28 +258,27 @@ func (r *reportRun) simulateDemand(products []*recommend.ProductUsage) error {
 	return err
 }
 
-// simulatePools replays up to two pools in the background while it reads the next. When Yield pauses the report, the
-// replays pause too.
+// simulatePools replays up to two pools in the background while it reads the next. When OnProgress pauses the report,
+// the replays pause too.
 func (r *dayReader) simulatePools(products []*recommend.ProductUsage) error {
 	var replays errgroup.Group
 	var mu sync.Mutex
-	yield := r.source.Yield
+	onProgress := r.source.Yield
 	target := r.target()
 	until := r.Until
-	// Yield reports progress, and blocks while the report is paused. The reader and the replays share it.
-	lockedYield := func(percent int) error {
+	// OnProgress reports progress, and blocks while the report is paused. The reader and the replays share it.
+	lockedProgress := func(percent int) error {
 		mu.Lock()
 		defer mu.Unlock()
-		return yield(percent)
+		return onProgress(percent)
 	}
-	r.source.Yield = lockedYield
+	r.source.Yield = lockedProgress
 	replays.SetLimit(2)
 	for i, product := range products {
-		r.percent = max(r.percent, 100*i/len(products))
+		r.percentDone = max(r.percentDone, 100*i/len(products))
 		for _, pool := range product.PoolUsages {
-			// Skip a monitored pool without its server's log, because only the log shows who was denied. Also skip a
-			// product with too few days of data.
-			if pool.LacksLog() || product.Covered < stats.MinDays*calc.Day {
+			// Polling a monitored server doesn't show who was denied, so there is nothing to replay.
+			if pool.IsOnlyPolled() || product.CoveredTime < stats.MinTrendDays*calc.Day {
 				continue
 			}
 			const onlyDenied = false
@@ -289,8 +287,8 @@ func (r *dayReader) simulatePools(products []*recommend.ProductUsage) error {
 				_ = replays.Wait() // the error from reading comes first
 				return err
 			}
-			pool.AdaptToServer(demand)
-			demand.Yield = func() error { return lockedYield(0) } // 0 leaves the progress as it is
+			pool.AdaptDemandIfMonitored(demand)
+			demand.PauseOrStop = func() error { return lockedProgress(0) } // 0 leaves the progress as it is
 			replays.Go(func() error { return simulateWithoutPanic(pool, demand, target, until) })
 		}
 	}
@@ -329,7 +327,7 @@ func (r *reportRun) target() replay.Target {
 func (r *reportRun) markProtectedPools(products []*recommend.ProductUsage) {
 	for _, product := range products {
 		for _, pool := range product.PoolUsages {
-			pool.Protected = r.source.State != nil &&
+			pool.VendorForbidsFewerSeats = r.source.State != nil &&
 				slices.ContainsFunc(pool.ContractIDs(), r.source.State.ForbidsFewerSeats)
 		}
 	}
@@ -341,16 +339,16 @@ func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
 	if r.source.Unpooled == nil {
 		return
 	}
-	product.Unallocated = map[string]uint64{}
+	product.UnallocatedByContract = map[string]uint64{}
 	for _, pool := range product.PoolUsages {
 		// Shared resources, such as test rigs, have no vendor's contract (IsOwn), and so no unallocated seats.
 		for _, contract := range slices.DeleteFunc(pool.ContractIDs(), contracts.IsOwn) {
-			product.Unallocated[contract] = r.source.Unpooled(contract, product.Name)
+			product.UnallocatedByContract[contract] = r.source.Unpooled(contract, product.Name)
 		}
 	}
 	// The state has only today's contracts, so don't use it for a period that ended a day or more ago.
 	endedLongAgo := r.isPastEnd(r.source.Now.Add(-calc.Day))
 	if view := r.source.State; view != nil && !endedLongAgo {
-		product.CountBought(view)
+		product.LoadBoughtSeats(view)
 	}
 }

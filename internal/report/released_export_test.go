@@ -34,7 +34,7 @@ func DayRecordText(path string) (string, error) {
 		pages = append(pages, text)
 	}
 	slices.Sort(pages)
-	head := fmt.Sprintf("%s, after row %d, unusual %t\n", x.Date.Format(time.DateOnly), x.StartsAfter, x.HasRemarks)
+	head := fmt.Sprintf("%s, after row %d, unusual %t\n", x.Date.Format(time.DateOnly), x.StartsAfterSeq, x.HasRemarks)
 	return head + strings.Join(pages, ""), nil
 }
 
@@ -44,8 +44,8 @@ func eventText(e *events.Event, date time.Time) string {
 		events.Granted:        "granted",
 		events.Denied:         "denied",
 		events.Queued:         "queued",
-		events.Returned:       "returned",
-		events.Defined:        "defined",
+		events.Released:       "returned",
+		events.PoolDefined:    "defined",
 		events.Dequeued:       "dequeued",
 		events.SeatTimeUsed:   "used",
 		events.ServerQueued:   "queued-there",
@@ -54,17 +54,17 @@ func eventText(e *events.Event, date time.Time) string {
 	text := fmt.Sprintf("  %s %s", e.At.Sub(date), kinds[e.Kind])
 	fields := []any{
 		"lease",
-		e.Lease,
+		e.LeaseID,
 		"ticket",
-		e.Ticket,
+		e.TicketID,
 		"repeats",
 		e.Repeats,
 		"ms",
 		e.Seats,
 		"cost",
-		e.Cost,
+		e.UnitsPerSeat,
 		"code",
-		e.Code,
+		e.Reason,
 		"size",
 		e.Definition.GetPool().GetSize(),
 		"site",
@@ -74,7 +74,7 @@ func eventText(e *events.Event, date time.Time) string {
 		"user",
 		e.User,
 		"client",
-		e.Client,
+		e.Host,
 		"count",
 		e.Checkout.GetCount(),
 		"groups",

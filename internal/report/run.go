@@ -22,8 +22,7 @@ type reportRun struct {
 	// one audit entry, so that reading can start there.
 	snapshots []audit.SeatSnapshot
 	// visiblePools says for each pool whether the user may see it under its current definition.
-	visiblePools map[string]bool
-	// seesOnlySomePools is true if the user may see only some pools.
+	visiblePools      map[string]bool
 	seesOnlySomePools bool
 	// unitsProduct is the product that the user asked about, if it grants units. question.Product is empty in that
 	// case.
@@ -33,19 +32,17 @@ type reportRun struct {
 	monitored *monitoredSummary
 	// pendingSnapshot is the snapshot that the ledger loads when it reaches the snapshot's audit entry, or nil.
 	pendingSnapshot *audit.SeatSnapshot
-	// startAfter is the audit entry after which reading starts.
-	startAfter uint64
-	// percent is the report's progress.
-	percent int
+	startAfterSeq   uint64
+	percentDone     int
 	// remarks describe flaws in the history, such as a restored backup, and become the answer's first notes. gaps are
 	// the periods that the report leaves out because of such flaws.
 	remarks []core.Remark
 	gaps    core.Gaps
-	// poolFound is true if the question's pool existed. lastCompacted is the time of the last audit entry that
+	// poolFound is true if the question's pool existed. lastCompactedAt is the time of the last audit entry that
 	// follows compacted entries.
-	poolFound     bool
-	lastCompacted time.Time
-	// stopErr is the first error that source.Yield returned.
+	poolFound       bool
+	lastCompactedAt time.Time
+	// stopErr is the first error that source.OnProgress returned.
 	stopErr error
 }
 
@@ -62,28 +59,28 @@ func (r *reportRun) isPastEnd(at time.Time) bool {
 	return !r.question.To.IsZero() && !at.Before(r.question.To)
 }
 
-// yield reports the progress, and lets other work run. Once it has returned an error, it keeps returning that error.
-func (r *reportRun) yield() error {
+// reportProgress reports the progress, and lets other work run. Once it has returned an error, it keeps returning that
+// error.
+func (r *reportRun) reportProgress() error {
 	if r.stopErr == nil {
-		r.stopErr = r.source.Yield(r.percent)
+		r.stopErr = r.source.Yield(r.percentDone)
 	}
 	return r.stopErr
 }
 
-// notef adds a note to the answer.
 func (r *reportRun) notef(format string, args ...any) {
 	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
 }
 
-// remarkf adds a remark about a period. The files of statistics store remarks and recognise them by their text, so
+// addRemarkf adds a remark about a period. The files of statistics store remarks and recognise them by their text, so
 // callers must never change their format strings. To reword a remark for users, edit remarkWording.
-func (r *reportRun) remarkf(from, to time.Time, format string, args ...any) {
+func (r *reportRun) addRemarkf(from, to time.Time, format string, args ...any) {
 	r.addRemark(core.Remark{From: from, To: to, Text: fmt.Sprintf(format, args...)})
 }
 
 // addGapf adds a remark that makes the report leave out a period.
 func (r *reportRun) addGapf(from, to time.Time, format string, args ...any) {
-	r.addRemark(core.Remark{From: from, To: to, Text: fmt.Sprintf(format, args...), Gap: true})
+	r.addRemark(core.Remark{From: from, To: to, Text: fmt.Sprintf(format, args...), IsGap: true})
 }
 
 // addRemark adds a remark, unless the report already has one with the same text.
@@ -92,7 +89,7 @@ func (r *reportRun) addRemark(added core.Remark) {
 		return
 	}
 	r.remarks = append(r.remarks, added)
-	if added.Gap {
+	if added.IsGap {
 		r.gaps = append(r.gaps, [2]time.Time{added.From, added.To})
 	}
 }
@@ -115,9 +112,9 @@ func (r *reportRun) noteRemarks() {
 	}
 }
 
-// runPart calls read with a separate reportRun for one span, and adds that run's notes to this report. Meanwhile, the
-// progress moves from its current value to donePercent.
-func (r *reportRun) runPart(span core.Span, donePercent int, read func(*reportRun) error) error {
+// runSubreport calls read with a separate reportRun for one span, and adds that run's notes to this report. Meanwhile,
+// the progress moves from its current value to donePercent.
+func (r *reportRun) runSubreport(span core.Span, donePercent int, read func(*reportRun) error) error {
 	part := &reportRun{
 		source:       r.source,
 		question:     r.question,
@@ -125,11 +122,11 @@ func (r *reportRun) runPart(span core.Span, donePercent int, read func(*reportRu
 		unitPools:    r.unitPools,
 		monitored:    r.monitored,
 	}
-	startPercent := r.percent
+	startPercent := r.percentDone
 	part.question.Span = span
 	part.source.Yield = func(percent int) error {
-		r.percent = max(r.percent, startPercent+(donePercent-startPercent)*percent/100)
-		return r.yield()
+		r.percentDone = max(r.percentDone, startPercent+(donePercent-startPercent)*percent/100)
+		return r.reportProgress()
 	}
 	err := read(part)
 	for _, remark := range part.remarks {
@@ -139,6 +136,6 @@ func (r *reportRun) runPart(span core.Span, donePercent int, read func(*reportRu
 	}
 	r.Notes = append(r.Notes, part.Notes...)
 	r.Rows += part.Rows
-	r.percent = max(r.percent, donePercent)
+	r.percentDone = max(r.percentDone, donePercent)
 	return err
 }

@@ -22,8 +22,7 @@ import (
 // report start in the middle of the trail, and recover after a break in the history, such as missing entries or a
 // restored backup. The report selects a snapshot as r.pendingSnapshot, and loads it when reading reaches its entry.
 
-// isOfflineReport reports whether the report has only the files, and no running node. With a node, s.Last is the
-// number of that node's newest audit entry.
+// isOfflineReport reports whether the report has only the files, and no running node.
 func (s Source) isOfflineReport() bool { return s.Last == 0 }
 
 // listSnapshots lists the seat snapshots, with their times corrected for clock setbacks.
@@ -34,9 +33,9 @@ func (r *reportRun) listSnapshots() {
 	}
 }
 
-// snapshotFrom returns the first snapshot at or after an audit entry. It returns nil if there is none before the
+// firstSnapshotFrom returns the first snapshot at or after an audit entry. It returns nil if there is none before the
 // report's end.
-func (r *reportRun) snapshotFrom(seq uint64) *audit.SeatSnapshot {
+func (r *reportRun) firstSnapshotFrom(seq uint64) *audit.SeatSnapshot {
 	i := slices.IndexFunc(r.snapshots, func(s audit.SeatSnapshot) bool { return s.Seq >= seq })
 	if i < 0 || r.isPastEnd(calc.TimeFromMs(r.snapshots[i].WallMs)) || r.source.endsBefore(r.snapshots[i].Seq) {
 		return nil
@@ -56,8 +55,8 @@ func (s Source) firstEntry() (*trail.Write, error) {
 	return s.Stats.firstEntryCache.Entry(s.Path)
 }
 
-// seek sets r.startAfter, where reading starts: at the last snapshot before the time from, or else at the first audit
-// entry. It also sets r.From, where the reported period starts. That is the time that the user asked for
+// seek sets r.startAfterSeq, where reading starts: at the last snapshot before the time from, or else at the first
+// audit entry. It also sets r.From, where the reported period starts. That is the time that the user asked for
 // (r.question.From), or later if the audit trail doesn't reach back that far.
 func (r *reportRun) seek(from time.Time) error {
 	first, err := r.source.firstEntry()
@@ -80,26 +79,26 @@ func (r *reportRun) seek(from time.Time) error {
 			calc.FormatTime(trailStart))
 	}
 	r.From = calc.Later(r.question.From, trailStart)
-	r.startAfter = first.FirstSeq() - 1
+	r.startAfterSeq = first.FirstSeq() - 1
 	r.listSnapshots()
-	if isTrimmed := r.startAfter > 0; isTrimmed {
+	if isTrimmed := r.startAfterSeq > 0; isTrimmed {
 		r.seekInTrimmedTrail(first, from)
 	}
 	if snapshot := r.lastSnapshotBefore(from); snapshot != nil {
 		r.pendingSnapshot = snapshot
 	}
 	if r.pendingSnapshot != nil {
-		r.startAfter = r.pendingSnapshot.Seq
+		r.startAfterSeq = r.pendingSnapshot.Seq
 	}
 	return nil
 }
 
-// lastSnapshotBefore returns the last snapshot before a time that lies between r.startAfter and Source.Last, or nil.
-// For an offline report, Source.Last is 0, so no snapshot lets it skip any entries. This is intended: entries can be
-// verified, but snapshots can't.
+// lastSnapshotBefore returns the last snapshot before a time that lies between r.startAfterSeq and Source.LastSeq, or
+// nil. For an offline report, Source.LastSeq is 0, so no snapshot lets it skip any entries. This is intended: entries
+// can be verified, but snapshots can't.
 func (r *reportRun) lastSnapshotBefore(at time.Time) (last *audit.SeatSnapshot) {
 	for i, snapshot := range r.snapshots {
-		inRange := r.startAfter <= snapshot.Seq && snapshot.Seq <= r.source.Last
+		inRange := r.startAfterSeq <= snapshot.Seq && snapshot.Seq <= r.source.Last
 		if inRange && calc.TimeFromMs(snapshot.WallMs).Before(at) {
 			last = &r.snapshots[i]
 		}
@@ -110,10 +109,10 @@ func (r *reportRun) lastSnapshotBefore(at time.Time) (last *audit.SeatSnapshot) 
 // seekInTrimmedTrail handles an audit trail whose first entries were deleted. Only a snapshot can say who had seats
 // then.
 func (r *reportRun) seekInTrimmedTrail(first *trail.Write, from time.Time) {
-	r.pendingSnapshot = r.snapshotFrom(r.startAfter)
-	var beginningOfTime time.Time // a remark applies to the period between the two times that remarkf gets
+	r.pendingSnapshot = r.firstSnapshotFrom(r.startAfterSeq)
+	var beginningOfTime time.Time // a remark applies to the period between the two times that addRemarkf gets
 	if r.pendingSnapshot == nil {
-		r.remarkf(beginningOfTime, calc.TimeFromMs(calc.EndOfTimeMs),
+		r.addRemarkf(beginningOfTime, calc.TimeFromMs(calc.EndOfTimeMs),
 			"the trail begins with row %d, at %s; seats that were taken before are not counted, "+
 				"so more may have been in use",
 			first.Seq, calc.FormatTime(calc.TimeFromMs(first.WallMs)))
@@ -123,7 +122,7 @@ func (r *reportRun) seekInTrimmedTrail(first *trail.Write, from time.Time) {
 		// Nothing is known before the snapshot, so go on as if the user had asked for a period that starts there.
 		r.From = calc.Later(r.question.From, at)
 		r.question.From = r.From
-		r.remarkf(beginningOfTime, at,
+		r.addRemarkf(beginningOfTime, at,
 			"the report knows nothing before %s: older history was deleted, or this node never had it",
 			calc.FormatTime(at))
 	}
@@ -135,17 +134,17 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 	if r.ledger == nil {
 		r.ledger = events.NewLedger(visit)
 	}
-	r.startAfter = max(r.startAfter, r.ledger.Last)
+	r.startAfterSeq = max(r.startAfterSeq, r.ledger.LastSeq)
 	latestTime := r.source.Now // the present, unless an entry has a later time
-	applyErr := r.loadDueSnapshot(r.startAfter)
-	readErr := auditdir.Walk(r.source.Path, r.startAfter, func(entry *trail.Write, _ *auditfile.Hash) bool {
+	applyErr := r.loadDueSnapshot(r.startAfterSeq)
+	readErr := auditdir.Walk(r.source.Path, r.startAfterSeq, func(entry *trail.Write, _ *auditfile.Hash) bool {
 		if applyErr != nil || r.source.endsBefore(entry.Seq) {
 			return false
 		}
 		entry = auditdir.WithCorrectedTime(entry, r.source.Setbacks)
 		entryTime := calc.TimeFromMs(entry.WallMs)
 		if followsCompactedEntries := entry.Fold != nil; followsCompactedEntries {
-			r.lastCompacted = entryTime
+			r.lastCompactedAt = entryTime
 		}
 		latestTime = calc.Later(latestTime, entryTime)
 		if r.isPastEnd(entryTime) {
@@ -154,29 +153,29 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 		applyErr = r.applyEntry(entry)
 		return applyErr == nil
 	})
-	r.rememberPools(r.ledger)
-	r.Until = r.endTime(calc.Later(latestTime, r.ledger.End))
+	r.noteUnitAndMonitoredPools(r.ledger)
+	r.Until = r.endTime(calc.Later(latestTime, r.ledger.Now))
 	r.poolFound = r.poolFound || r.ledger.Pools[r.question.Pool] != nil
 	return cmp.Or(applyErr, readErr)
 }
 
 // countMissingBefore returns how many audit entries are missing between the ledger's last entry and this one.
 func (r *reportRun) countMissingBefore(entry *trail.Write) uint64 {
-	expected := r.ledger.Last + 1
-	if r.ledger.Last == 0 || entry.FirstSeq() <= expected {
+	expected := r.ledger.LastSeq + 1
+	if r.ledger.LastSeq == 0 || entry.FirstSeq() <= expected {
 		return 0
 	}
 	return entry.FirstSeq() - expected
 }
 
-// snapshotNeeded looks for a break in the history at an entry that is about to be applied. It returns the number of the
-// earliest entry whose snapshot would repair the break, or 0 if there is no break.
-func (r *reportRun) snapshotNeeded(entry *trail.Write) uint64 {
+// neededSnapshotSeq looks for a break in the history at an entry that is about to be applied. It returns the number of
+// the earliest entry whose snapshot would repair the break, or 0 if there is no break.
+func (r *reportRun) neededSnapshotSeq(entry *trail.Write) uint64 {
 	switch {
 	case entry.Kind == events.KindRestore:
 		return entry.Seq
-	case r.ledger.Incomplete: // the previous entry changed more seats than it lists
-		return r.ledger.Last
+	case r.ledger.LastEntryOmitsChanges:
+		return r.ledger.LastSeq
 	case r.countMissingBefore(entry) > 0:
 		return entry.FirstSeq() - 1
 	}
@@ -190,10 +189,10 @@ func (r *reportRun) skipBreakBefore(entry *trail.Write) {
 		why := fmt.Sprintf("%d rows are missing", missing)
 		lastMissing := entry.FirstSeq() - 1
 		r.skipToSnapshot(lastMissing, calc.TimeFromMs(entry.WallMs), why, ". Another node may have them")
-	} else if r.ledger.Incomplete {
+	} else if r.ledger.LastEntryOmitsChanges {
 		const noAdvice = ""
-		why := fmt.Sprintf("row %d changed more seats than it lists, so seats are unknown", r.ledger.Last)
-		r.skipToSnapshot(r.ledger.Last, r.ledger.End, why, noAdvice)
+		why := fmt.Sprintf("row %d changed more seats than it lists, so seats are unknown", r.ledger.LastSeq)
+		r.skipToSnapshot(r.ledger.LastSeq, r.ledger.Now, why, noAdvice)
 	}
 }
 
@@ -208,25 +207,25 @@ func (r *reportRun) applyEntry(entry *trail.Write) error {
 	}
 	r.noteRestoreOrSetback(entry)
 	r.Rows++
-	if r.source.Last > r.startAfter {
-		done := entry.Seq - r.startAfter
-		total := r.source.Last - r.startAfter
-		r.percent = int(min(100, 100*done/total))
+	if r.source.Last > r.startAfterSeq {
+		done := entry.Seq - r.startAfterSeq
+		total := r.source.Last - r.startAfterSeq
+		r.percentDone = int(min(100, 100*done/total))
 	}
-	return cmp.Or(r.loadDueSnapshot(entry.Seq), r.yield())
+	return cmp.Or(r.loadDueSnapshot(entry.Seq), r.reportProgress())
 }
 
 // noteRestoreOrSetback adds a remark if the entry that was just applied restored a backup or set the clock back. After
 // a restore, it also selects the snapshot from which the ledger learns the restored seats.
 func (r *reportRun) noteRestoreOrSetback(entry *trail.Write) {
-	now := r.ledger.End
+	now := r.ledger.Now
 	if entry.Kind == events.KindRestore {
-		r.pendingSnapshot = r.snapshotFrom(entry.Seq)
+		r.pendingSnapshot = r.firstSnapshotFrom(entry.Seq)
 		until, caveat := r.effectOfBreak(now)
-		r.remarkf(now, until, "a backup was restored at %s%s", calc.FormatTime(now), caveat)
+		r.addRemarkf(now, until, "a backup was restored at %s%s", calc.FormatTime(now), caveat)
 	}
 	if setback := entry.ClockSetback(); setback != nil && !now.Before(r.From) {
-		r.remarkf(now, now,
+		r.addRemarkf(now, now,
 			"the cluster's time was set back from %s to %s; "+
 				"what happened at a later time before that counts for that moment",
 			calc.FormatTime(calc.TimeFromMs(setback.FromMs)), calc.FormatTime(calc.TimeFromMs(setback.ToMs)))
@@ -237,15 +236,15 @@ func (r *reportRun) noteRestoreOrSetback(entry *trail.Write) {
 // report. If there is no such snapshot, the gap ends at defaultEnd. why begins the remark about the gap, and advice
 // ends it.
 func (r *reportRun) skipToSnapshot(seq uint64, defaultEnd time.Time, why, advice string) {
-	gapStart := r.ledger.End
+	gapStart := r.ledger.Now
 	gapEnd := defaultEnd
-	r.pendingSnapshot = r.snapshotFrom(seq)
+	r.pendingSnapshot = r.firstSnapshotFrom(seq)
 	if r.pendingSnapshot != nil {
 		gapEnd = calc.TimeFromMs(r.pendingSnapshot.WallMs)
 	}
 	until, caveat := r.effectOfBreak(gapEnd)
 	r.addRemark(core.Remark{
-		From: gapStart, To: gapEnd, Gap: true, AppliesUntil: until,
+		From: gapStart, To: gapEnd, IsGap: true, AppliesUntil: until,
 		Text: fmt.Sprintf("%s from %s to %s; the report leaves that time out%s%s",
 			why, calc.FormatTime(gapStart), calc.FormatTime(gapEnd), caveat, advice),
 	})
@@ -267,5 +266,5 @@ func (r *reportRun) loadDueSnapshot(seq uint64) error {
 	}
 	snapshot := *r.pendingSnapshot
 	r.pendingSnapshot = nil
-	return r.ledger.LoadSnapshot(snapshot, r.yield)
+	return r.ledger.LoadSnapshot(snapshot, r.reportProgress)
 }

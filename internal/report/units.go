@@ -18,13 +18,13 @@ import (
 // Some pools count units instead of seats: their products draw on one stock of units, and a seat of each product costs
 // a certain number of them (rule U2). This file finds such pools, so that a report can say what its numbers mean.
 
-// rememberPools takes two facts from a ledger, which has the pools that the audit entries define: which pools count
-// units, and whether any pool monitors another license server.
-func (r *reportRun) rememberPools(ledger *events.Ledger) {
+// noteUnitAndMonitoredPools takes two facts from a ledger, which has the pools that the audit entries define: which
+// pools count units, and whether any pool monitors another license server.
+func (r *reportRun) noteUnitAndMonitoredPools(ledger *events.Ledger) {
 	if r.unitPools == nil {
 		return // this run is an auxiliary scan, which collects neither fact
 	}
-	for name, pool := range core.OnlyPools(r.source.ownPools, ledger.Pools) {
+	for name, pool := range core.OnlyPools(r.source.customerPools, ledger.Pools) {
 		// An earlier pool of this name may have been another customer's.
 		ofOtherCustomer := r.askedByCustomer() &&
 			r.source.State.CustomerOf(pool.Pool.Contract) != r.source.State.Customer()
@@ -34,7 +34,7 @@ func (r *reportRun) rememberPools(ledger *events.Ledger) {
 		// Without a node's state, the report has to learn of monitored pools from the audit entries.
 		isMonitored := pool.Watch != nil
 		if isMonitored && r.monitored != nil && r.source.State == nil {
-			r.monitored.inEntries = true
+			r.monitored.seenInAuditTrail = true
 		}
 	}
 }

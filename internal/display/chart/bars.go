@@ -30,13 +30,14 @@ type Bars struct {
 
 // Bar is one value, with its capacity if it has one.
 type Bar struct {
-	Name         string
-	Value, Limit uint64
+	Name            string
+	Value, Capacity uint64
 }
 
-// Add adds a bar. A limit of 0 means none. Unless the chart is chronological, it keeps only the maxBars longest bars.
-func (c *Bars) Add(name string, value, limit uint64) {
-	c.Bars = append(c.Bars, Bar{name, value, limit})
+// Add adds a bar. A capacity of 0 means none. Unless the chart is chronological, it keeps only the maxBars longest
+// bars.
+func (c *Bars) Add(name string, value, capacity uint64) {
+	c.Bars = append(c.Bars, Bar{name, value, capacity})
 	if !c.chronological && len(c.Bars) > maxBars {
 		c.sortByValue()
 		c.Bars = c.Bars[:maxBars]
@@ -56,8 +57,8 @@ func (c *Bars) Figure() *Figure {
 	highest := uint64(0)
 	figure := &Figure{Kind: "bars", Label: c.Label, Height: bottom + axisHeight}
 	for _, bar := range c.Bars {
-		highest = max(highest, bar.Value, bar.Limit)
-		if bar.Limit > 0 {
+		highest = max(highest, bar.Value, bar.Capacity)
+		if bar.Capacity > 0 {
 			figure.Legend = []Key{{"limit", "capacity"}}
 		}
 	}
@@ -105,11 +106,11 @@ func (f *Figure) addBarRow(bar Bar, unit string, y float64, axisEnd uint64) {
 	name := fmt.Sprintf("%.32s", bar.Name)
 	value := fmt.Sprint(bar.Value)
 	class := normalClass
-	if bar.Limit > 0 {
-		value += fmt.Sprint(" of ", bar.Limit)
-		x := barPosition(bar.Limit, axisEnd)
+	if bar.Capacity > 0 {
+		value += fmt.Sprint(" of ", bar.Capacity)
+		x := barPosition(bar.Capacity, axisEnd)
 		f.Lines = append(f.Lines, Line{"limit solid", x, x, y + markTop, y + markBottom})
-		if bar.Value >= bar.Limit {
+		if bar.Value >= bar.Capacity {
 			class = fullClass
 		}
 	}
@@ -120,7 +121,7 @@ func (f *Figure) addBarRow(bar Bar, unit string, y float64, axisEnd uint64) {
 		Text{Class: "name", Text: name, Y: y + barLabelOffset},
 		Text{Class: "end", Text: value, X: barRowWidth, Y: y + barLabelOffset})
 	tooltipArea := Box{Width: barRowWidth, Y: y, Height: barRowHeight}
-	f.addSpot(tooltipArea, y, name, unit+": "+value)
+	f.addTooltip(tooltipArea, y, name, unit+": "+value)
 }
 
 // Picture draws the first maxBars bars as labelled columns.

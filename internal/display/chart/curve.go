@@ -21,7 +21,7 @@ func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Fig
 		Kind:   "curve",
 		Label:  metric.title + ", by number of " + measure + "s",
 		Height: curveBottom + axisHeight,
-		// Each key has a CSS class, which sets the colour, and a text.
+		// Each entry has a CSS class, which sets the colour, and a text.
 		Legend: []Key{{"today", "current"}, {"mean", "recommended"}, {"limit", "target"}},
 	}
 	// highlights has the CSS classes of the highlighted columns, by their change from today's seats.
@@ -44,9 +44,8 @@ func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Fig
 // curveMetric is the quantity that the height of a curve's columns shows.
 type curveMetric struct {
 	title, suffix string
-	// allowed is the highest value that meets the target.
-	allowed float64
-	valueOf func(replay.Scenario) float64
+	targetValue   float64
+	valueOf       func(replay.Scenario) float64
 }
 
 // chooseCurveMetric returns the jobs' wait if there are jobs and even the smallest size serves all people. Otherwise it
@@ -54,18 +53,18 @@ type curveMetric struct {
 func chooseCurveMetric(smallest replay.Scenario, target replay.Target) curveMetric {
 	if smallest.Unserved == 0 && smallest.Jobs > 0 {
 		return curveMetric{
-			title:   "Average job wait in minutes",
-			suffix:  " minutes",
-			allowed: float64(target.JobWaitMinutes),
-			valueOf: func(s replay.Scenario) float64 { return s.JobWait / 60 },
+			title:       "Average job wait in minutes",
+			suffix:      " minutes",
+			targetValue: float64(target.JobWaitMinutes),
+			valueOf:     func(s replay.Scenario) float64 { return s.JobWait / 60 },
 		}
 	}
 	peopleRequests := smallest.RequestCount - smallest.Jobs - smallest.BlockedByRules
 	return curveMetric{
-		title:   "Unserved requests",
-		suffix:  " unserved",
-		allowed: float64(target.MissedPerThousand*peopleRequests) / 1000,
-		valueOf: func(s replay.Scenario) float64 { return float64(s.Unserved) },
+		title:       "Unserved requests",
+		suffix:      " unserved",
+		targetValue: float64(target.MissedPerThousand*peopleRequests) / 1000,
+		valueOf:     func(s replay.Scenario) float64 { return float64(s.Unserved) },
 	}
 }
 
@@ -93,7 +92,7 @@ func (p *curvePlot) leftOf(size uint64) Percent {
 // addValueAxis sets the vertical scale, and draws the grid, its labels and the line of the target.
 func (p *curvePlot) addValueAxis(scenarios []replay.Scenario) {
 	const maxTicks, labelOffset = 4, 4
-	highest := p.metric.allowed
+	highest := p.metric.targetValue
 	for _, scenario := range scenarios {
 		highest = max(highest, p.metric.valueOf(scenario))
 	}
@@ -104,7 +103,7 @@ func (p *curvePlot) addValueAxis(scenarios []replay.Scenario) {
 		p.figure.Boxes = append(p.figure.Boxes, Box{Class: "grid", Width: 100, Y: y, Height: 1})
 		p.figure.Texts = append(p.figure.Texts, Text{Class: "left", Text: formatTick(tick), Y: y + labelOffset})
 	}
-	targetY := p.yOf(p.metric.allowed)
+	targetY := p.yOf(p.metric.targetValue)
 	p.figure.Lines = []Line{{"limit", 0, 100, targetY, targetY}}
 }
 
@@ -145,5 +144,6 @@ func (p *curvePlot) addColumn(scenario replay.Scenario, highlight, measure strin
 	column.Height = rounded(curveBottom-column.Y, 1)
 	p.figure.Boxes = append(p.figure.Boxes, column)
 	hover := Box{X: left, Width: p.slotWidth, Y: curveTop, Height: curveBottom - curveTop}
-	p.figure.addSpot(hover, curveTop, humanize.Plural(scenario.Size, measure), formatDecimal(value, 1)+p.metric.suffix)
+	valueText := formatDecimal(value, 1) + p.metric.suffix
+	p.figure.addTooltip(hover, curveTop, humanize.Plural(scenario.Size, measure), valueText)
 }

@@ -28,7 +28,7 @@ type Figure struct {
 	Lines       []Line
 	Dots        []Dot
 	Texts       []Text
-	Spots       []Spot
+	Spots       []TooltipArea
 }
 
 // Percent is a horizontal position or length.
@@ -66,16 +66,16 @@ type Text struct {
 	Y           float64
 }
 
-// Spot is an area that shows its values on hover and on focus.
-type Spot struct {
+// TooltipArea is an area that shows its values on hover and on focus.
+type TooltipArea struct {
 	Box
 	// Words are the lines of the tooltip, beginning with a title.
 	Words []string
-	Tip   Tip
+	Tip   TooltipBox
 }
 
-// Tip is the box of a tooltip. Its left edge is Shift pixels from X.
-type Tip struct {
+// TooltipBox is the box of a tooltip. Its left edge is Shift pixels from X.
+type TooltipBox struct {
 	X                       Percent
 	Y, Shift, Width, Height float64
 }
@@ -86,11 +86,11 @@ const (
 	tipPadding              = 8
 )
 
-// addSpot adds an area with a tooltip. The tooltip is at the height y, on the side that has more room.
-func (f *Figure) addSpot(area Box, y float64, tooltip ...string) {
+// addTooltip adds an area with a tooltip. The tooltip is at the height y, on the side that has more room.
+func (f *Figure) addTooltip(area Box, y float64, tooltip ...string) {
 	const middle Percent = 50
 	const gap = 4 // pixels between the area and its tooltip
-	tip := Tip{Height: float64(len(tooltip)*lineHeight + tipPadding + 2)}
+	tip := TooltipBox{Height: float64(len(tooltip)*lineHeight + tipPadding + 2)}
 	for _, line := range tooltip {
 		tip.Width = max(tip.Width, float64(utf8.RuneCountInString(line))*letterWidth+2*tipPadding)
 	}
@@ -106,7 +106,7 @@ func (f *Figure) addSpot(area Box, y float64, tooltip ...string) {
 		tip.Shift = gap
 	}
 	tip.Y = max(0, min(y, f.Height-tip.Height))
-	f.Spots = append(f.Spots, Spot{area, tooltip, tip})
+	f.Spots = append(f.Spots, TooltipArea{area, tooltip, tip})
 }
 
 // axisScale returns a round distance between ticks so that at most maxTicks reach the highest value, and the value of

@@ -26,15 +26,15 @@ const (
 	forecastClassFull       = "refused"
 )
 
-// forecastFigure builds the figure of Future. Its time axis starts on the last day with data.
+// forecastFigure builds the figure of ForecastBars. Its time axis starts on the last day with data.
 type forecastFigure struct {
 	Figure
 	axisStart  time.Time
 	axisLength time.Duration
 }
 
-// ForecastBars draws a bar for each pool, which shows for how long its seats will be enough. The pools that run out first
-// are at the top. days are the points that the forecasts were made from. Without days, the result is nil.
+// ForecastBars draws a bar for each pool, which shows for how long its seats will be enough. The pools that run out
+// first are at the top. days are the points that the forecasts were made from. Without days, the result is nil.
 func ForecastBars(days []stats.Point, forecasts []stats.Forecast) *Figure {
 	if len(days) == 0 {
 		return nil
@@ -73,8 +73,7 @@ func (f *forecastFigure) milestones(forecast stats.Forecast) (maybeFull, full, e
 	case stats.Unknown: // the bar stays empty
 		return f.axisStart, f.axisStart, f.axisStart
 	}
-	// Exhausted is when the seats run out at the expected growth, and Earliest at the fastest growth. A date after the
-	// end of the forecast is nil.
+	// A date after the end of the forecast is nil.
 	full = end
 	if forecast.Exhausted != nil {
 		full = *forecast.Exhausted
@@ -104,8 +103,8 @@ func (f *forecastFigure) byUrgency(a, b stats.Forecast) int {
 		runsOut(a).Compare(runsOut(b)))
 }
 
-// x returns the horizontal position of a time.
-func (f *forecastFigure) x(at time.Time) Percent {
+// xOf returns the horizontal position of a time.
+func (f *forecastFigure) xOf(at time.Time) Percent {
 	return Percent(100 * max(0, at.Sub(f.axisStart).Hours()) / f.axisLength.Hours())
 }
 
@@ -115,10 +114,10 @@ func (f *forecastFigure) addRow(forecast stats.Forecast) {
 	y := f.Height
 	f.Height += height
 	addBar := func(class string, from, to time.Time) {
-		if width := f.x(to) - f.x(from); width > 0 {
+		if width := f.xOf(to) - f.xOf(from); width > 0 {
 			f.Boxes = append(
 				f.Boxes,
-				Box{Class: class, X: f.x(from), Width: width, Y: y + barOffset, Height: barHeight},
+				Box{Class: class, X: f.xOf(from), Width: width, Y: y + barOffset, Height: barHeight},
 			)
 		}
 	}
@@ -138,7 +137,7 @@ func (f *forecastFigure) addRow(forecast stats.Forecast) {
 		Text{Class: "name", Text: name, Y: y + barLabelOffset},
 		Text{Class: outlookClass, Text: outlook, X: 100, Y: y + barLabelOffset})
 	// The whole row has a tooltip.
-	f.addSpot(Box{Width: 100, Y: y, Height: height}, y, name, outlook,
+	f.addTooltip(Box{Width: 100, Y: y, Height: height}, y, name, outlook,
 		fmt.Sprintf("recent peak %d of %d", forecast.Peak, forecast.Size))
 }
 
@@ -166,8 +165,8 @@ func (f *forecastFigure) addTimeAxis() {
 	}
 	const margin = 8      // percent at each end, where a label wouldn't fit
 	var ticks []time.Time // the start of each month or week
-	for at := step.next(step.start(f.axisStart)); f.x(at) < 100-margin; at = step.next(at) {
-		if f.x(at) > margin {
+	for at := step.next(step.start(f.axisStart)); f.xOf(at) < 100-margin; at = step.next(at) {
+		if f.xOf(at) > margin {
 			ticks = append(ticks, at)
 		}
 	}
@@ -181,7 +180,7 @@ func (f *forecastFigure) addTimeAxis() {
 		if labelNumber := i / stride; labelNumber%2 == 1 {
 			class = "middle minor"
 		}
-		x := f.x(ticks[i])
+		x := f.xOf(ticks[i])
 		f.Boxes = append(f.Boxes, Box{Class: "tick", X: x, Y: bottom, Height: tickHeight})
 		label := Text{Class: class, Text: ticks[i].Format(format), X: x, Y: bottom + axisLabelOffset}
 		f.Texts = append(f.Texts, label)

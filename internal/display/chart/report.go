@@ -11,8 +11,7 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// noBarLimit is the limit of a bar whose value is not compared with one.
-const noBarLimit = 0
+const noCapacity = 0
 
 // Denials charts the requests that got no seat at once, with a bar for each group. counts must be sorted by group.
 func Denials(counts []*replay.DenialCount, by string) *Bars {
@@ -27,7 +26,7 @@ func Denials(counts []*replay.DenialCount, by string) *Bars {
 		requests += count.Attempts
 		isLastOfGroup := i+1 == len(counts) || name(counts[i+1]) != name(count)
 		if isLastOfGroup {
-			bars.Add(name(count), requests, noBarLimit)
+			bars.Add(name(count), requests, noCapacity)
 			requests = 0
 		}
 	}
@@ -41,17 +40,17 @@ func Denials(counts []*replay.DenialCount, by string) *Bars {
 func Denied(pool string, list []replay.Scenario) *Bars {
 	bars := &Bars{Label: pool + ": checkouts that would have been denied", Unit: "denials"}
 	for _, scenario := range list {
-		bars.Add(fmt.Sprintf("%d seats (%+d)", scenario.Size, scenario.SeatChange), scenario.Denials, noBarLimit)
+		bars.Add(fmt.Sprintf("%d seats (%+d)", scenario.Size, scenario.SeatChange), scenario.Denials, noCapacity)
 	}
 	return bars
 }
 
-// Unserved compares the unserved requests for each number of seats. Unlike Denied, it counts a user who retries only
-// once.
+// Unserved compares the unserved requests for each number of seats. Unlike DenialsBySeats, it counts a user who retries
+// only once.
 func Unserved(list []replay.Scenario) *Bars {
 	bars := &Bars{Label: "Unserved requests", Unit: "requests"}
 	for _, scenario := range list {
-		bars.Add(humanize.Plural(scenario.Size, "seat"), scenario.Unserved, noBarLimit)
+		bars.Add(humanize.Plural(scenario.Size, "seat"), scenario.Unserved, noCapacity)
 	}
 	return bars
 }
@@ -60,7 +59,7 @@ func Unserved(list []replay.Scenario) *Bars {
 func Held(list []report.Holder, at time.Time) *Bars {
 	bars := &Bars{Label: "Hours since checkout", Unit: "hours"}
 	for _, holder := range list {
-		bars.Add(holder.User, uint64(max(0, at.Sub(holder.Since).Hours())), noBarLimit)
+		bars.Add(holder.User, uint64(max(0, at.Sub(holder.Since).Hours())), noCapacity)
 	}
 	return bars
 }

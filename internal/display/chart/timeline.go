@@ -112,11 +112,11 @@ const (
 	timelineTooltipTop = plotTop + 12
 )
 
-// timeline builds the figure of Timeline. starts has the start time of each column.
+// timeline builds the figure of Timeline.
 type timeline struct {
 	Figure
-	step   Step
-	starts []time.Time
+	step         Step
+	columnStarts []time.Time
 	// axisMax is the highest value of the vertical axis, and maxDenials is the most denials in one column.
 	axisMax, maxDenials uint64
 	timeAxisY           float64
@@ -147,7 +147,7 @@ func Timeline(hours []stats.Point, zone *time.Location, measure string) *Figure 
 	t.addCountAxis()
 	t.addTimeAxis()
 	for _, point := range sums {
-		i, _ := slices.BinarySearchFunc(t.starts, point.From, time.Time.Compare)
+		i, _ := slices.BinarySearchFunc(t.columnStarts, point.From, time.Time.Compare)
 		t.addColumn(i, point)
 	}
 	// The capacity lasts for the rest of the last day, so extend its line to the right edge, at 100 %.
@@ -162,16 +162,18 @@ func newEmptyTimeline(firstHour, lastHour time.Time) *timeline {
 	to := Daily.next(Daily.start(lastHour))
 	t := &timeline{step: stepFor(to.Sub(from)), timeAxisY: plotBottom}
 	for at := t.step.start(from); at.Before(to); at = t.step.next(at) {
-		t.starts = append(t.starts, at)
+		t.columnStarts = append(t.columnStarts, at)
 	}
 	return t
 }
 
-// x converts a number of columns to a part of the figure's width.
-func (t *timeline) x(column float64) Percent { return Percent(100 * column / float64(len(t.starts))) }
+// xOf converts a number of columns to a part of the figure's width.
+func (t *timeline) xOf(column float64) Percent {
+	return Percent(100 * column / float64(len(t.columnStarts)))
+}
 
-// y converts a number of seats or units to pixels from the top.
-func (t *timeline) y(n float64) float64 {
+// yOf converts a number of seats or units to pixels from the top.
+func (t *timeline) yOf(n float64) float64 {
 	return rounded(plotBottom-(plotBottom-plotTop)*n/float64(t.axisMax), 1)
 }
 
@@ -181,7 +183,7 @@ func (t *timeline) addCountAxis() {
 	var interval uint64
 	interval, t.axisMax = axisScale(t.axisMax, maxTicks)
 	for n := uint64(0); n <= t.axisMax; n += interval {
-		y := t.y(float64(n))
+		y := t.yOf(float64(n))
 		t.Boxes = append(t.Boxes, Box{Class: "grid", Width: 100, Y: y, Height: 1})
 		t.Texts = append(t.Texts, Text{Class: "left", Text: formatTick(n), Y: y + centredLabelOffset})
 	}
@@ -195,9 +197,9 @@ func (t *timeline) addCountAxis() {
 // addTimeAxis labels up to 14 columns. Narrow screens hide the labels of the class "minor".
 func (t *timeline) addTimeAxis() {
 	var labels []Text
-	for i := range t.starts {
-		if text := t.label(i); text != "" {
-			labels = append(labels, Text{Text: text, X: t.x(float64(i) + 0.5), Y: t.timeAxisY + axisLabelOffset})
+	for i := range t.columnStarts {
+		if text := t.columnLabel(i); text != "" {
+			labels = append(labels, Text{Text: text, X: t.xOf(float64(i) + 0.5), Y: t.timeAxisY + axisLabelOffset})
 		}
 	}
 	if len(labels) == 0 {
@@ -220,15 +222,15 @@ func (t *timeline) addTimeAxis() {
 	}
 }
 
-// label returns the text below a column, or "" if the column doesn't start at a round time.
-func (t *timeline) label(i int) string {
-	at := t.starts[i]
+// columnLabel returns the text below a column, or "" if the column doesn't start at a round time.
+func (t *timeline) columnLabel(i int) string {
+	at := t.columnStarts[i]
 	switch t.step {
 	case Hourly:
-		return hourColumnLabel(at, len(t.starts))
+		return hourColumnLabel(at, len(t.columnStarts))
 	case Daily:
 		const twoWeeks = 14
-		if len(t.starts) <= twoWeeks {
+		if len(t.columnStarts) <= twoWeeks {
 			return at.Format("Mon 2")
 		}
 		if at.Weekday() == time.Monday {
@@ -273,18 +275,18 @@ func weekColumnLabel(monday time.Time) string {
 
 // addColumn adds the bars, the capacity and the tooltip of the i-th column.
 func (t *timeline) addColumn(i int, point stats.Point) {
-	left := t.x(float64(i))
-	right := t.x(float64(i + 1))
+	left := t.xOf(float64(i))
+	right := t.xOf(float64(i + 1))
 	addBar := func(class string, top, bottom float64) {
 		if top < bottom {
 			const margin, width = 0.12, 0.76 // as parts of the column's width
-			barLeft := t.x(float64(i) + margin)
+			barLeft := t.xOf(float64(i) + margin)
 			height := rounded(bottom-top, 1)
-			t.Boxes = append(t.Boxes, Box{Class: class, X: barLeft, Width: t.x(width), Y: top, Height: height})
+			t.Boxes = append(t.Boxes, Box{Class: class, X: barLeft, Width: t.xOf(width), Y: top, Height: height})
 		}
 	}
-	addBar("peak", t.y(float64(point.Peak)), plotBottom)
-	addBar("mean", t.y(point.Average), plotBottom)
+	addBar("peak", t.yOf(float64(point.Peak)), plotBottom)
+	addBar("mean", t.yOf(point.Average), plotBottom)
 	tooltip := []string{
 		t.step.title(point.From),
 		fmt.Sprintf("peak %d of %d", point.Peak, point.Size),
@@ -295,9 +297,9 @@ func (t *timeline) addColumn(i int, point stats.Point) {
 		addBar("refused", rounded(stripBottom-height, 1), stripBottom)
 		tooltip = append(tooltip, humanize.Plural(point.Denials, "denial"))
 	}
-	t.extendCapacityLine(left, right, t.y(float64(point.Size)))
+	t.extendCapacityLine(left, right, t.yOf(float64(point.Size)))
 	wholeColumn := Box{X: left, Width: right - left, Y: plotTop, Height: t.timeAxisY - plotTop}
-	t.addSpot(wholeColumn, timelineTooltipTop, tooltip...)
+	t.addTooltip(wholeColumn, timelineTooltipTop, tooltip...)
 }
 
 // extendCapacityLine continues the capacity line across a column, with a vertical step if the capacity has changed.

@@ -124,7 +124,6 @@ func splitIntoLines(points []stats.Point) (lines [][]stats.Point) {
 // Forecast draws the usage of the pool that will run out of seats first, and extends its trend to that day. If no
 // pool will, it is like Usage.
 func Forecast(days []stats.Point, list []stats.Forecast, split stats.Split) Picture {
-	// Exhausted is when the seats run out, or nil if they last.
 	var soonest stats.Forecast
 	for _, forecast := range list {
 		if forecast.Exhausted != nil && (soonest.Exhausted == nil || forecast.Exhausted.Before(*soonest.Exhausted)) {

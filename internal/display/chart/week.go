@@ -94,5 +94,5 @@ func (f *Figure) addWeekCell(area Box, hour stats.WeekHour, busiest float64, max
 		f.Dots = append(f.Dots, Dot{area.X + weekColumnWidth/2, area.Y + weekRowHeight/2, rounded(radius, 1)})
 		tooltip = append(tooltip, humanize.Plural(hour.Denials, "denial"))
 	}
-	f.addSpot(area, area.Y, tooltip...)
+	f.addTooltip(area, area.Y, tooltip...)
 }

@@ -21,26 +21,25 @@ const (
 // entries when a line has a date. RLM lines have a month and a day, so the clock adds the years at the end.
 type clock struct {
 	entries []Entry
-	// today is the day number of the last line, and second is its time of day.
-	today  int64
-	second int
-	// dated is true once a line has had a full date.
-	dated bool
-	// firstUnconfirmed is the index of the first entry since the last full date.
-	firstUnconfirmed int
-	// yearless is true if the dates have no year. today then counts in the provisional calendar.
-	yearless bool
+	// today is the day number of the last line.
+	today        int64
+	secondOfDay  int
+	seenFullDate bool
+	// firstSinceFullDate is the index of the first entry since the last full date.
+	firstSinceFullDate int
+	// If datesLackYear is set, today counts in the provisional calendar.
+	datesLackYear bool
 }
 
 func (d date) unixDays() int64 {
 	return time.Date(d.year, time.Month(d.month), d.day, 0, 0, 0, 0, time.UTC).Unix() / day
 }
 
-// advance sets the clock to the next line's date, which may be incomplete, and time of day. It returns the
+// advanceClock sets the clock to the next line's date, which may be incomplete, and time of day. It returns the
 // timestamp.
-func (c *clock) advance(d date, second int) int64 {
-	step := second - c.second
-	c.second = second
+func (c *clock) advanceClock(d date, second int) int64 {
+	step := second - c.secondOfDay
+	c.secondOfDay = second
 	switch {
 	case d.year == 0 && d.month != 0:
 		c.advanceYearless(d)
@@ -56,17 +55,17 @@ func (c *clock) advance(d date, second int) int64 {
 	return c.now()
 }
 
-func (c *clock) now() int64 { return c.today*day + int64(c.second) }
+func (c *clock) now() int64 { return c.today*day + int64(c.secondOfDay) }
 
 // advanceYearless moves to a month and a day. A step back by more than half a year means that a new year has begun.
 func (c *clock) advanceYearless(d date) {
 	startOfYear := c.today - c.today%yearDays
 	next := startOfYear + int64((d.month-1)*monthDays+d.day-1)
-	if c.yearless && next < c.today-yearDays/2 {
+	if c.datesLackYear && next < c.today-yearDays/2 {
 		next += yearDays
 	}
 	c.today = next
-	c.yearless = true
+	c.datesLackYear = true
 }
 
 // confirmDate sets the real date of the current line, and corrects earlier entries. If the count of midnights was
@@ -74,23 +73,23 @@ func (c *clock) advanceYearless(d date) {
 // since the last date.
 func (c *clock) confirmDate(today int64) {
 	drift := (today - c.today) * day
-	if !c.dated {
+	if !c.seenFullDate {
 		shiftTimes(c.entries, drift)
 	} else if drift != 0 {
-		shiftTimes(c.entries[c.longestPause():], drift)
+		shiftTimes(c.entries[c.indexAfterLongestPause():], drift)
 	}
 	c.today = today
-	c.dated = true
-	c.firstUnconfirmed = len(c.entries)
+	c.seenFullDate = true
+	c.firstSinceFullDate = len(c.entries)
 }
 
-// longestPause returns the index of the entry that follows the longest pause since the last full date. It returns
-// len(c.entries) for the current line, which has no entry yet.
-func (c *clock) longestPause() int {
+// indexAfterLongestPause returns the index of the entry that follows the longest pause since the last full date. It
+// returns len(c.entries) for the current line, which has no entry yet.
+func (c *clock) indexAfterLongestPause() int {
 	found := len(c.entries)
 	longest := int64(-1)
 	next := c.now()
-	lastConfirmed := max(c.firstUnconfirmed-1, 0)
+	lastConfirmed := max(c.firstSinceFullDate-1, 0)
 	for i := len(c.entries) - 1; i >= lastConfirmed; i-- {
 		pause := next - c.entries[i].At
 		if pause < -minute {
@@ -111,15 +110,15 @@ func shiftTimes(entries []Entry, by int64) {
 	}
 }
 
-// finish dates the entries of a file that never gave a full date, by when the file was last written. The server's
-// time zone is unknown, so that can be most of a day off.
-func (c *clock) finish(written time.Time) {
+// guessMissingDates dates the entries of a file that never gave a full date, by when the file was last written. The
+// server's time zone is unknown, so that can be most of a day off.
+func (c *clock) guessMissingDates(written time.Time) {
 	switch {
-	case c.yearless:
+	case c.datesLackYear:
 		c.addYears(written.Unix() + day) // the extra day allows for a time zone that is ahead of UTC
-	case !c.dated:
+	case !c.seenFullDate:
 		// Choose the day that puts the last line closest to the time of writing.
-		days := (written.Unix() - int64(c.second) + day/2) / day
+		days := (written.Unix() - int64(c.secondOfDay) + day/2) / day
 		shiftTimes(c.entries, (days-c.today)*day)
 	}
 }

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// MaxFollowed is how many files a cursor remembers. It keeps those that grew most recently.
-	MaxFollowed = 24
+	// MaxCursorFiles is how many files a cursor remembers. It keeps those that grew most recently.
+	MaxCursorFiles = 24
 	// maxDaemons and maxDaemonName limit the size of a cursor's list of daemons.
 	maxDaemons    = 16
 	maxDaemonName = 32
@@ -26,25 +26,25 @@ const (
 
 // cursor says how far each file of a live log has been read. The cluster stores it as JSON.
 type cursor struct {
-	// Written is when the files had last been written, in Unix nanoseconds. Older files have nothing new.
-	Written int64      `json:"written"`
-	Files   []position `json:"files"`
+	// LastWriteNs is when the files had last been written, in Unix nanoseconds. Older files have nothing new.
+	LastWriteNs int64      `json:"written"`
+	Files       []position `json:"files"`
 	// Daemons are the vendor daemons whose checkouts have appeared in the log.
 	Daemons []string `json:"daemons"`
 }
 
 // position is the offset up to which one file has been read.
 type position struct {
-	// Head is a hash of the file's first bytes, up to Offset at most.
-	Head   string `json:"head"`
-	Offset int64  `json:"offset"`
+	// HeadHash is a hash of the file's first bytes, up to Offset at most.
+	HeadHash string `json:"head"`
+	Offset   int64  `json:"offset"`
 }
 
 // fileHead identifies a file by its first text. If a log is truncated while the server goes on writing at its old
 // offset, that text follows a hole of NULs.
 type fileHead struct {
-	hole int64 // the number of leading NULs
-	text []byte
+	leadingNULs int64
+	text        []byte
 }
 
 // readHead skips the leading NULs of a file, and returns its head without consuming the text.
@@ -56,29 +56,29 @@ func readHead(r *bufio.Reader) (head fileHead, err error) {
 			if errors.Is(err, io.EOF) {
 				err = nil
 			}
-			return fileHead{head.hole, bytes.Clone(text)}, err
+			return fileHead{head.leadingNULs, bytes.Clone(text)}, err
 		}
 		_, _ = r.Discard(nuls) // they are in the buffer
-		head.hole += int64(nuls)
+		head.leadingNULs += int64(nuls)
 	}
 }
 
 // positionIn returns the position at an offset of a file. It hashes only text before the offset, so the hash stays the
 // same when the file grows.
 func positionIn(head fileHead, offset int64) position {
-	length := min(offset-head.hole, int64(len(head.text)))
+	length := min(offset-head.leadingNULs, int64(len(head.text)))
 	sum := sha256.Sum256(head.text[:length])
 	return position{base64.RawURLEncoding.EncodeToString(sum[:hashBytes]), offset}
 }
 
 // belongsTo reports whether the position belongs to the file that begins with head.
 func (p position) belongsTo(head fileHead) bool {
-	hashedBytes := min(p.Offset-head.hole, headBytes)
-	if p.Offset <= head.hole || int64(len(head.text)) < hashedBytes {
+	hashedBytes := min(p.Offset-head.leadingNULs, headBytes)
+	if p.Offset <= head.leadingNULs || int64(len(head.text)) < hashedBytes {
 		return false
 	}
 	// Release 0.5.0 hashed the hole too.
-	withHole := append(make([]byte, min(head.hole, headBytes)), head.text...)
+	withHole := append(make([]byte, min(head.leadingNULs, headBytes)), head.text...)
 	legacyHead := fileHead{text: withHole[:min(len(withHole), headBytes)]}
 	return positionIn(head, p.Offset) == p || positionIn(legacyHead, p.Offset) == p
 }
@@ -95,11 +95,11 @@ func (c cursor) offsetIn(head fileHead) (offset int64) {
 
 // withOffset returns the cursor after a file has been read up to an offset.
 func (c cursor) withOffset(head fileHead, offset int64) cursor {
-	if offset <= max(c.offsetIn(head), head.hole) {
+	if offset <= max(c.offsetIn(head), head.leadingNULs) {
 		return c
 	}
 	others := slices.DeleteFunc(slices.Clone(c.Files), func(p position) bool { return p.belongsTo(head) })
-	others = others[:min(len(others), MaxFollowed-1)]
+	others = others[:min(len(others), MaxCursorFiles-1)]
 	c.Files = append([]position{positionIn(head, offset)}, others...)
 	return c
 }

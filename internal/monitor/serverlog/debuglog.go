@@ -7,13 +7,13 @@ import (
 // debugParser turns the lines of one FlexNet or RLM debug log into entries. line.go has examples of both formats. In
 // these license servers, each vendor has a process (a daemon) that grants the seats of its products (features).
 type debugParser struct {
-	// clock holds the entries so far. Its advance method works out each line's timestamp, as most lines lack a date.
+	// clock holds the entries so far. It works out each line's timestamp, as most lines lack a date.
 	clock
 	// names numbers the features and the holders, so that an entry needs only their indexes.
 	names *Names
-	// recognisedLines counts the lines that begin like those of a debug log. rlm is true if they are in RLM's format.
+	// recognisedLines counts the lines that begin like those of a debug log.
 	recognisedLines int
-	rlm             bool
+	isRLM           bool
 	// hasTimestamps is true if the file has one of FlexNet's six-hourly TIMESTAMP lines.
 	hasTimestamps bool
 	// awaitsDenialReason is true if the previous line was an RLM denial, whose reason comes in the next line.
@@ -24,8 +24,8 @@ type debugParser struct {
 	// suite whose list is being read.
 	suites       map[Feature]map[string]bool
 	currentSuite Feature
-	// announcements counts FlexNet's start-up banners and "Rereading license" lines. announcementsSeenBy has, for each daemon,
-	// the value of that count at the daemon's last "Server started on" line. See trackDaemonStart.
+	// announcements counts FlexNet's start-up banners and "Rereading license" lines. announcementsSeenBy has, for each
+	// daemon, the value of that count at the daemon's last "Server started on" line. See trackDaemonStart.
 	announcements       int
 	announcementsSeenBy map[uint32]int
 }
@@ -35,12 +35,12 @@ func (p *debugParser) matchesFormat(l line) bool {
 	if p.recognisedLines == 0 {
 		return true
 	}
-	if l.rlm != p.rlm {
+	if l.isRLM != p.isRLM {
 		return false
 	}
 	// In an RLM log, either all dates have a year or none has.
 	yearless := l.date.year == 0
-	return !l.rlm || yearless == p.yearless
+	return !l.isRLM || yearless == p.datesLackYear
 }
 
 // parseLine adds at most one entry for a line. It reports false if the line can't be read.
@@ -51,14 +51,14 @@ func (p *debugParser) parseLine(raw string) bool {
 		return ignorable
 	}
 	p.recognisedLines++
-	p.rlm = l.rlm
+	p.isRLM = l.isRLM
 	if p.awaitsDenialReason && strings.Contains(raw, "All licenses in use") {
-		p.entries[p.denialIndex].Kind = NoSeat
+		p.entries[p.denialIndex].Kind = DeniedNoSeat
 	}
 	p.awaitsDenialReason = false
 	kind, rest := l.kind()
 	if kind == otherLine {
-		p.parseOther(l)
+		p.parseServerLine(l)
 		return true
 	}
 	r, ok := l.readRequest(rest)
@@ -69,14 +69,14 @@ func (p *debugParser) parseLine(raw string) bool {
 	return true
 }
 
-// parseOther handles a line that isn't about a request. It may have a date, a reservation or a daemon's start.
-func (p *debugParser) parseOther(l line) {
+// parseServerLine handles a line that isn't about a request. It may have a date, a reservation or a daemon's start.
+func (p *debugParser) parseServerLine(l line) {
 	if hasDatePrefix := l.date.month != 0; !hasDatePrefix {
 		l.date = l.dateInText()
 	}
 	p.hasTimestamps = p.hasTimestamps || strings.HasPrefix(l.text, "TIMESTAMP ")
 	p.parseComponents(l)
-	at := p.advance(l.date, l.second)
+	at := p.advanceClock(l.date, l.secondOfDay)
 	if entry, ok := p.parseReservationLine(l, at); ok {
 		p.entries = append(p.entries, entry)
 		return
@@ -84,7 +84,7 @@ func (p *debugParser) parseOther(l line) {
 	started := p.trackDaemonStart(l)
 	switch {
 	case started:
-		p.entries = append(p.entries, Entry{At: at, Kind: Started, Feature: p.daemonIndexOf(l)})
+		p.entries = append(p.entries, Entry{At: at, Kind: DaemonStarted, Feature: p.daemonIndexOf(l)})
 	case !p.lastEntryIsAt(at):
 		// An entry without a Kind shows only that the server was running. One for each timestamp is enough.
 		p.entries = append(p.entries, Entry{At: at, Feature: p.daemonIndexOf(l)})
@@ -100,18 +100,18 @@ func (p *debugParser) daemonIndexOf(l line) uint32 { return p.names.featureIndex
 
 // parseReservationLine returns the entry for a line that reserves seats, or false for any other line.
 func (p *debugParser) parseReservationLine(l line, at int64) (Entry, bool) {
-	match := reservation().FindStringSubmatch(l.text)
-	if match == nil || len(l.text) > maxName {
+	match := reservationPattern().FindStringSubmatch(l.text)
+	if match == nil || len(l.text) > maxNameBytes {
 		return Entry{}, false
 	}
 	seats, feature, reservedFor := match[1], match[2], match[3]
 	const noHost = ""
 	return Entry{
-		At:      at,
-		Kind:    Reserved,
-		Seats:   max(parseSeats(seats), 1),
-		Holder:  p.names.holderIndex(reservedFor, noHost),
-		Feature: p.names.featureIndex(l.daemon, feature),
+		At:          at,
+		Kind:        Reserved,
+		Seats:       max(parseSeats(seats), 1),
+		HolderIndex: p.names.holderIndex(reservedFor, noHost),
+		Feature:     p.names.featureIndex(l.daemon, feature),
 	}, true
 }
 
@@ -124,7 +124,7 @@ func (p *debugParser) parseReservationLine(l line, at int64) (Entry, bool) {
 //
 // To tell them apart, the function counts the announcements, and remembers how many each daemon has seen.
 func (p *debugParser) trackDaemonStart(l line) bool {
-	isBanner := banner().MatchString(l.text)
+	isBanner := bannerPattern().MatchString(l.text)
 	if isBanner || strings.HasPrefix(l.text, "Rereading license") {
 		p.announcements++
 	}
@@ -134,7 +134,7 @@ func (p *debugParser) trackDaemonStart(l line) bool {
 	daemon := p.daemonIndexOf(l)
 	followsAnnouncement := p.announcementsSeenBy[daemon] < p.announcements
 	p.announcementsSeenBy[daemon] = p.announcements
-	return l.rlm || !followsAnnouncement
+	return l.isRLM || !followsAnnouncement
 }
 
 // parseComponents reads the lists that FlexNet writes when it starts, as in "suite (consisting of: a b)". A list can
@@ -162,7 +162,7 @@ func (p *debugParser) addComponents(daemon, list string) {
 	names, _, endsList := strings.Cut(list, ")")
 	for name := range strings.FieldsSeq(names) {
 		component := p.names.Features[p.names.featureIndex(daemon, name)]
-		p.suites[p.currentSuite][component.Folded().Name] = true // in lower case
+		p.suites[p.currentSuite][component.LowerCase().Name] = true
 	}
 	if endsList {
 		p.currentSuite = Feature{}
@@ -172,17 +172,17 @@ func (p *debugParser) addComponents(daemon, list string) {
 // addRequest adds the entry for a line about a request. A line without a number of seats means one seat, unless it is
 // a denial or adds seats to an earlier checkout.
 func (p *debugParser) addRequest(l line, kind Kind, r request) {
-	if !kind.IsDenial() && kind != Added {
+	if !kind.IsDenial() && kind != SeatsAdded {
 		r.seats = max(r.seats, 1)
 	}
-	at := p.advance(l.date, l.second)
+	at := p.advanceClock(l.date, l.secondOfDay)
 	p.entries = append(p.entries, Entry{
 		At: at, Kind: kind,
-		Feature: p.names.featureIndex(l.daemon, r.feature),
-		Holder:  p.names.holderIndex(r.user, r.host),
-		Seats:   uint32(r.seats), //nolint:gosec // G115: at most maxSeats
+		Feature:     p.names.featureIndex(l.daemon, r.feature),
+		HolderIndex: p.names.holderIndex(r.user, r.host),
+		Seats:       uint32(r.seats), //nolint:gosec // G115: at most maxSeats
 	})
-	if l.rlm && kind == Denied {
+	if l.isRLM && kind == Denied {
 		p.awaitsDenialReason = true
 		p.denialIndex = len(p.entries) - 1
 	}

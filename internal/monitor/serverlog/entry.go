@@ -22,20 +22,20 @@ type Kind uint8
 const (
 	// otherLine is a line without an event. It only shows that the server was running.
 	otherLine Kind = iota
-	// Started means that a vendor daemon has started, and so has no seats checked out.
-	Started
+	// DaemonStarted means that a vendor daemon has started, and so has no seats checked out.
+	DaemonStarted
 	// Reserved is a reservation that a daemon lists when it reads its options. The holder says whom it is for.
 	Reserved
-	// Out is a checkout, and In is a check-in. All kinds from Out on are about a user's request.
+	// Checkout and all later kinds are about a user's request.
 	Out
-	In
-	// Added means that a checkout has grown by some seats, or continues from the previous report log.
-	Added
+	CheckIn
+	// SeatsAdded means that a checkout has grown by some seats, or continues from the previous report log.
+	SeatsAdded
 	Queued
 	Dequeued
-	// NoSeat is a denial for lack of seats, and Denied one for any other reason. Substituted is a denial after which
-	// the program got another feature instead.
-	NoSeat
+	// DeniedNoSeat is a denial for lack of seats, and Denied one for any other reason. Substituted is a denial after
+	// which the program got another feature instead.
+	DeniedNoSeat
 	Denied
 	Substituted
 )
@@ -43,22 +43,23 @@ const (
 // Name returns the name under which the kind is reported to the cluster, or "" if it isn't reported.
 func (k Kind) Name() string {
 	return [...]string{
-		Out: monitoring.LogOut, In: monitoring.LogIn, Queued: monitoring.LogQueued, Dequeued: monitoring.LogDequeued,
-		NoSeat: monitoring.LogNoSeat, Denied: monitoring.LogDenied, Substituted: monitoring.LogSubstituted,
+		Out: monitoring.LogOut, CheckIn: monitoring.LogIn,
+		Queued: monitoring.LogQueued, Dequeued: monitoring.LogDequeued,
+		DeniedNoSeat: monitoring.LogNoSeat, Denied: monitoring.LogDenied, Substituted: monitoring.LogSubstituted,
 	}[k]
 }
 
 func (k Kind) isRequest() bool { return k >= Out }
 
 // IsDenial reports whether the line was a DENIED line.
-func (k Kind) IsDenial() bool { return k >= NoSeat }
+func (k Kind) IsDenial() bool { return k >= DeniedNoSeat }
 
 // Entry is one line of a log. It has no pointers, because there can be millions.
 type Entry struct {
 	// At is in seconds since 1970.
 	At int64
-	// Feature and Holder are indexes into Names. For Started, only the feature's daemon is set.
-	Feature, Holder uint32
+	// The indexes refer to Names. For DaemonStarted, only the feature's daemon is set.
+	Feature, HolderIndex uint32
 	// Seats is 0 for a denial whose line doesn't say how many seats it was for.
 	Seats uint32
 	Kind  Kind
@@ -77,19 +78,19 @@ type Names struct {
 	Features []Feature
 	Holders  []Holder
 
-	features map[Feature]uint32
-	holders  map[Holder]uint32
+	indexByFeature map[Feature]uint32
+	indexByHolder  map[Holder]uint32
 }
 
 // featureIndex returns the index of a feature in n.Features, and adds the feature if it is new.
 func (n *Names) featureIndex(daemon, name string) uint32 {
-	i, known := n.features[Feature{daemon, name}]
+	i, known := n.indexByFeature[Feature{daemon, name}]
 	if !known {
-		if n.features == nil {
-			n.features = map[Feature]uint32{}
+		if n.indexByFeature == nil {
+			n.indexByFeature = map[Feature]uint32{}
 		}
 		i = uint32(len(n.Features)) //nolint:gosec // G115: memory runs out first
-		n.features[Feature{strings.Clone(daemon), strings.Clone(name)}] = i
+		n.indexByFeature[Feature{strings.Clone(daemon), strings.Clone(name)}] = i
 		n.Features = append(n.Features, Feature{toPrintable(daemon), toPrintable(name)})
 	}
 	return i
@@ -97,13 +98,13 @@ func (n *Names) featureIndex(daemon, name string) uint32 {
 
 // holderIndex returns the index of a holder in n.Holders, and adds the holder if it is new.
 func (n *Names) holderIndex(user, host string) uint32 {
-	i, known := n.holders[Holder{user, host}]
+	i, known := n.indexByHolder[Holder{user, host}]
 	if !known {
-		if n.holders == nil {
-			n.holders = map[Holder]uint32{}
+		if n.indexByHolder == nil {
+			n.indexByHolder = map[Holder]uint32{}
 		}
 		i = uint32(len(n.Holders)) //nolint:gosec // G115: memory runs out first
-		n.holders[Holder{strings.Clone(user), strings.Clone(host)}] = i
+		n.indexByHolder[Holder{strings.Clone(user), strings.Clone(host)}] = i
 		n.Holders = append(n.Holders, Holder{toPrintable(user), toPrintable(host)})
 	}
 	return i

@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// maxLine is how many bytes of a line are read. Servers write a few hundred.
-const maxLine = 64 << 10
+// maxLineBytes is how many bytes of a line are read. Servers write a few hundred.
+const maxLineBytes = 64 << 10
 
 // MaxExamples is how many unreadable lines are quoted.
 const MaxExamples = 5
@@ -48,7 +48,7 @@ func decompress(file io.Reader) (io.Reader, bool, error) {
 // eachLine visits the lines of a text, with the offset after each. A last line without a line end may still be
 // growing, so it is only visited if the text is complete. It stops at the first error of visit.
 func eachLine(r io.Reader, complete bool, visit func(raw string, end int64) error) error {
-	buffered := bufio.NewReaderSize(r, maxLine)
+	buffered := bufio.NewReaderSize(r, maxLineBytes)
 	end := int64(0)
 	for {
 		raw, err := buffered.ReadSlice('\n')

@@ -22,7 +22,7 @@ import (
 //
 // Log rotation renames files, so the cursor identifies a file by its head, which is its first text. If a log is
 // truncated while the server keeps writing at its old offset, the file begins with a run of NULs, called the hole. The
-// head then starts at the offset head.hole.
+// head follows the hole.
 
 const (
 	// initialTailBytes is how much of a file's end the first run reads, to learn which daemons write to it.
@@ -38,15 +38,14 @@ type Update struct {
 	// Entries have their real times, in the order of each file.
 	Entries    []Entry
 	Unreadable UnreadableLines
-	// From is the cursor that Follow was given. First is true if it was missing or invalid; Entries is then empty.
-	From  string
-	First bool
-	// Written is when the log was last written.
-	Written time.Time
+	// StartCursor is the cursor that Follow was given. IsFirstRun is true if it was missing or invalid; Entries is then
+	// empty.
+	StartCursor string
+	First       bool
+	Written     time.Time
 
-	// before and after are the cursors at the start and at the end of this read.
-	before, after cursor
-	segments      []segment
+	oldCursor, newCursor cursor
+	segments             []segment
 	// lineOffsets has the offset of each entry's line.
 	lineOffsets []int64
 	now         time.Time
@@ -61,7 +60,7 @@ type segment struct {
 
 type logFile struct {
 	name    string
-	written time.Time
+	modTime time.Time
 	// suffix is what rotation has appended to the name, such as ".1" in debug.log.1. It is empty for a current file.
 	suffix string
 }
@@ -70,27 +69,27 @@ type logFile struct {
 // server's log, so it counts only if the cursor knows its content.
 var rotationSuffix = lazy.Regexp(`^[._-](\d{1,3}|20\d\d-?\d\d-?\d\d[\d_T-]*|old)(\.gz)?$`)
 
-func (f logFile) rotated() bool { return f.suffix != "" }
+func (f logFile) isRotated() bool { return f.suffix != "" }
 
 // Follow reads the complete lines that some files have gained since a cursor. Patterns are as for filepath.Glob. The
 // cursor knows files by their content, so they can be renamed, copied, compressed, truncated and replaced. Without
 // a cursor, Follow starts at their ends.
 func Follow(patterns []string, from string, now time.Time) (*Update, error) {
-	u := &Update{From: from, now: now}
-	if json.Unmarshal([]byte(from), &u.before) != nil || u.before.Written == 0 {
-		u.before = cursor{}
+	u := &Update{StartCursor: from, now: now}
+	if json.Unmarshal([]byte(from), &u.oldCursor) != nil || u.oldCursor.LastWriteNs == 0 {
+		u.oldCursor = cursor{}
 		u.First = true
 	}
-	u.after = u.before
+	u.newCursor = u.oldCursor
 	files, err := matchingFiles(patterns)
 	if err != nil {
 		return nil, err
 	}
 	for _, f := range files {
-		if !f.rotated() {
-			u.Written = f.written // the files are sorted, so the newest one wins
+		if !f.isRotated() {
+			u.Written = f.modTime // the files are sorted, so the newest one wins
 		}
-		if f.written.UnixNano() < u.before.Written {
+		if f.modTime.UnixNano() < u.oldCursor.LastWriteNs {
 			continue // unchanged since the last run
 		}
 		if err := u.readFile(f); err != nil {
@@ -99,8 +98,8 @@ func Follow(patterns []string, from string, now time.Time) (*Update, error) {
 	}
 	// The cursor's time never goes into the future or backwards. It is at least 1, because 0 would mean a first run.
 	writtenNs := min(u.Written.UnixNano(), now.UnixNano())
-	u.after.Written = max(writtenNs, u.before.Written, 1)
-	markSubstitutes(u.Entries) // marks the denials after which the program got another feature instead
+	u.newCursor.LastWriteNs = max(writtenNs, u.oldCursor.LastWriteNs, 1)
+	markSubstitutedDenials(u.Entries) // marks the denials after which the program got another feature instead
 	return u, nil
 }
 
@@ -109,17 +108,17 @@ func (u *Update) Daemons() []string {
 	if u.now.Sub(u.Written) > SilentAfter {
 		return nil
 	}
-	return u.after.Daemons
+	return u.newCursor.Daemons
 }
 
 // CursorBefore returns a cursor that resumes reading at Entries[index], or after all entries for len(Entries).
 func (u *Update) CursorBefore(index int) string {
 	if index == len(u.Entries) {
-		return u.after.String()
+		return u.newCursor.String()
 	}
 	// Start from the old cursor, move it past the files before the entry's file, and then to the entry's line.
-	c := u.before
-	c.Daemons = u.after.Daemons
+	c := u.oldCursor
+	c.Daemons = u.newCursor.Daemons
 	for _, part := range u.segments {
 		if index < part.endIndex {
 			return c.withOffset(part.head, u.lineOffsets[index]).String()
@@ -146,7 +145,7 @@ func matchingFiles(patterns []string) (files []logFile, err error) {
 	}
 	slices.SortStableFunc(files, func(a, b logFile) int {
 		// At equal times, the longer name is the rotated file, and so the older one.
-		return cmp.Or(a.written.Compare(b.written), cmp.Compare(len(b.name), len(a.name)))
+		return cmp.Or(a.modTime.Compare(b.modTime), cmp.Compare(len(b.name), len(a.name)))
 	})
 	return files, nil
 }
@@ -160,9 +159,9 @@ func appendLogFiles(files []logFile, names, currentNames []string) (_ []logFile,
 			continue
 		}
 		found = true
-		listedAsCurrent := func(f logFile) bool { return f.name == name && !f.rotated() }
+		listedAsCurrent := func(f logFile) bool { return f.name == name && !f.isRotated() }
 		if !slices.ContainsFunc(files, listedAsCurrent) {
-			files = append(files, logFile{name: name, written: info.ModTime(), suffix: suffixOf(name, currentNames)})
+			files = append(files, logFile{name: name, modTime: info.ModTime(), suffix: suffixOf(name, currentNames)})
 		}
 	}
 	return files, found
@@ -182,7 +181,7 @@ func suffixOf(name string, matching []string) string {
 // readFile adds the new lines of one file.
 func (u *Update) readFile(f logFile) error {
 	file, err := os.Open(f.name)
-	unreadableRotated := err != nil && f.rotated()
+	unreadableRotated := err != nil && f.isRotated()
 	if errors.Is(err, os.ErrNotExist) || unreadableRotated {
 		return nil // it is being rotated, or belongs to somebody else
 	} else if err != nil {
@@ -203,7 +202,7 @@ func (u *Update) readNewLines(f logFile, file *os.File) error {
 	if err != nil {
 		return err
 	}
-	buffered := bufio.NewReaderSize(content, maxLine)
+	buffered := bufio.NewReaderSize(content, maxLineBytes)
 	head, err := readHead(buffered)
 	if err != nil {
 		return err
@@ -216,7 +215,7 @@ func (u *Update) readNewLines(f logFile, file *os.File) error {
 		return u.readFrom(f, file, head, start)
 	}
 	// A compressed file can't seek. readHead has already consumed the hole.
-	if _, err := io.CopyN(io.Discard, buffered, start-head.hole); err != nil {
+	if _, err := io.CopyN(io.Discard, buffered, start-head.leadingNULs); err != nil {
 		return err
 	}
 	return u.parse(f, buffered, head, start)
@@ -224,21 +223,21 @@ func (u *Update) readNewLines(f logFile, file *os.File) error {
 
 // startOffset returns the offset of a file's first new line, and false if the file can't have any.
 func (u *Update) startOffset(f logFile, head fileHead, compressed bool) (int64, bool) {
-	if offset := u.after.offsetIn(head); offset > 0 {
+	if offset := u.newCursor.offsetIn(head); offset > 0 {
 		return offset, true // a known file continues where the last read ended
 	}
-	if u.before.offsetIn(head) > 0 {
+	if u.oldCursor.offsetIn(head) > 0 {
 		// Only the previous cursor knows the head, so this run has already read a newer copy of the file.
 		return 0, false
 	}
-	if f.rotated() && !rotationSuffix().MatchString(f.suffix) {
+	if f.isRotated() && !rotationSuffix().MatchString(f.suffix) {
 		return 0, false // the file may be another server's log
 	}
-	writtenSinceLastRun := !u.First && f.written.UnixNano() > u.before.Written
+	writtenSinceLastRun := !u.First && f.modTime.UnixNano() > u.oldCursor.LastWriteNs
 	if compressed && !writtenSinceLastRun {
 		return 0, false // an old archive
 	}
-	return head.hole, true // a new file is read from its first text
+	return head.leadingNULs, true // a new file is read from its first text
 }
 
 // readFrom parses an uncompressed file from an offset. The first run reads only the file's tail.
@@ -282,14 +281,14 @@ func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64)
 		return notALogError(f.name, string(bytes.TrimSpace(firstLine)))
 	}
 	for _, e := range parser.entries {
-		if e.Kind == Out { // a checkout
-			u.after.addDaemon(u.Features[e.Feature].Daemon)
+		if e.Kind == Out {
+			u.newCursor.addDaemon(u.Features[e.Feature].Daemon)
 		}
 	}
-	u.after = u.after.withOffset(head, end)
+	u.newCursor = u.newCursor.withOffset(head, end)
 	if !u.First && len(parser.entries) > 0 {
-		parser.finish(f.written) // dates the entries, if the log gave no full date
-		u.assignTimes(parser.entries, f.written)
+		parser.guessMissingDates(f.modTime)
+		u.assignTimes(parser.entries, f.modTime)
 		u.Entries = append(u.Entries, parser.entries...)
 		u.lineOffsets = append(u.lineOffsets, lineOffsets...)
 	}
@@ -301,7 +300,7 @@ func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64)
 // in the log nor the server's time zone.
 func (u *Update) assignTimes(entries []Entry, written time.Time) {
 	// Windows doesn't always update the time of a file that stays open.
-	timeIsStale := written.UnixNano() == u.before.Written
+	timeIsStale := written.UnixNano() == u.oldCursor.LastWriteNs
 	if timeIsStale || written.After(u.now) {
 		written = u.now
 	}

@@ -54,7 +54,7 @@ func (l *liveLog) follow(most int) (users []string) {
 	l.must(err)
 	taken := min(most, len(news.Entries))
 	for _, e := range news.Entries[:taken] {
-		users = append(users, news.Holders[e.Holder].User)
+		users = append(users, news.Holders[e.HolderIndex].User)
 	}
 	l.cursor = news.CursorBefore(taken)
 	return users
@@ -125,7 +125,7 @@ func TestLogsWithHolesAreToldApart(t *testing.T) {
 	l := &liveLog{T: t, dir: t.TempDir(), pattern: "log", now: written}
 	l.grow("log", 1)
 	l.follow(9)
-	for _, hole := range []int{3 * maxLine, maxLine - 10, headBytes, 10, 2 * maxLine} {
+	for _, hole := range []int{3 * maxLineBytes, maxLineBytes - 10, headBytes, 10, 2 * maxLineBytes} {
 		l.grow("log", 1)
 		l.write("log.1.gz", packed(l.text("log")))
 		l.write("log", strings.Repeat("\x00", hole))

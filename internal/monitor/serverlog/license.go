@@ -15,45 +15,47 @@ import (
 // Sharing says which sessions share a seat. With the zero value, each session takes its own.
 type Sharing struct {
 	Shared bool
-	// User, Host and Display say what the sessions must have in common.
-	User, Host, Display bool
-	// Limit is the most sessions on one seat, or 0.
-	Limit uint64
+	// These say what the sessions must have in common.
+	SameUser, SameHost, SameDisplay bool
+	// MaxSessionsPerSeat is 0 if there is no limit.
+	MaxSessionsPerSeat uint64
 }
 
 // License sums up the seats of one feature, from the license files and logs of a FlexNet or RLM server.
 type License struct {
 	Feature
 	// Seats is 0 if the number is unknown, or if all licenses have expired.
-	Seats uint64
-	// Permanent is how many of the seats never expire.
-	Permanent uint64
-	// PerFile has the seats that each license file would give by itself.
-	PerFile map[string]uint64
-	// Expiries has the seats that aren't permanent, by their last day.
-	Expiries map[time.Time]uint64
-	// Expired is the last day of the most recently expired license, or zero.
-	Expired time.Time
+	Seats          uint64
+	PermanentSeats uint64
+	// SeatsByFile has the seats that each license file would give by itself.
+	SeatsByFile map[string]uint64
+	// SeatsByLastDay has the seats that aren't permanent, by their last day.
+	SeatsByLastDay map[time.Time]uint64
+	// LastExpiredOn is the last day of the most recently expired license, or zero.
+	LastExpiredOn time.Time
 	// Sharing is nil if the rule is unknown.
 	Sharing *Sharing
 	// Components has a package's features in lower case, each with the seats that one license of the package gives it.
 	Components map[string]uint64
-	// Suite is true if a checkout of a component also takes a seat of the package.
-	Suite bool
+	// IsSuite is true if a checkout of a component also takes a seat of the package.
+	IsSuite bool
 }
 
-// Folded returns the feature in lower case, because servers ignore the case of names.
-func (f Feature) Folded() Feature { return Feature{strings.ToLower(f.Daemon), strings.ToLower(f.Name)} }
+// LowerCase returns the feature in lower case, because servers ignore the case of names.
+func (f Feature) LowerCase() Feature {
+	return Feature{strings.ToLower(f.Daemon), strings.ToLower(f.Name)}
+}
 
 type licenseSet map[Feature]*License
 
 func (set licenseSet) getOrAdd(f Feature) *License {
-	if set[f.Folded()] == nil {
-		set[f.Folded()] = &License{
-			Feature: f, Expiries: map[time.Time]uint64{}, Components: map[string]uint64{}, PerFile: map[string]uint64{},
+	if set[f.LowerCase()] == nil {
+		set[f.LowerCase()] = &License{
+			Feature: f, SeatsByLastDay: map[time.Time]uint64{}, Components: map[string]uint64{},
+			SeatsByFile: map[string]uint64{},
 		}
 	}
-	return set[f.Folded()]
+	return set[f.LowerCase()]
 }
 
 // Licenses returns the counted licenses at a time, in order of name. A license file overrides what the logs list.
@@ -63,19 +65,19 @@ func (l *Log) Licenses(at time.Time) []*License {
 		set.getOrAdd(line.Feature).add(line, at)
 	}
 	// Add the packages that the logs mention.
-	for suite, components := range l.suites {
+	for suite, components := range l.componentsBySuite {
 		license := set.getOrAdd(suite)
 		if len(license.Components) == 0 {
 			// No license file describes this package, so assume that it is a suite.
-			license.Suite = true
+			license.IsSuite = true
 		}
 		for name := range components {
 			license.Components[name] = max(license.Components[name], 1)
 		}
 	}
 	// Report logs state the number of seats too. Use it where the license files give none.
-	for _, reported := range l.reportLogs {
-		for product, seats := range reported.products {
+	for _, reported := range l.latestReportLogs {
+		for product, seats := range reported.licensedSeats {
 			license := set.getOrAdd(product)
 			if license.Seats == 0 {
 				license.Seats = min(seats, maxSeats)
@@ -104,7 +106,7 @@ func (l *Log) effectiveLines(at time.Time) []licenseLine {
 	var kept []licenseLine
 	hasFeatureLine := map[Feature]bool{}
 	for _, line := range lines {
-		f := line.Folded()
+		f := line.LowerCase()
 		if line.keyword == "PACKAGE" {
 			kept = append(kept, line)
 			continue
@@ -131,7 +133,7 @@ func supersessionTimes(lines []licenseLine) map[Feature]int64 {
 	superseded := map[Feature]int64{}
 	for _, line := range lines {
 		for _, name := range line.supersedes() {
-			f := Feature{line.Daemon, name}.Folded()
+			f := Feature{line.Daemon, name}.LowerCase()
 			superseded[f] = max(superseded[f], line.issued.Unix())
 		}
 	}
@@ -146,19 +148,19 @@ func (l *Log) startedLines(at time.Time) []licenseLine {
 		if line.seats == 0 || line.hasExpired(at) {
 			continue
 		}
-		if start, found := earliestStart[line.Folded()]; !found || line.start.Before(start) {
-			earliestStart[line.Folded()] = line.start
+		if start, found := earliestStart[line.LowerCase()]; !found || line.start.Before(start) {
+			earliestStart[line.LowerCase()] = line.start
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(l.licenseLines), func(line licenseLine) bool {
-		return line.start.After(at) && line.start.After(earliestStart[line.Folded()])
+		return line.start.After(at) && line.start.After(earliestStart[line.LowerCase()])
 	})
 }
 
 // addPackage records the components that a PACKAGE line lists. A component gets one seat unless the line gives a
 // number. If several lines list the same component, the first counts.
 func (l *License) addPackage(line licenseLine) {
-	l.Suite = l.Suite || strings.HasPrefix(strings.ToUpper(line.options["OPTIONS"]), "SUITE")
+	l.IsSuite = l.IsSuite || strings.HasPrefix(strings.ToUpper(line.options["OPTIONS"]), "SUITE")
 	for component := range strings.FieldsSeq(strings.ToLower(line.options["COMPONENTS"])) {
 		parts := strings.Split(component+"::", ":") // name[:version[:seats]], padded to three parts
 		name, seats := parts[0], parts[2]
@@ -179,8 +181,8 @@ func (l *License) add(line licenseLine, at time.Time) {
 		l.Sharing = line.sharing()
 	}
 	if line.hasExpired(at) {
-		if line.lastDay.After(l.Expired) {
-			l.Expired = line.lastDay
+		if line.lastDay.After(l.LastExpiredOn) {
+			l.LastExpiredOn = line.lastDay
 		}
 		return
 	}
@@ -192,11 +194,11 @@ func (l *License) add(line licenseLine, at time.Time) {
 	}
 	l.Seats = min(l.Seats+line.seats, maxSeats)
 	for name := range line.files {
-		l.PerFile[name] += line.seats
+		l.SeatsByFile[name] += line.seats
 	}
 	if line.lastDay.IsZero() {
-		l.Permanent += line.seats
+		l.PermanentSeats += line.seats
 	} else {
-		l.Expiries[line.lastDay] += line.seats
+		l.SeatsByLastDay[line.lastDay] += line.seats
 	}
 }

@@ -90,8 +90,8 @@ func (l *Log) readLicenseFile(name, text string) (found bool) {
 		statement := strings.Join(fields, " ")
 		// An invalid line is reported only if its keyword is in capitals. Others are probably prose from an e-mail.
 		exactKeyword := keyword == fields[0]
-		// licenseTexts maps each known statement to the field files of its licenseLine. Both refer to the same set.
-		filesWithStatement := l.licenseTexts[statement]
+		// This is the same map as licenseLine.files, so adding to it updates the earlier line.
+		filesWithStatement := l.filesByStatement[statement]
 		switch {
 		case !ok && exactKeyword:
 			l.Unreadable.add(name, "line", int64(number), statement)
@@ -99,7 +99,7 @@ func (l *Log) readLicenseFile(name, text string) (found bool) {
 			filesWithStatement[name] = true
 		case ok:
 			license.files = map[string]bool{name: true}
-			l.licenseTexts[statement] = license.files
+			l.filesByStatement[statement] = license.files
 			l.licenseLines = append(l.licenseLines, license)
 		}
 		found = found || ok
@@ -114,7 +114,7 @@ func (l *Log) readLicenseFile(name, text string) (found bool) {
 //	PACKAGE name daemon [version] COMPONENTS="..." [KEY=value ...]
 func readLicenseLine(keyword string, fields []string) (license licenseLine, ok bool) {
 	const nameField, daemonField, versionField, expiryField, seatsField = 1, 2, 3, 4, 5
-	if len(fields) <= versionField || max(len(fields[nameField]), len(fields[daemonField])) > maxName {
+	if len(fields) <= versionField || max(len(fields[nameField]), len(fields[daemonField])) > maxNameBytes {
 		return license, false
 	}
 	license = licenseLine{Feature: Feature{Name: fields[nameField], Daemon: fields[daemonField]}, keyword: keyword}
@@ -159,11 +159,11 @@ func (license licenseLine) sharing() *Sharing {
 	rule := strings.ToUpper(cmp.Or(options["SUITE_DUP_GROUP"], options["DUP_GROUP"], options["SHARE"], "NONE"))
 	letters, limit, _ := strings.Cut(rule, ":")
 	s := &Sharing{
-		Shared: letters != "NONE", Limit: uint64(parseSeats(limit)),
-		User: strings.Contains(letters, "U"), Host: strings.Contains(letters, "H"),
-		Display: strings.Contains(letters, "D"),
+		Shared: letters != "NONE", MaxSessionsPerSeat: uint64(parseSeats(limit)),
+		SameUser: strings.Contains(letters, "U"), SameHost: strings.Contains(letters, "H"),
+		SameDisplay: strings.Contains(letters, "D"),
 	}
-	canApplyToLog := s.User || s.Host || letters == "SITE" // with SITE, all sessions share
+	canApplyToLog := s.SameUser || s.SameHost || letters == "SITE" // with SITE, all sessions share
 	if s.Shared && !canApplyToLog {
 		return nil
 	}

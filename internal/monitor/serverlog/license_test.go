@@ -25,7 +25,8 @@ func TestLicenseFiles(t *testing.T) {
 	for text, want := range licenseFiles {
 		log := mustRead(t, strings.ReplaceAll(text, ";", "\r\n"), flex("9:00:00 ann"))
 		got := log.Licenses(written)[0]
-		if got.Folded() != (Feature{"loom", "a"}) || got.Seats != want || log.Unreadable.Lines > 0 || log.Lines != 1 {
+		if got.LowerCase() != (Feature{"loom", "a"}) || got.Seats != want ||
+			log.Unreadable.Lines > 0 || log.Lines != 1 {
 			t.Errorf("%s: got %+v, want %d seats; %v", text, got, want, log.Unreadable)
 		}
 	}

@@ -19,8 +19,8 @@ import (
 
 const (
 	maxSeats = 1_000_000_000
-	// maxName bounds the names of daemons, features, users and hosts. A longer one means that a line is damaged.
-	maxName = 256
+	// maxNameBytes bounds the names of daemons, features, users and hosts. A longer one means that a line is damaged.
+	maxNameBytes = 256
 )
 
 // date is the date of a line. The parts that the line lacks are 0.
@@ -33,12 +33,10 @@ func (d date) valid() bool {
 
 // line is a line of a log, split into its time, its daemon and the rest.
 type line struct {
-	date date
-	// second counts from midnight.
-	second       int
+	date         date
+	secondOfDay  int
 	daemon, text string
-	// rlm is true if the line has the format of RLM.
-	rlm bool
+	isRLM        bool
 }
 
 // parseNumbers reads up to three numbers of up to four digits, as in "9:05:01" or "2026-03-02". count is how many it
@@ -69,7 +67,7 @@ func parseNumbers(text string, separator byte) (numbers [3]int, count int) {
 func splitLine(raw string) (l line, ok bool) {
 	stamp, rest, found := strings.Cut(raw, " (")
 	daemon, text, closed := strings.Cut(rest, ")")
-	if !found || !closed || len(daemon) > maxName {
+	if !found || !closed || len(daemon) > maxNameBytes {
 		return l, false
 	}
 	if strings.HasSuffix(daemon, "]") {
@@ -89,24 +87,24 @@ func splitLine(raw string) (l line, ok bool) {
 	return l, ok
 }
 
-// readTimeOfDay sets l.second from hours:minutes:seconds, and reports whether the time is valid.
+// readTimeOfDay sets l.secondOfDay from hours:minutes:seconds, and reports whether the time is valid.
 func (l *line) readTimeOfDay(text string) bool {
 	clock, n := parseNumbers(text, ':')
 	hours, minutes, seconds := clock[0], clock[1], clock[2]
-	l.second = hour*hours + minute*minutes + seconds
-	omitsSeconds := n == 2 && l.rlm // only RLM may do so
+	l.secondOfDay = hour*hours + minute*minutes + seconds
+	omitsSeconds := n == 2 && l.isRLM // only RLM may do so
 	complete := n == 3 || omitsSeconds
 	return complete && hours < 24 && minutes < 60 && seconds <= 60
 }
 
-// readDate sets l.date from FlexNet's year-month-day or RLM's month/day[/year], and sets l.rlm for the latter. It
+// readDate sets l.date from FlexNet's year-month-day or RLM's month/day[/year], and sets l.isRLM for the latter. It
 // reports whether the date is valid.
 func (l *line) readDate(text string) bool {
 	if iso, n := parseNumbers(text, '-'); n == 3 {
 		l.date = date{iso[0], iso[1], iso[2]}
 	} else if american, n := parseNumbers(text, '/'); n >= 2 {
 		l.date = date{month: american[0], day: american[1], year: american[2]}
-		l.rlm = true
+		l.isRLM = true
 	}
 	return l.date.valid()
 }
@@ -138,11 +136,12 @@ func (l *line) dateInText() (d date) {
 	return d
 }
 
-// reservation matches "RESERVING 2 solver licenses for USER ann", and "RESERVE solver for USER ann" of old versions.
-var reservation = lazy.Regexp(`^RESERV(?:ING|E) +(?:(\d+) +)?"?([^\s/:"]+)(.*)`)
+// reservationPattern matches "RESERVING 2 solver licenses for USER ann", and "RESERVE solver for USER ann" of old
+// versions.
+var reservationPattern = lazy.Regexp(`^RESERV(?:ING|E) +(?:(\d+) +)?"?([^\s/:"]+)(.*)`)
 
-// banner matches the first line that a vendor daemon of FlexNet writes.
-var banner = lazy.Regexp(`(?i)^flex(net licensing|lm) version`)
+// bannerPattern matches the first line that a vendor daemon of FlexNet writes.
+var bannerPattern = lazy.Regexp(`(?i)^flex(net licensing|lm) version`)
 
 // kind returns what the line reports about a feature, and the text after its keyword.
 func (l *line) kind() (Kind, string) {
@@ -151,16 +150,16 @@ func (l *line) kind() (Kind, string) {
 	case "OUT":
 		return Out, rest
 	case "IN":
-		return In, rest
+		return CheckIn, rest
 	case "UPGRADE":
-		return Added, rest
+		return SeatsAdded, rest
 	case "QUEUED":
 		return Queued, rest
 	case "DEQUEUED", "DE-QUEUED":
 		return Dequeued, rest
 	case "DENIED":
 		if strings.Contains(rest, "(-4,") { // FlexNet's error code for "all seats are in use"
-			return NoSeat, rest
+			return DeniedNoSeat, rest
 		}
 		return Denied, rest
 	}
@@ -190,7 +189,7 @@ func (l *line) readRequest(text string) (r request, ok bool) {
 	if seats := seatsIn(tail); seats > 0 {
 		r.seats = seats
 	}
-	return r, r.feature != "" && max(len(r.feature), len(r.user), len(r.host)) <= maxName
+	return r, r.feature != "" && max(len(r.feature), len(r.user), len(r.host)) <= maxNameBytes
 }
 
 // cutUserAtHost splits a text of the form "USER@HOST TAIL". A user name can contain spaces and an @, as in
@@ -213,7 +212,7 @@ func (l *line) cutLeadingCount(text string) (seats int, rest string) {
 		inBrackets, rest, _ := strings.Cut(afterBracket, ") ")
 		return parseCount(inBrackets), rest
 	}
-	if firstWord, rest, _ := strings.Cut(text, " "); !l.rlm && parseCount(firstWord) > 0 {
+	if firstWord, rest, _ := strings.Cut(text, " "); !l.isRLM && parseCount(firstWord) > 0 {
 		return parseCount(firstWord), rest
 	}
 	return 0, text
@@ -222,7 +221,7 @@ func (l *line) cutLeadingCount(text string) (seats int, rest string) {
 // cutFeature returns the feature at the start of a text, and what follows from the user on.
 func (l *line) cutFeature(text string) (feature, rest string) {
 	feature, rest, _ = strings.Cut(text, " ")
-	if l.rlm {
+	if l.isRLM {
 		_, rest, _ = strings.Cut(rest, " ") // the version
 	}
 	if strings.HasPrefix(rest, "to ") || strings.HasPrefix(rest, "by ") {

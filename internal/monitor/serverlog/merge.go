@@ -44,7 +44,7 @@ func splitAtGaps(entries []Entry) (pieces [][]Entry) {
 		case step > maxSilence:
 			possibleGap = i
 		}
-		if entries[i].Kind == Started && possibleGap != none {
+		if entries[i].Kind == DaemonStarted && possibleGap != none {
 			cut(possibleGap)
 		} else if entries[i].Kind.isRequest() {
 			possibleGap = none
@@ -95,7 +95,7 @@ func (r *Reader) periods() map[string][]Period {
 	resumed := int64(math.MinInt64) // the start of the piece after the latest missing file
 	for _, piece := range r.pieces {
 		next := Period{piece[0].At, piece[len(piece)-1].At}
-		writesTimestamps := r.hasTimestamps && !r.rlm // only FlexNet's logs have regular TIMESTAMP lines
+		writesTimestamps := r.hasTimestamps && !r.hasRLMFile // only FlexNet's logs have regular TIMESTAMP lines
 		fileIsMissing := writesTimestamps && next.From-end > maxTimestampGap
 		if fileIsMissing {
 			resumed = next.From
@@ -136,7 +136,7 @@ func merge(pieces [][]Entry, features []Feature) (entries []Entry, repeated int)
 	}
 	slices.SortStableFunc(entries, func(a, b Entry) int { return cmp.Compare(a.At, b.At) })
 	entries = withoutStandbyStarts(entries, features)
-	kept := withoutRepeats(entries)
+	kept := withoutDuplicates(entries)
 	return kept, len(entries) - len(kept)
 }
 
@@ -168,9 +168,9 @@ func concatWithSources(pieces [][]Entry) (entries []Entry, overlaps int) {
 	return entries, overlaps
 }
 
-// withoutStandbyStarts handles the logs of three redundant servers, of which only one grants seats at a time. A Started
-// entry normally frees all seats, but the start of a standby server must not. So such an entry is postponed until that
-// server handles a request, and is dropped if it never does.
+// withoutStandbyStarts handles the logs of three redundant servers, of which only one grants seats at a time. A
+// DaemonStarted entry normally frees all seats, but the start of a standby server must not. So such an entry is
+// postponed until that server handles a request, and is dropped if it never does.
 func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 	type server struct {
 		daemon string
@@ -183,7 +183,7 @@ func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 		origin := server{features[e.Feature].Daemon, e.source}
 		last, served := lastRequest[origin.daemon]
 		isActiveServer := served && last.source == e.source
-		if e.Kind == Started && !isActiveServer {
+		if e.Kind == DaemonStarted && !isActiveServer {
 			postponedStarts[origin] = e
 			continue
 		}
@@ -203,9 +203,9 @@ func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 	return list
 }
 
-// withoutRepeats removes the duplicates between sources. Equal entries within one source are separate events, so an
+// withoutDuplicates removes the duplicates between sources. Equal entries within one source are separate events, so an
 // entry is kept as many times as the source with the most copies has it.
-func withoutRepeats(entries []Entry) []Entry {
+func withoutDuplicates(entries []Entry) []Entry {
 	// Both maps count equal entries within the current second: in the result, and in each source.
 	kept := map[Entry]int{}
 	inSource := map[Entry]int{}

@@ -41,30 +41,29 @@ var ErrTooLarge = errors.New("the input is too large for one report")
 type Log struct {
 	Names
 	Entries []Entry
-	// Periods has the times that the files cover, for each vendor daemon.
-	Periods map[string][]Period
-	// Lines counts all lines. Repeated counts the entries that were left out because two files have them.
-	Lines, Repeated int
-	Unreadable      UnreadableLines
-	// Guessed has the files whose dates or years come from the time at which they were last written. Truncated has
-	// those that could only be read in part.
-	Guessed, Truncated []string
-	// Replaced counts the entries of debug logs that were left out, because their daemon has a report log.
-	Replaced int
+	// PeriodsByDaemon has the times that the files cover.
+	PeriodsByDaemon map[string][]Period
+	// Lines counts all lines. DuplicateEntries were left out because two files have them.
+	Lines, DuplicateEntries int
+	Unreadable              UnreadableLines
+	// If a file lacks dates or years, they are guessed from the time at which it was last written.
+	FilesWithGuessedDates, TruncatedFiles []string
+	// SupersededDebugEntries were left out, because their daemon has a report log.
+	SupersededDebugEntries int
 
 	// licenseLines has the distinct lines of the license files.
 	licenseLines []licenseLine
-	// licenseTexts maps the text of each such line to the set of files that contain it.
-	licenseTexts map[string]map[string]bool
-	// suites maps each bundle of features to the set of its components.
-	suites map[Feature]map[string]bool
-	// reportLogs has the latest report log of each daemon.
-	reportLogs map[string]*reportParser
+	// filesByStatement maps the text of each such line to the set of files that contain it.
+	filesByStatement map[string]map[string]bool
+	// A suite is a bundle of features.
+	componentsBySuite map[Feature]map[string]bool
+	// latestReportLogs has the latest report log of each daemon.
+	latestReportLogs map[string]*reportParser
 }
 
 // HasReportLog reports whether a daemon has a report log. Such a log counts seats, whereas a debug log counts sessions,
 // several of which may share a seat.
-func (l *Log) HasReportLog(daemon string) bool { return l.reportLogs[daemon] != nil }
+func (l *Log) HasReportLog(daemon string) bool { return l.latestReportLogs[daemon] != nil }
 
 // Period is a time without a gap in the log, in seconds since 1970.
 type Period struct{ From, Until int64 }
@@ -79,8 +78,8 @@ type Reader struct {
 	pieces, reportPieces [][]Entry
 	// limit is how much input is allowed, and consumed is how much has been read.
 	limit, consumed limits
-	// hasTimestamps is true if any file has FlexNet's TIMESTAMP lines, and rlm if any is in RLM's format.
-	hasTimestamps, rlm bool
+	// hasTimestamps is true if any file has FlexNet's TIMESTAMP lines.
+	hasTimestamps, hasRLMFile bool
 }
 
 // Read adds a log or a license file, which may be compressed with gzip. written is when it was last written. An empty
@@ -90,18 +89,18 @@ func (r *Reader) Read(name string, file io.Reader, written time.Time) error {
 	if err != nil {
 		return fmt.Errorf("%s can't be read: %w", name, err)
 	}
-	if r.log.suites == nil { // this is the first file
+	if r.log.componentsBySuite == nil { // this is the first file
 		r.limit = cmp.Or(r.limit, defaultLimits)
-		r.log.suites = map[Feature]map[string]bool{}
-		r.log.licenseTexts = map[string]map[string]bool{}
-		r.log.reportLogs = map[string]*reportParser{}
+		r.log.componentsBySuite = map[Feature]map[string]bool{}
+		r.log.filesByStatement = map[string]map[string]bool{}
+		r.log.latestReportLogs = map[string]*reportParser{}
 	}
 	f := &inputFile{Reader: r, name: name, unreadable: r.log.Unreadable}
-	f.debug = debugParser{names: &r.log.Names, suites: r.log.suites, announcementsSeenBy: map[uint32]int{}}
+	f.debug = debugParser{names: &r.log.Names, suites: r.log.componentsBySuite, announcementsSeenBy: map[uint32]int{}}
 	err = f.parseAllLines(content)
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF): // the file is cut short, so use the part that was read
-		r.log.Truncated = append(r.log.Truncated, fmt.Sprintf("%s, after line %d", name, f.lines))
+		r.log.TruncatedFiles = append(r.log.TruncatedFiles, fmt.Sprintf("%s, after line %d", name, f.lines))
 	case err != nil:
 		return fmt.Errorf("%s can't be read after line %d: %w", name, f.lines, err)
 	}
@@ -203,25 +202,24 @@ func (f *inputFile) addReportLog() {
 	f.reportPieces = append(f.reportPieces, splitAtGaps(f.report.entries)...)
 	f.report.entries = nil
 	daemon := toPrintable(f.report.daemon)
-	// A parser's field now is the time of the last line that it has read, so here it is the end of its log.
 	var latestEnd time.Time
-	if latest := f.log.reportLogs[daemon]; latest != nil {
-		latestEnd = latest.now
+	if latest := f.log.latestReportLogs[daemon]; latest != nil {
+		latestEnd = latest.lastLineTime
 	}
-	if f.report.now.After(latestEnd) {
-		f.log.reportLogs[daemon] = f.report
+	if f.report.lastLineTime.After(latestEnd) {
+		f.log.latestReportLogs[daemon] = f.report
 	}
 }
 
 // addDebugLog adds the entries of a debug log. If the log has no dates, they are guessed from written.
 func (f *inputFile) addDebugLog(written time.Time) {
 	debug := &f.debug
-	if !debug.dated && len(debug.entries) > 0 {
-		f.log.Guessed = append(f.log.Guessed, f.name)
+	if !debug.seenFullDate && len(debug.entries) > 0 {
+		f.log.FilesWithGuessedDates = append(f.log.FilesWithGuessedDates, f.name)
 	}
-	debug.finish(written)
+	debug.guessMissingDates(written)
 	f.hasTimestamps = f.hasTimestamps || debug.hasTimestamps
-	f.rlm = f.rlm || debug.rlm
+	f.hasRLMFile = f.hasRLMFile || debug.isRLM
 	f.pieces = append(f.pieces, splitAtGaps(debug.entries)...)
 }
 
@@ -232,7 +230,7 @@ func (r *Reader) preferReportLogs() {
 	combined := r.reportPieces
 	for _, piece := range r.pieces {
 		kept := slices.DeleteFunc(piece, hasReportLog)
-		r.log.Replaced += len(piece) - len(kept)
+		r.log.SupersededDebugEntries += len(piece) - len(kept)
 		if len(kept) > 0 {
 			combined = append(combined, kept)
 		}
@@ -253,10 +251,10 @@ func (r *Reader) Log() (*Log, error) {
 	for _, piece := range r.pieces {
 		normaliseTimes(piece, r.Zone)
 	}
-	r.log.Periods = r.periods()
-	r.log.Entries, r.log.Repeated = merge(r.pieces, r.log.Features)
+	r.log.PeriodsByDaemon = r.periods()
+	r.log.Entries, r.log.DuplicateEntries = merge(r.pieces, r.log.Features)
 	r.pieces = nil
-	markSubstitutes(r.log.Entries) // denials after which the program got another feature instead
+	markSubstitutedDenials(r.log.Entries) // denials after which the program got another feature instead
 	from, until := r.log.Span()
 	if until.Year()-from.Year() > maxYears || from.Unix() <= 0 {
 		return nil, fmt.Errorf("the log's dates reach from the year %d to %d, so some of them must be wrong",
@@ -267,7 +265,7 @@ func (r *Reader) Log() (*Log, error) {
 
 // Span returns the times of the first and the last line.
 func (l *Log) Span() (from, until time.Time) {
-	for _, periods := range l.Periods {
+	for _, periods := range l.PeriodsByDaemon {
 		first := time.Unix(periods[0].From, 0).UTC()
 		last := time.Unix(periods[len(periods)-1].Until, 0).UTC()
 		if from.IsZero() || first.Before(from) {

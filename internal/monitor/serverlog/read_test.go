@@ -63,7 +63,7 @@ func times(log *Log) string {
 	var words []string
 	for _, e := range log.Entries {
 		if e.Kind == Out {
-			words = append(words, log.Holders[e.Holder].User+time.Unix(e.At, 0).UTC().Format(" 06-01-02 15:04"))
+			words = append(words, log.Holders[e.HolderIndex].User+time.Unix(e.At, 0).UTC().Format(" 06-01-02 15:04"))
 		}
 	}
 	return strings.Join(words, ", ")
@@ -90,10 +90,10 @@ func TestLines(t *testing.T) {
 		`9:05:01 (loom) UNSUPPORTED: "b" (PORT_AT_HOST_PLUS) ann@ws-1  (No. (-18,327))`:              "",
 	} {
 		wide, _ := utf.UTF16(utf.LittleEndian, utf.UseBOM).NewEncoder().String(strings.ReplaceAll(line, "\xeb", "ë") + "\r\n")
-		for _, form := range []string{line, packed(line), wide, strings.Repeat("\x00", 3*maxLine/2) + line} {
+		for _, form := range []string{line, packed(line), wide, strings.Repeat("\x00", 3*maxLineBytes/2) + line} {
 			log, got := mustRead(t, form), ""
 			for _, e := range log.Entries {
-				who := log.Holders[e.Holder]
+				who := log.Holders[e.HolderIndex]
 				got += fmt.Sprint(e.Kind.Name(), " ", log.Features[e.Feature].Name, " ", who.User, " ", who.Host, " ", e.Seats)
 			}
 			if got != want || log.Unreadable.Lines > 0 {
@@ -169,7 +169,7 @@ func TestTriad(t *testing.T) {
 		for _, log := range []*Log{mustRead(t, master, other), mustRead(t, other, master)} {
 			var got []string
 			for _, e := range log.Entries {
-				got = append(got, map[Kind]string{Started: "start", Out: log.Holders[e.Holder].User}[e.Kind])
+				got = append(got, map[Kind]string{DaemonStarted: "start", Out: log.Holders[e.HolderIndex].User}[e.Kind])
 			}
 			if strings.Join(slices.Compact(got), " ") != want {
 				t.Errorf("with %s: got %v, want %s", other, got, want)
@@ -213,7 +213,7 @@ func TestGaps(t *testing.T) {
 			[]string{"03/02 09:00 (loom) OUT: a v1 by ann@ws\n", "03/05 09:00 (loom) IN: a v1 by ann@ws\n"}, 1,
 		},
 	} {
-		if got := mustRead(t, c.files...).Periods["loom"]; len(got) != c.periods {
+		if got := mustRead(t, c.files...).PeriodsByDaemon["loom"]; len(got) != c.periods {
 			t.Errorf("%s: got periods %v, want %d", name, got, c.periods)
 		}
 	}
@@ -223,9 +223,9 @@ func TestSubstitutes(t *testing.T) {
 	denied := func(clock string) string { return clock + ` (loom) DENIED: "b" ann@ws (No. (-4,342))` + "\n" }
 	for text, want := range map[string]Kind{
 		denied("9:00:00") + flex("9:00:01 ann"):                     Substituted,
-		denied("9:00:00") + flex("9:00:05 ann"):                     NoSeat,
-		denied("9:00:00") + flex("9:00:01 bob"):                     NoSeat,
-		denied("9:00:00") + flex("9:00:01 ann") + denied("9:01:30"): NoSeat,
+		denied("9:00:00") + flex("9:00:05 ann"):                     DeniedNoSeat,
+		denied("9:00:00") + flex("9:00:01 bob"):                     DeniedNoSeat,
+		denied("9:00:00") + flex("9:00:01 ann") + denied("9:01:30"): DeniedNoSeat,
 	} {
 		if got := mustRead(t, text).Entries[0].Kind; got != want {
 			t.Errorf("%s: got %s", text, got.Name())
@@ -239,7 +239,7 @@ func TestDamage(t *testing.T) {
 	if log.Unreadable.Lines != 2 || !strings.HasPrefix(log.Unreadable.Examples[1], "log.0, line 5: ") || len(log.Entries) != 1 {
 		t.Errorf("got log %+v, want one entry and two unreadable lines, the second at line 5", log)
 	}
-	if cut := packed(good); mustRead(t, cut[:len(cut)-4]).Truncated == nil {
+	if cut := packed(good); mustRead(t, cut[:len(cut)-4]).TruncatedFiles == nil {
 		t.Error("a truncated file passes for whole")
 	}
 	for text, want := range map[string]string{
@@ -271,8 +271,8 @@ func checkEntries(t *testing.T, first, second string) {
 	}
 	for _, e := range log.Entries {
 		covers := func(p Period) bool { return p.From <= e.At && e.At <= p.Until }
-		if e.Seats > maxSeats || !slices.ContainsFunc(log.Periods[log.Features[e.Feature].Daemon], covers) {
-			t.Fatalf("%+v is outside %v", e, log.Periods)
+		if e.Seats > maxSeats || !slices.ContainsFunc(log.PeriodsByDaemon[log.Features[e.Feature].Daemon], covers) {
+			t.Fatalf("%+v is outside %v", e, log.PeriodsByDaemon)
 		}
 	}
 }

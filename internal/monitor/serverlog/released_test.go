@@ -17,9 +17,9 @@ func TestCursorOfReleases(t *testing.T) {
 	l.must(os.CopyFS(l.dir, os.DirFS("testdata/released/bebea40")))
 	l.cursor = l.text("cursor.json")
 	want := cursor{
-		Written: l.now.UnixNano(),
-		Files:   []position{{Head: "PPHTtNr7xPw7", Offset: 62}, {Head: "FoAH0SZ-p1K3", Offset: 4573}},
-		Daemons: []string{"loom"},
+		LastWriteNs: l.now.UnixNano(),
+		Files:       []position{{HeadHash: "PPHTtNr7xPw7", Offset: 62}, {HeadHash: "FoAH0SZ-p1K3", Offset: 4573}},
+		Daemons:     []string{"loom"},
 	}
 	var got cursor
 	l.must(json.Unmarshal([]byte(l.cursor), &got))

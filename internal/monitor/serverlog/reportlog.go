@@ -19,19 +19,22 @@ type reportLayout struct {
 	keyword   string
 	kind      Kind
 	minFields int
-	// total is the server's count of the product's seats in use. handle identifies the session, and share is the handle
-	// of the session whose seat it shares.
-	product, user, seats, total, handle, share int
+	// totalInUse is the server's count of the product's seats in use. handle identifies the session, and sharedHandle
+	// is the handle of the session whose seat it shares.
+	product, user, seats, totalInUse, handle, sharedHandle int
 }
 
 // reportLayouts has the longer layout of each keyword first.
 var reportLayouts = []reportLayout{
-	{keyword: "OUT", kind: Out, minFields: 14, product: 1, user: 4, seats: 7, total: 8, handle: 10, share: 11},
-	{keyword: "OUT", kind: Out, minFields: 10, product: 1, user: 3, seats: 6, handle: 7, share: 8},
-	{keyword: "IN", kind: In, minFields: 13, product: 2, user: 4, seats: 7, handle: 10},
-	{keyword: "IN", kind: In, minFields: 5, seats: 2, handle: 3},
-	{keyword: "INUSE", kind: Added, minFields: 13, product: 1, user: 4, seats: 7, handle: 8, share: 9},
-	{keyword: "INUSE", kind: Added, minFields: 12, product: 1, user: 4, seats: 7, handle: 8},
+	{
+		keyword: "OUT", kind: Out, minFields: 14,
+		product: 1, user: 4, seats: 7, totalInUse: 8, handle: 10, sharedHandle: 11,
+	},
+	{keyword: "OUT", kind: Out, minFields: 10, product: 1, user: 3, seats: 6, handle: 7, sharedHandle: 8},
+	{keyword: "IN", kind: CheckIn, minFields: 13, product: 2, user: 4, seats: 7, handle: 10},
+	{keyword: "IN", kind: CheckIn, minFields: 5, seats: 2, handle: 3},
+	{keyword: "INUSE", kind: SeatsAdded, minFields: 13, product: 1, user: 4, seats: 7, handle: 8, sharedHandle: 9},
+	{keyword: "INUSE", kind: SeatsAdded, minFields: 12, product: 1, user: 4, seats: 7, handle: 8},
 	{keyword: "DENY", kind: Denied, minFields: 11, product: 1, user: 3, seats: 6},
 	{keyword: "QUE", kind: Queued, minFields: 9, product: 1, user: 3, seats: 6, handle: 7},
 	{keyword: "DEQUE", kind: Dequeued, minFields: 11, product: 2, user: 4, seats: 7, handle: 8},
@@ -44,14 +47,13 @@ type reportParser struct {
 	names   *Names
 	entries []Entry
 	daemon  string
-	// now is zero until a line has had a full date.
-	now time.Time
-	// handles has the open checkouts and the queued requests.
-	handles map[string]*reportedSeat
-	// used has the seats in use of each feature.
-	used map[uint32]int64
-	// products has the seats that the server listed when it last read its license files.
-	products map[Feature]uint64
+	// lastLineTime is zero until a line has had a full date.
+	lastLineTime time.Time
+	// seatsByHandle has the open checkouts and the queued requests.
+	seatsByHandle  map[string]*reportedSeat
+	inUseByFeature map[uint32]int64
+	// licensedSeats has the seats that the server listed when it last read its license files.
+	licensedSeats map[Feature]uint64
 }
 
 // reportedSeat is a checkout, with the number of sessions that share it.
@@ -67,7 +69,8 @@ func beginsReportLog(line string) bool {
 func newReportParser(names *Names) *reportParser {
 	return &reportParser{
 		names: names, daemon: "rlm",
-		handles: map[string]*reportedSeat{}, used: map[uint32]int64{}, products: map[Feature]uint64{},
+		seatsByHandle: map[string]*reportedSeat{}, inUseByFeature: map[uint32]int64{},
+		licensedSeats: map[Feature]uint64{},
 	}
 }
 
@@ -90,15 +93,15 @@ func (p *reportParser) parseLine(raw string) bool {
 	if tooShort {
 		return false
 	}
-	if len(fields) > 1 && len(fields[1]) <= maxName {
-		p.parseOther(fields)
+	if len(fields) > 1 && len(fields[1]) <= maxNameBytes {
+		p.parseServerLine(fields)
 	}
 	return true
 }
 
-// parseOther handles the lines about the server itself. If a short line ends in a date and a time, parseOther also
-// advances the clock and adds an entry.
-func (p *reportParser) parseOther(fields []string) {
+// parseServerLine handles the lines about the server itself. If a short line ends in a date and a time, parseServerLine
+// also advances the clock and adds an entry.
+func (p *reportParser) parseServerLine(fields []string) {
 	kind := otherLine
 	switch fields[0] {
 	case "ISV:":
@@ -106,13 +109,13 @@ func (p *reportParser) parseOther(fields []string) {
 	case "PRODUCT":
 		p.parseProduct(fields)
 	case "REREAD":
-		clear(p.products)
+		clear(p.licensedSeats)
 	case "START":
 		// After a rotation, INUSE lines list the checkouts that continue.
-		kind = Started
-		clear(p.handles)
-		clear(p.used)
-		clear(p.products)
+		kind = DaemonStarted
+		clear(p.seatsByHandle)
+		clear(p.inUseByFeature)
+		clear(p.licensedSeats)
 	}
 	const maxDatedFields = 5
 	dateAndTime := fields[len(fields)-2:]
@@ -121,30 +124,31 @@ func (p *reportParser) parseOther(fields []string) {
 	}
 	validTime := p.advanceClock(dateAndTime)
 	if validTime {
-		p.entries = append(p.entries, Entry{At: p.now.Unix(), Kind: kind, Feature: p.names.featureIndex(p.daemon, "")})
+		daemonIndex := p.names.featureIndex(p.daemon, "")
+		p.entries = append(p.entries, Entry{At: p.lastLineTime.Unix(), Kind: kind, Feature: daemonIndex})
 	}
 }
 
 // parseProduct reads a line of the form "PRODUCT name version pool unreserved-seats reserved-seats ...".
 func (p *reportParser) parseProduct(fields []string) {
-	if len(fields) < 6 || len(fields[3]) > maxName {
+	if len(fields) < 6 || len(fields[3]) > maxNameBytes {
 		return
 	}
 	name := fields[1]
 	pool := fields[3]
 	unreserved := fields[4]
 	reserved := fields[5]
-	e := Entry{At: p.now.Unix(), Kind: Reserved, Feature: p.names.featureIndex(p.daemon, name)}
+	e := Entry{At: p.lastLineTime.Unix(), Kind: Reserved, Feature: p.names.featureIndex(p.daemon, name)}
 	e.Seats = parseSeats(reserved)
-	e.Holder = p.names.holderIndex(pool, "") // the pool counts as the holder of its reserved seats
-	p.products[p.names.Features[e.Feature]] += uint64(parseSeats(unreserved) + e.Seats)
-	if e.Seats > 0 && !p.now.IsZero() {
+	e.HolderIndex = p.names.holderIndex(pool, "") // the pool counts as the holder of its reserved seats
+	p.licensedSeats[p.names.Features[e.Feature]] += uint64(parseSeats(unreserved) + e.Seats)
+	if e.Seats > 0 && !p.lastLineTime.IsZero() {
 		p.entries = append(p.entries, e)
 	}
 }
 
-// advanceClock sets p.now to the first time of day among the fields, and reports whether it is valid. The field before
-// the time may have a date, with or without a year.
+// advanceClock sets p.lastLineTime to the first time of day among the fields, and reports whether it is valid. The
+// field before the time may have a date, with or without a year.
 func (p *reportParser) advanceClock(fields []string) bool {
 	isTime := func(field string) bool { return strings.Contains(field, ":") && field[0] != '"' }
 	i := slices.IndexFunc(fields, isTime)
@@ -158,29 +162,28 @@ func (p *reportParser) advanceClock(fields []string) bool {
 	}
 	var parsed line
 	dated := parsed.readDate(fields[i-1])
-	hasRLMFormat := parsed.rlm // month/day[/year], as opposed to FlexNet's year-month-day
-	validRLMDate := dated && hasRLMFormat
-	noDate := !dated && !hasRLMFormat
+	validRLMDate := dated && parsed.isRLM
+	noDate := !dated && !parsed.isRLM
 	if !validRLMDate && !noDate {
 		return false
 	}
-	yearUnknown := p.now.IsZero() && parsed.date.year == 0
+	yearUnknown := p.lastLineTime.IsZero() && parsed.date.year == 0
 	if yearUnknown {
 		return false
 	}
-	p.now = p.completeTime(parsed.date, dated, clock)
+	p.lastLineTime = p.completeTime(parsed.date, dated, clock)
 	return true
 }
 
-// completeTime returns a line's time, and takes the missing parts of its date from p.now. dated is false if the line
-// has no date. clock has the hours, minutes and seconds.
+// completeTime returns a line's time, and takes the missing parts of its date from p.lastLineTime. dated is false if
+// the line has no date. clock has the hours, minutes and seconds.
 func (p *reportParser) completeTime(given date, dated bool, clock [3]int) time.Time {
-	year, month, today := p.now.Date()
+	year, month, today := p.lastLineTime.Date()
 	year = cmp.Or(given.year, year)
 	month = cmp.Or(time.Month(given.month), month)
 	dayOfMonth := cmp.Or(given.day, today)
 	at := time.Date(year, month, dayOfMonth, clock[0], clock[1], clock[2], 0, time.UTC)
-	switch secondsBack := p.now.Unix() - at.Unix(); {
+	switch secondsBack := p.lastLineTime.Unix() - at.Unix(); {
 	case !dated && secondsBack > maxStepBack:
 		at = at.AddDate(0, 0, 1) // midnight has passed
 	case given.year == 0:
@@ -200,17 +203,17 @@ func (p *reportParser) parseRequest(layout reportLayout, fields []string) bool {
 	user := fields[layout.user]
 	host := fields[layout.user+1]
 	handle := fields[layout.handle]
-	if max(len(product), len(user), len(host), len(handle)) > maxName {
+	if max(len(product), len(user), len(host), len(handle)) > maxNameBytes {
 		return false
 	}
 	validTime := p.advanceClock(fields[layout.seats:]) // the time comes somewhere after the seats
 	if !validTime {
 		return false
 	}
-	entry := Entry{At: p.now.Unix(), Kind: layout.kind, Seats: parseSeats(fields[layout.seats])}
+	entry := Entry{At: p.lastLineTime.Unix(), Kind: layout.kind, Seats: parseSeats(fields[layout.seats])}
 	if layout.product > 0 {
 		entry.Feature = p.names.featureIndex(p.daemon, product)
-		entry.Holder = p.names.holderIndex(strings.Trim(user, `"`), strings.Trim(host, `"`))
+		entry.HolderIndex = p.names.holderIndex(strings.Trim(user, `"`), strings.Trim(host, `"`))
 	}
 	p.trackSession(entry, layout, fields)
 	return true
@@ -220,80 +223,80 @@ func (p *reportParser) parseRequest(layout reportLayout, fields []string) bool {
 // appends the entry.
 func (p *reportParser) trackSession(entry Entry, layout reportLayout, fields []string) {
 	handle := fields[layout.handle]
-	seat := p.handles[handle] // nil for a session that this file has not mentioned yet
+	seat := p.seatsByHandle[handle] // nil for a session that this file has not mentioned yet
 	switch layout.kind {
 	case Denied:
 		status := fields[layout.seats+1]
 		lastAttempt := fields[layout.seats+2]
 		entry.Kind = reportedDenial(status, lastAttempt)
-	case In, Dequeued:
+	case CheckIn, Dequeued:
 		switch {
 		case seat != nil:
-			delete(p.handles, handle)
+			delete(p.seatsByHandle, handle)
 			seat.endSession(&entry)
 		case layout.product == 0:
 			return // the session is older than the file, and this short line doesn't name its product
-		case layout.kind == In:
-			entry.Holder = p.unknownHolder() // the checkout is older than the file
+		case layout.kind == CheckIn:
+			entry.HolderIndex = p.unknownHolder() // the checkout is older than the file
 		}
 	default: // OUT, INUSE or QUE
-		if layout.kind == Added && seat != nil {
+		if layout.kind == SeatsAdded && seat != nil {
 			return // an INUSE line at the file's end lists a known checkout again
 		}
-		p.beginSession(&entry, handle, fields[layout.share])
+		p.beginSession(&entry, handle, fields[layout.sharedHandle])
 	}
-	serverTotal := int64(parseSeats(fields[layout.total])) // 0 if the line has none
-	p.add(entry, serverTotal)
+	serverTotal := int64(parseSeats(fields[layout.totalInUse])) // 0 if the line has none
+	p.appendEntry(entry, serverTotal)
 }
 
 // unknownHolder returns the holder of all seats that were checked out before the file begins. It has no user or host.
 func (p *reportParser) unknownHolder() uint32 { return p.names.holderIndex("", "") }
 
-// add appends an entry. If the server's total is higher than the log explains, the rest was checked out before the
-// file begins, and counts for the unknown holder in a second entry.
-func (p *reportParser) add(e Entry, total int64) {
-	used := p.used[e.Feature]
+// appendEntry appends an entry. If the server's total is higher than the log explains, the rest was checked out before
+// the file begins, and counts for the unknown holder in a second entry.
+func (p *reportParser) appendEntry(e Entry, total int64) {
+	used := p.inUseByFeature[e.Feature]
 	switch e.Kind {
-	case Out, Added:
+	case Out, SeatsAdded:
 		used += int64(e.Seats)
-	case In:
+	case CheckIn:
 		used = max(used-int64(e.Seats), 0)
 	default:
 	}
 	p.entries = append(p.entries, e)
 	if total > used {
-		e.Kind = Added
-		e.Holder = p.unknownHolder()
+		e.Kind = SeatsAdded
+		e.HolderIndex = p.unknownHolder()
 		e.Seats = uint32(total - used) //nolint:gosec // G115: at most maxSeats
 		p.entries = append(p.entries, e)
 	}
-	p.used[e.Feature] = max(used, total)
+	p.inUseByFeature[e.Feature] = max(used, total)
 }
 
 // beginSession records a new session. If sharedHandle names another session whose seat it shares, the entry is reduced
 // to the additional seats.
 func (p *reportParser) beginSession(e *Entry, handle, sharedHandle string) {
-	seat := p.handles[sharedHandle]
+	seat := p.seatsByHandle[sharedHandle]
 	switch {
 	case seat == nil, sharedHandle == handle, seat.Feature != e.Feature, seat.Kind == Queued:
 		// There is no other checkout of this feature to share, so the session has its own seats.
 		seat = &reportedSeat{Entry: *e}
 	case e.Seats > seat.Seats:
 		// The session needs more seats than the checkout that it shares, which grows by the difference.
-		e.Holder = seat.Holder
+		e.HolderIndex = seat.HolderIndex
 		e.Seats -= seat.Seats
 		seat.Seats += e.Seats
 	default:
 		e.Seats = 0 // the shared checkout already covers the session
 	}
 	seat.sessions++
-	p.handles[strings.Clone(handle)] = seat
+	p.seatsByHandle[strings.Clone(handle)] = seat
 }
 
 // endSession fills in the entry that ends a session. Only the last session on a seat frees it.
 func (s *reportedSeat) endSession(e *Entry) {
 	e.Feature = s.Feature
-	e.Holder = s.Holder
+	e.HolderIndex = s.HolderIndex
 	e.Seats = s.Seats
 	s.sessions--
 	if s.sessions > 0 {
@@ -311,7 +314,7 @@ func reportedDenial(status, lastAttempt string) Kind {
 	case lastAttempt == "0":
 		return Substituted // the program went on to another server or license
 	case status == allInUse:
-		return NoSeat
+		return DeniedNoSeat
 	}
 	return Denied
 }

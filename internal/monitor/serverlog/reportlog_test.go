@@ -54,7 +54,7 @@ func TestReportLogs(t *testing.T) {
 		log := mustRead(t, text, "12/31 23:00 (loom) OUT: a v1.0 by ann@ws\n")
 		var got []string
 		for _, e := range log.Entries[1:] {
-			user := log.Holders[e.Holder].User
+			user := log.Holders[e.HolderIndex].User
 			got = append(got, fmt.Sprintf("%s %s %d %d", e.Kind.Name(), user, e.Seats, (e.At-start)/60))
 		}
 		if strings.Join(got, ", ") != want || log.Unreadable.Lines != 1 || log.Licenses(written)[0].Seats != 3 {
@@ -66,7 +66,8 @@ func TestReportLogs(t *testing.T) {
 func TestReportLogBeginsWithSeatsInUse(t *testing.T) {
 	log := mustRead(t, reportHead+`OUT a 1.0 1 ann ws "" 2 7 0 a1 a1 7 "" "" "" 12/31 23:00:00
 IN 1 a 1.0 bob ws "" 4 3 0 ff 12/31 23:10:00`)
-	if rest, in := log.Entries[3], log.Entries[4]; rest.Kind != Added || rest.Seats != 4 || in.Holder != rest.Holder {
+	rest, in := log.Entries[3], log.Entries[4]
+	if rest.Kind != SeatsAdded || rest.Seats != 4 || in.HolderIndex != rest.HolderIndex {
 		t.Errorf("got entries %+v, want 4 added seats and then a check-in by the same holder", log.Entries)
 	}
 }

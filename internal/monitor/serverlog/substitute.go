@@ -7,10 +7,10 @@ const (
 	retryWithin = 10 * minute
 )
 
-// markSubstitutes changes the kind of harmless denials to Substituted. A program may try several features, such as a
-// product and then a suite that contains it, and stop at the first that it gets. The denials on the way kept nobody
-// from working.
-func markSubstitutes(entries []Entry) {
+// markSubstitutedDenials changes the kind of harmless denials to Substituted. A program may try several features, such
+// as a product and then a suite that contains it, and stop at the first that it gets. The denials on the way kept
+// nobody from working.
+func markSubstitutedDenials(entries []Entry) {
 	type requester struct{ holder, feature uint32 }
 	// The loop runs backwards, so these hold the next checkout and the next real denial after the current entry.
 	nextOut := map[uint32]Entry{}
@@ -18,19 +18,19 @@ func markSubstitutes(entries []Entry) {
 	for i := len(entries) - 1; i >= 0; i-- {
 		entry := &entries[i]
 		if entry.Kind == Out {
-			nextOut[entry.Holder] = *entry
+			nextOut[entry.HolderIndex] = *entry
 		}
 		if !entry.Kind.IsDenial() {
 			continue
 		}
-		checkout, served := nextOut[entry.Holder]
-		retryAt, retried := nextDenial[requester{entry.Holder, entry.Feature}]
+		checkout, served := nextOut[entry.HolderIndex]
+		retryAt, retried := nextDenial[requester{entry.HolderIndex, entry.Feature}]
 		gotOtherFeature := served && checkout.Feature != entry.Feature && checkout.At-entry.At <= substituteWithin
 		retriedSoon := retried && retryAt-entry.At <= retryWithin
 		if gotOtherFeature && !retriedSoon {
 			entry.Kind = Substituted
 		} else {
-			nextDenial[requester{entry.Holder, entry.Feature}] = entry.At
+			nextDenial[requester{entry.HolderIndex, entry.Feature}] = entry.At
 		}
 	}
 }

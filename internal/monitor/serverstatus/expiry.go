@@ -9,10 +9,10 @@ import (
 )
 
 func (f *Feature) addExpiry(day time.Time, seats int64) {
-	if f.Expiries == nil {
-		f.Expiries = map[time.Time]int64{}
+	if f.SeatsByLastDay == nil {
+		f.SeatsByLastDay = map[time.Time]int64{}
 	}
-	f.Expiries[day] = min(f.Expiries[day]+seats, maxSeats)
+	f.SeatsByLastDay[day] = min(f.SeatsByLastDay[day]+seats, maxSeats)
 }
 
 // parseExpiry notes the date that follows a label in a line, if there is one.
@@ -27,11 +27,11 @@ func (f *Feature) parseExpiry(label, line string, seats int64) {
 type expiryTable struct {
 	// columns are the headings, whose order varies. They are nil outside the table.
 	columns []string
-	// licenses has the rows by the feature's name in lower case.
-	licenses map[string][]license
+	// rowsByFeature has the rows by the feature's name in lower case.
+	rowsByFeature map[string][]expiryRow
 }
 
-type license struct {
+type expiryRow struct {
 	daemon  string
 	lastDay time.Time
 	seats   int64
@@ -63,25 +63,24 @@ func (p *parser) parseTableLine(line string, truncated bool) bool {
 	if !ok || yearMayBeCutOff {
 		return false
 	}
-	if p.licenses == nil {
-		p.licenses = map[string][]license{}
+	if p.rowsByFeature == nil {
+		p.rowsByFeature = map[string][]expiryRow{}
 	}
 	name := strings.ToLower(cells[0])
-	p.licenses[name] = append(p.licenses[name], license{cell("Vendor"), day, parseSeats(cell("#licenses"))})
+	p.rowsByFeature[name] = append(p.rowsByFeature[name], expiryRow{cell("Vendor"), day, parseSeats(cell("#licenses"))})
 	return true
 }
 
 // applyExpiries replaces a feature's expiry dates with those of the table, if it has any. The dates in the rest of
 // the status only cover the licenses in use.
-func (t *expiryTable) applyExpiries(e *entry) {
+func (t *expiryTable) applyExpiries(e *parsedFeature) {
 	var dated Feature
-	for _, row := range t.licenses[strings.ToLower(e.Name)] {
-		// Qualified means that several daemons have a feature of this name, so the daemon must match too.
-		if !e.Qualified || row.daemon == e.Daemons[0] {
+	for _, row := range t.rowsByFeature[strings.ToLower(e.Name)] {
+		if !e.NeedsDaemonPrefix || row.daemon == e.Daemons[0] {
 			dated.addExpiry(row.lastDay, row.seats)
 		}
 	}
-	if dated.Expiries != nil {
-		e.Expiries = dated.Expiries
+	if dated.SeatsByLastDay != nil {
+		e.SeatsByLastDay = dated.SeatsByLastDay
 	}
 }

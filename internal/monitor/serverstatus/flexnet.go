@@ -25,19 +25,19 @@ var (
 		`Total of (\d+) (floating non-reserved )?licenses? in use.*\)`)
 	// The groups are the holder with the version, the handle, the start time and the rest. A display can look like
 	// anything, so the first group is greedy.
-	flexHolder   = lazy.Regexp(`^(.+) \([^() ]+ ?([^()]*)\), start ([^,(:]*:\d\d)(.*)`)
-	display      = lazy.Regexp(`^/dev/|^\S*:\d+(\.\d+)?$`)
-	flexSeats    = lazy.Regexp(`, (\d+) licenses?\b`)
-	flexReserved = lazy.Regexp(`^(?:(\d+) RESERVATIONs? for |\(Total of .* (\d+) licenses? reserved)`)
+	flexHolder     = lazy.Regexp(`^(.+) \([^() ]+ ?([^()]*)\), start ([^,(:]*:\d\d)(.*)`)
+	displayPattern = lazy.Regexp(`^/dev/|^\S*:\d+(\.\d+)?$`)
+	flexSeats      = lazy.Regexp(`, (\d+) licenses?\b`)
+	flexReserved   = lazy.Regexp(`^(?:(\d+) RESERVATIONs? for |\(Total of .* (\d+) licenses? reserved)`)
 )
 
-// flexNet is the parser's state within the section of one FlexNet feature.
-type flexNet struct {
-	feature          *entry
-	excludesReserved bool // the total in use doesn't include reservations
-	awaitsHolder     bool // a license block or a line has begun, but no complete holder has followed
-	blankLines       int  // consecutive empty lines so far
-	omitsHolders     bool // the previous feature with seats in use listed no holders
+// flexNetState is the parser's state within the section of one FlexNet feature.
+type flexNetState struct {
+	feature               *parsedFeature
+	totalExcludesReserved bool
+	awaitsHolder          bool // a license block or a line has begun, but no complete holder has followed
+	blankLines            int  // consecutive empty lines so far
+	omitsHolders          bool // the previous feature with seats in use listed no holders
 }
 
 // parseFlexNetLine reads a line of a feature's section, and reports whether it has consumed the line. truncated is set
@@ -77,9 +77,9 @@ func (p *parser) parseFlexNetLine(line string, truncated bool) bool {
 func (p *parser) beginFeature(name, rest string, truncated bool) {
 	const previousIsTruncated = false // this heading follows it
 	p.endFeature(previousIsTruncated)
-	e := &entry{Feature: Feature{Name: name, Daemons: p.daemons}, host: p.host}
-	p.daemonList.complete = true // lmstat lists a server's vendor daemons before its features
-	p.entries = append(p.entries, e)
+	e := &parsedFeature{Feature: Feature{Name: name, Daemons: p.daemons}, host: p.host}
+	p.daemonList.followedByFeature = true // lmstat lists a server's vendor daemons before its features
+	p.parsedFeatures = append(p.parsedFeatures, e)
 	switch totals := flexTotals().FindStringSubmatch(rest); {
 	case p.isDown():
 		e.skipReason = "the license server reports " + quote(p.serverError)
@@ -90,7 +90,8 @@ func (p *parser) beginFeature(name, rest string, truncated bool) {
 		e.Issued = parseSeats(issued)
 		e.InUse = parseSeats(inUse)
 		e.unlistedSeats = e.InUse
-		p.flexNet = flexNet{feature: e, excludesReserved: nonReserved != "", omitsHolders: p.omitsHolders}
+		excludesReserved := nonReserved != ""
+		p.flexNetState = flexNetState{feature: e, totalExcludesReserved: excludesReserved, omitsHolders: p.omitsHolders}
 	case strings.HasPrefix(strings.ToLower(rest), "(uncounted"):
 		e.skipReason = reasonUncounted
 	case truncated:
@@ -104,9 +105,9 @@ func (p *parser) beginFeature(name, rest string, truncated bool) {
 }
 
 // parseUsageLine reads a holder, a reservation or a queued request, and returns the seats that it accounts for.
-func (f *flexNet) parseUsageLine(line string) (seats int64, ok bool) {
+func (f *flexNetState) parseUsageLine(line string) (seats int64, ok bool) {
 	if holder, ok := parseFlexNetHolder(line); ok {
-		f.feature.Lines = append(f.feature.Lines, holder)
+		f.feature.Holders = append(f.feature.Holders, holder)
 		return holder.Seats, true
 	}
 	if match := flexReserved().FindStringSubmatch(line); match != nil {
@@ -145,8 +146,8 @@ func parseFlexNetHolder(line string) (HolderLine, bool) {
 	if count := flexSeats().FindStringSubmatch(rest); count != nil {
 		seats = parseSeats(count[1])
 	}
-	mark := version + " " + handle + " " + start // identifies the same checkout in later outputs
-	return HolderLine{User: user, Machine: machine, RawHolder: holder, Mark: mark, Seats: seats}, true
+	mark := version + " " + handle + " " + start
+	return HolderLine{User: user, Machine: machine, RawHolder: holder, CheckoutID: mark, Seats: seats}, true
 }
 
 // maxNameWords is how many words a user's name can have.
@@ -173,7 +174,7 @@ func isMachineAndDisplay(first, second string) bool {
 	machine := strings.ToLower(shortHostName(first))
 	second = strings.ToLower(second)
 	repeatsMachine := shortHostName(second) == machine || second == machine+"0.0"
-	return repeatsMachine || display().MatchString(second)
+	return repeatsMachine || displayPattern().MatchString(second)
 }
 
 func shortHostName(machine string) string {
@@ -183,18 +184,18 @@ func shortHostName(machine string) string {
 
 // seemsTruncated reports whether the output may have been cut off within a server's last feature. Complete output
 // has one empty line after the holders, and a second one at its end.
-func (f *flexNet) seemsTruncated() bool {
+func (f *flexNetState) seemsTruncated() bool {
 	if f.feature == nil || f.blankLines > 1 {
 		return false
 	}
-	if f.excludesReserved {
+	if f.totalExcludesReserved {
 		// The total can't reveal a lost reservation line, which would make reserved seats look free.
 		return true
 	}
 	if f.awaitsHolder && f.feature.InUse > 0 {
 		return true
 	}
-	if f.omitsHolders && len(f.feature.Lines) == 0 {
+	if f.omitsHolders && len(f.feature.Holders) == 0 {
 		// The previous feature listed no holders either, so this output seems to have only totals.
 		return false
 	}
@@ -203,18 +204,18 @@ func (f *flexNet) seemsTruncated() bool {
 }
 
 // endFeature finishes the current feature, if there is one, and resets the state for the next.
-func (f *flexNet) endFeature(truncated bool) {
+func (f *flexNetState) endFeature(truncated bool) {
 	if feature := f.feature; feature != nil {
 		if truncated {
 			feature.skipReason = reasonTruncated
-		} else if !f.excludesReserved {
+		} else if !f.totalExcludesReserved {
 			// The server's total includes the reserved seats, which licet counts separately.
 			feature.Reserved = min(feature.Reserved, feature.InUse)
 			feature.InUse -= feature.Reserved
 		}
 		if feature.InUse > 0 {
-			f.omitsHolders = len(feature.Lines) == 0
+			f.omitsHolders = len(feature.Holders) == 0
 		}
 	}
-	*f = flexNet{omitsHolders: f.omitsHolders}
+	*f = flexNetState{omitsHolders: f.omitsHolders}
 }

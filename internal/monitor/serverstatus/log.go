@@ -14,10 +14,10 @@ import (
 // Logs converts the new entries of a server's debug log to batches of events, each of which fits into one request
 // to the cluster. There is always at least one batch, and they must be sent in order.
 func (s Status) Logs(server string, update *serverlog.Update) []*apiv1.ObservedLog {
-	// logBytes is the room in a request. A batch needs some of it for From and To, its two positions in the log.
-	const bytesPerBatch = logBytes - 2*monitoring.MaxLogCursor
+	// maxLogBytes is the room in a request. A batch needs some of it for From and To, its two positions in the log.
+	const bytesPerBatch = maxLogBytes - 2*monitoring.MaxLogCursor
 	products := s.productsOf(server, update.Features)
-	batch := &apiv1.ObservedLog{From: update.From}
+	batch := &apiv1.ObservedLog{From: update.StartCursor}
 	bytesLeft := bytesPerBatch
 	batches := []*apiv1.ObservedLog{batch}
 	for i, logEntry := range update.Entries {
@@ -25,7 +25,7 @@ func (s Status) Logs(server string, update *serverlog.Update) []*apiv1.ObservedL
 		if kind == "" || products[logEntry.Feature] == "" {
 			continue
 		}
-		holder := update.Holders[logEntry.Holder]
+		holder := update.Holders[logEntry.HolderIndex]
 		event := apiv1.LogEvent{
 			Feature: products[logEntry.Feature],
 			Kind:    kind,
@@ -51,7 +51,7 @@ func (s Status) Logs(server string, update *serverlog.Update) []*apiv1.ObservedL
 // sizeInBatch returns how many of a batch's bytes an event uses up. A batch has three limits: its size as protobuf, its
 // size as JSON, and its number of events. The event is charged for the limit of which it takes the largest share.
 func sizeInBatch(event apiv1.LogEvent) int {
-	const minSize = logBytes/monitoring.MaxLogEvents + 1 // keeps a batch within MaxLogEvents
+	const minSize = maxLogBytes/monitoring.MaxLogEvents + 1 // keeps a batch within MaxLogEvents
 
 	text, _ := json.Marshal(event) // the time is in range, and the rest can always be encoded
 	jsonSize := len(text)/2 + 1    // halved, because the limit for JSON is twice as high

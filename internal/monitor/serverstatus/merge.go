@@ -20,8 +20,8 @@ var (
 type daemonList struct {
 	host    string
 	daemons []string
-	// complete is true once a feature has followed the list, so that the next daemon starts a new list.
-	complete bool
+	// followedByFeature is true once a feature has followed the list, so that the next daemon starts a new list.
+	followedByFeature bool
 }
 
 // parseDaemonLine updates the list if a line is a heading or gives the state of a daemon. It ignores other lines.
@@ -31,7 +31,7 @@ func (d *daemonList) parseDaemonLine(line string) {
 	} else if strings.HasPrefix(line, "License server status") {
 		*d = daemonList{}
 	} else if m := daemonState().FindStringSubmatch(line); m != nil {
-		if d.complete {
+		if d.followedByFeature {
 			*d = daemonList{host: d.host}
 		}
 		if m[2] == "UP" {
@@ -42,17 +42,17 @@ func (d *daemonList) parseDaemonLine(line string) {
 
 // unreadable reports whether the entry is skipped because its counts are unknown. Uncounted features and repeated
 // entries are skipped too, but no seats are missed without them.
-func (e *entry) unreadable() bool {
+func (e *parsedFeature) unreadable() bool {
 	return e.skipReason != "" && e.skipReason != reasonUncounted && e.skipReason != reasonRepeated
 }
 
 // ofOtherDaemon reports whether two entries are known to come from different vendor daemons.
-func (e *entry) ofOtherDaemon(other *entry) bool {
+func (e *parsedFeature) ofOtherDaemon(other *parsedFeature) bool {
 	return len(e.Daemons) == 1 && len(other.Daemons) == 1 && e.Daemons[0] != other.Daemons[0]
 }
 
 // add adds another server's seats of the same feature. If that server's entry is unreadable, the sum is skipped too.
-func (e *entry) add(other *entry) {
+func (e *parsedFeature) add(other *parsedFeature) {
 	if other.unreadable() {
 		e.skipReason = other.skipReason
 	}
@@ -60,33 +60,33 @@ func (e *entry) add(other *entry) {
 	e.InUse += other.InUse
 	e.Reserved += other.Reserved
 	e.Queued += other.Queued
-	e.Lines = append(e.Lines, other.Lines...)
-	for day, seats := range other.Expiries {
+	e.Holders = append(e.Holders, other.Holders...)
+	for day, seats := range other.SeatsByLastDay {
 		e.addExpiry(day, seats)
 	}
 }
 
-// mergeEntries adds up the entries that several servers have for one feature. The first entry of a name is kept
+// mergeFeatures adds up the entries that several servers have for one feature. The first entry of a name is kept
 // even if it is unreadable, because another server's counts alone would be wrong.
-func (p *parser) mergeEntries() (list []*entry) {
+func (p *parser) mergeFeatures() (list []*parsedFeature) {
 	// maxDaemons bounds the work for a text that repeats one name.
 	const maxDaemons = 16
 	// source identifies one server's contribution to a merged entry.
 	type source struct {
-		merged *entry
+		merged *parsedFeature
 		host   string
 	}
-	byName := map[string][]*entry{}
+	byName := map[string][]*parsedFeature{}
 	counted := map[source]bool{}
-	for _, e := range p.entries {
+	for _, e := range p.parsedFeatures {
 		if e.skipReason == reasonUncounted {
 			list = append(list, e) // it has no seats to add up
 			continue
 		}
 		// sameName has one entry for each daemon. target is the one that e belongs to, if any.
 		sameName := byName[e.Name]
-		var target *entry
-		if i := slices.IndexFunc(sameName, func(first *entry) bool { return !e.ofOtherDaemon(first) }); i >= 0 {
+		var target *parsedFeature
+		if i := slices.IndexFunc(sameName, func(first *parsedFeature) bool { return !e.ofOtherDaemon(first) }); i >= 0 {
 			target = sameName[i]
 		}
 		isFromFurtherServer := target != nil && e.host != "" && target.host != "" && !counted[source{target, e.host}]
@@ -99,8 +99,8 @@ func (p *parser) mergeEntries() (list []*entry) {
 			counted[source{e, e.host}] = true
 			if len(sameName) > 0 {
 				// Several daemons have this name, so FullName must tell them apart.
-				e.Qualified = true
-				sameName[0].Qualified = true
+				e.NeedsDaemonPrefix = true
+				sameName[0].NeedsDaemonPrefix = true
 			}
 			list = append(list, e)
 		default:
@@ -114,8 +114,8 @@ func (p *parser) mergeEntries() (list []*entry) {
 
 // status merges the parsed entries, and divides them into usable and skipped features.
 func (p *parser) status() Status {
-	status := Status{Partial: p.partial || p.isDown()}
-	for _, e := range p.mergeEntries() {
+	status := Status{SomeServerDown: p.earlierServerDown || p.isDown()}
+	for _, e := range p.mergeFeatures() {
 		if e.skipReason != "" {
 			status.Skipped = append(status.Skipped, Skipped{e.FullName(), e.skipReason, e.unreadable()})
 			continue
@@ -131,7 +131,7 @@ func (p *parser) status() Status {
 
 // FullName returns the feature's name, or "daemon.name" if another daemon has a feature of the same name.
 func (f Feature) FullName() string {
-	if f.Qualified {
+	if f.NeedsDaemonPrefix {
 		return f.Daemons[0] + "." + f.Name
 	}
 	return f.Name

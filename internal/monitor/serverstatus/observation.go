@@ -27,16 +27,16 @@ import (
 // its own pool. A holder is one checkout of a feature.
 
 const (
-	// partBytes limits a part as protobuf. As JSON it may be twice as long, which nodes accept by default.
-	partBytes = fsm.MaxBody - 4096
+	// maxPartBytes limits a part as protobuf. As JSON it may be twice as long, which nodes accept by default.
+	maxPartBytes = fsm.MaxBody - 4096
 	// A part also has a maximum number of features and of holders. Each of them counts as at least this many bytes, so
-	// that a part within partBytes can't exceed those numbers.
-	featureBytes = partBytes/monitoring.MaxObservedFeatures + 1
-	holderBytes  = partBytes/monitoring.MaxObservedLines + 1
+	// that a part within maxPartBytes can't exceed those numbers.
+	minFeatureBytes = maxPartBytes/monitoring.MaxObservedFeatures + 1
+	minHolderBytes  = maxPartBytes/monitoring.MaxObservedLines + 1
 	// frameBytes is the protobuf overhead of a nested message.
 	frameBytes = 4
-	// logBytes is how much of a part is set aside for log events.
-	logBytes = partBytes / 4
+	// maxLogBytes is how much of a part is set aside for log events.
+	maxLogBytes = maxPartBytes / 4
 	// maxNameBytes limits a holder's user, its host, and the text that follows them.
 	maxNameBytes = 100
 )
@@ -47,10 +47,10 @@ var invalidNameChars = lazy.Regexp(`[^A-Za-z0-9._-]`)
 type Options struct {
 	Server   string
 	ValidFor uint32
-	// Features has the patterns of the features to monitor, as for Matches.
+	// FeaturePatterns has the patterns of the features to monitor, as for Matches.
 	Features []string
-	// Log has events from the server's log file, and is sent with the first part. Logged lists the vendor daemons whose
-	// checkouts that file records.
+	// Log has events from the server's log file, and is sent with the first part. LoggedDaemons lists the vendor
+	// daemons whose checkouts that file records.
 	Log    *apiv1.ObservedLog
 	Logged []string
 }
@@ -68,12 +68,13 @@ func Matches(patterns []string, name string) bool {
 // is at least one request. The request for an empty status makes the server's pools stale.
 func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) {
 	features, skipped := s.nameFeatures(o)
-	template := apiv1.Observation{Server: o.Server, ValidFor: o.ValidFor, Partial: s.Partial && len(features) > 0}
+	partial := s.SomeServerDown && len(features) > 0
+	template := apiv1.Observation{Server: o.Server, ValidFor: o.ValidFor, Partial: partial}
 	part := template
-	bytesLeft := partBytes
+	bytesLeft := maxPartBytes
 	if o.Log != nil {
 		part.Log = o.Log
-		bytesLeft -= logBytes
+		bytesLeft -= maxLogBytes
 	}
 	for _, f := range features {
 		observed, size, unlisted := f.toObserved(o)
@@ -88,7 +89,7 @@ func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) 
 			part.Before = observed.Name
 			parts = append(parts, part)
 			part = template
-			bytesLeft = partBytes
+			bytesLeft = maxPartBytes
 			part.From = observed.Name
 		}
 		part.Features = append(part.Features, observed)
@@ -117,7 +118,7 @@ func productName(server, feature string) string {
 type namedFeature struct {
 	Feature
 	product string
-	// ignored is true if Options.Features excludes the feature. Only its name and its total seats are sent.
+	// ignored is true if Options.FeaturePatterns excludes the feature. Only its name and its total seats are sent.
 	ignored bool
 }
 
@@ -161,7 +162,7 @@ func (s Status) countProductNames(server string) map[string]int {
 // name, including itself.
 func (f namedFeature) whySkipped(server string, sameName int) string {
 	// If names collide, a feature whose name licet did not have to change keeps it.
-	renamed := f.product != f.Name || f.Qualified
+	renamed := f.product != f.Name || f.NeedsDaemonPrefix
 	switch {
 	case len(seats.MonitoredPoolName(server, f.product)) > monitoring.MaxMonitoredName:
 		return fmt.Sprintf("its pool name would be longer than %d characters; use a shorter NAME",
@@ -188,21 +189,21 @@ func (f Feature) IsLogged(daemons []string) bool {
 
 // expiries returns the earliest dates on which licenses expire. A license is valid until the end of its last day.
 func (f Feature) expiries() (list []apiv1.Expiry) {
-	for _, day := range slices.SortedFunc(maps.Keys(f.Expiries), time.Time.Compare) {
+	for _, day := range slices.SortedFunc(maps.Keys(f.SeatsByLastDay), time.Time.Compare) {
 		if !day.IsZero() && len(list) < monitoring.MaxExpiries {
-			list = append(list, apiv1.Expiry{Ends: day.AddDate(0, 0, 1), Seats: quantity(f.Expiries[day])})
+			list = append(list, apiv1.Expiry{Ends: day.AddDate(0, 0, 1), Seats: quantity(f.SeatsByLastDay[day])})
 		}
 	}
 	return list
 }
 
-// linesWithRepeatsLast returns the feature's holder lines, with the first line of each user and machine ahead of all
+// holdersWithRepeatsLast returns the feature's holder lines, with the first line of each user and machine ahead of all
 // repeats. If sessions share a seat, there are more lines than seats, and the cluster assigns seats in this order (rule
 // O2).
-func (f Feature) linesWithRepeatsLast() []HolderLine {
+func (f Feature) holdersWithRepeatsLast() []HolderLine {
 	var first, further []HolderLine
 	seen := map[[2]string]bool{}
-	for _, l := range f.Lines {
+	for _, l := range f.Holders {
 		if holder := [2]string{l.User, l.Machine}; seen[holder] {
 			further = append(further, l)
 		} else {
@@ -217,18 +218,19 @@ func (f Feature) linesWithRepeatsLast() []HolderLine {
 // the number of holders left out, whose seats still count in the total (rule O2).
 func (f namedFeature) toObserved(o Options) (observed apiv1.ObservedFeature, size, unlisted int) {
 	if f.ignored {
-		return apiv1.ObservedFeature{Name: f.product, Issued: quantity(f.Issued), Ignored: true}, featureBytes, 0
+		return apiv1.ObservedFeature{Name: f.product, Issued: quantity(f.Issued), Ignored: true}, minFeatureBytes, 0
 	}
 	observed = apiv1.ObservedFeature{
 		Name: f.product, Issued: quantity(f.Issued), InUse: quantity(f.InUse), Reserved: quantity(f.Reserved),
-		Queued: quantity(f.Queued), Dated: f.Expiries != nil, Expiries: f.expiries(), Logged: f.IsLogged(o.Logged),
+		Queued: quantity(f.Queued), Dated: f.SeatsByLastDay != nil, Expiries: f.expiries(),
+		Logged: f.IsLogged(o.Logged),
 	}
-	size = featureBytes + len(observed.Expiries)*holderBytes // an expiry counts like the smallest holder
-	for i, line := range f.linesWithRepeatsLast() {
+	size = minFeatureBytes + len(observed.Expiries)*minHolderBytes // an expiry counts like the smallest holder
+	for i, line := range f.holdersWithRepeatsLast() {
 		h := line.toObservedHolder()
 		holderSize := holderSizeInPart(h)
-		if size+holderSize > partBytes-logBytes {
-			return observed, size, len(f.Lines) - i
+		if size+holderSize > maxPartBytes-maxLogBytes {
+			return observed, size, len(f.Holders) - i
 		}
 		if h.Seats > 0 {
 			observed.Holders = append(observed.Holders, h)
@@ -247,15 +249,15 @@ func (l HolderLine) toObservedHolder() apiv1.ObservedHolder {
 		Client: machineName(l.Machine),
 		Rest:   truncateName(strings.TrimPrefix(l.RawHolder, l.User+" "+l.Machine)),
 		Seats:  quantity(l.Seats),
-		Mark:   strconv.FormatUint(hashOf(l.RawHolder, l.Mark), 36),
+		Mark:   strconv.FormatUint(hashOf(l.RawHolder, l.CheckoutID), 36),
 	}
 }
 
-// holderSizeInPart returns how many bytes a holder counts towards partBytes.
+// holderSizeInPart returns how many bytes a holder counts towards maxPartBytes.
 func holderSizeInPart(h apiv1.ObservedHolder) int {
 	text, _ := json.Marshal(h) // texts and a number can always be encoded
 	// The limit for JSON is twice that for protobuf, so the JSON counts with half its length.
-	return max(holderToProto(h).SizeVT()+frameBytes, len(text)/2+1, holderBytes)
+	return max(holderToProto(h).SizeVT()+frameBytes, len(text)/2+1, minHolderBytes)
 }
 
 func quantity(n int64) uint64 { return uint64(max(n, 0)) }

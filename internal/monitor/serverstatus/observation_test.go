@@ -44,8 +44,8 @@ func TestPartsFit(t *testing.T) {
 		for i := range tt.features {
 			f := serverstatus.Feature{Name: fmt.Sprint("f", i), Issued: 1e9, InUse: 1e9}
 			for range tt.lines {
-				f.Lines = append(
-					f.Lines,
+				f.Holders = append(
+					f.Holders,
 					serverstatus.HolderLine{
 						User:      tt.user,
 						Machine:   tt.user,

@@ -37,35 +37,35 @@ var (
 	rlmHandle = lazy.Regexp(`\(handle: \w+\)`)
 )
 
-// rlm is the parser's state for RLM's output.
-type rlm struct {
-	vendors map[string]*vendor // all ISV servers so far, by name and host
-	vendor  *vendor            // the one whose section is being read
-	// previous is the last line outside any section.
-	previous string
+// rlmState is the parser's state for RLM's output.
+type rlmState struct {
+	isvServers map[string]*isvServer // all ISV servers so far, by name and host
+	currentISV *isvServer            // the one whose section is being read
+	// previousLine is the last line outside any section.
+	previousLine string
 }
 
-// headlessVendorKey is the key "NAME HOST" of an ISV server whose first heading is missing, so both parts are empty.
-const headlessVendorKey = " "
+// headlessServerKey is the key "NAME HOST" of an ISV server whose first heading is missing, so both parts are empty.
+const headlessServerKey = " "
 
-// vendor is an ISV server. It lists its pools, and later, unless it is idle, its holders.
-type vendor struct {
+// isvServer is one vendor's server. It lists its pools, and later, unless it is idle, its holders.
+type isvServer struct {
 	name, host      string
-	products        map[string]*product
-	pendingProduct  *product // the product whose line of counts comes next
-	inUsageSection  bool     // the usage section has begun, so all pools are known
-	hasHolders      bool     // at least one holder has been read
-	holdersComplete bool     // an empty line has followed the last holder
-	truncated       bool     // the output ends in the middle of a line, and data may have been lost
+	products        map[string]*productTotals
+	pendingProduct  *productTotals // the product whose line of counts comes next
+	inUsageSection  bool           // the usage section has begun, so all pools are known
+	hasHolders      bool           // at least one holder has been read
+	holdersComplete bool           // an empty line has followed the last holder
+	truncated       bool           // the output ends in the middle of a line, and data may have been lost
 }
 
-// product adds up the RLM license pools that have the same product name. Its unlistedSeats are the seats that the pools
-// report as in use, minus the seats of the holders that have been read so far.
-type product struct {
-	entry
-	counted     bool  // at least one pool has a seat count
-	unreadPools int   // pools whose counts haven't been read
-	free        int64 // the sum of what each pool has free
+// productTotals adds up the RLM license pools that have the same product name. Its unlistedSeats are the seats that the
+// pools report as in use, minus the seats of the holders that have been read so far.
+type productTotals struct {
+	parsedFeature
+	hasSeatCount bool  // at least one pool has a seat count
+	unreadPools  int   // pools whose counts haven't been read
+	freeSeats    int64 // the sum of what each pool has free
 }
 
 // parseRLMLine reads a line of RLM's output. It returns true for a heading, a pool or a holder, and false for any other
@@ -78,13 +78,13 @@ func (p *parser) parseRLMLine(line string, truncated bool) bool {
 		p.beginSection(name, host, isUsageSection)
 		return true
 	}
-	switch v := p.vendor; {
+	switch v := p.currentISV; {
 	case v == nil:
 		return p.beginWithoutHeading(line, truncated)
 	case line == "" && !truncated:
 		v.holdersComplete = v.hasHolders // an empty line ends the list of holders, if that has begun
 	case strings.HasPrefix(line, "---"), strings.HasPrefix(line, "rlmutil v"), strings.HasPrefix(line, "rlmstat v"):
-		p.vendor = nil // a separator or a new banner ends the section
+		p.currentISV = nil // a separator or a new banner ends the section
 	case v.inUsageSection:
 		return v.parseHolderLine(line, truncated)
 	case truncated:
@@ -99,14 +99,14 @@ func (p *parser) parseRLMLine(line string, truncated bool) bool {
 // beginWithoutHeading handles output whose first heading is missing. If the previous line names a product and this one
 // has its counts, it opens a pool section and reads both lines. It reports whether it has consumed the line.
 func (p *parser) beginWithoutHeading(line string, truncated bool) bool {
-	previous := p.previous
-	p.previous = line
-	if len(p.vendors) > 0 || !rlmCounts().MatchString(line) || !rlmProduct().MatchString(previous) {
+	previous := p.previousLine
+	p.previousLine = line
+	if len(p.isvServers) > 0 || !rlmCounts().MatchString(line) || !rlmProduct().MatchString(previous) {
 		return false
 	}
 	const name, host, isUsageSection = "", "", false
 	p.beginSection(name, host, isUsageSection)
-	p.parsePoolLine(p.vendor, previous)
+	p.parsePoolLine(p.currentISV, previous)
 	return p.parseRLMLine(line, truncated)
 }
 
@@ -114,16 +114,16 @@ func (p *parser) beginWithoutHeading(line string, truncated bool) bool {
 func (p *parser) beginSection(name, host string, isUsageSection bool) {
 	key := name + " " + host
 	p.endSection()
-	p.isStatus = true
+	p.looksLikeStatus = true
 	// If the pools came without a heading, the first usage section of an unknown server belongs to them.
-	headless := p.vendors[headlessVendorKey]
+	headless := p.isvServers[headlessServerKey]
 	headlessAwaitsUsage := headless != nil && !headless.inUsageSection
-	if isUsageSection && p.vendors[key] == nil && headlessAwaitsUsage {
-		key = headlessVendorKey
+	if isUsageSection && p.isvServers[key] == nil && headlessAwaitsUsage {
+		key = headlessServerKey
 	}
-	if earlier := p.vendors[key]; earlier != nil {
+	if earlier := p.isvServers[key]; earlier != nil {
 		if isUsageSection && !earlier.inUsageSection {
-			p.vendor = earlier
+			p.currentISV = earlier
 			earlier.inUsageSection = true
 			return
 		}
@@ -131,13 +131,14 @@ func (p *parser) beginSection(name, host string, isUsageSection bool) {
 		// up.
 		earlier.finish()
 	}
-	p.vendor = &vendor{name: name, host: host, products: map[string]*product{}, inUsageSection: isUsageSection}
-	p.vendors[key] = p.vendor
+	products := map[string]*productTotals{}
+	p.currentISV = &isvServer{name: name, host: host, products: products, inUsageSection: isUsageSection}
+	p.isvServers[key] = p.currentISV
 }
 
 // parsePoolLine reads either of a pool's two lines: first the product's name, then its counts. It reports whether the
 // line was one of those.
-func (p *parser) parsePoolLine(v *vendor, line string) bool {
+func (p *parser) parsePoolLine(v *isvServer, line string) bool {
 	if m := rlmProduct().FindStringSubmatch(line); m != nil {
 		v.pendingProduct = p.findOrAddRLMProduct(v, m[1])
 		v.pendingProduct.unreadPools++
@@ -151,19 +152,19 @@ func (p *parser) parsePoolLine(v *vendor, line string) bool {
 	return true
 }
 
-func (p *parser) findOrAddRLMProduct(v *vendor, name string) *product {
+func (p *parser) findOrAddRLMProduct(v *isvServer, name string) *productTotals {
 	if known := v.products[name]; known != nil {
 		return known
 	}
 	daemons := strings.Fields(v.name) // the vendor's name, or nothing if its heading was missing
-	added := &product{entry: entry{Feature: Feature{Name: name, Daemons: daemons}, host: v.host}}
+	added := &productTotals{parsedFeature: parsedFeature{Feature: Feature{Name: name, Daemons: daemons}, host: v.host}}
 	v.products[name] = added
-	p.entries = append(p.entries, &added.entry)
+	p.parsedFeatures = append(p.parsedFeatures, &added.parsedFeature)
 	return added
 }
 
 // addPool adds a pool's seat counts. It reports false if the line is not a pool's line of counts.
-func (p *product) addPool(line string) bool {
+func (p *productTotals) addPool(line string) bool {
 	m := rlmCounts().FindStringSubmatch(line)
 	if m == nil {
 		return rlmNoCount().MatchString(line) // an uncounted pool has nothing to add
@@ -175,18 +176,18 @@ func (p *product) addPool(line string) bool {
 	if r := rlmReserve().FindStringSubmatch(line); r != nil {
 		reserved = min(parseSeats(r[1]), left)
 	}
-	p.counted = true
+	p.hasSeatCount = true
 	p.Issued += count
 	p.InUse += used
 	p.unlistedSeats += used
 	p.Reserved += reserved
-	p.free += left - reserved
+	p.freeSeats += left - reserved
 	p.parseExpiry("exp: ", line, count)
 	return true
 }
 
 // parseHolderLine reads a line of the usage section, and reports whether it names a holder or a queued request.
-func (v *vendor) parseHolderLine(line string, truncated bool) bool {
+func (v *isvServer) parseHolderLine(line string, truncated bool) bool {
 	match := rlmHolder().FindStringSubmatch(line)
 	if match == nil {
 		v.truncated = truncated && !v.holdersComplete // after the list of holders, nothing is lost
@@ -211,10 +212,10 @@ func (v *vendor) parseHolderLine(line string, truncated bool) bool {
 		totals.Queued++
 	default:
 		seats := min(parseSeats(unreserved)+parseSeats(reserved), maxSeats)
-		totals.Lines = append(totals.Lines, HolderLine{
+		totals.Holders = append(totals.Holders, HolderLine{
 			User: user, Machine: host, RawHolder: user + " " + host,
-			Mark:  version + " " + handle + " " + start, // identifies the checkout in later outputs
-			Seats: seats,
+			CheckoutID: version + " " + handle + " " + start,
+			Seats:      seats,
 		})
 		totals.unlistedSeats -= seats
 	}
@@ -223,7 +224,7 @@ func (v *vendor) parseHolderLine(line string, truncated bool) bool {
 
 // lacksPools reports whether the output was cut off before the usage section, so that any product may have more pools
 // than were read.
-func (v *vendor) lacksPools() bool {
+func (v *isvServer) lacksPools() bool {
 	if v.inUsageSection {
 		return false
 	}
@@ -237,7 +238,7 @@ func (v *vendor) lacksPools() bool {
 }
 
 // finish computes the final counts of the server's products, and marks those that must be skipped.
-func (v *vendor) finish() {
+func (v *isvServer) finish() {
 	lacksPools := v.lacksPools()
 	for _, totals := range v.products {
 		lacksHolders := totals.unlistedSeats > 0 && !v.holdersComplete
@@ -247,13 +248,13 @@ func (v *vendor) finish() {
 			totals.skipReason = reasonTruncated
 		case totals.unreadPools > 0:
 			totals.skipReason = "its seat counts can't be read"
-		case !totals.counted:
+		case !totals.hasSeatCount:
 			totals.skipReason = reasonUncounted
-		case totals.free > 0:
+		case totals.freeSeats > 0:
 			// A pool may have more seats in use than it has. With 12 of 10 in use in one pool and 0 of 5 in another, 5
 			// seats are free, not 3, so raise Issued to 17. Otherwise more seats would look free whenever the first
 			// pool is missing from the output.
-			totals.Issued = totals.InUse + totals.Reserved + totals.free
+			totals.Issued = totals.InUse + totals.Reserved + totals.freeSeats
 		}
 		totals.countHeldReservationsAsInUse()
 	}
@@ -261,7 +262,7 @@ func (v *vendor) finish() {
 
 // countHeldReservationsAsInUse handles holders who have more seats than the pools report as in use. The excess seats
 // are reserved ones, so they move from Reserved to InUse. The number of free seats stays the same.
-func (p *product) countHeldReservationsAsInUse() {
+func (p *productTotals) countHeldReservationsAsInUse() {
 	excess := max(0, -p.unlistedSeats)
 	held := min(p.Reserved, excess)
 	p.InUse += held

@@ -25,8 +25,8 @@ import (
 const MaxBytes = 16 << 20
 
 const (
-	maxSeats = 1_000_000_000
-	maxLine  = 4096 // bytes of a line that are looked at; servers print a few hundred
+	maxSeats     = 1_000_000_000
+	maxLineBytes = 4096 // bytes of a line that are looked at; servers print a few hundred
 
 	reasonUncounted = "it is uncounted"
 	reasonRepeated  = "it is listed more than once, and only the first entry is used"
@@ -37,9 +37,9 @@ const (
 
 // Status is the parsed status of a license server. All its strings are valid UTF-8 without control characters.
 type Status struct {
-	Features []Feature // the counted features that were read completely, in the order of the text
-	Skipped  []Skipped // all the others, and repeats of a feature
-	Partial  bool      // the text covers several servers, and one of them is down
+	Features       []Feature // the counted features that were read completely, in the order of the text
+	Skipped        []Skipped // all the others, and repeats of a feature
+	SomeServerDown bool      // the text covers several servers, and one of them is down
 }
 
 // Skipped is a feature without usable seat counts. Why is a clause such as "it is uncounted".
@@ -53,22 +53,23 @@ type Skipped struct {
 type Feature struct {
 	Name                    string
 	Issued, InUse, Reserved int64
-	Lines                   []HolderLine // holders, in the order of the text; they need not add up to InUse
+	Holders                 []HolderLine // in the order of the text; they need not add up to InUse
 	Queued                  int64        // requests in the server's own queue
 	// Daemons has the feature's vendor daemon. If the output doesn't say which one that is, it has all listed daemons.
 	Daemons []string
-	// Qualified is true if the name needs the daemon as a qualifier, because another daemon has the same feature.
-	Qualified bool
-	// Expiries has the seats that expire, by their last day. The zero time stands for never, and 0 seats for an
+	// NeedsDaemonPrefix is true if the name needs the daemon as a qualifier, because another daemon has the same
+	// feature.
+	NeedsDaemonPrefix bool
+	// SeatsByLastDay has the seats that expire, by their last day. The zero time stands for never, and 0 seats for an
 	// unknown number. It is nil if the text has no date.
-	Expiries map[time.Time]int64
+	SeatsByLastDay map[time.Time]int64
 }
 
 // HolderLine is one checkout that the server lists. Identical lines are separate checkouts.
 type HolderLine struct {
 	User, Machine string // in FlexNet's lines, a guess if the user's name has spaces
 	RawHolder     string // begins with the whole name of the user, which may have spaces
-	Mark          string // identifies the checkout from one status to the next: its version, handle and start time
+	CheckoutID    string // identifies the checkout from one status to the next: its version, handle and start time
 	Seats         int64  // from 0 to 1e9
 }
 
@@ -76,15 +77,16 @@ type HolderLine struct {
 // lines such as "lic1: license server UP", "Cannot connect to ..." and "... (-15,570)". RLM has a table instead, in
 // which Yes or No says whether a server runs.
 var (
-	banner  = lazy.Regexp(`^(Flexible License Manager|License server status|Vendor daemon status|rlm status on)`)
-	running = lazy.Regexp(`^\S+(: (license server )?UP\b| \d+ Yes \d+$)`)
-	failure = lazy.Regexp(`^(Error (getting|connecting|reading)|Communications? error|lmgrd is not running|` +
+	bannerPattern = lazy.Regexp(
+		`^(Flexible License Manager|License server status|Vendor daemon status|rlm status on)`)
+	serverUpPattern = lazy.Regexp(`^\S+(: (license server )?UP\b| \d+ Yes \d+$)`)
+	failurePattern  = lazy.Regexp(`^(Error (getting|connecting|reading)|Communications? error|lmgrd is not running|` +
 		`\S+ \S+ No \d+$|(\S+: )?(Cannot (connect|read|find)|The desired vendor|(license server )?DOWN\b))`)
-	errorCode = lazy.Regexp(`\(-\d+(,-?\d+.*)?\)$`)
+	errorCodePattern = lazy.Regexp(`\(-\d+(,-?\d+.*)?\)$`)
 )
 
-// entry is a feature while it is read.
-type entry struct {
+// parsedFeature is one entry of the status, before it is merged with other servers' entries for the feature.
+type parsedFeature struct {
 	Feature
 	skipReason    string // why the feature is skipped, or ""
 	unlistedSeats int64  // seats in use whose holder hasn't been read yet
@@ -94,17 +96,17 @@ type entry struct {
 // parser tries both formats on each line, because the banner that identifies a server may be missing.
 type parser struct {
 	// Each embedded type has the state for one kind of section.
-	flexNet
-	rlm
+	flexNetState
+	rlmState
 	daemonList
 	expiryTable
-	entries      []*entry
-	firstLine    string
-	isStatus     bool   // a banner or an RLM heading was found
-	up           bool   // a server under the latest banner is running; one of three redundant servers may be down
-	serverError  string // the first error under the latest banner
-	featureError string // the first error of a feature
-	partial      bool   // a server under an earlier banner is down
+	parsedFeatures    []*parsedFeature
+	firstLine         string
+	looksLikeStatus   bool   // a banner or an RLM heading was found
+	serverUp          bool   // a server under the latest banner is running; one of three redundant servers may be down
+	serverError       string // the first error under the latest banner
+	featureError      string // the first error of a feature
+	earlierServerDown bool
 }
 
 // Read reads a status in UTF-8, UTF-16 or Windows-1252, and refuses more than MaxBytes without reading
@@ -123,13 +125,13 @@ func Read(r io.Reader) (Status, error) {
 	if err != nil {
 		return Status{}, fmt.Errorf("the input can't be read: %w", err)
 	}
-	p := parser{rlm: rlm{vendors: map[string]*vendor{}}}
+	p := parser{rlmState: rlmState{isvServers: map[string]*isvServer{}}}
 	for raw := range strings.Lines(string(input)) {
 		truncated := !strings.HasSuffix(raw, "\n")
 		p.parseLine(normaliseLine(raw), truncated)
 	}
 	p.endSection()
-	for _, v := range p.vendors {
+	for _, v := range p.isvServers {
 		v.finish()
 	}
 	status := p.status()
@@ -152,12 +154,12 @@ func (p *parser) parseLine(line string, truncated bool) {
 		return
 	}
 	switch {
-	case banner().MatchString(line):
+	case bannerPattern().MatchString(line):
 		p.endSection()
 		p.beginServerStatus()
-	case running().MatchString(line):
-		p.up = true
-	case failure().MatchString(line), errorCode().MatchString(line):
+	case serverUpPattern().MatchString(line):
+		p.serverUp = true
+	case failurePattern().MatchString(line), errorCodePattern().MatchString(line):
 		p.endSection()
 		p.serverError = cmp.Or(p.serverError, line)
 	}
@@ -165,19 +167,19 @@ func (p *parser) parseLine(line string, truncated bool) {
 
 // beginServerStatus handles a banner. It notes whether the previous server was down, and resets that state.
 func (p *parser) beginServerStatus() {
-	p.partial = p.partial || p.isDown()
-	p.isStatus = true
-	p.up = false
+	p.earlierServerDown = p.earlierServerDown || p.isDown()
+	p.looksLikeStatus = true
+	p.serverUp = false
 	p.serverError = ""
 }
 
 // endSection finishes the FlexNet feature or the RLM section that is being read.
 func (p *parser) endSection() {
 	p.endFeature(p.seemsTruncated())
-	p.vendor = nil
+	p.currentISV = nil
 }
 
-func (p *parser) isDown() bool { return p.serverError != "" && !p.up }
+func (p *parser) isDown() bool { return p.serverError != "" && !p.serverUp }
 
 // noFeaturesError explains why the input had no usable feature. It returns nil if Status.Skipped explains that.
 func (p *parser) noFeaturesError() error {
@@ -187,9 +189,9 @@ func (p *parser) noFeaturesError() error {
 	case p.isDown(), p.featureError != "":
 		return fmt.Errorf("the license server is down or failing: %s; check that it is running and reachable",
 			quote(cmp.Or(p.featureError, p.serverError)))
-	case len(p.entries) > 0:
+	case len(p.parsedFeatures) > 0:
 		return nil
-	case p.isStatus:
+	case p.looksLikeStatus:
 		return errors.New("the status lists no features; use -a, as in " + statusCommands)
 	}
 	return fmt.Errorf("the input is not a license server status: it begins with %s; pass the output of %s",
@@ -199,7 +201,7 @@ func (p *parser) noFeaturesError() error {
 // normaliseLine gives a line's words with single spaces. Each word is decoded alone, since clients send names in
 // their own encodings, and invalid bytes in one name must not change how the other words are read.
 func normaliseLine(raw string) string {
-	words := strings.FieldsFunc(raw[:min(len(raw), maxLine)], func(r rune) bool {
+	words := strings.FieldsFunc(raw[:min(len(raw), maxLineBytes)], func(r rune) bool {
 		return unicode.IsSpace(r) || unicode.IsControl(r)
 	})
 	for i, word := range words {

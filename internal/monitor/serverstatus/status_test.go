@@ -116,7 +116,7 @@ func TestRead(t *testing.T) {
 	never := func(seats int64) map[time.Time]int64 { return map[time.Time]int64{{}: seats} }
 	for in, want := range map[string]Status{
 		flexText: {Features: []Feature{
-			{Name: "weave", Issued: 30, InUse: 16, Reserved: 3, Daemons: loom, Queued: 1, Lines: []HolderLine{
+			{Name: "weave", Issued: 30, InUse: 16, Reserved: 3, Daemons: loom, Queued: 1, Holders: []HolderLine{
 				{"Zoë van Dam", "desk-1", "Zoë van Dam desk-1 :0", "v7.2 11 Sat 8/8 7:01", 12},
 				{"ida", "desk-2", "ida desk-2 (v9) (x/1 2), start 1:11, 8 licenses", "v7.1 12 Sat 8/8/2026 7:02", 1},
 				kim,
@@ -124,7 +124,7 @@ func TestRead(t *testing.T) {
 				{"lev", "rack", "lev rack", " 15 Sat 8/8 7:04", 1},
 			}},
 			{Name: "dye", Issued: 9, Reserved: 4, Daemons: loom},
-			{Name: "spin", Issued: 1, InUse: 2, Daemons: loom, Lines: []HolderLine{
+			{Name: "spin", Issued: 1, InUse: 2, Daemons: loom, Holders: []HolderLine{
 				{"ida", "desk-2", "ida desk-2 :0", "v1 17 Sat 8/8 7:06", 2},
 			}},
 		}, Skipped: []Skipped{
@@ -134,12 +134,15 @@ func TestRead(t *testing.T) {
 			{"weave", reasonRepeated, false},
 		}},
 		rlmText: {Features: []Feature{
-			{Name: "weave", Issued: 86, InUse: 74, Reserved: 3, Daemons: loom, Expiries: never(86), Lines: []HolderLine{
-				{"ida@corp", "desk-2", "ida@corp desk-2", "v8.0 (v8.0) (7e) 08/08 07:02", 1},
-				{"Zoë van Dam", "desk-1", "Zoë van Dam desk-1", "v7.2 (handle: 7f) 08/08 07:01", 73},
-			}},
-			{Name: "grind", Issued: 3, Daemons: mill, Expiries: never(3)},
-			{Name: "twist", Issued: 500, Daemons: mill, Expiries: never(500)},
+			{
+				Name: "weave", Issued: 86, InUse: 74, Reserved: 3, Daemons: loom, SeatsByLastDay: never(86),
+				Holders: []HolderLine{
+					{"ida@corp", "desk-2", "ida@corp desk-2", "v8.0 (v8.0) (7e) 08/08 07:02", 1},
+					{"Zoë van Dam", "desk-1", "Zoë van Dam desk-1", "v7.2 (handle: 7f) 08/08 07:01", 73},
+				},
+			},
+			{Name: "grind", Issued: 3, Daemons: mill, SeatsByLastDay: never(3)},
+			{Name: "twist", Issued: 500, Daemons: mill, SeatsByLastDay: never(500)},
 		}, Skipped: []Skipped{{"look", reasonUncounted, false}, {"tokens", reasonUncounted, false}}},
 	} {
 		for name, form := range forms(in) {
@@ -177,7 +180,7 @@ func TestOddTexts(t *testing.T) {
 		got := ""
 		for _, f := range status.Features {
 			got += fmt.Sprintf("%s %d %d %d", f.Name, f.Issued, f.InUse, f.Reserved)
-			for _, l := range f.Lines {
+			for _, l := range f.Holders {
 				got += " " + l.User
 			}
 			got += ";"
@@ -282,7 +285,7 @@ func FuzzRead(f *testing.F) {
 			if min(f.Issued, f.InUse, f.Reserved) < 0 || max(f.Issued, f.InUse, f.Reserved) > maxSeats {
 				t.Fatalf("got feature %+v, want seat counts from 0 to %d", f, maxSeats)
 			}
-			for _, l := range f.Lines {
+			for _, l := range f.Holders {
 				if l.Seats < 0 || l.Seats > maxSeats || l.User == "" || !strings.HasPrefix(l.RawHolder, l.User) {
 					t.Fatalf("got holder %+v, want seats in range and a user that begins RawHolder", l)
 				}

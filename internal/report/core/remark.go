@@ -21,8 +21,8 @@ type Remark struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
 	Text string    `json:"text"`
-	// Gap means that reports leave the time out.
-	Gap bool `json:"gap,omitempty"`
+	// IsGap means that reports leave the time out.
+	IsGap bool `json:"gap,omitempty"`
 	// AppliesUntil is until when the note applies, if that is after To.
 	AppliesUntil time.Time `json:"lasts,omitzero"`
 }

@@ -21,9 +21,9 @@ func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
 	sinceMs := uint64(event.At.UnixMilli() - date.UnixMilli())
 	// Repeats and Seats share one number, because no event has both.
 	count := event.Repeats + uint64(max(event.Seats, 0))
-	b = varint.AppendNumbers(b, sinceMs, event.Lease, event.Ticket, count)
-	details := varint.AppendNumbers(nil, uint64(max(event.Kind, 0)), event.Cost)
-	details = varint.AppendText(details, string(event.Code))
+	b = varint.AppendNumbers(b, sinceMs, event.LeaseID, event.TicketID, count)
+	details := varint.AppendNumbers(nil, uint64(max(event.Kind, 0)), event.UnitsPerSeat)
+	details = varint.AppendText(details, string(event.Reason))
 	details = varint.AppendText(details, message)
 	details = varint.AppendText(details, leaseMessage)
 	return varint.AppendText(b, details)
@@ -33,7 +33,7 @@ func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
 // checkout request. Only a grant has a leaseMessage. Marshalling these messages can't fail.
 func marshalEventMessages(event *events.Event) (message, leaseMessage []byte) {
 	switch event.Kind {
-	case events.Defined:
+	case events.PoolDefined:
 		message, _ = event.Definition.MarshalVTStrict()
 	case events.SeatTimeUsed:
 		message, _ = event.Checkout.MarshalVTStrict()
@@ -54,7 +54,7 @@ func marshalSeatSharing(event *events.Event) []byte {
 	// Borrow.
 	unshared := lease.Borrow
 	if !unshared && lease.Seat == "" {
-		unshared = names.Machine(event.Client) == "localhost"
+		unshared = names.Machine(event.Host) == "localhost"
 	}
 	record := &fsmpb.LeaseRecord{
 		Seat:        lease.Seat,
@@ -68,15 +68,15 @@ func marshalSeatSharing(event *events.Event) []byte {
 
 // Decoder decodes one pool's events. It caches them by their details, so that it unmarshals equal details only once.
 type Decoder struct {
-	Pool      string
-	byDetails map[string]*events.Event
+	Pool            string
+	eventsByDetails map[string]*events.Event
 }
 
 // Decode visits the events of a decompressed page. Each event is valid only during the call.
 func (d *Decoder) Decode(data []byte, date time.Time, visit func(*events.Event)) error {
 	const maxCached = 100_000
-	if d.byDetails == nil || len(d.byDetails) > maxCached {
-		d.byDetails = map[string]*events.Event{}
+	if d.eventsByDetails == nil || len(d.eventsByDetails) > maxCached {
+		d.eventsByDetails = map[string]*events.Event{}
 	}
 	in := varint.Reader{Data: data}
 	midnight := date.UnixMilli()
@@ -86,17 +86,17 @@ func (d *Decoder) Decode(data []byte, date time.Time, visit func(*events.Event))
 		ticket := in.Uint64()
 		count := in.Uint64()
 		details := in.Bytes()
-		event := d.byDetails[string(details)]
+		event := d.eventsByDetails[string(details)]
 		if event == nil {
 			event = &events.Event{Pool: d.Pool}
 			if err := decodeDetails(event, details); err != nil {
 				return err
 			}
-			d.byDetails[string(details)] = event
+			d.eventsByDetails[string(details)] = event
 		}
 		event.At = calc.TimeFromMs(midnight + int64(ms)) //nolint:gosec // G115: see AppendEvent
-		event.Lease = lease
-		event.Ticket = ticket
+		event.LeaseID = lease
+		event.TicketID = ticket
 		if event.Kind == events.SeatTimeUsed {
 			event.Seats = int64(count & math.MaxInt64)
 		} else {
@@ -111,9 +111,9 @@ func (d *Decoder) Decode(data []byte, date time.Time, visit func(*events.Event))
 func decodeDetails(event *events.Event, details []byte) error {
 	in := varint.Reader{Data: details}
 	event.Kind = events.Kind(in.Int48())
-	event.Cost = in.Uint64()
-	event.Code = refusals.Code(in.Bytes())
-	if event.Kind == events.Defined {
+	event.UnitsPerSeat = in.Uint64()
+	event.Reason = refusals.Code(in.Bytes())
+	if event.Kind == events.PoolDefined {
 		event.Definition = &fsmpb.PoolRecord{Pool: new(fsmpb.Pool)}
 		return event.Definition.UnmarshalVT(in.Bytes())
 	}
@@ -122,6 +122,6 @@ func decodeDetails(event *events.Event, details []byte) error {
 	err := cmp.Or(event.Checkout.UnmarshalVT(in.Bytes()), event.LeaseRecord.UnmarshalVT(in.Bytes()))
 	event.Product = event.Checkout.Product
 	event.User = event.Checkout.User
-	event.Client = event.Checkout.Client
+	event.Host = event.Checkout.Client
 	return err
 }

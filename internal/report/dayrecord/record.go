@@ -21,7 +21,7 @@ import (
 // A record stores one day's events, so that reports needn't read the audit trail again. Its file has three parts:
 //
 //	header  the index's length and checksum
-//	index   Date, StartsAfter and HasRemarks, followed by 64 groups of index entries
+//	index   Date, StartsAfterSeq and HasRemarks, followed by 64 groups of index entries
 //	pages   the compressed events
 //
 // An index entry describes one page: its pool, products, kind, HasDenials, offset and size.
@@ -32,8 +32,8 @@ const (
 	RequestsPage = iota
 	// SeatTimePage has the time for which each account used the pool's seats.
 	SeatTimePage
-	// PageKinds is the number of kinds.
-	PageKinds
+	// PageKindCount must stay last.
+	PageKindCount
 )
 
 // headerSize is the size of the two big-endian uint32 that start a file: the index's length and its CRC-32.
@@ -62,8 +62,8 @@ func GroupMask(pools core.CustomerPools) (groupMask uint64) {
 // Record has the events of one day of UTC, in pages by pool and kind.
 type Record struct {
 	Date time.Time
-	// StartsAfter is the number of an audit entry before the day's first one.
-	StartsAfter uint64
+	// StartsAfterSeq is the number of an audit entry before the day's first one.
+	StartsAfterSeq uint64
 	// HasRemarks marks a day whose history has a flaw, such as a restored backup. Reports explain each flaw in a
 	// remark. The record doesn't store remarks, so a report reads such a day's audit entries instead.
 	HasRemarks bool
@@ -118,7 +118,7 @@ func (r *Record) Write(path string) error {
 
 // encodeIndexAndPages returns the two parts of the file that follow its header.
 func (r *Record) encodeIndexAndPages() (index, pages []byte) {
-	index = varint.AppendNumbers(nil, uint64(max(r.Date.Unix(), 0)), r.StartsAfter, calc.OneIf(r.HasRemarks))
+	index = varint.AppendNumbers(nil, uint64(max(r.Date.Unix(), 0)), r.StartsAfterSeq, calc.OneIf(r.HasRemarks))
 	var groups [indexGroups][]byte
 	for key, page := range r.Pages {
 		group := &groups[groupOf(key.Pool)]
@@ -180,7 +180,7 @@ func (r *Record) decodeIndex(index []byte, groupMask uint64, wanted func(pool, p
 	pagesStart := int64(headerSize + len(index))
 	in := varint.Reader{Data: index}
 	r.Date = time.Unix(in.Int48(), 0).UTC()
-	r.StartsAfter = in.Uint64()
+	r.StartsAfterSeq = in.Uint64()
 	r.HasRemarks = in.Uint64() != 0
 	for i := range indexGroups {
 		group := varint.Reader{Data: in.Bytes()}

@@ -19,10 +19,10 @@ var notDenials = []refusals.Code{
 func (l *Ledger) emitDenial(checkout *fsmpb.Checkout, body *fsmpb.Body, refusal *fsmpb.Refusal) {
 	if !slices.Contains(notDenials, refusals.Code(refusal.Code)) {
 		l.emitRequest(Denied, checkout, &Event{
-			Code:    refusals.Code(refusal.Code),
-			Ticket:  body.GetClaimOffer().GetTicket(),
-			Repeats: l.repeats,
-			Cost:    costOf(refusal),
+			Reason:       refusals.Code(refusal.Code),
+			TicketID:     body.GetClaimOffer().GetTicket(),
+			Repeats:      l.repeatedDenials,
+			UnitsPerSeat: costOf(refusal),
 		})
 	}
 }

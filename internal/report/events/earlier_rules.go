@@ -10,10 +10,9 @@ import (
 )
 
 // Early revisions of the state machine's rules wrote audit entries that don't list their changes of seats. This file
-// infers those changes from each command and its outcome. Ledger.End is the time of the latest entry, and so serves as
-// the current time. A ticket is a place in a queue, and an offer holds free seats until the ticket claims them.
-// A lease lingers if its seats stay reserved for its user for a while after the check-in. All users of a project share
-// one seat.
+// infers those changes from each command and its outcome. A ticket is a place in a queue, and an offer holds free seats
+// until the ticket claims them. A lease lingers if its seats stay reserved for its user for a while after the check-in.
+// All users of a project share one seat.
 
 // The command numbers, which identify a command if the audit trail omits its body.
 const (
@@ -28,12 +27,13 @@ const maxExpiryDelay = 10 * time.Second
 
 // inferenceState is the part of a Ledger that only old audit entries need.
 type inferenceState struct {
-	// changesListed is true from the first audit entry that lists its changes. Nothing is inferred after it.
-	changesListed bool
-	// lingering are the leases that linger, the oldest first.
-	lingering map[UserKey][]*Lease
-	// offersDue are the pools that have waiting tickets and have changed, so that inferOffers must look at them.
-	offersDue map[*poolState]bool
+	// entriesListChanges is true from the first audit entry that lists its changes. Nothing is inferred after it.
+	entriesListChanges bool
+	// Each user's oldest lease comes first.
+	lingeringByUser map[UserKey][]*Lease
+	// poolsDueForOffers are the pools that have waiting tickets and have changed, so that inferOffers must look at
+	// them.
+	poolsDueForOffers map[*poolState]bool
 	// ticketsExamined counts the tickets that were considered for an offer. A test uses it to bound the work.
 	ticketsExamined uint64
 }
@@ -64,7 +64,7 @@ func findFact(refusal *fsmpb.Refusal, name string) *fsmpb.Fact {
 func (l *Ledger) inferChanges(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	switch {
 	case outcome.Refusal != nil:
-		l.inferRefusal(kind, body, outcome)
+		l.inferDenial(kind, body, outcome)
 		return
 	case outcome.GetLease().GetLease().GetPool() != "": // the outcome of a renewal has no pool
 		l.inferGrant(body, outcome)
@@ -94,7 +94,7 @@ func (l *Ledger) inferChanges(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 	l.inferOffers()
 }
 
-func (l *Ledger) inferRefusal(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
+func (l *Ledger) inferDenial(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	if kind != kindCheckout && kind != kindClaimOffer {
 		return
 	}
@@ -114,12 +114,12 @@ func (l *Ledger) inferGrant(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	record := outcome.GetLease().Lease
 	checkout := l.checkoutOf(body, outcome)
 	claimedTicket := body.GetClaimOffer().GetTicket() // 0 for a direct checkout
-	pool := l.pool(record.Pool)
+	pool := l.findOrAddPool(record.Pool)
 	l.removeTicket(claimedTicket)
 	if record.Project == "" && pool.Pool.Linger > 0 {
 		l.takeOverLingeringLease(record)
 	}
-	projectHasSeat := l.shared[SharedKey{record.Pool, record.Project}] != nil
+	projectHasSeat := l.sharedHoldings[SharedKey{record.Pool, record.Project}] != nil
 	if projectHasSeat {
 		l.removeProjectTicket(pool, record)
 	}
@@ -128,8 +128,8 @@ func (l *Ledger) inferGrant(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 
 // takeOverLingeringLease ends the oldest lease that lingers for the user of a new lease, which gets its seats.
 func (l *Ledger) takeOverLingeringLease(record *fsmpb.LeaseRecord) {
-	list := l.lingering[UserKey{record.Pool, record.Product, record.User}]
-	if i := slices.IndexFunc(list, func(lease *Lease) bool { return !l.hasJustExpired(lease.Ends) }); i >= 0 {
+	list := l.lingeringByUser[UserKey{record.Pool, record.Product, record.User}]
+	if i := slices.IndexFunc(list, func(lease *Lease) bool { return !l.hasJustExpired(lease.ExpiresAt) }); i >= 0 {
 		l.endLease(list[i].ID)
 	}
 }
@@ -140,20 +140,21 @@ func (l *Ledger) removeProjectTicket(pool *poolState, record *fsmpb.LeaseRecord)
 		wanted := queued.checkout
 		return wanted.Project == record.Project && wanted.User == record.User && wanted.Product == record.Product
 	}
-	if i := slices.IndexFunc(pool.tickets, forSameProject); i >= 0 {
-		l.removeTicket(pool.tickets[i].id)
+	if i := slices.IndexFunc(pool.queue, forSameProject); i >= 0 {
+		l.removeTicket(pool.queue[i].id)
 	}
 }
 
 // hasJustExpired reports whether a lease or ticket has reached its end, and the leader is about to remove it. If the
 // end is long past, an outage must have postponed it (rule D2), so the lease or ticket is still valid.
 func (l *Ledger) hasJustExpired(end time.Time) bool {
-	return !l.End.Before(end) && l.End.Sub(end) <= maxExpiryDelay
+	return !l.Now.Before(end) && l.Now.Sub(end) <= maxExpiryDelay
 }
 
 // inferCheckIn ends a lease, or lets it linger if its user checked it in and the pool has a linger time.
 func (l *Ledger) inferCheckIn(id uint64, checkedIn bool) {
-	if lease := l.Leases[id]; lease != nil && checkedIn && lease.Project == "" && l.pool(lease.Pool).Pool.Linger > 0 {
+	lease := l.Leases[id]
+	if lease != nil && checkedIn && lease.Project == "" && l.findOrAddPool(lease.Pool).Pool.Linger > 0 {
 		l.startLinger(lease, l.lingersUntil(lease))
 	} else {
 		l.endLease(id)
@@ -162,17 +163,17 @@ func (l *Ledger) inferCheckIn(id uint64, checkedIn bool) {
 
 func (s *inferenceState) noteLingering(lease *Lease) {
 	key := lease.UserKey()
-	i, _ := slices.BinarySearchFunc(s.lingering[key], lease.ID, func(l *Lease, id uint64) int {
+	i, _ := slices.BinarySearchFunc(s.lingeringByUser[key], lease.ID, func(l *Lease, id uint64) int {
 		return cmp.Compare(l.ID, id)
 	})
-	s.lingering[key] = slices.Insert(s.lingering[key], i, lease)
+	s.lingeringByUser[key] = slices.Insert(s.lingeringByUser[key], i, lease)
 }
 
 func (s *inferenceState) forgetLingering(lease *Lease) {
 	key := lease.UserKey()
-	s.lingering[key] = slices.DeleteFunc(s.lingering[key], func(l *Lease) bool { return lease == l })
-	if len(s.lingering[key]) == 0 {
-		delete(s.lingering, key)
+	s.lingeringByUser[key] = slices.DeleteFunc(s.lingeringByUser[key], func(l *Lease) bool { return lease == l })
+	if len(s.lingeringByUser[key]) == 0 {
+		delete(s.lingeringByUser, key)
 	}
 }
 
@@ -182,11 +183,11 @@ func (l *Ledger) inferTicket(status *fsmpb.TicketStatus) {
 		l.removeTicket(record.Id)
 		return
 	}
-	if l.tickets[record.Id] == nil {
+	if l.poolByTicket[record.Id] == nil {
 		// Under the first rules, a new ticket replaced the user's expired ticket for the same product.
-		for _, queued := range slices.Clone(l.pool(record.Ask.Pool).tickets) {
+		for _, queued := range slices.Clone(l.findOrAddPool(record.Ask.Pool).queue) {
 			if queued.checkout.User == record.Ask.User && queued.checkout.Product == record.Ask.Product &&
-				!queued.ends.After(l.End) {
+				!queued.expiresAt.After(l.Now) {
 				l.removeTicket(queued.id)
 			}
 		}
@@ -205,7 +206,7 @@ func (l *Ledger) inferExpiry(expired *fsmpb.Expired) {
 	var expiries []expiry
 	for _, id := range expired.Leases {
 		if known := l.Leases[id]; known != nil && !known.Borrowed {
-			expiries = append(expiries, expiry{id: id, at: known.Ends})
+			expiries = append(expiries, expiry{id: id, at: known.ExpiresAt})
 			continue
 		}
 		// The lease is borrowed or unknown. The state machine ends borrowed leases first, so they need no sorting.
@@ -214,7 +215,7 @@ func (l *Ledger) inferExpiry(expired *fsmpb.Expired) {
 	}
 	for _, id := range slices.Concat(expired.Offers, expired.Tickets) {
 		if queued := l.findTicket(id); queued != nil {
-			expiries = append(expiries, expiry{id: id, isTicket: true, at: queued.ends})
+			expiries = append(expiries, expiry{id: id, isTicket: true, at: queued.expiresAt})
 		}
 	}
 	slices.SortFunc(expiries, func(a, b expiry) int {
@@ -240,7 +241,7 @@ func (l *Ledger) inferPool(body *fsmpb.Body, changed *fsmpb.PoolChanged) {
 	}
 	if body.GetActivatePool() != nil && !changed.Pool.Active {
 		// Deactivating a pool withdraws its offers.
-		for _, queued := range l.pool(changed.Pool.Pool.Name).tickets {
+		for _, queued := range l.findOrAddPool(changed.Pool.Pool.Name).queue {
 			l.setOffer(queued, 0)
 		}
 	}
@@ -252,8 +253,8 @@ func (l *Ledger) inferPool(body *fsmpb.Body, changed *fsmpb.PoolChanged) {
 // pools or pools with reservations, so their offers count only from the first audit entry that mentions them.
 func (l *Ledger) inferOffers() {
 	hasReservations := func(p *fsmpb.PoolProduct) bool { return len(p.Reservations) > 0 }
-	for pool := range l.offersDue {
-		delete(l.offersDue, pool)
+	for pool := range l.poolsDueForOffers {
+		delete(l.poolsDueForOffers, pool)
 		if !pool.Active || pool.Deleting {
 			continue
 		}
@@ -269,42 +270,41 @@ func (l *Ledger) inferOffers() {
 // inferNextOffer makes an offer to the first ticket of a pool that can have seats, and reports whether there was one.
 func (l *Ledger) inferNextOffer(pool *poolState) bool {
 	var cappedProducts []string
-	for _, queued := range pool.tickets {
+	for _, queued := range pool.queue {
 		l.ticketsExamined++
-		wanted := queued.seats()
+		wanted := queued.seatsWanted()
 		product := queued.checkout.Product
 		switch {
-		case len(cappedProducts) == len(pool.waiting):
-			// pool.waiting has one key for each product with waiting tickets, so all of those have reached their caps.
+		case len(cappedProducts) == len(pool.waitingByProduct):
+			// All products with waiting tickets have reached their caps.
 			return false
-		case queued.offered() || slices.Contains(cappedProducts, product):
+		case queued.hasOffer() || slices.Contains(cappedProducts, product):
 			continue
-		case uint64(max(pool.used+wanted, 0)) > pool.Pool.Size || l.hasJustExpired(queued.ends):
+		case uint64(max(pool.seatsInUse+wanted, 0)) > pool.Pool.Size || l.hasJustExpired(queued.expiresAt):
 			// The ticket holds up the whole queue until the pool has room for it, or its expiry is applied.
 			return false
-		case uint64(max(pool.usedByProduct[product]+wanted, 0)) > seats.UsableSeats(pool.Pool, product):
+		case uint64(max(pool.seatsInUseByProduct[product]+wanted, 0)) > seats.UsableSeats(pool.Pool, product):
 			// The ticket holds up only the later tickets for the same product.
 			cappedProducts = append(cappedProducts, product)
 		default:
 			l.setOffer(queued, wanted)
-			return queued.offered()
+			return queued.hasOffer()
 		}
 	}
 	return false
 }
 
-// countWaiting changes the number of tickets that wait for an offer.
-func (s *inferenceState) countWaiting(pool *poolState, queued *ticket, delta int) {
-	pool.waiting[queued.checkout.Product] += delta
-	if pool.waiting[queued.checkout.Product] == 0 {
-		delete(pool.waiting, queued.checkout.Product)
+func (s *inferenceState) adjustWaitingCount(pool *poolState, queued *ticket, delta int) {
+	pool.waitingByProduct[queued.checkout.Product] += delta
+	if pool.waitingByProduct[queued.checkout.Product] == 0 {
+		delete(pool.waitingByProduct, queued.checkout.Product)
 	}
 	s.markOfferDue(pool)
 }
 
 // markOfferDue notes a change that may free seats for the pool's queue.
 func (s *inferenceState) markOfferDue(pool *poolState) {
-	if len(pool.waiting) > 0 {
-		s.offersDue[pool] = true
+	if len(pool.waitingByProduct) > 0 {
+		s.poolsDueForOffers[pool] = true
 	}
 }

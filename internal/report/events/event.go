@@ -15,7 +15,7 @@ type Event struct {
 	At   time.Time
 	// Pool, Product and Site say where it happened.
 	Pool, Product, Site string
-	User, Client        string
+	User, Host          string
 	// CostCentre and Groups are set for UsageChanged. Seats are freed under the same names that checked them out.
 	CostCentre string
 	Groups     []string
@@ -23,24 +23,23 @@ type Event struct {
 	Repeats uint64
 	// Seats is the change in the seats in use, for UsageChanged.
 	Seats int64
-	// EarlierSeatMs is seat time from a network partition that has only now become known, for UsageChanged (rule
+	// PartitionSeatMs is seat time from a network partition that has only now become known, for UsageChanged (rule
 	// S10).
-	EarlierSeatMs uint64
-	// Code is the reason, for Denied, Queued and Moved.
-	Code refusals.Code
-	// Lease and Ticket are IDs, or 0.
-	Lease, Ticket uint64
-	// queuedAt is when the ticket was queued, for Moved.
+	PartitionSeatMs uint64
+	// Reason is set for Denied, Queued and TicketMoved.
+	Reason            refusals.Code
+	LeaseID, TicketID uint64
+	// queuedAt is when the ticket was queued, for TicketMoved.
 	queuedAt time.Time
-	// Cost is the number of units per seat, for Granted and Denied. It is 0 if the audit entry records none.
-	Cost uint64
+	// UnitsPerSeat is set for Granted and Denied. It is 0 if the audit entry records none.
+	UnitsPerSeat uint64
 	// Checkout is the request, as far as the audit entry records it.
 	Checkout *fsmpb.Checkout
 	// LeaseRecord is the new lease, for Granted.
 	LeaseRecord *fsmpb.LeaseRecord
-	// Definition is the pool from now on, for Defined. A deleted pool disappears with its last lease.
-	Definition *fsmpb.PoolRecord
-	Deleted    bool
+	// Definition is the pool from now on, for PoolDefined. A deleted pool disappears with its last lease.
+	Definition  *fsmpb.PoolRecord
+	PoolDeleted bool
 	// CarriedOver is true if a day record repeats the event from an earlier day, because its lease or ticket is still
 	// active.
 	CarriedOver bool
@@ -59,15 +58,15 @@ const (
 	Denied
 	// Queued: a checkout waits for a seat.
 	Queued
-	// Returned: a lease ended, or lingers from now on.
-	Returned
-	// Defined: a pool was created, changed, switched on or off.
-	Defined
+	// Released: a lease ended, or lingers from now on.
+	Released
+	// PoolDefined: a pool was created, changed, switched on or off.
+	PoolDefined
 	// Dequeued: a ticket left the queue, with or without a seat.
 	Dequeued
-	// Moved: a ticket that named no pool has come from another pool's queue.
-	Moved
-	// SeatTimeUsed says that an account has used Event.Seats seat-milliseconds. Only day records have this kind.
+	// TicketMoved: a ticket that named no pool has come from another pool's queue.
+	TicketMoved
+	// SeatTimeUsed says that a user has used Event.Seats seat-milliseconds. Only day records have this kind.
 	SeatTimeUsed
 	// ServerQueued and ServerDequeued: a request entered or left a monitored server's own queue. It has no ticket.
 	ServerQueued
@@ -77,9 +76,9 @@ const (
 // CodeMoved is the code of a Dequeued event whose ticket moves to another pool's queue.
 const CodeMoved refusals.Code = "moved"
 
-// AsQueued converts a Moved event to a Queued event at the time queuedAt. It returns other events unchanged.
+// AsQueued converts a TicketMoved event to a Queued event at the time queuedAt. It returns other events unchanged.
 func (e *Event) AsQueued() *Event {
-	if e.Kind != Moved {
+	if e.Kind != TicketMoved {
 		return e
 	}
 	queued := *e
@@ -88,9 +87,9 @@ func (e *Event) AsQueued() *Event {
 	return &queued
 }
 
-// Interval returns the pause before this checkout, given the time of the user's previous audit entry. Compacted
+// PauseSince returns the pause before this checkout, given the time of the user's previous audit entry. Compacted
 // repeats are assumed to be evenly spread.
-func (e *Event) Interval(last time.Time) time.Duration {
+func (e *Event) PauseSince(last time.Time) time.Duration {
 	return time.Duration(float64(e.At.Sub(last)) / (1 + float64(e.Repeats)))
 }
 

@@ -12,8 +12,7 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This file tracks leases for the Ledger, which replays the audit trail and emits an Event for each change. Ledger.End
-// is the time of the latest audit entry, so it serves as the current time.
+// This file tracks leases for the Ledger, which replays the audit trail and emits an Event for each change.
 //
 // A lease normally has seats of its own. In two cases, several leases share seats: all connections to a project use one
 // seat, the project token, and a contract may let all sessions of one person or host use one seat.
@@ -29,22 +28,19 @@ type holding struct {
 
 // Lease is a lease that is active according to the audit entries.
 type Lease struct {
-	ID                          uint64
-	Pool, Product, User, Client string
-	Project                     string
+	ID                        uint64
+	Pool, Product, User, Host string
+	Project                   string
 	// Seats is 0 for a connection to a project, whose token is one seat.
-	Seats uint64
-	// Since is when the lease was granted, Renewed is its last renewal, and Ends is when it expires without another
-	// one.
-	Since, Renewed, Ends time.Time
+	Seats                           uint64
+	GrantedAt, RenewedAt, ExpiresAt time.Time
 	// A Borrowed lease is for offline use. A Lingering one is checked in, but its seats are still kept for its user.
 	Borrowed, Lingering bool
-	// held has the seats of the lease. It has none if the lease shares its seats.
-	held holding
+	// ownHolding has no seats if the lease shares them.
+	ownHolding holding
 	// ReportedIdle is true if its program reported that nobody has used it for longer than the pool allows.
-	ReportedIdle bool
-	// External is true if a monitored server has granted the lease.
-	External bool
+	ReportedIdle      bool
+	AtMonitoredServer bool
 	// SharedKey identifies the seats that the lease shares with others. It is zero if the lease has its own.
 	SharedKey SharedKey
 }
@@ -52,10 +48,9 @@ type Lease struct {
 // sharedHolding has seats that several leases share: a project token, or the seat of one person or host with several
 // sessions. The user of the first lease is charged.
 type sharedHolding struct {
-	held       holding
-	leaseCount int
-	// weight is how many of the pool's seats or units one session takes.
-	weight int64
+	holding         holding
+	leaseCount      int
+	seatsPerSession int64
 }
 
 // SharedKey identifies a sharedHolding.
@@ -82,24 +77,24 @@ func (l *Ledger) setSeats(held *holding, seats int64) {
 	if delta == 0 {
 		return
 	}
-	pool := l.pool(held.pool)
+	pool := l.findOrAddPool(held.pool)
 	l.markOfferDue(pool) // the change may free seats for the pool's queue
 	held.seats = seats
-	pool.used += delta
-	pool.usedByProduct[held.product] += delta
+	pool.seatsInUse += delta
+	pool.seatsInUseByProduct[held.product] += delta
 	l.emit(l.usageEvent(held, delta))
 }
 
 // usageEvent returns the event for a change in a holding's seats. seats is negative if they were freed.
 func (l *Ledger) usageEvent(held *holding, seats int64) *Event {
-	pool := l.pool(held.pool)
+	pool := l.findOrAddPool(held.pool)
 	if pool.Watch.GetStale() {
 		// The pool mirrors another license server, and its data is out of date. The usage is unknown, so nobody is
 		// charged (rule O7).
 		seats = 0
 	}
 	return &Event{
-		Kind: UsageChanged, At: l.End, Pool: held.pool, Product: held.product, Site: pool.Pool.Site,
+		Kind: UsageChanged, At: l.Now, Pool: held.pool, Product: held.product, Site: pool.Pool.Site,
 		User: held.user, CostCentre: held.costCentre, Groups: held.groups, Seats: seats,
 	}
 }
@@ -107,7 +102,7 @@ func (l *Ledger) usageEvent(held *holding, seats int64) *Event {
 // holdings yields the holdings of a pool that have seats.
 func (l *Ledger) holdings(pool string) iter.Seq[*holding] {
 	return func(yield func(*holding) bool) {
-		if l.pool(pool).used == 0 {
+		if l.findOrAddPool(pool).seatsInUse == 0 {
 			return
 		}
 		more := true
@@ -117,15 +112,15 @@ func (l *Ledger) holdings(pool string) iter.Seq[*holding] {
 			}
 		}
 		for _, lease := range l.Leases {
-			visit(&lease.held)
+			visit(&lease.ownHolding)
 		}
-		for _, shared := range l.shared {
-			visit(&shared.held)
+		for _, shared := range l.sharedHoldings {
+			visit(&shared.holding)
 		}
-		for _, held := range l.pool(pool).totals {
+		for _, held := range l.findOrAddPool(pool).totalsByProduct {
 			visit(held)
 		}
-		for _, queued := range l.pool(pool).tickets {
+		for _, queued := range l.findOrAddPool(pool).queue {
 			visit(&queued.offer)
 		}
 	}
@@ -139,20 +134,20 @@ func (l *Ledger) beginLease(
 	record := status.Lease
 	since := l.clampTime(status.Lease.SinceMs)
 	lease := &Lease{
-		ID:        record.Id,
-		Pool:      record.Pool,
-		Product:   record.Product,
-		User:      record.User,
-		Client:    record.Client,
-		Project:   record.Project,
-		Seats:     record.Count,
-		Since:     since,
-		Renewed:   since,
-		Ends:      calc.TimeFromMs(status.EndsMs),
-		Borrowed:  record.Borrow,
-		External:  record.Outside,
-		SharedKey: sharedKeyOf(record),
-		held: holding{
+		ID:                record.Id,
+		Pool:              record.Pool,
+		Product:           record.Product,
+		User:              record.User,
+		Host:              record.Client,
+		Project:           record.Project,
+		Seats:             record.Count,
+		GrantedAt:         since,
+		RenewedAt:         since,
+		ExpiresAt:         calc.TimeFromMs(status.EndsMs),
+		Borrowed:          record.Borrow,
+		AtMonitoredServer: record.Outside,
+		SharedKey:         sharedKeyOf(record),
+		ownHolding: holding{
 			pool:       record.Pool,
 			product:    record.Product,
 			user:       record.User,
@@ -160,29 +155,29 @@ func (l *Ledger) beginLease(
 			groups:     record.Groups,
 		},
 	}
-	if lease.held.groups == nil {
+	if lease.ownHolding.groups == nil {
 		// Earlier versions of licet recorded the groups only in the request.
-		lease.held.groups = checkout.Groups
+		lease.ownHolding.groups = checkout.Groups
 	}
 	l.endLease(record.Id) // if the ledger already has a lease with this id, the new one replaces it
 	l.Leases[record.Id] = lease
 	if lease.sharesSeats() {
 		key := lease.SharedKey
-		if l.shared[key] == nil {
-			l.shared[key] = &sharedHolding{held: lease.held}
+		if l.sharedHoldings[key] == nil {
+			l.sharedHoldings[key] = &sharedHolding{holding: lease.ownHolding}
 		}
-		l.shared[key].leaseCount++
+		l.sharedHoldings[key].leaseCount++
 		//nolint:gosec // G115: a quantity is far below 2^63
-		l.shared[key].weight = int64(seats.Weight(record))
+		l.sharedHoldings[key].seatsPerSession = int64(seats.Weight(record))
 	}
 	held := l.holdingOf(lease)
 	l.setSeats(held, held.seats+addedSeats)
 	l.emitRequest(Granted, checkout, &Event{
-		At:          since,
-		Cost:        record.Charge.GetCost(),
-		Lease:       record.Id,
-		Ticket:      ticket,
-		LeaseRecord: record,
+		At:           since,
+		UnitsPerSeat: record.Charge.GetCost(),
+		LeaseID:      record.Id,
+		TicketID:     ticket,
+		LeaseRecord:  record,
 	})
 	return lease
 }
@@ -190,32 +185,32 @@ func (l *Ledger) beginLease(
 // holdingOf returns the holding that has a lease's seats.
 func (l *Ledger) holdingOf(lease *Lease) *holding {
 	if lease.sharesSeats() {
-		return &l.shared[lease.SharedKey].held
+		return &l.sharedHoldings[lease.SharedKey].holding
 	}
-	return &lease.held
+	return &lease.ownHolding
 }
 
 func (l *Ledger) lingersUntil(lease *Lease) time.Time {
-	return l.End.Add(time.Duration(l.pool(lease.Pool).Pool.Linger) * time.Second)
+	return l.Now.Add(time.Duration(l.findOrAddPool(lease.Pool).Pool.Linger) * time.Second)
 }
 
 // startLinger marks a lease as checked in, while its seats stay reserved for its user.
 func (l *Ledger) startLinger(lease *Lease, until time.Time) {
 	lease.Lingering = true
-	lease.Ends = until
+	lease.ExpiresAt = until
 	l.noteLingering(lease)
-	l.emitReturn(lease, l.End)
+	l.emitRelease(lease, l.Now)
 }
 
-func (l *Ledger) emitReturn(lease *Lease, at time.Time) {
+func (l *Ledger) emitRelease(lease *Lease, at time.Time) {
 	l.emit(&Event{
-		Kind: Returned, At: at, Pool: lease.Pool, Product: lease.Product, Site: l.pool(lease.Pool).Pool.Site,
-		User: lease.User, Client: lease.Client, Lease: lease.ID,
+		Kind: Released, At: at, Pool: lease.Pool, Product: lease.Product, Site: l.findOrAddPool(lease.Pool).Pool.Site,
+		User: lease.User, Host: lease.Host, LeaseID: lease.ID,
 	})
 }
 
 // endLease removes a lease, and frees the seats that it still has.
-func (l *Ledger) endLease(id uint64) { l.endLeaseAt(id, l.End) }
+func (l *Ledger) endLease(id uint64) { l.endLeaseAt(id, l.Now) }
 
 // endLeaseAt is like endLease, for a lease whose holder finished at an earlier time.
 func (l *Ledger) endLeaseAt(id uint64, at time.Time) {
@@ -224,20 +219,20 @@ func (l *Ledger) endLeaseAt(id uint64, at time.Time) {
 		return
 	}
 	delete(l.Leases, id)
-	l.setSeats(&lease.held, 0)
+	l.setSeats(&lease.ownHolding, 0)
 	if lease.sharesSeats() {
 		key := lease.SharedKey
-		shared := l.shared[key]
+		shared := l.sharedHoldings[key]
 		shared.leaseCount--
 		if shared.leaseCount == 0 {
-			delete(l.shared, key)
-			l.setSeats(&shared.held, 0)
+			delete(l.sharedHoldings, key)
+			l.setSeats(&shared.holding, 0)
 		}
 	}
 	if lease.Lingering {
-		l.forgetLingering(lease) // startLinger has already emitted the return
+		l.forgetLingering(lease) // startLinger has already emitted the release
 	} else {
-		l.emitReturn(lease, at)
+		l.emitRelease(lease, at)
 	}
 }
 
@@ -246,8 +241,8 @@ func (l *Lease) IsSession() bool { return l.sharesSeats() && l.Project == "" }
 
 // SharedSeats returns the seats or units that one session takes, and the total in the session's sharedHolding.
 func (l *Ledger) SharedSeats(session *Lease) (perSession, total int64) {
-	shared := l.shared[session.SharedKey]
-	return shared.weight, shared.held.seats
+	shared := l.sharedHoldings[session.SharedKey]
+	return shared.seatsPerSession, shared.holding.seats
 }
 
 // UserKey returns the lease's pool, product and user.
@@ -255,13 +250,13 @@ func (l *Lease) UserKey() UserKey { return UserKey{l.Pool, l.Product, l.User} }
 
 // convertProject moves a project and its connections to another product.
 func (l *Ledger) convertProject(key SharedKey, product string, seats int64) {
-	project := l.shared[key]
-	if project == nil || project.held.product == product {
+	project := l.sharedHoldings[key]
+	if project == nil || project.holding.product == product {
 		return
 	}
-	l.setSeats(&project.held, 0)
-	project.held.product = product
-	l.setSeats(&project.held, seats)
+	l.setSeats(&project.holding, 0)
+	project.holding.product = product
+	l.setSeats(&project.holding, seats)
 	for _, lease := range l.Leases {
 		if lease.Pool == key.pool && lease.Project == key.name {
 			lease.Product = product
@@ -272,6 +267,6 @@ func (l *Ledger) convertProject(key SharedKey, product string, seats int64) {
 // SortedLeases returns the active leases, the oldest first.
 func (l *Ledger) SortedLeases() []*Lease {
 	return slices.SortedFunc(maps.Values(l.Leases), func(a, b *Lease) int {
-		return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(a.GrantedAt.Compare(b.GrantedAt), cmp.Compare(a.ID, b.ID))
 	})
 }

@@ -28,33 +28,29 @@ const expiryGrace = time.Hour
 // An entry has a command (its body) and the command's outcome. A checkout results in a lease, a denial, or a ticket,
 // which waits in a queue until it gets an offer of seats.
 type Ledger struct {
-	emit   func(*Event)
-	Pools  map[string]*poolState
-	Leases map[uint64]*Lease
-	// shared has the seats that several leases use together, such as the sessions of one user.
-	shared map[SharedKey]*sharedHolding
-	// tickets maps each ticket that waits or has an offer to its pool.
-	tickets map[uint64]*poolState
+	emit           func(*Event)
+	Pools          map[string]*poolState
+	Leases         map[uint64]*Lease
+	sharedHoldings map[SharedKey]*sharedHolding
+	poolByTicket   map[uint64]*poolState
 	inferenceState
 	// totalsOnly is true if the ledger counts only the seats of each pool and product, and not who has them. It then
-	// adds up simultaneous changes in pending, until Flush emits them as one event.
+	// adds up simultaneous changes in pending, until FlushPendingChange emits them as one event.
 	totalsOnly bool
 	pending    pendingChange
-	// Outcomes caches decoded outcomes. It may be nil.
-	Outcomes *fold.OutcomeCache
+	// OutcomeCache may be nil.
+	OutcomeCache *fold.OutcomeCache
 
-	// First and Last are the numbers of the first and the last audit entry, and Begin and End are their times.
-	// Missing counts the entries between them that were not there.
-	First, Last, Missing uint64
-	Begin, End           time.Time
-	// lastGap is the end of the last gap in the entries, or zero if a snapshot has been loaded since.
-	lastGap time.Time
-	// lastSweep is when endOverdueLeases last ran.
-	lastSweep time.Time
-	// Incomplete is true if the last audit entry changed more seats than it lists.
-	Incomplete bool
-	// repeats counts the denials that were compacted into the current entry.
-	repeats uint64
+	// FirstSeq and LastSeq number the first and the latest audit entry. StartTime and Now are their times.
+	FirstSeq, LastSeq, MissingEntries uint64
+	StartTime, Now                    time.Time
+	// lastGapEnd is zero if a snapshot has been loaded since the last gap in the entries.
+	lastGapEnd       time.Time
+	lastOverdueSweep time.Time
+	// LastEntryOmitsChanges is true if the last audit entry changed more seats than it lists.
+	LastEntryOmitsChanges bool
+	// repeatedDenials counts the denials that were compacted into the current entry.
+	repeatedDenials uint64
 }
 
 // NewLedger returns a ledger that calls emit for each event as it goes through the audit entries.
@@ -63,16 +59,19 @@ func NewLedger(emit func(*Event)) *Ledger {
 		emit:           emit,
 		Pools:          map[string]*poolState{},
 		Leases:         map[uint64]*Lease{},
-		shared:         map[SharedKey]*sharedHolding{},
-		tickets:        map[uint64]*poolState{},
-		inferenceState: inferenceState{lingering: map[UserKey][]*Lease{}, offersDue: map[*poolState]bool{}},
+		sharedHoldings: map[SharedKey]*sharedHolding{},
+		poolByTicket:   map[uint64]*poolState{},
+		inferenceState: inferenceState{
+			lingeringByUser:   map[UserKey][]*Lease{},
+			poolsDueForOffers: map[*poolState]bool{},
+		},
 	}
 }
 
 // Apply processes an audit entry. Entries must come in order, but some may be missing. It returns an error if the
 // entry can't be read.
 func (l *Ledger) Apply(entry *trail.Write) error {
-	outcome, err := l.Outcomes.Of(entry)
+	outcome, err := l.OutcomeCache.Of(entry)
 	if err != nil {
 		return err
 	}
@@ -85,10 +84,10 @@ func (l *Ledger) Apply(entry *trail.Write) error {
 		return nil
 	}
 	// Under newer rules, an outcome lists its changes of seats. For older entries, the ledger has to infer them.
-	l.changesListed = l.changesListed || rules.OutcomesTellMore.In(outcome.Rules)
+	l.entriesListChanges = l.entriesListChanges || rules.OutcomesTellMore.In(outcome.Rules)
 	bulk := outcome.GetBulk()
 	var body *fsmpb.Body
-	needsBody := l.needsRequest(outcome) || slices.ContainsFunc(bulk.GetOutcomes(), isRefusal)
+	needsBody := l.needsCheckoutDetails(outcome) || slices.ContainsFunc(bulk.GetOutcomes(), isRefusal)
 	if needsBody {
 		// If this build doesn't know the command, or the audit trail omits its body, the outcome has to suffice.
 		body, _ = fsm.DecodeBody(entry.Body())
@@ -111,38 +110,39 @@ func (l *Ledger) applyBulkOutcome(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 		}
 		l.applyOutcome(kindOfItem(item, itemOutcome), item, itemOutcome)
 	}
-	l.applyFollowedPools(outcome) // the pools that have changed along with their contracts
+	l.applyContractDrivenPools(outcome)
 }
 
-// needsRequest reports whether the ledger must know who asked for what. For totals, that matters only in a denial.
-func (l *Ledger) needsRequest(o *fsmpb.Outcome) bool { return !l.totalsOnly || isRefusal(o) }
+// needsCheckoutDetails reports whether the ledger must know who asked for what. For totals, that matters only in a
+// denial.
+func (l *Ledger) needsCheckoutDetails(o *fsmpb.Outcome) bool { return !l.totalsOnly || isRefusal(o) }
 
 func isRefusal(o *fsmpb.Outcome) bool { return o.Refusal != nil }
 
 // advanceTo moves the ledger to an audit entry's number and time, and notes any gap before the entry. A compacted entry
 // stands for all numbers from FirstSeq to Seq, so those are not a gap.
 func (l *Ledger) advanceTo(entry *trail.Write) {
-	if entry.WallMs != l.End.UnixMilli() {
-		l.Flush()
+	if entry.WallMs != l.Now.UnixMilli() {
+		l.FlushPendingChange()
 	}
-	l.End = calc.TimeFromMs(entry.WallMs)
-	expectedSeq := l.Last + 1
+	l.Now = calc.TimeFromMs(entry.WallMs)
+	expectedSeq := l.LastSeq + 1
 	switch {
-	case l.First == 0: // this is the first entry
-		l.First = entry.Seq
-		l.Begin = l.End
-		l.lastSweep = l.End
+	case l.FirstSeq == 0: // this is the first entry
+		l.FirstSeq = entry.Seq
+		l.StartTime = l.Now
+		l.lastOverdueSweep = l.Now
 	case entry.FirstSeq() > expectedSeq:
-		l.Missing += entry.FirstSeq() - expectedSeq
-		l.lastGap = l.End
-	case l.Incomplete:
+		l.MissingEntries += entry.FirstSeq() - expectedSeq
+		l.lastGapEnd = l.Now
+	case l.LastEntryOmitsChanges:
 		// The changes that the previous entry omitted are a gap too.
-		l.lastGap = l.End
+		l.lastGapEnd = l.Now
 	}
-	l.Last = entry.Seq
-	l.Incomplete = false
-	l.repeats = entry.Occurrences() - 1
-	if !l.lastGap.IsZero() && l.End.Sub(l.lastSweep) >= expiryGrace {
+	l.LastSeq = entry.Seq
+	l.LastEntryOmitsChanges = false
+	l.repeatedDenials = entry.Occurrences() - 1
+	if !l.lastGapEnd.IsZero() && l.Now.Sub(l.lastOverdueSweep) >= expiryGrace {
 		l.endOverdueLeases()
 	}
 }
@@ -150,7 +150,7 @@ func (l *Ledger) advanceTo(entry *trail.Write) {
 // applyOutcome applies the outcome of one command.
 func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	l.applyLeaseRenewal(outcome.GetLease())
-	if l.changesListed {
+	if l.entriesListChanges {
 		l.applyListedChanges(body, outcome)
 	} else {
 		l.inferChanges(kind, body, outcome)
@@ -164,8 +164,8 @@ func (l *Ledger) applyLeaseRenewal(status *fsmpb.LeaseStatus) {
 		return
 	}
 	if known := l.Leases[status.Lease.Id]; known != nil {
-		known.Renewed = l.End
-		known.Ends = calc.TimeFromMs(status.EndsMs)
+		known.RenewedAt = l.Now
+		known.ExpiresAt = calc.TimeFromMs(status.EndsMs)
 	}
 }
 
@@ -173,7 +173,7 @@ func (l *Ledger) applyLeaseRenewal(status *fsmpb.LeaseStatus) {
 func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	changes := outcome.SeatChanges
 	var checkout *fsmpb.Checkout
-	if l.needsRequest(outcome) {
+	if l.needsCheckoutDetails(outcome) {
 		changes = seats.SeatChanges(outcome) // the same changes, with their names filled in
 		checkout = l.checkoutOf(body, outcome)
 	}
@@ -181,17 +181,17 @@ func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	// updated after its seats, so that it isn't marked as up to date while it still has outdated users.
 	const newPools, changedPools = true, false
 	l.applyMonitoredPools(outcome, newPools)
-	l.applyFollowedPools(outcome) // the pools that have changed along with their contracts
+	l.applyContractDrivenPools(outcome)
 	for _, change := range changes {
 		addedToTotal := l.addToTotal(change, outcome)
 		if !addedToTotal {
-			l.Flush()
+			l.FlushPendingChange()
 			l.applyChange(change, checkout, outcome)
 		}
-		l.addEarlierUse(change)
+		l.emitPartitionUsage(change)
 	}
 	l.applyMonitoredPools(outcome, changedPools)
-	l.Incomplete = l.Incomplete || outcome.SeatChangesOmitted > 0
+	l.LastEntryOmitsChanges = l.LastEntryOmitsChanges || outcome.SeatChangesOmitted > 0
 	if changed := outcome.GetPool(); changed.GetPool().GetPool() != nil {
 		l.definePool(changed.Pool, changed.Deleted)
 	}
@@ -200,13 +200,13 @@ func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	}
 }
 
-// addEarlierUse emits usage that the cluster learns of only afterwards: the time for which a seat was in use after an
-// isolated node granted it during a network partition.
-func (l *Ledger) addEarlierUse(change *fsmpb.SeatChange) {
+// emitPartitionUsage emits usage that the cluster learns of only afterwards: the time for which a seat was in use after
+// an isolated node granted it during a network partition.
+func (l *Ledger) emitPartitionUsage(change *fsmpb.SeatChange) {
 	if change.EarlierSeatMs > 0 {
 		held := &holding{pool: change.Pool, product: change.Product, user: change.User, costCentre: change.CostCentre}
 		event := l.usageEvent(held, 0)
-		event.EarlierSeatMs = change.EarlierSeatMs
+		event.PartitionSeatMs = change.EarlierSeatMs
 		l.emit(event)
 	}
 }
@@ -235,7 +235,7 @@ func (l *Ledger) applyChange(change *fsmpb.SeatChange, checkout *fsmpb.Checkout,
 		l.beginExternalLease(change) // granted by a monitored server or an isolated node
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_LINGERS: // checked in, but its seats stay taken for a while
 		if lease != nil {
-			lease.Renewed = l.End
+			lease.RenewedAt = l.Now
 			l.startLinger(lease, l.lingersUntil(lease))
 		}
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_ENDED:
@@ -258,9 +258,10 @@ func (l *Ledger) applyChange(change *fsmpb.SeatChange, checkout *fsmpb.Checkout,
 func (l *Ledger) applySeatCount(lease *Lease, change *fsmpb.SeatChange) {
 	held := l.holdingOf(lease)
 	l.setSeats(held, max(held.seats+change.Seats, 0))
-	if shared := l.shared[lease.SharedKey]; shared != nil && change.Event == fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED {
+	shared := l.sharedHoldings[lease.SharedKey]
+	if shared != nil && change.Event == fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED {
 		// The product's cost in units has changed, and with it the weight of each session on the shared seats.
-		shared.weight += change.Seats
+		shared.seatsPerSession += change.Seats
 	}
 }
 
@@ -290,10 +291,10 @@ func (l *Ledger) emitRequest(kind Kind, checkout *fsmpb.Checkout, event *Event) 
 	event.Kind = kind
 	event.Pool = checkout.Pool
 	event.Product = checkout.Product
-	event.Client = checkout.Client
+	event.Host = checkout.Client
 	event.Checkout = checkout
 	if event.At.IsZero() {
-		event.At = l.End
+		event.At = l.Now
 	}
 	event.User = LowerUser(checkout.User)
 	if pool := l.Pools[checkout.Pool]; pool != nil {
@@ -304,14 +305,14 @@ func (l *Ledger) emitRequest(kind Kind, checkout *fsmpb.Checkout, event *Event) 
 
 // clampTime converts a time from an audit entry, and limits it to the entry's corrected time. A wrong clock may have
 // put it later.
-func (l *Ledger) clampTime(ms int64) time.Time { return calc.TimeFromMs(min(ms, l.End.UnixMilli())) }
+func (l *Ledger) clampTime(ms int64) time.Time { return calc.TimeFromMs(min(ms, l.Now.UnixMilli())) }
 
 // endOverdueLeases ends expired leases that began before the last gap, because a missing entry may have ended them. A
 // lease that began after the gap stays even if it looks expired, because compaction may have dropped its renewals.
 func (l *Ledger) endOverdueLeases() {
-	l.lastSweep = l.End
+	l.lastOverdueSweep = l.Now
 	for _, lease := range l.SortedLeases() {
-		if lease.Since.Before(l.lastGap) && l.End.Sub(lease.Ends) > expiryGrace {
+		if lease.GrantedAt.Before(l.lastGapEnd) && l.Now.Sub(lease.ExpiresAt) > expiryGrace {
 			l.endLease(lease.ID)
 		}
 	}
@@ -324,9 +325,9 @@ func (l *Ledger) resetAfterRestore() {
 	for _, lease := range l.SortedLeases() {
 		l.endLease(lease.ID)
 	}
-	for id := range l.tickets {
+	for id := range l.poolByTicket {
 		l.removeTicket(id)
 	}
-	l.Missing++ // the history is incomplete, as if an entry were missing
-	l.changesListed = false
+	l.MissingEntries++ // the history is incomplete, as if an entry were missing
+	l.entriesListChanges = false
 }

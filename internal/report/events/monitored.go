@@ -10,9 +10,8 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This file handles what happened outside the cluster and was recorded afterwards: at another license server that
-// licet monitors, or at a node that a network partition had isolated. The protobuf messages say "watch" for
-// "monitor". Ledger.End is the time of the audit entry that is being applied.
+// This file handles what happened outside the cluster and was recorded afterwards: at another license server that licet
+// monitors, or at a node that a network partition had isolated. The protobuf messages say "watch" for "monitor".
 
 // applyMonitoredPools applies the pools in an observation of a monitored server. The ledger calls it twice: with
 // created set, for the new pools, before it applies the seats, and afterwards for the changed pools. In that order, a
@@ -34,7 +33,7 @@ func (l *Ledger) applyMonitoredPools(outcome *fsmpb.Outcome, created bool) {
 
 // updateMonitoredPool changes a pool's size and monitoring state, and keeps the rest of its definition.
 func (l *Ledger) updateMonitoredPool(change *fsmpb.PoolRecord) {
-	pool := l.pool(change.Pool.Name)
+	pool := l.findOrAddPool(change.Pool.Name)
 	next := proto.CloneOf(pool.PoolRecord)
 	next.Pool.Size = change.Pool.Size
 	next.Watch = change.Watch
@@ -57,7 +56,7 @@ func (l *Ledger) beginExternalLease(change *fsmpb.SeatChange) {
 	}}
 	if !atMonitoredServer {
 		// An isolated node granted one of its standby seats. The change doesn't say when that lease ends.
-		status.EndsMs = l.End.UnixMilli()
+		status.EndsMs = l.Now.UnixMilli()
 		status.Lease.Count = 1
 	}
 	checkout := &fsmpb.Checkout{
@@ -73,14 +72,14 @@ func (l *Ledger) beginExternalLease(change *fsmpb.SeatChange) {
 
 // endTimeOf returns when a lease ended. A monitored server's log may give an earlier time than the audit entry.
 func (l *Ledger) endTimeOf(lease *Lease, change *fsmpb.SeatChange) time.Time {
-	if lease != nil && lease.External && change.Cause == fsmpb.SeatCause_SEAT_CAUSE_RETURNED {
+	if lease != nil && lease.AtMonitoredServer && change.Cause == fsmpb.SeatCause_SEAT_CAUSE_RETURNED {
 		return l.clampTime(change.HeardMs)
 	}
-	return l.End
+	return l.Now
 }
 
-// LoggedKinds has the kind of event for each request in a monitored server's log.
-var LoggedKinds = map[fsmpb.SeatEvent]Kind{
+// KindBySeatEvent has the kind of event for each request in a monitored server's log.
+var KindBySeatEvent = map[fsmpb.SeatEvent]Kind{
 	fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN:     Denied,
 	fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:   Denied,
 	fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:   ServerQueued,
@@ -90,7 +89,7 @@ var LoggedKinds = map[fsmpb.SeatEvent]Kind{
 // emitExternalRequest emits a denial or a change of the queue that happened at a monitored server or an isolated
 // node.
 func (l *Ledger) emitExternalRequest(change *fsmpb.SeatChange) {
-	kind := LoggedKinds[change.Event]
+	kind := KindBySeatEvent[change.Event]
 	checkout := &fsmpb.Checkout{
 		Pool:    change.Pool,
 		Product: change.Product,
@@ -99,5 +98,5 @@ func (l *Ledger) emitExternalRequest(change *fsmpb.SeatChange) {
 		Count:   change.Asked,
 		Queue:   kind != Denied,
 	}
-	l.emitRequest(kind, checkout, &Event{At: l.clampTime(change.SinceMs), Code: refusals.Code(change.Lacks)})
+	l.emitRequest(kind, checkout, &Event{At: l.clampTime(change.SinceMs), Reason: refusals.Code(change.Lacks)})
 }

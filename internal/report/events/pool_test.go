@@ -15,7 +15,7 @@ func TestLedgerFollowsPools(t *testing.T) {
 		p := e.Definition.Pool
 		got = append(got, fmt.Sprintf("%d seats of %d products at %s", p.Size, len(p.Products), p.Site))
 	})
-	l.changesListed = true
+	l.entriesListChanges = true
 	for _, record := range []*fsmpb.PoolRecord{
 		{Id: 1, Pool: &fsmpb.Pool{Name: "p", Size: 2, Site: "lyon", Products: []*fsmpb.PoolProduct{{Name: "cad"}}}},
 		{Pool: &fsmpb.Pool{Name: "p", Size: 5, Products: []*fsmpb.PoolProduct{{Name: "cam"}}}},

@@ -20,30 +20,27 @@ type ticket struct {
 	id       uint64
 	checkout *fsmpb.Checkout
 	// offer has the seats that are held for the ticket.
-	offer holding
-	// ends is when the ticket or its offer expires.
-	ends time.Time
-	// reason is why it had to wait.
-	reason refusals.Code
+	offer      holding
+	expiresAt  time.Time
+	waitReason refusals.Code
 }
 
-func (t *ticket) offered() bool { return t.offer.seats > 0 }
+func (t *ticket) hasOffer() bool { return t.offer.seats > 0 }
 
-// seats is how many the ticket waits for.
-func (t *ticket) seats() int64 {
+func (t *ticket) seatsWanted() int64 {
 	return int64(max(t.checkout.Count, 1)) //nolint:gosec // G115: a quantity is far below 2^63
 }
 
 // enqueue adds a ticket without an offer. reason is empty if the audit entry doesn't say why it waits.
 func (l *Ledger) enqueue(status *fsmpb.TicketStatus, reason refusals.Code) {
 	record := status.GetTicket()
-	if record.GetAsk() == nil || l.tickets[record.Id] != nil {
+	if record.GetAsk() == nil || l.poolByTicket[record.Id] != nil {
 		return
 	}
-	pool := l.pool(record.Ask.Pool)
+	pool := l.findOrAddPool(record.Ask.Pool)
 	checkout := record.Ask
 	queued := &ticket{
-		id: record.Id, checkout: checkout, ends: calc.TimeFromMs(status.EndsMs),
+		id: record.Id, checkout: checkout, expiresAt: calc.TimeFromMs(status.EndsMs),
 		offer: holding{
 			pool:       checkout.Pool,
 			product:    checkout.Product,
@@ -52,14 +49,15 @@ func (l *Ledger) enqueue(status *fsmpb.TicketStatus, reason refusals.Code) {
 			groups:     checkout.Groups,
 		},
 	}
-	queued.reason = reason
+	queued.waitReason = reason
 	if reason == "" {
-		queued.reason = pool.guessQueueReason(queued)
+		queued.waitReason = pool.guessQueueReason(queued)
 	}
-	l.tickets[record.Id] = pool
-	pool.tickets = slices.Insert(pool.tickets, pool.queueIndex(record.Id), queued)
-	l.countWaiting(pool, queued, 1)
-	l.emitRequest(Queued, checkout, &Event{At: l.clampTime(record.SinceMs), Ticket: record.Id, Code: queued.reason})
+	l.poolByTicket[record.Id] = pool
+	pool.queue = slices.Insert(pool.queue, pool.queueIndex(record.Id), queued)
+	l.adjustWaitingCount(pool, queued, 1)
+	queuedAt := l.clampTime(record.SinceMs)
+	l.emitRequest(Queued, checkout, &Event{At: queuedAt, TicketID: record.Id, Reason: queued.waitReason})
 }
 
 // guessQueueReason works out why a ticket had to wait, for audit entries that don't say. If its seats are free, a
@@ -69,8 +67,8 @@ func (p *poolState) guessQueueReason(queued *ticket) refusals.Code {
 	// In a pool that is counted in units, a seat can cost several of them.
 	costPerSeat := max(base.QuantitiesFromProto(p.Stock.GetCosts()).Get(product), 1)
 	needed := max(queued.checkout.Count, 1) * costPerSeat
-	poolFull := p.used > calc.SignedDiff(p.Pool.Size, needed)
-	capReached := p.usedByProduct[product] > calc.SignedDiff(seats.UsableSeats(p.Pool, product), needed)
+	poolFull := p.seatsInUse > calc.SignedDiff(p.Pool.Size, needed)
+	capReached := p.seatsInUseByProduct[product] > calc.SignedDiff(seats.UsableSeats(p.Pool, product), needed)
 	switch {
 	case p.Watch.GetStale(): // the pool mirrors a monitored server, whose status is out of date
 		return refusals.PoolStale
@@ -85,30 +83,30 @@ func (p *poolState) guessQueueReason(queued *ticket) refusals.Code {
 }
 
 func (l *Ledger) findTicket(id uint64) *ticket {
-	pool := l.tickets[id]
+	pool := l.poolByTicket[id]
 	if pool == nil {
 		return nil
 	}
-	return pool.tickets[pool.queueIndex(id)]
+	return pool.queue[pool.queueIndex(id)]
 }
 
 // queueIndex returns a ticket's position in the queue, or where to insert it.
 func (p *poolState) queueIndex(id uint64) int {
-	i, _ := slices.BinarySearchFunc(p.tickets, id, func(q *ticket, id uint64) int { return cmp.Compare(q.id, id) })
+	i, _ := slices.BinarySearchFunc(p.queue, id, func(q *ticket, id uint64) int { return cmp.Compare(q.id, id) })
 	return i
 }
 
 // setOffer sets how many seats are held for a ticket. With 0 it has no offer.
 func (l *Ledger) setOffer(queued *ticket, seats int64) {
-	pool := l.tickets[queued.id]
+	pool := l.poolByTicket[queued.id]
 	hasOffer := seats > 0
-	if hasOffer != queued.offered() {
-		queued.ends = l.End.Add(time.Duration(pool.Pool.OfferTtl) * time.Second)
+	if hasOffer != queued.hasOffer() {
+		queued.expiresAt = l.Now.Add(time.Duration(pool.Pool.OfferTtl) * time.Second)
 		// Only a ticket without an offer counts as waiting.
 		if hasOffer {
-			l.countWaiting(pool, queued, -1)
+			l.adjustWaitingCount(pool, queued, -1)
 		} else {
-			l.countWaiting(pool, queued, 1)
+			l.adjustWaitingCount(pool, queued, 1)
 		}
 	}
 	l.setSeats(&queued.offer, seats)
@@ -119,26 +117,26 @@ func (l *Ledger) removeTicket(id uint64) { l.dequeue(id, "") }
 
 func (l *Ledger) dequeue(id uint64, reason refusals.Code) {
 	queued := l.findTicket(id)
-	pool := l.tickets[id]
+	pool := l.poolByTicket[id]
 	if queued == nil {
 		return
 	}
 	l.setOffer(queued, 0) // releases any offered seats, so that the ticket counts as waiting
-	delete(l.tickets, id)
-	pool.tickets = slices.Delete(pool.tickets, pool.queueIndex(id), pool.queueIndex(id)+1)
-	l.countWaiting(pool, queued, -1)
-	l.emitRequest(Dequeued, queued.checkout, &Event{Ticket: id, Code: reason})
+	delete(l.poolByTicket, id)
+	pool.queue = slices.Delete(pool.queue, pool.queueIndex(id), pool.queueIndex(id)+1)
+	l.adjustWaitingCount(pool, queued, -1)
+	l.emitRequest(Dequeued, queued.checkout, &Event{TicketID: id, Reason: reason})
 }
 
 // moveTicket takes a ticket that named no pool into another pool's queue (rule Q7).
 func (l *Ledger) moveTicket(queued *ticket, pool string, since time.Time) {
-	state := l.pool(pool)
+	state := l.findOrAddPool(pool)
 	l.dequeue(queued.id, CodeMoved)
 	queued.checkout = proto.CloneOf(queued.checkout)
 	queued.checkout.Pool = pool
 	queued.offer.pool = pool
-	l.tickets[queued.id] = state
-	state.tickets = slices.Insert(state.tickets, state.queueIndex(queued.id), queued)
-	l.countWaiting(state, queued, 1)
-	l.emitRequest(Moved, queued.checkout, &Event{Ticket: queued.id, Code: queued.reason, queuedAt: since})
+	l.poolByTicket[queued.id] = state
+	state.queue = slices.Insert(state.queue, state.queueIndex(queued.id), queued)
+	l.adjustWaitingCount(state, queued, 1)
+	l.emitRequest(TicketMoved, queued.checkout, &Event{TicketID: queued.id, Reason: queued.waitReason, queuedAt: since})
 }

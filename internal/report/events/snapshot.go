@@ -12,27 +12,27 @@ import (
 )
 
 // LoadSnapshot makes the ledger continue from a seat snapshot, which lists all pools, leases and tickets as of one
-// audit entry. It ends the leases that the snapshot lacks, and begins those that only the snapshot has. It calls yield
-// after each item, and stops if yield returns an error.
-func (l *Ledger) LoadSnapshot(snapshot audit.SeatSnapshot, yield func() error) error {
-	l.Flush()
-	l.End = calc.TimeFromMs(snapshot.WallMs)
-	l.Last = snapshot.Seq
-	l.lastGap = time.Time{}
-	l.Incomplete = false
-	if l.First == 0 {
+// audit entry. It ends the leases that the snapshot lacks, and begins those that only the snapshot has. It calls
+// pauseOrStop after each item, and stops if pauseOrStop returns an error.
+func (l *Ledger) LoadSnapshot(snapshot audit.SeatSnapshot, pauseOrStop func() error) error {
+	l.FlushPendingChange()
+	l.Now = calc.TimeFromMs(snapshot.WallMs)
+	l.LastSeq = snapshot.Seq
+	l.lastGapEnd = time.Time{}
+	l.LastEntryOmitsChanges = false
+	if l.FirstSeq == 0 {
 		// The ledger has read nothing yet, so its history begins here.
-		l.First = snapshot.Seq + 1
-		l.Begin = l.End
-		l.lastSweep = l.End
+		l.FirstSeq = snapshot.Seq + 1
+		l.StartTime = l.Now
+		l.lastOverdueSweep = l.Now
 	}
 	l.dropTotals()
-	if err := l.removeAbsent(snapshot, yield); err != nil {
+	if err := l.removeAbsent(snapshot, pauseOrStop); err != nil {
 		return err
 	}
 	return snapshot.Read(func(outcome *fsmpb.Outcome) error {
 		l.AddSnapshotItem(outcome)
-		return yield()
+		return pauseOrStop()
 	})
 }
 
@@ -58,20 +58,20 @@ func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkou
 	lease := l.beginLease(status, l.addedSeats(record)*cost, checkout, noTicket)
 	switch {
 	case record.HeardMs != 0:
-		lease.Renewed = l.clampTime(record.HeardMs)
+		lease.RenewedAt = l.clampTime(record.HeardMs)
 	case record.Renewals > 0 && !record.Lingering:
 		// Older records lack the time of the last renewal, which was one TTL before the lease's expiry.
-		lease.Renewed = l.clampTime(status.EndsMs - int64(record.Ttl)*1000)
+		lease.RenewedAt = l.clampTime(status.EndsMs - int64(record.Ttl)*1000)
 	}
 	if record.Lingering {
-		l.startLinger(lease, lease.Ends)
+		l.startLinger(lease, lease.ExpiresAt)
 	}
 }
 
 // addedSeats returns how many seats a new lease adds to those in use. The leases of a project share one seat, which
 // the first of them adds. Other leases that share a seat add nothing while that seat has room.
 func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
-	shared := l.shared[sharedKeyOf(record)]
+	shared := l.sharedHoldings[sharedKeyOf(record)]
 	if shared != nil {
 		// Sessions is how many leases can share a seat, or 0 for any number. With 3 for each seat, the seats are full
 		// at 3, 6 or 9 leases.
@@ -80,7 +80,7 @@ func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
 			return 0
 		}
 	}
-	if record.Project != "" && l.shared[SharedKey{record.Pool, record.Project}] == nil {
+	if record.Project != "" && l.sharedHoldings[SharedKey{record.Pool, record.Project}] == nil {
 		return 1
 	}
 	return int64(record.Count) //nolint:gosec // G115: a quantity is far below 2^63
@@ -88,7 +88,7 @@ func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
 
 // restoreTicket adds or updates a ticket whose whole record is known.
 func (l *Ledger) restoreTicket(status *fsmpb.TicketStatus) {
-	if l.tickets[status.Ticket.Id] == nil {
+	if l.poolByTicket[status.Ticket.Id] == nil {
 		const unknownReason = ""
 		l.enqueue(status, unknownReason)
 	}
@@ -100,22 +100,22 @@ func (l *Ledger) restoreTicket(status *fsmpb.TicketStatus) {
 	var offeredSeats int64
 	if status.Ticket.Offered && !status.Ticket.Joins {
 		cost := int64(max(status.Ticket.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
-		offeredSeats = queued.seats() * cost
+		offeredSeats = queued.seatsWanted() * cost
 	}
 	l.setOffer(queued, offeredSeats)
-	queued.ends = calc.TimeFromMs(status.EndsMs)
-	l.markOfferDue(l.tickets[queued.id])
+	queued.expiresAt = calc.TimeFromMs(status.EndsMs)
+	l.markOfferDue(l.poolByTicket[queued.id])
 }
 
 // removeAbsent ends the leases, tickets and pools that a seat snapshot lacks.
-func (l *Ledger) removeAbsent(snapshot audit.SeatSnapshot, yield func() error) error {
+func (l *Ledger) removeAbsent(snapshot audit.SeatSnapshot, pauseOrStop func() error) error {
 	if len(l.Pools) == 0 {
 		return nil
 	}
 	// Start with everything, and strike out what the snapshot has. Lingering leases are ended too, and LoadSnapshot
 	// then adds them again.
 	leases := maps.Clone(l.Leases)
-	tickets := maps.Clone(l.tickets)
+	tickets := maps.Clone(l.poolByTicket)
 	pools := maps.Clone(l.Pools)
 	err := snapshot.Read(func(outcome *fsmpb.Outcome) error {
 		if !outcome.GetLease().GetLease().GetLingering() {
@@ -123,7 +123,7 @@ func (l *Ledger) removeAbsent(snapshot audit.SeatSnapshot, yield func() error) e
 		}
 		delete(tickets, outcome.GetTicket().GetTicket().GetId())
 		delete(pools, outcome.GetPool().GetPool().GetPool().GetName())
-		return yield()
+		return pauseOrStop()
 	})
 	for id := range leases {
 		l.endLease(id)

@@ -22,23 +22,23 @@ func (l *Ledger) CanSwitchToTotals(view *fsm.View) bool {
 		return false
 	}
 	last, _, _ := view.Chain()
-	return l.Last == last && l.changesListed
+	return l.LastSeq == last && l.entriesListChanges
 }
 
 // SwitchToTotals forgets all leases, and continues with the totals of a view. The ledger must be at that view's last
 // audit entry.
 func (l *Ledger) SwitchToTotals(view *fsm.View) {
 	l.totalsOnly = true
-	addToTotals := func(h *holding) { l.totalOf(h.pool, h.product).seats += h.seats }
+	addToTotals := func(h *holding) { l.findOrAddTotal(h.pool, h.product).seats += h.seats }
 	for _, lease := range l.Leases {
-		addToTotals(&lease.held)
+		addToTotals(&lease.ownHolding)
 	}
-	for _, shared := range l.shared {
-		addToTotals(&shared.held)
+	for _, shared := range l.sharedHoldings {
+		addToTotals(&shared.holding)
 	}
 	l.Leases = map[uint64]*Lease{}
-	l.shared = map[SharedKey]*sharedHolding{}
-	l.lingering = map[UserKey][]*Lease{}
+	l.sharedHoldings = map[SharedKey]*sharedHolding{}
+	l.lingeringByUser = map[UserKey][]*Lease{}
 	l.correctTotals(view)
 }
 
@@ -47,25 +47,27 @@ func (l *Ledger) SwitchToTotals(view *fsm.View) {
 func (l *Ledger) correctTotals(view *fsm.View) {
 	actual := map[*holding]int64{}
 	//nolint:gosec // G115: a quantity is far below 2^63
-	view.EachGrantedCount(func(pool, product string, seats uint64) { actual[l.totalOf(pool, product)] = int64(seats) })
+	view.EachGrantedCount(func(pool, product string, seats uint64) {
+		actual[l.findOrAddTotal(pool, product)] = int64(seats)
+	})
 	for _, held := range l.sortedTotals() {
 		l.setSeats(held, actual[held])
 	}
 }
 
-// totalOf finds or adds the total of a product in a pool. A total is a holding, that is, a count of occupied seats,
-// without a user.
-func (l *Ledger) totalOf(pool, product string) *holding {
-	state := l.pool(pool)
-	if state.totals[product] == nil {
-		state.totals[product] = &holding{pool: pool, product: product}
+// findOrAddTotal finds or adds the total of a product in a pool. A total is a holding, that is, a count of occupied
+// seats, without a user.
+func (l *Ledger) findOrAddTotal(pool, product string) *holding {
+	state := l.findOrAddPool(pool)
+	if state.totalsByProduct[product] == nil {
+		state.totalsByProduct[product] = &holding{pool: pool, product: product}
 	}
-	return state.totals[product]
+	return state.totalsByProduct[product]
 }
 
 func (l *Ledger) sortedTotals() (list []*holding) {
 	for _, pool := range l.Pools {
-		list = slices.AppendSeq(list, maps.Values(pool.totals))
+		list = slices.AppendSeq(list, maps.Values(pool.totalsByProduct))
 	}
 	slices.SortFunc(list, func(a, b *holding) int {
 		return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.product, b.product))
@@ -75,7 +77,7 @@ func (l *Ledger) sortedTotals() (list []*holding) {
 
 // dropTotals frees the seats of all totals, so that the ledger can go on with single leases.
 func (l *Ledger) dropTotals() {
-	l.Flush()
+	l.FlushPendingChange()
 	for _, held := range l.sortedTotals() {
 		l.setSeats(held, 0)
 	}
@@ -107,15 +109,16 @@ func (l *Ledger) addToTotal(change *fsmpb.SeatChange, outcome *fsmpb.Outcome) bo
 	// Combining a rise with a fall would hide the peak between them.
 	sameDirection := (pending.seats < 0) == (change.Seats < 0)
 	if !sameTotal || !sameDirection {
-		l.Flush()
-		pending.total = l.totalOf(names.GetPool(), names.GetProduct())
+		l.FlushPendingChange()
+		pending.total = l.findOrAddTotal(names.GetPool(), names.GetProduct())
 	}
 	pending.seats += change.Seats
 	return true
 }
 
-// Flush emits the pending change. It must be called before the time advances, and before any other change of seats.
-func (l *Ledger) Flush() {
+// FlushPendingChange emits the pending change. It must be called before the time advances, and before any other change
+// of seats.
+func (l *Ledger) FlushPendingChange() {
 	if pending := l.pending; pending.total != nil {
 		l.pending = pendingChange{}
 		l.setSeats(pending.total, max(pending.total.seats+pending.seats, 0))

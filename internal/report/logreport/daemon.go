@@ -10,16 +10,15 @@ import (
 
 // loggedDaemon summarises the lines of one vendor daemon, the process that serves a vendor's features.
 type loggedDaemon struct {
-	log     *serverlog.Log
-	name    string
-	periods []serverlog.Period
-	// starts has the indexes of its Started entries.
-	starts                       []uint32
+	log           *serverlog.Log
+	name          string
+	loggedPeriods []serverlog.Period
+	// startIndexes locates the daemon's starts in log.Entries.
+	startIndexes                 []uint32
 	checkouts, checkins, denials int
-	// parallelUsers has the first few users who had several sessions on one host. licensed is true if the files give
-	// the seats of any of its features.
-	parallelUsers []string
-	licensed      bool
+	// parallelUsers has the first few users who had several sessions on one host.
+	parallelUsers    []string
+	hasLicensedSeats bool
 }
 
 // groupByFeature assigns a log's entries to their features, and counts them for each daemon. It returns the features
@@ -29,7 +28,7 @@ func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature,
 	features := make([]*loggedFeature, len(log.Features))
 	for i, id := range log.Features {
 		if byName[id.Daemon] == nil {
-			byName[id.Daemon] = &loggedDaemon{log: log, name: id.Daemon, periods: log.Periods[id.Daemon]}
+			byName[id.Daemon] = &loggedDaemon{log: log, name: id.Daemon, loggedPeriods: log.PeriodsByDaemon[id.Daemon]}
 			daemons = append(daemons, byName[id.Daemon])
 		}
 		features[i] = &loggedFeature{log: log, name: id.Name, daemon: byName[id.Daemon]}
@@ -38,26 +37,26 @@ func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature,
 		feature := features[entry.Feature]
 		index := uint32(i)
 		switch {
-		case entry.Kind == serverlog.Started:
-			feature.daemon.starts = append(feature.daemon.starts, index)
+		case entry.Kind == serverlog.DaemonStarted:
+			feature.daemon.startIndexes = append(feature.daemon.startIndexes, index)
 			continue
 		case entry.Kind == serverlog.Reserved:
-			feature.reservations = append(feature.reservations, index)
+			feature.reservationIndexes = append(feature.reservationIndexes, index)
 			continue
 		case entry.Kind == serverlog.Out:
 			feature.daemon.checkouts++
-		case entry.Kind == serverlog.In:
+		case entry.Kind == serverlog.CheckIn:
 			feature.daemon.checkins++
 		case entry.Kind.IsDenial():
 			feature.daemon.denials++
 		}
-		feature.entries = append(feature.entries, index)
+		feature.entryIndexes = append(feature.entryIndexes, index)
 	}
 	for _, feature := range features {
 		feature.findParallelUsers()
 	}
 	findPrerequisites(log, features, until)
-	return slices.DeleteFunc(features, func(f *loggedFeature) bool { return len(f.entries) == 0 }), daemons
+	return slices.DeleteFunc(features, func(f *loggedFeature) bool { return len(f.entryIndexes) == 0 }), daemons
 }
 
 func (o Owned) isServedBy(daemon *loggedDaemon) bool {
@@ -71,10 +70,12 @@ func (o Owned) daemonsWithCheckouts(daemons []*loggedDaemon) []*loggedDaemon {
 	return slices.DeleteFunc(slices.Clone(daemons), irrelevant)
 }
 
-// withOwned merges the features that the company owns into the list of features from the log. It sets their seats and
-// display names, and adds the owned features that nobody used. absent names the owned features whose usage is unknown,
-// because this log doesn't mention them and their daemon may write to another log.
-func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_ []*loggedFeature, absent []string) {
+// mergeOwnedFeatures merges the features that the company owns into the list of features from the log. It sets their
+// seats and display names, and adds the owned features that nobody used. absent names the owned features whose usage is
+// unknown, because this log doesn't mention them and their daemon may write to another log.
+func mergeOwnedFeatures(
+	list []*loggedFeature, daemons []*loggedDaemon, owned []Owned,
+) (_ []*loggedFeature, absent []string) {
 	byName := map[string][]*loggedFeature{}
 	for _, feature := range list {
 		byName[strings.ToLower(feature.name)] = append(byName[strings.ToLower(feature.name)], feature)
@@ -98,10 +99,10 @@ func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_
 			list = append(list, feature)
 		}
 		feature.Seats = item.Seats
-		feature.reserved = max(feature.reserved, item.Reserved)
-		feature.inUse = feature.inUse || item.InUse
-		feature.hasStatus = feature.hasStatus || item.FromStatus
-		feature.seatsGiven = !item.fromLicense
+		feature.idleReservedSeats = max(feature.idleReservedSeats, item.Reserved)
+		feature.statusShowsCheckout = feature.statusShowsCheckout || item.InUse
+		feature.hasServerStatus = feature.hasServerStatus || item.FromStatus
+		feature.seatsOverridden = !item.fromLicense
 	}
 	setFeatureDisplayNames(list, byName)
 	return list, absent

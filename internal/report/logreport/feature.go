@@ -28,39 +28,37 @@ type loggedFeature struct {
 	log    *serverlog.Log
 	name   string
 	daemon *loggedDaemon
-	// entries and reservations are indexes into log.Entries.
-	entries, reservations []uint32
-	// reserved is the number of seats that are reserved but idle.
-	reserved uint64
-	// seatsGiven is true if the number of seats comes from the user or the server's status, and not the license files.
-	seatsGiven bool
-	hasStatus  bool
+	// These are indexes into log.Entries.
+	entryIndexes, reservationIndexes []uint32
+	idleReservedSeats                uint64
+	// seatsOverridden is true if the number of seats comes from the user or the server's status, and not the license
+	// files.
+	seatsOverridden bool
+	hasServerStatus bool
 	// prerequisite is a feature that is often denied, and that most users of this one check out first.
 	prerequisite *loggedFeature
 	analyseOnce  func() error
 	license      serverlog.License
 	// packages are those that contain the feature, and components are the features that it contains.
 	packages, components []*loggedFeature
-	// sharing says which sessions share one seat, for example those of the same user on the same host.
-	sharing serverlog.Sharing
+	// sharingRule says which sessions share one seat, for example those of the same user on the same host.
+	sharingRule serverlog.Sharing
 	// exceedsSeats is true if, under every sharing rule that licet has tried, more seats are in use than exist.
-	exceedsSeats bool
-	// inUse is true if the server's status shows a checkout.
-	inUse bool
-	// unmatched counts the check-ins for which the log has no checkout.
-	unmatched int
-	// stuck counts the checkouts that lasted for weeks and never ended.
-	stuck uint64
+	exceedsSeats        bool
+	statusShowsCheckout bool
+	unmatchedCheckIns   int
+	// stuckCheckouts counts the checkouts that lasted for weeks and never ended.
+	stuckCheckouts uint64
 
 	// The rest is for the 12 months on which the recommendation is based.
-	year  core.Span
-	usage *recommend.PoolUsage
+	lastYear core.Span
+	usage    *recommend.PoolUsage
 }
 
 // analyse goes through the feature's entries several times: to choose its sharing rule, for its statistics, and for
 // the recommendation.
 func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.Location) error {
-	periods := f.daemon.periods // the periods that the log covers
+	periods := f.daemon.loggedPeriods
 	until := time.Unix(min(periods[len(periods)-1].Until, report.Until.Unix()), 0).UTC()
 	from := calc.Later(report.From, time.Unix(periods[0].From, 0)).UTC()
 	if until.Before(from) {
@@ -70,7 +68,7 @@ func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.
 	}
 	// From here on, until is exclusive. The extra second keeps the log's last line in the report.
 	until = until.Add(time.Second)
-	f.year = core.Span{Pool: f.Feature, From: calc.Later(from, core.YearBefore(until))}
+	f.lastYear = core.Span{Pool: f.Feature, From: calc.Later(from, core.YearBefore(until))}
 	f.usage = recommend.NewPoolUsage(f.Feature)
 	// If the log also fits another sharing rule, the recommendation says how many seats that rule would need.
 	otherRule := f.chooseSharing(until)
@@ -79,7 +77,7 @@ func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.
 			return err
 		}
 	}
-	f.checkLicenseFiles(until)
+	f.reconcileLicenseFiles(until)
 	if err := cmp.Or(ctx.Err(), f.computeStatistics(from, until, zone)); err != nil {
 		return err
 	}
@@ -96,7 +94,7 @@ func (f *loggedFeature) recommendOrExplain(ctx context.Context, target replay.Ta
 	canRecommend := f.Sentence == ""
 	if canRecommend && !f.defersToPackage() {
 		if f.Seats > 0 && f.usage.Peak > f.Seats {
-			f.usage.AddDoubtf(recommend.MediumCertainty,
+			f.usage.AddReasonf(recommend.MediumCertainty,
 				"Up to %d seats were in use, so licet assumes that the server had more seats before.", f.usage.Peak)
 		}
 		f.makeRecommendation(ctx, target, until)
@@ -119,11 +117,11 @@ func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Loca
 	aggregator := &stats.Aggregator{
 		Span:   core.Span{From: from},
 		Levels: stats.PerPoolProduct,
-		Visit: func(hour *stats.Hour) {
+		VisitHour: func(hour *stats.Hour) {
 			f.Peak = max(f.Peak, hour.Peak)
 			timeline.Add(hour)
 			typicalWeek.Add(hour, zone)
-			if hour.To.After(f.year.From) {
+			if hour.To.After(f.lastYear.From) {
 				f.usage.AddHour(hour)
 			}
 		},
@@ -152,16 +150,16 @@ func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Loca
 // On the way, it counts the feature's lines, its users, and its unmatched check-ins and stuck checkouts.
 func (f *loggedFeature) playAndCount(from, until time.Time, visit func(*events.Event)) {
 	holders := map[uint32]bool{}
-	player := &logPlayer{loggedFeature: f, size: f.Seats, visit: visit}
+	player := &logPlayer{loggedFeature: f, poolSize: f.Seats, visitEvent: visit}
 	player.visitEntry = func(entry serverlog.Entry, _ uint64) {
 		if entry.At >= from.Unix() {
-			holders[entry.Holder] = true
+			holders[entry.HolderIndex] = true
 			f.countLine(entry)
 		}
 	}
 	player.play(lastSecondBefore(until))
-	f.unmatched = player.unmatched
-	f.stuck = player.stuck
+	f.unmatchedCheckIns = player.unmatchedCheckIns
+	f.stuckCheckouts = player.maxStuckCheckouts
 	f.Users = f.countUsers(holders)
 }
 
@@ -198,7 +196,7 @@ type batchedDenials struct {
 
 func (c *batchedDenials) addEvent(event *events.Event) {
 	if c.demand == nil {
-		c.demand = &replay.Demand{Span: c.Span, Within: replay.DefaultWithin, OnlyDenied: true}
+		c.demand = &replay.Demand{Span: c.Span, AllowedWait: replay.DefaultWithin, OnlyDenied: true}
 	}
 	c.demand.Add(event)
 	if c.demand.AttemptCount >= replay.MaxRequests/2 {
@@ -227,10 +225,10 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 	case daemon.checkins == 0 && daemon.checkouts >= fewCheckouts:
 		return recommend.Check, "The log has no check-ins at all, so the peak is too high. " +
 			"If the options file has NOLOG IN, remove that."
-	case f.stuck >= fewCheckouts && 100*f.stuck > maxStuckPercent*f.Checkouts:
+	case f.stuckCheckouts >= fewCheckouts && 100*f.stuckCheckouts > maxStuckPercent*f.Checkouts:
 		return recommend.Check, fmt.Sprintf(
 			"%d checkouts have no check-in after weeks, so the peak is probably too high. "+
-				"Add any missing files, and check the options file for NOLOG IN.", f.stuck)
+				"Add any missing files, and check the options file for NOLOG IN.", f.stuckCheckouts)
 	case f.exceedsSeats && f.license.Sharing == nil:
 		return recommend.Check, fmt.Sprintf(
 			"The log shows up to %d seats in use, but the server has only %d. Add the vendor's "+
@@ -240,7 +238,7 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 		return "", "" // the log shows usage, so a recommendation is possible
 	case f.usage.Denials+f.usage.ShortageDenials > 0:
 		return "", "All requests were denied, so the log can't tell how many seats you need."
-	case f.unmatched > 0 || f.inUse:
+	case f.unmatchedCheckIns > 0 || f.statusShowsCheckout:
 		return "", "Its seats were checked out before the log begins. Add the older log files."
 	}
 	return "", ""
@@ -249,7 +247,7 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 // collectDemand collects the year's requests for a replay, which simulates them with other numbers of seats. If there
 // are too many, it collects only the latest.
 func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Demand {
-	demand := &replay.Demand{Span: f.year, Within: replay.DefaultWithin}
+	demand := &replay.Demand{Span: f.lastYear, AllowedWait: replay.DefaultWithin}
 	demand.From = f.demandStart(until)
 	// Seats that were checked out before the start and are still in use count too. Their grants are held back, by
 	// lease, until the start is reached.
@@ -262,14 +260,14 @@ func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Dema
 		}
 		switch event.Kind {
 		case events.Granted:
-			openGrants[event.Lease] = *event
-		case events.Returned:
-			delete(openGrants, event.Lease)
-		case events.Defined: // the pool's definition still applies after the start
+			openGrants[event.LeaseID] = *event
+		case events.Released:
+			delete(openGrants, event.LeaseID)
+		case events.PoolDefined: // the pool's definition still applies after the start
 			demand.Add(event)
 		}
 	}
-	player := &logPlayer{loggedFeature: f, size: size, visit: visit}
+	player := &logPlayer{loggedFeature: f, poolSize: size, visitEvent: visit}
 	player.play(lastSecondBefore(until))
 	flushOpenGrants(demand, openGrants)
 	return demand
@@ -279,16 +277,16 @@ func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Dema
 func (f *loggedFeature) demandStart(until time.Time) time.Time {
 	const maxRequests = replay.MaxRequests * 3 / 4 // stay well below the number at which a replay fails
 	requests := 0
-	for _, i := range slices.Backward(f.entries) {
+	for _, i := range slices.Backward(f.entryIndexes) {
 		entry := f.log.Entries[i]
-		if entry.At < until.Unix() && entry.Kind != serverlog.In {
+		if entry.At < until.Unix() && entry.Kind != serverlog.CheckIn {
 			requests++
 		}
 		if requests > maxRequests {
-			return calc.Later(f.year.From, time.Unix(entry.At+1, 0).UTC())
+			return calc.Later(f.lastYear.From, time.Unix(entry.At+1, 0).UTC())
 		}
 	}
-	return f.year.From
+	return f.lastYear.From
 }
 
 // flushOpenGrants moves the grants that were held back into a Demand, in the order of their leases.

@@ -25,15 +25,14 @@ import (
 // For example, take 10 licenses of a package "office" with the components "write" and "draw". As a suite, it serves 10
 // people in all. Otherwise it gives 10 seats of write and 10 seats of draw.
 //
-// A loggedFeature can be a package or a component. Its field entries has the indexes of its lines in the log. Servers
-// ignore the case of names, so map keys are Folded to lower case.
+// A loggedFeature can be a package or a component. Servers ignore the case of names, so map keys are in lower case.
 
-// ownedIn lists the seats that some licenses give to features, either directly or through a package. A feature with
-// several licenses appears several times with a running total, so its last item has all its seats.
-func ownedIn(licenses []*serverlog.License) (list []Owned) {
+// featuresLicensedBy lists the seats that some licenses give to features, either directly or through a package. A
+// feature with several licenses appears several times with a running total, so its last item has all its seats.
+func featuresLicensedBy(licenses []*serverlog.License) (list []Owned) {
 	seats := map[serverlog.Feature]uint64{}
 	add := func(daemon, name string, addedSeats uint64) {
-		key := serverlog.Feature{Daemon: daemon, Name: name}.Folded()
+		key := serverlog.Feature{Daemon: daemon, Name: name}.LowerCase()
 		seats[key] = min(seats[key]+addedSeats, signed.MaxQuantity)
 		if addedSeats > 0 {
 			list = append(list, Owned{Daemons: []string{daemon}, Name: name, Seats: seats[key], fromLicense: true})
@@ -41,7 +40,7 @@ func ownedIn(licenses []*serverlog.License) (list []Owned) {
 	}
 	for _, license := range licenses {
 		add(license.Daemon, license.Name, license.Seats)
-		if license.Suite {
+		if license.IsSuite {
 			continue // its components have no separate seats
 		}
 		for _, name := range slices.Sorted(maps.Keys(license.Components)) {
@@ -65,7 +64,7 @@ func applyLicenses(features []*loggedFeature, licenses []*serverlog.License) {
 		}
 	}
 	for suite, entries := range moved {
-		suite.entries = slices.Sorted(slices.Values(append(entries, suite.entries...)))
+		suite.entryIndexes = slices.Sorted(slices.Values(append(entries, suite.entryIndexes...)))
 	}
 }
 
@@ -73,21 +72,21 @@ func applyLicenses(features []*loggedFeature, licenses []*serverlog.License) {
 func linkLicensedFeatures(features []*loggedFeature, licenses []*serverlog.License) {
 	byName := map[serverlog.Feature]*loggedFeature{}
 	for _, feature := range features {
-		byName[serverlog.Feature{Daemon: feature.daemon.name, Name: feature.name}.Folded()] = feature
+		byName[serverlog.Feature{Daemon: feature.daemon.name, Name: feature.name}.LowerCase()] = feature
 	}
 	for _, license := range licenses {
-		licensed := byName[license.Folded()]
+		licensed := byName[license.LowerCase()]
 		if licensed == nil {
 			continue
 		}
 		licensed.license = *license
 		if license.Seats > 0 {
-			licensed.daemon.licensed = true
+			licensed.daemon.hasLicensedSeats = true
 		}
 		// Only a suite is logged under the package's own name, so a package with log entries must be one.
-		licensed.license.Suite = license.Suite || len(licensed.entries) > 0
+		licensed.license.IsSuite = license.IsSuite || len(licensed.entryIndexes) > 0
 		for _, name := range slices.Sorted(maps.Keys(license.Components)) {
-			feature := byName[serverlog.Feature{Daemon: license.Folded().Daemon, Name: name}]
+			feature := byName[serverlog.Feature{Daemon: license.LowerCase().Daemon, Name: name}]
 			if feature != nil && feature != licensed {
 				feature.packages = append(feature.packages, licensed)
 				licensed.components = append(licensed.components, feature)
@@ -98,9 +97,11 @@ func linkLicensedFeatures(features []*loggedFeature, licenses []*serverlog.Licen
 
 // joinPackage attributes the component f to its parent, which is its package with the most log entries.
 func (f *loggedFeature) joinPackage(moved map[*loggedFeature][]uint32) {
-	parent := slices.MaxFunc(f.packages, func(a, b *loggedFeature) int { return len(a.entries) - len(b.entries) })
+	parent := slices.MaxFunc(f.packages, func(a, b *loggedFeature) int {
+		return len(a.entryIndexes) - len(b.entryIndexes)
+	})
 	f.license.Sharing = cmp.Or(f.license.Sharing, parent.license.Sharing)
-	if parent.license.Suite {
+	if parent.license.IsSuite {
 		f.joinSuite(parent, moved)
 	} else {
 		f.inheritSeats(parent)
@@ -110,16 +111,16 @@ func (f *loggedFeature) joinPackage(moved map[*loggedFeature][]uint32) {
 // joinSuite makes the report show the component f as part of a suite, unless f was also bought by itself. It adds to
 // moved the entries that count for the suite, although the log has them only under the component's name.
 func (f *loggedFeature) joinSuite(suite *loggedFeature, moved map[*loggedFeature][]uint32) {
-	componentOnly := slices.DeleteFunc(slices.Clone(f.entries), f.loggedWithSuite)
+	componentOnly := slices.DeleteFunc(slices.Clone(f.entryIndexes), f.loggedWithSuite)
 	isCheckout := func(i uint32) bool { return f.log.Entries[i].Kind == serverlog.Out }
 	usedWithoutSuite := suite.license.Seats == 0 && slices.ContainsFunc(componentOnly, isCheckout)
 	boughtByItself := f.license.Seats > 0 || usedWithoutSuite
 	if boughtByItself {
-		f.entries = componentOnly // the other entries already count for the suite
+		f.entryIndexes = componentOnly // the other entries already count for the suite
 		return
 	}
 	f.Package = suite.Feature
-	suiteNeverLogged := len(suite.entries) == 0
+	suiteNeverLogged := len(suite.entryIndexes) == 0
 	for _, i := range componentOnly {
 		kind := f.log.Entries[i].Kind
 		gotNoSeat := kind == serverlog.Queued || kind == serverlog.Dequeued || kind.IsDenial()
@@ -130,9 +131,9 @@ func (f *loggedFeature) joinSuite(suite *loggedFeature, moved map[*loggedFeature
 }
 
 // inheritSeats gives a component the seats of a package, which the user may have overridden. If the user has given
-// the seats of the component itself (seatsGiven), they stay as they are.
+// the seats of the component itself (seatsOverridden), they stay as they are.
 func (f *loggedFeature) inheritSeats(parent *loggedFeature) {
-	if f.seatsGiven {
+	if f.seatsOverridden {
 		return
 	}
 	seatsPerLicense := parent.seatsPerLicense(f)
@@ -141,12 +142,12 @@ func (f *loggedFeature) inheritSeats(parent *loggedFeature) {
 	licensed := parent.license.Seats * seatsPerLicense
 	actual := parent.Seats * seatsPerLicense
 	f.Seats = min(calc.SubOrZero(f.Seats+actual, licensed), signed.MaxQuantity)
-	f.seatsGiven = parent.seatsGiven
+	f.seatsOverridden = parent.seatsOverridden
 	if f.Seats == actual {
 		// All seats come from the package, so they are spread over the license files as the package's are.
-		f.license.PerFile = map[string]uint64{}
-		for name, licenses := range parent.license.PerFile {
-			f.license.PerFile[name] = licenses * seatsPerLicense
+		f.license.SeatsByFile = map[string]uint64{}
+		for name, licenses := range parent.license.SeatsByFile {
+			f.license.SeatsByFile[name] = licenses * seatsPerLicense
 		}
 	}
 }
@@ -159,22 +160,22 @@ func (f *loggedFeature) loggedWithSuite(index uint32) bool {
 	sameRequest := func(i uint32) bool {
 		other := f.log.Entries[i]
 		secondsApart := max(other.At-entry.At, entry.At-other.At)
-		if other.Holder != entry.Holder || secondsApart > withinSeconds {
+		if other.HolderIndex != entry.HolderIndex || secondsApart > withinSeconds {
 			return false
 		}
 		bothDenied := other.Kind.IsDenial() && entry.Kind.IsDenial()
 		return other.Kind == entry.Kind || bothDenied
 	}
 	return slices.ContainsFunc(f.packages, func(suite *loggedFeature) bool {
-		i, _ := slices.BinarySearch(suite.entries, index)
-		nearby := suite.entries[max(i-searchLimit, 0):min(i+searchLimit, len(suite.entries))]
+		i, _ := slices.BinarySearch(suite.entryIndexes, index)
+		nearby := suite.entryIndexes[max(i-searchLimit, 0):min(i+searchLimit, len(suite.entryIndexes))]
 		return slices.ContainsFunc(nearby, sameRequest)
 	})
 }
 
-// followBusiestComponent gives a package that isn't a suite its recommendation, once its components have theirs.
-func (f *loggedFeature) followBusiestComponent() {
-	if f.license.Suite || len(f.components) == 0 {
+// recommendFromBusiestComponent gives a package that isn't a suite its recommendation, once its components have theirs.
+func (f *loggedFeature) recommendFromBusiestComponent() {
+	if f.license.IsSuite || len(f.components) == 0 {
 		return
 	}
 	hasOtherSeats := func(component *loggedFeature) bool {
@@ -246,23 +247,23 @@ func (f *loggedFeature) clearRecommendation(sentence string) {
 	f.Why = ""
 }
 
-// describeLicense adds the package and the next expiry to the feature's recommendation.
-func (f *loggedFeature) describeLicense() {
+// addLicenseDetails adds the package and the next expiry to the feature's recommendation.
+func (f *loggedFeature) addLicenseDetails() {
 	const layout = "2 Jan 2006"
 	switch license := f.license; {
 	case f.Package != "":
 		f.Seats = 0
 		f.clearRecommendation("This feature is part of the package " + f.Package + ".")
-	case len(license.Expiries) > 0:
-		next := slices.MinFunc(slices.Collect(maps.Keys(license.Expiries)), time.Time.Compare)
+	case len(license.SeatsByLastDay) > 0:
+		next := slices.MinFunc(slices.Collect(maps.Keys(license.SeatsByLastDay)), time.Time.Compare)
 		f.Expires = next.Format(time.DateOnly)
 		f.Sentence += fmt.Sprintf(" The license for %s expires on %s.",
-			phrase.CountOf(license.Expiries[next], "seat"), next.Format(layout))
-	case license.Seats == 0 && !license.Expired.IsZero():
-		f.Expires = license.Expired.Format(time.DateOnly)
-		f.Sentence += " Its license expired on " + license.Expired.Format(layout) + ", so check the license file."
+			phrase.CountOf(license.SeatsByLastDay[next], "seat"), next.Format(layout))
+	case license.Seats == 0 && !license.LastExpiredOn.IsZero():
+		f.Expires = license.LastExpiredOn.Format(time.DateOnly)
+		f.Sentence += " Its license expired on " + license.LastExpiredOn.Format(layout) + ", so check the license file."
 	}
-	if n := min(f.license.Permanent, f.Seats); n > 0 {
+	if n := min(f.license.PermanentSeats, f.Seats); n > 0 {
 		f.Sentence += " The license for " + phrase.CountOf(n, "seat") + " is permanent, and needs no renewal."
 	}
 }

@@ -20,22 +20,22 @@ func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (n
 	}
 	noteIf(log.Unreadable.Lines > 0, "%d of %s could not be read, and were left out",
 		log.Unreadable.Lines, phrase.CountOf(log.Lines, "line"))
-	noteIf(log.Replaced > 0, "licet left out the debug log of each ISV server that also has a report log")
-	noteIf(len(log.Truncated) > 0, "compressed data ends early, and the rest is missing: %s",
-		abbreviateList(log.Truncated))
-	noteIf(log.Repeated > 0, "the files overlap; licet counted %s only once",
-		phrase.CountOf(log.Repeated, "repeated line"))
-	noteIf(len(log.Guessed) > 0,
+	noteIf(log.SupersededDebugEntries > 0, "licet left out the debug log of each ISV server that also has a report log")
+	noteIf(len(log.TruncatedFiles) > 0, "compressed data ends early, and the rest is missing: %s",
+		abbreviateList(log.TruncatedFiles))
+	noteIf(log.DuplicateEntries > 0, "the files overlap; licet counted %s only once",
+		phrase.CountOf(log.DuplicateEntries, "repeated line"))
+	noteIf(len(log.FilesWithGuessedDates) > 0,
 		"the dates in %s are incomplete, so licet took the rest from the time at which the file "+
-			"was last written", abbreviateList(log.Guessed))
+			"was last written", abbreviateList(log.FilesWithGuessedDates))
 	var unmatched, unlicensed []string
 	seen := map[*loggedDaemon]bool{}
 	for _, feature := range features {
 		standalone := feature.Package == ""
-		if feature.unmatched > 0 && standalone {
+		if feature.unmatchedCheckIns > 0 && standalone {
 			unmatched = append(unmatched, feature.Feature)
 		}
-		if feature.daemon.licensed && feature.Seats == 0 && feature.Checkouts > 0 && standalone {
+		if feature.daemon.hasLicensedSeats && feature.Seats == 0 && feature.Checkouts > 0 && standalone {
 			unlicensed = append(unlicensed, feature.Feature)
 		}
 		if daemon := feature.daemon; !seen[daemon] {
@@ -59,9 +59,9 @@ func appendDaemonNotes(notes []string, log *serverlog.Log, daemon *loggedDaemon)
 		notes = append(notes, fmt.Sprintf(
 			"the log of %s has no denials; check that its options file doesn't have NOLOG DENIED", daemon.name))
 	}
-	for i := 1; i < min(len(daemon.periods), core.MaxNotes); i++ {
+	for i := 1; i < min(len(daemon.loggedPeriods), core.MaxNotes); i++ {
 		notes = append(notes, fmt.Sprintf("the log of %s has a gap from %s to %s, and the report leaves that time out",
-			daemon.name, dateOf(daemon.periods[i-1].Until), dateOf(daemon.periods[i].From)))
+			daemon.name, dateOf(daemon.loggedPeriods[i-1].Until), dateOf(daemon.loggedPeriods[i].From)))
 	}
 	return notes
 }

@@ -18,28 +18,27 @@ import (
 // no lease ids, so the player tracks who has seats, to match check-ins with checkouts.
 type logPlayer struct {
 	*loggedFeature
-	// size is the number of seats in the pool that stands for the feature.
-	size uint64
-	// visit receives each event. If it is nil, the player builds no events.
-	visit func(*events.Event)
+	poolSize uint64
+	// visitEvent receives each event. If it is nil, the player builds no events.
+	visitEvent func(*events.Event)
 	// visitEntry, if set, is called after an entry's events, with the seats in use.
 	visitEntry func(e serverlog.Entry, used uint64)
 
-	// held has the current checkouts of each holder. A holder is a user on a host, given as an index into log.Holders.
-	held map[uint32]loggedHolding
-	// groups has the sessions that share their seats, such as all sessions of one user if the license allows that.
-	groups map[serverlog.Holder]sessionGroup
-	used   uint64
-	// lastLease is the id that was made up for the latest checkout.
-	lastLease uint64
-	// unmatched counts the check-ins for which the log has no checkout.
-	unmatched int
-	// stuck is the most checkouts that had lasted for stuckAfter when the daemon restarted or the log ended.
-	stuck uint64
-	// messages is the cache of checkoutFor.
-	messages map[checkoutKey]*fsmpb.Checkout
-	// event is reused, because there can be millions.
-	event events.Event
+	// holdings has the current checkouts of each holder. A holder is a user on a host, given as an index into
+	// log.Holders.
+	holdings map[uint32]loggedHolding
+	// sessionGroups has the sessions that share their seats, such as all sessions of one user if the license allows
+	// that.
+	sessionGroups     map[serverlog.Holder]sessionGroup
+	seatsInUse        uint64
+	lastLeaseID       uint64
+	unmatchedCheckIns int
+	// maxStuckCheckouts is the most checkouts that had lasted for stuckAfter when the daemon restarted or the log
+	// ended.
+	maxStuckCheckouts uint64
+	checkoutCache     map[checkoutKey]*fsmpb.Checkout
+	// reusedEvent saves millions of allocations.
+	reusedEvent events.Event
 }
 
 // stuckAfter is how long a checkout that never ends must have lasted to suggest that its check-in is missing.
@@ -50,7 +49,7 @@ type loggedHolding struct {
 	// checkouts has the oldest first.
 	checkouts []heldSeats
 	// since[0] is the time since which the holder has always had at least one checkout, since[1] at least two, and so
-	// on. The log doesn't say which checkout a check-in ends, so countStuck uses these times.
+	// on. The log doesn't say which checkout a check-in ends, so updateMaxStuck uses these times.
 	since []int64
 }
 
@@ -67,11 +66,11 @@ var noLeaseDetails = new(fsmpb.LeaseRecord)
 // play visits the events up to a time. The log covers some periods of the daemon, the process that serves the feature.
 // In the gaps between them the usage is unknown, so all seats are released and the pool is marked as stale.
 func (p *logPlayer) play(until time.Time) {
-	p.held = map[uint32]loggedHolding{}
-	p.messages = map[checkoutKey]*fsmpb.Checkout{}
-	p.groups = map[serverlog.Holder]sessionGroup{}
+	p.holdings = map[uint32]loggedHolding{}
+	p.checkoutCache = map[checkoutKey]*fsmpb.Checkout{}
+	p.sessionGroups = map[serverlog.Holder]sessionGroup{}
 	pending := p.entriesWithRestarts()
-	for i, period := range p.daemon.periods {
+	for i, period := range p.daemon.loggedPeriods {
 		if period.From > until.Unix() {
 			return
 		}
@@ -81,8 +80,8 @@ func (p *logPlayer) play(until time.Time) {
 			p.playEntry(p.log.Entries[pending[0]])
 			pending = pending[1:]
 		}
-		p.countStuck(end)
-		gapFollows := i+1 < len(p.daemon.periods) && period.Until < until.Unix()
+		p.updateMaxStuck(end)
+		gapFollows := i+1 < len(p.daemon.loggedPeriods) && period.Until < until.Unix()
 		if gapFollows {
 			p.releaseAll(period.Until)
 			p.emitDefinition(period.Until, poolStale)
@@ -92,27 +91,27 @@ func (p *logPlayer) play(until time.Time) {
 
 // entriesWithRestarts returns the sorted indexes in log.Entries of the feature's entries and of its daemon's starts.
 func (p *logPlayer) entriesWithRestarts() []uint32 {
-	if len(p.entries) == 0 || len(p.daemon.starts) == 0 {
-		return p.entries
+	if len(p.entryIndexes) == 0 || len(p.daemon.startIndexes) == 0 {
+		return p.entryIndexes
 	}
-	indexes := slices.Concat(p.entries, p.daemon.starts)
+	indexes := slices.Concat(p.entryIndexes, p.daemon.startIndexes)
 	slices.Sort(indexes)
 	return indexes
 }
 
 func (p *logPlayer) emit(at int64, event events.Event) {
-	if p.visit == nil {
+	if p.visitEvent == nil {
 		return
 	}
-	p.event = event
-	p.event.At = time.Unix(at, 0).UTC()
-	p.event.Pool = p.Feature
-	p.event.Product = p.Feature
+	p.reusedEvent = event
+	p.reusedEvent.At = time.Unix(at, 0).UTC()
+	p.reusedEvent.Pool = p.Feature
+	p.reusedEvent.Product = p.Feature
 	if event.Checkout != nil {
-		p.event.User = event.Checkout.User
-		p.event.Client = event.Checkout.Client
+		p.reusedEvent.User = event.Checkout.User
+		p.reusedEvent.Host = event.Checkout.Client
 	}
-	p.visit(&p.event)
+	p.visitEvent(&p.reusedEvent)
 }
 
 // The values for the argument stale of emitDefinition.
@@ -123,22 +122,22 @@ const (
 
 // emitDefinition emits the event that defines the feature as a monitored pool.
 func (p *logPlayer) emitDefinition(at int64, stale bool) {
-	watch := &fsmpb.Watch{Reserved: p.reserved, Logged: true, Stale: stale}
+	watch := &fsmpb.Watch{Reserved: p.idleReservedSeats, Logged: true, Stale: stale}
 	p.emit(at, events.Event{
-		Kind:       events.Defined,
-		Definition: recommend.ServerPool(p.Feature, p.Feature, p.size, watch),
+		Kind:       events.PoolDefined,
+		Definition: recommend.MonitoredPoolDefinition(p.Feature, p.Feature, p.poolSize, watch),
 	})
 }
 
 // checkoutFor returns the checkout for an event. Equal checkouts share one message, to save memory.
 func (p *logPlayer) checkoutFor(holder uint32, seats uint64, queue bool) *fsmpb.Checkout {
-	if p.visit == nil {
+	if p.visitEvent == nil {
 		return nil
 	}
 	key := checkoutKey{holder, seats, queue}
-	if p.messages[key] == nil {
+	if p.checkoutCache[key] == nil {
 		who := p.log.Holders[holder]
-		p.messages[key] = &fsmpb.Checkout{
+		p.checkoutCache[key] = &fsmpb.Checkout{
 			Product: p.Feature,
 			User:    events.LowerUser(who.User),
 			Client:  who.Host,
@@ -146,38 +145,38 @@ func (p *logPlayer) checkoutFor(holder uint32, seats uint64, queue bool) *fsmpb.
 			Queue:   queue,
 		}
 	}
-	return p.messages[key]
+	return p.checkoutCache[key]
 }
 
 // playEntry emits the events of one entry. Sessions that share seats count as one holder, so applySharing first works
 // out who that holder is, and how many seats the entry really takes or frees.
 func (p *logPlayer) playEntry(entry serverlog.Entry) {
-	if entry.Kind == serverlog.Started {
+	if entry.Kind == serverlog.DaemonStarted {
 		// The daemon has restarted, which ends all checkouts.
-		p.countStuck(entry.At)
+		p.updateMaxStuck(entry.At)
 		p.releaseAll(entry.At)
 		return
 	}
 	switch entry.Kind {
-	case serverlog.Out, serverlog.Added:
+	case serverlog.Out, serverlog.SeatsAdded:
 		holder, seats := p.applySharing(entry)
 		p.checkOut(entry.At, holder, seats)
-	case serverlog.In:
+	case serverlog.CheckIn:
 		holder, seats := p.applySharing(entry)
 		p.checkIn(entry.At, holder, seats)
 	default:
 		// The request got no seat: it was denied, or it joined or left the queue.
 		seatEvent, code := monitoring.LoggedRequest(entry.Kind.Name())
-		kind := events.LoggedKinds[seatEvent]
+		kind := events.KindBySeatEvent[seatEvent]
 		queued := kind != events.Denied
 		p.emit(entry.At, events.Event{
 			Kind:     kind,
-			Code:     code,
-			Checkout: p.checkoutFor(entry.Holder, uint64(entry.Seats), queued),
+			Reason:   code,
+			Checkout: p.checkoutFor(entry.HolderIndex, uint64(entry.Seats), queued),
 		})
 	}
 	if p.visitEntry != nil {
-		p.visitEntry(entry, p.used)
+		p.visitEntry(entry, p.seatsInUse)
 	}
 }
 
@@ -185,17 +184,17 @@ func (p *logPlayer) checkOut(at int64, holder uint32, seats uint64) {
 	if seats == 0 {
 		return
 	}
-	p.lastLease++
-	p.used += seats
-	holding := p.held[holder]
-	holding.checkouts = append(holding.checkouts, heldSeats{p.lastLease, seats})
+	p.lastLeaseID++
+	p.seatsInUse += seats
+	holding := p.holdings[holder]
+	holding.checkouts = append(holding.checkouts, heldSeats{p.lastLeaseID, seats})
 	holding.since = append(holding.since, at)
-	p.held[holder] = holding
+	p.holdings[holder] = holding
 	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: signedSeatCount(seats)})
 	const notQueued = false
 	p.emit(at, events.Event{
 		Kind:        events.Granted,
-		Lease:       p.lastLease,
+		LeaseID:     p.lastLeaseID,
 		Checkout:    p.checkoutFor(holder, seats, notQueued),
 		LeaseRecord: noLeaseDetails,
 	})
@@ -203,7 +202,7 @@ func (p *logPlayer) checkOut(at int64, holder uint32, seats uint64) {
 
 // checkIn frees at most as many seats as the holder has. It prefers a checkout of that size, and else the oldest.
 func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
-	holding := p.held[holder]
+	holding := p.holdings[holder]
 	moveSameSizeToFront(holding.checkouts, seats)
 	var released uint64
 	for released < seats && len(holding.checkouts) > 0 {
@@ -214,13 +213,13 @@ func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
 	}
 	holding.since = holding.since[:len(holding.checkouts)]
 	if len(holding.checkouts) == 0 {
-		delete(p.held, holder)
+		delete(p.holdings, holder)
 	} else {
-		p.held[holder] = holding
+		p.holdings[holder] = holding
 	}
 	switch {
 	case released < seats:
-		p.unmatched++
+		p.unmatchedCheckIns++
 	case released > seats:
 		// Only a part of the last checkout was checked in. The rest continues as a new checkout.
 		p.checkOut(at, holder, released-seats)
@@ -243,31 +242,31 @@ func moveSameSizeToFront(checkouts []heldSeats, seats uint64) {
 func signedSeatCount(seats uint64) int64 { return int64(seats & math.MaxUint32) }
 
 func (p *logPlayer) release(at int64, checkout heldSeats) {
-	p.used -= checkout.seats
+	p.seatsInUse -= checkout.seats
 	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: -signedSeatCount(checkout.seats)})
-	p.emit(at, events.Event{Kind: events.Returned, Lease: checkout.lease})
+	p.emit(at, events.Event{Kind: events.Released, LeaseID: checkout.lease})
 }
 
 func (p *logPlayer) releaseAll(at int64) {
-	for _, held := range p.held {
+	for _, held := range p.holdings {
 		for _, checkout := range held.checkouts {
 			p.release(at, checkout)
 		}
 	}
-	clear(p.held)
-	clear(p.groups)
+	clear(p.holdings)
+	clear(p.sessionGroups)
 }
 
-// countStuck counts the checkouts that have lasted longer than stuckAfter, and keeps the highest count in p.stuck.
-func (p *logPlayer) countStuck(at int64) {
-	if at < p.year.From.Unix() {
+// updateMaxStuck counts the checkouts that have lasted longer than stuckAfter, and keeps the highest count.
+func (p *logPlayer) updateMaxStuck(at int64) {
+	if at < p.lastYear.From.Unix() {
 		return // only the year on which the recommendation is based matters
 	}
 	var stuck uint64
-	for _, held := range p.held {
+	for _, held := range p.holdings {
 		for _, since := range held.since {
 			stuck += calc.OneIf(at-since > int64(stuckAfter/time.Second))
 		}
 	}
-	p.stuck = max(p.stuck, stuck)
+	p.maxStuckCheckouts = max(p.maxStuckCheckouts, stuck)
 }

@@ -20,39 +20,39 @@ import (
 )
 
 // This file recommends how many seats of a feature (a licensed product) to renew, from the log of another license
-// server such as FlexNet. A simulation gives the number. The check functions then add doubts, which are sentences that
-// explain the number and can lower its certainty, and alternatives, which are the numbers that apply if an assumption
-// is wrong.
+// server such as FlexNet. A simulation gives the number. The explain functions then add reasons, which are sentences
+// that explain the number and can lower its certainty, and alternatives, which are the numbers that apply if an
+// assumption is wrong.
 
 // makeRecommendation replays the feature's demand to find how many seats it needs. If its current seats are unknown,
 // the search starts from the peak.
 func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Target, until time.Time) {
 	usage := f.usage
 	reservedInLog := f.assumeReservations(until)
-	usage.Size = cmp.Or(f.Seats, usage.Peak+f.reserved, 1)
-	usage.IsFeature = true
-	usage.AssumedSize = f.Seats == 0
-	if usage.Covered >= stats.MinDays*calc.Day {
+	usage.Size = cmp.Or(f.Seats, usage.Peak+f.idleReservedSeats, 1)
+	usage.FromLogFile = true
+	usage.SizeUnknown = f.Seats == 0
+	if usage.CoveredTime >= stats.MinTrendDays*calc.Day {
 		demand := f.collectDemand(usage.Size, until)
-		demand.Yield = ctx.Err // stops the simulation when ctx ends
+		demand.PauseOrStop = ctx.Err // stops the simulation when ctx ends
 		usage.Simulate(demand, target, until)
 	}
-	f.checkMissingLines()
-	f.checkReservations(reservedInLog)
-	f.checkPrerequisite()
+	f.explainMissingLines()
+	f.explainReservations(reservedInLog)
+	f.explainPrerequisite()
 	// Package recommend works on products, so present the feature as a product with one pool.
 	product := &recommend.ProductUsage{
-		ProductKey:  recommend.ProductKey{Name: f.Feature},
-		Measure:     "seat",
-		PoolUsages:  []*recommend.PoolUsage{usage},
-		DailyUsage:  usage.DailyUsage,
-		Unallocated: map[string]uint64{},
+		ProductKey:            recommend.ProductKey{Name: f.Feature},
+		SeatOrUnit:            "seat",
+		PoolUsages:            []*recommend.PoolUsage{usage},
+		DailyUsage:            usage.DailyUsage,
+		UnallocatedByContract: map[string]uint64{},
 	}
 	f.storeRecommendation(product.Recommend(recommend.Recommendation{Target: target}, until))
 }
 
-// storeRecommendation copies a recommendation into the feature's part of the report. It includes numbers only if
-// there was enough history for a simulation (Trial).
+// storeRecommendation copies a recommendation into the feature's part of the report. It includes numbers only if there
+// was enough history for a simulation.
 func (f *loggedFeature) storeRecommendation(result recommend.Recommendation) {
 	f.Advice = result.Advice
 	f.Sentence = result.Sentence
@@ -98,64 +98,64 @@ func (f *loggedFeature) renewalSentence(result recommend.Recommendation) string 
 	return fmt.Sprintf("Renew your %s. %s", needed, peak)
 }
 
-// checkMissingLines lowers the certainty if check-ins may be missing, or if many denials were left out.
-func (f *loggedFeature) checkMissingLines() {
-	if f.stuck > 0 {
+// explainMissingLines lowers the certainty if check-ins may be missing, or if many denials were left out.
+func (f *loggedFeature) explainMissingLines() {
+	if f.stuckCheckouts > 0 {
 		// Stuck checkouts never ended. The more of the peak they explain, the lower the certainty.
-		peakWithoutStuck := calc.SubOrZero(f.usage.Peak, f.stuck)
-		f.usage.AddDoubtf(recommend.CertaintyBetween(f.usage.Peak, peakWithoutStuck),
+		peakWithoutStuck := calc.SubOrZero(f.usage.Peak, f.stuckCheckouts)
+		f.usage.AddReasonf(recommend.CertaintyBetween(f.usage.Peak, peakWithoutStuck),
 			"The log has no check-in for %s after more than two weeks. If lines are missing, you need fewer seats.",
-			phrase.CountOf(f.stuck, "checkout"))
+			phrase.CountOf(f.stuckCheckouts, "checkout"))
 	}
 	overOnePercent := 100*f.Substituted > f.Checkouts
 	if overOnePercent {
-		f.usage.AddDoubtf(recommend.MediumCertainty,
+		f.usage.AddReasonf(recommend.MediumCertainty,
 			"licet has left out %s after which the program went on to another feature or server. "+
 				"If users couldn't do their work that way, you need more seats.",
 			phrase.CountOf(f.Substituted, "denial"))
 	}
 }
 
-// checkLicenseFiles questions f.Seats if it is the sum of several license files, because one file may only be the
+// reconcileLicenseFiles questions f.Seats if it is the sum of several license files, because one file may only be the
 // renewal of another. For example, if two files have 10 seats each, but users were denied with 10 in use, it lowers
 // f.Seats from 20 to 10.
-func (f *loggedFeature) checkLicenseFiles(until time.Time) {
-	sizes := slices.Sorted(maps.Values(f.license.PerFile))
-	isSumOfFiles := !f.seatsGiven && len(sizes) >= 2 && slices.Max(sizes) < f.Seats
+func (f *loggedFeature) reconcileLicenseFiles(until time.Time) {
+	sizes := slices.Sorted(maps.Values(f.license.SeatsByFile))
+	isSumOfFiles := !f.seatsOverridden && len(sizes) >= 2 && slices.Max(sizes) < f.Seats
 	if !isSumOfFiles {
 		return
 	}
-	evidence := f.gatherEvidence(f.sharing, until)
+	evidence := f.gatherEvidence(f.sharingRule, until)
 	// sizes[i] is the smallest file that covers the peak by itself.
 	i, _ := slices.BinarySearch(sizes, evidence.peak)
-	recentlyDenied := until.Sub(time.Unix(evidence.lastDenial, 0)) < core.RecentWeeks*calc.Week
+	recentlyDenied := until.Sub(time.Unix(evidence.lastDenialAt, 0)) < core.RecentWeeks*calc.Week
 	oneFileCoversPeak := i < len(sizes)
 	smallestFileUnneeded := evidence.peak <= f.Seats-sizes[0]
 	switch {
 	case oneFileCoversPeak && recentlyDenied:
-		f.usage.AddDoubtf(recommend.MediumCertainty,
+		f.usage.AddReasonf(recommend.MediumCertainty,
 			"The license files add up to %d seats, but users were denied with at most %d in use, "+
 				"so licet counts only the file with %d. If that is wrong, add --seats.", f.Seats, evidence.peak,
 			sizes[i])
 		f.Seats = sizes[i]
 	case smallestFileUnneeded:
-		f.usage.AddDoubtf(recommend.MediumCertainty, "The %d seats are the sum of %d license files. "+
+		f.usage.AddReasonf(recommend.MediumCertainty, "The %d seats are the sum of %d license files. "+
 			"If one file replaces another, you have fewer, so leave out the older file.", f.Seats, len(sizes))
 	}
 }
 
-// assumeReservations estimates f.reserved, the seats that are reserved but idle, unless the server's status has
-// supplied that number. It assumes that the log's reserved seats were idle, as far as the peak leaves room for that.
-// It returns all reserved seats that it has found in the log.
+// assumeReservations estimates f.idleReservedSeats, unless the server's status has supplied that number. It assumes
+// that the log's reserved seats were idle, as far as the peak leaves room for that. It returns all reserved seats that
+// it has found in the log.
 func (f *loggedFeature) assumeReservations(until time.Time) (reservedInLog uint64) {
-	if f.hasStatus || len(f.reservations) == 0 {
+	if f.hasServerStatus || len(f.reservationIndexes) == 0 {
 		return 0
 	}
 	reservedInLog = f.lastListedReservations(until)
-	f.reserved = reservedInLog
+	f.idleReservedSeats = reservedInLog
 	if f.Seats != 0 {
 		unusedAtPeak := calc.SubOrZero(f.Seats, f.usage.Peak)
-		f.reserved = min(reservedInLog, unusedAtPeak)
+		f.idleReservedSeats = min(reservedInLog, unusedAtPeak)
 	}
 	return reservedInLog
 }
@@ -166,7 +166,7 @@ func (f *loggedFeature) lastListedReservations(until time.Time) (seats uint64) {
 	const listSeconds = 60 // the lines of one list of reservations are at most this far apart
 	var listEnd int64
 	seenHolders := map[uint32]bool{}
-	indexes := slices.Concat(f.reservations, f.daemon.starts)
+	indexes := slices.Concat(f.reservationIndexes, f.daemon.startIndexes)
 	slices.Sort(indexes)
 	for _, i := range slices.Backward(indexes) {
 		entry := f.log.Entries[i]
@@ -175,33 +175,33 @@ func (f *loggedFeature) lastListedReservations(until time.Time) (seats uint64) {
 		}
 		listEnd = max(listEnd, entry.At) // the loop runs backwards, so the first entry to get here sets it
 		inLastList := entry.Kind == serverlog.Reserved && listEnd-entry.At <= listSeconds
-		if inLastList && !seenHolders[entry.Holder] {
+		if inLastList && !seenHolders[entry.HolderIndex] {
 			seats += uint64(entry.Seats)
-			seenHolders[entry.Holder] = true
+			seenHolders[entry.HolderIndex] = true
 		}
 	}
 	return seats
 }
 
-// checkReservations says how reserved seats affect the recommended number.
-func (f *loggedFeature) checkReservations(reservedInLog uint64) {
+// explainReservations says how reserved seats affect the recommended number.
+func (f *loggedFeature) explainReservations(reservedInLog uint64) {
 	usage := f.usage
 	if usage.Peak == 0 {
 		return
 	}
 	switch {
-	case reservedInLog > 0 || f.reserved > 0:
-		usage.AddDoubtf(recommend.HighCertainty, "The number includes %s.",
-			phrase.CountOf(max(reservedInLog, f.reserved), "reserved seat"))
+	case reservedInLog > 0 || f.idleReservedSeats > 0:
+		usage.AddReasonf(recommend.HighCertainty, "The number includes %s.",
+			phrase.CountOf(max(reservedInLog, f.idleReservedSeats), "reserved seat"))
 		if reservedInLog > 0 {
 			// licet has only assumed that these seats are idle. If they are in use, the demand already includes them.
-			seats := max(calc.SubOrZero(usage.Needed(), f.reserved), reservedInLog)
+			seats := max(calc.SubOrZero(usage.Needed(), f.idleReservedSeats), reservedInLog)
 			why := fmt.Sprintf("If the reserved seats are in use at busy times, you need %d. "+
 				"To settle that, add --status with the server's status at such a time.", seats)
 			usage.AddAlternative(seats, why, "reservations")
 		}
-	case usage.Spare > 0 && !f.hasStatus && !f.log.HasReportLog(f.daemon.name):
-		usage.AddDoubtf(recommend.HighCertainty,
+	case usage.SpareSeats > 0 && !f.hasServerStatus && !f.log.HasReportLog(f.daemon.name):
+		usage.AddReasonf(recommend.HighCertainty,
 			"Any seats that are reserved but idle come on top; add --status to include them.")
 	}
 }
@@ -215,7 +215,7 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 	denials := make([]uint64, len(features))
 	for _, entry := range recent {
 		checkouts[entry.Feature] += calc.OneIf(entry.Kind == serverlog.Out)
-		denials[entry.Feature] += calc.OneIf(entry.Kind == serverlog.NoSeat)
+		denials[entry.Feature] += calc.OneIf(entry.Kind == serverlog.DeniedNoSeat)
 	}
 	// candidates has, for each holder, the often denied feature that they currently have checked out, or nil.
 	candidates := make([]*loggedFeature, len(log.Holders)+1)
@@ -223,14 +223,14 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 	jointCheckouts := map[featurePair]uint64{}
 	for _, entry := range recent {
 		feature := features[entry.Feature]
-		candidate := candidates[entry.Holder]
+		candidate := candidates[entry.HolderIndex]
 		checksOutOther := entry.Kind == serverlog.Out && feature != candidate
 		oftenDenied := 100*denials[entry.Feature] > checkouts[entry.Feature] // more than once in 100 checkouts
 		switch {
-		case entry.Kind == serverlog.In && feature == candidate:
-			candidates[entry.Holder] = nil
+		case entry.Kind == serverlog.CheckIn && feature == candidate:
+			candidates[entry.HolderIndex] = nil
 		case checksOutOther && candidate == nil && oftenDenied:
-			candidates[entry.Holder] = feature
+			candidates[entry.HolderIndex] = feature
 		case checksOutOther && candidate != nil:
 			pair := featurePair{held: candidate, checkedOut: feature}
 			jointCheckouts[pair]++
@@ -251,8 +251,8 @@ func entriesOfRecentWeeks(log *serverlog.Log, until time.Time) []serverlog.Entry
 	return log.Entries[indexAfter(from):indexAfter(until)]
 }
 
-// checkPrerequisite warns that buying more of a feature's prerequisite may raise the demand for the feature itself.
-func (f *loggedFeature) checkPrerequisite() {
+// explainPrerequisite warns that buying more of a feature's prerequisite may raise the demand for the feature itself.
+func (f *loggedFeature) explainPrerequisite() {
 	prerequisite := f.prerequisite
 	usage := f.usage
 	if prerequisite == nil || slices.Contains(f.components, prerequisite) || slices.Contains(f.packages, prerequisite) {
@@ -262,7 +262,7 @@ func (f *loggedFeature) checkPrerequisite() {
 		"If you buy more of that, you may need "
 	prerequisiteNeeds, known := prerequisite.analyseAsPrerequisite()
 	if !known {
-		usage.AddDoubtf(recommend.MediumCertainty, "%smore of this feature too.", why)
+		usage.AddReasonf(recommend.MediumCertainty, "%smore of this feature too.", why)
 		return
 	}
 	// Assume that this feature grows by the same factor as its prerequisite.

@@ -75,14 +75,13 @@ type FeatureUsage struct {
 	Substituted uint64 `json:"substituted"`
 	// TrueDenials counts the requests that got no seat in time. ShortageDenials counts the true denials that a lack of
 	// seats caused.
-	TrueDenials     uint64 `json:"true"`
-	ShortageDenials uint64 `json:"scarce"`
-	Peak            uint64 `json:"peak"`
-	Users           int    `json:"users"`
-	// First and Last are the times of its first and last line.
-	First time.Time `json:"first,omitzero"`
-	Last  time.Time `json:"last,omitzero"`
-	// Seats is how many the server has, or 0 if that is unknown. Needed is nil without a recommendation.
+	TrueDenials     uint64    `json:"true"`
+	ShortageDenials uint64    `json:"scarce"`
+	Peak            uint64    `json:"peak"`
+	Users           int       `json:"users"`
+	First           time.Time `json:"first,omitzero"`
+	Last            time.Time `json:"last,omitzero"`
+	// Seats is how many the server has, or 0 if that is unknown. SeatsNeeded is nil without a recommendation.
 	Seats  uint64  `json:"seats,omitempty"`
 	Needed *uint64 `json:"needed,omitempty"`
 	// Advice is empty if the log calls for no decision that licet can name, as when Seats is unknown.
@@ -92,7 +91,7 @@ type FeatureUsage struct {
 	Why       string           `json:"why,omitempty"`
 	recommend.Caveats
 
-	// Points, Week and Pool are for charts. Pool has no Trial without a recommendation.
+	// Points, Week and Pool are for charts. Pool has no Simulation without a recommendation.
 	Points []stats.Point        `json:"-"`
 	Week   []stats.WeekHour     `json:"-"`
 	Pool   recommend.PoolResult `json:"-"`
@@ -107,9 +106,9 @@ func Analyse(ctx context.Context, log *serverlog.Log, options Options) (*Report,
 	}
 	features, daemons := groupByFeature(log, report.Until)
 	licenses := log.Licenses(report.Until)
-	owned := append(ownedIn(licenses), options.Owned...)
+	owned := append(featuresLicensedBy(licenses), options.Owned...)
 	// Add the numbers of seats. absent names the owned features that have no lines here, but may in another log.
-	features, absent := withOwned(features, daemons, owned)
+	features, absent := mergeOwnedFeatures(features, daemons, owned)
 	applyLicenses(features, licenses)
 	// The analysis of one feature may need that of another, even of an unwanted one, so prepare all before selecting.
 	for _, feature := range features {
@@ -150,7 +149,7 @@ func analyseInParallel(features []*loggedFeature, progress func(entries int)) er
 	group.SetLimit(min(runtime.GOMAXPROCS(0), maxWorkers))
 	for _, feature := range features {
 		group.Go(func() error {
-			defer progress(len(feature.entries))
+			defer progress(len(feature.entryIndexes))
 			return feature.analyseOnce()
 		})
 	}
@@ -161,10 +160,10 @@ func analyseInParallel(features []*loggedFeature, progress func(entries int)) er
 func (r *Report) addAnalysedFeatures(features []*loggedFeature) {
 	// A package can take its recommendation from one of its components.
 	for _, feature := range features {
-		feature.followBusiestComponent()
+		feature.recommendFromBusiestComponent()
 	}
 	for _, feature := range features {
-		feature.describeLicense()
+		feature.addLicenseDetails()
 		if !feature.First.IsZero() || feature.Seats > 0 {
 			r.Features = append(r.Features, &feature.FeatureUsage)
 		}

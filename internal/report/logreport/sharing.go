@@ -14,32 +14,32 @@ import (
 )
 
 // This file works out how many seats the sessions in a FlexNet or RLM debug log took. The log has a line for each
-// checkout (Out) and check-in (In), even if several sessions share a seat. The license file says which sessions share
-// (the sharing rule). Without that file, licet replays the log with and without sharing, to see which fits. If both do,
-// licet recommends a range of seats. A holder is a user on a host, given as an index into the log's Holders.
+// checkout and check-in, even if several sessions share a seat. The license file says which sessions share (the sharing
+// rule). Without that file, licet replays the log with and without sharing, to see which fits. If both do, licet
+// recommends a range of seats. A holder is a user on a host, given as an index into the log's Holders.
 
-// usualSharing is the rule that licet tries if it knows of none.
-var usualSharing = serverlog.Sharing{Shared: true, User: true, Host: true}
+// sharingByUserAndHost is the rule that licet tries if it knows of none.
+var sharingByUserAndHost = serverlog.Sharing{Shared: true, SameUser: true, SameHost: true}
 
 // sessionGroup is a set of sessions that share their seats. The seats count for the holder of the first session.
 type sessionGroup struct {
 	holder uint32
-	// sizes has the seats that each session asked for, in ascending order.
-	sizes []uint64
+	// sessionSizes has the seats that each session asked for, in ascending order.
+	sessionSizes []uint64
 }
 
-// seats returns the seats that the group takes: those of its largest session, once for every rule.Limit sessions.
-// For example, with a limit of 4, five sessions of one seat each take two seats.
+// seats returns the seats that the group takes: those of its largest session, once for every rule.MaxSessionsPerSeat
+// sessions. For example, with a limit of 4, five sessions of one seat each take two seats.
 func (g *sessionGroup) seats(rule serverlog.Sharing) uint64 {
-	sessions := uint64(len(g.sizes))
+	sessions := uint64(len(g.sessionSizes))
 	if sessions == 0 {
 		return 0
 	}
-	largest := g.sizes[sessions-1]
-	if rule.Limit == 0 {
+	largest := g.sessionSizes[sessions-1]
+	if rule.MaxSessionsPerSeat == 0 {
 		return largest
 	}
-	copies := (sessions-1)/rule.Limit + 1 // sessions / rule.Limit, rounded up
+	copies := (sessions-1)/rule.MaxSessionsPerSeat + 1 // sessions / rule.MaxSessionsPerSeat, rounded up
 	return largest * copies
 }
 
@@ -48,9 +48,9 @@ func (g *sessionGroup) seats(rule serverlog.Sharing) uint64 {
 func (g *sessionGroup) apply(entry serverlog.Entry) {
 	seats := uint64(entry.Seats)
 	switch {
-	case entry.Kind == serverlog.Out || len(g.sizes) == 0:
+	case entry.Kind == serverlog.Out || len(g.sessionSizes) == 0:
 		g.addSession(seats)
-	case entry.Kind == serverlog.In:
+	case entry.Kind == serverlog.CheckIn:
 		oldSize := g.removeClosestSession(seats)
 		g.addSession(calc.SubOrZero(oldSize, seats))
 	default: // a session has taken more seats
@@ -62,103 +62,103 @@ func (g *sessionGroup) apply(entry serverlog.Entry) {
 // addSession adds a session, unless it has no seats.
 func (g *sessionGroup) addSession(size uint64) {
 	if size > 0 {
-		g.sizes = slices.Insert(g.sizes, g.firstLargerThan(size), size)
+		g.sessionSizes = slices.Insert(g.sessionSizes, g.firstLargerThan(size), size)
 	}
 }
 
 // removeClosestSession removes the largest session of at most the given size, or else the smallest session.
 func (g *sessionGroup) removeClosestSession(size uint64) (removedSize uint64) {
 	i := max(g.firstLargerThan(size)-1, 0)
-	removedSize = g.sizes[i]
-	g.sizes = slices.Delete(g.sizes, i, i+1)
+	removedSize = g.sessionSizes[i]
+	g.sessionSizes = slices.Delete(g.sessionSizes, i, i+1)
 	return removedSize
 }
 
-// firstLargerThan returns the index of the first session above a size, or len(g.sizes).
+// firstLargerThan returns the index of the first session above a size, or len(g.sessionSizes).
 func (g *sessionGroup) firstLargerThan(size uint64) int {
-	i, _ := slices.BinarySearch(g.sizes, size+1)
+	i, _ := slices.BinarySearch(g.sessionSizes, size+1)
 	return i
 }
 
 // applySharing records a session's checkout or check-in in its group. It returns the group's holder, and by how many
 // seats the group has grown or shrunk.
 func (p *logPlayer) applySharing(entry serverlog.Entry) (holder uint32, seats uint64) {
-	if !p.sharing.Shared {
-		return entry.Holder, uint64(entry.Seats)
+	if !p.sharingRule.Shared {
+		return entry.HolderIndex, uint64(entry.Seats)
 	}
 	// Sessions are in the same group if they agree in the fields that the rule names.
 	var key serverlog.Holder
-	if p.sharing.User {
-		key.User = p.log.Holders[entry.Holder].User
+	if p.sharingRule.SameUser {
+		key.User = p.log.Holders[entry.HolderIndex].User
 	}
-	if p.sharing.Host {
-		key.Host = p.log.Holders[entry.Holder].Host
+	if p.sharingRule.SameHost {
+		key.Host = p.log.Holders[entry.HolderIndex].Host
 	}
-	group := p.groups[key]
-	if len(group.sizes) == 0 {
-		if entry.Kind == serverlog.In {
-			return entry.Holder, uint64(entry.Seats) // the log lacks the checkout, so there is no group to change
+	group := p.sessionGroups[key]
+	if len(group.sessionSizes) == 0 {
+		if entry.Kind == serverlog.CheckIn {
+			return entry.HolderIndex, uint64(entry.Seats) // the log lacks the checkout, so there is no group to change
 		}
-		group.holder = entry.Holder
+		group.holder = entry.HolderIndex
 	}
-	before := group.seats(p.sharing)
+	before := group.seats(p.sharingRule)
 	group.apply(entry)
-	p.groups[key] = group
-	after := group.seats(p.sharing)
+	p.sessionGroups[key] = group
+	after := group.seats(p.sharingRule)
 	return group.holder, max(before, after) - min(before, after)
 }
 
 // sharingEvidence is what the last 12 months of a log look like under one rule.
 type sharingEvidence struct {
 	peak uint64
-	// lastExcess is the last Unix time at which more seats were in use than the server has today, or 0.
-	lastExcess int64
-	// lastDenial is the Unix time of the last denial for lack of seats.
-	lastDenial int64
+	// lastExcessAt is the last Unix time at which more seats were in use than the server has today, or 0.
+	lastExcessAt int64
+	// lastDenialAt is the Unix time of the last denial for lack of seats.
+	lastDenialAt int64
 	// denialsByUsage counts such denials by the number of seats that were in use at the time.
-	denialsByUsage map[uint64]int
-	// holdersDenied counts the denials of holders who already had a seat.
-	holdersDenied int
-	// parallel is true if a holder had several checkouts at once, and multiSeat if a checkout took several seats.
-	parallel, multiSeat bool
+	denialsByUsage      map[uint64]int
+	denialsWhileHolding int
+	// Checkouts are parallel if one holder has them at the same time.
+	hasParallelCheckouts, hasMultiSeatCheckout bool
 }
 
 // gatherEvidence goes through the feature's entries as if a sharing rule applied.
 func (f *loggedFeature) gatherEvidence(rule serverlog.Sharing, until time.Time) sharingEvidence {
 	evidence := sharingEvidence{denialsByUsage: map[uint64]int{}}
 	variant := *f
-	variant.sharing = rule
+	variant.sharingRule = rule
 	player := &logPlayer{loggedFeature: &variant}
 	player.visitEntry = func(entry serverlog.Entry, used uint64) {
 		switch {
-		case entry.At < f.year.From.Unix():
+		case entry.At < f.lastYear.From.Unix():
 			// The entry is older than 12 months.
-		case entry.Kind == serverlog.NoSeat:
-			evidence.lastDenial = entry.At
+		case entry.Kind == serverlog.DeniedNoSeat:
+			evidence.lastDenialAt = entry.At
 			evidence.denialsByUsage[used]++
-			if len(player.held[entry.Holder].checkouts) > 0 {
-				evidence.holdersDenied++
+			if len(player.holdings[entry.HolderIndex].checkouts) > 0 {
+				evidence.denialsWhileHolding++
 			}
 		case entry.Kind == serverlog.Out:
 			evidence.peak = max(evidence.peak, used)
-			evidence.multiSeat = evidence.multiSeat || entry.Seats > 1
+			evidence.hasMultiSeatCheckout = evidence.hasMultiSeatCheckout || entry.Seats > 1
 			if f.Seats > 0 && used > f.Seats {
-				evidence.lastExcess = entry.At
+				evidence.lastExcessAt = entry.At
 			}
-			evidence.parallel = evidence.parallel || len(player.held[entry.Holder].checkouts) > 1
+			isParallel := len(player.holdings[entry.HolderIndex].checkouts) > 1
+			evidence.hasParallelCheckouts = evidence.hasParallelCheckouts || isParallel
 		}
 	}
 	player.play(until.Add(-time.Second))
 	return evidence
 }
 
-// impossible reports whether the rule would mean more seats in use than the server has. Only a recent excess counts,
-// because the server may have had more seats in the past.
-func (e sharingEvidence) impossible(until time.Time) bool {
-	excess := time.Unix(e.lastExcess, 0)
+// exceedsServerSeats reports whether the rule would mean more seats in use than the server has. Only a recent excess
+// counts, because the server may have had more seats in the past.
+func (e sharingEvidence) exceedsServerSeats(until time.Time) bool {
+	excess := time.Unix(e.lastExcessAt, 0)
 	isRecent := until.Sub(excess) < 2*calc.Week
 	// If denials went on after the last excess, the server may have lost seats in between.
-	deniedLater := time.Unix(e.lastDenial, 0).Sub(excess) >= calc.Day
+	deniedLater := time.Unix(e.lastDenialAt, 0).Sub(excess) >= calc.Day
 	return isRecent && !deniedLater
 }
 
@@ -169,19 +169,19 @@ func (e sharingEvidence) explainsDenials(other sharingEvidence) bool {
 	return e.denialsByUsage[e.peak] >= factor*other.denialsByUsage[other.peak]+margin
 }
 
-// chooseSharing sets f.sharing to the likeliest rule; the default is no sharing. If the log also fits a second rule,
-// chooseSharing returns that alternative, and otherwise nil.
+// chooseSharing sets f.sharingRule to the likeliest rule; the default is no sharing. If the log also fits a second
+// rule, chooseSharing returns that alternative, and otherwise nil.
 func (f *loggedFeature) chooseSharing(until time.Time) (alternative *serverlog.Sharing) {
 	rule := f.license.Sharing
 	switch {
 	case f.log.HasReportLog(f.daemon.name):
 		return nil // this kind of log records seats instead of sessions
 	case rule != nil && rule.Shared:
-		f.sharing = *rule
+		f.sharingRule = *rule
 		var noSharing serverlog.Sharing
 		// The log doesn't show displays. If the rule depends on them, each session may have had its own display
 		// and seat, provided that the server has enough seats for that.
-		if rule.Display && f.gatherEvidence(noSharing, until).lastExcess == 0 {
+		if rule.SameDisplay && f.gatherEvidence(noSharing, until).lastExcessAt == 0 {
 			return &noSharing
 		}
 		return nil
@@ -194,21 +194,21 @@ func (f *loggedFeature) chooseSharing(until time.Time) (alternative *serverlog.S
 func (f *loggedFeature) inferSharingFromLog(until time.Time) (alternative *serverlog.Sharing) {
 	var noSharing serverlog.Sharing
 	unshared := f.gatherEvidence(noSharing, until)
-	f.exceedsSeats = unshared.impossible(until)
-	if !unshared.parallel {
+	f.exceedsSeats = unshared.exceedsServerSeats(until)
+	if !unshared.hasParallelCheckouts {
 		return nil // nobody had two sessions at once, so there was nothing to share
 	}
 	licenseSaysUnshared := f.license.Sharing != nil // chooseSharing has handled the licenses that allow sharing
 	if licenseSaysUnshared && !f.exceedsSeats {
 		return nil
 	}
-	shared := f.gatherEvidence(usualSharing, until)
+	shared := f.gatherEvidence(sharingByUserAndHost, until)
 	likely, certain := f.compareSharing(unshared, shared, until)
-	alternative = &usualSharing
+	alternative = &sharingByUserAndHost
 	if likely {
-		f.sharing = usualSharing
+		f.sharingRule = sharingByUserAndHost
 		alternative = &noSharing
-		f.exceedsSeats = shared.impossible(until)
+		f.exceedsSeats = shared.exceedsServerSeats(until)
 	}
 	if certain {
 		return nil
@@ -220,9 +220,9 @@ func (f *loggedFeature) inferSharingFromLog(until time.Time) (alternative *serve
 // sharing and with the usual rule.
 func (f *loggedFeature) compareSharing(unshared, shared sharingEvidence, until time.Time) (likely, certain bool) {
 	switch {
-	case unshared.impossible(until), shared.explainsDenials(unshared):
+	case unshared.exceedsServerSeats(until), shared.explainsDenials(unshared):
 		return true, true
-	case unshared.holdersDenied >= minEvidence && !unshared.multiSeat:
+	case unshared.denialsWhileHolding >= minEvidence && !unshared.hasMultiSeatCheckout:
 		// With sharing, a holder who has a seat would not have been denied another session.
 		return false, true
 	case unshared.explainsDenials(shared), unshared.peak == shared.peak:
@@ -230,9 +230,9 @@ func (f *loggedFeature) compareSharing(unshared, shared sharingEvidence, until t
 		return false, true
 	case f.Seats > 0:
 		// The server's seats are known, so prefer the rule that has kept within them for longer.
-		return unshared.lastExcess > shared.lastExcess, false
+		return unshared.lastExcessAt > shared.lastExcessAt, false
 	}
-	usersOpenSeveralWindows := len(f.daemon.parallelUsers) >= minEvidence && !unshared.multiSeat
+	usersOpenSeveralWindows := len(f.daemon.parallelUsers) >= minEvidence && !unshared.hasMultiSeatCheckout
 	return usersOpenSeveralWindows, false
 }
 
@@ -244,20 +244,20 @@ const minEvidence = 3
 // fewer accounts. A vendor's features usually have the same rule, so the list is for the whole daemon.
 func (f *loggedFeature) findParallelUsers() {
 	open := map[uint32]uint64{}
-	for _, i := range f.entries {
+	for _, i := range f.entryIndexes {
 		entry := f.log.Entries[i]
 		daemon := f.daemon
 		if entry.Kind == serverlog.Out {
-			open[entry.Holder]++
+			open[entry.HolderIndex]++
 		}
-		if entry.Kind == serverlog.In {
-			open[entry.Holder] = calc.SubOrZero(open[entry.Holder], 1)
+		if entry.Kind == serverlog.CheckIn {
+			open[entry.HolderIndex] = calc.SubOrZero(open[entry.HolderIndex], 1)
 		}
 		if len(daemon.parallelUsers) >= minEvidence {
 			return
 		}
-		user := f.log.Holders[entry.Holder].User
-		if open[entry.Holder] > 1 && !slices.Contains(daemon.parallelUsers, user) {
+		user := f.log.Holders[entry.HolderIndex].User
+		if open[entry.HolderIndex] > 1 && !slices.Contains(daemon.parallelUsers, user) {
 			daemon.parallelUsers = append(daemon.parallelUsers, user)
 		}
 	}
@@ -268,9 +268,9 @@ func (f *loggedFeature) addSharingAlternative(
 	ctx context.Context, rule serverlog.Sharing, target replay.Target, until time.Time,
 ) error {
 	variant := *f
-	variant.sharing = rule
+	variant.sharingRule = rule
 	variant.usage = recommend.NewPoolUsage(f.Feature)
-	if err := variant.computeStatistics(f.year.From, until, time.UTC); err != nil {
+	if err := variant.computeStatistics(f.lastYear.From, until, time.UTC); err != nil {
 		return err
 	}
 	variant.makeRecommendation(ctx, target, until)
@@ -292,16 +292,16 @@ func (f *loggedFeature) addSharingAlternative(
 
 // sharingSentence says how the sessions were counted, unless each took its own seat.
 func (f *loggedFeature) sharingSentence() string {
-	if !f.sharing.Shared {
+	if !f.sharingRule.Shared {
 		return ""
 	}
 	whose := "all sessions"
 	switch {
-	case f.sharing.User && f.sharing.Host:
+	case f.sharingRule.SameUser && f.sharingRule.SameHost:
 		whose = "a user's sessions on one host"
-	case f.sharing.User:
+	case f.sharingRule.SameUser:
 		whose = "a user's sessions"
-	case f.sharing.Host:
+	case f.sharingRule.SameHost:
 		whose = "the sessions on one host"
 	}
 	if rule := f.license.Sharing; rule != nil && rule.Shared {

@@ -15,17 +15,17 @@ import (
 // This file turns the results for a product's pools into one recommendation: buy, move, drop or keep seats.
 //
 // Most pools have been simulated: licet has replayed their requests with other numbers of seats, to find how many meet
-// the target, which limits how many requests may go unserved. The result is the pool's Shortfall or its Spare seats.
+// the target, which limits how many requests may go unserved. The result is the pool's Shortfall or its SpareSeats.
 //
-// A pool can also monitor another license server. If licet has too little of that server's log (LacksLog), it knows the
-// usage only from polling the server's status. Such a pool is called polled.
+// A pool can also monitor another license server. If licet has too little of that server's log, it knows the usage only
+// from polling the server's status. Such a pool is called polled.
 
 const (
 	// highCertaintyDays is how many days of history a recommendation needs for high certainty. Less could miss a busy
 	// season.
 	highCertaintyDays = 48 * calc.DaysPerWeek
-	// idleDays is for how long nobody must have used a product before licet recommends dropping it.
-	idleDays = 26 * calc.DaysPerWeek
+	// minIdleDaysToDrop is for how long nobody must have used a product before licet recommends dropping it.
+	minIdleDaysToDrop = 26 * calc.DaysPerWeek
 	// A product is hardly used if its peak is at most a fifth of its seats, or if it was used on at most a tenth of
 	// the days.
 	hardlyUsedSeatRatio, hardlyUsedDayRatio = 5, 10
@@ -46,11 +46,10 @@ type builder struct {
 	Recommendation
 	*ProductUsage
 	until time.Time
-	// moved counts the seats in Moves. ownedElsewhere counts the needed seats that the company owns, but that no move
-	// can supply.
-	moved, ownedElsewhere uint64
-	certainty             int
-	reasons               []string
+	// ownedElsewhere counts the needed seats that the company owns, but that no move can supply.
+	seatsMoved, ownedElsewhere uint64
+	certainty                  int
+	reasons                    []string
 }
 
 // Recommend returns the recommendation for a product whose pools have been simulated. initial has the target and the
@@ -58,7 +57,7 @@ type builder struct {
 func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recommendation {
 	b := &builder{Recommendation: initial, ProductUsage: p, until: until}
 	b.Product = p.Name
-	b.Days = int(p.Covered / calc.Day)
+	b.Days = int(p.CoveredTime / calc.Day)
 	b.Moves = []Transfer{}
 	const centsPerCurrencyUnit = 100
 	b.Price = p.PriceCents / centsPerCurrencyUnit
@@ -67,14 +66,14 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 	}
 	b.addPoolResults()
 	b.explainHistory()
-	if b.Days < stats.MinDays {
+	if b.Days < stats.MinTrendDays {
 		b.setAdvicef(TooEarly,
 			"There is not enough history yet: a recommendation needs %d days of data, and licet has %d.",
-			stats.MinDays, b.Days)
+			stats.MinTrendDays, b.Days)
 	} else {
 		b.planOrder()    // decides how many seats to move, buy and drop
 		b.chooseAdvice() // puts that into a sentence
-		b.addRange()     // adds lower and upper bounds if the number is uncertain
+		b.addCaveats()
 		b.explain()
 	}
 	b.explainMonitored()
@@ -89,25 +88,22 @@ func (b *builder) addPoolResults() {
 	for _, pool := range b.PoolUsages {
 		// A pool that was not simulated, but never lacked seats, can still give up the seats above its peak.
 		if !pool.wasSimulated() && pool.ShortageDenials == 0 && pool.mayShrink() {
-			pool.Spare = pool.seatsAbovePeak()
+			pool.SpareSeats = pool.seatsAbovePeak()
 		}
-		if b.brieflyIdle() {
-			pool.Spare = 0
+		if b.isIdleTooBrieflyToDrop() {
+			pool.SpareSeats = 0
 		}
 		fullDates = append(fullDates, pool.fullDates...)
 		b.Seats += pool.Size
 		b.Pools = append(b.Pools, pool.PoolResult)
 	}
-	b.Owned = cmp.Or(b.bought, b.Seats) // bought is 0 if it is unknown
-	if b.Days >= stats.MinDays && b.knowsPoolSizes() {
+	b.Owned = cmp.Or(b.boughtSeats, b.Seats) // boughtSeats is 0 if it is unknown
+	if b.Days >= stats.MinTrendDays && !b.PoolUsages[0].SizeUnknown {
 		// Days counts whole days, but a pool can also have been full on the partial first and last days. Avoid
 		// results such as "full on 31 of 30 days".
 		b.Days = max(b.Days, countDays(fullDates))
 	}
 }
-
-// knowsPoolSizes is false for a report on a server's log that had to assume the number of seats.
-func (b *builder) knowsPoolSizes() bool { return !b.PoolUsages[0].AssumedSize }
 
 // chooseAdvice picks the most urgent advice that applies.
 func (b *builder) chooseAdvice() {
@@ -118,24 +114,24 @@ func (b *builder) chooseAdvice() {
 	switch {
 	case b.Buy > 0 && len(shortPools) == 0:
 		b.setAdvicef(Buy, "The contracts grant only %s, and the pools need more. %s",
-			phrase.CountOf(b.Owned, b.Measure), b.describeActions())
+			phrase.CountOf(b.Owned, b.SeatOrUnit), b.describeActions())
 	case b.Buy > 0:
 		b.setAdvicef(
 			Buy,
 			"%s too few %ss. %s",
 			poolsWithVerb(shortPools, "has", "have"),
-			b.Measure,
+			b.SeatOrUnit,
 			b.describeActions(),
 		)
-	case b.ownedElsewhere > 0 && b.moved == 0:
+	case b.ownedElsewhere > 0 && b.seatsMoved == 0:
 		b.setAdvicef(Check, "%s too few %ss, but you own enough. %s",
-			poolsWithVerb(shortPools, "has", "have"), b.Measure, b.describeActions())
+			poolsWithVerb(shortPools, "has", "have"), b.SeatOrUnit, b.describeActions())
 	case len(shortPools) > 0:
 		b.setAdvicef(Move, "%s too few %ss, but there are enough elsewhere. %s",
-			poolsWithVerb(shortPools, "has", "have"), b.Measure, b.describeActions())
+			poolsWithVerb(shortPools, "has", "have"), b.SeatOrUnit, b.describeActions())
 	case len(blockedPools) > 0:
 		b.setAdvicef(Check, "%s settings that make users wait. Change the settings before you buy or drop any %ss.",
-			poolsWithVerb(blockedPools, "has", "have"), b.Measure)
+			poolsWithVerb(blockedPools, "has", "have"), b.SeatOrUnit)
 	case len(unexplained) > 0:
 		b.setAdvicef(Check, "%s checkouts, but licet can't tell how many seats would have prevented that. "+
 			"Check the denials report.", poolsWithVerb(unexplained, "denied", "denied"))
@@ -149,23 +145,26 @@ func (b *builder) chooseAdvice() {
 // describeActions says in whole sentences what to move, buy and drop, and what that costs or saves.
 func (b *builder) describeActions() string {
 	var parts []string
-	if b.moved > 0 {
-		parts = append(parts, "move "+phrase.CountOf(b.moved, b.Measure))
+	if b.seatsMoved > 0 {
+		parts = append(parts, "move "+phrase.CountOf(b.seatsMoved, b.SeatOrUnit))
 	}
 	if b.ownedElsewhere > 0 {
-		parts = append(parts, fmt.Sprintf("use %d more of the %ss that you already own", b.ownedElsewhere, b.Measure))
+		parts = append(parts,
+			fmt.Sprintf("use %d more of the %ss that you already own", b.ownedElsewhere, b.SeatOrUnit))
 	}
 	if b.Buy > 0 {
-		parts = append(parts, "buy "+phrase.CountOf(b.Buy, "more "+b.Measure)+b.withPrice(" for %s a year", b.Cost))
+		cost := b.formatIfPriced(" for %s a year", b.Cost)
+		parts = append(parts, "buy "+phrase.CountOf(b.Buy, "more "+b.SeatOrUnit)+cost)
 	}
 	if b.Drop > 0 {
-		parts = append(parts, "drop "+phrase.CountOf(b.Drop, b.Measure)+b.withPrice(" to save %s a year", b.Saving))
+		saving := b.formatIfPriced(" to save %s a year", b.Saving)
+		parts = append(parts, "drop "+phrase.CountOf(b.Drop, b.SeatOrUnit)+saving)
 	}
 	var sentences []string
 	if actions := phrase.JoinAnd(parts); actions != "" {
 		sentences = append(sentences, strings.ToUpper(actions[:1])+actions[1:]+".")
 	}
-	shrinkingPools := b.poolsWhere(func(p *PoolUsage) bool { return p.wasSimulated() && p.Spare > 0 })
+	shrinkingPools := b.poolsWhere(func(p *PoolUsage) bool { return p.wasSimulated() && p.SpareSeats > 0 })
 	if b.Drop > 0 && len(shrinkingPools) > 0 {
 		sentences = append(sentences, describeTradeOff(shrinkingPools[0].allowedWait, b.Recommendation))
 	}
@@ -177,8 +176,8 @@ func (b *builder) describeActions() string {
 
 const noNeedToBuy = "You don't need to buy more."
 
-// withPrice formats a phrase with an amount of money, or returns "" if the product has no price.
-func (b *builder) withPrice(format string, amount float64) string {
+// formatIfPriced formats a phrase with an amount of money, or returns "" if the product has no price.
+func (b *builder) formatIfPriced(format string, amount float64) string {
 	if b.Price == 0 {
 		return ""
 	}
@@ -204,31 +203,29 @@ func (p *PoolUsage) wasSimulated() bool { return p.Trial != nil }
 
 // hasUnexplainedDenials reports whether users were denied, and licet can't tell how many seats would have helped.
 func (p *PoolUsage) hasUnexplainedDenials() bool {
-	shortButNotSimulated := !p.wasSimulated() && !p.LacksLog() && p.shortDays() >= minShortageDays
+	shortButNotSimulated := !p.wasSimulated() && !p.IsOnlyPolled() && p.shortageDays() >= minShortageDays
 	alwaysDenied := p.Peak == 0 && p.Denials > 0 && p.Shortfall == 0
 	return shortButNotSimulated || alwaysDenied
 }
 
 // mayShrink reports whether licet may recommend fewer seats for the pool.
 func (p *PoolUsage) mayShrink() bool {
-	if p.Covered < stats.MinDays*calc.Day || p.LacksLog() {
+	if p.CoveredTime < stats.MinTrendDays*calc.Day || p.IsOnlyPolled() {
 		return false // the pool is too new, or only polled, so its real peak is unknown
 	}
 	if p.isShared() || p.Definition.GetEnded() {
 		return false // the pool has no seats of its own
 	}
-	// A vendor that hosts a customer's pool can protect it from such recommendations.
-	return !p.Protected
+	return !p.VendorForbidsFewerSeats
 }
 
 // seatsAbovePeak returns the seats that were never in use. A pool keeps at least one seat, and room for the users of
-// the product's deleted pools (InheritedPeak).
+// the product's deleted pools.
 func (p *PoolUsage) seatsAbovePeak() uint64 {
-	return calc.SubOrZero(p.Size, max(p.Peak+p.InheritedPeak, 1))
+	return calc.SubOrZero(p.Size, max(p.Peak+p.DeletedPoolsPeak, 1))
 }
 
-// brieflyIdle reports whether nobody has used the product, but for too short a time to drop it.
-func (b *builder) brieflyIdle() bool { return b.Peak == 0 && b.Days < idleDays }
+func (b *builder) isIdleTooBrieflyToDrop() bool { return b.Peak == 0 && b.Days < minIdleDaysToDrop }
 
 func (b *builder) daysInUse() int {
 	used := 0
@@ -243,11 +240,11 @@ func (b *builder) daysInUse() int {
 // adviseSufficient chooses the advice for a product that needs no more seats.
 func (b *builder) adviseSufficient() {
 	daysUsed := b.daysInUse()
-	peakPhrase := fmt.Sprintf("usage peaked at %d of %s", b.Peak, phrase.CountOf(b.Owned, b.Measure))
+	peakPhrase := fmt.Sprintf("usage peaked at %d of %s", b.Peak, phrase.CountOf(b.Owned, b.SeatOrUnit))
 	fewSeatsUsed := hardlyUsedSeatRatio*b.Peak <= b.Seats
 	fewDaysUsed := hardlyUsedDayRatio*daysUsed <= b.Days
 	hardlyUsed := fewSeatsUsed || fewDaysUsed
-	polled := b.poolsWhere((*PoolUsage).LacksLog)
+	polled := b.poolsWhere((*PoolUsage).IsOnlyPolled)
 	switch {
 	case len(polled) > 0 && b.Drop == 0:
 		b.advisePolled(polled, peakPhrase)
@@ -258,7 +255,7 @@ func (b *builder) adviseSufficient() {
 			phrase.CountOf(daysUsed, "day"), peakPhrase, b.describeActions())
 	case b.Drop > 0:
 		b.setAdvicef(Drop, "This product's %s, and fewer %ss would still meet the target. %s",
-			peakPhrase, b.Measure, b.describeActions())
+			peakPhrase, b.SeatOrUnit, b.describeActions())
 	default:
 		b.adviseKeep(peakPhrase)
 	}
@@ -266,7 +263,7 @@ func (b *builder) adviseSufficient() {
 
 // adviseKeep recommends keeping the current seats. peak is a phrase such as "usage peaked at 3 of 5 seats".
 func (b *builder) adviseKeep(peak string) {
-	missedTarget := func(p *PoolUsage) bool { return p.bestChange > 0 } // the simulation needed more seats
+	missedTarget := func(p *PoolUsage) bool { return p.changeToMeetTarget > 0 }
 	short := b.poolsWhere(func(p *PoolUsage) bool { return p.ShortageDenials > 0 || missedTarget(p) })
 	mayMissTarget := func(p *PoolUsage) bool { return missedTarget(p) || !p.wasSimulated() }
 	hadDenials := func(p *PoolUsage) bool { return p.Denials > 0 }
@@ -275,7 +272,7 @@ func (b *builder) adviseKeep(peak string) {
 		// The shortage was too rare to justify more seats, but licet can't claim that the target is met.
 		b.setAdvicef(Keep, "%s short of seats on only a few days. %s", poolsWithVerb(short, "was", "were"), noNeedToBuy)
 	case len(short) > 0 || slices.ContainsFunc(b.PoolUsages, hadDenials):
-		b.setAdvicef(Keep, "Your current %ss meet the target. %s", b.Measure, noNeedToBuy)
+		b.setAdvicef(Keep, "Your current %ss meet the target. %s", b.SeatOrUnit, noNeedToBuy)
 	default:
 		b.setAdvicef(Keep, "Nobody had to wait for a seat, and %s. %s", peak, noNeedToBuy)
 	}
@@ -284,12 +281,12 @@ func (b *builder) adviseKeep(peak string) {
 // adviseUnused chooses the advice for a product that nobody has used.
 func (b *builder) adviseUnused() {
 	subject := "this product"
-	if b.PoolUsages[0].IsFeature {
+	if b.PoolUsages[0].FromLogFile {
 		subject = "this feature"
 	}
-	if b.brieflyIdle() {
+	if b.isIdleTooBrieflyToDrop() {
 		b.setAdvicef(TooEarly, "Nobody has used %s in %d days, but it may be needed at other times of the year. "+
-			"licet recommends dropping it only after %d idle days.", subject, b.Days, idleDays)
+			"licet recommends dropping it only after %d idle days.", subject, b.Days, minIdleDaysToDrop)
 		b.certainty = LowCertainty
 		return
 	}

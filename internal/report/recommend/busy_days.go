@@ -21,9 +21,9 @@ const maxBusyDays = 12
 // BusyDays are the few days on which a pool needed far more seats than on any other.
 type BusyDays struct {
 	Pool string `json:"pool"`
-	// Days are dates in UTC, in order. Enough is how many seats meet the target on the other days.
-	Days   []string `json:"days"`
-	Enough uint64   `json:"enough"`
+	// Days are dates in UTC, in order. SeatsForOtherDays is how many seats meet the target on the other days.
+	Days              []string `json:"days"`
+	SeatsForOtherDays uint64   `json:"enough"`
 }
 
 // dailyDemand returns the daily peaks as they would have been if nobody had been denied a seat.
@@ -35,8 +35,8 @@ func (p *PoolUsage) dailyDemand() []stats.Point {
 	return days
 }
 
-// farAbove reports whether a number of seats exceeds another by more than a quarter, and by more than one.
-func farAbove(a, b uint64) bool { return a > b+max(1, b/4) }
+// isFarAbove reports whether a number of seats exceeds another by more than a quarter, and by more than one.
+func isFarAbove(a, b uint64) bool { return a > b+max(1, b/4) }
 
 // exceptionalDays returns the few days whose demand was far above the rest, and the seats that cover the peak of all
 // other days. floor is the fewest seats that the pool may have, and wanted is the number that all days together need.
@@ -73,7 +73,7 @@ func countExceptionalDays(seatsWithout func(n int) uint64, maxCount int, wanted 
 	// Normally, no day is exceptional unless the loop finds a steep drop.
 	count := 0
 	ceiling := seatsWithout(0)
-	busiestDaysDecide := farAbove(min(ceiling, wanted), seatsWithout(maxCount))
+	busiestDaysDecide := isFarAbove(min(ceiling, wanted), seatsWithout(maxCount))
 	if busiestDaysDecide {
 		// Far fewer seats would do without these days, so all are exceptional even if the demand falls gradually.
 		// Drops above the wanted number of seats don't matter then.
@@ -85,7 +85,7 @@ func countExceptionalDays(seatsWithout func(n int) uint64, maxCount int, wanted 
 		higher := min(seatsWithout(n-1), ceiling)
 		lower := seatsWithout(n)
 		drop := float64(higher) / float64(lower)
-		if drop > steepestDrop && farAbove(higher, lower) {
+		if drop > steepestDrop && isFarAbove(higher, lower) {
 			count = n
 			steepestDrop = drop
 		}
@@ -93,10 +93,10 @@ func countExceptionalDays(seatsWithout func(n int) uint64, maxCount int, wanted 
 	return count
 }
 
-// findBusyDays adds a warning about exceptional days to the recommendation. Either the recommended seats are needed
+// warnOfBusyDays adds a warning about exceptional days to the recommendation. Either the recommended seats are needed
 // only on those days, or they are too few for those days. seatsFor returns the seats that a demand needs.
-func (p *PoolUsage) findBusyDays(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
-	sizeThatMeetsTarget := p.Trial.At(p.bestChange).Size
+func (p *PoolUsage) warnOfBusyDays(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
+	sizeThatMeetsTarget := p.Trial.At(p.changeToMeetTarget).Size
 	wanted := max(p.Needed(), sizeThatMeetsTarget)
 	floor := demand.MinimumSeats()
 	if !p.mayShrink() {
@@ -107,23 +107,23 @@ func (p *PoolUsage) findBusyDays(demand *replay.Demand, seatsFor func(*replay.De
 		return
 	}
 	replayedSeats := seatsIgnoringDates(demand, dates, seatsFor)
-	busy := &BusyDays{Pool: p.Pool, Enough: max(min(replayedSeats, otherDaysSeats), floor)}
+	busy := &BusyDays{Pool: p.Pool, SeatsForOtherDays: max(min(replayedSeats, otherDaysSeats), floor)}
 	for _, date := range dates {
 		busy.Days = append(busy.Days, date.Format(time.DateOnly))
 	}
 	daysPhrase := phrase.CountOf(len(dates), "day") + ": " + phrase.JoinAnd(busy.Days)
-	if !farAbove(wanted, busy.Enough) {
+	if !isFarAbove(wanted, busy.SeatsForOtherDays) {
 		// The exceptional days hardly raise the recommendation, so only say what they would need.
-		p.AddDoubtf(MediumCertainty,
+		p.AddReasonf(MediumCertainty,
 			"The demand for %s was far higher than usual on %s. To serve everybody on such a day, "+
-				"you would need %d.", p.title(), daysPhrase, nthPeak(p.dailyDemand(), 1))
+				"you would need %d.", p.displayName(), daysPhrase, nthHighestPeak(p.dailyDemand(), 1))
 		return
 	}
 	why := fmt.Sprintf("The number for %s depends on only %s. On the other days, %d would have met the target. "+
 		"Find out what happened, and choose %d only if it will happen again.",
-		p.title(), daysPhrase, busy.Enough, wanted)
+		p.displayName(), daysPhrase, busy.SeatsForOtherDays, wanted)
 	p.busyDays = busy
-	p.AddAlternative(busy.Enough, why, "busy days")
+	p.AddAlternative(busy.SeatsForOtherDays, why, "busy days")
 	p.AddAlternative(wanted, why, "busy days")
 }
 
@@ -133,12 +133,12 @@ func seatsIgnoringDates(demand *replay.Demand, dates []time.Time, seatsFor func(
 	for _, request := range demand.Requests {
 		date := calc.TimeFromMs(request.AtMs).Truncate(calc.Day)
 		if slices.ContainsFunc(dates, date.Equal) {
-			request.Counted = false
+			request.CountsInResults = false
 		}
 	}
 	seats := seatsFor(demand)
 	for _, request := range demand.Requests {
-		request.Counted = demand.ShouldCount(request)
+		request.CountsInResults = demand.ShouldCount(request)
 	}
 	return seats
 }

@@ -13,8 +13,7 @@ import (
 )
 
 // This file checks a simulation's result against the recorded true denials: the requests whose users got no seat in
-// time. The simulation replays the recorded requests with other numbers of seats. PoolUsage.IsFeature means that the
-// requests come from another license server's log file.
+// time. The simulation replays the recorded requests with other numbers of seats.
 
 // keepSeatsIfDenied prevents dropping seats while users are really being denied for lack of them, whatever the
 // simulation says.
@@ -29,16 +28,16 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 	}
 	simulated := p.Needed()
 	current := p.Size
-	if p.AssumedSize {
+	if p.SizeUnknown {
 		// The real size is unknown, so use the highest usage since the first denial.
 		current = highestDailyPeak(p.days[p.dayIndex(times[0]):])
 	}
 	if simulated < current {
-		p.Spare = calc.SubOrZero(p.Size, current)
-		p.AddDoubtf(HighCertainty, "Users of %s were denied for lack of seats on %d days in the last %d weeks, "+
-			"so it keeps its seats.", p.title(), countDays(times), core.RecentWeeks)
+		p.SpareSeats = calc.SubOrZero(p.Size, current)
+		p.AddReasonf(HighCertainty, "Users of %s were denied for lack of seats on %d days in the last %d weeks, "+
+			"so it keeps its seats.", p.displayName(), countDays(times), core.RecentWeeks)
 	}
-	if p.IsFeature {
+	if p.FromLogFile {
 		if unusable := medianUnusableSeats(demand, denied, current); unusable > 0 {
 			p.noteUnusableSeats(simulated, unusable)
 		}
@@ -46,14 +45,15 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 }
 
 // highestDailyPeak returns the highest usage on any of the days.
-func highestDailyPeak(days []stats.Point) uint64 { return nthPeak(days, 1) }
+func highestDailyPeak(days []stats.Point) uint64 { return nthHighestPeak(days, 1) }
 
 // medianUnusableSeats estimates how many of a pool's seats were not available to the users who were denied. For
 // example, if a request for 1 seat was denied while 7 of 10 were in use, its user couldn't use 3 seats.
 func medianUnusableSeats(demand *replay.Demand, denied []*replay.Request, size uint64) uint64 {
 	var unusable []uint64
 	for _, request := range denied {
-		required := request.InUse + demand.Definition.Watch.GetReserved() + max(demand.LargestLease, request.Weight)
+		unavailable := request.SeatsInUseBefore + demand.Definition.Watch.GetReserved()
+		required := unavailable + max(demand.MaxSeatsPerLease, request.Quantity)
 		// The request would have fitted into required seats, so at most required-1 were available to its user. That
 		// leaves size-(required-1) unusable seats.
 		unusable = append(unusable, calc.SubOrZero(size+1, required))
@@ -65,7 +65,7 @@ func medianUnusableSeats(demand *replay.Demand, denied []*replay.Request, size u
 // noteUnusableSeats lowers the certainty, and offers two results: the simulated number of seats, and that number plus
 // the seats that the denied users couldn't use.
 func (p *PoolUsage) noteUnusableSeats(simulated, unusable uint64) {
-	p.AddDoubtf(LowCertainty, "Users were denied while the log shows %s free.", phrase.CountOf(unusable, "seat"))
+	p.AddReasonf(LowCertainty, "Users were denied while the log shows %s free.", phrase.CountOf(unusable, "seat"))
 	why := fmt.Sprintf("If all seats are open to everybody, you need %d. "+
 		"If the free ones are reserved or of another version, you need %d. "+
 		"The server's options file and license file settle that.", simulated, simulated+unusable)
@@ -87,12 +87,12 @@ func (p *PoolUsage) currentDenials(demand *replay.Demand, until time.Time) (deni
 		if i := p.dayIndex(calc.TimeFromMs(request.AtMs)); i != dayIndex {
 			dayIndex = i
 			peakSoFar = highestDailyPeak(p.days[p.dayIndex(from) : i+1])
-			usageRoseLater = nthPeak(p.days[i:], minShortageDays) > peakSoFar
+			usageRoseLater = nthHighestPeak(p.days[i:], minShortageDays) > peakSoFar
 		}
 		seatsAdded := p.days[dayIndex].Size < p.Size
-		if p.IsFeature {
+		if p.FromLogFile {
 			// A log doesn't say when seats were added, but usage then rises above the level at which users were denied.
-			deniedAtPeak := request.InUse+max(demand.LargestLease, 1) > peakSoFar
+			deniedAtPeak := request.SeatsInUseBefore+max(demand.MaxSeatsPerLease, 1) > peakSoFar
 			seatsAdded = deniedAtPeak && usageRoseLater
 		}
 		if !seatsAdded {

@@ -18,14 +18,13 @@ import (
 // This file writes the sentences that explain how many seats of a product licet recommends. addReasonf adds a sentence,
 // and limits the recommendation's certainty to the given level, so a reason with HighCertainty only informs.
 //
-// A pool's Trial is its simulation with various numbers of seats. Trial.At(n) is the scenario with n seats more than
-// today.
+// Simulation.ScenarioFor(n) is the result of replaying a pool's requests with n seats more than today.
 
 // explainHistory says how much history the recommendation is based on.
 func (b *builder) explainHistory() {
 	switch {
-	case b.Days < stats.MinDays:
-		b.addReasonf(LowCertainty, "Run the report again in %s.", phrase.CountOf(stats.MinDays-b.Days, "day"))
+	case b.Days < stats.MinTrendDays:
+		b.addReasonf(LowCertainty, "Run the report again in %s.", phrase.CountOf(stats.MinTrendDays-b.Days, "day"))
 	case b.Days < highCertaintyDays:
 		b.addReasonf(MediumCertainty,
 			"The recommendation is based on only %d days of data, and other months may differ.", b.Days)
@@ -46,7 +45,7 @@ func (b *builder) explain() {
 			b.explainSimulation(pool)
 		case pool.hasUnexplainedDenials():
 			b.addReasonf(LowCertainty, "Pool %s could not be simulated, because %s.", pool.Pool, pool.whyNotSimulated)
-		case !pool.LacksLog(): // a monitored pool without its server's log is not expected to have a simulation
+		case !pool.IsOnlyPolled(): // a polled pool is not expected to have a simulation
 			b.addReasonf(MediumCertainty, "Pool %s could not be simulated, because %s.",
 				pool.Pool, pool.whyNotSimulated)
 		}
@@ -58,7 +57,7 @@ func (b *builder) explain() {
 	}
 	if b.Unused > 0 && b.Price > 0 {
 		b.addReasonf(HighCertainty, "You pay %s a year for %s that nobody used.",
-			Money(b.UnusedCost, b.Currency), phrase.CountOf(b.Unused, b.Measure))
+			Money(b.UnusedCost, b.Currency), phrase.CountOf(b.Unused, b.SeatOrUnit))
 	}
 	if b.Advice == HardlyUsed && b.Days < 52*calc.DaysPerWeek {
 		b.addReasonf(MediumCertainty, "Check that nobody needs it in the rest of the year.")
@@ -72,7 +71,7 @@ func (b *builder) explainOwned() {
 	if b.DeletedPoolsPeak > 0 {
 		b.addReasonf(MediumCertainty,
 			"Pools that no longer exist had up to %s in use, so the others keep room for their users.",
-			phrase.CountOf(b.DeletedPoolsPeak, b.Measure))
+			phrase.CountOf(b.DeletedPoolsPeak, b.SeatOrUnit))
 	}
 	if b.ownedElsewhere > 0 {
 		b.addReasonf(MediumCertainty, "To use the seats that you already own, enlarge the pool, "+
@@ -80,9 +79,9 @@ func (b *builder) explainOwned() {
 	}
 	if b.Drop > 0 && b.Owned > b.Seats {
 		b.addReasonf(HighCertainty, "You own %s, and have allocated only %d to pools.",
-			phrase.CountOf(b.Owned, b.Measure), b.Seats)
+			phrase.CountOf(b.Owned, b.SeatOrUnit), b.Seats)
 	}
-	unallocatedIsUnknown := b.Unallocated == nil
+	unallocatedIsUnknown := b.UnallocatedByContract == nil
 	if b.Buy > 0 && unallocatedIsUnknown {
 		b.addReasonf(MediumCertainty, "Before you buy, check for spare seats that are not allocated to a pool, "+
 			"or are in pools that this report doesn't cover.")
@@ -93,10 +92,10 @@ func (b *builder) explainOwned() {
 func (b *builder) explainSimulation(pool *PoolUsage) {
 	simulation := pool.Trial
 	const tolerance = 2 * calc.Day
-	omitsEarlyHistory := simulation.Until.Sub(simulation.From) < pool.Covered-tolerance
+	omitsEarlyHistory := simulation.Until.Sub(simulation.From) < pool.CoveredTime-tolerance
 	if omitsEarlyHistory {
 		b.addReasonf(MediumCertainty, "The simulation of %s only starts on %s, so it keeps enough seats for its peak.",
-			pool.title(), simulation.From.Format(time.DateOnly))
+			pool.displayName(), simulation.From.Format(time.DateOnly))
 	}
 	today := simulation.At(0)
 	// Count the simulation's unserved requests only as far as real denials confirm them.
@@ -104,15 +103,15 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 	overFifthUnserved := 5*confirmedUnserved > today.RequestCount
 	if overFifthUnserved {
 		b.addReasonf(MediumCertainty, "So many requests for %s went unserved that some users may have stopped trying.",
-			pool.title())
+			pool.displayName())
 	}
 	switch {
-	case pool.sufficientSize > 0: // a larger pool would do, without buying seats
+	case pool.sizeThatAvoidsBuying > 0:
 		b.addReasonf(HighCertainty, "The products in pool %s compete for its seats. "+
 			"Cap each product at the number of seats that it has now, and raise the pool's size to %d.", pool.Pool,
-			pool.sufficientSize)
-	case pool.Covered < highCertaintyDays*calc.Day && b.Days >= highCertaintyDays:
-		b.addReasonf(MediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.Covered/calc.Day)
+			pool.sizeThatAvoidsBuying)
+	case pool.CoveredTime < highCertaintyDays*calc.Day && b.Days >= highCertaintyDays:
+		b.addReasonf(MediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.CoveredTime/calc.Day)
 	case pool.Shortfall != 0:
 		b.explainShortfall(pool, today)
 	}
@@ -122,7 +121,7 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 func (b *builder) explainShortfall(pool *PoolUsage, today replay.Scenario) {
 	const minSignificantUnserved = 10
 	definition := pool.Definition.Pool
-	productsShareSeats := len(definition.Products) > 1 && b.Measure == "seat"
+	productsShareSeats := len(definition.Products) > 1 && b.SeatOrUnit == "seat"
 	switch {
 	case definition.Linger > 0:
 		b.addReasonf(MediumCertainty, "Seats in pool %s linger after check-in, so a shorter linger time may also help.",
@@ -131,7 +130,8 @@ func (b *builder) explainShortfall(pool *PoolUsage, today replay.Scenario) {
 		b.addReasonf(MediumCertainty, "Pool %s shares its seats with other pools or products, "+
 			"so more seats for them may also help.", pool.Pool)
 	case pool.Trial.Unserved < minSignificantUnserved && today.Jobs == 0:
-		b.addReasonf(MediumCertainty, "So few requests for %s went unserved that this may be chance.", pool.title())
+		b.addReasonf(MediumCertainty, "So few requests for %s went unserved that this may be chance.",
+			pool.displayName())
 	}
 }
 
@@ -144,14 +144,14 @@ func (b *builder) compareScenarios(pool *PoolUsage) string {
 		return "Nobody requested a seat."
 	}
 	var sentences []string
-	sizeIsKnown := !pool.AssumedSize // another server's log may not say how many seats there are
-	if sizeIsKnown {
+	if !pool.SizeUnknown {
 		sentences = []string{
-			fmt.Sprintf("With today's %s, %s.", phrase.CountOf(today.Size, b.Measure), b.describeWaiting(pool, today)),
+			fmt.Sprintf("With today's %s, %s.",
+				phrase.CountOf(today.Size, b.SeatOrUnit), b.describeWaiting(pool, today)),
 		}
 	}
-	if pool.Change() != 0 || !sizeIsKnown {
-		size := phrase.CountOf(recommended.Size, b.Measure)
+	if pool.Change() != 0 || pool.SizeUnknown {
+		size := phrase.CountOf(recommended.Size, b.SeatOrUnit)
 		sentences = append(sentences, fmt.Sprintf("With %s, %s.", size, b.describeWaiting(pool, recommended)))
 	}
 	return strings.Join(sentences, " ") + b.whyNotOneFewer(recommended, fewer)
@@ -167,8 +167,8 @@ func (b *builder) whyNotOneFewer(recommended, fewer replay.Scenario) string {
 		}
 		return " That many are needed for the largest request, or for seats that are reserved or requested by name."
 	}
-	saving := b.withPrice("save %s a year, but ", b.Price) // empty if the product has no price
-	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", b.Measure, saving)
+	saving := b.formatIfPriced("save %s a year, but ", b.Price) // empty if the product has no price
+	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", b.SeatOrUnit, saving)
 	countUnserved := func(s replay.Scenario) uint64 { return s.Unserved + s.BlockedByReservation() + s.JobsLost }
 	moreUnserved := calc.SignedDiff(countUnserved(fewer), countUnserved(recommended))
 	switch {

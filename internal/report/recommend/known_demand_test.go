@@ -288,7 +288,7 @@ func TestOneDayDecides(t *testing.T) {
 		for source, got := range fromBoth(t, tasks, always(owned)) {
 			// The margin allows two of the 366 requests to go unserved.
 			if !got.spans(12, 40) || !strings.Contains(got.text, "only 1 day: 2026-03-11") ||
-				fmt.Sprint(got.BusyDays[0].Days, got.BusyDays[0].Enough) != "[2026-03-11] 12" {
+				fmt.Sprint(got.BusyDays[0].Days, got.BusyDays[0].SeatsForOtherDays) != "[2026-03-11] 12" {
 				t.Errorf("%s with %d seats: %+v", source, owned, got)
 			}
 		}

@@ -53,32 +53,33 @@ func (c *logCoverage) addHour(hour *stats.Hour) {
 	c.currentBreak = 0
 }
 
-// LacksLog reports whether the pool counts as polled: it is monitored, and licet has read its server's log for too
-// short a time or not at all. A pool in a report on a log file (IsFeature) never counts as polled.
-func (p *PoolUsage) LacksLog() bool {
-	return p.Monitored && !p.IsFeature && p.logCoverage.length < stats.MinDays*calc.Day
+// IsOnlyPolled reports whether the pool counts as polled: it is monitored, and licet has read its server's log for too
+// short a time or not at all. A pool in a report on a log file never counts as polled.
+func (p *PoolUsage) IsOnlyPolled() bool {
+	return p.Monitored && !p.FromLogFile && p.logCoverage.length < stats.MinTrendDays*calc.Day
 }
 
-// ServerPool returns a pool definition for replaying a monitored server's requests. The definition has no limits or
-// other rules, because that server doesn't apply licet's rules.
-func ServerPool(name, product string, size uint64, watch *fsmpb.Watch) *fsmpb.PoolRecord {
+// MonitoredPoolDefinition returns a pool definition for replaying a monitored server's requests. The definition has no
+// limits or other rules, because that server doesn't apply licet's rules.
+func MonitoredPoolDefinition(name, product string, size uint64, watch *fsmpb.Watch) *fsmpb.PoolRecord {
 	return &fsmpb.PoolRecord{Active: true, Watch: watch, Pool: &fsmpb.Pool{
 		Name: name, Contract: contracts.OwnContract(name), Size: size, QueueLimit: seats.MaxQueue,
 		Products: []*fsmpb.PoolProduct{{Name: product}},
 	}}
 }
 
-// AdaptToServer prepares the replay of a monitored pool for the time that its log covers.
-func (p *PoolUsage) AdaptToServer(demand *replay.Demand) {
+// AdaptDemandIfMonitored prepares the replay of a monitored pool for the time that its log covers.
+func (p *PoolUsage) AdaptDemandIfMonitored(demand *replay.Demand) {
 	if p.Monitored && demand.Definition != nil {
 		demand.From = calc.Later(demand.From, p.logCoverage.from)
-		demand.Definition = ServerPool(p.Pool, p.Product, demand.Definition.Pool.Size, demand.Definition.Watch)
+		size := demand.Definition.Pool.Size
+		demand.Definition = MonitoredPoolDefinition(p.Pool, p.Product, size, demand.Definition.Watch)
 	}
 }
 
 // isPolledAndOftenFull reports whether a polled pool was full on enough recent days that somebody was probably denied.
 func (p *PoolUsage) isPolledAndOftenFull(until time.Time) bool {
-	if !p.LacksLog() || p.FullDays < minShortageDays {
+	if !p.IsOnlyPolled() || p.FullDays < minShortageDays {
 		return false
 	}
 	// fullDates is in ascending order.
@@ -90,19 +91,19 @@ func (p *PoolUsage) isPolledAndOftenFull(until time.Time) bool {
 func (b *builder) explainMonitored() {
 	for _, pool := range b.poolsWhere(func(p *PoolUsage) bool { return p.Monitored }) {
 		switch {
-		case !pool.LacksLog() || b.Advice == TooEarly:
+		case !pool.IsOnlyPolled() || b.Advice == TooEarly:
 		// Either the log is sufficient, or there is no recommendation to explain.
 		case pool.logCoverage.length > 0:
 			b.addReasonf(LowCertainty, "licet has read the log of pool %s for only %d of the %d days that it needs.",
-				pool.Pool, pool.logCoverage.length/calc.Day, stats.MinDays)
+				pool.Pool, pool.logCoverage.length/calc.Day, stats.MinTrendDays)
 		default:
 			b.addReasonf(LowCertainty, "Pool %s is only polled, and was full for %s. Add --log to `licet observe`, "+
 				"or run `licet report logs` on the server's debug log.", pool.Pool,
 				phrase.CountOf(pool.roundedFullHours(), "hour"))
 		}
-		if pool.staleTime >= max(time.Hour, pool.Covered/staleTimeDivisor) {
+		if pool.staleTime >= max(time.Hour, pool.CoveredTime/staleTimeDivisor) {
 			b.addReasonf(MediumCertainty, "The usage of %s is unknown for %s.",
-				pool.title(), phrase.CountOf(int(pool.staleTime/time.Hour), "hour"))
+				pool.displayName(), phrase.CountOf(int(pool.staleTime/time.Hour), "hour"))
 		}
 	}
 }

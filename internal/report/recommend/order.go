@@ -15,8 +15,9 @@ import (
 // drop. A company buys seats in contracts, and allocates them to dedicated pools. A shared pool has no allocation, and
 // draws on the seats that remain unallocated.
 //
-// The input is each pool's Shortfall, the seats that it lacks, and its Spare, the seats that it can do without. The
-// results are the builder's Moves, Buy and Drop, and Unused, which counts the seats that no pool has used or needs.
+// The input is each pool's Shortfall, the seats that it lacks, and its SpareSeats, the seats that it can do without.
+// The results are the builder's Moves, SeatsToBuy and SeatsToDrop, and UnusedSeats, which counts the seats that no pool
+// has used or needs.
 
 // ContractIDs lists the contracts that the pool draws on.
 func (p *PoolUsage) ContractIDs() []string {
@@ -26,12 +27,12 @@ func (p *PoolUsage) ContractIDs() []string {
 // isShared reports whether the pool has no seats of its own, and draws on its contracts' unallocated seats instead.
 func (p *PoolUsage) isShared() bool { return p.Definition.GetPool().GetShared() }
 
-// CountBought sets p.bought to the product's seats in all of the customer's current contracts, including contracts that
-// no pool uses yet. It sets p.overdraft to the extra seats that those contracts tolerate. A vendor's cluster can host
-// many customers, and if the pools belong to several of them, both numbers stay 0.
-func (p *ProductUsage) CountBought(view *fsm.View) {
+// LoadBoughtSeats sets p.boughtSeats to the product's seats in all of the customer's current contracts, including
+// contracts that no pool uses yet. It sets p.overdraftSeats to the extra seats that those contracts tolerate. A
+// vendor's cluster can host many customers, and if the pools belong to several of them, both numbers stay 0.
+func (p *ProductUsage) LoadBoughtSeats(view *fsm.View) {
 	customers := map[string]bool{}
-	for contract := range p.Unallocated { // only the keys matter here: the ids of the contracts
+	for contract := range p.UnallocatedByContract {
 		if purchase, found := view.Contract(contract); found {
 			customers[purchase.Customer()] = true
 		}
@@ -43,8 +44,8 @@ func (p *ProductUsage) CountBought(view *fsm.View) {
 	for _, purchase := range allContracts {
 		inForce := !purchase.Ended && !purchase.Doc.Start.After(view.Clock().Wall())
 		if inForce && purchase.Vendor == p.VendorID && customers[purchase.Customer()] {
-			p.bought += purchase.Doc.Products[p.Name].Quantity
-			p.overdraft += purchase.Doc.Products[p.Name].Overdraft
+			p.boughtSeats += purchase.Doc.Products[p.Name].Quantity
+			p.overdraftSeats += purchase.Doc.Products[p.Name].Overdraft
 		}
 	}
 }
@@ -59,16 +60,16 @@ type spareSource struct {
 // and then the pools with the most spare seats.
 func (b *builder) spareSources() (list []*spareSource) {
 	for _, pool := range b.PoolUsages {
-		list = append(list, &spareSource{pool: pool.Pool, contract: pool.Contract, seats: pool.Spare})
+		list = append(list, &spareSource{pool: pool.Pool, contract: pool.Contract, seats: pool.SpareSeats})
 	}
 	slices.SortStableFunc(list, func(x, y *spareSource) int { return cmp.Compare(y.seats, x.seats) })
-	for _, contract := range slices.Sorted(maps.Keys(b.Unallocated)) {
+	for _, contract := range slices.Sorted(maps.Keys(b.UnallocatedByContract)) {
 		// The unallocated seats of a contract are not spare if a shared pool draws on them.
 		drawsOnContract := func(pool *PoolUsage) bool {
 			return pool.isShared() && slices.Contains(pool.ContractIDs(), contract)
 		}
 		if !slices.ContainsFunc(b.PoolUsages, drawsOnContract) {
-			list = slices.Insert(list, 0, &spareSource{contract: contract, seats: b.Unallocated[contract]})
+			list = slices.Insert(list, 0, &spareSource{contract: contract, seats: b.UnallocatedByContract[contract]})
 		}
 	}
 	return list
@@ -96,7 +97,7 @@ func (b *builder) balancePools() {
 				b.Moves = append(b.Moves, Transfer{From: source.pool, To: pool.Pool, Seats: n})
 				missing -= n
 				source.seats -= n
-				b.moved += n
+				b.seatsMoved += n
 			}
 		}
 		b.Buy += missing
@@ -124,7 +125,7 @@ func (b *builder) sumPoolNeeds() productNeed {
 			sharedShortfall += pool.Shortfall
 			sharedPoolsNeed += poolNeed
 		} else {
-			poolNeed = pool.Size + pool.Shortfall - pool.Spare
+			poolNeed = pool.Size + pool.Shortfall - pool.SpareSeats
 			dedicatedNeed += poolNeed
 		}
 		usedOrNeeded += max(poolNeed, pool.Peak)
@@ -145,19 +146,19 @@ func (b *builder) sumPoolNeeds() productNeed {
 func (b *builder) reconcileWithContracts() {
 	need := b.sumPoolNeeds()
 	b.Unused = calc.SubOrZero(b.Owned, max(need.usedOrNeeded, need.total))
-	if b.bought == 0 {
-		return // CountBought has found no contracts to compare with
+	if b.boughtSeats == 0 {
+		return // LoadBoughtSeats has found no contracts to compare with
 	}
 	// Buy only what the contracts lack too. If the pools lack 5 seats and need 20 in all, but the company has already
 	// bought 18, it buys 2. It owns the other 3, although no move can supply them.
-	shortfall := min(b.Buy, calc.SubOrZero(need.total, b.bought))
+	shortfall := min(b.Buy, calc.SubOrZero(need.total, b.boughtSeats))
 	// The pools can also be larger than the contracts allow. If they have and need 20 seats, but the contracts with
 	// their overdraft cover only 15, the company must buy 5, although no pool lacks a seat.
-	overallocated := calc.SubOrZero(need.dedicated, b.bought+b.overdraft)
+	overallocated := calc.SubOrZero(need.dedicated, b.boughtSeats+b.overdraftSeats)
 	buy := max(shortfall, overallocated)
 	b.ownedElsewhere = calc.SubOrZero(b.Buy, buy)
 	b.Buy = buy
-	b.Drop = calc.SubOrZero(b.bought, need.total)
+	b.Drop = calc.SubOrZero(b.boughtSeats, need.total)
 }
 
 // adjustDropForSpecialCases drops all seats of a product that nobody wants. It drops none if the seats are protected,
@@ -168,7 +169,7 @@ func (b *builder) adjustDropForSpecialCases() {
 	case b.hasProtectedSeats():
 		b.Drop = 0
 		b.Unused = 0
-	case b.brieflyIdle(): // unused, but for too short a time to be sure
+	case b.isIdleTooBrieflyToDrop():
 		b.Drop = 0
 	case b.wasNeverRequested():
 		b.Drop = b.Owned
@@ -176,7 +177,7 @@ func (b *builder) adjustDropForSpecialCases() {
 	case b.Drop > 0 && slices.ContainsFunc(b.PoolUsages, mayHideDemand):
 		b.addReasonf(MediumCertainty,
 			"At the recorded usage you could drop %s, but the users who were denied may need more.",
-			phrase.CountOf(b.Drop, b.Measure))
+			phrase.CountOf(b.Drop, b.SeatOrUnit))
 		b.Drop = 0
 	}
 }
@@ -184,12 +185,12 @@ func (b *builder) adjustDropForSpecialCases() {
 // wasNeverRequested reports whether it is certain that nobody has used the product or was denied it. For a pool that
 // monitors another license server, only that server's log can show this.
 func (b *builder) wasNeverRequested() bool {
-	mayHaveRequests := func(p *PoolUsage) bool { return p.Denials > 0 || p.LacksLog() }
+	mayHaveRequests := func(p *PoolUsage) bool { return p.Denials > 0 || p.IsOnlyPolled() }
 	return b.Peak == 0 && !slices.ContainsFunc(b.PoolUsages, mayHaveRequests)
 }
 
 // hasProtectedSeats reports whether licet must not suggest dropping seats. A vendor can run the cluster for its
 // customers, and licet then suggests fewer seats to a customer only if the vendor allows it (rule M7).
 func (b *builder) hasProtectedSeats() bool {
-	return slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.Protected })
+	return slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.VendorForbidsFewerSeats })
 }

@@ -28,15 +28,15 @@ type alternative struct {
 	why, topic string
 }
 
-// doubt is a sentence for Recommendation.Why, with the highest certainty that it allows.
-type doubt struct {
-	level int
-	why   string
+// poolReason is a sentence for Recommendation.Why, with the highest certainty that it allows.
+type poolReason struct {
+	certaintyAtBest int
+	sentence        string
 }
 
-// AddDoubtf adds a sentence to the recommendation's reasons, and limits its certainty to a level.
-func (p *PoolUsage) AddDoubtf(level int, format string, args ...any) {
-	p.doubts = append(p.doubts, doubt{level, fmt.Sprintf(format, args...)})
+// AddReasonf adds a sentence to the recommendation's reasons, and limits its certainty to a level.
+func (p *PoolUsage) AddReasonf(certaintyAtBest int, format string, args ...any) {
+	p.reasons = append(p.reasons, poolReason{certaintyAtBest, fmt.Sprintf(format, args...)})
 }
 
 // AddAlternative notes how many seats the pool needs if an assumption is wrong.
@@ -44,10 +44,10 @@ func (p *PoolUsage) AddAlternative(seats uint64, why, topic string) {
 	p.alternatives = append(p.alternatives, alternative{seats, why, topic})
 }
 
-// tryAlternatives replays the other ways to interpret the denials: several denials of one user may be retries of one
-// job, or separate jobs. It adds an alternative for each interpretation that needs a different number of seats,
+// addRetryAlternatives replays the other ways to interpret the denials: several denials of one user may be retries of
+// one job, or separate jobs. It adds an alternative for each interpretation that needs a different number of seats,
 // according to seatsFor. It modifies demand, and doesn't restore it.
-func (p *PoolUsage) tryAlternatives(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
+func (p *PoolUsage) addRetryAlternatives(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
 	if p.ShortageDenials == 0 {
 		return
 	}
@@ -58,8 +58,8 @@ func (p *PoolUsage) tryAlternatives(demand *replay.Demand, seatsFor func(*replay
 	try := func(other *replay.Demand, condition string) {
 		seats := seatsFor(other)
 		change := calc.SignedDiff(seats, p.Size)
-		if change != p.bestChange {
-			why := fmt.Sprintf("%s, %s may need %d. %s", condition, p.title(), seats, nextStep)
+		if change != p.changeToMeetTarget {
+			why := fmt.Sprintf("%s, %s may need %d. %s", condition, p.displayName(), seats, nextStep)
 			p.AddAlternative(seats, why, "jobs")
 		}
 	}
@@ -92,13 +92,13 @@ func CertaintyBetween(a, b uint64) int {
 	return LowCertainty
 }
 
-// addRange adds the pools' doubts and busy days to the recommendation. It also gives the recommendation a range if the
-// pools' alternatives differ enough from the recommended numbers.
-func (b *builder) addRange() {
+// addCaveats adds the pools' reasons and busy days to the recommendation. It also gives the recommendation a range if
+// the pools' alternatives differ enough from the recommended numbers.
+func (b *builder) addCaveats() {
 	bounds := Range{Lowest: b.Needed(), Highest: b.Needed()}
 	for _, pool := range b.PoolUsages {
-		for _, reason := range pool.doubts {
-			b.addReasonf(reason.level, "%s", reason.why)
+		for _, reason := range pool.reasons {
+			b.addReasonf(reason.certaintyAtBest, "%s", reason.sentence)
 		}
 		if pool.busyDays != nil {
 			b.BusyDays = append(b.BusyDays, *pool.busyDays)
@@ -110,7 +110,7 @@ func (b *builder) addRange() {
 		// A greater level means more doubt, so a recommendation with a range has medium certainty at best.
 		level := max(MediumCertainty, CertaintyBetween(bounds.Lowest, bounds.Highest))
 		b.addReasonf(level, "%s", bounds.Why)
-		b.Sentence += fmt.Sprintf(" This is uncertain: you may need from %s %ss in all.", b.Range, b.Measure)
+		b.Sentence += fmt.Sprintf(" This is uncertain: you may need from %s %ss in all.", b.Range, b.SeatOrUnit)
 	}
 }
 
@@ -120,7 +120,7 @@ func (r *Range) widenFor(pool *PoolUsage) {
 	for _, other := range pool.alternatives {
 		negligible := CertaintyBetween(other.seats, pool.Needed()) == HighCertainty
 		// A hosted customer gets no hint to give up seats (rule M7).
-		forbidden := pool.Protected && other.seats < pool.Size
+		forbidden := pool.VendorForbidsFewerSeats && other.seats < pool.Size
 		if negligible || forbidden {
 			continue
 		}

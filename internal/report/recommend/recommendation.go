@@ -34,8 +34,7 @@ const (
 // Recommendation says how many seats of a product to buy, move or drop, over all its pools.
 type Recommendation struct {
 	Product string `json:"product"`
-	// Vendor is set if several vendors have a product of this name. Units is true if the numbers count units rather
-	// than seats.
+	// Vendor is set if several vendors have a product of this name.
 	Vendor string `json:"vendor,omitempty"`
 	Units  bool   `json:"units,omitempty"`
 
@@ -53,14 +52,14 @@ type Recommendation struct {
 	Buy   uint64       `json:"buy"`
 	Moves []Transfer   `json:"moves"`
 	Pools []PoolResult `json:"pools"`
-	// Owned is how many seats the contracts grant, or Seats if that is unknown. Drop is how many can be given up
-	// after the moves. Unused counts the seats that no pool has used or needs.
+	// OwnedSeats is how many seats the contracts grant, or Seats if that is unknown. SeatsToDrop is how many can be
+	// given up after the moves. UnusedSeats counts the seats that no pool has used or needs.
 	Owned  uint64        `json:"owned"`
 	Drop   uint64        `json:"drop"`
 	Unused uint64        `json:"unused"`
 	Target replay.Target `json:"target"`
-	// Price is the price of a seat for a year, or 0. Cost, Saving and UnusedCost are the yearly amounts for Buy, Drop
-	// and Unused.
+	// Price is the price of a seat for a year, or 0. Cost, Saving and UnusedCost are the yearly amounts for the seats
+	// to buy, the seats to drop and the unused seats.
 	Price      float64 `json:"price,omitempty"`
 	Cost       float64 `json:"cost,omitempty"`
 	Saving     float64 `json:"saving,omitempty"`
@@ -97,19 +96,19 @@ type PoolResult struct {
 	FullHours float64 `json:"full_hours,omitempty"`
 	// ShortageDenials counts the requests that were denied or queued for lack of seats.
 	ShortageDenials uint64 `json:"refusals"`
-	// Spare is how many seats the pool can do without, and Shortfall how many more it needs, to meet the target.
-	Spare     uint64 `json:"spare"`
-	Shortfall uint64 `json:"more"`
+	// SpareSeats is how many seats the pool can do without, and Shortfall how many more it needs, to meet the target.
+	SpareSeats uint64 `json:"spare"`
+	Shortfall  uint64 `json:"more"`
 	// BlockedBySetting counts the requests that a rule of the pool blocked, by the name of the setting.
 	BlockedBySetting map[string]uint64 `json:"held,omitempty"`
 	// Why explains the results with today's seats and with the recommended number.
 	Why string `json:"why,omitempty"`
-	// Trial is nil unless the pool's demand was replayed.
+	// Simulation is nil unless the pool's demand was replayed.
 	Trial *Trial `json:"what_if,omitempty"`
 }
 
 // Change is the recommended change to the pool's seats. It is negative if the pool can give some up.
-func (p PoolResult) Change() int64 { return calc.SignedDiff(p.Shortfall, p.Spare) }
+func (p PoolResult) Change() int64 { return calc.SignedDiff(p.Shortfall, p.SpareSeats) }
 
 // NeedsDecision reports whether somebody should act on the recommendation.
 func (r *Recommendation) NeedsDecision() bool { return r.Advice != Keep && r.Advice != TooEarly }
@@ -132,7 +131,7 @@ func Money(amount float64, currency string) string {
 }
 
 // Needed is how many seats the recommendation leaves the pool with.
-func (p PoolResult) Needed() uint64 { return p.Size + p.Shortfall - p.Spare }
+func (p PoolResult) Needed() uint64 { return p.Size + p.Shortfall - p.SpareSeats }
 
 // Needed is how many seats the recommendation leaves the product with.
 func (r *Recommendation) Needed() uint64 {

@@ -170,7 +170,7 @@ func TestTradeOff(t *testing.T) {
 	t.Parallel()
 	shrunk := func(today, after replay.Scenario) recommend.PoolResult {
 		after.SeatChange = -6
-		return recommend.PoolResult{Spare: 6, Trial: &recommend.Trial{Curve: []replay.Scenario{after, today}}}
+		return recommend.PoolResult{SpareSeats: 6, Trial: &recommend.Trial{Curve: []replay.Scenario{after, today}}}
 	}
 	farm := shrunk(
 		replay.Scenario{RequestCount: 50, Jobs: 50, JobWait: 960},
@@ -184,7 +184,7 @@ func TestTradeOff(t *testing.T) {
 		"In the pools that lose seats, 0.7 % of requests would wait for more than 10 minutes (today: none).": {
 			office, {Shortfall: 2},
 		},
-		"": {{Spare: 6}},
+		"": {{SpareSeats: 6}},
 	} {
 		if got := recommend.TradeOff(recommend.Recommendation{Drop: 4, Pools: pools}); got != want {
 			t.Errorf("got %q instead of %q", got, want)

@@ -16,33 +16,33 @@ import (
 // for the caller to check.
 type seatSearch struct {
 	*replay.Demand
-	until     time.Time
-	fast      bool
-	minChange int64
-	scenarios map[int64]replay.Scenario
-	err       error
+	until         time.Time
+	useFastReplay bool
+	minChange     int64
+	scenarios     map[int64]replay.Scenario
+	err           error
 }
 
 // newSeatSearch returns a search that uses fast replays, and tries no change below minChange.
 func newSeatSearch(demand *replay.Demand, until time.Time, minChange int64) *seatSearch {
 	return &seatSearch{
-		Demand:    demand,
-		until:     until,
-		fast:      true,
-		minChange: minChange,
-		scenarios: map[int64]replay.Scenario{},
+		Demand:        demand,
+		until:         until,
+		useFastReplay: true,
+		minChange:     minChange,
+		scenarios:     map[int64]replay.Scenario{},
 	}
 }
 
 // scenario replays the demand with a change of seats, or returns the cached result.
 func (s *seatSearch) scenario(change int64) replay.Scenario {
 	if _, known := s.scenarios[change]; !known && s.err == nil {
-		s.scenarios[change], s.err = s.Simulate(change, s.until, s.fast)
+		s.scenarios[change], s.err = s.Simulate(change, s.until, s.useFastReplay)
 	}
 	return s.scenarios[change]
 }
 
-var errNoNumber = errors.New("no number of seats meets the target")
+var errTargetUnreachable = errors.New("no number of seats meets the target")
 
 // smallestChange returns the smallest change that meets a condition. It widens an interval around a guess until high
 // meets the condition and low doesn't, and then bisects it.
@@ -54,7 +54,7 @@ func (s *seatSearch) smallestChange(meets func(replay.Scenario) bool, guess int6
 		low = high
 		high += step
 		if high > signed.MaxQuantity/2 {
-			s.err = errNoNumber
+			s.err = errTargetUnreachable
 		}
 	}
 	// If the guess is too large, move down. minChange-1 is never replayed, and counts as failing the condition.

@@ -62,7 +62,7 @@ func (p *PoolUsage) Simulate(demand *replay.Demand, target replay.Target, until 
 		p.whyNotSimulated = err.Error()
 		p.Trial = nil
 		p.Shortfall = 0
-		p.Spare = 0
+		p.SpareSeats = 0
 	}
 }
 
@@ -74,7 +74,7 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	minChange := calc.SignedDiff(demand.MinimumSeats(), demand.CurrentSeats())
 	needsStateMachine := !demand.AllowsFastReplay()
 	if needsStateMachine {
-		demand.KeepLatest(maxStateMachineRequests)
+		demand.KeepLatestRequests(maxStateMachineRequests)
 	}
 
 	search := newSeatSearch(demand, until, minChange)
@@ -89,7 +89,7 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	bestChange := fastBest
 	if needsStateMachine {
 		// Search again with the state machine, starting from the results of the fast replays.
-		search.fast = false
+		search.useFastReplay = false
 		search.scenarios = map[int64]replay.Scenario{}
 		bestChange = search.recommendedChange(target, fastBest)
 		changeToServeAll = search.smallestChange(servesEverybody, changeToServeAll)
@@ -98,14 +98,14 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	p.chooseChange(search.scenario(0), bestChange, target, until.Sub(demand.From))
 	p.tryLargerPool(*demand, target, until)
 	p.keepSeatsIfDenied(demand, until)
-	p.Trial = p.buildTrial(search, bestChange, changeToServeAll)
+	p.Trial = p.buildSimulation(search, bestChange, changeToServeAll)
 	if search.err != nil {
 		return search.err
 	}
 	if p.blockedByRules || p.isShared() {
 		return nil // there is no number to check: the pool needs other settings, or has no seats of its own
 	}
-	return p.checkReliability(search, target, bestChange, fastBest)
+	return p.addReliabilityCaveats(search, target, bestChange, fastBest)
 }
 
 // readRecordedDemand notes what is known without a replay: the pool's definition, and the denials that really happened.
@@ -119,7 +119,7 @@ func (p *PoolUsage) readRecordedDemand(demand *replay.Demand, until time.Time) e
 	}
 	p.Definition = demand.Definition
 	p.Size = min(p.Size, demand.CurrentSeats())
-	p.allowedWait = demand.Within
+	p.allowedWait = demand.AllowedWait
 	for _, count := range recorded.Counts() {
 		if count.Setting != "" && count.TrueDenials+count.Jobs > 0 {
 			p.BlockedBySetting[count.Setting] += count.TrueDenials + count.Jobs
@@ -131,10 +131,10 @@ func (p *PoolUsage) readRecordedDemand(demand *replay.Demand, until time.Time) e
 	return nil
 }
 
-// buildTrial replays as many points of the curve as the budget allows, and compares the chosen seats with today's.
-func (p *PoolUsage) buildTrial(search *seatSearch, bestChange, changeToServeAll int64) *Trial {
+// buildSimulation replays as many points of the curve as the budget allows, and compares the chosen seats with today's.
+func (p *PoolUsage) buildSimulation(search *seatSearch, bestChange, changeToServeAll int64) *Trial {
 	budget := stateMachineBudget
-	if search.fast {
+	if search.useFastReplay {
 		budget = fastBudget
 	}
 	chosenChange := p.Change()
@@ -155,9 +155,9 @@ func (p *PoolUsage) buildTrial(search *seatSearch, bestChange, changeToServeAll 
 // signedCount converts a count to int64 without overflow.
 func signedCount(n uint64) int64 { return calc.SignedDiff(n, 0) }
 
-// checkReliability finds out how much the result depends on a few busy days, and on assumptions about the demand.
+// addReliabilityCaveats finds out how much the result depends on a few busy days, and on assumptions about the demand.
 // bestChange is the exact result of the search, and fastBest is the result of its fast replays.
-func (p *PoolUsage) checkReliability(search *seatSearch, target replay.Target, bestChange, fastBest int64) error {
+func (p *PoolUsage) addReliabilityCaveats(search *seatSearch, target replay.Target, bestChange, fastBest int64) error {
 	// seatsFor returns the seats that a variant of the demand needs. It uses fast replays, which ignore the pool's
 	// rules. If these say that the variant needs 2 seats more than the original, it adds 2 to the exact result.
 	seatsFor := func(demand *replay.Demand) uint64 {
@@ -166,8 +166,8 @@ func (p *PoolUsage) checkReliability(search *seatSearch, target replay.Target, b
 		search.err = cmp.Or(search.err, variant.err)
 		return uint64(max(1, signedCount(p.Size)+bestChange+difference))
 	}
-	p.findBusyDays(search.Demand, seatsFor)
-	p.tryAlternatives(search.Demand, seatsFor)
+	p.warnOfBusyDays(search.Demand, seatsFor)
+	p.addRetryAlternatives(search.Demand, seatsFor)
 	return search.err
 }
 
@@ -190,22 +190,22 @@ func (p *PoolUsage) tryLargerPool(demand replay.Demand, target replay.Target, un
 	if scenario, err := demand.WhatIf(0, until); err == nil && target.MetBy(scenario) {
 		p.Shortfall = 0
 		p.blockedByRules = true
-		p.sufficientSize = demand.Definition.Pool.Size
+		p.sizeThatAvoidsBuying = demand.Definition.Pool.Size
 	}
 }
 
 // chooseChange decides what to recommend, given the best change that the search has found: more seats (p.Shortfall),
-// other rules (p.blockedByRules), fewer seats (p.Spare), or nothing. length is the period that was replayed.
+// other rules (p.blockedByRules), fewer seats (p.SpareSeats), or nothing. length is the period that was replayed.
 func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target replay.Target, length time.Duration) {
 	blocked := today.BlockedByReservation() + today.BlockedByLimit()
 	requestsByPeople := today.RequestCount - today.Jobs
-	p.bestChange = best
+	p.changeToMeetTarget = best
 	const tolerance = 2 * calc.Day
-	partial := length < p.Covered-tolerance // Covered is the period of the statistics
+	partial := length < p.CoveredTime-tolerance
 	oftenShort := today.DaysWithShortage() >= minShortageDays
 	if !oftenShort && partial {
 		// A partial replay may miss the days with a shortage, so consult the statistics.
-		oftenShort = p.shortDays() >= minShortageDays
+		oftenShort = p.shortageDays() >= minShortageDays
 	}
 	short := best > 0 && oftenShort
 	switch {
@@ -215,16 +215,16 @@ func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target repla
 	case short:
 		// Reservations are the only reason for the shortage.
 		p.blockedByRules = true
-	case !target.Allows(blocked, requestsByPeople):
+	case !target.AllowsUnserved(blocked, requestsByPeople):
 		// Reservations and limits block too many people.
 		p.blockedByRules = true
 	case best > 0 || !p.mayShrink():
 		// The shortage is rare, or the pool must not shrink, so it keeps its size.
-	case partial || p.InheritedPeak > 0:
+	case partial || p.DeletedPoolsPeak > 0:
 		// The replay lacks older requests, or those of the product's deleted pools, so keep seats for the peak.
-		p.Spare = min(uint64(-best), p.seatsAbovePeak())
+		p.SpareSeats = min(uint64(-best), p.seatsAbovePeak())
 	default:
-		p.Spare = min(uint64(-best), p.Size-1) // at least one seat stays
+		p.SpareSeats = min(uint64(-best), p.Size-1) // at least one seat stays
 	}
 }
 

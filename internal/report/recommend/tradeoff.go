@@ -25,13 +25,11 @@ func describeTradeOff(within time.Duration, recommendations ...Recommendation) s
 			switch {
 			case result.Drop == 0:
 			// The product keeps its seats.
-			case pool.Trial == nil || pool.Spare == 0:
+			case pool.Trial == nil || pool.SpareSeats == 0:
 				// The totals leave this pool out, so the sentence must say which pools it is about.
 				opening = "In the pools that lose seats, "
 			default:
 				simulated = true
-				// Trial has the simulated results for each change of the pool's seats. AddPool takes such a result, and
-				// the baseline to compare it with.
 				baseline := pool.Trial.At(0)
 				today.AddPool(baseline, baseline)
 				recommended.AddPool(pool.Trial.At(pool.Change()), baseline)
@@ -57,9 +55,9 @@ func describeLosses(recommended, today replay.ServiceLevel, within time.Duration
 	}
 	// The sentence shows tenths of a minute, so a smaller difference would be invisible.
 	const precisionSeconds = 6
-	if recommended.JobWait >= today.JobWait+precisionSeconds {
+	if recommended.JobWaitSeconds >= today.JobWaitSeconds+precisionSeconds {
 		losses = append(losses, fmt.Sprintf("jobs would wait %.1f minutes on average instead of %.1f",
-			recommended.JobWait/60, today.JobWait/60))
+			recommended.JobWaitSeconds/60, today.JobWaitSeconds/60))
 	}
 	if recommended.JobsLost > today.JobsLost {
 		losses = append(losses, phrase.CountOf(recommended.JobsLost-today.JobsLost, "more job")+" would never run")

@@ -12,24 +12,24 @@ import (
 )
 
 // Demand that has changed by these factors, in either direction, lowers the certainty to medium and to low.
-const someChange, greatChange = 1.1, 1.5
+const moderateChangeFactor, largeChangeFactor = 1.1, 1.5
 
-// demandTrend returns the trend of all pools together, over the whole days for which every pool's demand is known. If
-// a pool has lately denied all requests, demandTrend leaves out that time, and adds a reason that says so.
-func (b *builder) demandTrend() (sum stats.Trend, days int) {
+// measureDemandTrend returns the trend of all pools together, over the whole days for which every pool's demand is
+// known. If a pool has lately denied all requests, measureDemandTrend leaves out that time, and adds a reason that says
+// so.
+func (b *builder) measureDemandTrend() (sum stats.Trend, days int) {
 	var pools [][]stats.Point
 	days = b.Days
 	for _, pool := range b.PoolUsages {
-		from := pool.since
+		from := pool.statisticsFrom
 		until := b.until
 		deniesAllLately := pool.Peak > 0 && pool.lastDenied.Sub(pool.lastUsed) > calc.Week
 		if deniesAllLately {
 			until = pool.lastUsed
 			b.addReasonf(MediumCertainty, "All requests for %s after %s were denied.",
-				pool.title(), until.Format(time.DateOnly))
+				pool.displayName(), until.Format(time.DateOnly))
 		}
-		wasSimulated := pool.Trial != nil
-		if wasSimulated && pool.ShortageDenials > 0 {
+		if pool.wasSimulated() && pool.ShortageDenials > 0 {
 			// The demand of denied users is known only for the simulated period.
 			from = calc.Later(from, pool.Trial.From)
 		}
@@ -38,7 +38,7 @@ func (b *builder) demandTrend() (sum stats.Trend, days int) {
 		pools = append(pools, known)
 		days = min(days, len(known))
 	}
-	if days >= stats.MinDays {
+	if days >= stats.MinTrendDays {
 		for _, known := range pools {
 			sum = sum.Plus(stats.TrendOf(known[len(known)-days:]))
 		}
@@ -48,9 +48,9 @@ func (b *builder) demandTrend() (sum stats.Trend, days int) {
 
 // explainTrend says how demand has changed, and what that means for the recommended seats.
 func (b *builder) explainTrend() {
-	growth, days := b.demandTrend()
+	growth, days := b.measureDemandTrend()
 	if !growth.IsSignificant() {
-		recommendsChange := b.Drop+b.Buy+b.moved > 0
+		recommendsChange := b.Drop+b.Buy+b.seatsMoved > 0
 		if recommendsChange {
 			b.addReasonf(HighCertainty,
 				"The numbers assume that future demand will be like past demand, with no margin for growth.")
@@ -58,24 +58,24 @@ func (b *builder) explainTrend() {
 		return
 	}
 	certainty := HighCertainty
-	switch lower, higher := min(growth.First, growth.Last), max(growth.First, growth.Last); {
-	case higher >= greatChange*lower:
+	switch lower, higher := min(growth.StartPeak, growth.EndPeak), max(growth.StartPeak, growth.EndPeak); {
+	case higher >= largeChangeFactor*lower:
 		certainty = LowCertainty
-	case higher >= someChange*lower:
+	case higher >= moderateChangeFactor*lower:
 		certainty = MediumCertainty
 	}
-	when := fmt.Sprintf("in the last %d weeks than in the first %[1]d", growth.Weeks)
-	if growth.Weeks == 1 {
+	when := fmt.Sprintf("in the last %d weeks than in the first %[1]d", growth.WeeksPerPeak)
+	if growth.WeeksPerPeak == 1 {
 		when = "in the last week than in the first"
 	}
-	if growth.PerWeek < 0 {
+	if growth.GrowthPerWeek < 0 {
 		b.addReasonf(certainty, "Demand is falling: its daily peak was %.0f %% lower %s. "+
-			"If that lasts, you will need fewer seats.", -growth.Percent(), when)
+			"If that lasts, you will need fewer seats.", -growth.GrowthPercent(), when)
 		return
 	}
-	b.addReasonf(certainty, "Demand is growing: its daily peak was %.0f %% higher %s.", growth.Percent(), when)
+	b.addReasonf(certainty, "Demand is growing: its daily peak was %.0f %% higher %s.", growth.GrowthPercent(), when)
 	// Extrapolating needs a longer history than detecting a trend does.
-	if days >= 2*stats.MinDays {
+	if days >= 2*stats.MinTrendDays {
 		b.explainFutureGrowth(growth, days, certainty)
 	}
 }
@@ -85,13 +85,13 @@ func (b *builder) explainFutureGrowth(growth stats.Trend, days int, certainty in
 	const maxWeeksAhead = 52
 	weeksAhead := min(maxWeeksAhead, stats.HorizonFactor*days/calc.DaysPerWeek)
 	// Where requests can wait, the seats cover only a part of the peak.
-	coveredShare := min(1, float64(b.Needed())/growth.Last)
-	extraSeats := uint64(math.Ceil(coveredShare * growth.PerWeek * float64(weeksAhead)))
-	b.addReasonf(certainty, "At that rate you will need about %s in %d weeks, which the recommendation doesn't include.",
-		phrase.CountOf(extraSeats, "more "+b.Measure), weeksAhead)
+	coveredShare := min(1, float64(b.Needed())/growth.EndPeak)
+	extraSeats := uint64(math.Ceil(coveredShare * growth.GrowthPerWeek * float64(weeksAhead)))
+	b.addReasonf(certainty,
+		"At that rate you will need about %s in %d weeks, which the recommendation doesn't include.",
+		phrase.CountOf(extraSeats, "more "+b.SeatOrUnit), weeksAhead)
 	growthUndoesDrop := b.Drop > 0 && extraSeats >= b.Drop
-	// AssumedSize means that the report is on a server's log, and doesn't know how many seats there are to drop.
-	if growthUndoesDrop && !b.PoolUsages[0].AssumedSize {
-		b.addReasonf(MediumCertainty, "So drop %ss only if you can buy them back.", b.Measure)
+	if growthUndoesDrop && !b.PoolUsages[0].SizeUnknown {
+		b.addReasonf(MediumCertainty, "So drop %ss only if you can buy them back.", b.SeatOrUnit)
 	}
 }

@@ -15,8 +15,8 @@ import (
 // DailyUsage has the peak and the size of a pool or product for each day.
 type DailyUsage struct {
 	days []stats.Point
-	// Covered is the total time with statistics.
-	Covered time.Duration
+	// CoveredTime is the total time with statistics.
+	CoveredTime time.Duration
 	// staleTime is the total time in which pools that monitor another license server had no current data from it.
 	staleTime time.Duration
 }
@@ -28,19 +28,19 @@ type ProductKey struct{ Name, VendorID string }
 // of it.
 type ProductUsage struct {
 	ProductKey
-	// Measure is the word for what is counted: "seat", or "unit" if the product is a stock of units with which the
+	// SeatOrUnit is the word for what is counted: "seat", or "unit" if the product is a stock of units with which the
 	// seats of other products are paid for.
-	Measure    string
+	SeatOrUnit string
 	PoolUsages []*PoolUsage
 	DailyUsage
 	// HasGaps is true if audit entries are missing in the report's time.
 	HasGaps bool
-	// Unallocated has the seats that are in no pool, by contract. It is nil if they are unknown.
-	Unallocated map[string]uint64
-	// bought is how many seats the contracts grant, and overdraft is how many more they tolerate. Like PriceCents, they
-	// are 0 if they are unknown.
-	bought, overdraft uint64
-	PriceCents        float64
+	// UnallocatedByContract has the seats that are in no pool, by contract. It is nil if they are unknown.
+	UnallocatedByContract map[string]uint64
+	// boughtSeats is how many seats the contracts grant, and overdraftSeats is how many more they tolerate. Like
+	// PriceCents, they are 0 if they are unknown.
+	boughtSeats, overdraftSeats uint64
+	PriceCents                  float64
 	// DeletedPoolsPeak adds up the peaks of the product's pools that no longer exist.
 	DeletedPoolsPeak uint64
 }
@@ -53,27 +53,25 @@ type PoolUsage struct {
 	Product, Contract string
 	// Definition is nil unless the pool's requests were read from the audit trail.
 	Definition *fsmpb.PoolRecord
-	// Protected forbids recommending fewer seats. It is set if a vendor hosts the pool for a customer, unless the
-	// vendor allows such recommendations (rule M7).
-	Protected bool
-	// IsFeature is true if the report is made from another license server's log file. Such a server has features
-	// instead of pools. AssumedSize is true if that report doesn't know the number of seats.
-	IsFeature, AssumedSize bool
-	// InheritedPeak is the peak of the product's deleted pools, whose users may move to this pool.
-	InheritedPeak uint64
+	// VendorForbidsFewerSeats applies to a pool that a vendor hosts for a customer (rule M7).
+	VendorForbidsFewerSeats bool
+	// FromLogFile is true if the report is made from another license server's log file. Such a server has features
+	// instead of pools. SizeUnknown is true if that report doesn't know the number of seats.
+	FromLogFile, SizeUnknown bool
+	// DeletedPoolsPeak is the peak of the product's deleted pools, whose users may move to this pool.
+	DeletedPoolsPeak uint64
 
 	// The following fields come from the hourly statistics.
 
-	// since is when the statistics begin.
-	since time.Time
-	// Gone is true if the pool, or the product in it, no longer existed at the end.
-	Gone bool
+	statisticsFrom time.Time
+	// Deleted is true if the pool, or the product in it, no longer existed at the end.
+	Deleted bool
 	// Denials counts denials of all kinds.
 	Denials uint64
 	// fullDates are the days on which the pool was full, in order.
 	fullDates []time.Time
-	// shortHours are the hours in which a request was denied or queued for lack of seats.
-	shortHours []time.Time
+	// shortageHours are the hours in which a request was denied or queued for lack of seats.
+	shortageHours []time.Time
 	// lastUsed and lastDenied are the latest hours with a seat in use, and with a denial of any kind.
 	lastUsed, lastDenied time.Time
 	// logCoverage says for how long licet has read a monitored server's log.
@@ -83,11 +81,11 @@ type PoolUsage struct {
 	// looks for the fewest seats that meet the target, a limit on unserved requests.
 
 	// allowedWait is how long a request may wait before it counts as unserved.
-	allowedWait time.Duration
-	// whyNotSimulated is the reason to give if there is no simulation.
+	allowedWait     time.Duration
 	whyNotSimulated string
-	// bestChange is how many seats must be added to just meet the target. It is negative if fewer seats would do.
-	bestChange int64
+	// changeToMeetTarget is how many seats must be added to just meet the target. It is negative if fewer seats would
+	// do.
+	changeToMeetTarget int64
 	// hiddenDemand says by how much each day's peak would have been higher without denials. Its keys are midnights in
 	// Unix milliseconds.
 	hiddenDemand map[int64]uint64
@@ -95,18 +93,16 @@ type PoolUsage struct {
 	busyDays *BusyDays
 	// blockedByRules is true if the pool misses the target because of its settings.
 	blockedByRules bool
-	// sufficientSize is set if the pool can meet the target by only raising its size, without more seats of any
+	// sizeThatAvoidsBuying is set if the pool can meet the target by only raising its size, without more seats of any
 	// product.
-	sufficientSize uint64
+	sizeThatAvoidsBuying uint64
 	// alternatives are the numbers of seats that the pool needs if an assumption is wrong.
 	alternatives []alternative
-	// doubts are the reasons to lower the recommendation's certainty.
-	doubts []doubt
+	reasons      []poolReason
 }
 
-// title is what sentences call the pool.
-func (p *PoolUsage) title() string {
-	if p.IsFeature {
+func (p *PoolUsage) displayName() string {
+	if p.FromLogFile {
 		return "this feature"
 	}
 	return "pool " + p.Pool
@@ -120,14 +116,14 @@ func NewPoolUsage(product string) *PoolUsage {
 	}
 }
 
-// HasSameName reports whether another vendor's product has the same name.
-func (p *ProductUsage) HasSameName(other *ProductUsage) bool {
+// ClashesWithOtherVendor reports whether another vendor's product has the same name.
+func (p *ProductUsage) ClashesWithOtherVendor(other *ProductUsage) bool {
 	return p.Name == other.Name && p.VendorID != other.VendorID
 }
 
 // AddHour adds an hour. Hours must come in order of time.
 func (d *DailyUsage) AddHour(hour *stats.Hour) {
-	d.Covered += hour.CoveredTime()
+	d.CoveredTime += hour.CoveredTime()
 	d.staleTime += hour.StaleTime()
 	hasNoData := hour.StaleTime() > 0 && hour.CoveredTime() <= 0 && hour.Peak == 0
 	if hasNoData {
@@ -145,7 +141,7 @@ func (d *DailyUsage) AddHour(hour *stats.Hour) {
 
 // AddPool adds the peaks and sizes of a pool.
 func (d *DailyUsage) AddPool(pool DailyUsage) {
-	d.Covered = max(d.Covered, pool.Covered)
+	d.CoveredTime = max(d.CoveredTime, pool.CoveredTime)
 	d.staleTime = max(d.staleTime, pool.staleTime)
 	for _, point := range pool.days {
 		i, found := slices.BinarySearchFunc(d.days, point.From, comparePoint)
@@ -160,12 +156,12 @@ func (d *DailyUsage) AddPool(pool DailyUsage) {
 // AddHour adds an hour of the pool's statistics. Hours must come in order of time.
 func (p *PoolUsage) AddHour(hour *stats.Hour) {
 	p.DailyUsage.AddHour(hour)
-	p.since = cmp.Or(p.since, hour.From)
+	p.statisticsFrom = cmp.Or(p.statisticsFrom, hour.From)
 	p.Pool = hour.Pool
 	p.Site = hour.Site
 	p.Contract = hour.Contract
 	p.Size = hour.Size
-	p.Gone = hour.Gone
+	p.Deleted = hour.Deleted
 	p.Peak = max(p.Peak, hour.Peak)
 	p.ShortageDenials += hour.ShortageDenials + hour.Queued
 	p.Denials += hour.Denials
@@ -181,7 +177,7 @@ func (p *PoolUsage) AddHour(hour *stats.Hour) {
 		p.lastDenied = hour.From
 	}
 	if hour.ShortageDenials+hour.Queued > 0 {
-		p.shortHours = append(p.shortHours, hour.From)
+		p.shortageHours = append(p.shortageHours, hour.From)
 	}
 	p.CountFullDay(hour)
 }
@@ -198,8 +194,8 @@ func (p *PoolUsage) CountFullDay(hour *stats.Hour) {
 	}
 }
 
-// shortDays counts the days on which somebody got no seat at once.
-func (p *PoolUsage) shortDays() int { return countDays(p.shortHours) }
+// shortageDays counts the days on which somebody got no seat at once.
+func (p *PoolUsage) shortageDays() int { return countDays(p.shortageHours) }
 
 // countDays counts the distinct days of UTC among some times.
 func countDays(times []time.Time) int {
@@ -218,8 +214,8 @@ func (d *DailyUsage) dayIndex(at time.Time) int {
 
 func comparePoint(p stats.Point, date time.Time) int { return p.From.Compare(date) }
 
-// nthPeak returns the nth highest daily peak, which is the usage that was reached on at least n days.
-func nthPeak(days []stats.Point, n int) uint64 {
+// nthHighestPeak returns the nth highest daily peak, which is the usage that was reached on at least n days.
+func nthHighestPeak(days []stats.Point, n int) uint64 {
 	// Start with n zeros, so that the result is 0 if there are fewer than n days.
 	peaks := make([]uint64, n, n+len(days))
 	for _, point := range days {

@@ -12,16 +12,16 @@ import (
 // replays a year dozens of times, which would take the state machine a minute. A test checks that both give the same
 // results.
 type fastAllocator struct {
-	size, used uint64
-	queue      []*Request
-	queueLimit int
+	size, seatsInUse uint64
+	queue            []*Request
+	queueLimit       int
 }
 
 // AllowsFastReplay reports whether the pool has no rules but its size: a request gets seats exactly if enough are
 // free and nobody waits.
 func (d *Demand) AllowsFastReplay() bool {
 	pool := d.Definition.GetPool()
-	if pool == nil || d.hasSpecialRequests {
+	if pool == nil || d.usesNamedSeatsOrPriority {
 		return false
 	}
 	hasRules := needsStateMachine(pool) || len(pool.Limits)+len(pool.Seats) > 0
@@ -30,7 +30,7 @@ func (d *Demand) AllowsFastReplay() bool {
 		return false
 	}
 	return !slices.ContainsFunc(pool.Products, func(product *fsmpb.PoolProduct) bool {
-		observed := d.products[product.Name]
+		observed := d.termsByProduct[product.Name]
 		reservesSeats := len(product.Reservations) > 0 || product.LowWater > 0
 		capped := product.Cap != 0 && product.Cap < pool.Size
 		sharesSeats := observed != nil && (observed.model != signed.Floating || observed.terms.Seat != "")
@@ -45,8 +45,8 @@ func newFastAllocator(pool *fsmpb.Pool) *fastAllocator {
 // checkOut grants, queues or denies a request. It returns why the request got no seats, or "", and whether it was
 // queued.
 func (a *fastAllocator) checkOut(request *Request, checkout *fsmpb.Checkout) (refusals.Code, bool) {
-	if len(a.queue) == 0 && a.used+request.seatsWanted <= a.size {
-		a.used += request.seatsWanted
+	if len(a.queue) == 0 && a.seatsInUse+request.seatsWanted <= a.size {
+		a.seatsInUse += request.seatsWanted
 		return "", false
 	}
 	willWait := checkout.Queue && checkout.BorrowDays == 0
@@ -61,9 +61,9 @@ func (a *fastAllocator) checkOut(request *Request, checkout *fsmpb.Checkout) (re
 
 // release frees a request's seats, or takes it out of the queue if it has none. A nil request has no effect.
 func (a *fastAllocator) release(request *Request) {
-	hasSeats := request != nil && request.acquiredMs != 0
+	hasSeats := request != nil && request.replayGrantedMs != 0
 	if hasSeats {
-		a.used -= request.seatsWanted
+		a.seatsInUse -= request.seatsWanted
 	} else {
 		a.queue = slices.DeleteFunc(a.queue, func(other *Request) bool { return other == request })
 	}
@@ -72,10 +72,10 @@ func (a *fastAllocator) release(request *Request) {
 // serveNext grants seats to the first request in the queue. It returns nil if there is none, or if too few seats are
 // free.
 func (a *fastAllocator) serveNext() (request *Request) {
-	if len(a.queue) > 0 && a.used+a.queue[0].seatsWanted <= a.size {
+	if len(a.queue) > 0 && a.seatsInUse+a.queue[0].seatsWanted <= a.size {
 		request = a.queue[0]
 		a.queue = a.queue[1:]
-		a.used += request.seatsWanted
+		a.seatsInUse += request.seatsWanted
 	}
 	return request
 }

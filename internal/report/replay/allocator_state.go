@@ -25,8 +25,8 @@ import (
 // replayName is the name of the cluster, the contract and the actor in a replay.
 const replayName = "replay"
 
-// renewalMs is how often a replay renews its leases, which have the longest possible lease time.
-const renewalMs = 29 * 24 * calc.HourMs
+// renewalIntervalMs is just below the longest possible lease time, which a replay's leases have.
+const renewalIntervalMs = 29 * 24 * calc.HourMs
 
 // stateAllocator replays requests in a private instance of licet's state machine, so that all of the pool's rules
 // apply. Its first error ends the replay.
@@ -38,27 +38,25 @@ type stateAllocator struct {
 	handle []byte
 	// distinct tracks seats that are requested by name, such as test rigs. It is nil if the seats are interchangeable,
 	// and its methods accept that.
-	distinct *distinctSeats
-	// leases and tickets are the active ones, by ID. renewedMs is when they were last renewed.
-	leases, tickets map[uint64]*Request
-	renewedMs       int64
-	// queueChanged is true if serveNext has to look for new offers.
-	queueChanged bool
+	distinct                          *distinctSeats
+	requestsByLease, requestsByTicket map[uint64]*Request
+	lastRenewalMs                     int64
+	mayHaveOffers                     bool
 }
 
 // newStateAllocator creates a state machine that has only the given pool and a contract for it.
 func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 	a := &stateAllocator{
-		run:       run,
-		state:     fsm.New(),
-		handle:    make([]byte, seats.HolderSize),
-		distinct:  run.distinctSeats(),
-		leases:    map[uint64]*Request{},
-		tickets:   map[uint64]*Request{},
-		renewedMs: run.nowMs,
+		run:              run,
+		state:            fsm.New(),
+		handle:           make([]byte, seats.HolderSize),
+		distinct:         run.distinctSeats(),
+		requestsByLease:  map[uint64]*Request{},
+		requestsByTicket: map[uint64]*Request{},
+		lastRenewalMs:    run.nowMs,
 	}
 	adaptPoolForReplay(pool)
-	a.distinct.listSeats(pool, run.Definition.Pool.Size)
+	a.distinct.rewriteSeatList(pool, run.Definition.Pool.Size)
 	a.installPool(pool)
 	return a
 }
@@ -125,7 +123,7 @@ func (d *Demand) replayContract(begin, end time.Time) *signed.Contract {
 		Products: map[string]signed.Product{}, Terms: map[string]signed.Terms{},
 	}
 	for _, listed := range d.Definition.Pool.Products {
-		observed := cmp.Or(d.products[listed.Name], &productTerms{model: signed.Floating})
+		observed := cmp.Or(d.termsByProduct[listed.Name], &productTerms{model: signed.Floating})
 		product := signed.Product{Model: observed.model, Quantity: signed.MaxQuantity}
 		terms := observed.terms
 		terms.Cost = d.unitsPerSeat(listed.Name)
@@ -153,17 +151,18 @@ func (a *stateAllocator) execute(body *fsmpb.Body) *fsmpb.Outcome {
 	return a.applyAt(a.run.nowMs, body)
 }
 
-// renewUpToNow renews all leases and tickets once for each renewalMs that has passed, so that none of them expires.
+// renewUpToNow renews all leases and tickets once for each renewalIntervalMs that has passed, so that none of them
+// expires.
 func (a *stateAllocator) renewUpToNow() {
-	for a.renewedMs+renewalMs <= a.run.nowMs {
-		a.renewedMs += renewalMs
-		for _, id := range slices.Sorted(maps.Keys(a.leases)) {
+	for a.lastRenewalMs+renewalIntervalMs <= a.run.nowMs {
+		a.lastRenewalMs += renewalIntervalMs
+		for _, id := range slices.Sorted(maps.Keys(a.requestsByLease)) {
 			renew := &fsmpb.Renew{Lease: id, Holder: a.handle}
-			a.applyAt(a.renewedMs, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renew}})
+			a.applyAt(a.lastRenewalMs, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renew}})
 		}
-		for _, id := range slices.Sorted(maps.Keys(a.tickets)) {
+		for _, id := range slices.Sorted(maps.Keys(a.requestsByTicket)) {
 			keep := &fsmpb.KeepTicket{Ticket: id, Holder: a.handle}
-			a.applyAt(a.renewedMs, &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: keep}})
+			a.applyAt(a.lastRenewalMs, &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: keep}})
 		}
 	}
 }
@@ -188,7 +187,7 @@ func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 	}
 	// Waits has the waiting times of the tickets that got an offer in this entry.
 	if madeOffers := a.state.Waits() != nil; madeOffers {
-		a.queueChanged = true
+		a.mayHaveOffers = true
 	}
 	return outcomes[0]
 }
@@ -210,8 +209,8 @@ func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (r
 	for _, change := range outcome.GetSeatChanges() {
 		// Lacks is set if the checkout was queued, and gives the reason.
 		if change.Lacks != "" {
-			request.id = outcome.GetTicket().GetTicket().GetId()
-			a.tickets[request.id] = request
+			request.leaseOrTicketID = outcome.GetTicket().GetTicket().GetId()
+			a.requestsByTicket[request.leaseOrTicketID] = request
 			return refusals.Code(change.Lacks), true
 		}
 	}
@@ -229,8 +228,8 @@ func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (r
 func (a *stateAllocator) recordLease(request *Request, outcome *fsmpb.Outcome) bool {
 	lease := outcome.GetLease().GetLease()
 	if lease != nil {
-		request.id = lease.Id
-		a.leases[lease.Id] = request
+		request.leaseOrTicketID = lease.Id
+		a.requestsByLease[lease.Id] = request
 	}
 	return lease != nil
 }
@@ -240,18 +239,18 @@ func (a *stateAllocator) release(request *Request) {
 	switch {
 	case request == nil:
 		a.expireLingeringSeats()
-	case request.acquiredMs == 0: // it is still queued
-		leave := &fsmpb.LeaveQueue{Ticket: request.id, Holder: a.handle}
+	case request.replayGrantedMs == 0: // it is still queued
+		leave := &fsmpb.LeaveQueue{Ticket: request.leaseOrTicketID, Holder: a.handle}
 		a.execute(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}})
-		delete(a.tickets, request.id)
+		delete(a.requestsByTicket, request.leaseOrTicketID)
 	default:
-		checkIn := &fsmpb.CheckIn{Lease: request.id, Holder: a.handle}
+		checkIn := &fsmpb.CheckIn{Lease: request.leaseOrTicketID, Holder: a.handle}
 		outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: checkIn}})
 		if outcome.GetRefusal() != nil {
 			// Checking in a borrowed seat takes its token, which a replay doesn't have.
-			a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: request.id}}})
+			a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: request.leaseOrTicketID}}})
 		}
-		delete(a.leases, request.id)
+		delete(a.requestsByLease, request.leaseOrTicketID)
 	}
 }
 
@@ -266,19 +265,19 @@ func (a *stateAllocator) expireLingeringSeats() {
 // serveNext claims the seats that are offered to a queued request, and returns that request, or nil if there is no
 // offer.
 func (a *stateAllocator) serveNext() *Request {
-	if !a.queueChanged {
+	if !a.mayHaveOffers {
 		return nil
 	}
 	for _, status := range a.state.View().Tickets(a.run.Pool, 0, seats.MaxQueue) {
-		if request := a.tickets[status.Ticket.Id]; status.Ticket.Offered && request != nil {
-			delete(a.tickets, request.id)
-			claim := &fsmpb.ClaimOffer{Ticket: request.id, Holder: a.handle}
+		if request := a.requestsByTicket[status.Ticket.Id]; status.Ticket.Offered && request != nil {
+			delete(a.requestsByTicket, request.leaseOrTicketID)
+			claim := &fsmpb.ClaimOffer{Ticket: request.leaseOrTicketID, Holder: a.handle}
 			outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}})
 			if a.recordLease(request, outcome) {
 				return request
 			}
 		}
 	}
-	a.queueChanged = false
+	a.mayHaveOffers = false
 	return nil
 }

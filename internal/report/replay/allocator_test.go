@@ -18,8 +18,8 @@ func TestReplaysAgree(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		d, pool := &replay.Demand{
-			Span:   core.Span{Pool: "design"},
-			Within: time.Minute,
+			Span:        core.Span{Pool: "design"},
+			AllowedWait: time.Minute,
 		}, &fsmpb.Pool{Name: "design", Size: 4}
 		limited := rapid.Bool().Draw(rt, "limited")
 		if limited {

@@ -10,8 +10,8 @@ import (
 // A replay runs a pool's recorded requests again with another number of seats. It assumes that a denied user who
 // retries does so each minute or at their own slower pace, for half an hour but at least once.
 const (
-	// usualRetryMs is the shortest pause between the retries that a replay assumes.
-	usualRetryMs = 60_000
+	// minRetryPauseMs is the shortest pause between the retries that a replay assumes.
+	minRetryPauseMs = 60_000
 	// patienceMs is how long a user is assumed to keep retrying.
 	patienceMs = calc.HourMs / 2
 )
@@ -28,31 +28,31 @@ func (d *Demand) FillInAssumptions() {
 	finished, retryPauses := d.observedBehaviour()
 	for _, request := range d.Requests {
 		for k := range len(request.laterAttempts) + 1 {
-			request.attemptAt(k).Weight = d.weightOf(request.attemptAt(k).checkout)
+			request.attemptAt(k).Quantity = d.quantityOf(request.attemptAt(k).checkout)
 		}
-		request.Counted = d.ShouldCount(request)
+		request.CountsInResults = d.ShouldCount(request)
 		if request.grantedMs == 0 {
 			request.holdMs = assumedHoldTime(finished[request.checkout.Product], request)
 			continue
 		}
 		request.holdMs = recordedHoldTime(request)
 		if request.checkout.BorrowDays == 0 {
-			request.retryMs = assumedRetryPause(retryPauses, request)
+			request.assumedRetryPauseMs = assumedRetryPause(retryPauses, request)
 		}
 	}
 	if isMonitored := d.Definition.GetWatch() != nil; isMonitored {
 		// The log of another license server may not say how many seats a denied request asked for.
-		d.assumeCounts()
+		d.assumeDeniedSizes()
 	}
 	d.RefineHoldTimes()
 }
 
 // recordedHoldTime returns how many milliseconds a granted request kept its seats. 0 means that the lease never ends.
 func recordedHoldTime(request *Request) int64 {
-	if request.endedMs == 0 {
+	if request.releasedMs == 0 {
 		return 0
 	}
-	return max(request.endedMs-request.grantedMs, 1)
+	return max(request.releasedMs-request.grantedMs, 1)
 }
 
 // assumedHoldTime guesses how many milliseconds a request that got no seat would have kept one. It takes the first that
@@ -74,25 +74,25 @@ func assumedRetryPause(retryPauses map[string]int64, request *Request) int64 {
 	if request.AtMs%2 == 0 {
 		return 0
 	}
-	return usualRetryMs
+	return minRetryPauseMs
 }
 
 func (r *Request) hourOfDay() int64 { return r.AtMs / calc.HourMs % 24 }
 
 // runsOneAtATime reports whether the requester rarely asks for seats while their previous request still has some.
-func (r *requester) runsOneAtATime() bool { return !r.isFrequent(r.overlaps) }
+func (r *requester) runsOneAtATime() bool { return !r.isFrequent(r.overlappingRequests) }
 
-// RefineHoldTimes corrects the guess of how long each failed request would have held its seats. A retry shows how
-// long the work takes. Somebody who runs one program at a time would have finished before their next request.
+// RefineHoldTimes corrects the guess of how long each denied request would have held its seats. A retry shows how long
+// the work takes. Somebody who runs one program at a time would have finished before their next request.
 func (d *Demand) RefineHoldTimes() {
 	// Go backwards, so that a hold time passes through a whole chain of retries.
 	for _, request := range slices.Backward(d.Requests) {
-		failed := request.previousFailed
+		denied := request.previousDenied
 		switch {
 		case request.retryOf != nil:
 			request.retryOf.holdMs = request.holdMs
-		case failed != nil && !request.isJob && request.requester.runsOneAtATime():
-			failed.holdMs = min(failed.holdMs, max(request.AtMs-failed.AtMs, 1))
+		case denied != nil && !request.isJob && request.requester.runsOneAtATime():
+			denied.holdMs = min(denied.holdMs, max(request.AtMs-denied.AtMs, 1))
 		}
 	}
 }
@@ -102,14 +102,14 @@ func (d *Demand) RefineHoldTimes() {
 func (d *Demand) observedBehaviour() (finished map[string]*requestsByHour, retryPauses map[string]int64) {
 	finished = map[string]*requestsByHour{}
 	retryPauses = map[string]int64{}
-	for product := range d.products {
+	for product := range d.termsByProduct {
 		finished[product] = new(requestsByHour)
 	}
 	for _, request := range d.Requests {
 		if request.predatesStart || request.checkout.BorrowDays > 0 {
 			continue
 		}
-		if request.endedMs > request.grantedMs {
+		if request.releasedMs > request.grantedMs {
 			byHour := finished[request.checkout.Product]
 			hour := request.hourOfDay()
 			byHour[hour] = append(byHour[hour], request)
@@ -117,10 +117,10 @@ func (d *Demand) observedBehaviour() (finished map[string]*requestsByHour, retry
 		}
 		switch {
 		case len(request.laterAttempts) > 0:
-			retryPauses[request.checkout.User] = max(usualRetryMs, request.lastAttempt().intervalMs)
+			retryPauses[request.checkout.User] = max(minRetryPauseMs, request.lastAttempt().intervalMs)
 		case request.retryOf != nil:
-			retryPauses[request.checkout.User] = max(usualRetryMs, request.AtMs-request.retryOf.lastAttempt().AtMs)
-		case request.code != "": // denied, and not retried
+			retryPauses[request.checkout.User] = max(minRetryPauseMs, request.AtMs-request.retryOf.lastAttempt().AtMs)
+		case request.denialCode != "": // denied, and not retried
 			retryPauses[request.checkout.User] = 0
 		}
 	}
@@ -140,5 +140,5 @@ func sampleHoldTime(finished []*Request, request *Request) int64 {
 	// The request's time serves as a random number that is the same in every report.
 	choice := int(request.AtMs % int64(candidates))
 	sample := finished[firstCandidate+choice]
-	return sample.endedMs - sample.grantedMs
+	return sample.releasedMs - sample.grantedMs
 }

@@ -19,24 +19,24 @@ const MaxRequests = 1_000_000
 // maxRepeats bounds an event's Repeats. The audit trail merges identical denials into one entry, and counts them.
 const maxRepeats = 1 << 32
 
-// maxJustEnded bounds Demand.justEnded.
+// maxJustEnded bounds Demand.justEndedLeases.
 const maxJustEnded = 100
 
 // Demand is the history of one pool's requests: who wanted seats, when and for how long. Feed it the pool's events
 // with Add. Then count its denials, or replay it with another number of seats.
 //
-// A request consists of one or more attempts to check out. An attempt's code says why it got no seat at once, and is
-// empty if it got one. A request has a ticket while it is in the queue, and a lease while it has its seats.
+// A request consists of one or more attempts to check out. A request has a ticket while it is in the queue, and a lease
+// while it has its seats.
 //
 // A denied request stays open while its user keeps trying or waiting. For example, if Ann is denied at 9:00 and gets a
 // seat at 9:02, that is one request with two attempts. If she queues at 9:00 and queues again at 9:02, those are two
 // requests. She waits only once, so only the first counts in the results. It is the second one's primary request.
 type Demand struct {
 	core.Span
-	// Within is how soon a request must get a seat to count as served.
-	Within time.Duration
+	// AllowedWait is how soon a request must get a seat to count as served.
+	AllowedWait time.Duration
 	// Yield, if it is set, is called between the steps of a replay. Its error ends the replay.
-	Yield func() error
+	PauseOrStop func() error
 
 	// StartMs is where the events begin. Earlier events only describe the leases and tickets that were active then.
 	StartMs int64
@@ -50,26 +50,24 @@ type Demand struct {
 	Requests     []*Request
 	AttemptCount int
 	// requesters has each user's open request and recent attempts.
-	requesters map[requesterKey]*requester
-	// leases and tickets find a request by the id of its lease or ticket.
-	leases, tickets map[uint64]*Request
+	requesters                        map[requesterKey]*requester
+	requestsByLease, requestsByTicket map[uint64]*Request
 	// serverQueue is for a pool that monitors another license server. It has each user's requests in that server's
 	// queue, the oldest first.
 	serverQueue map[requesterKey][]*Request
-	// justEnded has the leases that ended in the latest millisecond, because a new lease may be replacing one of
+	// justEndedLeases has the leases that ended in the latest millisecond, because a new lease may be replacing one of
 	// them.
-	justEnded  []endedLease
-	queueHosts map[string]*queueHosts // by user
-	products   map[string]*productTerms
-	// exhaustedMs is the time of the last denial because all seats of the pool's contracts were in use. It is 0 if the
-	// pool's size or contracts have changed since. contractLimit is how many seats the contracts supplied at that time.
-	exhaustedMs   int64
-	contractLimit uint64
-	// hasSpecialRequests is true if a request has asked for a specific seat or for priority.
-	hasSpecialRequests bool
-	finalised          bool
-	// inUse counts the seats of the active leases, and LargestLease is the most seats that one lease has had.
-	inUse, LargestLease uint64
+	justEndedLeases []endedLease
+	queueHosts      map[string]*queueHosts // by user
+	termsByProduct  map[string]*productTerms
+	// contractsExhaustedMs is the time of the last denial because all seats of the pool's contracts were in use. It is
+	// 0 if the pool's size or contracts have changed since. contractLimit is how many seats the contracts supplied at
+	// that time.
+	contractsExhaustedMs         int64
+	contractLimit                uint64
+	usesNamedSeatsOrPriority     bool
+	finalised                    bool
+	seatsInUse, MaxSeatsPerLease uint64
 	// RetriesAcrossHosts is true if a user's attempt on another host can count as a retry.
 	RetriesAcrossHosts bool
 }
@@ -83,8 +81,8 @@ type endedLease struct {
 type productTerms struct {
 	model signed.Model
 	terms signed.Terms
-	// cost is the number of units per seat that the audit trail last recorded.
-	cost uint64
+	// unitsPerSeat is the value that the audit trail last recorded.
+	unitsPerSeat uint64
 }
 
 // queueHosts has the hosts from which one user has asked to queue on one day.
@@ -94,34 +92,34 @@ type queueHosts struct {
 }
 
 // isFarm reports whether the user queues from so many hosts that they are probably a compute farm. q may be nil.
-func (q *queueHosts) isFarm() bool { return q != nil && len(q.hosts) >= farmHosts }
+func (q *queueHosts) isFarm() bool { return q != nil && len(q.hosts) >= minFarmHosts }
 
 // Add processes an event. It ignores a lease or a ticket that it already knows.
 func (d *Demand) Add(event *events.Event) {
 	if d.requesters == nil {
 		d.requesters = map[requesterKey]*requester{}
-		d.leases = map[uint64]*Request{}
-		d.tickets = map[uint64]*Request{}
+		d.requestsByLease = map[uint64]*Request{}
+		d.requestsByTicket = map[uint64]*Request{}
 		d.queueHosts = map[string]*queueHosts{}
-		d.products = map[string]*productTerms{}
+		d.termsByProduct = map[string]*productTerms{}
 	}
 	if event.Pool != d.Pool || d.AttemptCount > MaxRequests {
 		return
 	}
 	d.finalised = false
 	switch event.Kind {
-	case events.Defined:
+	case events.PoolDefined:
 		d.setDefinition(event.Definition)
 	case events.Granted:
 		d.addLease(event)
-	case events.Returned:
+	case events.Released:
 		d.endLease(event)
-	case events.Queued, events.Moved:
+	case events.Queued, events.TicketMoved:
 		d.addTicket(event.AsQueued())
 	case events.Dequeued:
-		if request := d.tickets[event.Ticket]; request != nil {
+		if request := d.requestsByTicket[event.TicketID]; request != nil {
 			request.dequeuedMs = event.At.UnixMilli()
-			request.moved = event.Code == events.CodeMoved
+			request.movedToOtherPool = event.Reason == events.CodeMoved
 		}
 	case events.Denied:
 		d.addDenial(event)
@@ -136,8 +134,8 @@ func (d *Demand) Add(event *events.Event) {
 // setDefinition stores the pool's new definition. If the pool has a new size or other contracts, its contracts no
 // longer count as used up.
 func (d *Demand) setDefinition(next *fsmpb.PoolRecord) {
-	if d.exhaustedMs != 0 && changesOwnSeats(d.Definition.GetPool(), next.Pool) {
-		d.exhaustedMs = 0
+	if d.contractsExhaustedMs != 0 && changesOwnSeats(d.Definition.GetPool(), next.Pool) {
+		d.contractsExhaustedMs = 0
 	}
 	d.Definition = next
 }
@@ -156,21 +154,21 @@ func contractsOf(pool *fsmpb.Pool) []string {
 
 // addTicket records that a request has joined the queue.
 func (d *Demand) addTicket(event *events.Event) {
-	known := d.tickets[event.Ticket]
+	known := d.requestsByTicket[event.TicketID]
 	alreadyQueued := known != nil && known.dequeuedMs == 0
 	if alreadyQueued {
 		return
 	}
 	request := d.addAttempt(event)
 	request.queuedMs = request.lastAttempt().AtMs
-	d.tickets[event.Ticket] = request
+	d.requestsByTicket[event.TicketID] = request
 }
 
 // addLease records that a request got its seats, either at once or from a queue.
 func (d *Demand) addLease(event *events.Event) {
 	// A lease from an earlier day matters only to a replay.
 	irrelevant := event.CarriedOver && d.OnlyDenied
-	if d.leases[event.Lease] != nil || irrelevant {
+	if d.requestsByLease[event.LeaseID] != nil || irrelevant {
 		return
 	}
 	// A lease shows which of a product's sessions share one seat, such as all of one user. A borrowed seat is never
@@ -181,9 +179,9 @@ func (d *Demand) addLease(event *events.Event) {
 	}
 	if replaced := d.replacedRequest(event); replaced != nil {
 		// The new lease kept the seat, so the request goes on.
-		replaced.endedMs = 0
-		d.leases[event.Lease] = replaced
-		d.inUse += replaced.lastAttempt().checkout.Count
+		replaced.releasedMs = 0
+		d.requestsByLease[event.LeaseID] = replaced
+		d.seatsInUse += replaced.lastAttempt().checkout.Count
 		return
 	}
 	request := d.findOrAddGrantedRequest(event)
@@ -192,10 +190,10 @@ func (d *Demand) addLease(event *events.Event) {
 	}
 	request.grantedMs = max(event.At.UnixMilli(), d.StartMs)
 	request.seatNumbers = event.LeaseRecord.GetSeatNumbers()
-	d.leases[event.Lease] = request
+	d.requestsByLease[event.LeaseID] = request
 	seats := request.lastAttempt().checkout.Count
-	d.inUse += seats
-	d.LargestLease = max(d.LargestLease, seats)
+	d.seatsInUse += seats
+	d.MaxSeatsPerLease = max(d.MaxSeatsPerLease, seats)
 	// The user's wait ends with the first seat that any of their requests gets.
 	primary := cmp.Or(request.primary, request)
 	if primary.servedMs == 0 {
@@ -206,7 +204,7 @@ func (d *Demand) addLease(event *events.Event) {
 // findOrAddGrantedRequest returns the request that a new lease serves. If none was queued, the checkout counts as a new
 // attempt. The result is nil if OnlyDenied leaves the request out.
 func (d *Demand) findOrAddGrantedRequest(event *events.Event) *Request {
-	if queued := d.tickets[event.Ticket]; queued != nil {
+	if queued := d.requestsByTicket[event.TicketID]; queued != nil {
 		return queued
 	}
 	if len(d.serverQueue) > 0 {
@@ -219,7 +217,7 @@ func (d *Demand) findOrAddGrantedRequest(event *events.Event) *Request {
 
 // replacedRequest returns the request whose lease has just ended because the event's lease replaces it, or nil.
 func (d *Demand) replacedRequest(event *events.Event) *Request {
-	for _, ended := range d.justEnded {
+	for _, ended := range d.justEndedLeases {
 		if ended.id == event.Checkout.GetReplaces().GetLease() {
 			return ended.Request
 		}
@@ -228,27 +226,27 @@ func (d *Demand) replacedRequest(event *events.Event) *Request {
 }
 
 func (d *Demand) endLease(event *events.Event) {
-	request := d.leases[event.Lease]
+	request := d.requestsByLease[event.LeaseID]
 	if request == nil {
 		return
 	}
-	request.endedMs = event.At.UnixMilli()
-	d.inUse = calc.SubOrZero(d.inUse, request.lastAttempt().checkout.Count)
-	isNewMillisecond := len(d.justEnded) > 0 && d.justEnded[0].endedMs != request.endedMs
-	if isNewMillisecond || len(d.justEnded) > maxJustEnded {
-		d.justEnded = d.justEnded[:0]
+	request.releasedMs = event.At.UnixMilli()
+	d.seatsInUse = calc.SubOrZero(d.seatsInUse, request.lastAttempt().checkout.Count)
+	isNewMillisecond := len(d.justEndedLeases) > 0 && d.justEndedLeases[0].releasedMs != request.releasedMs
+	if isNewMillisecond || len(d.justEndedLeases) > maxJustEnded {
+		d.justEndedLeases = d.justEndedLeases[:0]
 	}
-	d.justEnded = append(d.justEnded, endedLease{event.Lease, request})
-	delete(d.leases, event.Lease)
+	d.justEndedLeases = append(d.justEndedLeases, endedLease{event.LeaseID, request})
+	delete(d.requestsByLease, event.LeaseID)
 }
 
-// keyOf returns who made an event's request.
-func (d *Demand) keyOf(event *events.Event) requesterKey {
+// requesterKeyOf returns who made an event's request.
+func (d *Demand) requesterKeyOf(event *events.Event) requesterKey {
 	key := requesterKey{event.Product, event.User, event.Checkout.Project, event.Checkout.Seat, event.Checkout.Job}
 	if key.job == "" && !d.OnlyDenied {
 		// Not all jobs have names, so tell them apart by host. Otherwise a replay would mistake a compute farm's jobs
 		// for one user's retries, and lose demand.
-		key.job = event.Client
+		key.job = event.Host
 	}
 	return key
 }
@@ -257,22 +255,22 @@ func (d *Demand) keyOf(event *events.Event) requesterKey {
 // nil if the request is left out.
 func (d *Demand) addAttempt(event *events.Event) *Request {
 	current := attempt{
-		checkout:  event.Checkout,
-		AtMs:      event.At.UnixMilli(),
-		repeats:   int64(min(event.Repeats, maxRepeats)),
-		code:      event.Code,
-		gotTicket: event.Kind == events.Queued || event.Kind == events.ServerQueued,
+		checkout:   event.Checkout,
+		AtMs:       event.At.UnixMilli(),
+		repeats:    int64(min(event.Repeats, maxRepeats)),
+		denialCode: event.Reason,
+		wasQueued:  event.Kind == events.Queued || event.Kind == events.ServerQueued,
 	}
 	d.learnFromCheckout(event)
 	if current.AtMs < d.StartMs {
 		// The lease or ticket was already active when the events began, so treat it as requested at that moment.
-		atStart := attempt{checkout: asInSnapshot(event), AtMs: d.StartMs, gotTicket: current.gotTicket}
+		atStart := attempt{checkout: asInSnapshot(event), AtMs: d.StartMs, wasQueued: current.wasQueued}
 		return d.appendRequest(&Request{attempt: atStart, predatesStart: true})
 	}
 	d.noteQueueHost(event)
-	history := d.requesterOf(event)
-	history.closeUnlessContinuedBy(event, max(d.Within, promptRetry))
-	if request := history.open; request != nil && request.queuedMs == 0 {
+	history := d.findOrAddRequester(event)
+	history.closeUnlessContinuedBy(event, max(d.AllowedWait, promptRetryWindow))
+	if request := history.openRequest; request != nil && request.queuedMs == 0 {
 		// The open request was denied and never queued, so this checkout is a retry of it. If the event stands for
 		// several checkouts, assume that they were evenly spaced.
 		sinceLastMs := max(0, current.AtMs-request.lastAttempt().AtMs)
@@ -288,45 +286,44 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 // closeUnlessContinuedBy closes the user's open request if it has moved to another pool, or if they were no longer
 // waiting for it at the event's checkout.
 func (r *requester) closeUnlessContinuedBy(event *events.Event, maxPause time.Duration) {
-	if r.open == nil {
+	if r.openRequest == nil {
 		return
 	}
-	if r.open.moved || !r.open.isContinuedBy(event, maxPause) {
-		r.open = nil
+	if r.openRequest.movedToOtherPool || !r.openRequest.isContinuedBy(event, maxPause) {
+		r.openRequest = nil
 	}
 }
 
 // startRequest adds a new request with its first attempt. It returns nil if OnlyDenied leaves the request out.
 func (d *Demand) startRequest(event *events.Event, history *requester, first attempt) *Request {
-	denied := first.code != ""
+	denied := first.denialCode != ""
 	// The pause since the user's previous request later helps to decide whether this one is a late retry.
-	previousFailed, pause := history.notePause(event)
+	previousDenied, pause := history.notePause(event)
 	history.lastAttemptMs = first.AtMs
 	// While the user has an open request, even a successful checkout matters, because it ends their wait.
-	affectsDenials := denied || history.open != nil
+	affectsDenials := denied || history.openRequest != nil
 	if d.OnlyDenied && !affectsDenials {
-		history.latest = nil
+		history.latestRequest = nil
 		return nil
 	}
-	history.latest = &Request{
-		attempt:        first,
-		primary:        history.open,
-		site:           event.Site,
-		requester:      history,
-		previousFailed: previousFailed,
-		pause:          pause,
-		InUse:          d.inUse,
+	history.latestRequest = &Request{
+		attempt:          first,
+		primary:          history.openRequest,
+		site:             event.Site,
+		requester:        history,
+		previousDenied:   previousDenied,
+		pauseAfterDenial: pause,
+		SeatsInUseBefore: d.seatsInUse,
 	}
-	if history.open == nil && denied {
-		history.open = history.latest
+	if history.openRequest == nil && denied {
+		history.openRequest = history.latestRequest
 	}
-	return d.appendRequest(history.latest)
+	return d.appendRequest(history.latestRequest)
 }
 
 // appendRequest stores a request, unless OnlyDenied leaves it out. It returns the request either way.
 func (d *Demand) appendRequest(request *Request) *Request {
-	denied := request.code != ""
-	if denied || !d.OnlyDenied {
+	if !request.gotSeatAtOnce() || !d.OnlyDenied {
 		d.Requests = append(d.Requests, request)
 		d.AttemptCount++
 	}
@@ -351,21 +348,22 @@ func asInSnapshot(event *events.Event) *fsmpb.Checkout {
 	}
 }
 
-// learnFromCheckout records what an event's checkout shows about the pool (hasSpecialRequests and exhaustedMs), and
-// about its product's cost and license model. It returns what is now known about the product.
+// learnFromCheckout records what an event's checkout shows about the pool (usesNamedSeatsOrPriority and
+// contractsExhaustedMs), and about its product's cost and license model. It returns what is now known about the
+// product.
 func (d *Demand) learnFromCheckout(event *events.Event) *productTerms {
-	product := d.products[event.Product]
+	product := d.termsByProduct[event.Product]
 	if product == nil {
 		product = &productTerms{model: signed.Floating}
-		d.products[event.Product] = product
+		d.termsByProduct[event.Product] = product
 	}
 	if event.Checkout.Seat != "" || event.Checkout.HeadStart > 0 {
-		d.hasSpecialRequests = true
+		d.usesNamedSeatsOrPriority = true
 	}
-	if event.Code == refusals.QuantityReached && d.includesProduct(event.Product) {
-		d.exhaustedMs = event.At.UnixMilli()
+	if event.Reason == refusals.QuantityReached && d.includesProduct(event.Product) {
+		d.contractsExhaustedMs = event.At.UnixMilli()
 	}
-	product.cost = cmp.Or(event.Cost, product.cost)
+	product.unitsPerSeat = cmp.Or(event.UnitsPerSeat, product.unitsPerSeat)
 	product.inferLicenseModel(event)
 	return product
 }
@@ -373,12 +371,12 @@ func (d *Demand) learnFromCheckout(event *events.Event) *productTerms {
 // inferLicenseModel updates the guess of how a product is licensed. The first guess is floating seats. The other models
 // license projects: Mono allows one connection to a project, and Team several.
 func (p *productTerms) inferLicenseModel(event *events.Event) {
-	if event.Code == refusals.ProjectBusy {
+	if event.Reason == refusals.ProjectBusy {
 		p.model = signed.Mono // no other model causes this denial
 		return
 	}
 	// A checkout for a project was valid if it succeeded, or failed only because of the seats in use.
-	acceptsProjects := event.Checkout.Project != "" && dependsOnUsage(event.Code)
+	acceptsProjects := event.Checkout.Project != "" && dependsOnUsage(event.Reason)
 	if acceptsProjects && p.model == signed.Floating {
 		p.model = signed.Team // until a denial shows that it is Mono
 	}
@@ -395,13 +393,13 @@ func (d *Demand) noteQueueHost(event *events.Event) {
 		user = &queueHosts{day: today}
 		d.queueHosts[event.Checkout.User] = user
 	}
-	if !slices.Contains(user.hosts, event.Client) {
-		user.hosts = append(user.hosts, event.Client)
+	if !slices.Contains(user.hosts, event.Host) {
+		user.hosts = append(user.hosts, event.Host)
 	}
 }
 
-// includes reports whether an attempt is in the report's period, and for its product.
-func (d *Demand) includes(attempted *attempt) bool {
+// includesAttempt reports whether an attempt is in the report's period, and for its product.
+func (d *Demand) includesAttempt(attempted *attempt) bool {
 	at := calc.TimeFromMs(attempted.AtMs)
 	return d.ContainsTime(at) && !d.Gaps.Overlap(at, at) && d.includesProduct(attempted.checkout.Product)
 }
@@ -415,7 +413,7 @@ func (d *Demand) finalise() error {
 	if d.finalised {
 		return nil
 	}
-	d.Requests = slices.DeleteFunc(d.Requests, func(r *Request) bool { return r.moved })
+	d.Requests = slices.DeleteFunc(d.Requests, func(r *Request) bool { return r.movedToOtherPool })
 	slices.SortStableFunc(d.Requests, func(a, b *Request) int { return cmp.Compare(a.AtMs, b.AtMs) })
 	d.markJobs()
 	d.LinkRetries()
@@ -432,5 +430,5 @@ func (d *Demand) finalise() error {
 	return nil
 }
 
-// DefaultWithin is how soon a denied user must get a seat. Otherwise the denial counts as a true denial.
+// DefaultAllowedWait is how soon a denied user must get a seat. Otherwise the denial counts as a true denial.
 const DefaultWithin = 10 * time.Minute

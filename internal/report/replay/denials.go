@@ -12,7 +12,7 @@ import (
 )
 
 // This file counts denials for the denials report. A request is one user's wish for seats, and consists of one or more
-// attempts to check them out. A denial is a true denial if the user got no seat within Demand.Within of the first
+// attempts to check them out. A denial is a true denial if the user got no seat within Demand.AllowedWait of the first
 // attempt.
 
 // Queueing is the reason shown for a request that was not denied, but had to wait in the queue.
@@ -71,8 +71,7 @@ func (c *DenialCounter) Add(demand *Demand, until time.Time) error {
 		attempts := 1 + len(request.laterAttempts)
 		for i := range attempts {
 			attempt := request.attemptAt(i)
-			grantedAtOnce := attempt.code == ""
-			if grantedAtOnce || !demand.includes(attempt) {
+			if attempt.denialCode == "" || !demand.includesAttempt(attempt) {
 				continue
 			}
 			count := c.countAttempt(demand, request, attempt)
@@ -105,12 +104,12 @@ func (c *DenialCount) addOutcome(outcome outcome) {
 // countAttempt adds an attempt to the count for its group and reason, and returns that count.
 func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *attempt) *DenialCount {
 	key := denialKey{
-		reason:     attempt.code,
-		setting:    events.SettingByDenial[attempt.code],
-		isShortage: events.IsShortage(attempt.code),
+		reason:     attempt.denialCode,
+		setting:    events.SettingByDenial[attempt.denialCode],
+		isShortage: events.IsShortage(attempt.denialCode),
 	}
 	user := events.LowerUser(attempt.checkout.User)
-	if attempt.gotTicket {
+	if attempt.wasQueued {
 		key.reason = Queueing
 	}
 	if c.GroupOf != nil {

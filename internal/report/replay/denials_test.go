@@ -20,7 +20,7 @@ import (
 func TestALimitIsNoShortage(t *testing.T) {
 	t.Parallel()
 	for _, rules := range []uint32{rules.Revision4, rules.Newest} {
-		d := &replay.Demand{Span: core.Span{Pool: "lab"}, Within: time.Minute}
+		d := &replay.Demand{Span: core.Span{Pool: "lab"}, AllowedWait: time.Minute}
 		c, _ := reporttest.NewOfficeWith(t, rules, 1, d.Add)
 		c.PutPool(&fsmpb.Pool{
 			Name: "lab", Size: 3, QueueLimit: 9, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
@@ -51,10 +51,10 @@ func countDenials(t *testing.T, d *replay.Demand, until time.Time) []*replay.Den
 // A request counts once, however often it was asked for, and is missed unless it is met in time.
 func TestTrueDenials(t *testing.T) {
 	t.Parallel()
-	d := &replay.Demand{Span: core.Span{Pool: "design"}, Within: 10 * time.Minute}
+	d := &replay.Demand{Span: core.Span{Pool: "design"}, AllowedWait: 10 * time.Minute}
 	late := &replay.Demand{
-		Span:   core.Span{Pool: "design", From: reporttest.Epoch.Add(time.Hour)},
-		Within: 10 * time.Minute,
+		Span:        core.Span{Pool: "design", From: reporttest.Epoch.Add(time.Hour)},
+		AllowedWait: 10 * time.Minute,
 	}
 	c, _ := reporttest.NewOffice(t, 1, d.Add, late.Add)
 	lease := c.Request("ann", "cad")

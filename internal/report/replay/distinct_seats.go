@@ -15,9 +15,8 @@ import (
 // renamed while it is in use, and in a replay it is in use at other times.
 type distinctSeats struct {
 	// requested holds the names and numbers that requests have named.
-	requested map[string]bool
-	// numbers maps each seat's current name to its number.
-	numbers map[string]string
+	requested    map[string]bool
+	numberByName map[string]string
 }
 
 // distinctSeats returns nil if the pool's seats are interchangeable.
@@ -37,10 +36,10 @@ func (d *Demand) distinctSeats() *distinctSeats {
 	return distinct
 }
 
-// listSeats rewrites the list of seats for a resized pool. If the pool has grown, the new seats have no names. If it
-// has shrunk, it keeps the seats that were requested by name first. realSize is the size before the resizing. If s is
-// nil, the seats are interchangeable, and the pool gets no list.
-func (s *distinctSeats) listSeats(pool *fsmpb.Pool, realSize uint64) {
+// rewriteSeatList rewrites the list of seats for a resized pool. If the pool has grown, the new seats have no names. If
+// it has shrunk, it keeps the seats that were requested by name first. realSize is the size before the resizing. If s
+// is nil, the seats are interchangeable, and the pool gets no list.
+func (s *distinctSeats) rewriteSeatList(pool *fsmpb.Pool, realSize uint64) {
 	realSeats := pool.Seats
 	pool.Seats = nil
 	if s == nil {
@@ -59,15 +58,15 @@ func (s *distinctSeats) listSeats(pool *fsmpb.Pool, realSize uint64) {
 	pool.Seats = resizeSeatList(s.replaceNamesWithNumbers(realSeats), pool.Size)
 }
 
-// replaceNamesWithNumbers returns copies of the seats without their names, and records each name's number in s.numbers.
-// The seats that somebody has requested come first.
+// replaceNamesWithNumbers returns copies of the seats without their names, and records each name's number in
+// s.numberByName. The seats that somebody has requested come first.
 func (s *distinctSeats) replaceNamesWithNumbers(realSeats []*fsmpb.OwnSeat) []*fsmpb.OwnSeat {
-	s.numbers = map[string]string{}
+	s.numberByName = map[string]string{}
 	var requested, others []*fsmpb.OwnSeat
 	for _, original := range realSeats {
 		number := fmt.Sprint(original.Number)
 		seat := &fsmpb.OwnSeat{Number: original.Number, OutOfService: new(original.GetOutOfService())}
-		s.numbers[original.Name] = number
+		s.numberByName[original.Name] = number
 		if s.requested[original.Name] || s.requested[number] {
 			requested = append(requested, seat)
 		} else {
@@ -103,5 +102,5 @@ func (s *distinctSeats) seatOf(request *Request) string {
 	case request.checkout.Seat == "":
 		return ""
 	}
-	return cmp.Or(s.numbers[request.checkout.Seat], request.checkout.Seat)
+	return cmp.Or(s.numberByName[request.checkout.Seat], request.checkout.Seat)
 }

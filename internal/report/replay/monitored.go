@@ -21,7 +21,7 @@ const grantedWithinMs = 2000
 // addDenial adds a denial. If the program got another feature instead, the user went on working. The denials report
 // (d.OnlyDenied) then counts the request as served, and a replay leaves it out.
 func (d *Demand) addDenial(event *events.Event) {
-	if event.Code != monitoring.Substituted {
+	if event.Reason != monitoring.Substituted {
 		d.addAttempt(event)
 		return
 	}
@@ -42,12 +42,12 @@ func (d *Demand) joinServerQueue(event *events.Event) {
 	}
 	request := d.addAttempt(event)
 	request.queuedMs = request.lastAttempt().AtMs
-	d.serverQueue[d.keyOf(event)] = append(d.stillInServerQueue(event), request)
+	d.serverQueue[d.requesterKeyOf(event)] = append(d.stillInServerQueue(event), request)
 }
 
 // leaveServerQueue records that the user's oldest queued request has left the monitored server's queue.
 func (d *Demand) leaveServerQueue(event *events.Event) {
-	for _, request := range d.serverQueue[d.keyOf(event)] {
+	for _, request := range d.serverQueue[d.requesterKeyOf(event)] {
 		if request.dequeuedMs == 0 {
 			request.dequeuedMs = event.At.UnixMilli()
 			return
@@ -57,7 +57,7 @@ func (d *Demand) leaveServerQueue(event *events.Event) {
 
 // stillInServerQueue returns a user's queued requests, without those at the front that have given up.
 func (d *Demand) stillInServerQueue(event *events.Event) []*Request {
-	queue := d.serverQueue[d.keyOf(event)]
+	queue := d.serverQueue[d.requesterKeyOf(event)]
 	i := slices.IndexFunc(queue, func(r *Request) bool {
 		return r.dequeuedMs == 0 || event.At.UnixMilli()-r.dequeuedMs <= grantedWithinMs
 	})
@@ -70,12 +70,12 @@ func (d *Demand) stillInServerQueue(event *events.Event) []*Request {
 // takeFromServerQueue removes and returns the queued request that a checkout serves, or returns nil.
 func (d *Demand) takeFromServerQueue(event *events.Event) *Request {
 	queue := d.stillInServerQueue(event)
-	delete(d.serverQueue, d.keyOf(event))
+	delete(d.serverQueue, d.requesterKeyOf(event))
 	if len(queue) == 0 {
 		return nil
 	}
 	if len(queue) > 1 {
-		d.serverQueue[d.keyOf(event)] = queue[1:]
+		d.serverQueue[d.requesterKeyOf(event)] = queue[1:]
 	}
 	request := queue[0]
 	request.dequeuedMs = cmp.Or(request.dequeuedMs, event.At.UnixMilli())
@@ -87,9 +87,9 @@ func (d *Demand) takeFromServerQueue(event *events.Event) *Request {
 	return request
 }
 
-// assumeCounts guesses how many seats a denied request asked for, if the log doesn't say. It goes through the
+// assumeDeniedSizes guesses how many seats a denied request asked for, if the log doesn't say. It goes through the
 // requests in order, and keeps track of the free seats and of the sizes of recent checkouts.
-func (d *Demand) assumeCounts() {
+func (d *Demand) assumeDeniedSizes() {
 	var allSizes recentSizes
 	// held has the active leases by the time at which they end, and used counts their seats.
 	var held schedule
@@ -99,30 +99,31 @@ func (d *Demand) assumeCounts() {
 	sizesByUser := map[string]recentSizes{}
 	for _, request := range d.Requests {
 		for len(held) > 0 && held.nextTime() <= request.AtMs {
-			used -= held.pop().request.lastAttempt().Weight
+			used -= held.pop().request.lastAttempt().Quantity
 		}
 		user := request.checkout.User
 		granted := request.grantedMs != 0
 		if granted {
-			sizesByUser[user] = sizesByUser[user].add(request.lastAttempt().Weight)
-			allSizes = allSizes.add(request.lastAttempt().Weight)
+			sizesByUser[user] = sizesByUser[user].add(request.lastAttempt().Quantity)
+			allSizes = allSizes.add(request.lastAttempt().Quantity)
 		}
 		request.guessDeniedSizes(calc.SubOrZero(capacity, used), sizesByUser[user], allSizes)
 		if granted {
-			used += request.lastAttempt().Weight
-			held.push(cmp.Or(request.endedMs, calc.EndOfTimeMs), request)
+			used += request.lastAttempt().Quantity
+			held.push(cmp.Or(request.releasedMs, calc.EndOfTimeMs), request)
 		}
 	}
 }
 
-// guessDeniedSizes sets the Weight, which is the number of seats, of each denied attempt whose size the log omits. The
-// attempt must have asked for more than were free. The guess is the size of the same user's latest checkout that was so
-// large, or else that of anybody's. Failing that, it is the size of the latest checkout, or 1.
+// guessDeniedSizes sets the Quantity of each denied attempt whose size the log omits. The attempt must have asked for
+// more than were free. The guess is the size of the same user's latest checkout that was so large, or else that of
+// anybody's. Failing that, it is the size of the latest checkout, or 1.
 func (r *Request) guessDeniedSizes(free uint64, userSizes, allSizes recentSizes) {
 	for i := range len(r.laterAttempts) + 1 {
 		attempt := r.attemptAt(i)
-		if attempt.checkout.Count == 0 && attempt.code == refusals.PoolFull {
-			attempt.Weight = cmp.Or(userSizes.latestAbove(free), allSizes.latestAbove(free), allSizes.latestAbove(0), 1)
+		if attempt.checkout.Count == 0 && attempt.denialCode == refusals.PoolFull {
+			attempt.Quantity = cmp.Or(
+				userSizes.latestAbove(free), allSizes.latestAbove(free), allSizes.latestAbove(0), 1)
 		}
 	}
 }

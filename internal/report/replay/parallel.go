@@ -12,16 +12,15 @@ import (
 const (
 	// pollingDenials is the average number of denials per checkout above which jobs are assumed to poll for a seat.
 	pollingDenials = 3
-	// maxParallel bounds the jobs that AsParallelJobs adds.
-	maxParallel = MaxRequests / 10
+	// maxParallelJobs bounds the jobs that AsParallelJobs adds.
+	maxParallelJobs = MaxRequests / 10
 )
 
 // jobStream summarises the denials of a requester who often starts several programs at once.
 type jobStream struct {
-	// waits counts the requests that were denied and then served, and denials their attempts.
-	waits, denials int64
-	// from and until are the times of the current shortage.
-	from, until int64
+	// servedRequests counts the requests that were denied and then served, and denials their attempts.
+	servedRequests, denials        int64
+	shortageStartMs, shortageEndMs int64
 }
 
 // AsParallelJobs returns the demand as it would be if repeated denials were parallel jobs. It only changes requesters
@@ -39,26 +38,26 @@ func (d *Demand) AsParallelJobs() *Demand {
 		job := &Request{attempt: *request.lastAttempt(), replayState: request.replayState, isJob: request.isJob}
 		job.AtMs = at
 		job.repeats = 0
-		job.Counted = d.includes(&request.attempt)
+		job.CountsInResults = d.includesAttempt(&request.attempt)
 		parallel.Requests = append(parallel.Requests, job)
 	}
 	for _, request := range d.Requests {
 		stream := streams[request.requester]
-		limitReached := len(parallel.Requests) > len(d.Requests)+maxParallel
+		limitReached := len(parallel.Requests) > len(d.Requests)+maxParallelJobs
 		switch {
 		case stream == nil || limitReached:
 			parallel.Requests = append(parallel.Requests, request)
 		case stream.pollsForSeats() && !request.gaveUp():
 			// The jobs poll for a seat, so this one may have waited since the shortage began.
 			at := stream.trackShortage(request)
-			if !request.retried { // a chain of retries is one job, which its last request adds
+			if !request.wasRetried { // a chain of retries is one job, which its last request adds
 				addJob(request, at)
 			}
 		default:
 			// Each attempt becomes a job, evenly spread between the first attempt and the last.
 			checkouts := request.countCheckouts()
 			lengthMs := request.lastAttempt().AtMs - request.AtMs
-			for i := range min(checkouts, maxParallel) {
+			for i := range min(checkouts, maxParallelJobs) {
 				addJob(request, request.AtMs+lengthMs*i/max(checkouts-1, 1))
 			}
 		}
@@ -73,8 +72,7 @@ func (d *Demand) jobStreams() map[*requester]*jobStream {
 	for _, request := range d.Requests {
 		who := request.requester
 		isRepeated := len(request.laterAttempts) > 0 || request.retryOf != nil
-		// bursts counts how often the requester started several programs at once.
-		if !isRepeated || !who.isFrequent(who.bursts) {
+		if !isRepeated || !who.isFrequent(who.parallelStarts) {
 			continue
 		}
 		stream := streams[who]
@@ -86,7 +84,7 @@ func (d *Demand) jobStreams() map[*requester]*jobStream {
 			stream.denials += request.countCheckouts() - 1 // every checkout before the last was denied
 		}
 		if request.grantedMs != 0 {
-			stream.waits++
+			stream.servedRequests++
 		}
 	}
 	return streams
@@ -96,16 +94,17 @@ func (d *Demand) jobStreams() map[*requester]*jobStream {
 // time if there was none. Call it in order of time.
 func (s *jobStream) trackShortage(request *Request) int64 {
 	isRetry := request.retryOf != nil
-	wasDenied := request.code != ""
-	lastShortageIsOver := request.AtMs > s.until+promptRetry.Milliseconds()
+	lastShortageIsOver := request.AtMs > s.shortageEndMs+promptRetryWindow.Milliseconds()
 	if !isRetry && lastShortageIsOver {
-		s.from = request.AtMs
+		s.shortageStartMs = request.AtMs
 	}
-	if wasDenied || isRetry {
-		s.until = request.lastAttempt().AtMs
+	if request.denialCode != "" || isRetry {
+		s.shortageEndMs = request.lastAttempt().AtMs
 	}
-	return s.from
+	return s.shortageStartMs
 }
 
 // pollsForSeats reports whether the jobs are denied so often before each checkout that they seem to retry in a loop.
-func (s *jobStream) pollsForSeats() bool { return s.waits > 0 && s.denials > pollingDenials*s.waits }
+func (s *jobStream) pollsForSeats() bool {
+	return s.servedRequests > 0 && s.denials > pollingDenials*s.servedRequests
+}

@@ -24,8 +24,8 @@ type Request struct {
 	attempt
 	// laterAttempts are the attempts after the first.
 	laterAttempts []attempt
-	// grantedMs and endedMs are the times of its lease. queuedMs and dequeuedMs are the times of its ticket.
-	grantedMs, endedMs, queuedMs, dequeuedMs int64
+	// grantedMs and releasedMs are the times of its lease. queuedMs and dequeuedMs are the times of its ticket.
+	grantedMs, releasedMs, queuedMs, dequeuedMs int64
 	// primary is an earlier request of the same user that was still waiting, or nil. A person with several queued
 	// requests waits only once, so only the primary request counts in the results.
 	primary *Request
@@ -34,22 +34,22 @@ type Request struct {
 	site     string
 	// requester is who made the request. It is nil if the request predates the replay.
 	requester *requester
-	// previousFailed is the requester's previous request if that got no seat, and pause is the time between the two.
-	previousFailed *Request
-	pause          time.Duration
-	// retryOf is the failed request that this one repeats, and retried is set on the failed one. Such a chain counts
+	// previousDenied is the requester's previous request if that got no seat, and pauseAfterDenial is the time between
+	// the two.
+	previousDenied   *Request
+	pauseAfterDenial time.Duration
+	// retryOf is the denied request that this one repeats, and wasRetried is set on the denied one. Such a chain counts
 	// as one request, and gets its seats only once.
-	retryOf *Request
-	retried bool
-	// firstAttemptMs is the time of the first attempt in the chain of retries.
-	firstAttemptMs int64
-	// InUse is how many seats were checked out at the first attempt. Sessions that share a seat count separately.
-	InUse uint64
+	retryOf           *Request
+	wasRetried        bool
+	retryChainStartMs int64
+	// SeatsInUseBefore is how many seats were checked out at the first attempt. Sessions that share a seat count
+	// separately.
+	SeatsInUseBefore uint64
 	// seatNumbers identify the shared resources that the request got.
 	seatNumbers []uint32
-	// predatesStart is true if the request was already active when the events began. moved is true if its ticket went
-	// to another pool.
-	predatesStart, moved bool
+	// predatesStart is true if the request was already active when the events began.
+	predatesStart, movedToOtherPool bool
 	// isJob is true for a batch job, whose waiting keeps nobody from working.
 	isJob bool
 	replayState
@@ -61,11 +61,11 @@ type attempt struct {
 	checkout *fsmpb.Checkout
 	// AtMs is the time of the last checkout. The repeats came before it, intervalMs apart.
 	AtMs, intervalMs, repeats int64
-	// Weight is how many of the pool's seats or units the checkout takes.
-	Weight uint64
-	// code says why the checkout got no seat at once. It is empty if it got one.
-	code      refusals.Code
-	gotTicket bool
+	// Quantity is how many of the pool's seats or units the checkout takes.
+	Quantity uint64
+	// denialCode says why the checkout got no seat at once. It is empty if it got one.
+	denialCode refusals.Code
+	wasQueued  bool
 }
 
 // requesterKey is the key that distinguishes the requests that a user can have open at the same time.
@@ -90,19 +90,21 @@ func (r *Request) countCheckouts() (count int64) {
 
 // leasePeriod returns when the request had its seats. from is 0 if it got none.
 func (r *Request) leasePeriod() (from, to int64) {
-	return r.grantedMs, cmp.Or(r.endedMs, calc.EndOfTimeMs)
+	return r.grantedMs, cmp.Or(r.releasedMs, calc.EndOfTimeMs)
 }
 
-// failed reports whether the request got no seat, and doesn't wait in a queue.
-func (r *Request) failed() bool {
-	gotNoSeat := r.code != "" && r.grantedMs == 0 && r.servedMs == 0
-	return gotNoSeat && !r.moved && !r.isStillQueued()
+// endedWithoutSeat reports whether the request got no seat, and doesn't wait in a queue.
+func (r *Request) endedWithoutSeat() bool {
+	gotNoSeat := r.denialCode != "" && r.grantedMs == 0 && r.servedMs == 0
+	return gotNoSeat && !r.movedToOtherPool && !r.isStillQueued()
 }
 
 func (r *Request) isStillQueued() bool { return r.queuedMs != 0 && r.dequeuedMs == 0 }
 
 // gaveUp reports whether the request lacked seats, and was never repeated.
-func (r *Request) gaveUp() bool { return r.failed() && !r.retried && events.IsShortage(r.code) }
+func (r *Request) gaveUp() bool {
+	return r.endedWithoutSeat() && !r.wasRetried && events.IsShortage(r.denialCode)
+}
 
 // isContinuedBy reports whether the user was still waiting for this request when they made an event's checkout.
 // They were if the request is still queued, or if they paused for at most maxPause before they tried again.
@@ -114,12 +116,12 @@ func (r *Request) isContinuedBy(event *events.Event, maxPause time.Duration) boo
 		return true
 	}
 	lastSeen := calc.TimeFromMs(max(r.lastAttempt().AtMs, r.dequeuedMs))
-	pause := event.Interval(lastSeen)
+	pause := event.PauseSince(lastSeen)
 	return pause <= maxPause
 }
 
-// farmHosts is the number of hosts from which a user must queue on one day to count as a compute farm.
-const farmHosts = 5
+// minFarmHosts is the number of hosts from which a user must queue on one day to count as a compute farm.
+const minFarmHosts = 5
 
 // markJobs finds the requests of batch jobs, which are meant to wait: they ask to queue, and either name a job or
 // come from a compute farm.
@@ -138,7 +140,7 @@ func (d *Demand) ShouldCount(request *Request) bool {
 	if request.predatesStart || request.retryOf != nil || personAlreadyWaits {
 		return false
 	}
-	return d.includes(&request.attempt)
+	return d.includesAttempt(&request.attempt)
 }
 
 // outcome says whether a person's request got a seat in time.
@@ -150,10 +152,10 @@ const (
 	undecided                // the report ends too early to tell
 )
 
-// outcomeOf says whether a request got a seat in time, which is at most d.Within after its first attempt. servedMs
+// outcomeOf says whether a request got a seat in time, which is at most d.AllowedWait after its first attempt. servedMs
 // is when it got the seat, or 0 if it got none. endMs is the end of the report.
 func (d *Demand) outcomeOf(request *Request, servedMs, endMs int64) outcome {
-	switch deadline := request.AtMs + d.Within.Milliseconds(); {
+	switch deadline := request.AtMs + d.AllowedWait.Milliseconds(); {
 	case servedMs != 0 && servedMs <= deadline:
 		return served
 	case endMs > deadline:
@@ -164,7 +166,7 @@ func (d *Demand) outcomeOf(request *Request, servedMs, endMs int64) outcome {
 
 // IsTrueDenial reports whether a person's recorded request went unserved for lack of seats.
 func (d *Demand) IsTrueDenial(request *Request, until time.Time) bool {
-	if !request.Counted || request.isJob || !events.IsShortage(request.code) {
+	if !request.CountsInResults || request.isJob || !events.IsShortage(request.denialCode) {
 		return false
 	}
 	return d.outcomeOf(request, request.servedMs, until.UnixMilli()) == unserved

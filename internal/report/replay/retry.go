@@ -17,9 +17,9 @@ import (
 // to a retry.
 
 const (
-	// An attempt within promptRetry of a denial is always a retry. One within usualRetry is a retry unless the
-	// history shows otherwise.
-	promptRetry, usualRetry = 10 * time.Minute, time.Hour
+	// An attempt within promptRetryWindow of a denial is always a retry. One within likelyRetryWindow is a retry unless
+	// the history shows otherwise.
+	promptRetryWindow, likelyRetryWindow = 10 * time.Minute, time.Hour
 	// spareRequesters is how many requesters a Demand remembers, in addition to two for each stored request.
 	spareRequesters = 100_000
 )
@@ -27,7 +27,7 @@ const (
 // pauseLimits divides the pauses between attempts into classes: class 0 is up to 10 minutes, class 1 from there up to
 // 20, and so on. An attempt after a pause above the last limit is never a retry.
 var pauseLimits = [...]time.Duration{
-	promptRetry, 20 * time.Minute, 40 * time.Minute, usualRetry,
+	promptRetryWindow, 20 * time.Minute, 40 * time.Minute, likelyRetryWindow,
 	2 * time.Hour, 3 * time.Hour, 5 * time.Hour, 8 * time.Hour,
 }
 
@@ -51,45 +51,44 @@ func (p *pauseCounts) inClass(class int) int32 { return p[class] - p[class+1] }
 
 // requester records how long one user of a product pauses after denials and after checkouts.
 type requester struct {
-	// open is the request that a prompt retry continues. latest is the last request, or nil if the Demand left it out.
-	open, latest *Request
-	// lastAttemptMs is the time of the last attempt.
-	lastAttemptMs              int64
-	afterDenial, afterCheckout pauseCounts
-	// overlaps counts the requests that were made while the previous one had its seats, and bursts those of them
-	// that came as promptly as a retry.
-	overlaps, bursts int32
+	// openRequest is the request that a prompt retry continues. latestRequest is nil if the Demand left it out.
+	openRequest, latestRequest             *Request
+	lastAttemptMs                          int64
+	pausesAfterDenial, pausesAfterCheckout pauseCounts
+	// overlappingRequests counts the requests that were made while the previous one had its seats, and parallelStarts
+	// those of them that came as promptly as a retry.
+	overlappingRequests, parallelStarts int32
 }
 
-// requesterOf finds or adds the history of whoever made an event's request.
-func (d *Demand) requesterOf(event *events.Event) *requester {
-	history := d.requesters[d.keyOf(event)]
+// findOrAddRequester finds or adds the history of whoever made an event's request.
+func (d *Demand) findOrAddRequester(event *events.Event) *requester {
+	history := d.requesters[d.requesterKeyOf(event)]
 	if history == nil {
 		if len(d.requesters) > 2*len(d.Requests)+spareRequesters {
 			// Limit the memory by forgetting everybody who has no open request.
-			maps.DeleteFunc(d.requesters, func(_ requesterKey, h *requester) bool { return h.open == nil })
+			maps.DeleteFunc(d.requesters, func(_ requesterKey, h *requester) bool { return h.openRequest == nil })
 		}
 		history = new(requester)
-		d.requesters[d.keyOf(event)] = history
+		d.requesters[d.requesterKeyOf(event)] = history
 	}
 	return history
 }
 
 // notePause counts the pause before a new request. It returns the previous request if that ended without a seat.
-func (r *requester) notePause(event *events.Event) (failed *Request, pause time.Duration) {
-	previous := r.latest
-	if previous != nil && previous.failed() {
+func (r *requester) notePause(event *events.Event) (denied *Request, pause time.Duration) {
+	previous := r.latestRequest
+	if previous != nil && previous.endedWithoutSeat() {
 		failedAtMs := max(r.lastAttemptMs, previous.dequeuedMs) // a queued request fails when it leaves the queue
-		pause = event.Interval(calc.TimeFromMs(failedAtMs))
-		r.afterDenial.add(pause)
+		pause = event.PauseSince(calc.TimeFromMs(failedAtMs))
+		r.pausesAfterDenial.add(pause)
 		return previous, pause
 	}
-	pause = event.Interval(calc.TimeFromMs(r.lastAttemptMs))
-	r.afterCheckout.add(pause)
-	if previous != nil && previous.endedMs == 0 { // the previous request still has its seats
-		r.overlaps++
-		if pause <= promptRetry {
-			r.bursts++
+	pause = event.PauseSince(calc.TimeFromMs(r.lastAttemptMs))
+	r.pausesAfterCheckout.add(pause)
+	if previous != nil && previous.releasedMs == 0 { // the previous request still has its seats
+		r.overlappingRequests++
+		if pause <= promptRetryWindow {
+			r.parallelStarts++
 		}
 	}
 	return nil, 0
@@ -97,7 +96,7 @@ func (r *requester) notePause(event *events.Event) (failed *Request, pause time.
 
 // isFrequent reports whether something happened after more than a fifth of the requester's checkouts.
 func (r *requester) isFrequent(times int32) bool {
-	checkouts := r.afterCheckout[0] // the first class includes all longer pauses
+	checkouts := r.pausesAfterCheckout[0] // the first class includes all longer pauses
 	return 5*times > checkouts
 }
 
@@ -113,10 +112,11 @@ const evidenceScale = 1000
 // this class a tenth of the time. So of 30 pauses after denials that lasted over 20 minutes, 3 are expected to end in
 // it.
 func (r *requester) retryEvidence(class int) retryEvidence {
-	newWorkShare := evidenceScale * int64(r.afterCheckout.inClass(class)) / int64(max(r.afterCheckout[class], 1))
+	atLeastAsLong := int64(max(r.pausesAfterCheckout[class], 1))
+	newWorkShare := evidenceScale * int64(r.pausesAfterCheckout.inClass(class)) / atLeastAsLong
 	return retryEvidence{
-		observed: evidenceScale * int64(r.afterDenial.inClass(class)),
-		expected: newWorkShare * int64(r.afterDenial[class]),
+		observed: evidenceScale * int64(r.pausesAfterDenial.inClass(class)),
+		expected: newWorkShare * int64(r.pausesAfterDenial[class]),
 	}
 }
 
@@ -145,43 +145,42 @@ func (d *Demand) LinkRetries() {
 	}
 	for _, request := range d.Requests {
 		request.retryOf = nil
-		request.retried = false
-		request.firstAttemptMs = request.AtMs
-		class := pauseClass(request.pause)
+		request.wasRetried = false
+		request.retryChainStartMs = request.AtMs
+		class := pauseClass(request.pauseAfterDenial)
 		pauseTooLong := class == len(pauseLimits)
-		if request.previousFailed == nil || pauseTooLong || !request.mayBeRetryOf(request.previousFailed) {
+		if request.previousDenied == nil || pauseTooLong || !request.mayBeRetryOf(request.previousDenied) {
 			continue
 		}
 		// The requester's own history decides. If that is unclear, everybody's history does, and then the default.
-		retryByDefault := request.pause <= usualRetry
+		retryByDefault := request.pauseAfterDenial <= likelyRetryWindow
 		othersRetry := overall[class].showsRetries(retryByDefault)
 		isPrompt := class == 0
 		if isPrompt || request.requester.retryEvidence(class).showsRetries(othersRetry) {
-			request.markAsRetryOf(request.previousFailed)
+			request.markAsRetryOf(request.previousDenied)
 		}
 	}
 }
 
 func (r *Request) markAsRetryOf(earlier *Request) {
 	r.retryOf = earlier
-	r.firstAttemptMs = earlier.firstAttemptMs
-	earlier.retried = true
+	r.retryChainStartMs = earlier.retryChainStartMs
+	earlier.wasRetried = true
 }
 
 // mayBeRetryOf reports whether r can be linked to an earlier request. A chain of retries ends after a day, or an hourly
 // script that never gets a seat would count only once. If only one of two denials was for lack of seats, they stay
 // apart, because linking them would hide one of the reasons.
 func (r *Request) mayBeRetryOf(earlier *Request) bool {
-	inTime := earlier.AtMs <= r.AtMs && r.AtMs-earlier.firstAttemptMs < calc.Day.Milliseconds()
+	inTime := earlier.AtMs <= r.AtMs && r.AtMs-earlier.retryChainStartMs < calc.Day.Milliseconds()
 	if !inTime || r.predatesStart || r.isJob {
 		return false
 	}
-	return r.gotSeatAtOnce() || events.IsShortage(r.code) == events.IsShortage(earlier.code)
+	return r.gotSeatAtOnce() || events.IsShortage(r.denialCode) == events.IsShortage(earlier.denialCode)
 }
 
-// gotSeatAtOnce reports whether the request's first attempt succeeded, and so has no denial code.
 func (r *Request) gotSeatAtOnce() bool {
-	return r.code == ""
+	return r.denialCode == ""
 }
 
 // LinkRetriesAcrossHosts treats a request as a retry if its user has just given up on another host, as happens when a
@@ -192,7 +191,7 @@ func (d *Demand) LinkRetriesAcrossHosts() (linked int) {
 	for _, request := range d.Requests {
 		user := request.userKey()
 		candidates := candidatesByUser[user]
-		for len(candidates) > 0 && request.AtMs-candidates[0].lastAttempt().AtMs > usualRetry.Milliseconds() {
+		for len(candidates) > 0 && request.AtMs-candidates[0].lastAttempt().AtMs > likelyRetryWindow.Milliseconds() {
 			candidates = candidates[1:]
 		}
 		if len(candidates) > 0 && request.retryOf == nil && request.mayBeRetryFromOtherHost(candidates[0]) {
@@ -238,7 +237,7 @@ func (d *Demand) retriesChangeHosts() bool {
 			byName[request.checkout.User] = user
 			users = append(users, user)
 		}
-		pause := float64(min(user.nextRequestMs-request.AtMs, usualRetry.Milliseconds()))
+		pause := float64(min(user.nextRequestMs-request.AtMs, likelyRetryWindow.Milliseconds()))
 		if request.gaveUp() {
 			user.afterGivingUp.count++
 			user.afterGivingUp.ms += pause

@@ -15,22 +15,22 @@ type Scenario struct {
 	Denials uint64 `json:"denials"`
 	// DenialsAvoided is how many fewer denials there are than with today's seats. It is negative if there are more.
 	DenialsAvoided int64 `json:"vanished"`
-	// ServedFromQueue counts the requests that got their seats after queueing. Wait is their average wait in seconds.
+	// ServedFromQueue counts the requests that got their seats after queueing. AverageWaitSeconds is their wait.
 	ServedFromQueue uint64  `json:"waited"`
 	Wait            float64 `json:"wait_seconds"`
-	// PeopleWait is the total time that people waited or kept retrying for lack of seats.
+	// PeopleWaitSeconds is the total time that people waited or kept retrying for lack of seats.
 	PeopleWait float64 `json:"people_wait_seconds"`
-	// Jobs counts the requests of batch jobs, which are meant to wait. JobWait is their average wait for lack of seats,
-	// and JobsLost counts those that were denied or gave up.
+	// Jobs counts the requests of batch jobs, which are meant to wait. JobWaitSeconds is their average wait for lack of
+	// seats, and JobsLost counts those that were denied or gave up.
 	Jobs     uint64  `json:"jobs"`
 	JobWait  float64 `json:"job_wait_seconds"`
 	JobsLost uint64  `json:"jobs_lost"`
 
 	// The remaining fields are not part of the API. The methods below describe them.
 	blockedByReservation, blockedByLimit uint64
-	recent                               ServiceLevel
-	peak                                 uint64
-	shortDays                            int
+	recentService                        ServiceLevel
+	peakSeats                            uint64
+	shortageDays                         int
 }
 
 // BlockedByReservation is the part of BlockedByRules that found only reserved seats.
@@ -40,25 +40,26 @@ func (s Scenario) BlockedByReservation() uint64 { return s.blockedByReservation 
 func (s Scenario) BlockedByLimit() uint64 { return s.blockedByLimit }
 
 // RecentService is the service level of the last RecentWeeks.
-func (s Scenario) RecentService() ServiceLevel { return s.recent }
+func (s Scenario) RecentService() ServiceLevel { return s.recentService }
 
 // PeakSeats is the most seats that the requests held at once, as if none were shared.
-func (s Scenario) PeakSeats() uint64 { return s.peak }
+func (s Scenario) PeakSeats() uint64 { return s.peakSeats }
 
 // DaysWithShortage counts the days on which somebody got no seat at once.
-func (s Scenario) DaysWithShortage() int { return s.shortDays }
+func (s Scenario) DaysWithShortage() int { return s.shortageDays }
 
 // IgnoringReservations returns the scenario without the requests that a reservation blocked.
 func (s Scenario) IgnoringReservations() Scenario {
 	s.blockedByReservation = 0
-	s.recent.reserved = 0
+	s.recentService.blockedByReservation = 0
 	return s
 }
 
 // ServiceLevel returns how well the requests of the whole period were served.
 func (s Scenario) ServiceLevel() ServiceLevel {
 	return ServiceLevel{
-		Requests: s.RequestCount - s.Jobs - s.BlockedByRules, Unserved: s.Unserved, reserved: s.blockedByReservation,
-		jobs: s.Jobs, JobsLost: s.JobsLost, JobWait: s.JobWait,
+		Requests: s.RequestCount - s.Jobs - s.BlockedByRules, Unserved: s.Unserved,
+		blockedByReservation: s.blockedByReservation,
+		jobs:                 s.Jobs, JobsLost: s.JobsLost, JobWaitSeconds: s.JobWait,
 	}
 }

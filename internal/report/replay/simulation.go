@@ -26,18 +26,17 @@ import (
 // ErrNoPool means that the audit trail does not contain the pool's definition.
 var ErrNoPool = errors.New("the audit trail does not contain the pool's definition")
 
-// yieldEvery is the number of requests between two calls of Demand.Yield.
-const yieldEvery = 1024
+// requestsPerStep is the number of requests between two calls of Demand.PauseOrStop.
+const requestsPerStep = 1024
 
 // replayState is what a replay needs to know about a request, beyond what was recorded.
 type replayState struct {
 	// holdMs is how long the request keeps its seats, or 0 if it keeps them until the end.
 	holdMs int64
-	// retryMs is for a request that really got a seat, but is denied in the replay. The audit trail can't show what its
-	// user would have done, so the replay assumes retries at this interval, or none if it is 0.
-	retryMs int64
-	// Counted is true if the request counts in the results.
-	Counted bool
+	// assumedRetryPauseMs is for a request that really got a seat, but is denied in the replay. The audit trail can't
+	// show what its user would have done, so the replay assumes retries at this interval, or none if it is 0.
+	assumedRetryPauseMs int64
+	CountsInResults     bool
 	progress
 }
 
@@ -47,14 +46,13 @@ type progress struct {
 	attemptIndex, checkoutsSent int64
 	// firstDenial is why it got no seat at first.
 	firstDenial refusals.Code
-	// waitingSinceMs is when the request joined the queue, acquiredMs is when it got seats, and stoppedMs is when it
-	// gave up or checked in.
-	waitingSinceMs, acquiredMs, stoppedMs int64
-	// If a user waits with several requests at once, the earliest is the primary request. Its userServedMs is when any
-	// of them first got seats.
-	userServedMs int64
-	// id is the ID of its ticket or lease, and seatsWanted is how many seats or units its latest checkout takes.
-	id, seatsWanted uint64
+	// A request ends when it gives up or checks in.
+	replayQueuedMs, replayGrantedMs, replayEndedMs int64
+	// If a user waits with several requests at once, the earliest is the primary request. Its replayServedMs is when
+	// any of them first got seats.
+	replayServedMs int64
+	// seatsWanted is how many seats or units its latest checkout takes.
+	leaseOrTicketID, seatsWanted uint64
 }
 
 // allocator decides who gets seats in a replay.
@@ -85,11 +83,9 @@ type simulation struct {
 	// again.
 	releases, retries schedule
 	nowMs, untilMs    int64
-	// seatsHeld is the number of seats that the requests hold now.
-	seatsHeld uint64
-	// lastShortDay is the last day that was counted in shortDays, the number of days with a shortage of seats.
-	lastShortDay int64
-	err          error
+	seatsHeld         uint64
+	lastShortageDay   int64
+	err               error
 }
 
 // WhatIf replays the demand up to a time. The pool has its latest definition throughout, plus extraSeats, which may be
@@ -133,13 +129,13 @@ func (d *Demand) Simulate(extraSeats int64, until time.Time, fast bool) (Scenari
 func (s *simulation) replayRequests() {
 	for i, request := range s.Requests {
 		s.advanceTo(request.AtMs)
-		if i%yieldEvery == 0 && s.Yield != nil {
-			s.err = cmp.Or(s.err, s.Yield())
+		if i%requestsPerStep == 0 && s.PauseOrStop != nil {
+			s.err = cmp.Or(s.err, s.PauseOrStop())
 		}
 		request.progress = progress{}
-		if request.retryOf != nil && request.retryOf.acquiredMs != 0 {
+		if request.retryOf != nil && request.retryOf.replayGrantedMs != 0 {
 			// The earlier request succeeded in this replay, so its retry never happens.
-			request.acquiredMs = request.retryOf.acquiredMs
+			request.replayGrantedMs = request.retryOf.replayGrantedMs
 			continue
 		}
 		s.tryCheckout(request)
@@ -166,10 +162,10 @@ func (s *simulation) release(entry scheduled) {
 	switch {
 	case request == nil:
 		// A linger time has ended, which concerns only the allocator.
-	case request.stoppedMs != 0:
+	case request.replayEndedMs != 0:
 		return // the request has already given up or checked in
-	case request.acquiredMs == 0:
-		request.stoppedMs = s.nowMs // the user gives up waiting
+	case request.replayGrantedMs == 0:
+		request.replayEndedMs = s.nowMs // the user gives up waiting
 	case request.leaseEndsAt(entry.at):
 		s.endLease(request)
 	default:
@@ -182,7 +178,7 @@ func (s *simulation) release(entry scheduled) {
 // endLease notes that a request has checked in its seats, and schedules the end of their linger time.
 func (s *simulation) endLease(request *Request) {
 	s.seatsHeld -= request.seatsWanted
-	request.stoppedMs = s.nowMs
+	request.replayEndedMs = s.nowMs
 	if lingerSeconds := s.Definition.Pool.Linger; lingerSeconds > 0 {
 		s.releases.push(s.nowMs+1000*int64(lingerSeconds), nil)
 	}
@@ -197,11 +193,11 @@ func (s *simulation) serveQueue() {
 // startLease notes that a request has got its seats, and schedules their release.
 func (s *simulation) startLease(request *Request) {
 	s.seatsHeld += request.seatsWanted
-	s.peak = max(s.peak, s.seatsHeld)
-	request.acquiredMs = s.nowMs
+	s.peakSeats = max(s.peakSeats, s.seatsHeld)
+	request.replayGrantedMs = s.nowMs
 	primary := cmp.Or(request.primary, request) // a request without a primary is its own
-	if primary.userServedMs == 0 {
-		primary.userServedMs = s.nowMs
+	if primary.replayServedMs == 0 {
+		primary.replayServedMs = s.nowMs
 	}
 	if request.holdMs > 0 {
 		s.releases.push(s.nowMs+request.holdMs, request)
@@ -214,15 +210,15 @@ func (r *Request) nextAttempt() (next *attempt, recorded bool) {
 	switch last := int64(len(r.laterAttempts)); {
 	case r.attemptIndex <= last:
 		return r.attemptAt(int(r.attemptIndex)), true
-	case r.attemptIndex == last+1 && r.retryMs > 0:
+	case r.attemptIndex == last+1 && r.assumedRetryPauseMs > 0:
 		// The user retries until their patience ends, and at least once. The last recorded checkout has already used up
 		// one interval of that patience.
-		retries := max(1, patienceMs/r.retryMs-1)
+		retries := max(1, patienceMs/r.assumedRetryPauseMs-1)
 		return &attempt{
 			checkout:   r.lastAttempt().checkout,
-			Weight:     r.lastAttempt().Weight,
-			AtMs:       r.lastAttempt().AtMs + retries*r.retryMs,
-			intervalMs: r.retryMs,
+			Quantity:   r.lastAttempt().Quantity,
+			AtMs:       r.lastAttempt().AtMs + retries*r.assumedRetryPauseMs,
+			intervalMs: r.assumedRetryPauseMs,
 			repeats:    retries - 1,
 		}, false
 	}
@@ -233,10 +229,10 @@ func (r *Request) nextAttempt() (next *attempt, recorded bool) {
 func (s *simulation) tryCheckout(request *Request) {
 	attempt, _ := request.nextAttempt()
 	// The recorded result stands, unless the number of seats could have changed it.
-	code := attempt.code
+	code := attempt.denialCode
 	queued := false
-	request.seatsWanted = attempt.Weight
-	if attempt.gotTicket || dependsOnUsage(code) {
+	request.seatsWanted = attempt.Quantity
+	if attempt.wasQueued || dependsOnUsage(code) {
 		code, queued = s.allocator.checkOut(request, attempt.checkout)
 	}
 	if request.firstDenial == "" {
@@ -244,7 +240,7 @@ func (s *simulation) tryCheckout(request *Request) {
 	}
 	switch {
 	case queued:
-		request.waitingSinceMs = s.nowMs
+		request.replayQueuedMs = s.nowMs
 		reallyGaveUp := request.grantedMs == 0 && request.dequeuedMs != 0
 		if reallyGaveUp {
 			// The user gives up after the same time in the replay.
@@ -282,7 +278,7 @@ func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
 		request.checkoutsSent = 0
 		current, recorded = request.nextAttempt()
 		if current == nil {
-			request.stoppedMs = min(previous.AtMs, s.untilMs)
+			request.replayEndedMs = min(previous.AtMs, s.untilMs)
 			return
 		}
 		// A different checkout may succeed at any time, but the same one has to wait for its chance.
@@ -301,7 +297,7 @@ func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
 // checkouts that it passes count as denials, if they were recorded and belong in the report.
 func (s *simulation) skipCheckouts(request *Request, current *attempt, recorded bool, remaining int64) {
 	done := 1 + current.repeats - remaining
-	if recorded && dependsOnUsage(current.code) && s.includes(current) {
+	if recorded && dependsOnUsage(current.denialCode) && s.includesAttempt(current) {
 		s.Denials += uint64(max(0, done-request.checkoutsSent))
 	}
 	request.checkoutsSent = done
@@ -323,16 +319,16 @@ func (a *attempt) checkoutsFrom(fromMs, n int64) int64 {
 // weeks are simply the running totals at the oldest request of those weeks.
 func (s *simulation) sumResults() {
 	for _, request := range slices.Backward(s.Requests) {
-		if earlier := request.retryOf; earlier != nil && earlier.userServedMs == 0 {
-			earlier.userServedMs = request.userServedMs
-			earlier.stoppedMs = request.stoppedMs
+		if earlier := request.retryOf; earlier != nil && earlier.replayServedMs == 0 {
+			earlier.replayServedMs = request.replayServedMs
+			earlier.replayEndedMs = request.replayEndedMs
 		}
-		servedFromQueue := request.waitingSinceMs != 0 && request.acquiredMs != 0
-		if servedFromQueue && (request.Counted || request.retryOf != nil) {
+		servedFromQueue := request.replayQueuedMs != 0 && request.replayGrantedMs != 0
+		if servedFromQueue && (request.CountsInResults || request.retryOf != nil) {
 			s.ServedFromQueue++
-			s.Wait += float64(request.acquiredMs-request.waitingSinceMs) / 1000
+			s.Wait += float64(request.replayGrantedMs-request.replayQueuedMs) / 1000
 		}
-		if !request.Counted {
+		if !request.CountsInResults {
 			continue
 		}
 		s.RequestCount++
@@ -342,13 +338,13 @@ func (s *simulation) sumResults() {
 		}
 		isRecent := s.untilMs-request.AtMs < core.RecentWeeks*calc.Week.Milliseconds()
 		if isRecent {
-			s.recent = s.ServiceLevel()
+			s.recentService = s.ServiceLevel()
 		}
 	}
 	// So far, the waiting times are totals. Turn them into averages.
 	s.Wait /= float64(max(s.ServedFromQueue, 1))
 	s.JobWait /= float64(max(s.Jobs, 1))
-	s.recent.JobWait /= float64(max(s.recent.jobs, 1))
+	s.recentService.JobWaitSeconds /= float64(max(s.recentService.jobs, 1))
 }
 
 // countDelayed adds a request that got no seat at once to the results. Batch jobs are expected to wait, so they are
@@ -356,25 +352,25 @@ func (s *simulation) sumResults() {
 func (s *simulation) countDelayed(request *Request) {
 	date := request.AtMs / calc.Day.Milliseconds()
 	shortage := events.IsShortage(request.firstDenial)
-	wasQueued := request.waitingSinceMs != 0
-	if date != s.lastShortDay && (wasQueued || shortage) {
-		s.lastShortDay = date
-		s.shortDays++
+	wasQueued := request.replayQueuedMs != 0
+	if date != s.lastShortageDay && (wasQueued || shortage) {
+		s.lastShortageDay = date
+		s.shortageDays++
 	}
 	// A wait ends when the request is served, or else when it gives up, or else with the replay.
 	secondsWaited := func(servedMs int64) float64 {
-		return float64(cmp.Or(servedMs, request.stoppedMs, s.untilMs)-request.AtMs) / 1000
+		return float64(cmp.Or(servedMs, request.replayEndedMs, s.untilMs)-request.AtMs) / 1000
 	}
-	oneIfUnserved := calc.OneIf(s.outcomeOf(request, request.userServedMs, s.untilMs) == unserved)
+	oneIfUnserved := calc.OneIf(s.outcomeOf(request, request.replayServedMs, s.untilMs) == unserved)
 	switch {
 	case request.isJob && (shortage || request.firstDenial == refusals.SeatsReserved):
-		s.JobWait += secondsWaited(request.acquiredMs)
-		s.JobsLost += calc.OneIf(request.acquiredMs == 0 && request.stoppedMs != 0)
+		s.JobWait += secondsWaited(request.replayGrantedMs)
+		s.JobsLost += calc.OneIf(request.replayGrantedMs == 0 && request.replayEndedMs != 0)
 	case request.isJob:
 	// More seats would not have helped this job.
 	case shortage:
 		s.Unserved += oneIfUnserved
-		s.PeopleWait += secondsWaited(request.userServedMs)
+		s.PeopleWait += secondsWaited(request.replayServedMs)
 	default:
 		s.BlockedByRules += oneIfUnserved
 		switch request.firstDenial {
@@ -388,4 +384,6 @@ func (s *simulation) countDelayed(request *Request) {
 }
 
 // leaseEndsAt reports whether a request that has its seats is due to check them in at exactly this time.
-func (r *Request) leaseEndsAt(at int64) bool { return r.holdMs != 0 && at == r.acquiredMs+r.holdMs }
+func (r *Request) leaseEndsAt(at int64) bool {
+	return r.holdMs != 0 && at == r.replayGrantedMs+r.holdMs
+}

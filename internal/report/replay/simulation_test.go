@@ -17,7 +17,7 @@ import (
 // With more seats denials vanish, with fewer there are more; without a change the replay is what was.
 func TestWhatIf(t *testing.T) {
 	t.Parallel()
-	d := &replay.Demand{Span: core.Span{Pool: "design"}, Within: 10 * time.Minute}
+	d := &replay.Demand{Span: core.Span{Pool: "design"}, AllowedWait: 10 * time.Minute}
 	c, _ := reporttest.NewOffice(t, 2, d.Add)
 	// Every two hours three people want to work for 40 minutes: one of two seats is missing. The last one tries twice,
 	// the fourth time in the queue.

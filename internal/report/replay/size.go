@@ -63,21 +63,20 @@ func (d *Demand) resizedPool(size uint64) *fsmpb.Pool {
 // can run out before the pool is full: one of them may have ended, or other pools may share their seats. The pool's
 // peak usage then shows the limit.
 func (d *Demand) findContractLimit() uint64 {
-	// exhaustedMs is when a checkout last found the contracts used up.
-	if d.exhaustedMs == 0 {
+	if d.contractsExhaustedMs == 0 {
 		return 0
 	}
 	if d.Definition.GetPool().GetShared() {
 		// What the other pools leave varies over time, so take the peak of the whole period.
 		return d.peakSince(0)
 	}
-	return d.peakSince(d.exhaustedMs)
+	return d.peakSince(d.contractsExhaustedMs)
 }
 
 // peakSince returns the most seats in use at once, counting only the leases that had not ended by a time.
 func (d *Demand) peakSince(since int64) (peak uint64) {
 	period := func(request *Request) (from, to int64) {
-		hadEnded := request.endedMs != 0 && request.endedMs <= since
+		hadEnded := request.releasedMs != 0 && request.releasedMs <= since
 		if hadEnded {
 			return 0, 0
 		}
@@ -102,7 +101,7 @@ func (d *Demand) dailyPeaks(period func(*Request) (from, to int64)) map[int64]ui
 			change := changes.pop()
 			atMs, isStart := splitPeriodKey(change.at)
 			midnight := atMs - atMs%calc.Day.Milliseconds()
-			seatCount := change.request.lastAttempt().Weight
+			seatCount := change.request.lastAttempt().Quantity
 			if isStart {
 				used += seatCount
 				peaks[midnight] = max(peaks[midnight], used)
@@ -160,16 +159,15 @@ func (d *Demand) MinimumSeats() (seats uint64) {
 			namedSeats[request.seatNumbers[0]] = true
 		}
 		wasServed := request.grantedMs != 0
-		if wasServed && request.Counted {
-			requestedSeats := request.lastAttempt().Weight
-			seats = max(seats, requestedSeats, uint64(len(namedSeats)))
+		if wasServed && request.CountsInResults {
+			seats = max(seats, request.lastAttempt().Quantity, uint64(len(namedSeats)))
 		}
 	}
 	return min(max(seats, 1), d.CurrentSeats())
 }
 
-// KeepLatest drops old requests, and keeps the whole days that contain the latest limit requests.
-func (d *Demand) KeepLatest(limit int) {
+// KeepLatestRequests drops old requests, and keeps the whole days that contain the latest limit requests.
+func (d *Demand) KeepLatestRequests(limit int) {
 	if len(d.Requests) <= limit {
 		return
 	}
@@ -178,7 +176,7 @@ func (d *Demand) KeepLatest(limit int) {
 	// Keep one more day, so that the replay has seats in use when the period begins.
 	start := d.From.Add(-calc.Day).UnixMilli()
 	d.Requests = slices.DeleteFunc(d.Requests, func(request *Request) bool {
-		endedEarlier := request.endedMs != 0 && request.endedMs < start
+		endedEarlier := request.releasedMs != 0 && request.releasedMs < start
 		holdsNoSeats := request.grantedMs == 0 || endedEarlier
 		return request.AtMs < start && holdsNoSeats
 	})
@@ -197,7 +195,7 @@ func (d *Demand) HiddenDemand() map[int64]uint64 {
 // periodWithoutShortage returns when a request would have held its seats if enough had been free. It returns zeros for
 // a retry, which would not have been needed, and for a request that more seats would not have helped.
 func (r *Request) periodWithoutShortage() (from, to int64) {
-	blockedByRule := r.grantedMs == 0 && !events.IsShortage(r.code)
+	blockedByRule := r.grantedMs == 0 && !events.IsShortage(r.denialCode)
 	if r.retryOf != nil || blockedByRule {
 		return 0, 0
 	}

@@ -20,14 +20,14 @@ func (d *Demand) unitsPerSeat(product string) uint64 {
 	if d.Definition.GetStock().GetUnits() == "" {
 		return 0
 	}
-	if terms := d.products[product]; terms != nil && terms.cost != 0 {
-		return terms.cost
+	if terms := d.termsByProduct[product]; terms != nil && terms.unitsPerSeat != 0 {
+		return terms.unitsPerSeat
 	}
 	return base.QuantitiesFromProto(d.Definition.Stock.Costs).Get(product)
 }
 
-// weightOf returns how many of the pool's seats or units a checkout takes.
-func (d *Demand) weightOf(checkout *fsmpb.Checkout) uint64 {
+// quantityOf returns how many of the pool's seats or units a checkout takes.
+func (d *Demand) quantityOf(checkout *fsmpb.Checkout) uint64 {
 	return max(checkout.Count, 1) * max(d.unitsPerSeat(checkout.Product), 1)
 }
 
@@ -42,7 +42,7 @@ func (d *Demand) WithWholeSeats(changes []int64) []int64 {
 		return changes
 	}
 	var cost uint64
-	for product := range d.products {
+	for product := range d.termsByProduct {
 		if d.includesProduct(product) {
 			cost = max(cost, d.unitsPerSeat(product))
 		}

@@ -43,10 +43,10 @@ type DayHeader struct {
 	// From and To are the part of the day that the file covers. To is a whole hour.
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
-	// Setback is the number of the latest audit entry that set the cluster's clock back, among those for which the
-	// file's times have been corrected.
-	Setback uint64        `json:"setback,omitempty"`
-	Remarks []core.Remark `json:"remarks,omitempty"`
+	// LastSetbackSeq is the number of the latest audit entry that set the cluster's clock back, among those for which
+	// the file's times have been corrected.
+	LastSetbackSeq uint64        `json:"setback,omitempty"`
+	Remarks        []core.Remark `json:"remarks,omitempty"`
 }
 
 func levelMember(level Level) string {
@@ -87,7 +87,7 @@ const (
 	fieldQueued
 	fieldWaitMs
 	fieldSize
-	fieldGone
+	fieldDeleted
 	// The hours skipped before this one, and the milliseconds by which it starts late and ends early.
 	fieldSkippedHours
 	fieldLateStartMs
@@ -112,13 +112,13 @@ func (f *hourFields) earlyEndMs() int64   { return int64(f[fieldEarlyEndMs] & ca
 // Series has the encoded hours of one Label in one day.
 type Series struct {
 	Label
-	data []byte
+	encodedHours []byte
 }
 
 // openSeries is a Series that is being written.
 type openSeries struct {
 	Series
-	last hourFields
+	previousHour hourFields
 	// nextHour is the hour of the day that follows the last one written.
 	nextHour int64
 }
@@ -127,9 +127,9 @@ type openSeries struct {
 type DayWriter struct {
 	DayHeader
 	series []*openSeries
-	// current has the newest series of each pool, product or sum. A pool that changes its site or contract starts a
-	// new series, so that its hours stay in order.
-	current map[Label]*openSeries
+	// newestSeries has the newest series of each pool, product or sum. A pool that changes its site or contract starts
+	// a new series, so that its hours stay in order.
+	newestSeries map[Label]*openSeries
 }
 
 // seriesFor returns the series that an hour continues. It starts a new one if there is none, if the label has changed,
@@ -141,15 +141,15 @@ func (w *DayWriter) seriesFor(label Label, hourOfDay int64) *openSeries {
 		// A pool keeps its key when its site or contract changes.
 		key = Label{Level: label.Level, Pool: label.Pool, Product: label.Product}
 	}
-	series := w.current[key]
+	series := w.newestSeries[key]
 	if series != nil && series.Label == label && hourOfDay >= series.nextHour {
 		return series
 	}
-	if w.current == nil {
-		w.current = map[Label]*openSeries{}
+	if w.newestSeries == nil {
+		w.newestSeries = map[Label]*openSeries{}
 	}
 	series = &openSeries{Series: Series{Label: label}}
-	w.current[key] = series
+	w.newestSeries[key] = series
 	w.series = append(w.series, series)
 	return series
 }
@@ -167,7 +167,7 @@ func (w *DayWriter) Add(hour *Hour) {
 		fieldQueued:          hour.Queued,
 		fieldWaitMs:          hour.WaitMs,
 		fieldSize:            hour.Size,
-		fieldGone:            calc.OneIf(hour.Gone),
+		fieldDeleted:         calc.OneIf(hour.Deleted),
 		fieldSkippedHours:    uint64(max(hourOfDay-series.nextHour, 0)),
 		fieldLateStartMs:     uint64(max(hour.From.Sub(start).Milliseconds(), 0)),
 		fieldEarlyEndMs:      uint64(max(calc.HourMs-hour.To.Sub(start).Milliseconds(), 0)),
@@ -185,13 +185,13 @@ func (s *openSeries) appendChanges(values hourFields) {
 	var mask uint64
 	var changed []byte
 	for i, n := range values {
-		if n != s.last[i] {
+		if n != s.previousHour[i] {
 			mask |= 1 << i
 			changed = binary.AppendUvarint(changed, n)
 		}
 	}
-	s.data = append(binary.AppendUvarint(s.data, mask), changed...)
-	s.last = values
+	s.encodedHours = append(binary.AppendUvarint(s.encodedHours, mask), changed...)
+	s.previousHour = values
 }
 
 func (w *DayWriter) encodeLevel(level Level) (b []byte) {
@@ -203,7 +203,7 @@ func (w *DayWriter) encodeLevel(level Level) (b []byte) {
 			b = varint.AppendText(b, text)
 		}
 		b = binary.AppendUvarint(b, uint64(max(series.CreatedMs, 0)))
-		b = varint.AppendText(b, series.data)
+		b = varint.AppendText(b, series.encodedHours)
 	}
 	return b
 }
@@ -321,7 +321,7 @@ func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
 	var hour Hour
 	for _, series := range d.Series {
 		var values hourFields
-		in := varint.Reader{Data: series.data}
+		in := varint.Reader{Data: series.encodedHours}
 		for start := midnight; len(in.Data) > 0; start += calc.HourMs {
 			values.readChanges(&in)
 			start += values.skippedHours() * calc.HourMs
@@ -356,7 +356,7 @@ func (f *hourFields) copyCountsTo(hour *Hour) {
 	hour.Queued = f[fieldQueued]
 	hour.WaitMs = f[fieldWaitMs]
 	hour.Size = f[fieldSize]
-	hour.Gone = f[fieldGone] != 0
+	hour.Deleted = f[fieldDeleted] != 0
 	hour.StaleMs = f[fieldStaleMs]
 	hour.FullMs = f[fieldFullMs]
 	hour.Origin = Origin(f[fieldOrigin])

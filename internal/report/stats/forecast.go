@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// MinDays is how many whole days a trend needs: three of each day of the week.
-	MinDays = 3 * calc.DaysPerWeek
+	// MinTrendDays is how many whole days a trend needs: three of each day of the week.
+	MinTrendDays = 3 * calc.DaysPerWeek
 	// recentDays is the number of latest days that decide whether a pool is already full.
 	recentDays = 4 * calc.DaysPerWeek
 	// HorizonFactor limits how far a forecast looks ahead, as a multiple of the length of its history.
@@ -46,14 +46,14 @@ type Forecast struct {
 	Days     int    `json:"days"`
 	Peak     uint64 `json:"peak"`
 	FullDays int    `json:"full_days"`
-	// Change is by how many percent the daily peak has grown, from the first weeks to the last.
+	// GrowthPercent is by how many percent the daily peak has grown, from the first weeks to the last.
 	Change float64 `json:"change_percent,omitempty"`
-	// PerWeek is the daily peak's growth in seats per week. Slowest and Fastest are one standard error away.
-	PerWeek float64 `json:"per_week"`
-	Slowest float64 `json:"slowest"`
-	Fastest float64 `json:"fastest"`
-	// Exhausted is when the seats run out. Earliest and Latest are the dates for the Fastest and the Slowest growth.
-	// A date beyond the Horizon is nil.
+	// GrowthPerWeek is in seats of the daily peak. The slowest and the fastest growth are one standard error away.
+	PerWeek       float64 `json:"per_week"`
+	SlowestGrowth float64 `json:"slowest"`
+	FastestGrowth float64 `json:"fastest"`
+	// RunsOutAt assumes GrowthPerWeek, EarliestRunOut the fastest growth, and LatestRunOut the slowest. A date beyond
+	// the Horizon is nil.
 	Exhausted *time.Time `json:"exhausted,omitempty"`
 	Earliest  *time.Time `json:"earliest,omitempty"`
 	Latest    *time.Time `json:"latest,omitempty"`
@@ -95,19 +95,19 @@ func forecastSeries(days []Point) Forecast {
 			forecast.Outlook = Full
 		}
 	}
-	if forecast.Outlook == Full || forecast.Days < MinDays || forecast.Size == 0 {
+	if forecast.Outlook == Full || forecast.Days < MinTrendDays || forecast.Size == 0 {
 		return forecast
 	}
 	growth := TrendOf(days)
 	forecast.Outlook = Enough
-	forecast.Change = growth.Percent()
-	forecast.PerWeek = growth.PerWeek
-	forecast.Slowest = growth.PerWeek - growth.stdErr
-	forecast.Fastest = growth.PerWeek + growth.stdErr
+	forecast.Change = growth.GrowthPercent()
+	forecast.PerWeek = growth.GrowthPerWeek
+	forecast.SlowestGrowth = growth.GrowthPerWeek - growth.stdErr
+	forecast.FastestGrowth = growth.GrowthPerWeek + growth.stdErr
 	if growth.IsSignificant() {
-		forecast.Exhausted = forecast.exhaustionDate(days, growth, forecast.PerWeek)
-		forecast.Earliest = forecast.exhaustionDate(days, growth, forecast.Fastest)
-		forecast.Latest = forecast.exhaustionDate(days, growth, forecast.Slowest)
+		forecast.Exhausted = forecast.runOutDate(days, growth, forecast.PerWeek)
+		forecast.Earliest = forecast.runOutDate(days, growth, forecast.FastestGrowth)
+		forecast.Latest = forecast.runOutDate(days, growth, forecast.SlowestGrowth)
 	}
 	if forecast.Exhausted != nil {
 		forecast.Outlook = Grows
@@ -115,13 +115,13 @@ func forecastSeries(days []Point) Forecast {
 	return forecast
 }
 
-// exhaustionDate returns the day on which the weekly peak reaches the size, or nil if that is too far away.
-func (f Forecast) exhaustionDate(days []Point, growth Trend, perWeek float64) *time.Time {
+// runOutDate returns the day on which the weekly peak reaches the size, or nil if that is too far away.
+func (f Forecast) runOutDate(days []Point, growth Trend, perWeek float64) *time.Time {
 	if perWeek <= 0 {
 		return nil
 	}
 	// weeklyPeaks projects each week's peak to today, the latest week first. Use as many weeks as the trend does.
-	currentPeak := typicalPeak(weeklyPeaks(days, perWeek)[:growth.Weeks])
+	currentPeak := typicalPeak(weeklyPeaks(days, perWeek)[:growth.WeeksPerPeak])
 	daysAhead := math.Ceil(max(0, calc.DaysPerWeek*(float64(f.Size)-currentPeak)/perWeek))
 	if daysAhead > float64(HorizonFactor*len(days)) {
 		return nil

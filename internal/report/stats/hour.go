@@ -63,8 +63,8 @@ type Hour struct {
 	// Denials counts the denied checkouts, and ShortageDenials those that more seats would have prevented.
 	// Queued counts the checkouts that got a ticket because no seat was free.
 	Denials, ShortageDenials, Queued uint64
-	// Gone means that the pool or product no longer existed at the end.
-	Gone bool
+	// Deleted means that the pool or product no longer existed at the end.
+	Deleted bool
 	// The rest is for monitored pools, which mirror another license server. StaleMs is the time without current data
 	// for any of the Label's pools. FullMs is the time without a free seat, and is 0 for sums. LoggedMs is the time
 	// in which licet read the logs of all their servers.

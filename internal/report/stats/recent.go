@@ -11,23 +11,22 @@ import (
 )
 
 const (
-	// RecentTime is how far back a node remembers single changes.
-	RecentTime = 25 * time.Hour
-	// maxRecent bounds the remembered changes, of 80 bytes each.
-	maxRecent = 400_000
+	// RecentPeriod is how far back a node remembers single changes.
+	RecentPeriod = 25 * time.Hour
+	// maxRecentChanges bounds the remembered changes, of 80 bytes each.
+	maxRecentChanges = 400_000
 )
 
 // RecentChanges remembers each pool's latest changes, so that a report on the last hours needs to read neither audit
 // entries nor the seats of other pools. Its lists are only appended to or replaced, so a copy of one stays valid.
 type RecentChanges struct {
-	pools map[string][]numberedChange
-	// From is the time since which every single change is known, and End is the time of the last audit entry.
-	// Complete is true if nothing happened earlier.
-	From, End time.Time
-	Complete  bool
-	Remarks   []core.Remark
-	// lastNumber is the number of the newest change. count is how many changes have not been collapsed yet.
-	lastNumber, count int
+	changesByPool map[string][]numberedChange
+	// From is the time since which every single change is known.
+	From, LastEntryAt time.Time
+	CoversAllHistory  bool
+	Remarks           []core.Remark
+	// lastNumber is the number of the newest change.
+	lastNumber, uncollapsedCount int
 }
 
 // numberedChange is a change with its position among the changes of all pools.
@@ -38,40 +37,40 @@ type numberedChange struct {
 
 // NewRecentChanges starts remembering changes at a time. complete says that nothing happened earlier.
 func NewRecentChanges(from time.Time, complete bool) *RecentChanges {
-	return &RecentChanges{pools: map[string][]numberedChange{}, From: from, Complete: complete}
+	return &RecentChanges{changesByPool: map[string][]numberedChange{}, From: from, CoversAllHistory: complete}
 }
 
 // HasPool reports whether anything is known about a pool.
-func (r *RecentChanges) HasPool(name string) bool { return len(r.pools[name]) > 0 }
+func (r *RecentChanges) HasPool(name string) bool { return len(r.changesByPool[name]) > 0 }
 
-// Add remembers a change. If there are then more than maxRecent, it collapses all of them to bound the memory.
+// Add remembers a change. If there are then more than maxRecentChanges, it collapses all of them to bound the memory.
 func (r *RecentChanges) Add(c *Change) {
 	r.lastNumber++
-	r.pools[c.pool] = append(r.pools[c.pool], numberedChange{*c, r.lastNumber})
-	r.count++
-	if r.count > maxRecent {
-		newest := calc.Later(r.End, calc.TimeFromMs(c.atMs))
-		r.Trim(newest.Add(time.Millisecond))
+	r.changesByPool[c.pool] = append(r.changesByPool[c.pool], numberedChange{*c, r.lastNumber})
+	r.uncollapsedCount++
+	if r.uncollapsedCount > maxRecentChanges {
+		newest := calc.Later(r.LastEntryAt, calc.TimeFromMs(c.atMs))
+		r.CollapseBefore(newest.Add(time.Millisecond))
 	}
 }
 
-// Trim collapses the changes before a time into the state at that time.
-func (r *RecentChanges) Trim(before time.Time) {
+// CollapseBefore collapses the changes before a time into the state at that time.
+func (r *RecentChanges) CollapseBefore(before time.Time) {
 	if !before.After(r.From) {
 		return
 	}
 	r.From = before
-	r.Complete = false
-	r.count = 0
-	for pool, list := range r.pools {
+	r.CoversAllHistory = false
+	r.uncollapsedCount = 0
+	for pool, list := range r.changesByPool {
 		firstKept := slices.IndexFunc(list, func(c numberedChange) bool { return c.atMs >= before.UnixMilli() })
 		if firstKept < 0 {
 			firstKept = len(list)
 		}
-		r.count += len(list) - firstKept
-		r.pools[pool] = slices.Concat(collapse(list[:firstKept]), list[firstKept:])
-		if len(r.pools[pool]) == 0 {
-			delete(r.pools, pool)
+		r.uncollapsedCount += len(list) - firstKept
+		r.changesByPool[pool] = slices.Concat(collapse(list[:firstKept]), list[firstKept:])
+		if len(r.changesByPool[pool]) == 0 {
+			delete(r.changesByPool, pool)
 		}
 	}
 }
@@ -87,20 +86,20 @@ func collapse(list []numberedChange) (collapsed []numberedChange) {
 		}
 		previous := products[c.product]
 		products[c.product] = numberedChange{Change: Change{
-			pool:    c.pool,
-			product: c.product,
-			atMs:    c.atMs,
-			seats:   previous.seats + c.seats,
-			tickets: previous.tickets + c.tickets,
+			pool:        c.pool,
+			product:     c.product,
+			atMs:        c.atMs,
+			seatDelta:   previous.seatDelta + c.seatDelta,
+			ticketDelta: previous.ticketDelta + c.ticketDelta,
 		}}
 	}
 	for _, product := range slices.Sorted(maps.Keys(products)) {
-		if change := products[product]; change.seats != 0 || change.tickets != 0 {
+		if change := products[product]; change.seatDelta != 0 || change.ticketDelta != 0 {
 			collapsed = append(collapsed, change)
 		}
 	}
 	// Forget a deleted pool that has nothing in use.
-	if len(collapsed) == 1 && collapsed[0].deleted {
+	if len(collapsed) == 1 && collapsed[0].poolDeleted {
 		return nil
 	}
 	return collapsed
@@ -109,22 +108,22 @@ func collapse(list []numberedChange) (collapsed []numberedChange) {
 // CopyFor returns a copy with one pool. If pool is empty, the copy has all of a customer's pools.
 func (r *RecentChanges) CopyFor(pool string, customerPools core.CustomerPools) *RecentChanges {
 	clone := *r
-	clone.pools = map[string][]numberedChange{pool: r.pools[pool]}
+	clone.changesByPool = map[string][]numberedChange{pool: r.changesByPool[pool]}
 	if pool == "" {
-		clone.pools = maps.Collect(core.OnlyPools(customerPools, r.pools))
+		clone.changesByPool = maps.Collect(core.OnlyPools(customerPools, r.changesByPool))
 	}
 	return &clone
 }
 
 // Covers reports whether every change since a time is known. r may be nil.
 func (r *RecentChanges) Covers(from time.Time) bool {
-	return r != nil && (r.Complete || !from.Before(r.From))
+	return r != nil && (r.CoversAllHistory || !from.Before(r.From))
 }
 
 // Feed applies the changes to an Aggregator, in their original order.
 func (r *RecentChanges) Feed(aggregator *Aggregator) {
 	var deferred []*numberedChange
-	for _, list := range r.pools {
+	for _, list := range r.changesByPool {
 		for i := range list {
 			// The order across pools matters only for the peaks of sums, which are counted from aggregator.From on.
 			// Earlier changes can be applied at once, unless they would overtake a deferred change of their own pool.

@@ -13,25 +13,25 @@ const significantStdErrs = 2.5
 
 // Trend is how the peak of a working day has changed. The forecast and the recommendation both use it.
 type Trend struct {
-	// First and Last are the typical peaks at the start and at the end of the period, in seats.
-	First, Last float64
-	// Weeks is the number of weeks over which each of the two is taken.
-	Weeks int
-	// PerWeek is the growth in seats, and stdErr its standard error.
-	PerWeek, stdErr float64
+	// StartPeak and EndPeak are the typical peaks at the start and at the end of the period, in seats.
+	StartPeak, EndPeak float64
+	// WeeksPerPeak is the number of weeks over which each of the two is taken.
+	WeeksPerPeak int
+	// GrowthPerWeek is the growth in seats, and stdErr its standard error.
+	GrowthPerWeek, stdErr float64
 }
 
-// TrendOf computes the trend of consecutive whole days, of which there must be at least MinDays.
+// TrendOf computes the trend of consecutive whole days, of which there must be at least MinTrendDays.
 func TrendOf(days []Point) Trend {
-	peaks := workingPeaks(days) // the latest week is first
-	trend := Trend{Weeks: min(core.RecentWeeks, len(peaks)/2)}
-	weeksApart := len(peaks) - trend.Weeks
-	trend.First = typicalPeak(peaks[weeksApart:])
-	trend.Last = typicalPeak(peaks[:trend.Weeks])
-	trend.PerWeek = (trend.Last - trend.First) / float64(weeksApart)
-	// Last - First is a difference of two averages, each of which has the variance deviation² / Weeks.
+	peaks := workingDayPeaks(days) // the latest week is first
+	trend := Trend{WeeksPerPeak: min(core.RecentWeeks, len(peaks)/2)}
+	weeksApart := len(peaks) - trend.WeeksPerPeak
+	trend.StartPeak = typicalPeak(peaks[weeksApart:])
+	trend.EndPeak = typicalPeak(peaks[:trend.WeeksPerPeak])
+	trend.GrowthPerWeek = (trend.EndPeak - trend.StartPeak) / float64(weeksApart)
+	// EndPeak - StartPeak is a difference of two averages, each with the variance deviation² / WeeksPerPeak.
 	deviation := weeklyPeakDeviation(peaks, trend)
-	trend.stdErr = deviation * math.Sqrt(2/float64(trend.Weeks)) / float64(weeksApart)
+	trend.stdErr = deviation * math.Sqrt(2/float64(trend.WeeksPerPeak)) / float64(weeksApart)
 	return trend
 }
 
@@ -40,7 +40,7 @@ func TrendOf(days []Point) Trend {
 func weeklyPeakDeviation(peaks []float64, trend Trend) float64 {
 	var jumps []float64
 	for i := 1; i < len(peaks); i++ {
-		jumps = append(jumps, math.Abs(peaks[i-1]-peaks[i]-trend.PerWeek))
+		jumps = append(jumps, math.Abs(peaks[i-1]-peaks[i]-trend.GrowthPerWeek))
 	}
 	slices.Sort(jumps)
 	// The upper quartile ignores unusual weeks, and errs on the side of no trend.
@@ -48,23 +48,23 @@ func weeklyPeakDeviation(peaks []float64, trend Trend) float64 {
 	const deviationPerQuartile = 0.85
 	deviation := deviationPerQuartile * upperQuartile
 	// A few weeks can be alike by chance, but the peaks of independent users vary by at least this much.
-	minDeviation := max(math.Sqrt(trend.Last)/4, 1)
+	minDeviation := max(math.Sqrt(trend.EndPeak)/4, 1)
 	return max(deviation, minDeviation)
 }
 
 // Plus returns the trend of two pools together, which must cover the same weeks.
 func (t Trend) Plus(other Trend) Trend {
 	return Trend{
-		First: t.First + other.First, Last: t.Last + other.Last, Weeks: other.Weeks,
-		PerWeek: t.PerWeek + other.PerWeek, stdErr: math.Hypot(t.stdErr, other.stdErr),
+		StartPeak: t.StartPeak + other.StartPeak, EndPeak: t.EndPeak + other.EndPeak, WeeksPerPeak: other.WeeksPerPeak,
+		GrowthPerWeek: t.GrowthPerWeek + other.GrowthPerWeek, stdErr: math.Hypot(t.stdErr, other.stdErr),
 	}
 }
 
 // IsSignificant reports whether the change is more than chance.
-func (t Trend) IsSignificant() bool { return math.Abs(t.PerWeek) > significantStdErrs*t.stdErr }
+func (t Trend) IsSignificant() bool { return math.Abs(t.GrowthPerWeek) > significantStdErrs*t.stdErr }
 
-// Percent is the change from the first weeks to the last. Less than one seat counts as one.
-func (t Trend) Percent() float64 { return 100 * (t.Last - t.First) / max(t.First, 1) }
+// GrowthPercent is the change from the first weeks to the last. Less than one seat counts as one.
+func (t Trend) GrowthPercent() float64 { return 100 * (t.EndPeak - t.StartPeak) / max(t.StartPeak, 1) }
 
 // weeklyPeaks returns the peak of each whole week, the latest first. Each day is first projected to today with a
 // weekly growth.
@@ -78,9 +78,9 @@ func weeklyPeaks(days []Point, perWeek float64) []float64 {
 	return peaks
 }
 
-// workingPeaks returns the average peak of each whole week's working days, the latest week first. A working day is
+// workingDayPeaks returns the average peak of each whole week's working days, the latest week first. A working day is
 // one that reaches half of its week's peak.
-func workingPeaks(days []Point) []float64 {
+func workingDayPeaks(days []Point) []float64 {
 	peaks := weeklyPeaks(days, 0)
 	for i, highest := range peaks {
 		var sum, count float64

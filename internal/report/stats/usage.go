@@ -60,8 +60,8 @@ type Usage struct {
 	Until time.Time
 
 	series map[seriesKey]*pointSeries
-	// last is the series of the previous hour, which saves a lookup for most hours.
-	last *pointSeries
+	// lastUsedSeries is the series of the previous hour, which saves a lookup for most hours.
+	lastUsedSeries *pointSeries
 	// pointCount counts the points so far. expectedCount estimates how many there will be at Until.
 	pointCount, expectedCount int
 }
@@ -72,25 +72,25 @@ type seriesKey struct{ pool, product, site string }
 type pointSeries struct {
 	seriesKey
 	points []Point
-	// existsSince is where the current unbroken history starts. gone is true if the pool or product didn't exist at
+	// existsSince is where the current unbroken history starts. deleted is true if the pool or product didn't exist at
 	// lastHourEnd.
 	existsSince, lastHourEnd time.Time
-	gone                     bool
+	deleted                  bool
 	// pointStart and pointEnd are the period of the last point.
 	pointStart, pointEnd time.Time
-	// seatMs is the seat time of the last point. length is the time that it covers, if SinglePoint is set.
-	seatMs uint64
-	length time.Duration
-	// stale is the time within the last point for which a monitored license server supplied no current data.
-	stale time.Duration
+	// seatMs is the seat time of the last point. coveredTime is counted only if SinglePoint is set.
+	seatMs      uint64
+	coveredTime time.Duration
+	// staleTime is the time within the last point for which a monitored license server supplied no current data.
+	staleTime time.Duration
 	// lastFullDay is the last day that FullDays has counted.
 	lastFullDay time.Time
 }
 
 // Add adds an hour to its series, and starts a new point if necessary. The hours of a series must come in order.
 func (u *Usage) Add(hour *Hour) {
-	series := u.seriesOf(hour)
-	if series.gone && hour.From.After(series.lastHourEnd) {
+	series := u.findOrAddSeries(hour)
+	if series.deleted && hour.From.After(series.lastHourEnd) {
 		series.existsSince = hour.From // it was deleted, and later created again
 	}
 	pastLastPoint := !u.SinglePoint && !hour.From.Before(series.pointEnd)
@@ -117,7 +117,7 @@ func (series *pointSeries) startPoint(hour *Hour, step time.Duration) {
 	series.pointStart = hour.From
 	series.pointEnd = from.Add(step)
 	series.seatMs = 0
-	series.stale = 0
+	series.staleTime = 0
 }
 
 // addToLastPoint adds the statistics of an hour to the point that is being summed up.
@@ -135,12 +135,12 @@ func (u *Usage) addToLastPoint(series *pointSeries, hour *Hour) {
 	if u.SinglePoint {
 		// Don't count time twice if the hour overlaps the previous one.
 		fromMs := max(hour.From.UnixMilli(), series.lastHourEnd.UnixMilli())
-		series.length += time.Duration(hour.To.UnixMilli()-fromMs) * time.Millisecond
+		series.coveredTime += time.Duration(hour.To.UnixMilli()-fromMs) * time.Millisecond
 	}
 	series.seatMs += hour.SeatMs
 	series.lastHourEnd = hour.To
-	series.gone = hour.Gone
-	series.stale += hour.StaleTime()
+	series.deleted = hour.Deleted
+	series.staleTime += hour.StaleTime()
 }
 
 // hasCountedDayOf reports whether point.FullDays already includes the day of an hour.
@@ -148,20 +148,19 @@ func (series *pointSeries) hasCountedDayOf(hour *Hour, point *Point) bool {
 	return point.FullDays > 0 && hour.From.Sub(series.lastFullDay) < calc.Day
 }
 
-// seriesOf returns the series of an hour. It creates the series if necessary.
-func (u *Usage) seriesOf(hour *Hour) *pointSeries {
+func (u *Usage) findOrAddSeries(hour *Hour) *pointSeries {
 	key := seriesKey{pool: hour.Pool, product: hour.Product}
 	if hour.Level == PerSite {
 		key = seriesKey{site: hour.Site}
 	}
-	if u.last != nil && u.last.seriesKey == key {
-		return u.last
+	if u.lastUsedSeries != nil && u.lastUsedSeries.seriesKey == key {
+		return u.lastUsedSeries
 	}
-	u.last = u.series[key]
-	if u.last == nil {
-		u.last = u.addSeries(key, hour.From)
+	u.lastUsedSeries = u.series[key]
+	if u.lastUsedSeries == nil {
+		u.lastUsedSeries = u.addSeries(key, hour.From)
 	}
-	return u.last
+	return u.lastUsedSeries
 }
 
 // addSeries creates a series that begins at start, and adds the points that it will have to expectedCount.
@@ -183,13 +182,13 @@ func (u *Usage) finishPoint(series *pointSeries, end time.Time) {
 	if len(series.points) == 0 {
 		return
 	}
-	length := series.length
+	length := series.coveredTime
 	if !u.SinglePoint {
 		length = end.Sub(series.pointStart)
 	}
-	length -= series.stale
+	length -= series.staleTime
 	switch {
-	case series.stale > 0 && length.Milliseconds() <= 0:
+	case series.staleTime > 0 && length.Milliseconds() <= 0:
 		// The pool was stale throughout. The point would suggest that nobody worked, so drop it. A forecast
 		// needs an unbroken history, which now begins after this point.
 		series.points = series.points[:len(series.points)-1]
@@ -246,6 +245,6 @@ func (u *Usage) WholeDays(until time.Time) ([]Point, error) {
 	}
 	return slices.DeleteFunc(points, func(point Point) bool {
 		series := u.series[seriesKey{point.Pool, point.Product, point.Site}]
-		return series.gone || point.From.Before(series.existsSince) || isUnfinished(point)
+		return series.deleted || point.From.Before(series.existsSince) || isUnfinished(point)
 	}), nil
 }

@@ -17,7 +17,7 @@ type Counter struct {
 func NewCounter(step time.Duration, split stats.Split) *Counter {
 	c := &Counter{usage: stats.Usage{Step: step}}
 	c.Levels = split.Level()
-	c.Visit = c.usage.Add
+	c.VisitHour = c.usage.Add
 	return c
 }
 
