@@ -110,7 +110,7 @@ type Inspection = inspection.Inspection
 type InspectedEntry = inspection.Entry
 
 // Read says how up to date a view must be.
-type Read = reader.Read
+type Read = reader.Consistency
 
 // SigningKeyRotation is the result of rotating the cluster's signing key.
 type SigningKeyRotation = keys.SigningKeyRotation
@@ -119,10 +119,10 @@ type SigningKeyRotation = keys.SigningKeyRotation
 type Member = members.Member
 
 // Restore holds the parameters for restoring a backup.
-type Restore = archive.Restore
+type Restore = archive.RestoreRequest
 
-// Restored is the result of restoring a backup.
-type Restored = archive.Restored
+// RestoreResult is the result of restoring a backup.
+type RestoreResult = archive.RestoreResult
 
 // RecoverAdvice is the next step when the quorum is lost for good.
 const RecoverAdvice = failure.RecoverAdvice

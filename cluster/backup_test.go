@@ -38,13 +38,13 @@ func (s *site) backup() []byte {
 	return b.Bytes()
 }
 
-func (s *site) restore(text []byte, from string) (*cluster.Restored, error) {
+func (s *site) restore(text []byte, from string) (*cluster.RestoreResult, error) {
 	s.t.Helper()
 	return s.restoreAs("the-restoration", text, from)
 }
 
 // restoreAs is restore with a request id.
-func (s *site) restoreAs(id string, text []byte, from string) (*cluster.Restored, error) {
+func (s *site) restoreAs(id string, text []byte, from string) (*cluster.RestoreResult, error) {
 	s.t.Helper()
 	return s.node.Restore(s.t.Context(), bytes.NewReader(text), cluster.Restore{
 		Into: s.node.Status().View.ClusterID(), From: from, Actor: "operator", RequestID: id,
@@ -295,7 +295,7 @@ func TestRestoreUnderLoad(t *testing.T) {
 			defer mu.Unlock()
 			return len(decided)
 		}
-		var restored *cluster.Restored
+		var restored *cluster.RestoreResult
 		// Repeat this, because it is random which writes fall between the parts.
 		for i := range 20 {
 			before := acknowledged()

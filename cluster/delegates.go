@@ -26,7 +26,7 @@ func (n *Node) ID() string { return n.core.Options.ID }
 
 // SetMaxClockSkew changes how far this node's clock may differ from the others (rule D3). It is
 // safe for concurrent use.
-func (n *Node) SetMaxClockSkew(limit time.Duration) { n.core.Clock.SetLimit(limit) }
+func (n *Node) SetMaxClockSkew(limit time.Duration) { n.core.Clock.SetMaxSkew(limit) }
 
 // Pacer returns the pacer that makes long jobs yield to this node's writes.
 func (n *Node) Pacer() *pace.Pacer { return n.core.Pacer() }
@@ -57,7 +57,7 @@ func (n *Node) MayResume(lease uint64) bool { return n.grace.HomeNode.MayResume(
 
 // GrantedStandby returns the standby leases that this node has granted, but not yet reported to the cluster. Standby
 // seats are set aside for a node, so that it can grant them while it is isolated.
-func (n *Node) GrantedStandby() []uint64 { return n.standby.Granted() }
+func (n *Node) GrantedStandby() []uint64 { return n.standby.UnreportedLeases() }
 
 // GrantStandby answers a checkout with a standby seat while this node is isolated (rule S10).
 func (n *Node) GrantStandby(origin *fsmpb.Command, checkout *fsmpb.Checkout) (outcome *fsmpb.Outcome, handle string) {
@@ -119,17 +119,19 @@ func (n *Node) SigningKeyHolders(ctx context.Context) ([]keys.SigningKeyHolder, 
 
 // TokenSecret derives the secret for the API token that a request creates.
 func (n *Node) TokenSecret(actor, requestID string) ([]byte, error) {
-	return n.keys.TokenSecret(actor, requestID)
+	return n.keys.DeriveTokenSecret(actor, requestID)
 }
 
 // SessionKey returns the key that encrypts the console's cookies. It is derived like a token's secret, so it is the
 // same on every node. It can't equal a real token's secret, because no real actor has a space in their name.
-func (n *Node) SessionKey() ([]byte, error) { return n.keys.TokenSecret("console sessions", "v1") }
+func (n *Node) SessionKey() ([]byte, error) {
+	return n.keys.DeriveTokenSecret("console sessions", "v1")
+}
 
 // Handle derives a handle, the secret that proves who holds a lease or ticket (rule K6). item distinguishes the
 // checkouts of one request.
 func (n *Node) Handle(actor, requestID string, item int) (string, error) {
-	return n.keys.Handle(actor, requestID, item)
+	return n.keys.DeriveHandle(actor, requestID, item)
 }
 
 // Sign calls sign with the signing key that is current in v, so that the signature can be verified with the keys in
@@ -149,7 +151,7 @@ func (n *Node) SignLicenseKey(k *signed.LicenseKey) (string, error) {
 // ReplaceMember lets an empty node join with the id of a current or former member, within the next 30
 // seconds.
 func (n *Node) ReplaceMember(ctx context.Context, id string, principal roles.Principal) error {
-	return n.members.Replace(ctx, id, principal)
+	return n.members.AllowReplacement(ctx, id, principal)
 }
 
 // SignJoinToken returns a token that lets the node with this id join for a limited time.
@@ -167,7 +169,7 @@ func (n *Node) RemoveMember(ctx context.Context, id string, principal roles.Prin
 
 // TransferLeadership hands leadership to a voter.
 func (n *Node) TransferLeadership(ctx context.Context, id string, principal roles.Principal) error {
-	return n.members.Transfer(ctx, id, principal)
+	return n.members.TransferLeadership(ctx, id, principal)
 }
 
 // Leave removes this node from the cluster, and marks its data directory so that it can't rejoin by
@@ -182,25 +184,25 @@ func (n *Node) Backup(w io.Writer, v *fsm.View, withKey bool) error {
 }
 
 // Restore replaces the cluster's contents with a backup.
-func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*Restored, error) {
+func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*RestoreResult, error) {
 	return n.archive.Restore(ctx, source, r)
 }
 
 // Trail returns up to limit audit entries that follow entry number after.
 func (n *Node) Trail(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*trail.Write, error) {
-	return n.archive.Keeper.Entries(ctx, v, after, limit)
+	return n.archive.Trail.Entries(ctx, v, after, limit)
 }
 
 // History waits until the audit files hold all entries of a view, and returns their directory.
 func (n *Node) History(ctx context.Context, v *fsm.View) (string, error) {
-	return n.archive.Keeper.Dir(ctx, v)
+	return n.archive.Trail.AwaitDir(ctx, v)
 }
 
 // TrailIndex returns the index that lets a search skip blocks of audit entries.
-func (n *Node) TrailIndex() *auditindex.Index { return n.archive.Keeper.Index() }
+func (n *Node) TrailIndex() *auditindex.Index { return n.archive.Trail.SearchIndex() }
 
 // HourlyStats returns the hourly statistics from which usage reports are computed.
-func (n *Node) HourlyStats() *report.HourlyStats { return n.archive.Keeper.HourlyStats() }
+func (n *Node) HourlyStats() *report.HourlyStats { return n.archive.Trail.HourlyStats() }
 
 // Erased returns the Raft index of the last erasure of audit data that this node has completed on its disk, or 0.
-func (n *Node) Erased() uint64 { return n.archive.Keeper.Erased() }
+func (n *Node) Erased() uint64 { return n.archive.Trail.LastErasureIndex() }

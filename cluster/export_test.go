@@ -40,11 +40,12 @@ func (n *Node) FirstIndex() (uint64, error) { return n.core.Store.FirstIndex() }
 
 // Hold blocks the apply loop until release is called. The node stays leader, but completes no
 // writes.
-func (n *Node) Hold() (release func()) { return n.core.Replica.Hold() }
+func (n *Node) Hold() (release func()) { return n.core.Replica.BlockApply() }
 
 // Move sends this node the request of a member that has moved to a new address.
 func (n *Node) Move(id, address, cluster string) error {
-	if err := n.members.Move(&clusterpb.JoinRequest{Node: id, Address: address, Cluster: cluster}); err != nil {
+	request := &clusterpb.JoinRequest{Node: id, Address: address, Cluster: cluster}
+	if err := n.members.ChangeAddress(request); err != nil {
 		return err
 	}
 	return nil
@@ -58,7 +59,7 @@ func (n *Node) Successor() string {
 }
 
 // GossipSees returns the sorted ids of the nodes that gossip knows to be alive.
-func (n *Node) GossipSees() []string { return n.core.Gossip.Alive() }
+func (n *Node) GossipSees() []string { return n.core.Gossip.LiveNodeIDs() }
 
 // GossipKey returns the key that the node encrypts gossip with.
 func (n *Node) GossipKey() []byte { return n.keys.Keyring.Current().Primary }
@@ -66,7 +67,7 @@ func (n *Node) GossipKey() []byte { return n.keys.Keyring.Current().Primary }
 // RotateGossipKeyAlone rotates only this node's key, as if the others had missed a rotation.
 func (n *Node) RotateGossipKeyAlone() error {
 	for range 3 {
-		if _, err := n.keys.Keyring.Replace(gossip.NextStep(n.keys.Keyring.Current()), true); err != nil {
+		if _, err := n.keys.Keyring.Replace(gossip.NextRotationStep(n.keys.Keyring.Current()), true); err != nil {
 			return err
 		}
 	}
@@ -89,10 +90,10 @@ func (n *Node) Handed(change raft.Future) error { return n.members.AwaitTransfer
 // given command kinds and features, and to read snapshots only up to the given version.
 func (n *Node) Announce(without []int32, names []string, snapshot uint32) {
 	own := olderBuild(without, snapshot)
-	own.Features = slices.DeleteFunc(feature.OwnAnnouncement("").Features, func(hash uint32) bool {
+	own.FeatureHashes = slices.DeleteFunc(feature.OwnAnnouncement("").FeatureHashes, func(hash uint32) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return feature.Hash(name) == hash })
 	})
-	n.upgrade.Features.Announce(own)
+	n.upgrade.Features.SetOwnAnnouncement(own)
 }
 
 // VersionOf returns the version that the feature gate assumes for another node.
@@ -101,7 +102,7 @@ func (n *Node) VersionOf(id string) string { return n.upgrade.Features.Announcem
 // olderBuild returns an announcement of all command kinds except those in without.
 func olderBuild(without []int32, snapshot uint32) feature.Announcement {
 	kinds := slices.DeleteFunc(slices.Clone(fsm.Known()), func(kind int32) bool { return slices.Contains(without, kind) })
-	return feature.Announcement{Version: "0.0.1-old", Kinds: kinds, Snapshot: snapshot}
+	return feature.Announcement{Version: "0.0.1-old", CommandKinds: kinds, MaxSnapshotVersion: snapshot}
 }
 
 // AdoptRulesIfDue immediately runs the check that the leader does every second.
@@ -110,13 +111,13 @@ func (n *Node) AdoptRulesIfDue() error {
 	if term == 0 {
 		return failure.Errorf(failure.NotLeader, "This node is not the leader.")
 	}
-	n.writer.AdoptRules(term, n.timekeeper.RulesKnownFor(n.core.ProbeMembers(n.core.Ctx, 0)))
+	n.writer.FinaliseUpgradeIfDue(term, n.timekeeper.UpgradeReadyFor(n.core.ProbeMembers(n.core.Ctx)))
 	return nil
 }
 
 // CountsRulesWait returns an error until this process has added to the wait for new rules.
 func (n *Node) CountsRulesWait() error {
-	if n.timekeeper.Stopwatches.Read().RulesKnown <= n.timekeeper.Stopwatches.Earlier.RulesKnown {
+	if n.timekeeper.Stopwatches.Read().UpgradeReadyFor <= n.timekeeper.Stopwatches.BeforeRestart.UpgradeReadyFor {
 		return failure.Errorf(failure.NotReady, "The stopwatch stands still.")
 	}
 	return nil
@@ -132,19 +133,21 @@ func (n *Node) CountsDoubt() error {
 
 // SavedRulesWait returns how much of the wait for new rules is saved in a data directory.
 func SavedRulesWait(dir string) time.Duration {
-	return timekeeper.OpenStopwatches(dir).Read().RulesKnown
+	return timekeeper.OpenStopwatches(dir).Read().UpgradeReadyFor
 }
 
 // Hear makes the node believe that a member knows all command kinds except these.
 func (n *Node) Hear(id string, without []int32) {
-	a := olderBuild(without, feature.BaselineSnapshot)
+	a := olderBuild(without, feature.BaselineSnapshotVersion)
 	if err := n.upgrade.Features.Record(id, a, func(string) bool { return true }); err != nil {
 		panic(err)
 	}
 }
 
 // Seen returns the highest applied index that this node has seen from another.
-func (n *Node) Seen(id string) uint64 { return n.guard.Progress.Of(id, n.core.AdmissionOf(id)).Index }
+func (n *Node) Seen(id string) uint64 {
+	return n.guard.Progress.HighestSeen(id, n.core.AdmissionOf(id)).Index
+}
 
 // ConfirmationsNeeded returns how many voters this leader must ask before it gives a node a read
 // index. agrees says whether that node is in the leader's term.
@@ -183,13 +186,13 @@ func (n *Node) SigningKeys() []string { return n.core.Identity.SigningKeys().IDs
 func (n *Node) KnowsAll() bool { return n.upgrade.Gate() == nil }
 
 // Bars reports whether this node knows that another was removed.
-func (n *Node) Bars(node string) bool { return n.core.Identity.IsExcluded(node) }
+func (n *Node) Bars(node string) bool { return n.core.Identity.IsFormerMember(node) }
 
 // Diverge changes an idle node's state, as a bug or faulty memory would.
 func (n *Node) Diverge() { n.core.Replica.Diverge() }
 
 // AwaitsRules reports whether the node knows that all members support newer rules.
-func (n *Node) AwaitsRules() bool { return n.upgrade.AwaitsRules(n.core.View()) }
+func (n *Node) AwaitsRules() bool { return n.upgrade.IsReadyToFinalise(n.core.View()) }
 
 // StartFromOwnSnapshot replaces the state of a quiet node by one that is restored from it.
 func (n *Node) StartFromOwnSnapshot() error {

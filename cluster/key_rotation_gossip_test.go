@@ -154,7 +154,8 @@ func TestGossipKeyRotates(t *testing.T) {
 		if id := sameGossipKey(t, list); id != rotated.ID {
 			t.Errorf("the nodes use %s, not %s", id, rotated.ID)
 		}
-		// The leader tells of it after the node has the key. A probe during the first rotation may have led to such a line, too.
+		// The leader tells of it after the node has the key. A probe during the first rotation may have led to such a
+		// line, too.
 		eventually(t, "the leader tells of it once", func() error {
 			if told := log.with("gossip keys synchronised", "node="+down.options.ID, "key="+rotated.ID); len(told) != 1 {
 				return fmt.Errorf("it is told %d times: %q", len(told), told)
@@ -319,7 +320,7 @@ func TestOlderBuildHoldsUpRotation(t *testing.T) {
 	port := openPort(t, old.listen, transport.Options{Certificates: certificates})
 	server := grpc.NewServer(grpc.Creds(transport.ServerCredentials()))
 	clusterpb.RegisterNodeServer(server, clusterpb.UnimplementedNodeServer{})
-	go func() { _ = server.Serve(port.RPC()) }()
+	go func() { _ = server.Serve(port.RPCListener()) }()
 	t.Cleanup(func() {
 		server.Stop()
 		if err := port.Close(); err != nil {

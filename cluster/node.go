@@ -79,7 +79,7 @@ type Node struct {
 // cluster. See Ready.
 func Start(o Options) (*Node, error) {
 	n := newNode(o)
-	err := raftstore.WithRemedy(n.open()) // adds a next step to an error about the stored data
+	err := raftstore.WithAdvice(n.open())
 	if err == nil && o.Gossip != nil {
 		err = n.openGossip()
 	}
@@ -97,8 +97,7 @@ func newNode(o Options) *Node {
 	n.core = core.New(o)
 	n.upgrade = upgrade.New(n.core)
 	n.timekeeper = timekeeper.New(n.core, n.upgrade)
-	// The timekeeper decides whether the clock accepts a sudden jump in time.
-	n.core.Clock.PostponesJump = n.timekeeper.PostponesJump
+	n.core.Clock.ShouldHoldJump = n.timekeeper.ShouldHoldJump
 	n.guard = guard.New(n.core, n.upgrade)
 	n.rights = rights.New(n.core, n.timekeeper)
 	n.reader = reader.New(n.core, n.guard)
@@ -141,7 +140,7 @@ func (n *Node) open() error {
 	if err := n.openReplica(); err != nil {
 		return err
 	}
-	n.core.Peers = peers.New(o.Certificates, n.core.Refusals, n.core.Locate, n.core.Clock.Steady)
+	n.core.Peers = peers.New(o.Certificates, n.core.Refusals, n.core.ResolvePeer, n.core.Clock.Steady)
 	n.core.Peers.OnProbe = n.watch.HandleProbe
 	n.core.Peers.Dial = o.Dial
 	n.core.Peers.Identity = n.core.Identity
@@ -154,16 +153,16 @@ func (n *Node) open() error {
 // openReplica creates the replica, which applies Raft's log to the state machine, and opens its audit trail.
 func (n *Node) openReplica() error {
 	n.core.Replica = replica.New(n.core.Clock.Steady, n.core.Fail)
-	if err := n.archive.OpenHistory(); err != nil {
+	if err := n.archive.OpenTrail(); err != nil {
 		return err
 	}
 	r := n.core.Replica
-	r.Trail = n.archive.Keeper
+	r.Trail = n.archive.Trail
 	r.SnapshotDir = filepath.Join(n.core.Options.DataDir, raftstore.SnapshotDir)
 	r.Metrics = n.core.Metrics
 	r.CheckSnapshotFormat = n.upgrade.CheckSnapshotFormat
 	r.OnConfiguration = n.guard.RecordMembers
-	r.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), OnMiscount: n.core.Metrics.Miscounts.Inc}
+	r.CountChecker = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), OnMiscount: n.core.Metrics.Miscounts.Inc}
 	return nil
 }
 
@@ -196,37 +195,36 @@ func (n *Node) openRaft() error {
 		return fmt.Errorf("raft in %s: %w", o.DataDir, err)
 	}
 	n.core.Logs = storage.Logs
-	n.core.Replica.StartedFrom = n.core.NewestSnapshot().Index
+	n.core.Replica.StartSnapshotIndex = n.core.NewestSnapshot().Index
 	n.createRaftTransport(log)
 	// The transport wraps the log, so that a new entry wakes up replication to idle followers.
 	storage.Logs = n.core.Transport.Logs()
 	config := newRaftConfig(o, log)
 	if n.core.Raft, err = storage.NewRaft(config, n.core.Replica, n.core.Transport); err != nil {
 		select {
-		case reason := <-n.core.Failed:
+		case reason := <-n.core.FatalError:
 			// The store has reported a cause, such as an unwritable disk. Return that cause, because Raft's own error
 			// would wrongly suggest that the data is damaged.
 			return reason
 		default:
 		}
-		return fmt.Errorf("raft in %s: %w; %s", o.DataDir, err, raftstore.Remedy(err))
+		return fmt.Errorf("raft in %s: %w; %s", o.DataDir, err, raftstore.AdviceFor(err))
 	}
 	n.core.Transport.Attach(n.core.Raft)
 	n.core.RunningRaft.Store(n.core.Raft)
 	return nil
 }
 
-// createRaftTransport sets up the connections over which Raft talks to other nodes.
 func (n *Node) createRaftTransport(log hclog.Logger) {
 	o := n.core.Options
-	n.core.Stream = transport.NewRaftLayer[raft.ServerAddress](o.Port, transport.RaftOptions{
-		Advertise: o.Advertise,
-		Greet:     n.guard.Greet,
-		Refused:   n.core.Refusals.AddOutgoing,
-		Dial:      o.Dial,
-		Detour:    func(address string) string { return n.core.Locate(address).Address },
+	n.core.RaftLayer = transport.NewRaftLayer[raft.ServerAddress](o.Port, transport.RaftOptions{
+		Advertise:          o.Advertise,
+		AddressAndGreeting: n.guard.AddressAndGreeting,
+		OnRefused:          n.core.Refusals.LogOutgoing,
+		Dial:               o.Dial,
+		ResolveAddress:     func(address string) string { return n.core.ResolvePeer(address).Address },
 	})
-	n.core.Transport = raftnet.New(n.guard.Stream(), log, raftnet.Options{
+	n.core.Transport = raftnet.New(n.guard.FilteredRaftLayer(), log, raftnet.Options{
 		Repeat:      o.HeartbeatTimeout / 10, // Raft's interval between heartbeats
 		Stopped:     n.core.Stopped,
 		Logs:        n.core.Logs,
@@ -258,20 +256,20 @@ func (n *Node) run() {
 	n.core.Leader = leaderwatch.New(n.core.Ctx, n.core.Raft, maxWaitForLeader, n.core.LogLeaderChange)
 	n.core.Leader.Site = cmp.Or(o.Site, o.ID)
 	n.core.Leader.Links = n.core.Links
-	n.members.ConnectPilot()
+	n.members.CreatePilot()
 	n.writer.Start()
 	n.reader.Start()
 	n.startRPCServer()
 	n.goBackground(func() { n.core.Leader.Run(n.core.Ctx) })
 	n.goBackground(n.term.Run)
-	n.goBackground(n.timekeeper.WatchContact)
+	n.goBackground(n.timekeeper.TrackLeaderContact)
 	n.goBackground(n.grace.SavePeriodically)
 	n.goBackground(n.standby.Run)
-	n.goBackground(n.guard.WatchProgress)
-	n.goBackground(n.reader.WatchLog)
+	n.goBackground(n.guard.SaveProgressPeriodically)
+	n.goBackground(n.reader.TrackCatchUp)
 	n.goBackground(n.members.WatchDiskSpace)
-	n.goBackground(n.archive.MaintainHistory)
-	n.goBackground(n.keys.WatchSigningKeys)
+	n.goBackground(n.archive.MaintainTrail)
+	n.goBackground(n.keys.DeleteObsoleteKeysPeriodically)
 	n.goBackground(n.upgrade.WatchRollback)
 	n.goBackground(n.watchCounts)
 	n.goBackground(n.endpoints.Watch)
@@ -282,7 +280,6 @@ func (n *Node) run() {
 	})
 }
 
-// startRPCServer serves the calls of other nodes in the background.
 func (n *Node) startRPCServer() {
 	n.rpc = grpc.NewServer(
 		grpc.Creds(transport.ServerCredentials()),
@@ -295,7 +292,7 @@ func (n *Node) startRPCServer() {
 		}))
 	clusterpb.RegisterNodeServer(n.rpc, &server{node: n})
 	n.goBackground(func() {
-		if err := n.rpc.Serve(n.core.Options.Port.RPC()); err != nil && n.core.Ctx.Err() == nil {
+		if err := n.rpc.Serve(n.core.Options.Port.RPCListener()); err != nil && n.core.Ctx.Err() == nil {
 			n.core.Fail(fmt.Errorf("the node port failed: %w", err))
 		}
 	})
@@ -324,7 +321,7 @@ func (n *Node) Ready() error {
 		return failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.core.Options.ID)
 	case n.core.View().ClusterID() == "":
 		return failure.Errorf(failure.NotReady, "The cluster is not initialised yet.")
-	case n.core.Leader.Address() == "" || n.core.Leader.Outage() > 0:
+	case n.core.Leader.Address() == "" || n.core.Leader.UnreachableFor() > 0:
 		return n.watch.NoLeaderError()
 	}
 	return n.reader.CheckCaughtUp()
@@ -341,7 +338,7 @@ func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, er
 		return nil, err
 	}
 	// Like a real write, a dry run fails if a voter's version is too old to read the command.
-	if err := n.upgrade.Gate().CheckEncoded(c); err != nil {
+	if err := n.upgrade.Gate().AdaptOrReject(c); err != nil {
 		return nil, err
 	}
 	return n.writer.DryRun(view, c)
@@ -350,7 +347,7 @@ func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, er
 // watchCounts regularly checks that the counters in this node's state match its stored data, once the node has caught
 // up (rule D6).
 func (n *Node) watchCounts() {
-	n.core.Replica.Counts.Watch(n.core.Ctx, func() *fsm.View {
+	n.core.Replica.CountChecker.Watch(n.core.Ctx, func() *fsm.View {
 		if n.Ready() != nil {
 			return nil // nothing to check yet
 		}

@@ -195,7 +195,7 @@ func TestRaftOfAnotherClusterIsNotHeard(t *testing.T) {
 		port := openPort(t, "127.0.0.1:0", transport.Options{Certificates: certificates})
 		greet := func(address string) (string, string) { return address, hello }
 		trans := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-			Stream:  transport.NewRaftLayer[raft.ServerAddress](port, transport.RaftOptions{Greet: greet}),
+			Stream:  transport.NewRaftLayer[raft.ServerAddress](port, transport.RaftOptions{AddressAndGreeting: greet}),
 			Timeout: 10 * time.Second, Logger: testLog("other"),
 		})
 		if err := (impostor{raft: trans}).append(to, 0); (err == nil) != heard {

@@ -60,7 +60,8 @@ func Recover(o Options) (dropped []string, err error) {
 	now, _ := o.Clock.Now()
 	previousMs := directory.Recovery().AtMs
 	// Recoveries are ordered by time, so this one must be later than the last even if the clock is wrong.
-	recovery := identity.Recovery{AtMs: max(now.UnixMilli(), previousMs+1), AfterMs: previousMs, End: before.End}
+	atMs := max(now.UnixMilli(), previousMs+1)
+	recovery := identity.Recovery{AtMs: atMs, PreviousAtMs: previousMs, End: before.LogEnd}
 	if err := directory.SaveRecovery(recovery, others); err != nil {
 		return nil, err
 	}
@@ -104,22 +105,14 @@ func recoverAsOnlyMember(o Options, admission uint64, broken []InspectedEntry, f
 	config := raft.DefaultConfig()
 	config.LocalID = raft.ServerID(o.ID)
 	config.Logger = log
-	id, address := core.RaftServer(o.ID, o.Advertise, admission)
+	id, address := core.RaftIDAndAddress(o.ID, o.Advertise, admission)
 	_, transport := raft.NewInmemTransport(address)
 	defer func() { err = errors.Join(err, transport.Close()) }()
 	skip := func(index uint64) bool {
 		return slices.ContainsFunc(broken, func(e InspectedEntry) bool { return e.Index == index })
 	}
 	membership := raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}}
-	return raft.RecoverCluster(
-		config,
-		r.ForRecovery(nodeClock.Wall, skip),
-		store,
-		store,
-		snapshots,
-		transport,
-		membership,
-	)
+	return raft.RecoverCluster(config, r.ForRecovery(nodeClock.Wall, skip), store, store, snapshots, transport, membership)
 }
 
 // ForgetAdmission undoes an incomplete join: a cluster has added the stopped node, but never sent it the log. The
@@ -136,5 +129,5 @@ func ForgetAdmission(dir string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(directory.Unbind(contents.Cluster), directory.Close())
+	return errors.Join(directory.UnbindFromCluster(contents.Cluster), directory.Close())
 }

@@ -44,22 +44,22 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 		LastIndex:       n.core.Raft.LastIndex(),
 		AppliedIndex:    view.Index(),
 		Digest:          view.Digest().String(),
-		Kinds:           announcement.Kinds,
-		Words:           announcement.Features,
-		SnapshotVersion: announcement.Snapshot,
+		Kinds:           announcement.CommandKinds,
+		Words:           announcement.FeatureHashes,
+		SnapshotVersion: announcement.MaxSnapshotVersion,
 		LeaderAddress:   n.core.Leader.Address(),
 		Keyring:         n.keys.KeyringState(),
 		SigningKeys:     n.core.Identity.SigningKeys().IDs(),
 		Admission:       n.core.Identity.Admission(),
-		Admissions:      announcement.Admissions,
+		Admissions:      announcement.SupportsAdmissionNumbers,
 	}
 	n.timekeeper.DescribeTime(reply, view, request.BeforeTerm)
 	n.guard.DescribeMembership(ctx, request, reply, view)
 	reply.Nonvoter = n.core.Options.Nonvoter
 	reply.PreferredSites = n.core.Policy.Load().PreferredSites
-	reply.CertificateEndsMs = n.core.CertificateEndsMs()
-	reply.Miscounted = n.core.Replica.Counts.WrongCounts(view)
-	reply.QuorumLost = n.watch.QuorumLost()
+	reply.CertificateEndsMs = n.core.CertificateExpiryMs()
+	reply.Miscounted = n.core.Replica.CountChecker.WrongCounts(view)
+	reply.QuorumLost = n.watch.QuorumLossMessage()
 	// Links is the table of connections between members, with a row for each. A node leaves it out if its data differs
 	// from the cluster's, which DescribeMembership has just checked.
 	if !reply.Differs {
@@ -79,7 +79,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 // Join implements clusterpb.NodeServer. The node id in the request must match the caller's
 // certificate.
 func (s *server) Join(ctx context.Context, request *clusterpb.JoinRequest) (*clusterpb.JoinReply, error) {
-	if caller, ok := transport.PeerNode(ctx); !ok || caller != request.Node {
+	if caller, ok := transport.CallerNodeID(ctx); !ok || caller != request.Node {
 		return &clusterpb.JoinReply{Fault: failure.Errorf(failure.MemberRefused,
 			"Node %s sent a request on behalf of node %s.", caller, request.Node).Proto()}, nil
 	}
@@ -123,7 +123,7 @@ func (s *server) RotateSigningKey(
 ) (*clusterpb.RotateSigningKeyReply, error) {
 	reply, fault := s.node.keys.RotateSigningKeyAsLeader(
 		ctx,
-		rights.PrincipalFrom(request.Principal),
+		rights.PrincipalFromProto(request.Principal),
 		request.RequestId,
 	)
 	if fault != nil {

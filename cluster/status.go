@@ -56,8 +56,7 @@ type Status struct {
 	// TimeAhead is how far the cluster's time is ahead of this node's clock. It is negative while
 	// the cluster holds back a clock jump (rule D3), and 0 if the time is right.
 	TimeAhead time.Duration
-	// View is the node's state.
-	View *fsm.View
+	View      *fsm.View
 	// Fault says why the node can't serve, or is nil.
 	Fault error
 	// Lost is set if the node has a current or former member's id but no data.
@@ -76,14 +75,14 @@ func (n *Node) Status() Status {
 		Version:       o.Version,
 		Address:       o.Advertise,
 		HTTPAddress:   o.HTTPAdvertise,
-		Started:       n.core.Started,
+		Started:       n.core.StartedAt,
 		Role:          raftRoles[n.core.Raft.State()],
 		Leader:        n.core.Leader.ID(),
 		Term:          n.core.Raft.CurrentTerm(),
 		LastIndex:     n.core.Raft.LastIndex(),
 		CommitIndex:   n.core.Raft.CommitIndex(),
 		SnapshotIndex: n.core.NewestSnapshot().Index,
-		Age:           n.reader.Age(view),
+		Age:           n.reader.TimeSinceLeaderContact(view),
 		Waiting:       n.writer.WaitingProposals() + n.writer.WaitingForwards(),
 		QueueLimit:    o.Queue,
 		View:          view,

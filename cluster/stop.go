@@ -13,12 +13,11 @@ import (
 	"github.com/licet/licet/cluster/internal/members"
 )
 
-// stopTimeout limits how long a graceful stop may take.
 const stopTimeout = 10 * time.Second
 
 // Failed returns a channel that receives the node's first fatal error. The owner should then call
 // Stop and exit.
-func (n *Node) Failed() <-chan error { return n.core.Failed }
+func (n *Node) Failed() <-chan error { return n.core.FatalError }
 
 // HandOver transfers leadership if this node leads and there is another voter. The node keeps
 // running and forwards its requests. HandOver returns within half of stopTimeout, and is safe for
@@ -61,12 +60,12 @@ func (n *Node) handOver(ctx context.Context) {
 	hasOtherVoters := slices.ContainsFunc(n.core.Members(), func(m raft.Server) bool {
 		return m.Suffrage == raft.Voter && string(m.ID) != n.core.Options.ID
 	})
-	if n.core.Raft.State() != raft.Leader || !hasOtherVoters || n.core.Broken.Load() || ctx.Err() != nil {
+	if n.core.Raft.State() != raft.Leader || !hasOtherVoters || n.core.HasFailed.Load() || ctx.Err() != nil {
 		return
 	}
 	done := make(chan *Error, 1)
 	go func() {
-		handover := members.Handover{By: members.NodeActor(n.core.Options.ID), Reason: "it is shutting down"}
+		handover := members.Handover{Actor: members.NodeActor(n.core.Options.ID), Reason: "it is shutting down"}
 		const anyVoter = ""
 		done <- n.members.TransferAsLeader(anyVoter, handover)
 	}()
@@ -98,9 +97,9 @@ func (n *Node) close() error {
 		errs = append(errs, n.core.Raft.Shutdown().Error())
 		n.core.Replica.Stop()
 	}
-	if n.archive.Keeper != nil {
+	if n.archive.Trail != nil {
 		// Raft has stopped, so no more audit entries will arrive.
-		errs = append(errs, n.archive.Keeper.Close())
+		errs = append(errs, n.archive.Trail.Close())
 	}
 	if n.core.Transport.NetworkTransport != nil {
 		errs = append(errs, n.core.Transport.Close())

@@ -15,19 +15,15 @@ import (
 
 // SurveyResult is one node's reply to Survey, or the error if it didn't reply.
 type SurveyResult struct {
-	// Address is the address that was probed.
 	Address string
 	// Err is nil if the node replied. The fields below come from its reply.
 	Err                                error
 	Node, Site, Version, HTTP, Cluster string
-	// Formed is false until the node has a cluster's data. Expect is how many nodes it expects for creating a
-	// cluster.
+	// ExpectedNodes is how many nodes it takes to create a cluster.
 	Formed bool
 	Expect int
-	// Member is set if the node lists the caller as a member.
 	Member bool
-	// Leads is set if the node is the leader of its cluster.
-	Leads bool
+	Leads  bool
 	// QuorumLost is set if the node knows that its cluster needs a recovery.
 	QuorumLost bool
 	// ClockDifference is how far the node's clock is ahead of this machine's.
@@ -60,10 +56,10 @@ func Survey(ctx context.Context, certificates *transport.Certificates, addresses
 				Version:         r.Version,
 				HTTP:            r.HttpAddress,
 				Cluster:         r.Cluster,
-				Formed:          r.Formed,
+				Formed:          r.HasClusterData(),
 				Expect:          int(r.Expect),
-				Member:          r.Member,
-				Leads:           r.Leads,
+				Member:          r.CallerIsMember(),
+				Leads:           r.IsLeader(),
 				ClockDifference: result.ClockOffset(clock.System{}),
 				QuorumLost:      r.QuorumLost != "",
 			}

@@ -16,8 +16,8 @@ import (
 
 // Vitals holds the values that an operator monitors in addition to Status.
 type Vitals struct {
-	// Leads is true once the node serves as the leader of its term.
-	Leads bool
+	// IsLeader is true once the node serves as the leader of its term.
+	IsLeader bool
 	// Voters and Nonvoters are how many members the node knows.
 	Voters, Nonvoters int
 	// Peers holds the other members' status from the leader's last probe. It is nil on a follower.
@@ -26,17 +26,17 @@ type Vitals struct {
 	// skew.
 	ClockFault error
 	ClockLimit time.Duration
-	// Proposals, Forwards and Reads are queue lengths. Each is at most Status.QueueLimit.
-	Proposals, Forwards, Reads int
-	Snapshot                   core.SnapshotOnDisk
-	Disk                       Disk
+	// Each of these queue lengths is at most Status.QueueLimit.
+	QueuedProposals, QueuedForwards, QueuedReads int
+	Snapshot                                     core.SnapshotOnDisk
+	Disk                                         Disk
 	// Store and StoreBytes are the statistics and size of raft.db.
 	Store      bbolt.Stats
 	StoreBytes int64
-	// TrailLast is the last entry of the audit trail in the node's files.
-	TrailLast uint64
+	// LastAuditEntry is the last entry of the audit trail in the node's files.
+	LastAuditEntry uint64
 	// Reach is how far back the audit files go. It is nil while the node starts.
-	Reach *archive.Reach
+	Reach *archive.TrailRetention
 	// CertificateEnds is the earliest expiry in the chain of the node's certificate.
 	CertificateEnds time.Time
 }
@@ -45,15 +45,15 @@ type Vitals struct {
 // the disk are zero. It is safe for concurrent use.
 func (n *Node) Vitals() Vitals {
 	v := Vitals{
-		Leads:           n.core.LeaderTerm.Load() != 0,
+		IsLeader:        n.core.IsServingLeader(),
 		ClockLimit:      n.core.Clock.Status().Limit,
-		Proposals:       n.writer.WaitingProposals(),
-		Forwards:        n.writer.WaitingForwards(),
-		Reads:           n.reader.Waiting(),
+		QueuedProposals: n.writer.WaitingProposals(),
+		QueuedForwards:  n.writer.WaitingForwards(),
+		QueuedReads:     n.reader.QueueLength(),
 		Snapshot:        n.core.NewestSnapshot(),
 		Store:           n.core.Store.Stats(),
-		TrailLast:       n.archive.Keeper.Last(),
-		Reach:           n.archive.Reach(),
+		LastAuditEntry:  n.archive.Trail.LastWrittenEntry(),
+		Reach:           n.archive.Retention(),
 		CertificateEnds: n.core.Options.Certificates.NotAfter(),
 		Peers:           n.term.PeerStatus(),
 	}

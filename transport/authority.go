@@ -179,7 +179,6 @@ func newTemplate(identity Identity, hosts []string) (*x509.Certificate, error) {
 	}, nil
 }
 
-// issueWithNewKey generates a key, and signs a certificate for it from the template.
 func (a *Authority) issueWithNewKey(template *x509.Certificate, validity Validity) (Pair, error) {
 	if err := a.applyConstraints(template, validity); err != nil {
 		return Pair{}, err

@@ -43,21 +43,21 @@ type Certificates struct {
 // certState is a snapshot of a node's certificate and trusted CAs. It is immutable once in use, so a handshake
 // never mixes data from before and after a reload.
 type certState struct {
-	authorities []*x509.Certificate
-	roots       *x509.CertPool
-	own         tls.Certificate
-	presented   []*x509.Certificate // the node's own certificate chain, parsed
-	identity    Identity
-	notAfter    time.Time
-	clock       func() time.Time
-	// The next three fields are set only if the node issues its own certificate. authority is the CA that signs it.
-	self      *SelfIssue
-	authority *Authority
+	trustedCAs []*x509.Certificate
+	roots      *x509.CertPool
+	nodeCert   tls.Certificate
+	nodeChain  []*x509.Certificate
+	identity   Identity
+	notAfter   time.Time
+	clock      func() time.Time
+	// The next three fields are set only if the node issues its own certificate.
+	selfIssue *SelfIssue
+	issuingCA *Authority
 	issuedAt  time.Time
-	// former are the earlier CAs that clients may still trust, the oldest first.
-	former []*Authority
-	// api is the certificate that the node shows to clients, while own is the one for other nodes.
-	api tls.Certificate
+	// formerCAs are the earlier CAs that clients may still trust, the oldest first.
+	formerCAs []*Authority
+	// apiCert is the certificate that the node shows to clients, while nodeCert is the one for other nodes.
+	apiCert tls.Certificate
 }
 
 func (s *certState) now() time.Time {
@@ -86,7 +86,7 @@ func LoadCertificates(files Files) (*Certificates, error) {
 func (c *Certificates) Bind(id, site string) error {
 	c.reloadMu.Lock()
 	defer c.reloadMu.Unlock()
-	leaf := c.current.Load().own.Leaf
+	leaf := c.current.Load().nodeCert.Leaf
 	if err := checkNode(leaf, id); err != nil {
 		return fmt.Errorf("%s: %w", c.files.Certificate, err)
 	}
@@ -107,9 +107,9 @@ func (c *Certificates) Reload() error {
 	if err != nil {
 		return fmt.Errorf("can't reload the certificates, so the current ones stay in use: %w", err)
 	}
-	err = checkNode(loaded.own.Leaf, c.Identity().Name)
+	err = checkNode(loaded.nodeCert.Leaf, c.Identity().Name)
 	if err == nil && c.site != "" {
-		err = checkSite(loaded.own.Leaf, c.site)
+		err = checkSite(loaded.nodeCert.Leaf, c.site)
 	}
 	if err != nil {
 		return fmt.Errorf("can't reload the certificates, so the current ones stay in use: %s: %w",
@@ -158,13 +158,13 @@ func (s *certState) loadIdentity() (err error) {
 func (s *certState) verifyOwn() (identity Identity, notAfter time.Time, err error) {
 	const anyNodeID = ""
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
-		chain, err := s.verifyNode(s.presented, usage, anyNodeID)
+		chain, err := s.verifyNode(s.nodeChain, usage, anyNodeID)
 		if err != nil {
 			return Identity{}, time.Time{}, err
 		}
 		notAfter = firstExpiry(chain)
 	}
-	identity, err = IdentityOf(s.presented[0])
+	identity, err = IdentityOf(s.nodeChain[0])
 	return identity, notAfter, err
 }
 

@@ -27,7 +27,7 @@ func Examine(files Files) (CertificateInfo, error) {
 	if err != nil {
 		return CertificateInfo{}, err
 	}
-	leaf := state.presented[0] // the certificate itself; intermediate ones follow
+	leaf := state.nodeChain[0] // the certificate itself; intermediate ones follow
 	identity, err := IdentityOf(leaf)
 	if err != nil {
 		return CertificateInfo{}, fmt.Errorf("%s: %w", files.Certificate, newCertificateError(leaf, err))
@@ -41,7 +41,7 @@ func Examine(files Files) (CertificateInfo, error) {
 		NotBefore: leaf.NotBefore, Hosts: append([]string(nil), leaf.DNSNames...),
 	}
 	for _, usage := range usages {
-		chain, err := state.verifyChain(state.presented, usage)
+		chain, err := state.verifyChain(state.nodeChain, usage)
 		if err != nil {
 			return CertificateInfo{}, fmt.Errorf("%s: %w", files.Certificate, err)
 		}
@@ -59,7 +59,7 @@ func readCertState(files Files) (*certState, error) {
 	if err != nil {
 		return nil, err
 	}
-	state := &certState{authorities: authorities, roots: x509.NewCertPool(), clock: files.Now, self: files.Self}
+	state := &certState{trustedCAs: authorities, roots: x509.NewCertPool(), clock: files.Now, selfIssue: files.Self}
 	for _, authority := range authorities {
 		state.roots.AddCert(authority)
 	}
@@ -68,14 +68,14 @@ func readCertState(files Files) (*certState, error) {
 		if err := state.readAuthorityKey(files.CA); err != nil {
 			return nil, err
 		}
-		return state, state.issue()
+		return state, state.issueOwnCertificates()
 	}
 	if files.Key != "" {
-		if state.own, err = readPair(files.Certificate, files.Key); err != nil {
+		if state.nodeCert, err = readPair(files.Certificate, files.Key); err != nil {
 			return nil, err
 		}
 	}
-	if state.presented, err = readPresentedChain(files.Certificate); err != nil {
+	if state.nodeChain, err = readPresentedChain(files.Certificate); err != nil {
 		return nil, err
 	}
 	return state, nil

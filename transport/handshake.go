@@ -28,15 +28,15 @@ const defaultHandshakeTimeout = 10 * time.Second
 // The reason is only in the other node's log, because TLS doesn't report it.
 var ErrRefusedByPeer = errors.New("the other node rejected this node's certificate; see its log for the reason")
 
-// Refused is called when a connection to another node fails because one end did not accept the other as a
+// RefusalHandler is called when a connection to another node fails because one end did not accept the other as a
 // node of its cluster. It is called from many goroutines at a time and must not block.
-type Refused func(address string, err error)
+type RefusalHandler func(address string, err error)
 
-// nodeConn is a connection whose peer is a verified node, unless it has ProtocolInvited (see accept). Only accept and
-// connect create one, so code that receives a nodeConn needn't check the certificate again.
+// nodeConn is a connection whose peer is a verified node, unless it has ProtocolInvited (see serverHandshake). Only the
+// two handshake methods create one, so code that receives a nodeConn needn't check the certificate again.
 type nodeConn struct {
 	*tls.Conn
-	chain []*x509.Certificate
+	peerChain []*x509.Certificate
 	// tracker, if set, closes the connection once it no longer trusts the peer's CA.
 	tracker *Certificates
 	// onReadError explains and reports read errors. It is nil at the server's end.
@@ -65,15 +65,15 @@ func (c *nodeConn) untrack() {
 	}
 }
 
-// accept performs the server's side of the handshake. The caller closes raw on error.
+// serverHandshake performs the server's side of the handshake. The caller closes raw on error.
 //
 // With allowInvited, it also accepts a new machine that has an invitation to join, but no certificate yet. Such a
 // connection has ProtocolInvited and no chain.
-func (s *certState) accept(ctx context.Context, raw net.Conn, allowInvited bool) (*nodeConn, error) {
+func (s *certState) serverHandshake(ctx context.Context, raw net.Conn, allowInvited bool) (*nodeConn, error) {
 	const anyNode = ""
 	accepted := &nodeConn{}
 	config := s.tlsConfig(func(presented []*x509.Certificate) (err error) {
-		accepted.chain, err = s.verifyNode(presented, x509.ExtKeyUsageClientAuth, anyNode)
+		accepted.peerChain, err = s.verifyNode(presented, x509.ExtKeyUsageClientAuth, anyNode)
 		return err
 	}, ProtocolRaft, ProtocolRPC)
 	if allowInvited {
@@ -91,12 +91,12 @@ func (s *certState) accept(ctx context.Context, raw net.Conn, allowInvited bool)
 // dialer opens connections to other nodes.
 type dialer struct {
 	certificates *Certificates
-	onRefused    Refused
-	// open opens connections, over TCP if nil.
-	open Dial
-	// hello is a short message for the other end, which travels in TLS's field for the server name. It is not
+	onRefused    RefusalHandler
+	// dialPlain opens connections, over TCP if nil.
+	dialPlain Dial
+	// greeting is a short message for the other end, which travels in TLS's field for the server name. It is not
 	// encrypted, and is not compared with the certificate.
-	hello string
+	greeting string
 }
 
 // Dial opens a plain connection to host:port, before any TLS. It is called concurrently, and must return when
@@ -111,7 +111,7 @@ func (d dialer) handshake(
 	address, protocol, expectedNode string,
 ) (*nodeConn, error) {
 	current := d.certificates.renewedState()
-	connected, err := current.connect(ctx, raw, protocol, expectedNode, d.hello)
+	connected, err := current.clientHandshake(ctx, raw, protocol, expectedNode, d.greeting)
 	if err != nil {
 		d.reportRefusal(address, err)
 		return nil, errors.Join(err, ignoreClosed(raw.Close()))
@@ -157,15 +157,17 @@ func (s *certState) explainAlert(err error) error {
 // noProtocolAlert is the alert of a server that speaks none of the client's protocols.
 const noProtocolAlert = "tls: no application protocol"
 
-// connect performs the client's side of the TLS handshake. wantNode is the expected node id, or empty for any node.
-// The caller closes raw on error.
-func (s *certState) connect(ctx context.Context, raw net.Conn, protocol, wantNode, hello string) (*nodeConn, error) {
+// clientHandshake performs the client's side of the TLS handshake. wantNode is the expected node id, or empty for any
+// node. The caller closes raw on error.
+func (s *certState) clientHandshake(
+	ctx context.Context, raw net.Conn, protocol, wantNode, greeting string,
+) (*nodeConn, error) {
 	connected := &nodeConn{}
 	config := s.tlsConfig(func(presented []*x509.Certificate) (err error) {
-		connected.chain, err = s.verifyNode(presented, x509.ExtKeyUsageServerAuth, wantNode)
+		connected.peerChain, err = s.verifyNode(presented, x509.ExtKeyUsageServerAuth, wantNode)
 		return err
 	}, protocol)
-	config.ServerName = hello
+	config.ServerName = greeting
 	connected.Conn = tls.Client(raw, config)
 	if err := connected.HandshakeContext(ctx); err != nil {
 		return nil, fmt.Errorf("TLS handshake: %w", s.explainAlert(err))
@@ -183,10 +185,10 @@ func (s *certState) tlsConfig(verify func([]*x509.Certificate) error, protocols 
 		MinVersion: tls.VersionTLS13,
 		NextProtos: protocols,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return &s.own, nil
+			return &s.nodeCert, nil
 		},
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			return &s.own, nil
+			return &s.nodeCert, nil
 		},
 		// The standard verification doesn't check roles, gives unhelpful errors, and requires host names.
 		// VerifyConnection replaces it, and runs in every handshake before either end can use the connection.
@@ -202,7 +204,7 @@ func (s *certState) tlsConfig(verify func([]*x509.Certificate) error, protocols 
 
 // dial opens a connection and does the client's half of the handshake on it.
 func (d dialer) dial(ctx context.Context, address, protocol, expectedNode string) (*nodeConn, error) {
-	open := d.open
+	open := d.dialPlain
 	if open == nil {
 		open = func(ctx context.Context, address string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "tcp", address)

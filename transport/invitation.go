@@ -26,8 +26,9 @@ const ProtocolInvited = "licet-invited/1"
 // Errors about invitations. The texts of ErrInvitationForged and ErrInvitationExpired must begin with "the token",
 // because current and earlier releases of `licet join` recognise them by these words.
 var (
-	ErrNoAuthorityKey    = errors.New("the node does not have the CA's private key")
-	ErrInvitationText    = errors.New("it is incomplete, or is not a token from `licet init` or `licet cluster invite`")
+	ErrNoAuthorityKey      = errors.New("the node does not have the CA's private key")
+	ErrInvitationMalformed = errors.New(
+		"it is incomplete, or is not a token from `licet init` or `licet cluster invite`")
 	ErrInvitationForged  = errors.New("the token was not issued by this node, or has been revoked")
 	ErrInvitationExpired = errors.New("the token has expired")
 )
@@ -62,7 +63,7 @@ type Invitation struct {
 // Invite creates an invitation that is valid until the given time. The caller must store its ID, so that the
 // node's Welcome function recognises it.
 func (c *Certificates) Invite(address string, until time.Time) (Invitation, error) {
-	authority := c.current.Load().authority
+	authority := c.current.Load().issuingCA
 	if authority == nil {
 		return Invitation{}, ErrNoAuthorityKey
 	}
@@ -102,7 +103,7 @@ func ParseInvitation(token string) (Invitation, error) {
 	secret, err := invitationEncoding.DecodeString(text)
 	_, port, addressErr := net.SplitHostPort(address)
 	if err != nil || addressErr != nil || port == "" || len(secret) != secretBytes {
-		return Invitation{}, ErrInvitationText
+		return Invitation{}, ErrInvitationMalformed
 	}
 	return Invitation{address, [secretBytes]byte(secret)}, nil
 }
@@ -163,7 +164,7 @@ func (i Invitation) verifyInvitingNode(state tls.ConnectionState) error {
 	pinned := &certState{roots: x509.NewCertPool()}
 	for _, certificate := range state.PeerCertificates {
 		if bytes.Equal(pinOf(certificate), i.secret[:pinBytes]) {
-			pinned.authorities = append(pinned.authorities, certificate)
+			pinned.trustedCAs = append(pinned.trustedCAs, certificate)
 			pinned.roots.AddCert(certificate)
 		}
 	}
@@ -177,12 +178,12 @@ func (i Invitation) verifyInvitingNode(state tls.ConnectionState) error {
 // all others. It offers no other protocol, so a caller without a certificate reaches neither Raft
 // nor the RPC.
 func (s *certState) invitedConfig(hello *tls.ClientHelloInfo) *tls.Config {
-	if s.authority == nil || !slices.Contains(hello.SupportedProtos, ProtocolInvited) {
+	if s.issuingCA == nil || !slices.Contains(hello.SupportedProtos, ProtocolInvited) {
 		return nil
 	}
 	// Send the CA's certificate too, because the invited machine has only its pin.
-	own := s.own
-	own.Certificate = append(slices.Clone(own.Certificate), s.authority.certificate.Raw)
+	own := s.nodeCert
+	own.Certificate = append(slices.Clone(own.Certificate), s.issuingCA.certificate.Raw)
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		NextProtos:             []string{ProtocolInvited},
@@ -213,7 +214,7 @@ func (s *certState) answerInvited(ctx context.Context, conn net.Conn, welcome We
 
 // checkInvitation checks a secret's pin and expiry, and returns the ID to pass to Welcome.
 func (s *certState) checkInvitation(secret []byte) (id string, _ error) {
-	if len(secret) != secretBytes || !bytes.Equal(secret[:pinBytes], pinOf(s.authority.certificate)) {
+	if len(secret) != secretBytes || !bytes.Equal(secret[:pinBytes], pinOf(s.issuingCA.certificate)) {
 		return "", ErrInvitationForged
 	}
 	expiry := binary.BigEndian.Uint64(secret[pinBytes:])
@@ -221,7 +222,7 @@ func (s *certState) checkInvitation(secret []byte) (id string, _ error) {
 	if !s.now().Before(until) {
 		return "", fmt.Errorf("%w: it was valid until %s", ErrInvitationExpired, until.UTC().Format(time.RFC3339))
 	}
-	mac, err := s.authority.legacyInvitationMAC(secret[:randomOffset])
+	mac, err := s.issuingCA.legacyInvitationMAC(secret[:randomOffset])
 	if err == nil && hmac.Equal(mac, secret[randomOffset:]) {
 		// This is a legacy invitation. The MAC proves that it is genuine, and it has no ID to look up.
 		return "", nil

@@ -35,10 +35,10 @@ type Options struct {
 type Port struct {
 	listener net.Listener
 	options  Options
-	// raft and rpc queue the authenticated connections until their server accepts them. Each is a net.Listener.
-	raft  *backlog
-	rpc   *backlog
-	slots chan struct{} // a semaphore with one element for each running handshake
+	// The backlogs queue the authenticated connections until their server accepts them. Each is a net.Listener.
+	raftBacklog    *backlog
+	rpcBacklog     *backlog
+	handshakeSlots chan struct{} // a semaphore with one element for each running handshake
 
 	ctx       context.Context // ends when the port closes
 	cancel    context.CancelFunc
@@ -59,11 +59,11 @@ func NewPort(listener net.Listener, options Options) *Port {
 		options.Rejected = func(net.Addr, error) {}
 	}
 	port := &Port{
-		listener: listener,
-		options:  options,
-		raft:     newBacklog(listener.Addr()),
-		rpc:      newBacklog(listener.Addr()),
-		slots:    make(chan struct{}, options.MaxHandshakes),
+		listener:       listener,
+		options:        options,
+		raftBacklog:    newBacklog(listener.Addr()),
+		rpcBacklog:     newBacklog(listener.Addr()),
+		handshakeSlots: make(chan struct{}, options.MaxHandshakes),
 	}
 	port.ctx, port.cancel = context.WithCancel(context.Background())
 	port.running.Go(port.acceptAll)
@@ -73,16 +73,16 @@ func NewPort(listener net.Listener, options Options) *Port {
 // Addr returns the address that the port listens at.
 func (p *Port) Addr() net.Addr { return p.listener.Addr() }
 
-// RPC returns the listener for the gRPC server, which must use
+// RPCListener returns the listener for the gRPC server, which must use
 // ServerCredentials. Closing it, as the gRPC server does when it stops, leaves
 // Raft's side open. Every call returns the same listener.
-func (p *Port) RPC() net.Listener { return p.rpc }
+func (p *Port) RPCListener() net.Listener { return p.rpcBacklog }
 
-// TemporaryRPC is like RPC, for a temporary server that runs before the real one. Closing the result leaves RPC's
-// listener open.
-func (p *Port) TemporaryRPC() net.Listener {
+// TemporaryRPCListener is like RPCListener, for a temporary server that runs before the real one. Closing the result
+// leaves the real listener open.
+func (p *Port) TemporaryRPCListener() net.Listener {
 	ctx, cancel := context.WithCancel(p.ctx)
-	return temporaryListener{p.rpc, ctx, cancel}
+	return temporaryListener{p.rpcBacklog, ctx, cancel}
 }
 
 // Close stops listening, aborts running handshakes, closes both protocols' listeners and waits for the port's
@@ -91,7 +91,7 @@ func (p *Port) TemporaryRPC() net.Listener {
 func (p *Port) Close() error {
 	p.closeOnce.Do(func() {
 		p.cancel()
-		p.closeErr = errors.Join(ignoreClosed(p.listener.Close()), p.raft.Close(), p.rpc.Close())
+		p.closeErr = errors.Join(ignoreClosed(p.listener.Close()), p.raftBacklog.Close(), p.rpcBacklog.Close())
 	})
 	p.running.Wait()
 	return p.closeErr
@@ -130,7 +130,7 @@ func (p *Port) acceptAll() {
 
 // closeBacklogs tells both servers that no more connections will arrive.
 func (p *Port) closeBacklogs() {
-	if err := errors.Join(p.raft.Close(), p.rpc.Close()); err != nil {
+	if err := errors.Join(p.raftBacklog.Close(), p.rpcBacklog.Close()); err != nil {
 		p.options.Rejected(nil, err)
 	}
 }
@@ -141,7 +141,7 @@ func (p *Port) handleConn(raw net.Conn) {
 	defer cancel()
 	certificates := p.options.Certificates.renewedState()
 	acceptsInvitations := p.options.Welcome != nil
-	conn, err := certificates.accept(ctx, raw, acceptsInvitations)
+	conn, err := certificates.serverHandshake(ctx, raw, acceptsInvitations)
 	switch {
 	case err != nil:
 		err = errors.Join(err, ignoreClosed(raw.Close()))
@@ -167,9 +167,9 @@ func (p *Port) dispatch(conn *nodeConn) error {
 	p.options.Certificates.trackConn(conn)
 	switch agreed := conn.ConnectionState().NegotiatedProtocol; agreed {
 	case ProtocolRaft:
-		return p.raft.push(conn)
+		return p.raftBacklog.push(conn)
 	case ProtocolRPC:
-		return p.rpc.push(conn)
+		return p.rpcBacklog.push(conn)
 	default:
 		return fmt.Errorf("%w: got %q", ErrProtocol, agreed)
 	}
@@ -178,14 +178,14 @@ func (p *Port) dispatch(conn *nodeConn) error {
 // takeHandshakeSlot waits until another handshake may start. It returns false if the port closes first.
 func (p *Port) takeHandshakeSlot() bool {
 	select {
-	case p.slots <- struct{}{}:
+	case p.handshakeSlots <- struct{}{}:
 		return true
 	case <-p.ctx.Done():
 		return false
 	}
 }
 
-func (p *Port) freeHandshakeSlot() { <-p.slots }
+func (p *Port) freeHandshakeSlot() { <-p.handshakeSlots }
 
 // wait sleeps. It returns false if the port closes first.
 func (p *Port) wait(pause time.Duration) bool {

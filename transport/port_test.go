@@ -103,7 +103,8 @@ func wantRefusal(t *testing.T, err, want error, about *x509.Certificate) {
 func acceptAll(port *Port) <-chan string {
 	accepted := make(chan string, 256)
 	var both sync.WaitGroup
-	for protocol, listener := range map[string]net.Listener{ProtocolRaft: port.raft, ProtocolRPC: port.rpc} {
+	listeners := map[string]net.Listener{ProtocolRaft: port.raftBacklog, ProtocolRPC: port.rpcBacklog}
+	for protocol, listener := range listeners {
 		both.Go(func() {
 			for {
 				conn, err := listener.Accept()
@@ -231,7 +232,7 @@ func TestPortRefusesWhatIsNotTLS(t *testing.T) {
 			if got.err == nil || got.remote.String() != raw.LocalAddr().String() {
 				t.Errorf("got %v from %v, want an error from %v", got.err, got.remote, raw.LocalAddr())
 			}
-			if len(port.raft.waiting)+len(port.rpc.waiting) != 0 {
+			if len(port.raftBacklog.waiting)+len(port.rpcBacklog.waiting) != 0 {
 				t.Error("handed on")
 			}
 		})
@@ -370,7 +371,7 @@ func TestPortEndsWhenItsListenerDoes(t *testing.T) {
 	port := NewPort(listener, Options{Certificates: nodeCertificates(t, authority, "paris")})
 	closeAtEnd(t, port)
 	must(t, listener.Close())
-	for _, side := range []net.Listener{port.raft, port.rpc} {
+	for _, side := range []net.Listener{port.raftBacklog, port.rpcBacklog} {
 		if _, err := side.Accept(); !errors.Is(err, net.ErrClosed) {
 			t.Errorf("got %v", err)
 		}
@@ -392,7 +393,7 @@ func TestFullBacklogHoldsUpOnlyItself(t *testing.T) {
 	conn, err := dialer{certificates: certificates}.dial(t.Context(), port.Addr().String(), ProtocolRPC, "")
 	must(t, err)
 	closeAtEnd(t, conn)
-	accepted, err := port.RPC().Accept()
+	accepted, err := port.RPCListener().Accept()
 	must(t, err)
 	closeAtEnd(t, accepted)
 	echo(t, conn, accepted, "still here")
@@ -402,8 +403,8 @@ func TestClosingOneSideLeavesTheOther(t *testing.T) {
 	authority := newAuthority(t)
 	certificates := nodeCertificates(t, authority, "paris")
 	port, rejections := openPort(t, certificates, nil)
-	must(t, port.RPC().Close())
-	if _, err := port.RPC().Accept(); !errors.Is(err, net.ErrClosed) {
+	must(t, port.RPCListener().Close())
+	if _, err := port.RPCListener().Accept(); !errors.Is(err, net.ErrClosed) {
 		t.Fatalf("got %v", err)
 	}
 	refused, err := dialer{certificates: certificates}.dial(t.Context(), port.Addr().String(), ProtocolRPC, "")
@@ -413,7 +414,7 @@ func TestClosingOneSideLeavesTheOther(t *testing.T) {
 	conn, err := dialer{certificates: certificates}.dial(t.Context(), port.Addr().String(), ProtocolRaft, "")
 	must(t, err)
 	closeAtEnd(t, conn)
-	accepted, err := port.raft.Accept()
+	accepted, err := port.raftBacklog.Accept()
 	must(t, err)
 	closeAtEnd(t, accepted)
 	echo(t, conn, accepted, "still here")

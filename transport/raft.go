@@ -15,14 +15,14 @@ type RaftOptions struct {
 	// Advertise is the address, host:port, under which the other nodes reach
 	// this one. Empty means the port's own.
 	Advertise string
-	// Greet, if set, converts an address from Raft's configuration, which may contain more than host:port, to a network
-	// address. It also returns hello, a short text by which the other node decides whether to accept the connection.
-	// The text is sent unencrypted, as the TLS server name.
-	Greet func(address string) (dialled, hello string)
-	// Detour, if set, is applied after Greet. It maps that network address to the one at which the node is reached now.
-	Detour func(address string) string
-	// Refused, if set, is called with the reason when one of Dial's connections is refused.
-	Refused Refused
+	// AddressAndGreeting, if set, converts an address from Raft's configuration, which may contain more than host:port,
+	// to a network address. It also returns a greeting, a short text by which the other node decides whether to accept
+	// the connection. The text is sent unencrypted, as the TLS server name.
+	AddressAndGreeting func(address string) (dialled, greeting string)
+	// ResolveAddress, if set, then maps that network address to the one at which the node is reached now.
+	ResolveAddress func(address string) string
+	// OnRefused, if set, is called with the reason when one of Dial's connections is refused.
+	OnRefused RefusalHandler
 	// Dial opens connections to other nodes; over TCP if nil.
 	Dial Dial
 }
@@ -30,11 +30,11 @@ type RaftOptions struct {
 // RaftLayer carries Raft over a Port. With raft.ServerAddress as its Address it is a raft.StreamLayer. The
 // type parameter keeps this package from importing Raft. RaftLayer is safe for concurrent use.
 type RaftLayer[Address ~string] struct {
-	dialer    dialer
-	backlog   *backlog
-	advertise net.Addr
-	greet     func(string) (string, string)
-	detour    func(string) string
+	dialer             dialer
+	backlog            *backlog
+	advertise          net.Addr
+	addressAndGreeting func(string) (string, string)
+	resolveAddress     func(string) string
 
 	ctx       context.Context // ends when the layer closes
 	cancel    context.CancelFunc
@@ -44,18 +44,19 @@ type RaftLayer[Address ~string] struct {
 // NewRaftLayer returns Raft's side of a port. Create only one for each port, because two layers would compete
 // for the incoming connections.
 func NewRaftLayer[Address ~string](port *Port, options RaftOptions) *RaftLayer[Address] {
+	d := dialer{certificates: port.options.Certificates, onRefused: options.OnRefused, dialPlain: options.Dial}
 	layer := &RaftLayer[Address]{
-		dialer:    dialer{certificates: port.options.Certificates, onRefused: options.Refused, open: options.Dial},
-		backlog:   port.raft,
-		advertise: port.Addr(),
-		greet:     options.Greet,
-		detour:    options.Detour,
+		dialer:             d,
+		backlog:            port.raftBacklog,
+		advertise:          port.Addr(),
+		addressAndGreeting: options.AddressAndGreeting,
+		resolveAddress:     options.ResolveAddress,
 	}
 	if options.Advertise != "" {
 		layer.advertise = hostPort(options.Advertise)
 	}
-	if layer.greet == nil {
-		layer.greet = func(address string) (string, string) { return address, "" }
+	if layer.addressAndGreeting == nil {
+		layer.addressAndGreeting = func(address string) (string, string) { return address, "" }
 	}
 	layer.ctx, layer.cancel = context.WithCancel(context.Background()) //nolint:gosec // G118: Close calls it
 	return layer
@@ -94,12 +95,12 @@ func (l *RaftLayer[Address]) Dial(address Address, timeout time.Duration) (net.C
 	}
 	ctx, cancel := context.WithTimeout(l.ctx, timeout)
 	defer cancel()
-	dialer := l.dialer // a copy, because hello differs between connections
+	dialer := l.dialer // a copy, because the greeting differs between connections
 	node, raftAddress := splitNodeAddress(string(address))
-	networkAddress, hello := l.greet(raftAddress)
-	dialer.hello = hello
-	if l.detour != nil {
-		networkAddress = l.detour(networkAddress)
+	networkAddress, greeting := l.addressAndGreeting(raftAddress)
+	dialer.greeting = greeting
+	if l.resolveAddress != nil {
+		networkAddress = l.resolveAddress(networkAddress)
 	}
 	conn, err := dialer.dial(ctx, networkAddress, ProtocolRaft, node)
 	if l.ctx.Err() != nil && err != nil {
@@ -121,10 +122,10 @@ func (l *RaftLayer[Address]) Close() error {
 	return errors.Join(l.backlog.Close(), l.openConns.close())
 }
 
-// Drop closes the connections to nodes that are not wanted any more, in either direction.
-func (l *RaftLayer[Address]) Drop(unwanted func(node string) bool) {
+// Disconnect closes the connections to nodes that are not wanted any more, in either direction.
+func (l *RaftLayer[Address]) Disconnect(unwanted func(node string) bool) {
 	l.openConns.drop(func(conn *trackedConn) bool {
-		peerCertificate := conn.chain[0]
+		peerCertificate := conn.peerChain[0]
 		identity, err := IdentityOf(peerCertificate)
 		return err != nil || unwanted(identity.Name)
 	})

@@ -17,8 +17,8 @@ func unchecked(t *testing.T, authority *Authority, pair Pair) *Certificates {
 	t.Helper()
 	own, err := tls.X509KeyPair(pair.Certificate, pair.Key)
 	must(t, err)
-	m := &certState{roots: x509.NewCertPool(), own: own, presented: []*x509.Certificate{own.Leaf}}
-	m.authorities = append(m.authorities, authority.certificate)
+	m := &certState{roots: x509.NewCertPool(), nodeCert: own, nodeChain: []*x509.Certificate{own.Leaf}}
+	m.trustedCAs = append(m.trustedCAs, authority.certificate)
 	m.roots.AddCert(authority.certificate)
 	certificates := &Certificates{}
 	certificates.current.Store(m)
@@ -65,7 +65,7 @@ func TestDialledRefusalsAreTold(t *testing.T) {
 	told := make(chan error, 16)
 	refused := func(_ string, err error) { told <- err }
 	certificates := nodeCertificates(t, authority, "paris")
-	layer := NewRaftLayer[raft.ServerAddress](port, RaftOptions{Refused: refused})
+	layer := NewRaftLayer[raft.ServerAddress](port, RaftOptions{OnRefused: refused})
 	closeAtEnd(t, layer)
 	layer.dialer.certificates = certificates
 	if err := dialOnce(layer, raft.ServerAddress(port.Addr().String())); !errors.Is(err, ErrForeignAuthority) {

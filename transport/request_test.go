@@ -52,7 +52,7 @@ func TestSignTakesWhatTheOperatorSays(t *testing.T) {
 	text, err := authority.Sign(asked.Certificate, lyon, hour)
 	must(t, err)
 	certificates := load(t, authority, Pair{Certificate: text, Key: asked.Key})
-	if certificates.Identity() != lyon || certificates.current.Load().own.Leaf.IsCA {
+	if certificates.Identity() != lyon || certificates.current.Load().nodeCert.Leaf.IsCA {
 		t.Errorf("got %v", certificates.Identity())
 	}
 	damaged := slices.Clone(asked.Certificate)

@@ -35,12 +35,12 @@ const (
 
 // The errors for a certificate whose licet URIs are missing or invalid.
 var (
-	ErrNoRole       = errors.New("certificate has no licet role")
-	ErrSeveralRoles = errors.New("certificate has more than one licet role")
-	ErrUnknownRole  = errors.New("certificate has a malformed or unknown licet role")
-	ErrAccess       = errors.New("certificate has an invalid licet-role URI: only a client certificate may have one, " +
-		"and it must be well-formed and the only one")
-	ErrSite = errors.New("certificate has an invalid licet-site URI: only a node certificate may have one, " +
+	ErrNoRole        = errors.New("certificate has no licet role")
+	ErrSeveralRoles  = errors.New("certificate has more than one licet role")
+	ErrUnknownRole   = errors.New("certificate has a malformed or unknown licet role")
+	ErrInvalidAccess = errors.New("certificate has an invalid licet-role URI: only a client certificate may have " +
+		"one, and it must be well-formed and the only one")
+	ErrInvalidSite = errors.New("certificate has an invalid licet-site URI: only a node certificate may have one, " +
 		"and it must be well-formed and the only one")
 )
 
@@ -77,8 +77,8 @@ func (i Identity) String() string {
 func (i Identity) AllowsSite(site string) bool { return i.Site == "" || i.Site == site }
 
 // IdentityOf reads the identity from a certificate, without verifying the certificate. URIs of other schemes are
-// ignored. The error is ErrNoRole, ErrSeveralRoles (also for a repeated role), ErrUnknownRole, ErrSite or
-// ErrAccess.
+// ignored. The error is ErrNoRole, ErrSeveralRoles (also for a repeated role), ErrUnknownRole, ErrInvalidSite or
+// ErrInvalidAccess.
 func IdentityOf(certificate *x509.Certificate) (Identity, error) {
 	roles := urisOf(certificate, roleScheme)
 	if len(roles) == 0 {
@@ -105,7 +105,7 @@ func (i Identity) withSite(sites []string) (Identity, error) {
 	}
 	i.Site = strings.TrimPrefix(sites[0], siteScheme+":")
 	if len(sites) > 1 || i.Role != RoleNode || !nameGrammar().MatchString(i.Site) {
-		return Identity{}, ErrSite
+		return Identity{}, ErrInvalidSite
 	}
 	return i, nil
 }
@@ -117,7 +117,7 @@ func (i Identity) withAccess(uris []string) (Identity, error) {
 	}
 	i.Access = strings.TrimPrefix(uris[0], accessScheme+":")
 	if len(uris) > 1 || i.Role != RoleClient || !accessGrammar().MatchString(i.Access) {
-		return Identity{}, ErrAccess
+		return Identity{}, ErrInvalidAccess
 	}
 	return i, nil
 }

@@ -17,23 +17,23 @@ var (
 	errServerOnly  = errors.New("credentials are for serving only")
 )
 
-// ServerCredentials returns the credentials for a gRPC server on Port.RPC. The Port has already done the TLS
+// ServerCredentials returns the credentials for a gRPC server on Port.RPCListener. The Port has already done the TLS
 // handshake, and the credentials reject connections from anywhere else. Handlers identify the caller with
-// PeerNode. The credentials are safe for concurrent use.
+// CallerNodeID. The credentials are safe for concurrent use.
 func ServerCredentials() credentials.TransportCredentials { return serverCredentials{} }
 
 // ClientCredentials returns the credentials for a gRPC connection to the node want, or to any node of the
 // cluster if want is empty. Each new connection uses the certificates that are then current. The reason for
 // a refusal is in the text of the call's error, and is passed to refused, if that is not nil. Safe for
 // concurrent use.
-func (c *Certificates) ClientCredentials(want string, refused Refused) credentials.TransportCredentials {
+func (c *Certificates) ClientCredentials(want string, refused RefusalHandler) credentials.TransportCredentials {
 	return clientCredentials{dialer: dialer{certificates: c, onRefused: refused}, expectedNode: want}
 }
 
-// PeerNode returns the id of the node that makes the call a gRPC handler is
+// CallerNodeID returns the id of the node that makes the call a gRPC handler is
 // serving. It is false if there is no call, or if nobody has verified that the
 // caller is a node.
-func PeerNode(ctx context.Context) (id string, ok bool) {
+func CallerNodeID(ctx context.Context) (id string, ok bool) {
 	caller, ok := peer.FromContext(ctx)
 	if !ok {
 		return "", false
@@ -71,7 +71,7 @@ func verifiedLeaf(auth credentials.AuthInfo) *x509.Certificate {
 // verification is turned off.
 func (c *nodeConn) authInfo() credentials.TLSInfo {
 	state := c.ConnectionState()
-	state.VerifiedChains = [][]*x509.Certificate{c.chain}
+	state.VerifiedChains = [][]*x509.Certificate{c.peerChain}
 	return credentials.TLSInfo{
 		State:          state,
 		CommonAuthInfo: credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity},

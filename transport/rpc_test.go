@@ -22,7 +22,7 @@ type callers struct {
 }
 
 func (c *callers) Check(ctx context.Context, _ *health.HealthCheckRequest) (*health.HealthCheckResponse, error) {
-	id, ok := PeerNode(ctx)
+	id, ok := CallerNodeID(ctx)
 	if !ok {
 		id = "nobody"
 	}
@@ -60,7 +60,7 @@ func call(t *testing.T, address string, with credentials.TransportCredentials) e
 func TestCallsKnowTheirPeer(t *testing.T) {
 	authority := newAuthority(t)
 	port, _ := openPort(t, nodeCertificates(t, authority, "paris"), nil)
-	seen := serveRPC(t, port.RPC())
+	seen := serveRPC(t, port.RPCListener())
 	for _, id := range []string{"lyon", "bordeaux"} {
 		for _, want := range []string{"", "paris"} {
 			must(t, call(t, port.Addr().String(), nodeCertificates(t, authority, id).ClientCredentials(want, nil)))
@@ -74,7 +74,7 @@ func TestCallsKnowTheirPeer(t *testing.T) {
 func TestCallsReachOnlyTheNodeMeant(t *testing.T) {
 	authority := newAuthority(t)
 	port, _ := openPort(t, nodeCertificates(t, authority, "paris"), nil)
-	seen := serveRPC(t, port.RPC())
+	seen := serveRPC(t, port.RPCListener())
 	err := call(t, port.Addr().String(), nodeCertificates(t, authority, "lyon").ClientCredentials("bordeaux", nil))
 	for _, part := range []string{ErrWrongNode.Error(), "bordeaux", "licet:node:paris"} {
 		if err == nil || !strings.Contains(err.Error(), part) {
@@ -133,7 +133,7 @@ func TestPeerNodeTrustsOnlyWhatWasVerified(t *testing.T) {
 		"unverified certificate": peer.NewContext(t.Context(), &peer.Peer{AuthInfo: unverified}),
 		"client":                 peer.NewContext(t.Context(), &peer.Peer{AuthInfo: client}),
 	} {
-		if id, ok := PeerNode(ctx); ok || id != "" {
+		if id, ok := CallerNodeID(ctx); ok || id != "" {
 			t.Errorf("%s: got %q, %t", name, id, ok)
 		}
 	}

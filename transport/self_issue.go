@@ -41,7 +41,7 @@ func (c *Certificates) renewedState() *certState {
 		return state
 	}
 	next := *state
-	err := next.issue()
+	err := next.issueOwnCertificates()
 	if err == nil {
 		err = next.loadIdentity()
 	}
@@ -58,20 +58,20 @@ func (c *Certificates) renewedState() *certState {
 // isRenewalDue reports whether the node issues its own certificate, and the clock has since moved by reissueAfter.
 // A clock that was set back counts too.
 func (s *certState) isRenewalDue() bool {
-	return s.authority != nil && s.now().Sub(s.issuedAt).Abs() >= reissueAfter
+	return s.issuingCA != nil && s.now().Sub(s.issuedAt).Abs() >= reissueAfter
 }
 
 // APICertificate returns the certificate that the node has issued for its API.
-func (c *Certificates) APICertificate() *tls.Certificate { return &c.renewedState().api }
+func (c *Certificates) APICertificate() *tls.Certificate { return &c.renewedState().apiCert }
 
-// issue issues new certificates with new keys, for the nodes' port and for the API.
-func (s *certState) issue() (err error) {
+// issueOwnCertificates issues new certificates with new keys, for the nodes' port and for the API.
+func (s *certState) issueOwnCertificates() (err error) {
 	s.issuedAt = s.now()
-	if s.own, err = s.issueBy(s.authority); err != nil {
+	if s.nodeCert, err = s.issueBy(s.issuingCA); err != nil {
 		return err
 	}
-	s.presented = []*x509.Certificate{s.own.Leaf}
-	s.api, err = s.issueForClients()
+	s.nodeChain = []*x509.Certificate{s.nodeCert.Leaf}
+	s.apiCert, err = s.issueAPICertificate()
 	return err
 }
 
@@ -83,7 +83,8 @@ func (s *certState) issueBy(a *Authority) (tls.Certificate, error) {
 	if first := a.certificate.NotBefore.Add(backdating); from.Before(first) {
 		from = first
 	}
-	pair, err := a.Issue(s.self.Identity, Validity{From: from, For: Leeway + selfIssuedLifetime}, s.self.Hosts...)
+	validity := Validity{From: from, For: Leeway + selfIssuedLifetime}
+	pair, err := a.Issue(s.selfIssue.Identity, validity, s.selfIssue.Hosts...)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
@@ -103,18 +104,18 @@ func HasKey(authorities, key []byte) bool {
 // readAuthorityKey reads the CA's private key, and finds the trusted CA that it belongs to. authorities names
 // the CA file in errors.
 func (s *certState) readAuthorityKey(authorities string) error {
-	key, err := text.ReadPEM(s.self.AuthorityKey)
+	key, err := text.ReadPEM(s.selfIssue.AuthorityKey)
 	if err != nil {
 		return fmt.Errorf("read the CA's private key: %w", err)
 	}
-	if s.former, err = parseFormerCAs(key); err != nil {
-		return fmt.Errorf("%s: %w", s.self.AuthorityKey, err)
+	if s.formerCAs, err = parseFormerCAs(key); err != nil {
+		return fmt.Errorf("%s: %w", s.selfIssue.AuthorityKey, err)
 	}
-	for _, certificate := range s.authorities {
+	for _, certificate := range s.trustedCAs {
 		encoded := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw})
-		if s.authority, err = authorityFromPEM(encoded, key); err == nil {
+		if s.issuingCA, err = authorityFromPEM(encoded, key); err == nil {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s is not the private key of any CA in %s", s.self.AuthorityKey, authorities)
+	return fmt.Errorf("%s is not the private key of any CA in %s", s.selfIssue.AuthorityKey, authorities)
 }

@@ -17,25 +17,25 @@ import (
 // connection file only once. A bridge is valid only for server authentication, so it can't authenticate a node.
 
 const (
-	// formerBlock is the type of the PEM blocks that follow the CA's key in its file. Each holds the
+	// formerCABlockType is the type of the PEM blocks that follow the CA's key in its file. Each holds the
 	// certificate and the key of a former CA, in PEM.
-	formerBlock = "LICET FORMER AUTHORITY"
-	// MaxFormer bounds the former CAs, since each adds a certificate to every handshake.
-	MaxFormer = 16
+	formerCABlockType = "LICET FORMER AUTHORITY"
+	// MaxFormerCAs bounds the former CAs, since each adds a certificate to every handshake.
+	MaxFormerCAs = 16
 )
 
-// ErrManyFormer says that MaxFormer is reached.
-var ErrManyFormer = errors.New("too many previous CAs are still kept for clients")
+// ErrTooManyFormerCAs says that MaxFormerCAs is reached.
+var ErrTooManyFormerCAs = errors.New("too many previous CAs are still kept for clients")
 
 // Successor creates a new CA, and returns the contents of its certificate file and key file. The key file also
 // contains this node's current and former CAs.
 func (c *Certificates) Successor(name string, validity Validity) (Pair, error) {
 	state := c.current.Load()
 	switch {
-	case state.authority == nil:
+	case state.issuingCA == nil:
 		return Pair{}, ErrNoAuthorityKey
-	case len(state.former) >= MaxFormer:
-		return Pair{}, ErrManyFormer
+	case len(state.formerCAs) >= MaxFormerCAs:
+		return Pair{}, ErrTooManyFormerCAs
 	}
 	const maxPathLen = 1 // a bridge counts as an intermediate CA
 	next, err := makeAuthority(name, validity, maxPathLen)
@@ -43,8 +43,8 @@ func (c *Certificates) Successor(name string, validity Validity) (Pair, error) {
 		return Pair{}, err
 	}
 	files := next.Pair()
-	for _, a := range append(slices.Clone(state.former), state.authority) {
-		block := &pem.Block{Type: formerBlock, Bytes: slices.Concat(a.pair.Certificate, a.pair.Key)}
+	for _, a := range append(slices.Clone(state.formerCAs), state.issuingCA) {
+		block := &pem.Block{Type: formerCABlockType, Bytes: slices.Concat(a.pair.Certificate, a.pair.Key)}
 		files.Key = append(files.Key, pem.EncodeToMemory(block)...)
 	}
 	return files, nil
@@ -53,18 +53,18 @@ func (c *Certificates) Successor(name string, validity Validity) (Pair, error) {
 // AuthorityKey returns the current CA's private key as PEM, without the former CAs. It is nil if the node
 // doesn't have the key.
 func (c *Certificates) AuthorityKey() []byte {
-	if a := c.current.Load().authority; a != nil {
+	if a := c.current.Load().issuingCA; a != nil {
 		return a.pair.Key
 	}
 	return nil
 }
 
 // HasFormerAuthority reports whether the node still serves clients that trust only a former CA.
-func (c *Certificates) HasFormerAuthority() bool { return len(c.current.Load().former) > 0 }
+func (c *Certificates) HasFormerAuthority() bool { return len(c.current.Load().formerCAs) > 0 }
 
 func parseFormerCAs(keyFile []byte) (list []*Authority, _ error) {
 	for block, rest := pem.Decode(keyFile); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type != formerBlock {
+		if block.Type != formerCABlockType {
 			continue
 		}
 		a, err := authorityFromPEM(block.Bytes, block.Bytes) // the block has both the certificate and the key
@@ -76,14 +76,14 @@ func parseFormerCAs(keyFile []byte) (list []*Authority, _ error) {
 	return list, nil
 }
 
-// issueForClients returns a certificate that chains to the current CA, and to each former CA that has not
+// issueAPICertificate returns a certificate that chains to the current CA, and to each former CA that has not
 // expired.
-func (s *certState) issueForClients() (tls.Certificate, error) {
-	// Leeway is how far a desktop's clock may be off. Leave out the CAs that expire within that time.
+func (s *certState) issueAPICertificate() (tls.Certificate, error) {
+	// Leave out the CAs that a desktop with a fast clock would take for expired.
 	expiresSoon := func(a *Authority) bool { return s.issuedAt.Add(Leeway).After(a.certificate.NotAfter) }
-	former := slices.DeleteFunc(slices.Clone(s.former), expiresSoon)
+	former := slices.DeleteFunc(slices.Clone(s.formerCAs), expiresSoon)
 	if len(former) == 0 {
-		return s.own, nil // the node's ordinary certificate, from the current CA
+		return s.nodeCert, nil // the node's ordinary certificate, from the current CA
 	}
 	// The oldest CA issues the certificate, and each later CA adds a bridge to the oldest.
 	chain, err := s.issueBy(former[0])
@@ -91,7 +91,7 @@ func (s *certState) issueForClients() (tls.Certificate, error) {
 		return chain, err
 	}
 	oldest := former[0].certificate
-	for _, laterCA := range append(former[1:], s.authority) {
+	for _, laterCA := range append(former[1:], s.issuingCA) {
 		bridge, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{
 			RawSubject:            oldest.RawSubject,
 			SubjectKeyId:          oldest.SubjectKeyId,
@@ -126,11 +126,11 @@ func (c *Certificates) trackConn(conn *nodeConn) {
 // closeIfUntrusted closes a connection unless the node still trusts the peer's CA. It compares public keys, so a
 // renewed CA certificate still matches.
 func (c *Certificates) closeIfUntrusted(conn *nodeConn) {
-	peerCA := conn.chain[len(conn.chain)-1]
+	peerCA := conn.peerChain[len(conn.peerChain)-1]
 	sameKey := func(ca *x509.Certificate) bool {
 		return bytes.Equal(ca.RawSubjectPublicKeyInfo, peerCA.RawSubjectPublicKeyInfo)
 	}
-	if !slices.ContainsFunc(c.current.Load().authorities, sameKey) {
+	if !slices.ContainsFunc(c.current.Load().trustedCAs, sameKey) {
 		_ = conn.abort() // the code that uses the connection closes it as well
 	}
 }

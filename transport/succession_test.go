@@ -50,7 +50,7 @@ func TestConnectionEndsWithItsAuthority(t *testing.T) {
 	calling, err := dialer{certificates: thief}.dial(t.Context(), port.Addr().String(), ProtocolRPC, "")
 	must(t, err)
 	closeAtEnd(t, calling)
-	called, err := port.RPC().Accept()
+	called, err := port.RPCListener().Accept()
 	must(t, err)
 	closeAtEnd(t, called)
 	echo(t, calling, called, "before")

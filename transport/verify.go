@@ -202,7 +202,7 @@ func (s *certState) rejectionReason(leaf *x509.Certificate, now time.Time, cause
 
 // isIssuerOutsideValidity reports whether leaf was signed by a trusted CA that has expired or is not valid yet.
 func (s *certState) isIssuerOutsideValidity(leaf *x509.Certificate, now time.Time) bool {
-	for _, authority := range s.authorities {
+	for _, authority := range s.trustedCAs {
 		invalid := now.Before(authority.NotBefore) || now.After(authority.NotAfter)
 		if invalid && leaf.CheckSignatureFrom(authority) == nil {
 			return true

@@ -31,20 +31,20 @@ func (a *Archive) Backup(w io.Writer, v *fsm.View, withKey bool) error {
 	}, key, withKey)
 }
 
-// Restore holds the parameters for restoring a backup.
-type Restore struct {
-	// Into is the id of the cluster whose contents are replaced.
+// RestoreRequest holds the parameters for restoring a backup.
+type RestoreRequest struct {
+	// TargetCluster is the id of the cluster whose contents are replaced.
 	Into string
-	// From is the id of the cluster that wrote the backup. Empty means the same as Into.
+	// SourceCluster is the id of the cluster that wrote the backup. Empty means the same as TargetCluster.
 	From string
 	// Actor and RequestID are for the audit trail.
 	Actor, RequestID string
 }
 
-// Restored is the result of restoring a backup.
-type Restored struct {
+// RestoreResult is the result of restoring a backup.
+type RestoreResult struct {
 	signed.BackupHeader
-	// Now is the state after the restore.
+	// View is the state after the restore.
 	Now *fsm.View
 }
 
@@ -57,14 +57,14 @@ type Restored struct {
 //
 // Errors are *failure.Error or come from source. After any error but OutcomeUnknown, nothing has changed. A
 // retry with the same request id restores at most once (rule E1).
-func (a *Archive) Restore(ctx context.Context, source io.Reader, request Restore) (*Restored, error) {
+func (a *Archive) Restore(ctx context.Context, source io.Reader, request RestoreRequest) (*RestoreResult, error) {
 	if err := a.core.CheckIsLeader(); err != nil {
 		return nil, err
 	}
-	if !a.restoring.TryLock() {
+	if !a.restoreMu.TryLock() {
 		return nil, failure.Errorf(failure.Overloaded, "Another backup is being restored.")
 	}
-	defer a.restoring.Unlock()
+	defer a.restoreMu.Unlock()
 	// During an upgrade, some members may run an older version. Such a member would stop if it couldn't read part of
 	// the backup, so all must support this version's format and features.
 	if err := a.upgrade.CheckSnapshotFormat(); err != nil {
@@ -86,7 +86,7 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, request Restore
 }
 
 // readBackupToRestore reads a backup, and checks that it is intact and comes from the cluster that the request names.
-func readBackupToRestore(source io.Reader, request Restore, currentView *fsm.View) (*backup.Backup, error) {
+func readBackupToRestore(source io.Reader, request RestoreRequest, currentView *fsm.View) (*backup.Backup, error) {
 	b, err := backup.Read(source)
 	switch {
 	case errors.Is(err, backup.ErrDamaged), errors.Is(err, backup.ErrNewer), errors.Is(err, store.ErrSnapshotVersion):
@@ -106,15 +106,15 @@ func readBackupToRestore(source io.Reader, request Restore, currentView *fsm.Vie
 			return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 		}
 	}
-	if fault := refuseRetiredKey(b, currentView); fault != nil {
+	if fault := checkKeyNotRetired(b, currentView); fault != nil {
 		return nil, fault
 	}
 	return b, nil
 }
 
-// refuseRetiredKey fails if the backup lists the cluster's current signing key as retired, because a retired key must
+// checkKeyNotRetired fails if the backup lists the cluster's current signing key as retired, because a retired key must
 // never sign again. That happens if the cluster was set up with an old copy of signing.key, from before a key rotation.
-func refuseRetiredKey(b *backup.Backup, currentView *fsm.View) *failure.Error {
+func checkKeyNotRetired(b *backup.Backup, currentView *fsm.View) *failure.Error {
 	current := currentView.SigningKeys()[0]
 	isCurrent := func(key ed25519.PublicKey) bool { return key.Equal(current) }
 	if !slices.ContainsFunc(b.State.View().RetiredKeys(), isCurrent) {
@@ -129,7 +129,7 @@ func refuseRetiredKey(b *backup.Backup, currentView *fsm.View) *failure.Error {
 }
 
 // replaceState stages a backup and then makes it the state.
-func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Restore) (*Restored, error) {
+func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request RestoreRequest) (*RestoreResult, error) {
 	term := a.core.LeaderTerm.Load()
 	currentView := a.core.View()
 	earlierResult, fault := a.findEarlierResult(currentView, b, request)
@@ -171,12 +171,14 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Re
 		return nil, fault
 	}
 	a.core.Log.Warn("backup restored", "index", restoredView.Index(), "digest", restoredView.Digest())
-	return &Restored{BackupHeader: b.BackupHeader, Now: restoredView}, nil
+	return &RestoreResult{BackupHeader: b.BackupHeader, Now: restoredView}, nil
 }
 
 // findEarlierResult returns the result if this request was already carried out, or else nil (rule E1). It finds out
 // with a dry run of the restore's last command, because the state machine recognises a repeated request id.
-func (a *Archive) findEarlierResult(currentView *fsm.View, b *backup.Backup, r Restore) (*Restored, *failure.Error) {
+func (a *Archive) findEarlierResult(
+	currentView *fsm.View, b *backup.Backup, r RestoreRequest,
+) (*RestoreResult, *failure.Error) {
 	command, err := newRestoreCommand(r, &fsmpb.CompleteRestoration{
 		Cluster:      b.Cluster,
 		Index:        b.Index,
@@ -191,7 +193,7 @@ func (a *Archive) findEarlierResult(currentView *fsm.View, b *backup.Backup, r R
 	case err != nil:
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	case outcome.Repeated:
-		return &Restored{BackupHeader: b.BackupHeader, Now: currentView}, nil
+		return &RestoreResult{BackupHeader: b.BackupHeader, Now: currentView}, nil
 	case refusals.Code(outcome.Refusal.GetCode()) == refusals.IdempotencyMismatch:
 		return nil, failure.Errorf(failure.IdempotencyMismatch, "%s Nothing was changed.",
 			refusals.Detail(outcome.Refusal))
@@ -199,7 +201,7 @@ func (a *Archive) findEarlierResult(currentView *fsm.View, b *backup.Backup, r R
 	return nil, nil
 }
 
-func newRestoreCommand(r Restore, complete *fsmpb.CompleteRestoration) (*fsmpb.Command, error) {
+func newRestoreCommand(r RestoreRequest, complete *fsmpb.CompleteRestoration) (*fsmpb.Command, error) {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_CompleteRestoration{CompleteRestoration: complete}}
 	return fsm.NewCommand(r.Actor, r.RequestID, body)
 }
@@ -226,7 +228,8 @@ func (a *Archive) stagePart(ctx context.Context, term uint64, part *fsmpb.StageR
 		return failure.Errorf(failure.Timeout,
 			"The request timed out or was cancelled before the restore finished. Nothing was changed.")
 	}
-	outcome, fault := a.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_StageRestoration{StageRestoration: part}})
+	body := &fsmpb.Body{Kind: &fsmpb.Body_StageRestoration{StageRestoration: part}}
+	outcome, fault := a.writer.CommitLeaderCommand(term, body)
 	switch {
 	case fault != nil && (fault.Kind == failure.NotLeader || fault.Kind == failure.OutcomeUnknown):
 		return failure.Errorf(failure.NoLeader,
@@ -242,7 +245,7 @@ func (a *Archive) stagePart(ctx context.Context, term uint64, part *fsmpb.StageR
 
 // completeRestore proposes the switch to the staged parts, and returns the new state.
 func (a *Archive) completeRestore(
-	term uint64, completion *fsmpb.CompleteRestoration, r Restore,
+	term uint64, completion *fsmpb.CompleteRestoration, r RestoreRequest,
 ) (*fsm.View, *failure.Error) {
 	command, err := newRestoreCommand(r, completion)
 	if err != nil {

@@ -34,13 +34,12 @@ type Archive struct {
 	writer     *writer.Writer
 	keys       *keys.Keys
 
-	// Keeper writes the audit trail (also called the history) to this node's disk.
-	Keeper *history.Keeper
-	// restoring is held while a backup is read and restored.
-	restoring sync.Mutex
+	// Trail writes the audit trail to this node's disk.
+	Trail     *history.Keeper
+	restoreMu sync.Mutex
 }
 
-// New returns an Archive. Call OpenHistory before anything else.
+// New returns an Archive. Call OpenTrail before anything else.
 func New(
 	core *core.Core,
 	upgrade *upgrade.Upgrade,
@@ -51,10 +50,10 @@ func New(
 	return &Archive{core: core, upgrade: upgrade, timekeeper: timekeeper, writer: writer, keys: keys}
 }
 
-// OpenHistory opens the audit trail, and starts to write it.
-func (a *Archive) OpenHistory() (err error) {
+// OpenTrail opens the audit trail, and starts to write it.
+func (a *Archive) OpenTrail() (err error) {
 	o := a.core.Options
-	a.Keeper, err = history.Start(auditdir.Options{
+	a.Trail, err = history.Start(auditdir.Options{
 		Dir:        auditdir.Directory(o.DataDir),
 		Node:       o.ID,
 		FileBytes:  o.TrailFileBytes,
@@ -64,33 +63,33 @@ func (a *Archive) OpenHistory() (err error) {
 			a.core.Log.Warn("deleted the oldest audit entries because the audit trail reached its size limit; "+
 				"raise audit.total_bytes to keep more", "up_to_row", upTo, "total_bytes", o.TrailTotalBytes)
 		},
-	}, a.core.Log.Named("trail"), a.core.Fail, a.signTrail)
+	}, a.core.Log.Named("trail"), a.core.Fail, a.signCheckpoint)
 	return err
 }
 
-// MaintainHistory runs the maintenance of the audit trail until the node stops.
-func (a *Archive) MaintainHistory() {
-	a.Keeper.Maintain(a.core.Ctx, history.Node{
-		Log:      a.core.Log,
-		View:     a.core.View,
-		Pacer:    a.core.Pacer(),
-		EraseLog: a.eraseLog,
-		Stopping: a.core.Stopping.Load,
+// MaintainTrail runs the maintenance of the audit trail until the node stops.
+func (a *Archive) MaintainTrail() {
+	a.Trail.Maintain(a.core.Ctx, history.Node{
+		Log:                 a.core.Log,
+		View:                a.core.View,
+		Pacer:               a.core.Pacer(),
+		EraseRaftDataBefore: a.eraseRaftDataBefore,
+		Stopping:            a.core.Stopping.Load,
 	})
 }
 
 const daysPerYear = 365
 
-// Reach says how far back this node's audit trail goes, and how far it should.
-type Reach struct {
+// TrailRetention says how far back this node's audit trail goes, and how far it should.
+type TrailRetention struct {
 	auditindex.Retention
 	// Wanted is retention_days, or a year if there is no age limit.
 	Wanted time.Duration
 }
 
-// Reach returns how far back the audit trail goes, or nil while the node starts.
-func (a *Archive) Reach() *Reach {
-	measured := a.Keeper.Reach()
+// Retention returns how far back the audit trail goes, or nil while the node starts.
+func (a *Archive) Retention() *TrailRetention {
+	measured := a.Trail.Retention()
 	if measured == nil {
 		return nil
 	}
@@ -98,12 +97,12 @@ func (a *Archive) Reach() *Reach {
 	if days == 0 || days == base.ForEver {
 		days = daysPerYear
 	}
-	return &Reach{*measured, time.Duration(days) * 24 * time.Hour}
+	return &TrailRetention{*measured, time.Duration(days) * 24 * time.Hour}
 }
 
-// signTrail signs a checkpoint: the number (Row) and the chain hash of an audit entry, which can later prove that the
+// signCheckpoint signs a checkpoint: the number and the chain hash of an audit entry, which can later prove that the
 // entries up to that one are unchanged. It returns "" if the node has no cluster or no signing key yet.
-func (a *Archive) signTrail(end history.Checkpoint) (string, error) {
+func (a *Archive) signCheckpoint(end history.Checkpoint) (string, error) {
 	cluster, _ := a.core.Identity.Cluster()
 	key := a.keys.SigningKeyOrNil(a.core.View())
 	if cluster == "" || key == nil {
@@ -114,17 +113,17 @@ func (a *Archive) signTrail(end history.Checkpoint) (string, error) {
 		Node:    a.core.Options.ID,
 		Issued:  a.core.Clock.Wall().UTC().Truncate(time.Second),
 		Index:   end.Index,
-		Row:     end.Row,
+		Row:     end.Entry,
 		Chain:   hex.EncodeToString(end.Chain[:]),
-		Cut:     end.Cut,                      // whether the entries up to Row were deleted because of their age
-		Kept:    hex.EncodeToString(end.Kept), // a hash of the entries that a compacted file has kept
+		Cut:     end.DeletedUpToHere,
+		Kept:    hex.EncodeToString(end.KeptEntriesHash),
 	}
 	return c.Sign(key)
 }
 
-// eraseLog replaces all log entries and snapshots before index with a new snapshot. Raft's files would otherwise
-// still contain the personal data that has been erased from the state.
-func (a *Archive) eraseLog(index uint64) error {
+// eraseRaftDataBefore replaces all log entries and snapshots before index with a new snapshot. Raft's files would
+// otherwise still contain the personal data that has been erased from the state.
+func (a *Archive) eraseRaftDataBefore(index uint64) error {
 	snapshots, err := a.core.Snapshots.List()
 	if err != nil {
 		return err

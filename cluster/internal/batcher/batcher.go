@@ -15,9 +15,9 @@ import (
 const (
 	// maxBatchesInFlight limits how many batches of one batcher are in flight.
 	maxBatchesInFlight = 16
-	// highLatencyAfter is how many slow batches in a row mean that the network latency is high. A single
+	// highLatencyStreak is how many slow batches in a row mean that the network latency is high. A single
 	// quick batch resets the count, because a busy machine also has some slow ones.
-	highLatencyAfter = 16
+	highLatencyStreak = 16
 )
 
 // Batcher collects items while earlier batches are in flight, and flushes them together as soon as one of those
@@ -28,24 +28,24 @@ const (
 //
 // It is safe for concurrent use.
 type Batcher[T any] struct {
-	// queue holds the waiting items. Offer fails when it is full.
+	// queue holds the waiting items. TryEnqueue fails when it is full.
 	queue chan T
-	// A batch needs a place in two semaphores to start. slots is the normal limit on concurrent batches. When the
-	// latency is high, a batch gives up its slot after slowAfter, so that the next one can start.
-	slots chan struct{}
-	// inFlight is the hard limit, maxBatchesInFlight. A batch keeps this place until flush returns.
-	inFlight chan struct{}
+	// A batch needs a slot in each of two semaphores to start. softSlots is the normal limit on concurrent batches.
+	// When the latency is high, a batch gives up its soft slot after slowAfter, so that the next one can start.
+	softSlots chan struct{}
+	// hardSlots is the hard limit, maxBatchesInFlight. A batch keeps this slot until flush returns.
+	hardSlots chan struct{}
 	// slowAfter is how long a batch holds back the next one when the latency is high. A batch that
 	// takes longer counts as slow.
 	slowAfter time.Duration
-	// slowBatches counts consecutive slow batches, up to highLatencyAfter.
-	slowBatches atomic.Int32
+	// slowStreak counts consecutive slow batches, up to highLatencyStreak.
+	slowStreak atomic.Int32
 	// maxItems and maxBytes limit the size of a batch. A single item over the limit is flushed alone.
 	maxItems, maxBytes int
-	size               func(T) int
-	// linger is how long the first item of a batch waits for others. A signal on the channel full ends that wait.
-	linger time.Duration
-	full   chan struct{}
+	sizeOf             func(T) int
+	// linger is how long the first item of a batch waits for others. A signal on batchFull ends that wait.
+	linger    time.Duration
+	batchFull chan struct{}
 	// flush handles a batch. Its slot is freed when flush returns.
 	flush func([]T)
 
@@ -59,7 +59,7 @@ type Batcher[T any] struct {
 func New[T any](
 	queueSize, slots int, slowAfter time.Duration, maxItems, maxBytes int, size func(T) int, flush func([]T),
 ) *Batcher[T] {
-	b := &Batcher[T]{slowAfter: slowAfter, maxItems: maxItems, maxBytes: maxBytes, size: size, flush: flush}
+	b := &Batcher[T]{slowAfter: slowAfter, maxItems: maxItems, maxBytes: maxBytes, sizeOf: size, flush: flush}
 	return start(b, queueSize, slots)
 }
 
@@ -68,43 +68,43 @@ func New[T any](
 func NewLingering[T any](
 	queueSize int, linger time.Duration, maxItems, maxBytes int, size func(T) int, flush func([]T),
 ) *Batcher[T] {
-	b := &Batcher[T]{linger: linger, maxItems: maxItems, maxBytes: maxBytes, size: size, flush: flush}
+	b := &Batcher[T]{linger: linger, maxItems: maxItems, maxBytes: maxBytes, sizeOf: size, flush: flush}
 	return start(b, queueSize, maxBatchesInFlight)
 }
 
 func start[T any](b *Batcher[T], queueSize, slots int) *Batcher[T] {
 	b.queue = make(chan T, queueSize)
-	b.slots = make(chan struct{}, slots)
-	b.inFlight = make(chan struct{}, maxBatchesInFlight)
-	b.full = make(chan struct{}, 1)
+	b.softSlots = make(chan struct{}, slots)
+	b.hardSlots = make(chan struct{}, maxBatchesInFlight)
+	b.batchFull = make(chan struct{}, 1)
 	b.stop = make(chan struct{})
 	b.running.Add(1)
 	go b.run()
 	return b
 }
 
-// Offer queues an item. It returns false if the queue is full.
-func (b *Batcher[T]) Offer(item T) bool {
+// TryEnqueue queues an item. It returns false if the queue is full.
+func (b *Batcher[T]) TryEnqueue(item T) bool {
 	select {
 	case b.queue <- item:
 	default:
 		return false
 	}
-	if b.linger > 0 && b.isFull() {
+	if b.linger > 0 && b.hasFullBatch() {
 		select {
-		case b.full <- struct{}{}:
+		case b.batchFull <- struct{}{}:
 		default: // a signal is pending
 		}
 	}
 	return true
 }
 
-// isFull reports whether enough items are queued to fill a batch. The batch's first item is not in the queue, because
-// run has already taken it.
-func (b *Batcher[T]) isFull() bool { return len(b.queue) >= min(b.maxItems-1, cap(b.queue)) }
+// hasFullBatch reports whether enough items are queued to fill a batch. The batch's first item is not in the queue,
+// because run has already taken it.
+func (b *Batcher[T]) hasFullBatch() bool { return len(b.queue) >= min(b.maxItems-1, cap(b.queue)) }
 
-// Waiting returns how many items are queued.
-func (b *Batcher[T]) Waiting() int { return len(b.queue) }
+// QueueLength returns how many items are queued.
+func (b *Batcher[T]) QueueLength() int { return len(b.queue) }
 
 // Close stops the batcher and waits for the batches in flight. It drops the queued items, so their
 // owners must watch for shutdown themselves.
@@ -119,7 +119,7 @@ func (b *Batcher[T]) run() {
 	// leftover has the item that did not fit into the previous batch, if any. It begins the next batch.
 	var leftover []T
 	for {
-		if !b.acquire(b.inFlight) || !b.acquire(b.slots) {
+		if !b.acquire(b.hardSlots) || !b.acquire(b.softSlots) {
 			return
 		}
 		batch := leftover
@@ -158,9 +158,9 @@ func (b *Batcher[T]) awaitFirstItem() (item T, ok bool) {
 func (b *Batcher[T]) waitForMoreItems() bool {
 	timer := time.NewTimer(b.linger)
 	defer timer.Stop()
-	for !b.isFull() {
+	for !b.hasFullBatch() {
 		select {
-		case <-b.full:
+		case <-b.batchFull:
 		case <-timer.C:
 			return true
 		case <-b.stop:
@@ -173,21 +173,21 @@ func (b *Batcher[T]) waitForMoreItems() bool {
 // flushBatch flushes one batch, tracks whether it was slow, and frees its slots.
 func (b *Batcher[T]) flushBatch(batch []T) {
 	began := time.Now()
-	releaseSlot := sync.OnceFunc(func() { <-b.slots })
-	slowCount := b.slowBatches.Load()
-	latencyIsHigh := slowCount == highLatencyAfter
+	releaseSlot := sync.OnceFunc(func() { <-b.softSlots })
+	slowCount := b.slowStreak.Load()
+	latencyIsHigh := slowCount == highLatencyStreak
 	if latencyIsHigh {
 		earlyRelease := time.AfterFunc(b.slowAfter, releaseSlot)
 		defer earlyRelease.Stop()
 	}
 	b.flush(batch)
 	if time.Since(began) < b.slowAfter {
-		b.slowBatches.Store(0)
-	} else if slowCount < highLatencyAfter {
-		b.slowBatches.Store(slowCount + 1)
+		b.slowStreak.Store(0)
+	} else if slowCount < highLatencyStreak {
+		b.slowStreak.Store(slowCount + 1)
 	}
 	releaseSlot()
-	<-b.inFlight
+	<-b.hardSlots
 }
 
 // acquire takes a slot from a semaphore. It returns false if the batcher stops first.
@@ -205,12 +205,12 @@ func (b *Batcher[T]) acquire(semaphore chan struct{}) bool {
 func (b *Batcher[T]) fillBatch(batch []T) (filled, leftover []T) {
 	totalBytes := 0
 	for _, item := range batch {
-		totalBytes += b.size(item)
+		totalBytes += b.sizeOf(item)
 	}
 	for len(batch) < b.maxItems {
 		select {
 		case item := <-b.queue:
-			totalBytes += b.size(item)
+			totalBytes += b.sizeOf(item)
 			if totalBytes > b.maxBytes {
 				return batch, []T{item}
 			}

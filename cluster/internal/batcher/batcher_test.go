@@ -46,10 +46,10 @@ func TestBatcher(t *testing.T) {
 			defer goleak.VerifyNone(t)
 			got := newCollector()
 			b := New(10, 1, time.Hour, c.most, c.bytes, c.size, got.flush)
-			b.Offer(0)
+			b.TryEnqueue(0)
 			<-got.begun // An idle batcher flushes the first item at once.
 			for i := 1; i <= 5; i++ {
-				if !b.Offer(i) {
+				if !b.TryEnqueue(i) {
 					t.Fatalf("item %d was refused", i)
 				}
 			}
@@ -70,19 +70,19 @@ func TestBatcherRefusesAtOnceWhatIsBeyondItsQueue(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	got := newCollector()
 	b := New(3, 1, time.Hour, 10, 100, func(int) int { return 1 }, got.flush)
-	b.Offer(0)
+	b.TryEnqueue(0)
 	<-got.begun
 	for i := range 3 {
-		if !b.Offer(i) {
+		if !b.TryEnqueue(i) {
 			t.Fatalf("item %d was refused", i)
 		}
 	}
-	if b.Offer(9) {
+	if b.TryEnqueue(9) {
 		t.Error("the fourth of three was taken")
 	}
 	got.goOn <- struct{}{}
 	<-got.begun
-	if !b.Offer(9) {
+	if !b.TryEnqueue(9) {
 		t.Error("nothing is taken although there is room again")
 	}
 	got.goOn <- struct{}{}
@@ -96,20 +96,20 @@ func TestBatcherDoesNotWaitWhereTheWayIsLong(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	got := newCollector()
 	b := New(10, 1, time.Nanosecond, 10, 100, func(int) int { return 1 }, got.flush)
-	for range highLatencyAfter {
-		b.Offer(0)
+	for range highLatencyStreak {
+		b.TryEnqueue(0)
 		<-got.begun
-		if len(b.slots) != 1 {
+		if len(b.softSlots) != 1 {
 			t.Error("the next one would not wait, although it is not known yet that the way is long")
 		}
 		got.goOn <- struct{}{}
 	}
 	for range maxBatchesInFlight {
-		b.Offer(0)
+		b.TryEnqueue(0)
 		<-got.begun // although no batch has finished
 	}
-	b.Offer(0)
-	if len(b.inFlight) != cap(b.inFlight) || len(got.begun) != 0 {
+	b.TryEnqueue(0)
+	if len(b.hardSlots) != cap(b.hardSlots) || len(got.begun) != 0 {
 		t.Error("more are under way than may be")
 	}
 	got.goOn <- struct{}{}
@@ -125,11 +125,11 @@ func TestQuickBatchShowsThatTheWayIsShort(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	done := make(chan struct{})
 	b := New(10, 1, time.Hour, 10, 100, func(int) int { return 1 }, func([]int) { done <- struct{}{} })
-	b.slowBatches.Store(highLatencyAfter)
-	b.Offer(0)
+	b.slowStreak.Store(highLatencyStreak)
+	b.TryEnqueue(0)
 	<-done
 	b.Close()
-	if n := b.slowBatches.Load(); n != 0 {
+	if n := b.slowStreak.Load(); n != 0 {
 		t.Errorf("%d slow batches are remembered", n)
 	}
 }
@@ -148,7 +148,7 @@ func TestLingering(t *testing.T) {
 		}{{[]int{0, 1}, time.Second}, {[]int{2, 3, 4}, 300 * time.Millisecond}, {[]int{5}, time.Second}} {
 			began := time.Now()
 			for _, x := range step.items {
-				b.Offer(x)
+				b.TryEnqueue(x)
 				if len(c.begun) == 0 && time.Since(began) < 300*time.Millisecond {
 					<-time.After(150 * time.Millisecond)
 				}

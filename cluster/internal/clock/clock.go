@@ -20,12 +20,12 @@ type Source interface {
 
 // Status describes how a node's clock compares with those of the other nodes (rule D3).
 type Status struct {
-	// Others maps each other node to how far its clock was ahead at the last comparison. It omits
+	// Offsets maps each other node to how far its clock was ahead at the last comparison. It omits
 	// nodes that didn't answer in time, and is nil before the first comparison.
 	Others map[string]time.Duration
 	// Age is the time since the last comparison.
 	Age time.Duration
-	// Limit is the largest allowed difference.
+	// MaxSkew is the largest allowed difference.
 	Limit time.Duration
 	// Fault is an *Error that says why this node's clock is not trusted, or nil.
 	Fault error
@@ -61,14 +61,16 @@ func (System) Now() (wall, steady time.Time) {
 //
 // Leases expire by these timestamps (stamps), so setting the wall clock must not change how long a lease lasts. If the
 // wall clock is set back, the stamps keep advancing. If it is set forward, the stamps jump too, but the log entry
-// reports the size of the jump, and the state machine doesn't count that time against leases.
+// reports the size of the jump, and the state machine doesn't count that time against leases. For example, if all
+// clocks are set from 10:00 to 11:00, the next entry has the stamp 11:00 and a jump of one hour. A lease that had five
+// minutes left still has five.
 //
 // It is safe for concurrent use.
 type Clock struct {
 	Source
-	// PostponesJump reports whether stamps must not yet follow a forward jump of the wall clock, because the jump is
+	// ShouldHoldJump reports whether stamps must not yet follow a forward jump of the wall clock, because the jump is
 	// large and would end a contract. It must not call the clock's methods.
-	PostponesJump func(from, to time.Time) bool
+	ShouldHoldJump func(from, to time.Time) bool
 
 	mu             sync.Mutex
 	maxSkew        time.Duration
@@ -93,7 +95,7 @@ const Slew = 2000
 
 // New returns a Clock that reads source, and may differ from other nodes by up to maxSkew.
 func New(source Source, maxSkew time.Duration) *Clock {
-	c := &Clock{Source: source, maxSkew: maxSkew, PostponesJump: func(_, _ time.Time) bool { return false }}
+	c := &Clock{Source: source, maxSkew: maxSkew, ShouldHoldJump: func(_, _ time.Time) bool { return false }}
 	c.markCompared()
 	c.smoothed, c.smoothedAt = c.Now()
 	return c
@@ -121,8 +123,8 @@ func (c *Clock) AdvanceTo(ms int64) {
 	}
 }
 
-// SetLimit changes how far this clock may differ from the others.
-func (c *Clock) SetLimit(limit time.Duration) {
+// SetMaxSkew changes how far this clock may differ from the others.
+func (c *Clock) SetMaxSkew(limit time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.maxSkew = limit
@@ -174,7 +176,7 @@ func (c *Clock) Since(t time.Time) time.Duration { return c.Steady().Sub(t) }
 // If the wall clock is behind earlier stamps, the stamps keep advancing at almost full speed until it catches up.
 // Stopping them would make leases last longer (rule D2).
 //
-// If the wall clock is ahead, the stamp jumps forward to it by jumpMs, unless c.PostponesJump returns true.
+// If the wall clock is ahead, the stamp jumps forward to it by jumpMs, unless c.ShouldHoldJump returns true.
 func (c *Clock) Stamp() (ms, jumpMs int64, fault *failure.Error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -187,7 +189,7 @@ func (c *Clock) Stamp() (ms, jumpMs int64, fault *failure.Error) {
 		return 0, 0, fault
 	}
 	smoothed := c.smoothedTime(now, steady)
-	if c.PostponesJump(smoothed, now) {
+	if c.ShouldHoldJump(smoothed, now) {
 		now = smoothed // ignore the wall clock
 	}
 	if lead := now.Sub(smoothed); lead > time.Millisecond {
@@ -230,7 +232,7 @@ func (c *Clock) PeekStamp() int64 {
 	defer c.mu.Unlock()
 	now, steady := c.Now()
 	smoothed := c.smoothedTime(now, steady)
-	if c.PostponesJump(smoothed, now) {
+	if c.ShouldHoldJump(smoothed, now) {
 		return smoothed.UnixMilli()
 	}
 	return Later(now, smoothed).UnixMilli()
@@ -247,10 +249,10 @@ func (c *Clock) smoothedTime(now, steady time.Time) time.Time {
 	return smoothed
 }
 
-// Compare records how far the other nodes' clocks differ from this one, and keeps the map. This
+// RecordComparison records how far the other nodes' clocks differ from this one, and keeps the map. This
 // clock is trusted only if more nodes agree with it than disagree, counting this node. Nodes that
 // didn't answer don't count.
-func (c *Clock) Compare(differences map[string]time.Duration) (disagreeCount int, fault *failure.Error) {
+func (c *Clock) RecordComparison(differences map[string]time.Duration) (disagreeCount int, fault *failure.Error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var worst time.Duration

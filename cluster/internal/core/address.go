@@ -19,9 +19,9 @@ type addressOverrides struct {
 // still lists the member at from.
 type addressOverride struct{ from, to string }
 
-// Locate returns the address to dial, after any override, and the id of the member expected there,
+// ResolvePeer returns the address to dial, after any override, and the id of the member expected there,
 // if known.
-func (c *Core) Locate(address string) peers.Peer {
+func (c *Core) ResolvePeer(address string) peers.Peer {
 	id := c.nodeAt(address)
 	c.overrides.mu.Lock()
 	defer c.overrides.mu.Unlock()
@@ -31,22 +31,22 @@ func (c *Core) Locate(address string) peers.Peer {
 	return peers.Peer{Address: address, ID: id}
 }
 
-// UpdateOverrides rebuilds the overrides from probe replies. A member gets one if it answered only
+// UpdateAddressOverrides rebuilds the overrides from probe replies. A member gets one if it answered only
 // at another address than its configured one.
-func (c *Core) UpdateOverrides(probes []peers.ProbeResult) {
+func (c *Core) UpdateAddressOverrides(probes []peers.ProbeResult) {
 	overrides := map[string]addressOverride{}
 	for _, m := range c.RaftServers() {
 		id := string(m.ID)
 		from, admission := SplitAdmission(m.Address)
-		currentAddress := c.Locate(from).Address
+		currentAddress := c.ResolvePeer(from).Address
 		to := ""
 		for _, probe := range probes {
 			if probe.Reply.Node != id || probe.Reply.Admission != admission {
 				continue
 			}
 			// If the member answered at several addresses, prefer the one that is already in use.
-			if to == "" || probe.Dialled == currentAddress {
-				to = probe.Dialled
+			if to == "" || probe.DialledAddress == currentAddress {
+				to = probe.DialledAddress
 			}
 		}
 		if to != "" && to != from {
@@ -58,8 +58,8 @@ func (c *Core) UpdateOverrides(probes []peers.ProbeResult) {
 	c.overrides.byID = overrides
 }
 
-// Redirect changes a member's override, if it has one.
-func (c *Core) Redirect(id, from, to string) {
+// ChangeAddressOverride changes a member's override, if it has one.
+func (c *Core) ChangeAddressOverride(id, from, to string) {
 	c.overrides.mu.Lock()
 	defer c.overrides.mu.Unlock()
 	if _, ok := c.overrides.byID[id]; ok {
@@ -67,8 +67,8 @@ func (c *Core) Redirect(id, from, to string) {
 	}
 }
 
-// OtherAddresses sorts addresses in place, and returns them without duplicates and without this node's own.
-func (c *Core) OtherAddresses(addresses []string) []string {
+// WithoutOwnAddress sorts addresses in place, and returns them without duplicates and without this node's own.
+func (c *Core) WithoutOwnAddress(addresses []string) []string {
 	slices.Sort(addresses)
 	return slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == c.Options.Advertise })
 }
@@ -77,7 +77,7 @@ func (c *Core) OtherAddresses(addresses []string) []string {
 func (c *Core) MemberPeers() map[peers.Peer]bool {
 	peers := map[peers.Peer]bool{}
 	for _, m := range c.Members() {
-		peers[c.Locate(string(m.Address))] = true
+		peers[c.ResolvePeer(string(m.Address))] = true
 	}
 	return peers
 }

@@ -17,11 +17,11 @@ func TestAwaitEndsWithTheNode(t *testing.T) {
 	c, f := &Core{Stopped: stopped}, make(future, 1)
 	defer close(f)
 	f <- raft.ErrNotLeader
-	if err := c.Await(f); !errors.Is(err, raft.ErrNotLeader) {
+	if err := c.AwaitFuture(f); !errors.Is(err, raft.ErrNotLeader) {
 		t.Errorf("an answered future came to %v", err)
 	}
 	close(stopped)
-	if err := c.Await(f); !errors.Is(err, raft.ErrRaftShutdown) {
+	if err := c.AwaitFuture(f); !errors.Is(err, raft.ErrRaftShutdown) {
 		t.Errorf("a forgotten future came to %v", err)
 	}
 }

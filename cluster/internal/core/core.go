@@ -44,7 +44,7 @@ type Core struct {
 	Raft      *raft.Raft
 	Logs      raft.LogStore
 	Snapshots *raftstore.Snapshots
-	Stream    *transport.RaftLayer[raft.ServerAddress]
+	RaftLayer *transport.RaftLayer[raft.ServerAddress]
 	Transport raftnet.Transport
 	Peers     *peers.Pool
 	Links     *links.Table    // which nodes can reach each other
@@ -61,16 +61,15 @@ type Core struct {
 	LeaderTerm atomic.Uint64
 	Stopping   atomic.Bool
 	// Removed is set once the node is no longer a member of its cluster.
-	Removed atomic.Bool
-	// Broken is set after a fatal error.
-	Broken atomic.Bool
+	Removed   atomic.Bool
+	HasFailed atomic.Bool
 	// Ctx ends when the node stops; Stopped is its Done channel.
 	Ctx     context.Context
 	Cancel  context.CancelFunc
 	Stopped <-chan struct{}
-	// Failed receives the first fatal error; see Fail.
-	Failed  chan error
-	Started time.Time
+	// FatalError receives the first fatal error; see Fail.
+	FatalError chan error
+	StartedAt  time.Time
 }
 
 // New fills in the defaults of the options, and returns a Core that has opened nothing yet.
@@ -88,11 +87,11 @@ func New(o Options) *Core {
 		o.Metrics = metrics.New()
 	}
 	c := &Core{
-		Options: o,
-		Log:     o.Log.Named("cluster"),
-		Metrics: o.Metrics,
-		Failed:  make(chan error, 1),
-		Started: time.Now(),
+		Options:    o,
+		Log:        o.Log.Named("cluster"),
+		Metrics:    o.Metrics,
+		FatalError: make(chan error, 1),
+		StartedAt:  time.Now(),
 	}
 	c.Refusals = peers.NewRefusals(c.Log)
 	c.Ctx, c.Cancel = context.WithCancel(context.Background())
@@ -103,10 +102,11 @@ func New(o Options) *Core {
 	return c
 }
 
-// SlowBatch is the time after which a batch of reads or writes counts as slow. It is a little longer than a batch takes
-// on a fast network. There, it is best to let requests collect while earlier batches are in flight. If all batches are
-// slow, the nodes are far apart. More batches then overlap, so that a request needn't wait for another's round trip.
-const SlowBatch = 5 * time.Millisecond
+// SlowBatchAfter is the time after which a batch of reads or writes counts as slow. It is a little longer than a batch
+// takes on a fast network. There, it is best to let requests collect while earlier batches are in flight. If all
+// batches are slow, the nodes are far apart. More batches then overlap, so that a request needn't wait for another's
+// round trip.
+const SlowBatchAfter = 5 * time.Millisecond
 
 // WithRequestTimeout limits ctx to the node's request timeout. It returns ctx itself if that has an earlier
 // deadline.
@@ -117,19 +117,19 @@ func (c *Core) WithRequestTimeout(ctx context.Context) (context.Context, context
 	return context.WithTimeout(ctx, c.Options.RequestTimeout)
 }
 
-// Fail reports a fatal error through Failed. Only the first one is kept.
+// Fail reports a fatal error through FatalError. Only the first one is kept.
 func (c *Core) Fail(err error) {
-	c.Broken.Store(true)
+	c.HasFailed.Store(true)
 	select {
-	case c.Failed <- err:
+	case c.FatalError <- err:
 		c.Log.Error("the node is stopping because it can't continue", "reason", err)
 	default:
 	}
 }
 
-// FailToWrite stops the node because it can't write a file of its data directory.
-func (c *Core) FailToWrite(err error) {
-	c.Fail(fmt.Errorf("can't write a file in the data directory: %w; %s", err, raftstore.Remedy(err)))
+// FailAfterWriteError stops the node because it can't write a file of its data directory.
+func (c *Core) FailAfterWriteError(err error) {
+	c.Fail(fmt.Errorf("can't write a file in the data directory: %w; %s", err, raftstore.AdviceFor(err)))
 }
 
 // View returns the state that this node has applied so far. It never blocks, and is safe for
@@ -138,6 +138,9 @@ func (c *Core) View() *fsm.View { return c.Replica.View() }
 
 // Pacer returns the pacer that makes long jobs yield to this node's writes.
 func (c *Core) Pacer() *pace.Pacer { return &c.Replica.Pacer }
+
+// IsServingLeader reports whether this node is the leader and is ready to accept writes.
+func (c *Core) IsServingLeader() bool { return c.LeaderTerm.Load() != 0 }
 
 // HasClusterData reports whether the node has a log or a snapshot of a cluster.
 func (c *Core) HasClusterData() bool { return c.Raft.LastIndex() > 0 }
@@ -178,8 +181,8 @@ var kindOneof = sync.OnceValue(func() protoreflect.OneofDescriptor {
 	return (&fsmpb.Body{}).ProtoReflect().Descriptor().Oneofs().ByName("kind")
 })
 
-// KindOf returns the name of a command's kind, or "".
-func KindOf(body *fsmpb.Body) string {
+// CommandKind returns the name of a command's kind, or "".
+func CommandKind(body *fsmpb.Body) string {
 	if f := body.ProtoReflect().WhichOneof(kindOneof()); f != nil {
 		return string(f.Name())
 	}

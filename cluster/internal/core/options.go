@@ -61,8 +61,7 @@ type Options struct {
 	Queue int
 	// BatchCommands and BatchBytes limit the size of one Raft entry.
 	BatchCommands, BatchBytes int
-	// RequestTimeout limits how long a request may take.
-	RequestTimeout time.Duration
+	RequestTimeout            time.Duration
 	// MaxClockSkew is how far this node's clock may differ from the others (rule D3).
 	MaxClockSkew time.Duration
 	// Metrics receives the node's measurements. It may be nil.

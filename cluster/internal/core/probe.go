@@ -10,8 +10,8 @@ import (
 // A probe is the RPC with which nodes exchange their status. They use it to find each other, and to compare their
 // clocks, versions and states.
 
-// ProbeRequest returns a probe request that also reports this node's own progress.
-func (c *Core) ProbeRequest() *clusterpb.ProbeRequest {
+// NewProbeRequest returns a probe request that also reports this node's own progress.
+func (c *Core) NewProbeRequest() *clusterpb.ProbeRequest {
 	request := &clusterpb.ProbeRequest{
 		Node:         c.Options.ID,
 		AppliedIndex: c.View().Index(),
@@ -26,9 +26,14 @@ func (c *Core) ProbeRequest() *clusterpb.ProbeRequest {
 	return request
 }
 
-// ProbeMembers probes all other members, and returns the replies by address. If beforeTerm is not 0, the members
-// report their last contact with a leader of an earlier term.
-func (c *Core) ProbeMembers(ctx context.Context, beforeTerm uint64) map[string]peers.ProbeResult {
+// ProbeMembers probes all other members, and returns the replies by address.
+func (c *Core) ProbeMembers(ctx context.Context) map[string]peers.ProbeResult {
+	return c.ProbeMembersForTerm(ctx, 0)
+}
+
+// ProbeMembersForTerm is like ProbeMembers. If beforeTerm is not 0, the members report their last contact with a leader
+// of an earlier term.
+func (c *Core) ProbeMembersForTerm(ctx context.Context, beforeTerm uint64) map[string]peers.ProbeResult {
 	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	defer cancel()
 	var addresses []string
@@ -37,7 +42,7 @@ func (c *Core) ProbeMembers(ctx context.Context, beforeTerm uint64) map[string]p
 			addresses = append(addresses, string(m.Address))
 		}
 	}
-	request := c.ProbeRequest()
+	request := c.NewProbeRequest()
 	request.BeforeTerm = beforeTerm
 	return c.Peers.Probe(ctx, addresses, request)
 }
@@ -46,8 +51,8 @@ func (c *Core) ProbeMembers(ctx context.Context, beforeTerm uint64) map[string]p
 func (c *Core) ProbeAddress(address string) *clusterpb.ProbeReply {
 	ctx, cancel := context.WithTimeout(c.Ctx, peers.ProbeTimeout)
 	defer cancel()
-	return c.Peers.Probe(ctx, []string{address}, c.ProbeRequest())[address].Reply
+	return c.Peers.Probe(ctx, []string{address}, c.NewProbeRequest())[address].Reply
 }
 
-// AnswersAs reports whether the node with this id answers at the address.
-func (c *Core) AnswersAs(address, id string) bool { return c.ProbeAddress(address).GetNode() == id }
+// IsNodeAt reports whether the node with this id answers at the address.
+func (c *Core) IsNodeAt(address, id string) bool { return c.ProbeAddress(address).GetNode() == id }

@@ -9,20 +9,17 @@ import (
 // Safeguards describes how well a node is prepared for disaster recovery: its backups and its recovery file. A zero
 // time means never.
 type Safeguards struct {
-	// Backup is the time of the node's newest backup. BackupFault says why the last attempt failed.
+	// BackupFault and CopyFault say why the last attempt failed.
 	Backup      time.Time
 	BackupEvery time.Duration
 	BackupFault string
-	// Copies is set if the node is configured to copy its backups off the machine. Copy is the time of the last copy,
-	// and CopyFault says why the last attempt failed.
-	Copies    bool
-	Copy      time.Time
-	CopyFault string
-	// RecoveryFile is when a recovery file was last written at the node.
+	// CopiesEnabled is set if the node is configured to copy its backups off the machine.
+	Copies               bool
+	Copy                 time.Time
+	CopyFault            string
 	RecoveryFile         time.Time
 	RecoveryFileOutdated bool
-	// HasAuthority is set if the node holds the key of the cluster's certificate authority.
-	HasAuthority bool
+	HasAuthority         bool
 }
 
 // Safeguards returns the status of the node's backups and recovery file, for a probe reply. It may be nil.
@@ -44,9 +41,9 @@ func (c *Core) Safeguards() *clusterpb.Safeguards {
 	}
 }
 
-// CertificateEndsMs returns when the first of the node's certificates expires, in Unix milliseconds, or 0 if that
+// CertificateExpiryMs returns when the first of the node's certificates expires, in Unix milliseconds, or 0 if that
 // is unknown.
-func (c *Core) CertificateEndsMs() int64 {
+func (c *Core) CertificateExpiryMs() int64 {
 	if c.Options.CertificateEnds == nil {
 		return 0
 	}

@@ -16,8 +16,8 @@ import (
 // address: 10.0.0.1:7101#1234. The nodes that created the cluster have no number. A node saves its own number on
 // disk. When it connects, it sends both the number that it expects and its own.
 
-// RaftServer returns a member's id and address in the form of Raft's configuration.
-func RaftServer(node, address string, admission uint64) (raft.ServerID, raft.ServerAddress) {
+// RaftIDAndAddress returns a member's id and address in the form of Raft's configuration.
+func RaftIDAndAddress(node, address string, admission uint64) (raft.ServerID, raft.ServerAddress) {
 	if admission != 0 {
 		address += "#" + strconv.FormatUint(admission, 10)
 	}

@@ -19,15 +19,15 @@ func OpenStore(o Options, fail func(error)) (raftstore.Store, error) {
 	}
 	db, err := o.OpenStore()
 	if err != nil {
-		return raftstore.Store{}, fmt.Errorf("open Raft's store: %w; %s", err, raftstore.Remedy(err))
+		return raftstore.Store{}, fmt.Errorf("open Raft's store: %w; %s", err, raftstore.AdviceFor(err))
 	}
 	return raftstore.New(db, fail), nil
 }
 
-// CurrentTerm and LastVoteTerm are the keys under which Raft stores its terms.
+// The keys under which Raft stores its terms.
 const (
-	CurrentTerm  = "CurrentTerm"
-	LastVoteTerm = "LastVoteTerm"
+	CurrentTermKey  = "CurrentTerm"
+	LastVoteTermKey = "LastVoteTerm"
 )
 
 // StoredTerm reads a term from Raft's store. It returns 0 if there is none.

@@ -66,9 +66,9 @@ const (
 	NotLeader Code = "not_leader"
 	// JoinRefused means that a node has no valid join token. Only that node sees this code.
 	JoinRefused Code = "join_refused"
-	// NumberOffered tells a joining node to ask again with the offered admission number. That number distinguishes
+	// AdmissionOffered tells a joining node to ask again with the offered admission number. That number distinguishes
 	// members that have had the same node id.
-	NumberOffered Code = "number_offered"
+	AdmissionOffered Code = "number_offered"
 )
 
 // Codes lists the codes that a node's callers can receive.
@@ -78,7 +78,7 @@ var Codes = []Code{
 	LeaderOnly, WrongCluster, BackupInvalid, IdempotencyMismatch, StorageFailed, Forbidden,
 }
 
-var advice = map[Code]string{
+var defaultAdvice = map[Code]string{
 	NoLeader: "Try again shortly, or use another node. " +
 		"`licet status` shows which nodes can reach each other.",
 	Overloaded:   "Try again after the time in Retry-After.",
@@ -118,8 +118,8 @@ type Error struct {
 	Detail string
 	// Advice overrides the default advice for the code.
 	Advice string
-	// Lost is set if a joining node has a current or former member's id, but not its data.
-	Lost bool
+	// DataLost is set if a joining node has a current or former member's id, but not its data.
+	DataLost bool
 	// QuorumLost is set if the cluster can't elect a leader until it is recovered.
 	QuorumLost bool
 	// site and isolatedFor are set if the node has known no leader for leaderwatch.IsolatedAfter.
@@ -168,7 +168,7 @@ func (e *Error) Is(target error) bool {
 func (e *Error) Code() string { return string(e.Kind) }
 
 // Next tells the client what to do about the error.
-func (e *Error) Next() string { return cmp.Or(e.Advice, advice[e.Kind]) }
+func (e *Error) Next() string { return cmp.Or(e.Advice, defaultAdvice[e.Kind]) }
 
 // RetryAfter returns how long to wait before a retry, or 0 if waiting doesn't help.
 func (e *Error) RetryAfter() time.Duration {

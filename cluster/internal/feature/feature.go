@@ -17,8 +17,8 @@ import (
 type feature struct {
 	name string
 	hash uint32
-	// kind is the field number if the field is a whole kind of command, such as a checkout. Otherwise it is 0.
-	kind int32
+	// commandKind is the field number if the field is a whole kind of command, such as a checkout. Otherwise it is 0.
+	commandKind int32
 }
 
 // ownFeatures are the features of this build.
@@ -29,13 +29,13 @@ var ownFeatures = sync.OnceValue(func() []feature {
 // rulesFeatures returns a feature for each revision of the rules that this build can apply.
 func rulesFeatures() (features []feature) {
 	for revision := range uint32(rules.Newest) {
-		name := rulesName(revision + 1)
+		name := rulesFeatureName(revision + 1)
 		features = append(features, feature{name: name, hash: Hash(name)})
 	}
 	return features
 }
 
-func rulesName(revision uint32) string { return fmt.Sprint("rules ", revision) }
+func rulesFeatureName(revision uint32) string { return fmt.Sprint("rules ", revision) }
 
 // Hash returns the hash under which nodes announce a feature.
 func Hash(name string) uint32 {
@@ -58,7 +58,7 @@ func fieldFeatures(message protoreflect.MessageDescriptor) []feature {
 			field := m.Fields().Get(i)
 			f := feature{name: string(field.FullName()), hash: Hash(string(field.FullName()))}
 			if m == message {
-				f.kind = int32(field.Number())
+				f.commandKind = int32(field.Number())
 			}
 			features = append(features, f)
 			if field.Message() != nil {
@@ -70,22 +70,22 @@ func fieldFeatures(message protoreflect.MessageDescriptor) []feature {
 	return features
 }
 
-// unknownFeature returns the name of a feature that the command needs and that is in lacks, the set of features that
-// another node doesn't support. It returns "" if there is none. It also checks the revision of the rules, because a
-// node that knows the field `rules` would still stop at an unknown revision.
-func unknownFeature(body *fsmpb.Body, lacks map[string]bool) string {
-	if name := unknownField(body.ProtoReflect(), lacks); name != "" {
+// findMissingFeature returns the name of a feature that the command needs and that is in lacks, the set of features
+// that another node doesn't support. It returns "" if there is none. It also checks the revision of the rules, because
+// a node that knows the field `rules` would still stop at an unknown revision.
+func findMissingFeature(body *fsmpb.Body, lacks map[string]bool) string {
+	if name := findMissingField(body.ProtoReflect(), lacks); name != "" {
 		return name
 	}
-	if name := rulesName(fsm.RulesFor(body)); lacks[name] {
+	if name := rulesFeatureName(fsm.RulesFor(body)); lacks[name] {
 		return name
 	}
 	return ""
 }
 
-// unknownField returns the name of a field that is set in m and listed in lacks, or "" if there is
+// findMissingField returns the name of a field that is set in m and listed in lacks, or "" if there is
 // none.
-func unknownField(m protoreflect.Message, lacks map[string]bool) string {
+func findMissingField(m protoreflect.Message, lacks map[string]bool) string {
 	found := ""
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch name := string(f.FullName()); {
@@ -95,10 +95,10 @@ func unknownField(m protoreflect.Message, lacks map[string]bool) string {
 			// A scalar has no fields of its own.
 		case f.IsList():
 			for i := 0; i < v.List().Len() && found == ""; i++ {
-				found = unknownField(v.List().Get(i).Message(), lacks)
+				found = findMissingField(v.List().Get(i).Message(), lacks)
 			}
 		default:
-			found = unknownField(v.Message(), lacks)
+			found = findMissingField(v.Message(), lacks)
 		}
 		return found == ""
 	})

@@ -19,8 +19,9 @@ func TestOwnFeatures(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if own := v.Announcement("lyon"); len(own.missing) != 0 || own.Snapshot != fsm.SnapshotVersion {
-		t.Errorf("this build lacks %v of its own features and reads snapshots up to %d", own.missing, own.Snapshot)
+	if own := v.Announcement("lyon"); len(own.missingFeatures) != 0 || own.MaxSnapshotVersion != fsm.SnapshotVersion {
+		t.Errorf("this build lacks %v of its own features and reads snapshots up to %d",
+			own.missingFeatures, own.MaxSnapshotVersion)
 	}
 	hashes := map[uint32]string{}
 	for _, f := range ownFeatures() {
@@ -37,10 +38,10 @@ func TestOwnFeatures(t *testing.T) {
 			t.Errorf("%s is no feature of commands", name)
 		}
 	}
-	mute := Announcement{Kinds: []int32{2, 3, 4}}.withMissingFeatures()
-	if !mute.missing["licet.fsm.v1.Body.initialise"] || mute.missing["licet.fsm.v1.Body.expire"] ||
-		mute.missing["licet.fsm.v1.Settings.usage_limit"] {
-		t.Errorf("of a build that knows kinds 2 to 4, and tells no fields: %v", mute.missing)
+	mute := Announcement{CommandKinds: []int32{2, 3, 4}}.withMissingFeatures()
+	if !mute.missingFeatures["licet.fsm.v1.Body.initialise"] || mute.missingFeatures["licet.fsm.v1.Body.expire"] ||
+		mute.missingFeatures["licet.fsm.v1.Settings.usage_limit"] {
+		t.Errorf("of a build that knows kinds 2 to 4, and tells no fields: %v", mute.missingFeatures)
 	}
 }
 
@@ -80,7 +81,7 @@ func TestFeaturesAreFields(t *testing.T) {
 // command through.
 func TestContractsAreLoadedDuringUpgrades(t *testing.T) {
 	old := baselineAnnouncement()
-	old.missing = map[string]bool{
+	old.missingFeatures = map[string]bool{
 		"licet.fsm.v1.PutContract.waits": true, "licet.fsm.v1.PutContract.replaces_revoked": true,
 		"licet.fsm.v1.PutContract.binding": true,
 	}
@@ -93,23 +94,23 @@ func TestContractsAreLoadedDuringUpgrades(t *testing.T) {
 		return c
 	}
 	c := command(&fsmpb.PutContract{Document: "doc", Waits: true, ReplacesRevoked: true})
-	if err := g.CheckEncoded(
+	if err := g.AdaptOrReject(
 		c,
 	); err != nil ||
 		!slices.Equal(c.Body, command(&fsmpb.PutContract{Document: "doc"}).Body) {
 		t.Errorf("CheckEncoded returned %v and body %x, want the command without its optional fields", err, c.Body)
 	}
-	if err := g.CheckEncoded(command(&fsmpb.PutContract{Document: "doc", Binding: "b", Waits: true})); err == nil {
+	if err := g.AdaptOrReject(command(&fsmpb.PutContract{Document: "doc", Binding: "b", Waits: true})); err == nil {
 		t.Error("a binding is left out, or sent to a voter that can't read it")
 	}
 }
 
 // A voter that knows the field `rules` still stops at a revision that it lacks.
 func TestGateChecksTheRevision(t *testing.T) {
-	older := Announcement{Version: "1.0.0", Kinds: fsm.Known()}
+	older := Announcement{Version: "1.0.0", CommandKinds: fsm.Known()}
 	for _, f := range ownFeatures() {
-		if f.name != rulesName(rules.Newest) {
-			older.Features = append(older.Features, f.hash)
+		if f.name != rulesFeatureName(rules.Newest) {
+			older.FeatureHashes = append(older.FeatureHashes, f.hash)
 		}
 	}
 	g := Gate{"lyon": older.withMissingFeatures()}

@@ -18,7 +18,7 @@ type Gate map[string]Announcement
 func (m *Members) Gate(voters []string) Gate {
 	var g Gate
 	for _, id := range voters {
-		if a := m.Announcement(id); len(a.missing) > 0 {
+		if a := m.Announcement(id); len(a.missingFeatures) > 0 {
 			if g == nil {
 				g = Gate{}
 			}
@@ -34,7 +34,7 @@ func (g Gate) Check(body *fsmpb.Body) error {
 	var outdated []string
 	missing := ""
 	for _, id := range slices.Sorted(maps.Keys(g)) {
-		if name := unknownFeature(body, g[id].missing); name != "" {
+		if name := findMissingFeature(body, g[id].missingFeatures); name != "" {
 			missing = strings.TrimPrefix(name, "licet.fsm.v1.")
 			outdated = append(outdated, fmt.Sprintf("%s (version %s)", id, g[id].Version))
 		}
@@ -59,9 +59,9 @@ func dropOptionalFields(body *fsmpb.Body) bool {
 	return true
 }
 
-// CheckEncoded is like Check, for an encoded command that has already been validated. If the voters lack only
+// AdaptOrReject is like Check, for an encoded command that has already been validated. If the voters lack only
 // optional fields, it removes those from the command instead.
-func (g Gate) CheckEncoded(c *fsmpb.Command) error {
+func (g Gate) AdaptOrReject(c *fsmpb.Command) error {
 	if g == nil {
 		return nil
 	}

@@ -21,7 +21,7 @@ import (
 // kinds of commands, their fields, and the revisions of the rules that it understands. This file stores those
 // announcements.
 
-const announcedFile = "announced.json"
+const announcementsFile = "announced.json"
 
 // baselineKinds are the command kinds that every compatible version knows. A voter that has never
 // announced its features is assumed to know only these.
@@ -31,61 +31,64 @@ var baselineKinds = []int32{
 	40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52,
 }
 
-// BaselineSnapshot is the snapshot version that every compatible version can read.
-const BaselineSnapshot = 1
+// BaselineSnapshotVersion is the snapshot version that every compatible version can read.
+const BaselineSnapshotVersion = 1
 
 // Announcement lists the commands and formats that a node can read.
 type Announcement struct {
-	Version string `json:"version"`
-	// Kinds are the numbers of command kinds.
-	Kinds []int32 `json:"kinds"`
-	// Features holds the hashes of the node's features. It is empty for versions that announce
-	// none. The file and the protobuf message call them "words".
-	Features []uint32 `json:"words"`
-	// Snapshot is the newest snapshot version that the node can read.
-	Snapshot uint32 `json:"snapshot_version"`
-	// Admissions is set if the node can tell a member from an earlier one with the same id.
-	Admissions bool `json:"admissions,omitempty"`
-	// missing holds the features of this build that the node doesn't support.
-	missing map[string]bool
+	Version      string  `json:"version"`
+	CommandKinds []int32 `json:"kinds"`
+	// FeatureHashes is empty for versions that announce only their command kinds.
+	FeatureHashes      []uint32 `json:"words"`
+	MaxSnapshotVersion uint32   `json:"snapshot_version"`
+	// SupportsAdmissionNumbers is set if the node can tell a member from an earlier one with the same id.
+	SupportsAdmissionNumbers bool `json:"admissions,omitempty"`
+	// missingFeatures holds the features of this build that the node doesn't support.
+	missingFeatures map[string]bool
 }
 
 // AnnouncementOf extracts a member's announcement from its probe reply.
 func AnnouncementOf(r *clusterpb.ProbeReply) Announcement {
 	return Announcement{
-		Version:    r.Version,
-		Kinds:      r.Kinds,
-		Features:   r.Words,
-		Snapshot:   r.SnapshotVersion,
-		Admissions: r.Admissions,
+		Version:                  r.Version,
+		CommandKinds:             r.Kinds,
+		FeatureHashes:            r.Words,
+		MaxSnapshotVersion:       r.SnapshotVersion,
+		SupportsAdmissionNumbers: r.SupportsAdmissionNumbers(),
 	}
 }
 
 func (a Announcement) equal(b Announcement) bool {
-	return a.Version == b.Version && a.Snapshot == b.Snapshot && a.Admissions == b.Admissions &&
-		slices.Equal(a.Kinds, b.Kinds) && slices.Equal(a.Features, b.Features)
+	return a.Version == b.Version && a.MaxSnapshotVersion == b.MaxSnapshotVersion &&
+		a.SupportsAdmissionNumbers == b.SupportsAdmissionNumbers &&
+		slices.Equal(a.CommandKinds, b.CommandKinds) && slices.Equal(a.FeatureHashes, b.FeatureHashes)
 }
 
 // OwnAnnouncement returns this build's announcement.
 func OwnAnnouncement(version string) Announcement {
-	own := Announcement{Version: version, Kinds: fsm.Known(), Snapshot: fsm.SnapshotVersion, Admissions: true}
+	own := Announcement{
+		Version:                  version,
+		CommandKinds:             fsm.Known(),
+		MaxSnapshotVersion:       fsm.SnapshotVersion,
+		SupportsAdmissionNumbers: true,
+	}
 	for _, f := range ownFeatures() {
-		own.Features = append(own.Features, f.hash)
+		own.FeatureHashes = append(own.FeatureHashes, f.hash)
 	}
 	return own
 }
 
 // baselineAnnouncement is the announcement assumed for a member that has never sent one.
 var baselineAnnouncement = sync.OnceValue(func() Announcement {
-	return Announcement{Version: "unknown", Kinds: baselineKinds, Snapshot: BaselineSnapshot}.withMissingFeatures()
+	a := Announcement{Version: "unknown", CommandKinds: baselineKinds, MaxSnapshotVersion: BaselineSnapshotVersion}
+	return a.withMissingFeatures()
 })
 
-// withMissingFeatures returns the announcement with a.missing filled in.
 func (a Announcement) withMissingFeatures() Announcement {
-	a.missing = map[string]bool{}
+	a.missingFeatures = map[string]bool{}
 	for _, f := range ownFeatures() {
 		if !a.supportsFeature(f) {
-			a.missing[f.name] = true
+			a.missingFeatures[f.name] = true
 		}
 	}
 	return a
@@ -94,41 +97,41 @@ func (a Announcement) withMissingFeatures() Announcement {
 // supportsFeature reports whether the node supports one of this build's features: a kind of command, a field of a
 // command, or a revision of the rules.
 func (a Announcement) supportsFeature(f feature) bool {
-	if isCommandKind := f.kind != 0; isCommandKind {
-		return slices.Contains(a.Kinds, f.kind)
+	if f.commandKind != 0 {
+		return slices.Contains(a.CommandKinds, f.commandKind)
 	}
 	// A version that announces no features is judged by its command kinds alone.
-	return len(a.Features) == 0 || slices.Contains(a.Features, f.hash)
+	return len(a.FeatureHashes) == 0 || slices.Contains(a.FeatureHashes, f.hash)
 }
 
 // Members stores the other members' announcements on disk, so that they survive restarts and
 // outages. During an upgrade, no node may write anything that another member can't read. It is safe
 // for concurrent use.
 type Members struct {
-	node, path string
-	own        atomic.Pointer[Announcement]
+	ownID, path string
+	own         atomic.Pointer[Announcement]
 
-	// members is replaced, never changed in place. changing is held while it is replaced and saved.
-	members  atomic.Pointer[map[string]Announcement]
-	changing sync.Mutex
+	// announcements is replaced, never changed in place. saveMu is held while it is replaced and saved.
+	announcements atomic.Pointer[map[string]Announcement]
+	saveMu        sync.Mutex
 	// previous describes the version that ran before an upgrade.
 	previous atomic.Pointer[PreviousVersion]
 }
 
 // Open reads the announcements that an earlier process saved in dir. node and version are this node's own.
 func Open(dir, node, version string) (*Members, error) {
-	m := &Members{node: node, path: filepath.Join(dir, announcedFile)}
-	m.Announce(OwnAnnouncement(version))
+	m := &Members{ownID: node, path: filepath.Join(dir, announcementsFile)}
+	m.SetOwnAnnouncement(OwnAnnouncement(version))
 	members, err := readAnnouncements(m.path)
 	if err != nil {
 		return nil, err
 	}
-	m.members.Store(&members) // nobody else has m yet, so the map may still change below
+	m.announcements.Store(&members) // nobody else has m yet, so the map may still change below
 	m.loadPreviousVersion()
 	for _, id := range slices.Sorted(maps.Keys(members)) {
 		members[id] = members[id].withMissingFeatures()
 		// The first announcement that lacks one of this build's features is saved as that of the previous version.
-		if err := m.detectPreviousVersion(members[id]); err != nil {
+		if err := m.saveIfPreviousVersion(members[id]); err != nil {
 			return nil, err
 		}
 	}
@@ -153,18 +156,18 @@ func readAnnouncements(path string) (map[string]Announcement, error) {
 	return members, nil
 }
 
-// Announce replaces what this node announces. Tests use it to simulate an older build.
-func (m *Members) Announce(own Announcement) {
+// SetOwnAnnouncement replaces what this node announces. Tests use it to simulate an older build.
+func (m *Members) SetOwnAnnouncement(own Announcement) {
 	own = own.withMissingFeatures()
 	m.own.Store(&own)
 }
 
 // Announcement returns a member's last announcement.
 func (m *Members) Announcement(id string) Announcement {
-	if id == m.node {
+	if id == m.ownID {
 		return *m.own.Load()
 	}
-	if a, ok := (*m.members.Load())[id]; ok {
+	if a, ok := (*m.announcements.Load())[id]; ok {
 		return a
 	}
 	return baselineAnnouncement()
@@ -173,16 +176,16 @@ func (m *Members) Announcement(id string) Announcement {
 // Record records a member's announcement. If it has changed, Record forgets former members and saves the file
 // before it returns.
 func (m *Members) Record(id string, a Announcement, isMember func(string) bool) error {
-	if before, ok := (*m.members.Load())[id]; ok && before.equal(a) {
+	if before, ok := (*m.announcements.Load())[id]; ok && before.equal(a) {
 		return nil
 	}
-	m.changing.Lock()
-	defer m.changing.Unlock()
-	members := maps.Clone(*m.members.Load())
-	maps.DeleteFunc(members, func(id string, _ Announcement) bool { return id != m.node && !isMember(id) })
+	m.saveMu.Lock()
+	defer m.saveMu.Unlock()
+	members := maps.Clone(*m.announcements.Load())
+	maps.DeleteFunc(members, func(id string, _ Announcement) bool { return id != m.ownID && !isMember(id) })
 	members[id] = a.withMissingFeatures()
-	m.members.Store(&members)
-	return errors.Join(m.detectPreviousVersion(members[id]), saveJSON(m.path, members))
+	m.announcements.Store(&members)
+	return errors.Join(m.saveIfPreviousVersion(members[id]), saveJSON(m.path, members))
 }
 
 // CheckSnapshotFormat returns an error that names the members which could not read a snapshot of this
@@ -190,9 +193,9 @@ func (m *Members) Record(id string, a Announcement, isMember func(string) bool) 
 func (m *Members) CheckSnapshotFormat(members []string) error {
 	var outdated []string
 	for _, id := range members {
-		if a := m.Announcement(id); a.Snapshot < fsm.SnapshotVersion {
+		if a := m.Announcement(id); a.MaxSnapshotVersion < fsm.SnapshotVersion {
 			outdated = append(outdated, fmt.Sprintf("%s (version %s, reads up to format %d)",
-				id, a.Version, a.Snapshot))
+				id, a.Version, a.MaxSnapshotVersion))
 		}
 	}
 	if outdated == nil {

@@ -21,10 +21,10 @@ type PreviousVersion struct {
 	Announcement
 	// UpgradedTo is the version that wrote this record. A later upgrade starts afresh.
 	UpgradedTo string `json:"successor"`
-	// ClosedBy names the first write that the previous version can't read, and that therefore blocks a rollback.
-	// ClosedMs is the time of that write. Both are empty while a rollback is possible.
-	ClosedBy string `json:"closed_by,omitempty"`
-	ClosedMs int64  `json:"closed_ms,omitempty"`
+	// RollbackBlocker names the first write that the previous version can't read. It is empty while a rollback is
+	// possible.
+	RollbackBlocker     string `json:"closed_by,omitempty"`
+	RollbackBlockedAtMs int64  `json:"closed_ms,omitempty"`
 }
 
 // PreviousVersion returns the version before the upgrade. It is nil if the node knows none that lacks a
@@ -33,24 +33,26 @@ func (m *Members) PreviousVersion() *PreviousVersion { return m.previous.Load() 
 
 // MissingFeature returns a feature that a command needs and the previous version lacks, or "".
 func (p *PreviousVersion) MissingFeature(c *fsmpb.Command, body *fsmpb.Body) string {
-	name := unknownFeature(body, p.missing)
+	name := findMissingFeature(body, p.missingFeatures)
 	if name == "" && c.ActorName != "" && p.LacksRules(rules.Revision4) {
 		// ActorName is outside the command's body, so it is no feature itself. It needs this revision of the rules.
-		name = rulesName(rules.Revision4)
+		name = rulesFeatureName(rules.Revision4)
 	}
 	return strings.TrimPrefix(name, "licet.fsm.v1.")
 }
 
 // LacksRules reports whether the previous version doesn't know a revision of the rules.
-func (p *PreviousVersion) LacksRules(revision uint32) bool { return p.missing[rulesName(revision)] }
+func (p *PreviousVersion) LacksRules(revision uint32) bool {
+	return p.missingFeatures[rulesFeatureName(revision)]
+}
 
 // BlockRollback records why the previous version can't run any more.
 func (m *Members) BlockRollback(reason string, wallMs int64) error {
-	m.changing.Lock()
-	defer m.changing.Unlock()
+	m.saveMu.Lock()
+	defer m.saveMu.Unlock()
 	previous := *m.previous.Load()
-	previous.ClosedBy = reason
-	previous.ClosedMs = wallMs
+	previous.RollbackBlocker = reason
+	previous.RollbackBlockedAtMs = wallMs
 	return m.savePreviousVersion(&previous)
 }
 
@@ -72,10 +74,10 @@ func (m *Members) loadPreviousVersion() {
 	m.previous.Store(&previous)
 }
 
-// detectPreviousVersion takes the first announcement that lacks a feature as that of the previous version. The
-// caller holds m.changing, or is Open.
-func (m *Members) detectPreviousVersion(a Announcement) error {
-	if len(a.missing) == 0 || m.previous.Load() != nil {
+// saveIfPreviousVersion takes the first announcement that lacks a feature as that of the previous version. The
+// caller holds m.saveMu, or is Open.
+func (m *Members) saveIfPreviousVersion(a Announcement) error {
+	if len(a.missingFeatures) == 0 || m.previous.Load() != nil {
 		return nil
 	}
 	return m.savePreviousVersion(&PreviousVersion{Announcement: a, UpgradedTo: m.own.Load().Version})

@@ -18,10 +18,10 @@ func TestAnnouncementsOfReleases(t *testing.T) {
 	}{
 		"552d427": {68, 407, &PreviousVersion{
 			Announcement: Announcement{
-				Version: "b008f8e", Kinds: []int32{2, 3, 4}, Features: []uint32{2799311014, 3219990838},
-				Snapshot: 1, Admissions: true,
+				Version: "b008f8e", CommandKinds: []int32{2, 3, 4}, FeatureHashes: []uint32{2799311014, 3219990838},
+				MaxSnapshotVersion: 1, SupportsAdmissionNumbers: true,
 			},
-			UpgradedTo: "552d427", ClosedBy: "rules 4", ClosedMs: 1772359200000,
+			UpgradedTo: "552d427", RollbackBlocker: "rules 4", RollbackBlockedAtMs: 1772359200000,
 		}},
 		// Its former.json has the format of 552d427, so there is no second copy.
 		"a773668": {kinds: 71, features: 471},
@@ -41,16 +41,17 @@ func TestAnnouncementsOfReleases(t *testing.T) {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 			then, now := m.Announcement("lyon"), m.Announcement("paris")
-			if then.Version != release || len(then.Kinds) != want.kinds || len(then.Features) != want.features {
+			if then.Version != release || len(then.CommandKinds) != want.kinds ||
+				len(then.FeatureHashes) != want.features {
 				t.Fatalf("the release announced %+v", then)
 			}
-			for _, kind := range then.Kinds {
-				if !slices.Contains(now.Kinds, kind) {
+			for _, kind := range then.CommandKinds {
+				if !slices.Contains(now.CommandKinds, kind) {
 					t.Errorf("this build lacks command kind %d", kind)
 				}
 			}
-			for _, hash := range then.Features {
-				if !slices.Contains(now.Features, hash) {
+			for _, hash := range then.FeatureHashes {
+				if !slices.Contains(now.FeatureHashes, hash) {
 					t.Errorf("this build lacks feature %d", hash)
 				}
 			}

@@ -20,9 +20,8 @@ type gossipConflicts struct {
 	log   hclog.Logger
 	now   func() time.Time
 
-	mu sync.Mutex
-	// seen holds the conflicts by node id.
-	seen map[string]conflict
+	mu     sync.Mutex
+	byNode map[string]conflict
 }
 
 // conflict records when a conflict was first and last seen, and whether it has been logged.
@@ -32,7 +31,7 @@ type conflict struct {
 }
 
 func newGossipConflicts(own string, log hclog.Logger) *gossipConflicts {
-	return &gossipConflicts{ownID: own, log: log, now: time.Now, seen: map[string]conflict{}}
+	return &gossipConflicts{ownID: own, log: log, now: time.Now, byNode: map[string]conflict{}}
 }
 
 var _ memberlist.ConflictDelegate = (*gossipConflicts)(nil)
@@ -51,7 +50,7 @@ func (c *gossipConflicts) NotifyConflict(existing, other *memberlist.Node) {
 func (c *gossipConflicts) ownAddressDisputed() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.now().Sub(c.seen[c.ownID].lastSeen) <= conflictGracePeriod
+	return c.now().Sub(c.byNode[c.ownID].lastSeen) <= conflictGracePeriod
 }
 
 // recordConflict records a conflict. It returns true once, when the conflict has persisted for
@@ -59,7 +58,7 @@ func (c *gossipConflicts) ownAddressDisputed() bool {
 func (c *gossipConflicts) recordConflict(node string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	state := c.seen[node]
+	state := c.byNode[node]
 	now := c.now()
 	if now.Sub(state.lastSeen) > conflictGracePeriod {
 		state = conflict{firstSeen: now}
@@ -67,6 +66,6 @@ func (c *gossipConflicts) recordConflict(node string) bool {
 	state.lastSeen = now
 	due := !state.logged && now.Sub(state.firstSeen) >= conflictGracePeriod
 	state.logged = state.logged || due
-	c.seen[node] = state
+	c.byNode[node] = state
 	return due
 }

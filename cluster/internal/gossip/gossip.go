@@ -38,10 +38,10 @@ type gossipMeta struct {
 
 // Gossip runs memberlist. It is safe for concurrent use.
 type Gossip struct {
-	list  *memberlist.Memberlist
-	alive *gossipNodes
-	seeds []string
-	log   hclog.Logger
+	memberlist *memberlist.Memberlist
+	liveNodes  *gossipNodes
+	seeds      []string
+	log        hclog.Logger
 	// conflicts tracks the node ids that are seen at two addresses.
 	conflicts *gossipConflicts
 	// address is this node's advertised address.
@@ -69,7 +69,7 @@ func Start(self Self, o Options, keys *Keyring, log hclog.Logger) (*Gossip, erro
 		return nil, fmt.Errorf("gossip.advertise: %w", err)
 	}
 	if keys != nil {
-		config.Keyring = keys.list
+		config.Keyring = keys.installed
 	}
 	// The messages are a few dozen bytes, and each would allocate a compressor.
 	config.EnableCompression = false
@@ -90,8 +90,8 @@ func Start(self Self, o Options, keys *Keyring, log hclog.Logger) (*Gossip, erro
 		return nil, fmt.Errorf("gossip: %w", errors.Join(err, config.Transport.Shutdown()))
 	}
 	return &Gossip{
-		list:         list,
-		alive:        alive,
+		memberlist:   list,
+		liveNodes:    alive,
 		seeds:        o.Seeds,
 		log:          log,
 		conflicts:    conflicts,
@@ -106,14 +106,14 @@ func splitAddress(address string) (string, int, error) {
 	return at.Addr().String(), int(at.Port()), err
 }
 
-// Join contacts the seeds that are not among the live nodes yet. If other nodes may still know this node under an old
-// address, it contacts all seeds, so that they learn the new one. The work runs in the background, because a seed that
-// accepts the connection but stays silent takes several seconds.
-func (g *Gossip) Join() {
+// JoinSeeds contacts the seeds that are not among the live nodes yet. If other nodes may still know this node under an
+// old address, it contacts all seeds, so that they learn the new one. The work runs in the background, because a seed
+// that accepts the connection but stays silent takes several seconds.
+func (g *Gossip) JoinSeeds() {
 	known := map[string]bool{}
 	if !g.conflicts.ownAddressDisputed() {
-		for _, n := range g.alive.list() {
-			known[n.gossip] = true
+		for _, n := range g.liveNodes.list() {
+			known[n.gossipAddress] = true
 		}
 	}
 	g.mu.Lock()
@@ -127,7 +127,7 @@ func (g *Gossip) Join() {
 }
 
 func (g *Gossip) joinSeed(seed string) {
-	if _, err := g.list.Join([]string{seed}); err != nil {
+	if _, err := g.memberlist.Join([]string{seed}); err != nil {
 		g.log.Debug("a gossip seed is unreachable", "seed", seed, "reason", err)
 	}
 	g.mu.Lock()
@@ -135,12 +135,12 @@ func (g *Gossip) joinSeed(seed string) {
 	delete(g.joiningSeeds, seed)
 }
 
-// Addresses returns the node-port addresses of all live nodes, including this one.
-func (g *Gossip) Addresses() []string {
+// NodeAddresses returns the node-port addresses of all live nodes, including this one.
+func (g *Gossip) NodeAddresses() []string {
 	var list []string
-	for _, n := range g.alive.list() {
-		if n.address != "" {
-			list = append(list, n.address)
+	for _, n := range g.liveNodes.list() {
+		if n.nodeAddress != "" {
+			list = append(list, n.nodeAddress)
 		}
 	}
 	return list
@@ -154,7 +154,7 @@ type gossipNodes struct {
 }
 
 // gossipNode holds a node's gossip address, and its node-port address if known.
-type gossipNode struct{ gossip, address string }
+type gossipNode struct{ gossipAddress, nodeAddress string }
 
 var _ memberlist.EventDelegate = (*gossipNodes)(nil)
 
@@ -165,7 +165,7 @@ func (a *gossipNodes) NotifyJoin(n *memberlist.Node) {
 	_ = json.Unmarshal(n.Meta, &meta)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.nodes[n.Name] = gossipNode{gossip: n.Address(), address: meta.Address}
+	a.nodes[n.Name] = gossipNode{gossipAddress: n.Address(), nodeAddress: meta.Address}
 }
 
 // NotifyUpdate implements memberlist.EventDelegate.
@@ -184,19 +184,19 @@ func (a *gossipNodes) list() []gossipNode {
 	return slices.Collect(maps.Values(a.nodes))
 }
 
-// Alive returns the sorted ids of the nodes that gossip knows to be alive, this one included.
-func (g *Gossip) Alive() []string {
-	g.alive.mu.Lock()
-	defer g.alive.mu.Unlock()
-	return slices.Sorted(maps.Keys(g.alive.nodes))
+// LiveNodeIDs returns the sorted ids of the nodes that gossip knows to be alive, this one included.
+func (g *Gossip) LiveNodeIDs() []string {
+	g.liveNodes.mu.Lock()
+	defer g.liveNodes.mu.Unlock()
+	return slices.Sorted(maps.Keys(g.liveNodes.nodes))
 }
 
 // Stop tells the others that this node leaves, and closes its ports.
 func (g *Gossip) Stop() error {
-	if err := g.list.Leave(time.Second); err != nil {
+	if err := g.memberlist.Leave(time.Second); err != nil {
 		g.log.Debug("failed to tell the other nodes that this node is leaving gossip", "reason", err)
 	}
-	return g.list.Shutdown()
+	return g.memberlist.Shutdown()
 }
 
 // gossipDelegate supplies the node's metadata. Its other methods do nothing.

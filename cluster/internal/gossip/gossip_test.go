@@ -33,13 +33,13 @@ func gossipAt(t *testing.T, id string, seeds ...string) *Gossip {
 	return g
 }
 
-func (g *Gossip) own() string { return g.list.LocalNode().Address() }
+func (g *Gossip) own() string { return g.memberlist.LocalNode().Address() }
 
 // where returns a node's gossip address, or "" if the node is unknown.
 func (g *Gossip) where(id string) string {
-	g.alive.mu.Lock()
-	defer g.alive.mu.Unlock()
-	return g.alive.nodes[id].gossip
+	g.liveNodes.mu.Lock()
+	defer g.liveNodes.mu.Unlock()
+	return g.liveNodes.nodes[id].gossipAddress
 }
 
 // Some seeds accept connections but never answer, like a machine whose process hangs. Join doesn't
@@ -62,7 +62,7 @@ func TestSilentSeedsHoldUpNothing(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	paris.Join()
+	paris.JoinSeeds()
 	await(t, "paris knows lyon", func() bool { return paris.where("lyon") != "" })
 	paris.mu.Lock()
 	defer paris.mu.Unlock()
@@ -78,9 +78,9 @@ func TestNodeReturnsWithAnotherGossipAddress(t *testing.T) {
 	t.Parallel()
 	lyon := gossipAt(t, "lyon")
 	before := gossipAt(t, "paris", lyon.own())
-	before.Join()
+	before.JoinSeeds()
 	await(t, "lyon knows paris", func() bool { return lyon.where("paris") == before.own() })
-	if err := before.list.Shutdown(); err != nil {
+	if err := before.memberlist.Shutdown(); err != nil {
 		t.Fatal(err)
 	}
 	after := gossipAt(t, "paris", lyon.own())
@@ -90,7 +90,7 @@ func TestNodeReturnsWithAnotherGossipAddress(t *testing.T) {
 		}
 	})
 	await(t, "lyon knows paris at its new address", func() bool {
-		after.Join()
+		after.JoinSeeds()
 		return lyon.where("paris") == after.own()
 	})
 }

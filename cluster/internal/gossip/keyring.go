@@ -42,11 +42,11 @@ const keyIDBytes = 6
 // data directory. They are never stored anywhere else, in particular not in the replicated state.
 // It is safe for concurrent use.
 type Keyring struct {
-	path string
-	list *memberlist.Keyring
+	path      string
+	installed *memberlist.Keyring
 
-	// replacing is held while the file is written. Readers load the current keys without it.
-	replacing sync.Mutex
+	// replaceMu is held while the file is written. Readers load the current keys without it.
+	replaceMu sync.Mutex
 	current   atomic.Pointer[clusterpb.Keyring]
 }
 
@@ -76,14 +76,13 @@ func OpenKeyring(dir string, initialKey []byte) (k *Keyring, superseded bool, er
 		}
 		superseded = !bytes.Equal(initialKey, keys.Primary) && !bytes.Equal(initialKey, keys.Other)
 	}
-	if k.list, err = memberlist.NewKeyring(nil, keys.Primary); err != nil {
+	if k.installed, err = memberlist.NewKeyring(nil, keys.Primary); err != nil {
 		return nil, false, fmt.Errorf("gossip.key_file: %w", err)
 	}
 	k.current.Store(keys)
 	return k, superseded, k.install(keys)
 }
 
-// parseKeyringFile decodes and checks the content of gossip.keys.
 func parseKeyringFile(text []byte) (*clusterpb.Keyring, error) {
 	var document keyringDocument
 	if err := json.Unmarshal(text, &document); err != nil {
@@ -126,8 +125,8 @@ func (k *Keyring) Replace(keys *clusterpb.Keyring, fromLeader bool) (accepted bo
 	if err := checkKeyring(keys); err != nil {
 		return false, err
 	}
-	k.replacing.Lock()
-	defer k.replacing.Unlock()
+	k.replaceMu.Lock()
+	defer k.replaceMu.Unlock()
 	switch current := k.Current(); {
 	case keys.Generation == current.Generation && sameKeys(keys, current):
 		return true, nil
@@ -160,14 +159,14 @@ func (k *Keyring) install(keys *clusterpb.Keyring) error {
 	}
 	// UseKey moves a key to the front of memberlist's list, where the primary key belongs. So add the primary key last.
 	for _, key := range slices.Backward(wanted) {
-		if err := errors.Join(k.list.AddKey(key), k.list.UseKey(key)); err != nil {
+		if err := errors.Join(k.installed.AddKey(key), k.installed.UseKey(key)); err != nil {
 			return err
 		}
 	}
 	// The obsolete keys are now at the end of the list. Always remove the very last one: for any other position,
 	// RemoveKey overwrites a slice that memberlist's readers still hold.
-	for all := k.list.GetKeys(); len(all) > len(wanted); all = k.list.GetKeys() {
-		if err := k.list.RemoveKey(all[len(all)-1]); err != nil {
+	for all := k.installed.GetKeys(); len(all) > len(wanted); all = k.installed.GetKeys() {
+		if err := k.installed.RemoveKey(all[len(all)-1]); err != nil {
 			return err
 		}
 	}
@@ -178,9 +177,9 @@ func sameKeys(a, b *clusterpb.Keyring) bool {
 	return a.Step == b.Step && bytes.Equal(a.Primary, b.Primary) && bytes.Equal(a.Other, b.Other)
 }
 
-// NextStep returns the rotation step after current. The steps are: accept a new key, encrypt with it, and drop the
-// old key. If every node finishes a step before any starts the next, all nodes can always read each other.
-func NextStep(current *clusterpb.Keyring) *clusterpb.Keyring {
+// NextRotationStep returns the rotation step after current. The steps are: accept a new key, encrypt with it, and drop
+// the old key. If every node finishes a step before any starts the next, all nodes can always read each other.
+func NextRotationStep(current *clusterpb.Keyring) *clusterpb.Keyring {
 	next := &clusterpb.Keyring{Generation: current.Generation + 1}
 	switch current.Step {
 	case clusterpb.KeyringStep_KEYRING_STEP_INSTALLED: // Encrypt with the new key.
@@ -198,8 +197,8 @@ func NextStep(current *clusterpb.Keyring) *clusterpb.Keyring {
 	return next
 }
 
-// Describe returns a description of a keyring without its secrets. It returns nil for nil.
-func Describe(r *clusterpb.Keyring) *clusterpb.KeyringState {
+// DescribeKeyring returns a description of a keyring without its secrets. It returns nil for nil.
+func DescribeKeyring(r *clusterpb.Keyring) *clusterpb.KeyringState {
 	if r == nil {
 		return nil
 	}

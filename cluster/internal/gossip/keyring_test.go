@@ -24,7 +24,7 @@ func mustOpen(t *testing.T, dir string, first []byte) *Keyring {
 // has asserts which keys memberlist uses. The first one encrypts.
 func (k *Keyring) has(t *testing.T, keys ...[]byte) {
 	t.Helper()
-	got := k.list.GetKeys()
+	got := k.installed.GetKeys()
 	if len(got) != len(keys) {
 		t.Fatalf("memberlist has %d keys, want %d", len(got), len(keys))
 	}
@@ -52,7 +52,7 @@ func TestRotationSteps(t *testing.T) {
 		func() [][]byte { return [][]byte{next} },
 	} {
 		before := k.Current()
-		step := NextStep(before)
+		step := NextRotationStep(before)
 		if i == 0 {
 			next = step.Other
 		}
@@ -75,7 +75,7 @@ func TestRotationSteps(t *testing.T) {
 			t.Errorf("step %d: %v, %v", i, info, err)
 		}
 	}
-	if bytes.Equal(next, first) || bytes.Equal(NextStep(k.Current()).Other, next) {
+	if bytes.Equal(next, first) || bytes.Equal(NextRotationStep(k.Current()).Other, next) {
 		t.Error("a key comes twice")
 	}
 }
@@ -129,8 +129,8 @@ func TestKeyringTakesOnlyWhatIsNewer(t *testing.T) {
 		if test.done {
 			want = test.given.Primary
 		}
-		if !bytes.Equal(k.list.GetPrimaryKey(), want) || !bytes.Equal(k.Current().Primary, want) {
-			t.Errorf("%s: it has %s", test.name, KeyID(k.list.GetPrimaryKey()))
+		if !bytes.Equal(k.installed.GetPrimaryKey(), want) || !bytes.Equal(k.Current().Primary, want) {
+			t.Errorf("%s: it has %s", test.name, KeyID(k.installed.GetPrimaryKey()))
 		}
 	}
 }
@@ -142,7 +142,7 @@ func TestUnwritableKeyringStaysAsItWas(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(dir, keyringFile), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	done, err := k.Replace(NextStep(k.Current()), true)
+	done, err := k.Replace(NextRotationStep(k.Current()), true)
 	if done || err == nil || !strings.Contains(err.Error(), "can't write the gossip keys") {
 		t.Errorf("Replace returned %v, %v; want a write error", done, err)
 	}

@@ -43,7 +43,7 @@ func (l gossipLog) Write(line []byte) (int, error) {
 	case strings.HasPrefix(text, "Conflicting address for "):
 		level = hclog.Debug // most conflicts resolve themselves, and gossipConflicts reports the others
 	case slices.Contains([]string{"ERR", "ERROR", "Err", "WARN"}, kind):
-		level = l.filter.Level("", gossipPort().ReplaceAllString(text, ""))
+		level = l.filter.RecordAndChooseLevel("", gossipPort().ReplaceAllString(text, ""))
 	}
 	l.log.Log(level, text)
 	return len(line), nil

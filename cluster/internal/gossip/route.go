@@ -10,12 +10,13 @@ import (
 )
 
 const (
-	// checkEvery is how often a route that works is checked.
-	checkEvery = 5 * time.Second
-	// blockedAfter is how many checks in a row must fail. A single one can coincide with a restart or a partition.
-	blockedAfter = 2
-	// forgetAfter is how long a route is kept after its member last responded on the node port.
-	forgetAfter = time.Minute
+	// routeCheckInterval is how often a route that works is checked.
+	routeCheckInterval = 5 * time.Second
+	// failuresUntilBlocked is how many checks in a row must fail. A single one can coincide with a restart or a
+	// partition.
+	failuresUntilBlocked = 2
+	// routeLifetime is how long a route is kept after its member last responded on the node port.
+	routeLifetime = time.Minute
 	// maxPings is how many UDP packets a check sends before it gives up.
 	maxPings = 3
 )
@@ -49,19 +50,19 @@ func (g *Gossip) AddMember(id, address string) {
 	}
 	// After a first failure, check again at once to confirm it.
 	failedOnce := r.tcpFailures == 1 || r.udpFailures == 1
-	isDue := failedOnce || time.Since(r.checkedAt) >= checkEvery
+	isDue := failedOnce || time.Since(r.checkedAt) >= routeCheckInterval
 	if r.checking || !isDue {
 		return
 	}
 	r.checkedAt = time.Now()
 	r.checking = true
-	go g.checkRoute(id, r)
+	go g.probeRoute(id, r)
 }
 
-// checkRoute tests UDP with a ping and TCP by joining the member, and records both results in r.
-func (g *Gossip) checkRoute(id string, r *route) {
+// probeRoute tests UDP with a ping and TCP by joining the member, and records both results in r.
+func (g *Gossip) probeRoute(id string, r *route) {
 	udpWorks := g.ping(id, r.address)
-	_, err := g.list.Join([]string{r.address.String()})
+	_, err := g.memberlist.Join([]string{r.address.String()})
 	if err != nil {
 		g.log.Debug("a member's gossip port is unreachable", "member", id, "reason", err)
 	}
@@ -74,19 +75,19 @@ func (g *Gossip) checkRoute(id string, r *route) {
 
 func (g *Gossip) ping(id string, to netip.AddrPort) bool {
 	for range maxPings {
-		if _, err := g.list.Ping(id, net.UDPAddrFromAddrPort(to)); err == nil {
+		if _, err := g.memberlist.Ping(id, net.UDPAddrFromAddrPort(to)); err == nil {
 			return true
 		}
 	}
 	return false
 }
 
-// countFailure returns the number of consecutive failures after one more check, up to blockedAfter.
+// countFailure returns the number of consecutive failures after one more check, up to failuresUntilBlocked.
 func countFailure(failures int, works bool) int {
 	if works {
 		return 0
 	}
-	return min(failures+1, blockedAfter)
+	return min(failures+1, failuresUntilBlocked)
 }
 
 // State returns this node's gossip address, and the members that it can't reach. It also deletes outdated routes.
@@ -95,14 +96,14 @@ func (g *Gossip) State() *clusterpb.GossipState {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for id, r := range g.routes {
-		if time.Since(r.checkedAt) > forgetAfter {
+		if time.Since(r.checkedAt) > routeLifetime {
 			delete(g.routes, id)
 			continue
 		}
-		if r.tcpFailures == blockedAfter {
+		if r.tcpFailures == failuresUntilBlocked {
 			state.NoTcp = append(state.NoTcp, id)
 		}
-		if r.udpFailures == blockedAfter {
+		if r.udpFailures == failuresUntilBlocked {
 			state.NoUdp = append(state.NoUdp, id)
 		}
 	}

@@ -34,8 +34,8 @@ type comparison struct {
 	admission, index uint64
 	// differs is true if the member's digest at index is not the same as this node's.
 	differs bool
-	// serves is false if the member knows that its own state is suspect.
-	serves bool
+	// isServing is false if the member knows that its own state is suspect.
+	isServing bool
 }
 
 // compareState compares a member's state with this node's, if both have a digest for the same index. It then decides
@@ -52,12 +52,11 @@ func (g *Guard) compareState(reply *clusterpb.ProbeReply) {
 	if ownDigest == "" || reply.Node == g.core.Options.ID {
 		return
 	}
-	memberHasDiverged := reply.Differs // by its own judgement
 	g.recordComparison(reply.Node, comparison{
 		admission: reply.Admission,
 		index:     index,
 		differs:   ownDigest != theirDigest,
-		serves:    !memberHasDiverged,
+		isServing: !reply.ReportsDivergence(),
 	})
 }
 
@@ -142,23 +141,22 @@ func divergenceAdvice(id string) string {
 		"`licet cluster replace " + id + "`."
 }
 
-// Differs reports whether a probe reply shows that the member's data differs from the cluster's.
-func (g *Guard) Differs(reply *clusterpb.ProbeReply) bool {
+// MemberHasDiverged reports whether a probe reply shows that the member's data differs from the cluster's.
+func (g *Guard) MemberHasDiverged(reply *clusterpb.ProbeReply) bool {
 	ownCluster, _ := g.core.Identity.Cluster()
 	c := &g.comparisons
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := c.byMember[reply.GetNode()]
 	if last.differs {
-		// The comparison is out of date if the member has since been wiped (it is not Formed) or replaced. And if this
+		// The comparison is out of date if the member has since been wiped or replaced. And if this
 		// node has diverged, the difference is not the member's fault.
-		stillApplies := reply.Formed && last.admission == reply.Admission
+		stillApplies := reply.HasClusterData() && last.admission == reply.Admission
 		if stillApplies && !g.HasDiverged() {
 			return true
 		}
 	}
-	reportsOwnDivergence := reply.GetDiffers()
-	return reportsOwnDivergence || identity.IsOtherCluster(ownCluster, reply.GetCluster())
+	return reply.ReportsDivergence() || identity.IsOtherCluster(ownCluster, reply.GetCluster())
 }
 
 // HasDiverged reports whether this node's own state is the one that differs.
@@ -174,7 +172,7 @@ func (g *Guard) FindDivergence() (anyDiffers bool, successor string) {
 		anyDiffers = anyDiffers || last.differs
 		_, fault := g.core.FindVoter(id)
 		isVoter := fault == nil
-		if isVoter && last.differs && last.serves {
+		if isVoter && last.differs && last.isServing {
 			successor = id
 		}
 	}
@@ -189,6 +187,6 @@ func (g *Guard) CompareWithLeader(leaderCtx context.Context) {
 	defer cancel()
 	if address := g.core.Leader.Address(); address != g.core.Options.Advertise {
 		// The result is not needed here, because the replies to all probes are passed to compareState.
-		g.core.Peers.Probe(ctx, []string{address}, g.core.ProbeRequest())
+		g.core.Peers.Probe(ctx, []string{address}, g.core.NewProbeRequest())
 	}
 }

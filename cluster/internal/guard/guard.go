@@ -33,13 +33,11 @@ type Guard struct {
 	dataLoss atomic.Pointer[failure.Error]
 	// loggedRejections holds the excluded nodes that have already been logged.
 	loggedRejections sync.Map
-	// Outsiders tracks nodes outside the cluster.
-	Outsiders Outsiders
-	// comparisons tracks whether the members' states match.
-	comparisons comparisons
-	// resumed is set only if this process runs on a copied data directory that has taken the original's place (see
+	Outsiders        Outsiders
+	comparisons      comparisons
+	// resumption is set only if this process runs on a copied data directory that has taken the original's place (see
 	// resume.go).
-	resumed atomic.Pointer[Resumption]
+	resumption atomic.Pointer[Resumption]
 }
 
 // New returns a Guard that has heard from no other node yet.
@@ -81,7 +79,7 @@ func (g *Guard) ClearDataLoss() { g.dataLoss.Store(nil) }
 // CheckCallerIsMember refuses callers that are not members. A certificate is not enough to get keys,
 // because a removed node still has one.
 func (g *Guard) CheckCallerIsMember(ctx context.Context) *failure.Error {
-	caller, ok := transport.PeerNode(ctx)
+	caller, ok := transport.CallerNodeID(ctx)
 	if !ok || !slices.ContainsFunc(g.core.Members(), func(m raft.Server) bool { return string(m.ID) == caller }) {
 		return failure.Errorf(failure.MemberRefused, "Node %s is not a member of the cluster, according to node %s.",
 			caller, g.core.Options.ID)

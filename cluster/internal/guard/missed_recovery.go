@@ -7,15 +7,15 @@ import (
 	"github.com/licet/licet/cluster/internal/identity"
 )
 
-// checkMissedRecovery returns an error if a probe reply shows that this node's cluster was recovered without it.
-// `licet cluster recover` makes one node the only member after the quorum is lost. If the other members came back
-// and carried on, there would be two clusters with the same seats, so they must stop. The data directory is then
-// marked, so that the node can't start again.
-func (g *Guard) checkMissedRecovery(reply *clusterpb.ProbeReply) error {
+// reconcileRecoveries compares this node's last recovery with the one in a probe reply. It returns an error if the
+// cluster was recovered without this node. `licet cluster recover` makes one node the only member after the quorum is
+// lost. If the other members came back and carried on, there would be two clusters with the same seats, so they must
+// stop. The data directory is then marked, so that the node can't start again.
+func (g *Guard) reconcileRecoveries(reply *clusterpb.ProbeReply) error {
 	ownRecovery := g.core.Identity.Recovery()
-	theirRecovery := identity.RecoveryOf(reply.Recovery)
+	theirRecovery := identity.RecoveryFromProto(reply.Recovery)
 	switch {
-	case theirRecovery.AtMs < ownRecovery.AtMs && reply.Removed && reply.Leads:
+	case theirRecovery.AtMs < ownRecovery.AtMs && reply.CallerWasRemoved() && reply.IsLeader():
 		// This node was recovered although the cluster had removed it and still has a leader.
 		reason := fmt.Errorf("node %s was recovered after it had been removed from the cluster, "+
 			"according to leader %s; to rejoin, %s: %w",
@@ -27,7 +27,7 @@ func (g *Guard) checkMissedRecovery(reply *clusterpb.ProbeReply) error {
 	case g.core.Identity.WasRemoved(reply.Node):
 		// A removed member's certificate must not be enough to stop the cluster.
 		return nil
-	case reply.Member && reply.CallerAdmission == g.core.Identity.Admission():
+	case reply.CallerIsMember() && reply.CallerAdmission == g.core.Identity.Admission():
 		// An older version added this node, and couldn't tell it about the recovery.
 		return g.core.Identity.AdoptRecovery(theirRecovery)
 	}

@@ -43,22 +43,22 @@ func (o *Outsiders) Add(node, address string) {
 	}
 }
 
-// Forget removes a caller that needs no more calls.
-func (o *Outsiders) Forget(node string) {
+// ForgetCaller removes a caller that needs no more calls.
+func (o *Outsiders) ForgetCaller(node string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	delete(o.callers, node)
 }
 
-// Names returns the ids of the callers, sorted.
-func (o *Outsiders) Names() []string {
+// CallerIDs returns the ids of the callers, sorted.
+func (o *Outsiders) CallerIDs() []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.Sorted(maps.Keys(o.callers))
 }
 
-// Addresses returns the addresses that the callers sent.
-func (o *Outsiders) Addresses() []string {
+// CallerAddresses returns the addresses that the callers sent.
+func (o *Outsiders) CallerAddresses() []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.DeleteFunc(slices.Collect(maps.Values(o.callers)), func(a string) bool { return a == "" })
@@ -87,20 +87,20 @@ func (g *Guard) recordCaller(caller string, request *clusterpb.ProbeRequest) {
 // passed to HandleProbeReply.
 func (g *Guard) ProbeOutsiders() map[string]peers.ProbeResult {
 	members := g.core.MemberPeers()
-	addresses := slices.DeleteFunc(g.KnownAddresses(), func(a string) bool { return members[g.core.Locate(a)] })
+	addresses := slices.DeleteFunc(g.KnownAddresses(), func(a string) bool { return members[g.core.ResolvePeer(a)] })
 	ctx, cancel := context.WithTimeout(g.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
 	// A caller may use a member's address, so always call it back.
-	addresses = append(addresses, g.TakeCallers()...)
-	return g.core.Peers.ProbeBy(ctx, peers.AnyNodeAt, addresses, g.core.ProbeRequest())
+	addresses = append(addresses, g.TakeCallerAddresses()...)
+	return g.core.Peers.ProbeWithResolver(ctx, peers.AnyNodeAt, addresses, g.core.NewProbeRequest())
 }
 
-// TakeCallers returns the callers' addresses and forgets them. That is safe, because a cluster
+// TakeCallerAddresses returns the callers' addresses and forgets them. That is safe, because a cluster
 // keeps calling as long as it needs to.
-func (g *Guard) TakeCallers() []string {
-	addresses := g.Outsiders.Addresses()
-	for _, node := range g.Outsiders.Names() {
-		g.Outsiders.Forget(node)
+func (g *Guard) TakeCallerAddresses() []string {
+	addresses := g.Outsiders.CallerAddresses()
+	for _, node := range g.Outsiders.CallerIDs() {
+		g.Outsiders.ForgetCaller(node)
 	}
 	return addresses
 }
@@ -108,9 +108,9 @@ func (g *Guard) TakeCallers() []string {
 // KnownAddresses returns all known node addresses: from the configuration, from gossip, from callers, and of
 // members that a recovery left behind.
 func (g *Guard) KnownAddresses() []string {
-	list := slices.Concat(g.core.Options.Peers, g.Outsiders.Addresses(), g.core.Identity.DroppedAddresses())
+	list := slices.Concat(g.core.Options.Peers, g.Outsiders.CallerAddresses(), g.core.Identity.DroppedAddresses())
 	if g.core.Gossip != nil {
-		list = append(list, g.core.Gossip.Addresses()...)
+		list = append(list, g.core.Gossip.NodeAddresses()...)
 	}
-	return g.core.OtherAddresses(list)
+	return g.core.WithoutOwnAddress(list)
 }

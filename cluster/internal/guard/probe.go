@@ -27,7 +27,7 @@ func (g *Guard) HandleProbeReply(reply *clusterpb.ProbeReply) {
 	if m, member := g.core.FindMember(reply.Node); member && string(m.Address) == reply.Address {
 		g.recordForeignNode(reply, foreign)
 	}
-	if err := g.checkSuperseded(reply); err != nil {
+	if err := g.retireIfSuperseded(reply); err != nil {
 		g.core.Fail(err)
 		return
 	}
@@ -41,11 +41,12 @@ func (g *Guard) HandleProbeReply(reply *clusterpb.ProbeReply) {
 // wasLeftBehind reports whether a reply comes from a member that `licet cluster recover` dropped, and that still has
 // its data from before the recovery.
 func (g *Guard) wasLeftBehind(reply *clusterpb.ProbeReply) bool {
-	return g.core.Identity.WasDropped(reply.Node) && reply.Recovery.GetAtMs() < g.core.Identity.Recovery().AtMs
+	return g.core.Identity.WasDroppedByRecovery(reply.Node) &&
+		reply.Recovery.GetAtMs() < g.core.Identity.Recovery().AtMs
 }
 
 // recordForeignNode keeps Raft away from a member's address while another cluster answers there. Raft connections
-// also carry the cluster id for this purpose (see Greet), but older versions neither send nor check it.
+// also carry the cluster id for this purpose (see AddressAndGreeting), but older versions neither send nor check it.
 func (g *Guard) recordForeignNode(reply *clusterpb.ProbeReply, foreign bool) {
 	if !foreign {
 		g.Outsiders.foreign.Delete(reply.Node)
@@ -54,31 +55,30 @@ func (g *Guard) recordForeignNode(reply *clusterpb.ProbeReply, foreign bool) {
 	if _, known := g.Outsiders.foreign.LoadOrStore(reply.Node, true); !known {
 		g.core.Log.Error("ignoring a node of another cluster that responds at a member's address",
 			"node", reply.Node, "address", reply.Address, "its_cluster", reply.Cluster)
-		g.core.Stream.Drop(g.Outsiders.isForeign)
+		g.core.RaftLayer.Disconnect(g.Outsiders.isForeign)
 	}
 }
 
-// checkSuperseded returns an error if a probe reply shows that the real cluster continues without this
-// node.
-func (g *Guard) checkSuperseded(reply *clusterpb.ProbeReply) error {
+// retireIfSuperseded returns an error if a probe reply shows that the real cluster continues without this node. It
+// normally also marks the data directory, so that the node can't start again.
+func (g *Guard) retireIfSuperseded(reply *clusterpb.ProbeReply) error {
 	ownCluster, _ := g.core.Identity.Cluster()
-	bothHaveCluster := ownCluster != "" && reply.Cluster != "" && reply.Formed // Formed: the sender has Raft data
+	bothHaveCluster := ownCluster != "" && reply.Cluster != "" && reply.HasClusterData()
 	switch {
 	case !bothHaveCluster || reply.Node == g.core.Options.ID:
 		return nil
 	case reply.Cluster == ownCluster:
-		return g.checkMissedRecovery(reply)
+		return g.reconcileRecoveries(reply)
 	default:
-		return g.checkDuplicateCluster(ownCluster, reply)
+		return g.retireIfDuplicateCluster(ownCluster, reply)
 	}
 }
 
-// checkDuplicateCluster returns an error if this node belongs to an older cluster, but created a second one while the
-// first couldn't reach it.
-func (g *Guard) checkDuplicateCluster(ownCluster string, reply *clusterpb.ProbeReply) error {
+// retireIfDuplicateCluster returns an error if this node belongs to an older cluster, but created a second one while
+// the first couldn't reach it.
+func (g *Guard) retireIfDuplicateCluster(ownCluster string, reply *clusterpb.ProbeReply) error {
 	theirsIsNewer := reply.Cluster > ownCluster // cluster ids start with a timestamp
-	knowsThisNode := reply.Member || reply.Former
-	if theirsIsNewer || !knowsThisNode {
+	if theirsIsNewer || !reply.CallerIsOrWasMember() {
 		return nil
 	}
 	err := fmt.Errorf("node %s has data of cluster %s, but node %s knows it as a member of the older cluster %s. "+
@@ -90,7 +90,7 @@ func (g *Guard) checkDuplicateCluster(ownCluster string, reply *clusterpb.ProbeR
 	case hasNoContracts:
 		// This node's cluster has nothing of value, so mark its data directory as obsolete.
 		return g.core.Identity.MarkSuperseded(err)
-	case reply.Leads && !reply.Removed:
+	case reply.IsLeader() && !reply.CallerWasRemoved():
 		// A cluster with contracts may be the intended replacement for a lost one. But the older cluster has a leader
 		// that still counts on this node, so stop, keep the data usable, and let an operator choose.
 		return fmt.Errorf(
@@ -118,19 +118,17 @@ func (g *Guard) DescribeMembership(
 		}
 		reply.MembersIndex = g.core.Identity.MembersIndex()
 	}
-	if caller, ok := transport.PeerNode(ctx); ok {
+	if caller, ok := transport.CallerNodeID(ctx); ok {
 		g.recordAndDescribeCaller(caller, request, reply, members)
 	}
 	reply.Recovery = g.core.Identity.Recovery().Proto()
-	// Say whether this node has stopped serving because its state differs from that of the others.
-	reply.Differs = g.comparisons.fault.Load() != nil
+	reply.Differs = g.HasDiverged()
 	if request.AppliedIndex < view.Index() {
 		// The caller is behind, so it can compare its state only with the one that this node had at the same index.
 		reply.EarlierIndex = request.AppliedIndex
 		reply.EarlierDigest = g.core.Replica.Digests.At(request.AppliedIndex)
 	}
-	isLeader := g.core.LeaderTerm.Load() != 0
-	reply.Leads = committed && isLeader
+	reply.Leads = committed && g.core.IsServingLeader()
 }
 
 // recordAndDescribeCaller records how far a caller's log has got. It tells the caller whether it is a former member,
@@ -140,12 +138,12 @@ func (g *Guard) recordAndDescribeCaller(
 	caller string, request *clusterpb.ProbeRequest, reply *clusterpb.ProbeReply, members []raft.Server,
 ) {
 	g.recordCaller(caller, request)
-	reply.Former = g.core.Identity.IsExcluded(caller)
+	reply.Former = g.core.Identity.IsFormerMember(caller)
 	reply.Removed = g.core.Identity.WasRemoved(caller)
 	if !identity.IsOtherCluster(reply.Cluster, request.Cluster) {
 		g.Progress.record(caller, MemberProgress{request.Admission, request.Term, request.AppliedIndex}, members)
 	}
-	seen := g.Progress.Of(caller, request.Admission)
+	seen := g.Progress.HighestSeen(caller, request.Admission)
 	reply.SeenIndex = seen.Index
 	reply.SeenTerm = seen.term
 	// The admission number may come from an uncommitted list of members. That is safe, because the old member's removal
@@ -167,13 +165,13 @@ func (g *Guard) recordReply(reply *clusterpb.ProbeReply) {
 		return
 	}
 	if members[reply.Node] {
-		g.checkMembership(reply)
+		g.reconcileMembership(reply)
 		if g.core.Gossip != nil {
 			g.core.Gossip.AddMember(reply.Node, reply.Gossip.GetAddress())
 		}
 		g.Progress.record(reply.Node, MemberProgress{reply.Admission, reply.LastTerm, reply.AppliedIndex}, servers)
 	}
 	if err := g.upgrade.Features.Record(reply.Node, feature.AnnouncementOf(reply), isRelevant); err != nil {
-		g.core.FailToWrite(err)
+		g.core.FailAfterWriteError(err)
 	}
 }

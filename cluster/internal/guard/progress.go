@@ -66,8 +66,8 @@ func (p *Progress) record(node string, reported MemberProgress, members []raft.S
 	p.nodes[node] = reported
 }
 
-// Of returns the highest known progress of a node under an admission number, or zero.
-func (p *Progress) Of(node string, admission uint64) MemberProgress {
+// HighestSeen returns the highest known progress of a node under an admission number, or zero.
+func (p *Progress) HighestSeen(node string, admission uint64) MemberProgress {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if known := p.nodes[node]; known.admission == admission {
@@ -82,15 +82,14 @@ const ProgressFile = "progress"
 // creationTerm is the Raft term in which a cluster is created.
 const creationTerm = 1
 
-// progressEvery is how often ProgressFile is written.
-const progressEvery = 5 * time.Second
+const progressSaveInterval = 5 * time.Second
 
-// WatchProgress saves this node's progress regularly, so that the next start notices if Raft's
+// SaveProgressPeriodically saves this node's progress regularly, so that the next start notices if Raft's
 // files were lost or replaced by older ones. It needs no fsync, because a lost write only
 // understates the progress.
-func (g *Guard) WatchProgress() {
+func (g *Guard) SaveProgressPeriodically() {
 	saved := ""
-	for pace.Beat(g.core.Ctx, progressEvery) {
+	for pace.Beat(g.core.Ctx, progressSaveInterval) {
 		term := g.core.Raft.CurrentTerm()
 		text := fmt.Sprintf("%d %d\n", term, g.core.View().Index())
 		// Save nothing while the cluster is being created. The creation may have to begin again with an empty log,
@@ -100,7 +99,7 @@ func (g *Guard) WatchProgress() {
 		}
 		path := filepath.Join(g.core.Options.DataDir, ProgressFile)
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			g.core.FailToWrite(err)
+			g.core.FailAfterWriteError(err)
 		}
 		saved = text
 	}
@@ -143,7 +142,7 @@ func (g *Guard) CheckDataIsCurrent() error {
 			addresses = append(addresses, string(m.Address))
 		}
 	}
-	term, err := g.core.StoredTerm(core.CurrentTerm)
+	term, err := g.core.StoredTerm(core.CurrentTermKey)
 	if err != nil {
 		return err
 	}
@@ -160,7 +159,7 @@ func (g *Guard) CheckDataIsCurrent() error {
 	if lastIndex == 0 {
 		return nil // a new or wiped node has no data to compare
 	}
-	return g.checkDataWithPeers(g.core.OtherAddresses(addresses), lastIndex, term)
+	return g.checkDataWithPeers(g.core.WithoutOwnAddress(addresses), lastIndex, term)
 }
 
 // checkDataWithPeers asks the nodes at the addresses about this node. It returns an error if the cluster has continued
@@ -170,25 +169,25 @@ func (g *Guard) checkDataWithPeers(addresses []string, lastIndex, term uint64) e
 	defer cancel()
 	request := &clusterpb.ProbeRequest{Node: g.core.Options.ID, Admission: g.core.Identity.Admission()}
 	for _, probe := range g.core.Peers.Probe(ctx, addresses, request) {
-		if err := g.checkSuperseded(probe.Reply); err != nil {
+		if err := g.retireIfSuperseded(probe.Reply); err != nil {
 			return err
 		}
-		if g.core.Identity.WasDropped(probe.Reply.Node) {
+		if g.core.Identity.WasDroppedByRecovery(probe.Reply.Node) {
 			continue // a recovery has left that node behind, so its log is no longer comparable with this one
 		}
-		if err := g.checkReplaced(probe.Reply); err != nil {
+		if err := g.checkNotReplaced(probe.Reply); err != nil {
 			return errors.Join(err, g.core.Identity.MarkLeft())
 		}
-		if err := g.checkProgress(probe.Reply, lastIndex, term); err != nil {
+		if err := g.checkNotRolledBack(probe.Reply, lastIndex, term); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// checkProgress returns an error if a probe reply shows that this node was once beyond the given
+// checkNotRolledBack returns an error if a probe reply shows that this node was once beyond the given
 // index or term.
-func (g *Guard) checkProgress(reply *clusterpb.ProbeReply, lastIndex, term uint64) error {
+func (g *Guard) checkNotRolledBack(reply *clusterpb.ProbeReply, lastIndex, term uint64) error {
 	cluster, _ := g.core.Identity.Cluster()
 	wasFurther := reply.SeenIndex > lastIndex || reply.SeenTerm > term
 	if reply.Cluster != cluster || !wasFurther {

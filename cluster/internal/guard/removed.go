@@ -26,10 +26,10 @@ func (g *Guard) RecordMembers(index uint64, servers []raft.Server) {
 	}
 	removed, err := g.core.Identity.SaveMembers(index, members)
 	if err != nil {
-		g.core.FailToWrite(err)
+		g.core.FailAfterWriteError(err)
 	}
 	if len(removed) > 0 {
-		g.core.Stream.Drop(g.core.Identity.IsExcluded)
+		g.core.RaftLayer.Disconnect(g.core.Identity.IsFormerMember)
 	}
 }
 
@@ -38,7 +38,7 @@ func (g *Guard) logRejection(node string) {
 	if _, logged := g.loggedRejections.LoadOrStore(node, true); logged {
 		return
 	}
-	if g.core.Identity.WasDropped(node) {
+	if g.core.Identity.WasDroppedByRecovery(node) {
 		g.core.Log.Error("a member that was dropped by a recovery is running again; "+
 			"wipe its data directory, start it and run `licet cluster replace`", "node", node)
 		return
@@ -53,11 +53,11 @@ func (g *Guard) logRejection(node string) {
 func (g *Guard) AuthoriseCall(
 	ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler,
 ) (any, error) {
-	caller, _ := transport.PeerNode(ctx)
+	caller, _ := transport.CallerNodeID(ctx)
 	method := info.FullMethod
 	openToAll := method == clusterpb.Node_Probe_FullMethodName || method == clusterpb.Node_Join_FullMethodName
 	openToExcluded := openToAll || method == clusterpb.Node_HandOverSeats_FullMethodName
-	if !openToExcluded && g.core.Identity.IsExcluded(caller) {
+	if !openToExcluded && g.core.Identity.IsFormerMember(caller) {
 		g.logRejection(caller)
 		return nil, status.Errorf(codes.PermissionDenied,
 			"node %s is no longer a member, according to node %s; to rejoin, wipe its data directory, start it and "+

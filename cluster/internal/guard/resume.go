@@ -23,35 +23,35 @@ const longestLogTimeout = 30 * time.Second
 
 // Resumption is the decision that some copies continue as originals.
 type Resumption struct {
-	// Copies holds the random numbers that identify the copies' processes.
-	Copies []uint64
+	// CopyIDs holds the random numbers that identify the copies' processes.
+	CopyIDs []uint64
 	// LongestLogNode is the voter with the longest log.
 	LongestLogNode string
-	// until is the steady time at which the others stop waiting for LongestLogNode.
-	until time.Time
+	// waitUntil is the steady time at which the others stop waiting for LongestLogNode.
+	waitUntil time.Time
 }
 
-// Resume makes this node wait for the one with the longest log, for up to longestLogTimeout.
-func (g *Guard) Resume(r *Resumption) {
-	r.until = g.core.Clock.Steady().Add(longestLogTimeout)
-	g.resumed.Store(r)
+// StartWaitingForLongestLog makes this node wait for the one with the longest log, for up to longestLogTimeout.
+func (g *Guard) StartWaitingForLongestLog(r *Resumption) {
+	r.waitUntil = g.core.Clock.Steady().Add(longestLogTimeout)
+	g.resumption.Store(r)
 }
 
 // awaitedLeader returns the only node that a resumed copy accepts Raft messages from, or "". If a copy
 // is older than its original, Raft alone could elect a shorter log and truncate the longer one.
 func (g *Guard) awaitedLeader() string {
-	if r := g.resumed.Load(); r != nil && g.core.Clock.Steady().Before(r.until) {
+	if r := g.resumption.Load(); r != nil && g.core.Clock.Steady().Before(r.waitUntil) {
 		return r.LongestLogNode
 	}
 	return ""
 }
 
-// EndWaiting lets a resumed copy accept all members again, once there is a leader.
-func (g *Guard) EndWaiting() {
+// StopWaitingForLongestLog lets a resumed copy accept all members again, once there is a leader.
+func (g *Guard) StopWaitingForLongestLog() {
 	if g.awaitedLeader() != "" {
-		// Clear only until. ServeCompareLogs still reports the other fields to copies that ask later.
-		r := g.resumed.Load()
-		g.resumed.Store(&Resumption{Copies: r.Copies, LongestLogNode: r.LongestLogNode})
+		// Clear only waitUntil. ServeCompareLogs still reports the other fields to copies that ask later.
+		r := g.resumption.Load()
+		g.resumption.Store(&Resumption{CopyIDs: r.CopyIDs, LongestLogNode: r.LongestLogNode})
 	}
 }
 
@@ -60,10 +60,10 @@ func DescribeLog(
 	ctx context.Context,
 	own *identity.Identity,
 	servers []raft.Server,
-	end identity.Position,
+	end identity.LogPosition,
 	request *clusterpb.CompareLogsRequest,
 ) *clusterpb.CompareLogsReply {
-	caller, _ := transport.PeerNode(ctx)
+	caller, _ := transport.CallerNodeID(ctx)
 	cluster, _ := own.Cluster()
 	// The admission number tells a member from earlier nodes with the same id. It is part of the Raft address.
 	isCaller := func(m raft.Server) bool {
@@ -91,18 +91,18 @@ func (g *Guard) ServeCompareLogs(
 		return nil, err
 	}
 	// The log ends at the newest snapshot, unless it has a later entry.
-	var end identity.Position
+	var end identity.LogPosition
 	if len(snapshots) > 0 {
-		end = identity.Position{Term: snapshots[0].Term, Index: snapshots[0].Index}
+		end = identity.LogPosition{Term: snapshots[0].Term, Index: snapshots[0].Index}
 	}
 	last := new(raft.Log)
 	if err := g.core.Logs.GetLog(g.core.Raft.LastIndex(), last); err == nil && last.Index > end.Index {
-		end = identity.Position{Term: last.Term, Index: last.Index}
+		end = identity.LogPosition{Term: last.Term, Index: last.Index}
 	}
 	reply := DescribeLog(ctx, g.core.Identity, g.core.RaftServers(), end, request)
 	reply.Led = g.core.Leader.Address() != "" // this node knows a leader
-	if r := g.resumed.Load(); r != nil {
-		reply.Resumed = r.Copies
+	if r := g.resumption.Load(); r != nil {
+		reply.Resumed = r.CopyIDs
 		reply.First = r.LongestLogNode
 	}
 	return reply, nil

@@ -34,8 +34,8 @@ func (g *Guard) isCommitted(servers []raft.Server) bool {
 	return true
 }
 
-// LastMembershipChange returns the log index of the last committed membership change that this node knows.
-func (g *Guard) LastMembershipChange() uint64 {
+// LastMembershipChangeIndex returns the log index of the last committed membership change that this node knows.
+func (g *Guard) LastMembershipChangeIndex() uint64 {
 	index := g.core.Identity.MembersIndex()
 	if list, err := g.core.Snapshots.List(); err == nil && len(list) > 0 {
 		index = max(index, list[0].ConfigurationIndex)
@@ -43,10 +43,10 @@ func (g *Guard) LastMembershipChange() uint64 {
 	return index
 }
 
-// Greet converts an address from Raft's configuration to the address to dial and a greeting. The
+// AddressAndGreeting converts an address from Raft's configuration to the address to dial and a greeting. The
 // greeting holds the expected admission number, this node's own, and its cluster id. Older versions
 // read only the two numbers.
-func (g *Guard) Greet(address string) (dialled, greeting string) {
+func (g *Guard) AddressAndGreeting(address string) (dialled, greeting string) {
 	dialled, expectedAdmission := core.SplitAdmission(raft.ServerAddress(address))
 	cluster, _ := g.core.Identity.Cluster()
 	greeting = fmt.Sprintf("%d.%d.%s", expectedAdmission, g.core.Identity.Admission(), cluster)
@@ -73,7 +73,7 @@ func (g *Guard) acceptsRaftFrom(conn net.Conn) bool {
 	case awaitedLeader != "" && node != awaitedLeader:
 		g.core.Log.Debug("ignoring Raft messages until the node with the longest log is the leader",
 			"from", node, "longest_log", awaitedLeader)
-	case g.core.Identity.IsExcluded(node), senderAdmission < g.core.AdmissionOf(node):
+	case g.core.Identity.IsFormerMember(node), senderAdmission < g.core.AdmissionOf(node):
 		// The sender was removed from the cluster, or a newer node has taken over its id.
 		g.logRejection(node)
 	case expectedAdmission != ownAdmission:
@@ -85,9 +85,9 @@ func (g *Guard) acceptsRaftFrom(conn net.Conn) bool {
 	return false
 }
 
-// checkReplaced returns an error if a probe reply shows that another node has since been admitted
+// checkNotReplaced returns an error if a probe reply shows that another node has since been admitted
 // with this node's id.
-func (g *Guard) checkReplaced(reply *clusterpb.ProbeReply) error {
+func (g *Guard) checkNotReplaced(reply *clusterpb.ProbeReply) error {
 	cluster, _ := g.core.Identity.Cluster()
 	ownAdmission := g.core.Identity.Admission()
 	sameCluster := cluster != "" && reply.Cluster == cluster
@@ -99,21 +99,21 @@ func (g *Guard) checkReplaced(reply *clusterpb.ProbeReply) error {
 		g.core.Options.ID, reply.Node, g.core.RejoinAdvice(), identity.ErrNotMember)
 }
 
-// checkMembership stops this node if a probe reply shows that it was replaced or rolled back. It also accepts
+// reconcileMembership stops this node if a probe reply shows that it was replaced or rolled back. It also accepts
 // former members that have been added again. Otherwise, if such a member became the leader, this node would refuse
 // the very log entries that announce its return.
-func (g *Guard) checkMembership(reply *clusterpb.ProbeReply) {
-	if err := g.checkReplaced(reply); err != nil {
+func (g *Guard) reconcileMembership(reply *clusterpb.ProbeReply) {
+	if err := g.checkNotReplaced(reply); err != nil {
 		g.core.Fail(errors.Join(err, g.core.Identity.MarkLeft()))
 		return
 	}
 	// Check that this node's data was not rolled back. It checked that at start-up, but may have reached nobody then.
 	lastIndex := max(g.core.Raft.LastIndex(), g.core.View().Index())
-	if err := g.checkProgress(reply, lastIndex, g.core.Raft.CurrentTerm()); err != nil {
+	if err := g.checkNotRolledBack(reply, lastIndex, g.core.Raft.CurrentTerm()); err != nil {
 		g.core.Fail(err)
 		return
 	}
-	if err := g.core.Identity.ClearExclusions(reply.MembersIndex, reply.Members); err != nil {
-		g.core.FailToWrite(err)
+	if err := g.core.Identity.ReinstateMembers(reply.MembersIndex, reply.Members); err != nil {
+		g.core.FailAfterWriteError(err)
 	}
 }

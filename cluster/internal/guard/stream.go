@@ -41,9 +41,9 @@ func (s guardedStream) Accept() (net.Conn, error) {
 	}
 }
 
-// Stream returns the node's Raft connections, without the unwanted ones.
-func (g *Guard) Stream() raft.StreamLayer {
-	return guardedStream{g.core.Stream, g.acceptsRaftFrom, g.Outsiders.isForeign}
+// FilteredRaftLayer returns the node's Raft connections, without the unwanted ones.
+func (g *Guard) FilteredRaftLayer() raft.StreamLayer {
+	return guardedStream{g.core.RaftLayer, g.acceptsRaftFrom, g.Outsiders.isForeign}
 }
 
 // identifyPeer returns the node id from the peer's verified certificate, and the greeting that it sent as

@@ -11,10 +11,10 @@ import (
 
 // dailyInputs holds the values on which the daily records depend. The records need work only when these change.
 type dailyInputs struct {
-	hour         int64  // hours since the Unix epoch
-	erased       uint64 // log index of the last erasure
-	setbacks     int    // how often the cluster's clock was set back
-	hasCustomers bool   // whether the cluster hosts several customers
+	hour              int64 // hours since the Unix epoch
+	lastErasureIndex  uint64
+	clockSetbackCount int
+	hasCustomers      bool // whether the cluster hosts several customers
 }
 
 const secondsPerHour = 3600
@@ -28,30 +28,30 @@ var errErasurePending = errors.New("an erasure waits")
 // day's audit entries. Earlier releases would not erase the names in the records, so it does nothing until the
 // upgrade is finalised.
 func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error) error {
-	lastEntry, _, _ := view.Chain()
+	lastEntry := lastAuditEntryOf(view)
 	now := time.UnixMilli(view.Clock().WallMs)
 	inputs := dailyInputs{
-		hour:         now.Unix() / secondsPerHour,
-		erased:       view.Erased(),
-		setbacks:     len(view.ClockSetbacks()),
-		hasCustomers: view.HostsSeveralCustomers(),
+		hour:              now.Unix() / secondsPerHour,
+		lastErasureIndex:  view.Erased(),
+		clockSetbackCount: len(view.ClockSetbacks()),
+		hasCustomers:      view.HostsSeveralCustomers(),
 	}
 	if !view.Follows(rules.HistoryIsPacked) {
 		return nil // the upgrade is not finalised
 	}
-	filesAreBehind := k.Last() < lastEntry || k.Erased() != view.Erased()
+	filesAreBehind := k.LastWrittenEntry() < lastEntry || k.LastErasureIndex() != view.Erased()
 	if filesAreBehind {
 		return nil
 	}
 	yieldOrStop := func(int) error {
 		// Processing a year of entries takes a while. The days that are done stay, and a later round does the rest.
-		if node.View().Erased() != inputs.erased {
+		if node.View().Erased() != inputs.lastErasureIndex {
 			return errErasurePending
 		}
 		return yield()
 	}
 	source := report.Source{Path: k.dir, Last: lastEntry, Now: now, Setbacks: view.ClockSetbacks(), Yield: yieldOrStop}
-	if inputs == k.maintenance.daily {
+	if inputs == k.maintenance.lastDailyInputs {
 		// The stored records are up to date. Only today's record, which is in memory, can be behind.
 		if inputs.hasCustomers {
 			k.maintenance.stats.UpdateToday(source)
@@ -69,15 +69,16 @@ func (k *Keeper) updateRecordsAndCaches(source report.Source, view *fsm.View, in
 		return nil
 	}
 	// The caches contain people's names, so clear them even if the update has failed.
-	if inputs.day() != k.maintenance.daily.day() {
+	if inputs.day() != k.maintenance.lastDailyInputs.day() {
 		k.maintenance.stats.ClearCaches()
 	}
 	if err != nil {
 		return err
 	}
-	before := k.maintenance.daily
-	k.maintenance.daily = inputs
-	cachesAreCold := !before.hasCustomers || inputs.day() != before.day() || inputs.erased != before.erased
+	before := k.maintenance.lastDailyInputs
+	k.maintenance.lastDailyInputs = inputs
+	hasNewErasure := inputs.lastErasureIndex != before.lastErasureIndex
+	cachesAreCold := !before.hasCustomers || inputs.day() != before.day() || hasNewErasure
 	if inputs.hasCustomers && cachesAreCold {
 		k.maintenance.stats.WarmCaches(source, view)
 	}

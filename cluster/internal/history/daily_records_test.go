@@ -28,10 +28,10 @@ func TestSheetsAreKeptAndErased(t *testing.T) {
 	k, w, _ := idleKeeper(t)
 	key := ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, ed25519.SeedSize))
 	public, holder := key.Public().(ed25519.PublicKey), make([]byte, seats.HolderSize)
-	k.key = func(*fsm.View) ed25519.PrivateKey { return key }
+	k.signingKey = func(*fsm.View) ed25519.PrivateKey { return key }
 	go k.run()
 	defer k.Close()
-	node := Node{Log: hclog.NewNullLogger(), View: w.state.View, EraseLog: func(uint64) error { return nil }}
+	node := Node{Log: hclog.NewNullLogger(), View: w.state.View, EraseRaftDataBefore: func(uint64) error { return nil }}
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -87,7 +87,8 @@ func TestSheetsAreKeptAndErased(t *testing.T) {
 
 	payer := func() string {
 		t.Helper()
-		a, err := report.Source{Path: k.dir, Last: k.Last(), Now: w.now, Yield: func(int) error { return nil }}.
+		noYield := func(int) error { return nil }
+		a, err := report.Source{Path: k.dir, Last: k.LastWrittenEntry(), Now: w.now, Yield: noYield}.
 			Answer(
 				report.Question{
 					Kind: "seat-hours",

@@ -21,8 +21,8 @@ const erasedFile = "erased.json"
 type erasureProgress struct {
 	// Index is the Raft log index of the last completed erasure.
 	Index uint64 `json:"index"`
-	// Row is the number of the last "forget person" audit entry that has been applied to the files.
-	Row uint64 `json:"row"`
+	// LastPersonEntry is the number of the last "forget person" audit entry that has been applied to the files.
+	LastPersonEntry uint64 `json:"row"`
 }
 
 // readErasureProgress reads erasedFile. It treats a damaged file as missing, because erasing twice does no harm.
@@ -46,18 +46,18 @@ func (k *Keeper) writeErasureProgress(done erasureProgress) error {
 // log (rules R3, R4). The changed files must be signed, so it does nothing while this node lacks the signing key.
 func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, yield func() error) error {
 	index := view.Erased() // the Raft log index of the state's last erasure, or 0
-	signingKey := k.key(view)
-	upToDate := index == 0 || index == k.Erased()
+	signingKey := k.signingKey(view)
+	upToDate := index == 0 || index == k.LastErasureIndex()
 	if upToDate || signingKey == nil {
 		return nil
 	}
-	lastEntry, _, _ := view.Chain()
+	lastEntry := lastAuditEntryOf(view)
 	if err := k.rotateAfter(ctx, lastEntry); err != nil {
 		return err
 	}
 	k.maintenance.index.ForgetRequesters()
 	progress := k.readErasureProgress()
-	nameEraser := view.Eraser(progress.Row)
+	nameEraser := view.Eraser(progress.LastPersonEntry)
 	// Each of the next four steps runs, even if an earlier one has failed.
 	lastDeleted, auditErr := audit.Erase(k.dir, audit.Erasure{
 		BeforeMs: view.RetainedFrom(),
@@ -67,12 +67,12 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 		Keys:     view.SigningKeys(),
 		Yield:    yield,
 		SignCut: func(w *trail.Write) (string, error) {
-			return k.sign(Checkpoint{Row: w.Seq, Index: w.Index, Chain: w.Chain, Cut: true})
+			return k.sign(Checkpoint{Entry: w.Seq, Index: w.Index, Chain: w.Chain, DeletedUpToHere: true})
 		},
 	})
 	dayRecordsErr := report.EraseDayRecords(k.dir, nameEraser, view.RetainedFrom(), yield)
 	indexErr := k.maintenance.index.Trim(k.dir)
-	logErr := node.EraseLog(index)
+	logErr := node.EraseRaftDataBefore(index)
 	if err := cmp.Or(auditErr, dayRecordsErr, indexErr, logErr); err != nil {
 		return err
 	}
@@ -80,13 +80,13 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 	if lastDeleted > 0 {
 		// Reports start from a snapshot of the seats in use. The snapshots may have been deleted with the entries, so
 		// ask for a new one.
-		k.maintenance.saveNeededAt.Store(lastEntry)
+		k.maintenance.seatSnapshotNeededAt.Store(lastEntry)
 	}
-	done := erasureProgress{Index: index, Row: max(progress.Row, nameEraser.Last())}
+	done := erasureProgress{Index: index, LastPersonEntry: max(progress.LastPersonEntry, nameEraser.Last())}
 	if err := k.writeErasureProgress(done); err != nil {
 		return err
 	}
-	k.maintenance.erased.Store(index)
+	k.maintenance.lastErasureIndex.Store(index)
 	node.Log.Info("erased expired history and the data of erased people from this node",
 		"index", index, "deleted_up_to_row", lastDeleted)
 	return nil

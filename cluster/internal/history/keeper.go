@@ -32,50 +32,48 @@ const checkpointEvery = time.Hour
 //
 // Entries are numbered, and linked by a chain of hashes. Other packages call an entry a "row" or a "write".
 type Keeper struct {
-	files trailFiles
-	dir   string
-	// fail stops the node.
-	fail func(error)
+	files    trailFiles
+	dir      string
+	stopNode func(error)
 	// sign returns a signed checkpoint for the entries on disk, or "" if the node has no key yet.
 	sign func(Checkpoint) (string, error)
 	log  hclog.Logger
-	// key returns the signing key of a view, or nil if the node lacks it.
-	key         func(*fsm.View) ed25519.PrivateKey
+	// signingKey returns the signing key of a view, or nil if the node lacks it.
+	signingKey  func(*fsm.View) ed25519.PrivateKey
 	maintenance *maintenanceState
 
 	mu sync.Mutex
 	// changed is signalled whenever a field below changes.
 	changed *sync.Cond
-	// pending is the newest view that the keeper has not started to write.
-	pending *fsm.View
+	// pendingView is the newest view that the keeper has not started to write.
+	pendingView *fsm.View
 	// An entry passes three stages: the keeper takes its view, writes it to the files, and syncs those to disk. These
 	// are the numbers of the last entry that has reached each stage.
-	taken, written, synced uint64
+	takenUpTo, writtenUpTo, syncedUpTo uint64
 	// syncWantedUpTo is the last entry that a caller of AwaitSync waits for.
 	syncWantedUpTo uint64
 	// nextCheckpoint describes the last entry written, ready for signing.
 	nextCheckpoint Checkpoint
-	// signed is the last signed entry, and signedAt is when it was signed.
-	signed   uint64
-	signedAt time.Time
-	err      error
+	// signedUpTo is the last signed entry, and signedAt is when it was signed.
+	signedUpTo uint64
+	signedAt   time.Time
+	err        error
 
 	wake chan struct{}
-	// rotate receives requests to start a new file. Each request is a channel for the result.
-	rotate chan chan error
-	stop   chan struct{}
-	done   chan struct{}
+	// rotateRequests receives requests to start a new file. Each request is a channel for the result.
+	rotateRequests chan chan error
+	stop           chan struct{}
+	done           chan struct{}
 }
 
 // Checkpoint holds the data to sign for the last entry written: its number, the state's index at that point, and
 // the chain hash after it.
 type Checkpoint struct {
-	Row, Index uint64
-	Chain      auditfile.Hash
-	// Cut means that all entries up to this one have been deleted.
-	Cut bool
-	// Kept is the hash of the entries that remain in a compacted file. It is nil for other checkpoints.
-	Kept []byte
+	Entry, Index    uint64
+	Chain           auditfile.Hash
+	DeletedUpToHere bool
+	// KeptEntriesHash covers the entries that remain in a compacted file. It is nil for other checkpoints.
+	KeptEntriesHash []byte
 }
 
 // trailFiles is the part of audit.Writer that the keeper uses.
@@ -93,7 +91,7 @@ func Start(
 	if sign != nil {
 		// Seal signs a file after it has been compacted.
 		o.Seal = func(row, index uint64, chain, kept auditfile.Hash) (string, error) {
-			return sign(Checkpoint{Row: row, Index: index, Chain: chain, Kept: kept[:]})
+			return sign(Checkpoint{Entry: row, Index: index, Chain: chain, KeptEntriesHash: kept[:]})
 		}
 	}
 	k, err := openKeeper(o, log, fail)
@@ -112,7 +110,7 @@ func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper
 	state.index.Outcomes = &state.outcomes
 	// The files call Broken with the number of an entry that ends a gap or restores a backup. Earlier entries then
 	// no longer show who holds seats, so maintenance must save a new snapshot of the seats.
-	o.Broken = state.saveNeededAt.Store
+	o.Broken = state.seatSnapshotNeededAt.Store
 	files, repairs, err := audit.Open(o)
 	if err != nil {
 		return nil, fmt.Errorf("can't open the audit trail: %w", err)
@@ -128,18 +126,18 @@ func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper
 			"file", r.File, "bytes", r.Cut, "reason", r.Reason, "copy", r.Aside)
 	}
 	k := &Keeper{
-		files:       files,
-		dir:         o.Dir,
-		fail:        fail,
-		log:         log,
-		key:         o.Key,
-		maintenance: state,
-		taken:       files.Last(),
-		written:     files.Last(),
-		rotate:      make(chan chan error),
-		wake:        make(chan struct{}, 1),
-		stop:        make(chan struct{}),
-		done:        make(chan struct{}),
+		files:          files,
+		dir:            o.Dir,
+		stopNode:       fail,
+		log:            log,
+		signingKey:     o.Key,
+		maintenance:    state,
+		takenUpTo:      files.Last(),
+		writtenUpTo:    files.Last(),
+		rotateRequests: make(chan chan error),
+		wake:           make(chan struct{}, 1),
+		stop:           make(chan struct{}),
+		done:           make(chan struct{}),
 	}
 	k.changed = sync.NewCond(&k.mu)
 	return k, nil
@@ -157,7 +155,7 @@ func (k *Keeper) Submit(v *fsm.View, outcomes ...*fsmpb.Outcome) error {
 	if k.err != nil {
 		return k.err
 	}
-	k.pending = v
+	k.pendingView = v
 	k.wakeWriter()
 	return nil
 }
@@ -165,8 +163,8 @@ func (k *Keeper) Submit(v *fsm.View, outcomes ...*fsmpb.Outcome) error {
 // wouldLoseEntries reports whether the pending view has unwritten entries that v no longer holds. The caller holds
 // k.mu.
 func (k *Keeper) wouldLoseEntries(v *fsm.View) bool {
-	nextToWrite := k.taken + 1
-	return k.pending != nil && v.OldestWrite() > nextToWrite
+	nextToWrite := k.takenUpTo + 1
+	return k.pendingView != nil && v.OldestWrite() > nextToWrite
 }
 
 func (k *Keeper) wakeWriter() {
@@ -188,7 +186,7 @@ func (k *Keeper) run() {
 			if k.isSyncWanted() {
 				k.syncFiles()
 			}
-		case done := <-k.rotate:
+		case done := <-k.rotateRequests:
 			err := k.files.Rotate()
 			k.failOnError(err)
 			done <- err
@@ -224,12 +222,11 @@ func (k *Keeper) writePending() {
 	last, head, _ := v.Chain()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.written = max(k.written, last)
-	k.nextCheckpoint = Checkpoint{Row: last, Index: v.Index(), Chain: head}
+	k.writtenUpTo = max(k.writtenUpTo, last)
+	k.nextCheckpoint = Checkpoint{Entry: last, Index: v.Index(), Chain: head}
 	k.changed.Broadcast()
 }
 
-// lastAuditEntryOf returns the number of a view's newest audit entry.
 func lastAuditEntryOf(v *fsm.View) uint64 {
 	last, _, _ := v.Chain()
 	return last
@@ -238,26 +235,25 @@ func lastAuditEntryOf(v *fsm.View) uint64 {
 func (k *Keeper) takePending() *fsm.View {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	v := k.pending
-	k.pending = nil
+	v := k.pendingView
+	k.pendingView = nil
 	if v == nil || k.err != nil {
 		return nil
 	}
-	k.taken = max(k.taken, lastAuditEntryOf(v))
+	k.takenUpTo = max(k.takenUpTo, lastAuditEntryOf(v))
 	k.changed.Broadcast()
 	return v
 }
 
-// isSyncWanted reports whether a caller waits for entries that are not synced yet.
 func (k *Keeper) isSyncWanted() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.syncWantedUpTo > k.synced
+	return k.syncWantedUpTo > k.syncedUpTo
 }
 
 func (k *Keeper) syncFiles() {
 	k.mu.Lock()
-	written := k.written
+	written := k.writtenUpTo
 	broken := k.err != nil
 	k.mu.Unlock()
 	if broken {
@@ -269,7 +265,7 @@ func (k *Keeper) syncFiles() {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.synced = max(k.synced, written)
+	k.syncedUpTo = max(k.syncedUpTo, written)
 	k.changed.Broadcast()
 }
 
@@ -278,7 +274,7 @@ func (k *Keeper) syncFiles() {
 func (k *Keeper) signCheckpoint(minInterval time.Duration) {
 	k.mu.Lock()
 	checkpoint := k.nextCheckpoint
-	due := k.err == nil && checkpoint.Row > k.signed && time.Since(k.signedAt) >= minInterval
+	due := k.err == nil && checkpoint.Entry > k.signedUpTo && time.Since(k.signedAt) >= minInterval
 	k.mu.Unlock()
 	if !due || k.sign == nil {
 		return
@@ -295,7 +291,7 @@ func (k *Keeper) signCheckpoint(minInterval time.Duration) {
 		k.failOnError(err)
 		return
 	}
-	k.signed = checkpoint.Row
+	k.signedUpTo = checkpoint.Entry
 	k.signedAt = time.Now()
 }
 
@@ -305,14 +301,14 @@ func (k *Keeper) failOnError(err error) {
 	if err == nil {
 		return
 	}
-	err = fmt.Errorf("can't write the audit trail: %w; %s", err, raftstore.Remedy(err))
+	err = fmt.Errorf("can't write the audit trail: %w; %s", err, raftstore.AdviceFor(err))
 	k.mu.Lock()
 	first := k.err == nil
 	k.err = errors.Join(k.err, err)
 	k.changed.Broadcast()
 	k.mu.Unlock()
 	if first {
-		k.fail(err)
+		k.stopNode(err)
 	}
 }
 
@@ -321,7 +317,7 @@ func (k *Keeper) AwaitSync(v *fsm.View) error {
 	last := lastAuditEntryOf(v)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for k.err == nil && k.synced < last {
+	for k.err == nil && k.syncedUpTo < last {
 		k.syncWantedUpTo = max(k.syncWantedUpTo, last)
 		k.wakeWriter()
 		k.changed.Wait()
@@ -339,7 +335,7 @@ func (k *Keeper) awaitWritten(ctx context.Context, entry uint64) error {
 	defer stop()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for k.err == nil && k.written < entry && ctx.Err() == nil {
+	for k.err == nil && k.writtenUpTo < entry && ctx.Err() == nil {
 		k.changed.Wait()
 	}
 	if k.err == nil {
@@ -355,7 +351,7 @@ func (k *Keeper) rotateAfter(ctx context.Context, entry uint64) error {
 	}
 	done := make(chan error, 1)
 	select {
-	case k.rotate <- done:
+	case k.rotateRequests <- done:
 		return <-done
 	case <-ctx.Done():
 		return ctx.Err()

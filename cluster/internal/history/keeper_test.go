@@ -232,8 +232,8 @@ func TestRowsAreForcedToDisk(t *testing.T) {
 	}
 	k.writePending()
 	k.syncFiles()
-	if files.synced != 1 || k.synced != 5 {
-		t.Errorf("synced %d times, up to row %d", files.synced, k.synced)
+	if files.synced != 1 || k.syncedUpTo != 5 {
+		t.Errorf("synced %d times, up to row %d", files.synced, k.syncedUpTo)
 	}
 	files.sync = errors.New("the disk is gone")
 	if err := k.Submit(w.entry(time.Second, 5)); err != nil {
@@ -241,8 +241,8 @@ func TestRowsAreForcedToDisk(t *testing.T) {
 	}
 	k.writePending()
 	k.syncFiles()
-	if !errors.Is(*failed, files.sync) || k.synced != 5 {
-		t.Errorf("the node was told %v; rows up to %d count as synced", *failed, k.synced)
+	if !errors.Is(*failed, files.sync) || k.syncedUpTo != 5 {
+		t.Errorf("the node was told %v; rows up to %d count as synced", *failed, k.syncedUpTo)
 	}
 	if err := k.files.Close(); err != nil {
 		t.Fatal(err)

@@ -17,62 +17,58 @@ import (
 )
 
 const (
-	// maintenanceInterval is the pause between two rounds of maintenance.
 	maintenanceInterval = time.Second
-	// retryDelay is the pause after a failed round.
-	retryDelay = 10 * time.Second
+	retryDelay          = 10 * time.Second
 	// The outcome of each command is cached until a round has handled it. A round with at least busyOutcomes new
 	// outcomes counts as busy. For the next second, rounds run every busyInterval, so that the cache stays small.
 	busyOutcomes = 300
 	busyInterval = 100 * time.Millisecond
-	// The seats in use are saved after minEntriesPerSave audit entries, or after entriesPerSavedLease for each lease
+	// A seat snapshot is taken after minEntriesPerSnapshot audit entries, or after entriesPerLease for each lease
 	// if that is more. This keeps the cost per entry low, however many leases there are.
-	minEntriesPerSave    = 10_000
-	entriesPerSavedLease = 4
+	minEntriesPerSnapshot = 10_000
+	entriesPerLease       = 4
 	// estimateInterval is how often the node works out how far back its history will reach.
 	estimateInterval = 2 * time.Second
 )
 
-// maintenanceState tracks the index, the saved seats and the hourly statistics that accompany the audit trail. They
-// let a query avoid reading the whole trail. A "save" is a file that lists the seats in use at one audit entry, from
-// which a report can start.
+// maintenanceState tracks the index, the seat snapshots and the hourly statistics that accompany the audit trail. They
+// let a query avoid reading the whole trail. A seat snapshot is a file that lists the seats in use at one audit entry,
+// from which a report can start.
 type maintenanceState struct {
 	// outcomes caches the newest commands' outcomes, so that the index and the statistics needn't decode them
 	// again.
-	outcomes fold.OutcomeCache
-	index    auditindex.Index
-	packer   audit.Packer
-	stats    *report.HourlyStats
-	// daily holds the inputs from the last update of the daily records.
-	daily dailyInputs
+	outcomes        fold.OutcomeCache
+	index           auditindex.Index
+	packer          audit.Packer
+	stats           *report.HourlyStats
+	lastDailyInputs dailyInputs
 	// compactedUpTo is the newest entry for which compactAndIndex has nothing left to do.
 	compactedUpTo uint64
-	// reach estimates how much history fits within the limits of the audit trail. estimatedAt is when it was computed.
-	reach       atomic.Pointer[auditindex.Retention]
+	// retention estimates how much history fits within the limits of the audit trail. estimatedAt is when it was
+	// computed.
+	retention   atomic.Pointer[auditindex.Retention]
 	estimatedAt time.Time
-	// saveNeededAt is the last entry at which the seats can't be derived from earlier entries, such as the end of a
-	// gap. saved is the entry of the newest save.
-	saveNeededAt, saved atomic.Uint64
-	// savedMs is the time of the newest save, or of the first entry if there is no save.
-	savedMs int64
-	// erased is the index of the last erasure completed on this node's disk.
-	erased atomic.Uint64
+	// seatSnapshotNeededAt is the last entry at which the seats can't be derived from earlier entries, such as the end
+	// of a gap. seatSnapshotEntry is the entry of the newest seat snapshot.
+	seatSnapshotNeededAt, seatSnapshotEntry atomic.Uint64
+	// seatSnapshotMs is the time of the newest seat snapshot, or of the first entry if there is none.
+	seatSnapshotMs   int64
+	lastErasureIndex atomic.Uint64
 }
 
 // Node gives Maintain access to its node.
 type Node struct {
-	Log hclog.Logger
-	// View returns the current state.
+	Log  hclog.Logger
 	View func() *fsm.View
 	// Pacer makes the maintenance yield to writes.
 	Pacer *pace.Pacer
-	// EraseLog removes Raft's entries and snapshots before an index.
-	EraseLog func(index uint64) error
+	// EraseRaftDataBefore removes Raft's entries and snapshots before an index.
+	EraseRaftDataBefore func(index uint64) error
 	// Stopping reports whether the node is about to stop, in which case failures are expected.
 	Stopping func() bool
 }
 
-// Maintain updates the statistics and the index, saves the seats, compacts files and carries out erasures, until
+// Maintain updates the statistics and the index, takes seat snapshots, compacts files and carries out erasures, until
 // the node stops. The node can serve without this work, so a failure is only logged and retried.
 func (k *Keeper) Maintain(ctx context.Context, node Node) {
 	k.loadMaintenanceProgress(node)
@@ -82,7 +78,7 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 		state := k.maintenance
 		view := node.View()
 		yield := node.Pacer.Job(ctx)
-		lastEntry, _, _ := view.Chain()
+		lastEntry := lastAuditEntryOf(view)
 		if err := k.awaitWritten(ctx, lastEntry); err != nil {
 			return // the node stops
 		}
@@ -118,7 +114,7 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 func (k *Keeper) runFullRound(ctx context.Context, node Node, view *fsm.View, yield func() error) error {
 	return errors.Join(
 		k.eraseFromDisk(ctx, node, view, yield),
-		k.saveSeats(view, yield),
+		k.snapshotSeatsIfDue(view, yield),
 		k.compactAndIndex(view, yield),
 		k.maintenance.index.Recall(k.dir, view.Clock().WallMs, yield), // indexes the users that Update skipped
 		k.saveDailyRecords(node, view, yield))
@@ -126,25 +122,25 @@ func (k *Keeper) runFullRound(ctx context.Context, node Node, view *fsm.View, yi
 
 // loadMaintenanceProgress reads from disk how far the maintenance had got when the node last stopped.
 func (k *Keeper) loadMaintenanceProgress(node Node) {
-	if saves := audit.ListSeatSnapshots(k.dir); len(saves) > 0 {
-		newest := saves[len(saves)-1]
-		k.maintenance.saved.Store(newest.Seq)
-		k.maintenance.savedMs = newest.WallMs
+	if snapshots := audit.ListSeatSnapshots(k.dir); len(snapshots) > 0 {
+		newest := snapshots[len(snapshots)-1]
+		k.maintenance.seatSnapshotEntry.Store(newest.Seq)
+		k.maintenance.seatSnapshotMs = newest.WallMs
 	}
-	k.maintenance.erased.Store(k.readErasureProgress().Index)
-	_ = k.estimateReach(node.View()) // the next round reports what fails
+	k.maintenance.lastErasureIndex.Store(k.readErasureProgress().Index)
+	_ = k.estimateRetention(node.View()) // the next round reports what fails
 }
 
-// needsSave reports whether the entries since the newest save can't reproduce the seats.
-func (state *maintenanceState) needsSave() bool {
-	return max(state.saveNeededAt.Load(), state.stats.NeededSnapshot()) > state.saved.Load()
+// needsSeatSnapshot reports whether the entries since the newest seat snapshot can't reproduce the seats.
+func (state *maintenanceState) needsSeatSnapshot() bool {
+	return max(state.seatSnapshotNeededAt.Load(), state.stats.NeededSnapshot()) > state.seatSnapshotEntry.Load()
 }
 
 // compactAndIndex compacts (in package audit, "packs") and indexes the files. It does not touch the disk of an idle
 // node.
 func (k *Keeper) compactAndIndex(v *fsm.View, yield func() error) error {
 	state := k.maintenance
-	last, _, _ := v.Chain()
+	last := lastAuditEntryOf(v)
 	if last == state.compactedUpTo {
 		return nil
 	}
@@ -157,44 +153,43 @@ func (k *Keeper) compactAndIndex(v *fsm.View, yield func() error) error {
 		return nil
 	}
 	state.compactedUpTo = last
-	return k.estimateReach(v)
+	return k.estimateRetention(v)
 }
 
-// estimateReach works out how far back the history will reach.
-func (k *Keeper) estimateReach(v *fsm.View) error {
+func (k *Keeper) estimateRetention(v *fsm.View) error {
 	state := k.maintenance
 	state.estimatedAt = time.Now()
-	reach, err := state.index.EstimateRetention(state.packer.Options, v.Clock().WallMs)
+	retention, err := state.index.EstimateRetention(state.packer.Options, v.Clock().WallMs)
 	if err == nil {
-		state.reach.Store(&reach)
+		state.retention.Store(&retention)
 	}
 	return err
 }
 
-// saveSeats saves the current seats if many entries or a day have passed since the last save, or if the entries
-// alone can't reproduce them.
-func (k *Keeper) saveSeats(v *fsm.View, yield func() error) error {
+// snapshotSeatsIfDue takes a seat snapshot if many entries or a day have passed since the last one, or if the entries
+// alone can't reproduce the seats.
+func (k *Keeper) snapshotSeatsIfDue(v *fsm.View, yield func() error) error {
 	state := k.maintenance
-	lastEntry, _, _ := v.Chain()
-	saved := state.saved.Load()
-	if lastEntry <= saved {
+	lastEntry := lastAuditEntryOf(v)
+	snapshotEntry := state.seatSnapshotEntry.Load()
+	if lastEntry <= snapshotEntry {
 		return nil
 	}
-	if state.savedMs == 0 {
-		state.savedMs = v.Clock().WallMs // there is no save yet, so the day counts from now
+	if state.seatSnapshotMs == 0 {
+		state.seatSnapshotMs = v.Clock().WallMs // there is no snapshot yet, so the day counts from now
 	}
-	manyEntries := lastEntry-saved >= uint64(max(minEntriesPerSave, entriesPerSavedLease*v.LeaseCount()))
-	// The cluster's clock may have been set back since the save.
-	correctedSavedMs := v.ClockSetbacks().CorrectedMs(saved, state.savedMs)
-	sinceSaveMs := v.Clock().WallMs - correctedSavedMs
-	dayHasPassed := sinceSaveMs >= (24 * time.Hour).Milliseconds()
-	if !manyEntries && !state.needsSave() && !dayHasPassed {
+	manyEntries := lastEntry-snapshotEntry >= uint64(max(minEntriesPerSnapshot, entriesPerLease*v.LeaseCount()))
+	// The cluster's clock may have been set back since the snapshot.
+	snapshotMs := v.ClockSetbacks().CorrectedMs(snapshotEntry, state.seatSnapshotMs)
+	snapshotAgeMs := v.Clock().WallMs - snapshotMs
+	dayHasPassed := snapshotAgeMs >= (24 * time.Hour).Milliseconds()
+	if !manyEntries && !state.needsSeatSnapshot() && !dayHasPassed {
 		return nil
 	}
-	save, err := audit.SaveSeats(k.dir, v, yield)
+	snapshot, err := audit.SaveSeats(k.dir, v, yield)
 	if err == nil {
-		state.saved.Store(save.Seq)
-		state.savedMs = save.WallMs
+		state.seatSnapshotEntry.Store(snapshot.Seq)
+		state.seatSnapshotMs = snapshot.WallMs
 	}
 	return err
 }

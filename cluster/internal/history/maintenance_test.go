@@ -21,7 +21,7 @@ func TestUpkeepStoresFigures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, w, _ := idleKeeper(t)
 		defer k.files.Close()
-		k.key = func(*fsm.View) ed25519.PrivateKey { return nil }
+		k.signingKey = func(*fsm.View) ed25519.PrivateKey { return nil }
 		var v *fsm.View
 		for range 3 {
 			v = w.entry(time.Hour, 1)
@@ -51,7 +51,7 @@ func TestUpkeepHurriesInARush(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, w, _ := idleKeeper(t)
 		defer k.files.Close()
-		k.key = func(*fsm.View) ed25519.PrivateKey { return nil }
+		k.signingKey = func(*fsm.View) ed25519.PrivateKey { return nil }
 		v := w.entry(time.Second, 1)
 		if err := k.Submit(v, slices.Repeat([]*fsmpb.Outcome{{}}, busyOutcomes)...); err != nil {
 			t.Fatal(err)

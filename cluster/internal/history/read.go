@@ -61,33 +61,33 @@ func cutEntriesAt(entries []*trail.Write, seq uint64) (before []*trail.Write, co
 func (k *Keeper) signErased(v *fsm.View, entries []*trail.Write) []*trail.Write {
 	for i, entry := range entries {
 		if entry.Erased() {
-			entries[i] = entry.Sealed(k.key(v))
+			entries[i] = entry.Sealed(k.signingKey(v))
 		}
 	}
 	return entries
 }
 
-// Last returns the number of the last entry in the files.
-func (k *Keeper) Last() uint64 {
+// LastWrittenEntry returns the number of the last entry in the files.
+func (k *Keeper) LastWrittenEntry() uint64 {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.written
+	return k.writtenUpTo
 }
 
-// Dir waits until the audit files hold all entries of a view, and returns their directory.
-func (k *Keeper) Dir(ctx context.Context, v *fsm.View) (string, error) {
-	last, _, _ := v.Chain()
+// AwaitDir waits until the audit files hold all entries of a view, and returns their directory.
+func (k *Keeper) AwaitDir(ctx context.Context, v *fsm.View) (string, error) {
+	last := lastAuditEntryOf(v)
 	return k.dir, k.awaitWritten(ctx, last)
 }
 
-// Reach returns how far back the history goes, or nil until Maintain has started.
-func (k *Keeper) Reach() *auditindex.Retention { return k.maintenance.reach.Load() }
+// Retention returns how far back the history goes, or nil until Maintain has started.
+func (k *Keeper) Retention() *auditindex.Retention { return k.maintenance.retention.Load() }
 
-// Index returns the index that lets a search skip audit entries.
-func (k *Keeper) Index() *auditindex.Index { return &k.maintenance.index }
+// SearchIndex returns the index that lets a search skip audit entries.
+func (k *Keeper) SearchIndex() *auditindex.Index { return &k.maintenance.index }
 
 // HourlyStats returns the hourly statistics of the trail.
 func (k *Keeper) HourlyStats() *report.HourlyStats { return k.maintenance.stats }
 
-// Erased returns the index of the last erasure completed on this node's disk, or 0.
-func (k *Keeper) Erased() uint64 { return k.maintenance.erased.Load() }
+// LastErasureIndex returns the index of the last erasure completed on this node's disk, or 0.
+func (k *Keeper) LastErasureIndex() uint64 { return k.maintenance.lastErasureIndex.Load() }

@@ -38,8 +38,8 @@ func TestRowsWhereFoldedFilesMeetTheState(t *testing.T) {
 	k, err := Start(auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 << 30},
 		hclog.NewNullLogger(), func(err error) { t.Error(err) }, func(end Checkpoint) (string, error) {
 			return (&signed.Checkpoint{
-				Cluster: "c", Node: "lyon", Issued: time.Unix(1e9, 0).UTC(), Index: end.Index, Row: end.Row,
-				Chain: hex.EncodeToString(end.Chain[:]), Kept: hex.EncodeToString(end.Kept),
+				Cluster: "c", Node: "lyon", Issued: time.Unix(1e9, 0).UTC(), Index: end.Index, Row: end.Entry,
+				Chain: hex.EncodeToString(end.Chain[:]), Kept: hex.EncodeToString(end.KeptEntriesHash),
 			}).Sign(key)
 		})
 	if err != nil {

@@ -24,20 +24,20 @@ type leaseClock struct {
 	options Options
 
 	mu sync.Mutex
-	// When the node's clocks showed wall and steady, the lease clock showed at most readingMs. readingMs is 0 until
-	// a request has been committed.
-	readingMs    int64
-	wall, steady time.Time
+	// When the node's clocks showed wallAtReading and steadyAtReading, the lease clock showed at most readingMs.
+	// readingMs is 0 until a request has been committed.
+	readingMs                      int64
+	wallAtReading, steadyAtReading time.Time
 	// downtimeUnknown is set if the wall clock went back while the node was down, so the length of the outage is
 	// unknown.
 	downtimeUnknown bool
-	// applied is the last Raft log entry that the node had recorded as applied before it restarted. lastCommit is the
-	// entry of the last committed request that made this node a lease's home node.
-	applied, lastCommit Entry
-	// lapsedAtMs is a time on the lease clock, or 0. It is set if the node was down for so long that all its extensions
+	// appliedBeforeRestart is the last Raft log entry that the node had recorded as applied before it restarted.
+	// lastCommit is the entry of the last committed request that made this node a lease's home node.
+	appliedBeforeRestart, lastCommit Entry
+	// lapsedMs is a time on the lease clock, or 0. It is set if the node was down for so long that all its extensions
 	// ran out. Leases that ended by this time have lost their holders, and must not be extended again. The next
 	// committed request resets it.
-	lapsedAtMs int64
+	lapsedMs int64
 	// extendedUntil is when the extensions since the last committed renewal run out.
 	extendedUntil time.Time
 }
@@ -45,29 +45,29 @@ type leaseClock struct {
 // restore continues from a saved record, and adds the time for which the node was down.
 func (c *leaseClock) restore(options Options, saved record) {
 	c.options = options
-	c.applied = saved.Applied
+	c.appliedBeforeRestart = saved.Applied
 	c.lastCommit = saved.LastCommit
-	c.lapsedAtMs = saved.LapsedMs
+	c.lapsedMs = saved.LapsedMs
 	if saved.LeaseMs == 0 {
 		return // the previous process had no reading
 	}
-	c.wall, c.steady = options.Now()
-	// The wall clock may be off by up to Skew in either direction, so the downtime is only known within bounds.
-	measuredDowntime := c.wall.Sub(time.UnixMilli(saved.WallMs))
-	maxDowntime := measuredDowntime + options.Skew()
+	c.wallAtReading, c.steadyAtReading = options.Now()
+	// The wall clock may be off by up to MaxSkew in either direction, so the downtime is only known within bounds.
+	measuredDowntime := c.wallAtReading.Sub(time.UnixMilli(saved.WallMs))
+	maxDowntime := measuredDowntime + options.MaxSkew()
 	if maxDowntime < 0 {
 		// The wall clock was set back. Keep the saved reading until a committed request brings a new one.
 		c.downtimeUnknown = true
 		c.readingMs = saved.LeaseMs
-		c.wall = time.UnixMilli(saved.WallMs)
+		c.wallAtReading = time.UnixMilli(saved.WallMs)
 		return
 	}
 	c.downtimeUnknown = false
 	c.readingMs = saved.LeaseMs + withDrift(maxDowntime).Milliseconds()
 	// The node may also have kept running for up to saveEvery after it last saved the record.
-	minDowntime := measuredDowntime - options.Skew() - saveEvery
+	minDowntime := measuredDowntime - options.MaxSkew() - saveEvery
 	if minDowntime > saved.LongestExtension {
-		c.lapsedAtMs = saved.LeaseMs + minDowntime.Milliseconds()
+		c.lapsedMs = saved.LeaseMs + minDowntime.Milliseconds()
 	}
 }
 
@@ -95,10 +95,10 @@ func (h *HomeNode) RecordOutcome(outcome *fsmpb.Outcome, wall, steady time.Time)
 	// would make the bound too low.
 	if !outcome.Repeated {
 		c.readingMs = home.ClockMs
-		c.wall = wall
-		c.steady = steady
+		c.wallAtReading = wall
+		c.steadyAtReading = steady
 		c.downtimeUnknown = false
-		c.lapsedAtMs = 0
+		c.lapsedMs = 0
 	}
 }
 
@@ -127,14 +127,14 @@ func (c *leaseClock) recordExtension(until time.Time) {
 func (c *leaseClock) lapsedUntilMs() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.lapsedAtMs
+	return c.lapsedMs
 }
 
 // committedEntries returns the two log entries that this node knows to be committed.
 func (c *leaseClock) committedEntries() [2]Entry {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return [2]Entry{c.applied, c.lastCommit}
+	return [2]Entry{c.appliedBeforeRestart, c.lastCommit}
 }
 
 func (c *leaseClock) lastCommitEntry() Entry {
@@ -146,8 +146,8 @@ func (c *leaseClock) lastCommitEntry() Entry {
 // upperBound returns the highest value that the lease clock can have now. known is false if the node can't tell how
 // long it was down.
 func (c *leaseClock) upperBound() (ms int64, known bool) {
-	view, appliedAt := c.options.Applied()
-	skew := c.options.Skew()
+	view, appliedAt := c.options.LastApplied()
+	skew := c.options.MaxSkew()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	wall, steady := c.options.Now()
@@ -166,7 +166,7 @@ func (c *leaseClock) upperBound() (ms int64, known bool) {
 // extrapolate adds the time since the last committed request to readingMs. The steady clock may stop while a machine
 // is suspended, and the wall clock may be set back, so the faster one counts.
 func (c *leaseClock) extrapolate(wall, steady time.Time) int64 {
-	elapsed := max(wall.Sub(c.wall), steady.Sub(c.steady))
+	elapsed := max(wall.Sub(c.wallAtReading), steady.Sub(c.steadyAtReading))
 	return c.readingMs + withDrift(elapsed).Milliseconds() + 1 // round up
 }
 
@@ -175,7 +175,7 @@ func (c *leaseClock) saveTo(saved *record) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	saved.LastCommit = c.lastCommit
-	saved.LapsedMs = c.lapsedAtMs
+	saved.LapsedMs = c.lapsedMs
 	if wall, steady := c.options.Now(); c.readingMs != 0 && !c.downtimeUnknown {
 		saved.LeaseMs = c.extrapolate(wall, steady)
 		saved.WallMs = wall.UnixMilli()

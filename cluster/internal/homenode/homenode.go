@@ -47,10 +47,10 @@ const saveEvery = time.Second
 type Options struct {
 	// Now reads the wall clock and the steady clock.
 	Now func() (wall, steady time.Time)
-	// Applied returns the node's state, and the steady time at which its last entry was applied.
-	Applied func() (*fsm.View, time.Time)
-	// Skew returns how far clocks may be apart (rule D3).
-	Skew func() time.Duration
+	// LastApplied returns the node's state, and the steady time at which its last entry was applied.
+	LastApplied func() (*fsm.View, time.Time)
+	// MaxSkew returns how far clocks may be apart (rule D3).
+	MaxSkew func() time.Duration
 }
 
 // Entry names a committed entry of the log.
@@ -61,9 +61,10 @@ type Entry struct {
 
 // record is the content of File: the confirmations and extensions that the node must still honour after a restart.
 type record struct {
-	// The node extends only from a state that includes the entry Applied. AppliedMs is that state's lease clock.
-	Applied   Entry `json:"applied"`
-	AppliedMs int64 `json:"applied_ms"`
+	// The node extends only from a state that includes the entry Applied. AppliedLeaseClockMs is that state's lease
+	// clock.
+	Applied             Entry `json:"applied"`
+	AppliedLeaseClockMs int64 `json:"applied_ms"`
 	// EndedMs is the latest end that the node has confirmed.
 	EndedMs int64 `json:"ended_ms"`
 	// LongestExtension is the longest extension that may still be running.
@@ -84,9 +85,9 @@ type extension struct {
 	// extension runs, confirmations stay before endsMs and at or below index.
 	endsMs int64
 	index  uint64
-	// until is when the extension expires on the steady clock. untilMs is the upper bound on the lease clock.
-	until   time.Time
-	untilMs int64
+	// expiresAt is when the extension expires on the steady clock. expiresByMs is the upper bound on the lease clock.
+	expiresAt   time.Time
+	expiresByMs int64
 }
 
 // HomeNode extends leases and confirms their ends. It is safe for concurrent use.
@@ -95,10 +96,10 @@ type HomeNode struct {
 	path    string
 	clock   leaseClock
 
-	// writeMu is held while the file is written, and writtenVersion is the last version that reached the disk.
-	writeMu        sync.Mutex
-	writtenVersion atomic.Uint64
-	write          func(path string, text []byte) error
+	// writeMu is held while the file is written, and savedVersion is the last version that reached the disk.
+	writeMu      sync.Mutex
+	savedVersion atomic.Uint64
+	writeFile    func(path string, text []byte) error
 
 	// mu guards the fields below, and is never held while the file is written. The node obeys a change of the record
 	// at once, but sends no reply that depends on the change until it is on disk.
@@ -126,7 +127,7 @@ func Open(dir string, options Options) (*HomeNode, error) {
 	h := &HomeNode{
 		options:    options,
 		path:       filepath.Join(dir, File),
-		write:      atomicfile.WriteDurably,
+		writeFile:  atomicfile.WriteDurably,
 		extensions: map[uint64]extension{},
 	}
 	text, err := os.ReadFile(h.path)
@@ -151,19 +152,19 @@ func (h *HomeNode) CommittedEntries() [2]Entry { return h.clock.committedEntries
 // Extend answers a renewal without the cluster. nodeName is this node's name in the leases. The outcome is nil if the
 // node may not extend the lease. An error means that the disk has failed.
 func (h *HomeNode) Extend(renewal *fsmpb.Renew, nodeName string) (*fsmpb.Outcome, error) {
-	outcome, version := h.extend(renewal, nodeName)
-	if err := h.flush(version); err != nil {
+	outcome, version := h.extendInMemory(renewal, nodeName)
+	if err := h.ensureSaved(version); err != nil {
 		return nil, err
 	}
 	return outcome, nil
 }
 
-// extend does the work of Extend in memory. It also returns the version of the record that must be on disk before
-// the client gets the outcome, or 0 if nothing needs to be saved.
-func (h *HomeNode) extend(renewal *fsmpb.Renew, nodeName string) (*fsmpb.Outcome, uint64) {
+// extendInMemory does the work of Extend in memory. It also returns the version of the record that must be on disk
+// before the client gets the outcome, or 0 if nothing needs to be saved.
+func (h *HomeNode) extendInMemory(renewal *fsmpb.Renew, nodeName string) (*fsmpb.Outcome, uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	view, next := h.viewAndRecord()
+	view, next := h.viewAndDraftRecord()
 	leaseMs, clockKnown := h.clock.upperBound()      // the latest time that the lease clock can show now
 	stateTooOld := view.Index() < next.Applied.Index // after a restart, until the node has applied its log again
 	if h.hasLeft || !clockKnown || stateTooOld {
@@ -192,12 +193,12 @@ func (h *HomeNode) extend(renewal *fsmpb.Renew, nodeName string) (*fsmpb.Outcome
 	// Remember the extension. withDrift adds a margin, because clocks run at slightly different speeds.
 	h.clock.recordExtension(steady.Add(ttl))
 	granted := extension{
-		endsMs:  endsMs,
-		index:   view.Index(),
-		until:   steady.Add(withDrift(ttl)),
-		untilMs: leaseMs + withDrift(ttl).Milliseconds(),
+		endsMs:      endsMs,
+		index:       view.Index(),
+		expiresAt:   steady.Add(withDrift(ttl)),
+		expiresByMs: leaseMs + withDrift(ttl).Milliseconds(),
 	}
-	if granted.untilMs <= endsMs {
+	if granted.expiresByMs <= endsMs {
 		// The committed lease already covers this extension.
 		return outcome, 0
 	}
@@ -208,22 +209,22 @@ func (h *HomeNode) extend(renewal *fsmpb.Renew, nodeName string) (*fsmpb.Outcome
 // latestClusterWallMs returns the latest time that the cluster's wall clock can show now. It takes the later of two
 // estimates: this node's wall clock plus the allowed skew, and the lease clock plus the time that it has stood still.
 func (h *HomeNode) latestClusterWallMs(view *fsm.View, ownWall time.Time, leaseClockMs int64) int64 {
-	return max(ownWall.Add(h.options.Skew()).UnixMilli(), leaseClockMs+view.Clock().PauseMs)
+	return max(ownWall.Add(h.options.MaxSkew()).UnixMilli(), leaseClockMs+view.Clock().PauseMs)
 }
 
 // trackExtension remembers an extension, so that the node doesn't confirm the lease's end while the extension runs.
-// next is the updated record from viewAndRecord. The caller holds h.mu.
+// next is the updated record from viewAndDraftRecord. The caller holds h.mu.
 func (h *HomeNode) trackExtension(lease uint64, granted extension, ttl time.Duration, next record) {
 	// The file doesn't list the extensions, but only has the length of the longest. So most of them need no write.
-	backupWasRestored := next.EndedMs != h.current.EndedMs // viewAndRecord has then reset EndedMs
+	backupWasRestored := next.EndedMs != h.current.EndedMs // viewAndDraftRecord has then reset EndedMs
 	if ttl > next.LongestExtension || backupWasRestored {
 		next.LongestExtension = max(next.LongestExtension, ttl)
 		h.extensionVersion = h.setRecord(next)
 	}
-	if earlier := h.extensions[lease]; earlier.until.After(granted.until) {
+	if earlier := h.extensions[lease]; earlier.expiresAt.After(granted.expiresAt) {
 		// A shorter extension doesn't take back the time that an earlier one has granted.
-		granted.until = earlier.until
-		granted.untilMs = max(earlier.untilMs, granted.untilMs)
+		granted.expiresAt = earlier.expiresAt
+		granted.expiresByMs = max(earlier.expiresByMs, granted.expiresByMs)
 	}
 	h.extensions[lease] = granted
 }
@@ -243,11 +244,11 @@ func (h *HomeNode) hasCommittedSinceStart() bool {
 	return h.clock.lastCommitEntry() != h.commitAtStart
 }
 
-// Confirm handles the leader's request to confirm that leases have ended. It confirms as much as the running
+// ConfirmEnds handles the leader's request to confirm that leases have ended. It confirms as much as the running
 // extensions allow. An error means that the disk has failed.
-func (h *HomeNode) Confirm(request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
+func (h *HomeNode) ConfirmEnds(request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
 	h.mu.Lock()
-	view, next := h.viewAndRecord()
+	view, next := h.viewAndDraftRecord()
 	wanted := &fsmpb.Confirmation{Node: request.Node, EndedMs: request.EndedMs, Index: min(request.Index, view.Index())}
 	confirmation := h.limitToExtensions(view, wanted)
 	next.EndedMs = max(next.EndedMs, confirmation.EndedMs)
@@ -257,7 +258,7 @@ func (h *HomeNode) Confirm(request *fsmpb.Confirmation) (*fsmpb.Confirmation, er
 	}
 	version := h.version
 	h.mu.Unlock()
-	if err := h.flush(version); err != nil {
+	if err := h.ensureSaved(version); err != nil {
 		return nil, err
 	}
 	return confirmation, nil
@@ -269,7 +270,7 @@ func (h *HomeNode) Leave(nodeName string) *fsmpb.Confirmation {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.hasLeft = true
-	view, _ := h.viewAndRecord()
+	view, _ := h.viewAndDraftRecord()
 	allLeases := &fsmpb.Confirmation{Node: nodeName, EndedMs: math.MaxInt64, Index: math.MaxInt64, Left: true}
 	return h.limitToExtensions(view, allLeases)
 }
@@ -289,7 +290,7 @@ func (h *HomeNode) limitToExtensions(view *fsm.View, c *fsmpb.Confirmation) *fsm
 }
 
 // Save writes the record if it has changed. Unless force is set, it writes at most once per saveEvery.
-func (h *HomeNode) Save(force bool) error { return h.flush(h.recordProgress(force)) }
+func (h *HomeNode) Save(force bool) error { return h.ensureSaved(h.recordProgress(force)) }
 
 // recordProgress updates the record in memory, and returns the version to write, or 0 if no write is needed.
 func (h *HomeNode) recordProgress(force bool) (version uint64) {
@@ -304,7 +305,7 @@ func (h *HomeNode) recordProgress(force bool) (version uint64) {
 	if !mayBeExtending && h.clock.lastCommitEntry() == h.current.LastCommit {
 		return 0
 	}
-	view, next := h.viewAndRecord()
+	view, next := h.viewAndDraftRecord()
 	h.dropExpiredExtensions(view)
 	if len(h.extensions) == 0 && !steady.Before(h.oldExtensionsEnd) {
 		next.LongestExtension = 0 // all extensions have run out, including those of the previous process
@@ -312,18 +313,18 @@ func (h *HomeNode) recordProgress(force bool) (version uint64) {
 	return h.setRecord(next)
 }
 
-// viewAndRecord returns the node's state, and a copy of the record that is updated to that state. The copy takes effect
-// only if the caller passes it to setRecord.
-func (h *HomeNode) viewAndRecord() (*fsm.View, record) {
-	view, _ := h.options.Applied()
+// viewAndDraftRecord returns the node's state, and a copy of the record that is updated to that state. The copy takes
+// effect only if the caller passes it to setRecord.
+func (h *HomeNode) viewAndDraftRecord() (*fsm.View, record) {
+	view, _ := h.options.LastApplied()
 	next := h.current
 	if view.Index() > next.Applied.Index {
-		if view.Clock().LeaseMs() < next.AppliedMs {
+		if view.Clock().LeaseMs() < next.AppliedLeaseClockMs {
 			// Only a restored backup sets the lease clock back, and its leases have no home nodes.
 			next.EndedMs = 0
 		}
 		next.Applied = Entry{view.Term(), view.Index()}
-		next.AppliedMs = view.Clock().LeaseMs()
+		next.AppliedLeaseClockMs = view.Clock().LeaseMs()
 	}
 	return view, next
 }
@@ -332,7 +333,7 @@ func (h *HomeNode) viewAndRecord() (*fsm.View, record) {
 func (h *HomeNode) dropExpiredExtensions(view *fsm.View) {
 	_, steady := h.options.Now()
 	maps.DeleteFunc(h.extensions, func(lease uint64, ext extension) bool {
-		return !steady.Before(ext.until) || view.LeaseOutlasts(lease, ext.untilMs)
+		return !steady.Before(ext.expiresAt) || view.LeaseOutlasts(lease, ext.expiresByMs)
 	})
 }
 
@@ -345,14 +346,14 @@ func (h *HomeNode) setRecord(next record) uint64 {
 	return h.version
 }
 
-// flush returns once a version, or a later one, is on disk.
-func (h *HomeNode) flush(version uint64) error {
-	if h.writtenVersion.Load() >= version {
+// ensureSaved returns once a version, or a later one, is on disk.
+func (h *HomeNode) ensureSaved(version uint64) error {
+	if h.savedVersion.Load() >= version {
 		return nil
 	}
 	h.writeMu.Lock()
 	defer h.writeMu.Unlock()
-	if h.writtenVersion.Load() >= version {
+	if h.savedVersion.Load() >= version {
 		return nil
 	}
 	h.mu.Lock()
@@ -363,9 +364,9 @@ func (h *HomeNode) flush(version uint64) error {
 	if err != nil {
 		return err
 	}
-	if err := h.write(h.path, append(text, '\n')); err != nil {
+	if err := h.writeFile(h.path, append(text, '\n')); err != nil {
 		return err
 	}
-	h.writtenVersion.Store(newestVersion)
+	h.savedVersion.Store(newestVersion)
 	return nil
 }

@@ -67,9 +67,9 @@ func (w *world) check(err error) {
 func (w *world) restart() {
 	var err error
 	w.HomeNode, err = Open(w.dir, Options{
-		Now:     func() (wall, steady time.Time) { return w.now.Add(w.skew), w.now },
-		Applied: func() (*fsm.View, time.Time) { return w.view, w.applied },
-		Skew:    func() time.Duration { return 5 * time.Second },
+		Now:         func() (wall, steady time.Time) { return w.now.Add(w.skew), w.now },
+		LastApplied: func() (*fsm.View, time.Time) { return w.view, w.applied },
+		MaxSkew:     func() time.Duration { return 5 * time.Second },
 	})
 	w.applied = w.now
 	w.check(err)
@@ -110,7 +110,7 @@ func (w *world) extends(want bool) {
 // confirms asks the anchor as the leader does, and checks whether that would free the lease.
 func (w *world) confirms(want bool) {
 	w.t.Helper()
-	c, err := w.Confirm(&fsmpb.Confirmation{Node: name, EndedMs: w.now.UnixMilli(), Index: w.view.Index()})
+	c, err := w.ConfirmEnds(&fsmpb.Confirmation{Node: name, EndedMs: w.now.UnixMilli(), Index: w.view.Index()})
 	w.check(err)
 	if w.view.ConfirmationHasEffect(c) != want {
 		w.t.Fatalf("the anchor confirms %v", c)
@@ -168,7 +168,7 @@ func TestRenewalOvertakesAnExtension(t *testing.T) {
 	w.pass(20 * time.Second)
 	w.commit(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renewal}})
 	now := w.now.UnixMilli()
-	if c, err := w.Confirm(
+	if c, err := w.ConfirmEnds(
 		&fsmpb.Confirmation{Node: name, EndedMs: now},
 	); err != nil || c.EndedMs != now ||
 		w.IsExtending() {
@@ -227,7 +227,7 @@ func TestExtendsWhileItSaves(t *testing.T) {
 	w.pass(10 * time.Minute)
 	w.extends(true)
 	writes := 0
-	w.write = func(path string, text []byte) error {
+	w.writeFile = func(path string, text []byte) error {
 		writes++
 		if !w.mu.TryLock() {
 			t.Fatal("the lock is held while the file is written")
@@ -246,7 +246,7 @@ func TestExtendsWhileItSaves(t *testing.T) {
 func TestNoExtensionWithoutTheDisk(t *testing.T) {
 	w := newWorld(t)
 	w.pass(10 * time.Minute)
-	w.write = func(string, []byte) error { return os.ErrPermission }
+	w.writeFile = func(string, []byte) error { return os.ErrPermission }
 	for range 2 {
 		if o, err := w.Extend(renewal, name); o != nil || err == nil {
 			t.Errorf("Extend with an unwritable disk returned %v, %v; want only an error", o, err)

@@ -14,13 +14,13 @@ func TestPromisesOfReleases(t *testing.T) {
 			Term:  3,
 			Index: 19,
 		},
-		AppliedMs:        1772359500000,
-		EndedMs:          1772359260000,
-		LongestExtension: time.Minute,
-		LastCommit:       Entry{Term: 1, Index: 3},
-		LeaseMs:          1772370964532,
-		WallMs:           1772370901000,
-		LapsedMs:         1772370898501,
+		AppliedLeaseClockMs: 1772359500000,
+		EndedMs:             1772359260000,
+		LongestExtension:    time.Minute,
+		LastCommit:          Entry{Term: 1, Index: 3},
+		LeaseMs:             1772370964532,
+		WallMs:              1772370901000,
+		LapsedMs:            1772370898501,
 	}
 	if w.current != want {
 		t.Errorf("the node has promised %+v", w.current)

@@ -32,7 +32,6 @@ func DirectoryOf(dir string) (Directory, error) {
 	if err == nil {
 		err = json.Unmarshal(text, &doc)
 	}
-	// doc.Directory is the inode that the lock file had when the node last ran. In a copy, the file has another one.
 	inode, _ := inodeOf(filepath.Join(dir, LockFile)) // a copy may lack the file
 	addedByLeader := doc.Cluster != "" && doc.Admission != 0
 	knowsMembers := doc.MembersIndex != 0
@@ -40,9 +39,9 @@ func DirectoryOf(dir string) (Directory, error) {
 		Node:      doc.Node,
 		Cluster:   doc.Cluster,
 		Left:      doc.Left,
-		Copy:      inode != doc.Directory,
+		Copy:      inode != doc.LockInode,
 		Unreached: addedByLeader && !knowsMembers,
-		Former:    append(doc.Removed, doc.Dropped...),
+		Former:    append(doc.Removed, doc.DroppedByRecovery...),
 	}, err
 }
 

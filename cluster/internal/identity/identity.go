@@ -34,22 +34,20 @@ const (
 // Identity records which node and cluster a data directory belongs to. It holds a lock on the
 // directory while the node runs. It is safe for concurrent use.
 type Identity struct {
-	dir  string
-	lock *flock.Flock
-	// inode is the inode of the lock file.
-	inode uint64
+	dir       string
+	lock      *flock.Flock
+	lockInode uint64
 
-	mu      sync.Mutex
-	doc     Document
-	signing signingkey.Set
+	mu          sync.Mutex
+	doc         Document
+	signingKeys signingkey.Set
 }
 
 // Document is the content of identity.json.
 type Document struct {
 	Node string `json:"node"`
-	// Directory is the inode of the lock file. It detects a copied directory, which has a different
-	// one.
-	Directory uint64 `json:"directory"`
+	// LockInode detects a copied directory, whose lock file has a different inode.
+	LockInode uint64 `json:"directory"`
 	// Cluster is empty until the node is promised to a cluster or joins one.
 	Cluster string `json:"cluster,omitempty"`
 	// Founder is the node that creates the cluster.
@@ -59,14 +57,13 @@ type Document struct {
 	Admission uint64 `json:"admission,omitempty"`
 	// Left is set when the node left or was removed.
 	Left bool `json:"left,omitempty"`
-	// Superseded is set together with Left if the node stopped because it found that another cluster takes precedence
-	// over its own: a recovered one, or an older one. It holds the message of that error.
-	Superseded string `json:"yielded,omitempty"`
+	// SupersededReason is set together with Left if the node stopped because it found that another cluster takes
+	// precedence over its own: a recovered one, or an older one. It holds the message of that error.
+	SupersededReason string `json:"yielded,omitempty"`
 	// Recovery is the last recovery that the node's data went through.
-	Recovery Recovery `json:"recovery,omitzero"`
-	// Dropped lists the members that a recovery left behind. DroppedAt holds their addresses.
-	Dropped   []string          `json:"dropped,omitempty"`
-	DroppedAt map[string]string `json:"dropped_at,omitempty"`
+	Recovery          Recovery          `json:"recovery,omitzero"`
+	DroppedByRecovery []string          `json:"dropped,omitempty"`
+	DroppedAddresses  map[string]string `json:"dropped_at,omitempty"`
 	// Members lists the members in the last configuration known to be committed. MembersIndex is
 	// its log index.
 	Members      []string `json:"members,omitempty"`
@@ -91,9 +88,9 @@ func Open(dir, node string) (*Identity, error) {
 // CheckMayVote returns an error if the directory is a copy, or its node is no longer a member.
 func (i *Identity) CheckMayVote() error {
 	switch node := i.doc.Node; {
-	case i.doc.Left && i.doc.Superseded != "":
+	case i.doc.Left && i.doc.SupersededReason != "":
 		// The saved text already ends with ErrNotMember's, which wrapping would repeat.
-		reason := strings.TrimSuffix(i.doc.Superseded, ": "+ErrNotMember.Error())
+		reason := strings.TrimSuffix(i.doc.SupersededReason, ": "+ErrNotMember.Error())
 		return fmt.Errorf("%s: %w", reason, ErrNotMember)
 	case i.doc.Left:
 		return fmt.Errorf("node %q left its cluster or was removed from it; to rejoin, %s: %w",
@@ -107,14 +104,14 @@ func (i *Identity) CheckMayVote() error {
 }
 
 // isCopiedDirectory reports whether the lock file is a different file from the one that the identity has recorded.
-func (i *Identity) isCopiedDirectory() bool { return i.doc.Directory != i.inode }
+func (i *Identity) isCopiedDirectory() bool { return i.doc.LockInode != i.lockInode }
 
 // MarkAsOriginal makes CheckMayVote accept a copied directory. Use it only if the cluster has no leader. With a leader,
 // the safe way is to remove the original node from the cluster, so that the two can never both vote.
 func (i *Identity) MarkAsOriginal() error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.doc.Directory = i.inode
+	i.doc.LockInode = i.lockInode
 	return i.save()
 }
 
@@ -144,7 +141,7 @@ func (i *Identity) load(node string) error {
 	if err != nil {
 		return err
 	}
-	i.inode = inode
+	i.lockInode = inode
 	path := filepath.Join(i.dir, File)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -160,7 +157,7 @@ func (i *Identity) load(node string) error {
 	if err := json.Unmarshal(text, &i.doc); err != nil {
 		return fmt.Errorf("%s is damaged: %w; %s", path, err, RejoinAdvice(node, i.dir))
 	}
-	if i.doc.Recovery.AtMs == 0 && len(i.doc.Dropped) > 0 {
+	if i.doc.Recovery.AtMs == 0 && len(i.doc.DroppedByRecovery) > 0 {
 		// An older version recovered this node, and recorded only the dropped members.
 		i.doc.Recovery = legacyRecovery
 	}
@@ -179,7 +176,7 @@ func (i *Identity) create(node string, inode uint64) error {
 			"data directory %s is incomplete: it has a Raft log but no %s; restore the directory or wipe it",
 			i.dir, File)
 	}
-	i.doc = Document{Node: node, Directory: inode}
+	i.doc = Document{Node: node, LockInode: inode}
 	return i.save()
 }
 
@@ -213,8 +210,8 @@ func (i *Identity) MembersIndex() uint64 {
 	return i.doc.MembersIndex
 }
 
-// Bind ties the directory to a cluster, and saves that before it returns.
-func (i *Identity) Bind(cluster, founder string, admission uint64, signing signingkey.Set) error {
+// BindToCluster ties the directory to a cluster, and saves that before it returns.
+func (i *Identity) BindToCluster(cluster, founder string, admission uint64, signing signingkey.Set) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if err := i.writeSigningKeys(signing); err != nil {
@@ -226,8 +223,8 @@ func (i *Identity) Bind(cluster, founder string, admission uint64, signing signi
 	return i.save()
 }
 
-// Unbind undoes Bind for a cluster that was never formed.
-func (i *Identity) Unbind(cluster string) error {
+// UnbindFromCluster undoes BindToCluster for a cluster that was never formed.
+func (i *Identity) UnbindFromCluster(cluster string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if i.doc.Cluster != cluster {
@@ -235,7 +232,7 @@ func (i *Identity) Unbind(cluster string) error {
 	}
 	i.doc.Cluster = ""
 	i.doc.Founder = ""
-	i.signing = signingkey.Set{}
+	i.signingKeys = signingkey.Set{}
 	return i.save()
 }
 
@@ -252,7 +249,7 @@ func (i *Identity) MarkLeft() error {
 func (i *Identity) HasLeft() (left, superseded bool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return i.doc.Left, i.doc.Superseded != ""
+	return i.doc.Left, i.doc.SupersededReason != ""
 }
 
 // ClearLeft undoes MarkLeft and MarkSuperseded in memory. The next save writes the change to disk.
@@ -260,7 +257,7 @@ func (i *Identity) ClearLeft() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.doc.Left = false
-	i.doc.Superseded = ""
+	i.doc.SupersededReason = ""
 }
 
 // Close unlocks the directory.

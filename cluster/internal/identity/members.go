@@ -36,32 +36,34 @@ func (i *Identity) SaveMembers(index uint64, members []string) (newlyRemoved []s
 	excess := max(0, len(removed)-maxRemoved)
 	i.doc.Removed = removed[excess:]
 
-	// Dropped lists the members that `licet cluster recover` left behind. Some may have rejoined.
-	i.doc.Dropped = slices.DeleteFunc(i.doc.Dropped, isMember)
-	maps.DeleteFunc(i.doc.DroppedAt, func(node, _ string) bool { return !slices.Contains(i.doc.Dropped, node) })
+	// Some of the members that a recovery dropped may have rejoined.
+	i.doc.DroppedByRecovery = slices.DeleteFunc(i.doc.DroppedByRecovery, isMember)
+	hasRejoined := func(node, _ string) bool { return !slices.Contains(i.doc.DroppedByRecovery, node) }
+	maps.DeleteFunc(i.doc.DroppedAddresses, hasRejoined)
 	i.doc.Members = members
 	i.doc.MembersIndex = index
 	return newlyRemoved, i.save()
 }
 
-// IsExcluded reports whether a node must be refused, because it was removed or was dropped by a
+// IsFormerMember reports whether a node must be refused, because it was removed or was dropped by a
 // recovery.
-func (i *Identity) IsExcluded(node string) bool {
+func (i *Identity) IsFormerMember(node string) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return slices.Contains(i.doc.Removed, node) || slices.Contains(i.doc.Dropped, node)
+	return slices.Contains(i.doc.Removed, node) || slices.Contains(i.doc.DroppedByRecovery, node)
 }
 
-// ClearExclusions stops excluding the former members that appear in a newer configuration than this node's.
-func (i *Identity) ClearExclusions(index uint64, members []string) error {
+// ReinstateMembers stops excluding the former members that appear in a newer configuration than this node's.
+func (i *Identity) ReinstateMembers(index uint64, members []string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	isMember := func(node string) bool { return slices.Contains(members, node) }
-	if index <= i.doc.MembersIndex || !slices.ContainsFunc(slices.Concat(i.doc.Removed, i.doc.Dropped), isMember) {
+	if index <= i.doc.MembersIndex ||
+		!slices.ContainsFunc(slices.Concat(i.doc.Removed, i.doc.DroppedByRecovery), isMember) {
 		return nil
 	}
 	i.doc.Removed = slices.DeleteFunc(i.doc.Removed, isMember)
-	i.doc.Dropped = slices.DeleteFunc(i.doc.Dropped, isMember)
+	i.doc.DroppedByRecovery = slices.DeleteFunc(i.doc.DroppedByRecovery, isMember)
 	return i.save()
 }
 

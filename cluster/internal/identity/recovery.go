@@ -9,28 +9,28 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 )
 
-// Position is the end of a log.
-type Position struct {
+// LogPosition is the end of a log.
+type LogPosition struct {
 	Term  uint64 `json:"term"`
 	Index uint64 `json:"index"`
 }
 
 // Compare orders logs as Raft's elections do.
-func (p Position) Compare(other Position) int {
+func (p LogPosition) Compare(other LogPosition) int {
 	return cmp.Or(cmp.Compare(p.Term, other.Term), cmp.Compare(p.Index, other.Index))
 }
 
-func (p Position) String() string { return fmt.Sprintf("entry %d of term %d", p.Index, p.Term) }
+func (p LogPosition) String() string { return fmt.Sprintf("entry %d of term %d", p.Index, p.Term) }
 
 // Recovery describes the last `licet cluster recover` in a node's history, or is zero. A recovery
 // keeps the cluster's id but forks its history. When two forks meet, the later recovery wins.
 type Recovery struct {
-	// AtMs is the time of the recovery, in Unix milliseconds. AfterMs is the time of the previous
+	// AtMs is the time of the recovery, in Unix milliseconds. PreviousAtMs is the time of the previous
 	// one.
-	AtMs    int64 `json:"at_ms"`
-	AfterMs int64 `json:"after_ms,omitempty"`
+	AtMs         int64 `json:"at_ms"`
+	PreviousAtMs int64 `json:"after_ms,omitempty"`
 	// End is where the recovered log ended, or zero if that is unknown.
-	End Position `json:"end"`
+	End LogPosition `json:"end"`
 }
 
 // legacyRecovery stands for a recovery by an older version, which only recorded the dropped members.
@@ -42,12 +42,12 @@ func (r Recovery) Proto() *clusterpb.Recovery {
 	if r.AtMs == 0 {
 		return nil
 	}
-	return &clusterpb.Recovery{AtMs: r.AtMs, AfterMs: r.AfterMs, Term: r.End.Term, Index: r.End.Index}
+	return &clusterpb.Recovery{AtMs: r.AtMs, AfterMs: r.PreviousAtMs, Term: r.End.Term, Index: r.End.Index}
 }
 
-// RecoveryOf is the reverse of Recovery.Proto.
-func RecoveryOf(r *clusterpb.Recovery) Recovery {
-	return Recovery{AtMs: r.GetAtMs(), AfterMs: r.GetAfterMs(), End: Position{r.GetTerm(), r.GetIndex()}}
+// RecoveryFromProto is the reverse of Recovery.Proto.
+func RecoveryFromProto(r *clusterpb.Recovery) Recovery {
+	return Recovery{AtMs: r.GetAtMs(), PreviousAtMs: r.GetAfterMs(), End: LogPosition{r.GetTerm(), r.GetIndex()}}
 }
 
 // Recovery returns the last recovery that the node's data went through.
@@ -75,26 +75,28 @@ func (i *Identity) MarkSuperseded(reason error) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.doc.Left = true
-	i.doc.Superseded = reason.Error()
+	i.doc.SupersededReason = reason.Error()
 	return errors.Join(reason, i.save())
 }
 
-// WasDropped reports whether a recovery removed the node.
-func (i *Identity) WasDropped(node string) bool {
+// WasDroppedByRecovery reports whether a recovery removed the node.
+func (i *Identity) WasDroppedByRecovery(node string) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return slices.Contains(i.doc.Dropped, node)
+	return slices.Contains(i.doc.DroppedByRecovery, node)
 }
 
 // WasRemoved reports whether a node was removed normally, and not by a recovery.
-func (i *Identity) WasRemoved(node string) bool { return i.IsExcluded(node) && !i.WasDropped(node) }
+func (i *Identity) WasRemoved(node string) bool {
+	return i.IsFormerMember(node) && !i.WasDroppedByRecovery(node)
+}
 
 // DroppedAddresses returns the last addresses of the members that a recovery left behind.
 func (i *Identity) DroppedAddresses() (list []string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	for _, node := range i.doc.Dropped {
-		if address := i.doc.DroppedAt[node]; address != "" {
+	for _, node := range i.doc.DroppedByRecovery {
+		if address := i.doc.DroppedAddresses[node]; address != "" {
 			list = append(list, address)
 		}
 	}
@@ -105,14 +107,14 @@ func (i *Identity) DroppedAddresses() (list []string) {
 func (i *Identity) SaveRecovery(r Recovery, dropped []Member) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.doc.DroppedAt == nil {
-		i.doc.DroppedAt = map[string]string{}
+	if i.doc.DroppedAddresses == nil {
+		i.doc.DroppedAddresses = map[string]string{}
 	}
 	for _, m := range dropped {
-		if !slices.Contains(i.doc.Dropped, m.ID) {
-			i.doc.Dropped = append(i.doc.Dropped, m.ID)
+		if !slices.Contains(i.doc.DroppedByRecovery, m.ID) {
+			i.doc.DroppedByRecovery = append(i.doc.DroppedByRecovery, m.ID)
 		}
-		i.doc.DroppedAt[m.ID] = m.Address
+		i.doc.DroppedAddresses[m.ID] = m.Address
 	}
 	i.doc.Recovery = r
 	return i.save()

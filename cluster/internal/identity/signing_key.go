@@ -22,7 +22,7 @@ func (i *Identity) loadSigningKeys() error {
 	if err != nil {
 		return err
 	}
-	if i.signing, err = signingkey.Decode(text); err != nil {
+	if i.signingKeys, err = signingkey.Decode(text); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	return nil
@@ -37,7 +37,7 @@ func (i *Identity) writeSigningKeys(keys signingkey.Set) error {
 	if err := atomicfile.Write(filepath.Join(i.dir, signingFile), text); err != nil {
 		return err
 	}
-	i.signing = keys
+	i.signingKeys = keys
 	return nil
 }
 
@@ -45,7 +45,7 @@ func (i *Identity) writeSigningKeys(keys signingkey.Set) error {
 func (i *Identity) SigningKeys() signingkey.Set {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return i.signing
+	return i.signingKeys
 }
 
 // SaveSigningKey saves a new private key, and drops all others except the one that is current in v.
@@ -53,7 +53,7 @@ func (i *Identity) SigningKeys() signingkey.Set {
 func (i *Identity) SaveSigningKey(key ed25519.PrivateKey, v *fsm.View) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	keys, changed, err := i.signing.With(key, v)
+	keys, changed, err := i.signingKeys.WithNextKey(key, v)
 	if err != nil || !changed {
 		return err
 	}
@@ -66,7 +66,7 @@ func (i *Identity) SaveSigningKey(key ed25519.PrivateKey, v *fsm.View) error {
 func (i *Identity) DeleteObsoleteKeys(v *fsm.View) (forgotten []string, err error) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	keys, forgotten := i.signing.WithoutObsolete(v)
+	keys, forgotten := i.signingKeys.WithoutObsolete(v)
 	if len(forgotten) == 0 {
 		return nil, nil
 	}
@@ -77,7 +77,7 @@ func (i *Identity) DeleteObsoleteKeys(v *fsm.View) (forgotten []string, err erro
 func (i *Identity) SaveDerivationKeys(handles, tokens []byte) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	keys, err := i.signing.WithDerivation(handles, tokens)
+	keys, err := i.signingKeys.WithDerivationKeys(handles, tokens)
 	if err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func TestKeysBeforeTheCurrentOneAreForgotten(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	i := &Identity{dir: dir, signing: kept}
+	i := &Identity{dir: dir, signingKeys: kept}
 	has := func(when string, want ...string) {
 		t.Helper()
 		onDisk := &Identity{dir: dir}

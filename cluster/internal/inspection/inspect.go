@@ -53,8 +53,8 @@ type Inspection struct {
 
 	// Servers holds Members in Raft's form.
 	Servers []raft.Server
-	// End is the term and index of the newest entry, whether that is in the log or in a snapshot.
-	End identity.Position
+	// LogEnd is the term and index of the newest entry, whether that is in the log or in a snapshot.
+	LogEnd identity.LogPosition
 }
 
 func (i *Inspection) setMembers(c raft.Configuration) {
@@ -153,8 +153,8 @@ func (i *Inspection) readVotes(store raft.StableStore) error {
 		}
 		return err
 	}
-	term, termErr := store.GetUint64([]byte(core.CurrentTerm))
-	votedTerm, votedTermErr := store.GetUint64([]byte(core.LastVoteTerm))
+	term, termErr := store.GetUint64([]byte(core.CurrentTermKey))
+	votedTerm, votedTermErr := store.GetUint64([]byte(core.LastVoteTermKey))
 	candidate, candidateErr := store.Get([]byte("LastVoteCand"))
 	i.Term = term
 	i.VotedTerm = votedTerm
@@ -199,10 +199,10 @@ func (i *Inspection) readLog(dir string, store raft.LogStore, entriesToList int)
 	return nil
 }
 
-// apply returns the state after an entry, or the state before it if the entry is broken. It also updates i.End,
-// i.Members and i.Broken.
+// apply returns the state after an entry, or the state before it if the entry is broken. It also updates i.LogEnd,
+// i.Members and i.BrokenEntries.
 func (i *Inspection) apply(state *fsm.State, entry *raft.Log) (*fsm.State, error) {
-	i.End = identity.Position{Term: entry.Term, Index: entry.Index}
+	i.LogEnd = identity.LogPosition{Term: entry.Term, Index: entry.Index}
 	if entry.Type == raft.LogConfiguration {
 		i.setMembers(raft.DecodeConfiguration(entry.Data))
 	}
@@ -220,7 +220,7 @@ func (i *Inspection) apply(state *fsm.State, entry *raft.Log) (*fsm.State, error
 }
 
 // loadSnapshot returns the state and index of the newest intact snapshot, or an empty state if there is no
-// snapshot. It also sets i.Members and i.End from the snapshot.
+// snapshot. It also sets i.Members and i.LogEnd from the snapshot.
 func (i *Inspection) loadSnapshot(dir string) (*fsm.State, uint64, error) {
 	for _, f := range i.Snapshots {
 		if f.Fault != "" {
@@ -233,7 +233,7 @@ func (i *Inspection) loadSnapshot(dir string) (*fsm.State, uint64, error) {
 		state, err := fsm.Restore(file)
 		_ = file.Close() // the file was only read
 		i.setMembers(f.Configuration)
-		i.End = identity.Position{Term: f.Term, Index: f.Index}
+		i.LogEnd = identity.LogPosition{Term: f.Term, Index: f.Index}
 		return state, f.Index, err
 	}
 	if len(i.Snapshots) > 0 {

@@ -21,7 +21,7 @@ import (
 
 // Of the nodes without data ("empty" nodes), the one with the lowest id creates a new cluster. This founder first
 // collects a promise from each of the others to join its cluster and no other, so that two founders can't both succeed.
-// A node saves its promise in its data directory with Identity.Bind, and withdraws it with Identity.Unbind.
+// A node saves its promise in its data directory with Identity.BindToCluster.
 
 // initialAdmission is the admission number of the nodes that create a cluster. A node that joins later gets another
 // number, which tells it from earlier nodes with the same id.
@@ -44,8 +44,8 @@ func (j *Joiner) createIfLowestID(ctx context.Context, emptyNodes []*clusterpb.P
 // createCluster collects the promises and bootstraps Raft on this node. The others then get the log from
 // it.
 func (j *Joiner) createCluster(ctx context.Context, others []*clusterpb.ProbeReply) error {
-	j.forming.Lock()
-	defer j.forming.Unlock()
+	j.promiseMu.Lock()
+	defer j.promiseMu.Unlock()
 	cluster, signing, err := j.promiseToOwnCluster()
 	if err != nil {
 		return err
@@ -56,10 +56,10 @@ func (j *Joiner) createCluster(ctx context.Context, others []*clusterpb.ProbeRep
 			return err
 		}
 	}
-	id, address := core.RaftServer(j.core.Options.ID, j.core.Options.Advertise, initialAdmission)
+	id, address := core.RaftIDAndAddress(j.core.Options.ID, j.core.Options.Advertise, initialAdmission)
 	servers := []raft.Server{{ID: id, Address: address}}
 	for _, other := range others {
-		id, address := core.RaftServer(other.Node, other.Address, initialAdmission)
+		id, address := core.RaftIDAndAddress(other.Node, other.Address, initialAdmission)
 		servers = append(servers, raft.Server{ID: id, Address: address})
 	}
 	j.core.Log.Info("creating the cluster", "cluster", cluster, "nodes", len(servers))
@@ -67,7 +67,7 @@ func (j *Joiner) createCluster(ctx context.Context, others []*clusterpb.ProbeRep
 }
 
 // promiseToOwnCluster saves the founder's own promise, and returns the new cluster's id and signing key. If an earlier
-// attempt has left an id and a key, it uses them again. The caller holds j.forming.
+// attempt has left an id and a key, it uses them again. The caller holds j.promiseMu.
 func (j *Joiner) promiseToOwnCluster() (cluster string, signing signingkey.Set, err error) {
 	cluster, founder := j.core.Identity.Cluster()
 	signing = j.core.Identity.SigningKeys()
@@ -82,7 +82,7 @@ func (j *Joiner) promiseToOwnCluster() (cluster string, signing signingkey.Set, 
 	if err != nil {
 		return "", signing, err
 	}
-	return cluster, signing, j.core.Identity.Bind(cluster, j.core.Options.ID, initialAdmission, signing)
+	return cluster, signing, j.core.Identity.BindToCluster(cluster, j.core.Options.ID, initialAdmission, signing)
 }
 
 // ResetInterruptedBootstrap cleans up after a founder that died in the middle of Raft's bootstrap. The bootstrap writes
@@ -93,7 +93,7 @@ func (j *Joiner) ResetInterruptedBootstrap() error {
 	if _, founder := j.core.Identity.Cluster(); founder != j.core.Options.ID {
 		return nil
 	}
-	votedTerm, err := j.core.StoredTerm(core.LastVoteTerm)
+	votedTerm, err := j.core.StoredTerm(core.LastVoteTermKey)
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (j *Joiner) ResetInterruptedBootstrap() error {
 	if err != nil {
 		return err
 	}
-	term, err := j.core.StoredTerm(core.CurrentTerm)
+	term, err := j.core.StoredTerm(core.CurrentTermKey)
 	if err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func (j *Joiner) ResetInterruptedBootstrap() error {
 		return nil
 	}
 	j.core.Log.Info("creating the cluster was interrupted; starting again")
-	return j.core.Store.SetUint64([]byte(core.CurrentTerm), 0)
+	return j.core.Store.SetUint64([]byte(core.CurrentTermKey), 0)
 }
 
 // newCluster creates a cluster id and a signing key. It reuses a key that an operator has put into
@@ -164,7 +164,7 @@ func (j *Joiner) requestPromise(
 // releasePromises withdraws the promises after a failed attempt to create a cluster. If a node can't be reached,
 // its promise stays for this founder's next attempt.
 func (j *Joiner) releasePromises(ctx context.Context, others []*clusterpb.ProbeReply, cluster string) {
-	if err := j.core.Identity.Unbind(cluster); err != nil {
+	if err := j.core.Identity.UnbindFromCluster(cluster); err != nil {
 		j.core.Log.Error("failed to cancel the attempt to create a cluster", "reason", err)
 		return
 	}
@@ -187,9 +187,9 @@ func (j *Joiner) releasePromises(ctx context.Context, others []*clusterpb.ProbeR
 // to one founder at a time and saves the promise, so two founders can't both collect enough. With request.Release, the
 // founder has given up, and the node withdraws its promise.
 func (j *Joiner) ServePromise(ctx context.Context, request *clusterpb.PromiseRequest) (*clusterpb.PromiseReply, error) {
-	j.forming.Lock()
-	defer j.forming.Unlock()
-	if caller, ok := transport.PeerNode(ctx); !ok || caller != request.Founder {
+	j.promiseMu.Lock()
+	defer j.promiseMu.Unlock()
+	if caller, ok := transport.CallerNodeID(ctx); !ok || caller != request.Founder {
 		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s sent a request on behalf of node %s",
 			caller, request.Founder)}, nil
 	}
@@ -205,7 +205,7 @@ func (j *Joiner) ServePromise(ctx context.Context, request *clusterpb.PromiseReq
 		return &clusterpb.PromiseReply{Reason: fmt.Sprintf(
 			"node %s has already agreed to join the cluster that %s is creating", j.core.Options.ID, founder)}, nil
 	case request.Release:
-		return &clusterpb.PromiseReply{}, j.core.Identity.Unbind(request.Cluster)
+		return &clusterpb.PromiseReply{}, j.core.Identity.UnbindFromCluster(request.Cluster)
 	case j.existingClusterMessage() != "": // a node of an existing cluster has contacted this one
 		return &clusterpb.PromiseReply{Reason: j.existingClusterMessage()}, nil
 	}
@@ -217,8 +217,8 @@ func (j *Joiner) ServePromise(ctx context.Context, request *clusterpb.PromiseReq
 	if err != nil {
 		return nil, err
 	}
-	if err := j.core.Identity.Bind(request.Cluster, request.Founder, initialAdmission, keys); err != nil {
-		j.core.FailToWrite(err)
+	if err := j.core.Identity.BindToCluster(request.Cluster, request.Founder, initialAdmission, keys); err != nil {
+		j.core.FailAfterWriteError(err)
 		return nil, err
 	}
 	return &clusterpb.PromiseReply{Promised: true}, nil

@@ -21,7 +21,7 @@ func (j *Joiner) join(ctx context.Context, probe peers.ProbeResult) string {
 	if probe.Reply.LeaderAddress == "" {
 		return j.recordNoLeader(probe.Reply)
 	}
-	ctx, cancel := context.WithTimeout(ctx, core.MemberTimeout)
+	ctx, cancel := context.WithTimeout(ctx, core.MemberChangeTimeout)
 	defer cancel()
 	client, err := j.core.Peers.ClientAt(probe.Reply.LeaderAddress)
 	if err != nil {
@@ -35,7 +35,7 @@ func (j *Joiner) join(ctx context.Context, probe peers.ProbeResult) string {
 	if fault == nil {
 		return j.saveJoinReply(reply)
 	}
-	if fault.Kind == failure.NotLeader || fault.Kind == failure.NumberOffered {
+	if fault.Kind == failure.NotLeader || fault.Kind == failure.AdmissionOffered {
 		return "looking for the leader of cluster " + probe.Reply.Cluster
 	}
 	if reply.Lost {
@@ -46,20 +46,20 @@ func (j *Joiner) join(ctx context.Context, probe peers.ProbeResult) string {
 }
 
 // saveJoinReply stores the cluster's id and signing keys after the leader has added this node. It returns a status for
-// the log, or "" after a write error, which FailToWrite reports.
+// the log, or "" after a write error, which FailAfterWriteError reports.
 func (j *Joiner) saveJoinReply(reply *clusterpb.JoinReply) string {
 	j.guard.ClearDataLoss()
 	keys, err := signingKeysOf(reply)
 	if err != nil {
 		return "joining: " + err.Error()
 	}
-	if err := j.core.Identity.AdoptRecovery(identity.RecoveryOf(reply.Recovery)); err != nil {
-		j.core.FailToWrite(err)
+	if err := j.core.Identity.AdoptRecovery(identity.RecoveryFromProto(reply.Recovery)); err != nil {
+		j.core.FailAfterWriteError(err)
 		return ""
 	}
 	const noFounder = ""
-	if err := j.core.Identity.Bind(reply.Cluster, noFounder, reply.Admission, keys); err != nil {
-		j.core.FailToWrite(err)
+	if err := j.core.Identity.BindToCluster(reply.Cluster, noFounder, reply.Admission, keys); err != nil {
+		j.core.FailAfterWriteError(err)
 		return ""
 	}
 	return "joined cluster " + reply.Cluster
@@ -67,11 +67,11 @@ func (j *Joiner) saveJoinReply(reply *clusterpb.JoinReply) string {
 
 // recordNoLeader records why a cluster without a leader can't add this node, and returns a status for the log.
 func (j *Joiner) recordNoLeader(r *clusterpb.ProbeReply) string {
-	if r.Member && r.QuorumLost != "" {
+	if r.CallerIsMember() && r.QuorumLost != "" {
 		j.guard.RecordQuorumLoss(r.QuorumLost)
 		return r.QuorumLost + " " + failure.RecoverAdvice
 	}
-	if r.Member {
+	if r.CallerIsMember() {
 		// The result is the error that later requests get, and not a failure of this call.
 		_ = j.guard.RecordDataLoss(failure.Errorf(failure.NotReady,
 			"Node %s is a member of this cluster but has lost its data, and the cluster currently has no leader.",
@@ -98,7 +98,6 @@ func (j *Joiner) alreadyBoundMessage(probe peers.ProbeResult) string {
 	}
 }
 
-// signingKeysOf returns the cluster's signing keys from a successful join reply.
 func signingKeysOf(reply *clusterpb.JoinReply) (signingkey.Set, error) {
 	key, err := signed.ParsePrivateKey(reply.SigningKey)
 	if err != nil {
@@ -120,7 +119,7 @@ func (j *Joiner) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*c
 		})
 	}
 	reply, err := sendRequest()
-	if err != nil || reply.GetFault().GetCode() != string(failure.NumberOffered) {
+	if err != nil || reply.GetFault().GetCode() != string(failure.AdmissionOffered) {
 		return reply, err
 	}
 	if err := j.core.Identity.SaveOfferedAdmission(reply.Admission); err != nil {
@@ -137,7 +136,7 @@ func (j *Joiner) JoinAgain() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(j.core.Ctx, peers.ProbeTimeout)
-	answers := j.core.Peers.Probe(ctx, j.guard.KnownAddresses(), j.core.ProbeRequest())
+	answers := j.core.Peers.Probe(ctx, j.guard.KnownAddresses(), j.core.NewProbeRequest())
 	cancel()
 	if _, clusterNode, conflict := j.classifyPeers(answers); clusterNode != nil && conflict == "" {
 		j.core.Log.Info("joining again, because the leader that added this node did not respond",

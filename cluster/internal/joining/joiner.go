@@ -22,8 +22,8 @@ type Joiner struct {
 	core  *core.Core
 	guard *guard.Guard
 
-	// forming is held while the node makes a promise or creates a cluster.
-	forming core.ChanMutex
+	// promiseMu is held while the node makes a promise or creates a cluster.
+	promiseMu core.ChanMutex
 }
 
 // New returns a Joiner.
@@ -73,11 +73,11 @@ func (j *Joiner) JoinOrCreate(ctx context.Context) {
 // expected nodes are present, it sets mayCreate and returns the other empty nodes instead.
 func (j *Joiner) tryToJoin(ctx context.Context) (emptyNodes []*clusterpb.ProbeReply, mayCreate bool, status string) {
 	if j.core.Gossip != nil {
-		j.core.Gossip.Join()
+		j.core.Gossip.JoinSeeds()
 	}
 	addresses := j.guard.KnownAddresses()
 	probeCtx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
-	answers := j.core.Peers.Probe(probeCtx, addresses, j.core.ProbeRequest())
+	answers := j.core.Peers.Probe(probeCtx, addresses, j.core.NewProbeRequest())
 	cancel()
 	unreachable := unansweredAddresses(addresses, answers)
 	j.dropUnrelatedCallers(answers)
@@ -111,12 +111,10 @@ func (j *Joiner) tryToJoin(ctx context.Context) (emptyNodes []*clusterpb.ProbeRe
 func (j *Joiner) dropUnrelatedCallers(answers map[string]peers.ProbeResult) {
 	for address, probe := range answers {
 		reply := probe.Reply
-		hasData := reply.Formed
-		knowsThisNode := reply.Member || reply.Former
-		if hasData && knowsThisNode {
+		if reply.HasClusterData() && reply.CallerIsOrWasMember() {
 			continue
 		}
-		j.guard.Outsiders.Forget(reply.Node)
+		j.guard.Outsiders.ForgetCaller(reply.Node)
 		// If the address was known only because that node had called, ignore its reply too.
 		if !slices.Contains(j.guard.KnownAddresses(), address) {
 			delete(answers, address)
@@ -127,7 +125,7 @@ func (j *Joiner) dropUnrelatedCallers(answers map[string]peers.ProbeResult) {
 // existingClusterMessage explains that this node must not create a cluster because an existing one has called it.
 // It returns "" if none has.
 func (j *Joiner) existingClusterMessage() string {
-	callers := j.guard.Outsiders.Names()
+	callers := j.guard.Outsiders.CallerIDs()
 	if len(callers) == 0 {
 		return ""
 	}
@@ -144,18 +142,17 @@ func (j *Joiner) classifyPeers(
 	for _, address := range slices.Sorted(maps.Keys(answers)) {
 		probe := answers[address]
 		reply := probe.Reply
-		hasCluster := reply.Formed
 		switch {
 		case reply.Node == j.core.Options.ID && reply.Address == j.core.Options.Advertise:
 			// This is the node itself, reached through another name for its address.
 		case reply.Node == j.core.Options.ID:
 			return nil, nil, fmt.Sprintf("node id %s is also used by the node at %s; each node needs its own id",
 				reply.Node, address)
-		case hasCluster && clusterNode != nil && clusterNode.Reply.Cluster != reply.Cluster:
+		case reply.HasClusterData() && clusterNode != nil && clusterNode.Reply.Cluster != reply.Cluster:
 			return nil, nil, fmt.Sprintf("%s belongs to cluster %s, but %s belongs to cluster %s; "+
 				"list only nodes of one cluster in cluster.peers",
 				clusterNode.Reply.Node, clusterNode.Reply.Cluster, reply.Node, reply.Cluster)
-		case hasCluster:
+		case reply.HasClusterData():
 			clusterNode = withLaterRecovery(clusterNode, &probe)
 		case reply.Nonvoter || reply.Expect == 0 || j.core.Options.Expect == 0:
 			// One of the two nodes only joins existing clusters, so they won't create one together.
@@ -182,7 +179,6 @@ func withLaterRecovery(a, b *peers.ProbeResult) *peers.ProbeResult {
 	return b
 }
 
-// unansweredAddresses returns the addresses that didn't answer.
 func unansweredAddresses(addresses []string, answers map[string]peers.ProbeResult) []string {
 	return slices.DeleteFunc(slices.Clone(addresses), func(address string) bool {
 		_, answered := answers[address]

@@ -62,7 +62,7 @@ func (j *Joiner) Rejoin() (err error) {
 	if resumed != nil {
 		j.core.Log.Info("most voting nodes were moved; continuing with their existing data",
 			"longest_log", resumed.LongestLogNode)
-		j.guard.Resume(resumed)
+		j.guard.StartWaitingForLongestLog(resumed)
 		return ownIdentity.MarkAsOriginal()
 	}
 	j.core.Log.Info("rejoining as a new member; the audit trail is kept", "copy", directory.Copy)
@@ -82,7 +82,8 @@ func mayHaveOtherVoters(members []identity.Member, ownID string) bool {
 // that an interrupted start repeats this step.
 func deleteFormerMemberFiles(dataDir string) error {
 	files := []string{
-		raftstore.File, raftstore.SnapshotDir, guard.ProgressFile, timekeeper.ContactFile, homenode.File, identity.File,
+		raftstore.File, raftstore.SnapshotDir, guard.ProgressFile, timekeeper.StopwatchFile,
+		homenode.File, identity.File,
 	}
 	for _, name := range files {
 		if err := os.RemoveAll(filepath.Join(dataDir, name)); err != nil {
@@ -93,7 +94,7 @@ func deleteFormerMemberFiles(dataDir string) error {
 }
 
 // unreadableLogEnd stands for the end of a log that exists but can't be read.
-var unreadableLogEnd = identity.Position{Index: 1}
+var unreadableLogEnd = identity.LogPosition{Index: 1}
 
 // inspectCopy reads a copy's log. If that fails, the result has no members.
 func inspectCopy(o core.Options) *inspection.Inspection {
@@ -108,7 +109,7 @@ func inspectCopy(o core.Options) *inspection.Inspection {
 	if _, err := os.Stat(filepath.Join(o.DataDir, raftstore.File)); errors.Is(err, fs.ErrNotExist) {
 		return new(inspection.Inspection)
 	}
-	return &inspection.Inspection{End: unreadableLogEnd}
+	return &inspection.Inspection{LogEnd: unreadableLogEnd}
 }
 
 // resumeOrLeave polls the other nodes until one of two things happens. If most voters turn out to be copies, this copy
@@ -152,7 +153,7 @@ func (j *Joiner) resumeOrLeave(
 		if leader == nil {
 			continue
 		}
-		lastErr = j.checkLogCanBeDeleted(own, log.End, leader)
+		lastErr = j.checkLogCanBeDeleted(own, log.LogEnd, leader)
 		if lastErr == nil {
 			lastErr = j.requestOwnRemoval(ctx, others, leader, own.Admission())
 		}
@@ -166,13 +167,12 @@ func (j *Joiner) resumeOrLeave(
 	return nil, cmp.Or(lastErr, noLeaderError(missing))
 }
 
-// addressesForRejoin returns the addresses of the other nodes, from the configuration and from the log.
 func (j *Joiner) addressesForRejoin(log *inspection.Inspection) []string {
 	addresses := slices.Clone(j.core.Options.Peers)
 	for _, m := range log.Members {
 		addresses = append(addresses, m.Address)
 	}
-	return j.core.OtherAddresses(addresses)
+	return j.core.WithoutOwnAddress(addresses)
 }
 
 func noLeaderError(missing []string) error {
@@ -202,9 +202,9 @@ func (j *Joiner) findLeader(
 			// Ignore a node of another cluster.
 		case r.Node == j.core.Options.ID:
 			return nil, fmt.Errorf("the original node is still running at %s; stop it first", probe.Address)
-		case r.Recovery.GetAtMs() < latestRecoveryMs && own.WasDropped(r.Node):
+		case r.Recovery.GetAtMs() < latestRecoveryMs && own.WasDroppedByRecovery(r.Node):
 			// Ignore a node that was dropped from the cluster and has missed the latest recovery.
-		case r.Leads:
+		case r.IsLeader():
 			leader = r
 			latestRecoveryMs = max(latestRecoveryMs, r.Recovery.GetAtMs())
 		case r.LeaderAddress != "" && !slices.Contains(*addresses, r.LeaderAddress):
@@ -217,16 +217,15 @@ func (j *Joiner) findLeader(
 // checkLogCanBeDeleted returns an error if deleting this node's log could lose writes or lead to a second
 // cluster. An elected leader has every acknowledged write, but a recovered one may not.
 func (j *Joiner) checkLogCanBeDeleted(
-	own *identity.Identity, end identity.Position, leader *clusterpb.ProbeReply,
+	own *identity.Identity, end identity.LogPosition, leader *clusterpb.ProbeReply,
 ) error {
 	const advice = "To keep this node's log, stop the cluster and run `licet cluster recover` here. To discard it"
 	ours := own.Recovery()
-	theirs := identity.RecoveryOf(leader.Recovery)
-	// In a probe reply, Member and CallerAdmission say whether and how the leader lists this node's id.
-	isStillMember := leader.Member && leader.CallerAdmission == own.Admission()
+	theirs := identity.RecoveryFromProto(leader.Recovery)
+	isStillMember := leader.CallerIsMember() && leader.CallerAdmission == own.Admission()
 	// The logs have forked if the cluster was recovered without this node.
 	forked := theirs.AtMs > ours.AtMs && !isStillMember
-	missedOneRecovery := theirs.AfterMs == ours.AtMs // AfterMs is the time of the previous recovery
+	missedOneRecovery := theirs.PreviousAtMs == ours.AtMs
 	bothEndsKnown := theirs.End.Index != 0 && end != unreadableLogEnd
 	canCompareEnds := missedOneRecovery && bothEndsKnown
 	hasLog := end.Index != 0
@@ -238,7 +237,7 @@ func (j *Joiner) checkLogCanBeDeleted(
 		return fmt.Errorf(
 			"this node's log is ahead of the cluster's: it ends at %s, but the recovered log ended at %s. %s, %s: %w",
 			end, theirs.End, advice, j.core.RejoinAdvice(), identity.ErrNotMember)
-	case !forked && end.Compare(identity.Position{Term: leader.LastTerm, Index: leader.LastIndex}) > 0:
+	case !forked && end.Compare(identity.LogPosition{Term: leader.LastTerm, Index: leader.LastIndex}) > 0:
 		// That leader may be out of date, so this error doesn't wrap ErrNotMember, and the caller tries again.
 		return fmt.Errorf(
 			"this node's log is ahead of the cluster's: it ends at %s, but leader %s is in term %d at entry %d. "+
@@ -256,12 +255,12 @@ func (j *Joiner) requestOwnRemoval(
 	ctx context.Context, others *peers.Pool, leader *clusterpb.ProbeReply, admission uint64,
 ) error {
 	switch {
-	case !leader.Member: // the member has already been removed
+	case !leader.CallerIsMember(): // the member has already been removed
 		return nil
 	case leader.CallerAdmission != admission:
 		return fmt.Errorf("a node with another data directory has replaced this one, according to node %s: %w",
 			leader.Node, identity.ErrNotMember)
-	case !leader.Admissions: // the leader doesn't support admission numbers
+	case !leader.SupportsAdmissionNumbers():
 		return fmt.Errorf(
 			"the leader %s runs version %s, which can't add a node again under the same id; upgrade the leader",
 			leader.Node, leader.Version)

@@ -30,10 +30,9 @@ type waitingCopy struct {
 	clusterpb.UnimplementedNodeServer
 	identity *identity.Identity
 	log      *inspection.Inspection
-	// copyID is random, and distinguishes this process from others with the same node id. Replies carry it in the field
-	// Copy, which is 0 in the reply of an original.
-	copyID uint64
-	// address is this copy's address.
+	// copyID is random, and distinguishes this process from others with the same node id. An original replies with the
+	// id 0.
+	copyID  uint64
 	address string
 	// callers has the addresses of the copies that have called this one. They may have moved to new addresses.
 	callers guard.Outsiders
@@ -43,10 +42,10 @@ type waitingCopy struct {
 func (c *waitingCopy) CompareLogs(
 	ctx context.Context, request *clusterpb.CompareLogsRequest,
 ) (*clusterpb.CompareLogsReply, error) {
-	if caller, ok := transport.PeerNode(ctx); ok {
+	if caller, ok := transport.CallerNodeID(ctx); ok {
 		c.callers.Add(caller, request.Address)
 	}
-	reply := guard.DescribeLog(ctx, c.identity, c.log.Servers, c.log.End, request)
+	reply := guard.DescribeLog(ctx, c.identity, c.log.Servers, c.log.LogEnd, request)
 	reply.Copy = c.copyID
 	return reply, nil
 }
@@ -56,7 +55,7 @@ func (c *waitingCopy) serve(port *transport.Port) (stop func()) {
 	rpc := grpc.NewServer(grpc.Creds(transport.ServerCredentials()))
 	clusterpb.RegisterNodeServer(rpc, c)
 	var serving sync.WaitGroup
-	serving.Go(func() { _ = rpc.Serve(port.TemporaryRPC()) }) // on failure, the others report this copy as missing
+	serving.Go(func() { _ = rpc.Serve(port.TemporaryRPCListener()) }) // on failure, this copy counts as missing
 	return func() {
 		rpc.Stop()
 		serving.Wait()
@@ -68,13 +67,13 @@ func (c *waitingCopy) serve(port *transport.Port) (stop func()) {
 func (c *waitingCopy) compareWithOthers(
 	ctx context.Context, others *peers.Pool, addresses []string,
 ) map[string]*clusterpb.CompareLogsReply {
-	addresses = append(c.callers.Addresses(), addresses...)
+	addresses = append(c.callers.CallerAddresses(), addresses...)
 	slices.Sort(addresses)
 	addresses = slices.Compact(addresses)
 	request := &clusterpb.CompareLogsRequest{Admission: c.identity.Admission(), Address: c.address}
 	replies := requestLogComparisons(ctx, others, addresses, request)
 	// Add the reply that this copy would give to itself.
-	self := guard.DescribeLog(ctx, c.identity, nil, c.log.End, request)
+	self := guard.DescribeLog(ctx, c.identity, nil, c.log.LogEnd, request)
 	self.Copy = c.copyID
 	self.Member = true
 	answers := map[string]*clusterpb.CompareLogsReply{}
@@ -123,11 +122,11 @@ func (c *waitingCopy) decideResumption(
 	}
 	hasLeader := false
 	for _, r := range answers {
-		if slices.Contains(r.Resumed, c.copyID) {
-			// Another node has already decided to resume, and has included this copy. First is the node to elect.
-			return &guard.Resumption{Copies: r.Resumed, LongestLogNode: r.First}, nil
+		if slices.Contains(r.ResumedCopyIDs(), c.copyID) {
+			// Another node has already decided to resume, and has included this copy.
+			return &guard.Resumption{CopyIDs: r.ResumedCopyIDs(), LongestLogNode: r.LongestLogNode()}, nil
 		}
-		hasLeader = hasLeader || r.Led // Led means that the node knows a leader
+		hasLeader = hasLeader || r.KnowsLeader()
 	}
 	if hasLeader {
 		return nil, nil
@@ -143,14 +142,14 @@ func (c *waitingCopy) decideWithoutLeader(
 	resumption = new(guard.Resumption)
 	voters := 0
 	originals := 0
-	longest := identity.Position{}
+	longest := identity.LogPosition{}
 	for _, m := range c.log.Servers {
 		id := string(m.ID)
 		reply := answers[id]
 		present := isReplyOfMember(reply, m)
 		isCopy := reply.GetCopy() != 0
 		if present && isCopy {
-			resumption.Copies = append(resumption.Copies, reply.Copy)
+			resumption.CopyIDs = append(resumption.CopyIDs, reply.Copy)
 		}
 		if m.Suffrage != raft.Voter {
 			continue
@@ -163,7 +162,7 @@ func (c *waitingCopy) decideWithoutLeader(
 		if !isCopy {
 			originals++
 		}
-		if end := (identity.Position{Term: reply.Term, Index: reply.Index}); end.Compare(longest) > 0 {
+		if end := (identity.LogPosition{Term: reply.Term, Index: reply.Index}); end.Compare(longest) > 0 {
 			longest = end
 			resumption.LongestLogNode = id
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/internal/backup"
 )
 
-// rotator returns the interface to this node that key rotations use. The caller holds ks.rotating.
+// rotator returns the interface to this node that key rotations use. The caller holds ks.rotationMu.
 func (ks *Keys) rotator() rotation.Leader {
 	return rotation.Leader{
 		ID:             ks.core.Options.ID,
@@ -37,10 +37,10 @@ func rotationFault(e *rotation.Error) *failure.Error {
 
 // SyncKeys brings the keys of all members up to date, unless a rotation is under way.
 func (ks *Keys) SyncKeys(ctx context.Context, answers map[string]peers.ProbeResult) {
-	if !ks.rotating.TryLock() {
+	if !ks.rotationMu.TryLock() {
 		return
 	}
-	defer ks.rotating.Unlock()
+	defer ks.rotationMu.Unlock()
 	replies := make(map[string]*clusterpb.ProbeReply, len(answers))
 	for address, probe := range answers {
 		replies[address] = probe.Reply
@@ -49,7 +49,7 @@ func (ks *Keys) SyncKeys(ctx context.Context, answers map[string]peers.ProbeResu
 	ks.rotator().SyncSigningKey(ctx, replies, ks.core.View())
 }
 
-// ShareSigningKey stores a private key on all reachable members. The caller holds ks.rotating.
+// ShareSigningKey stores a private key on all reachable members. The caller holds ks.rotationMu.
 func (ks *Keys) ShareSigningKey(
 	ctx context.Context, key ed25519.PrivateKey,
 ) (reached []string, missed []*clusterpb.MissedNode, _ *failure.Error) {
@@ -71,8 +71,8 @@ func (ks *Keys) ImportBackupKey(
 			return nil, nil
 		}
 	}
-	ks.rotating.Lock()
-	defer ks.rotating.Unlock()
+	ks.rotationMu.Lock()
+	defer ks.rotationMu.Unlock()
 	_, _, fault := ks.ShareSigningKey(ctx, b.SigningKey)
 	return public, fault
 }

@@ -37,8 +37,7 @@ func (ks *Keys) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
 		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", ks.core.Options.ID)
 	}
 	own := ks.KeyringState()
-	const noTerm = 0 // a probe can also ask who led a given Raft term, which doesn't matter here
-	answers := ks.core.ProbeMembers(ctx, noTerm)
+	answers := ks.core.ProbeMembers(ctx)
 	var list []MemberKeys
 	for _, m := range ks.core.Members() {
 		keys := MemberKeys{ID: string(m.ID)}
@@ -109,11 +108,11 @@ func (ks *Keys) OpenKeyring() error {
 	if initialKey := o.Gossip.Key; initialKey != nil {
 		keys, superseded, err := gossip.OpenKeyring(o.DataDir, initialKey)
 		if err != nil {
-			return raftstore.WithRemedy(err)
+			return raftstore.WithAdvice(err)
 		}
 		if superseded {
 			ks.core.Log.Info("gossip.key_file is no longer used, because the gossip key was rotated",
-				"key", gossip.Describe(keys.Current()).Primary)
+				"key", gossip.DescribeKeyring(keys.Current()).Primary)
 		}
 		ks.Keyring = keys
 	}
@@ -125,22 +124,22 @@ func (ks *Keys) KeyringState() *clusterpb.KeyringState {
 	if ks.Keyring == nil {
 		return nil
 	}
-	return gossip.Describe(ks.Keyring.Current())
+	return gossip.DescribeKeyring(ks.Keyring.Current())
 }
 
 // RotateGossipKeyAsLeader rotates the gossip key on the leader. Only one rotation runs at a time.
 func (ks *Keys) RotateGossipKeyAsLeader(
 	ctx context.Context, principal roles.Principal,
 ) (*clusterpb.RotateKeyringReply, *failure.Error) {
-	if err := ks.rights.MayAdminister(principal); err != nil {
+	if err := ks.rights.CheckMayAdminister(principal); err != nil {
 		return nil, err
 	}
 	if ks.Keyring == nil {
 		return nil, failure.Errorf(failure.GossipPlain,
 			"Gossip is not encrypted on node %s, so there is no key to rotate.", ks.core.Options.ID)
 	}
-	ks.rotating.Lock()
-	defer ks.rotating.Unlock()
+	ks.rotationMu.Lock()
+	defer ks.rotationMu.Unlock()
 	// A deposed leader that hasn't noticed yet must not create a key.
 	if err := ks.core.Raft.VerifyLeader().Error(); err != nil {
 		return nil, failure.FromRaft(err)
@@ -171,7 +170,7 @@ func (ks *Keys) installSentKeyring(ctx context.Context, request *clusterpb.PutKe
 	if fault := ks.checkKeyringAccess(ctx); fault != nil {
 		return fault
 	}
-	caller, _ := transport.PeerNode(ctx)
+	caller, _ := transport.CallerNodeID(ctx)
 	before := ks.KeyringState()
 	fromLeader := caller == ks.core.Leader.ID()
 	accepted, err := ks.Keyring.Replace(request.Keyring, fromLeader)

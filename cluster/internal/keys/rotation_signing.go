@@ -76,8 +76,7 @@ func (ks *Keys) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, erro
 	if !ks.core.HasClusterData() {
 		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", ks.core.Options.ID)
 	}
-	const noTerm = 0 // a probe can also ask about the leaders of earlier terms, which isn't needed here
-	answers := ks.core.ProbeMembers(ctx, noTerm)
+	answers := ks.core.ProbeMembers(ctx)
 	var list []SigningKeyHolder
 	for _, m := range ks.core.Members() {
 		holder := SigningKeyHolder{ID: string(m.ID)}
@@ -101,8 +100,8 @@ func (ks *Keys) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, erro
 func (ks *Keys) RotateSigningKeyAsLeader(
 	ctx context.Context, principal roles.Principal, requestID string,
 ) (*clusterpb.RotateSigningKeyReply, *failure.Error) {
-	ks.rotating.Lock()
-	defer ks.rotating.Unlock()
+	ks.rotationMu.Lock()
+	defer ks.rotationMu.Unlock()
 	term := ks.core.LeaderTerm.Load()
 	if term == 0 {
 		return nil, failure.Errorf(failure.NotLeader, "Node %s is not the leader.", ks.core.Options.ID)
@@ -201,15 +200,14 @@ func rejectedKeyError(r *fsmpb.Refusal) *failure.Error {
 	return failure.Errorf(failure.RotationIncomplete, "The signing key was not rotated: %s", refusals.Detail(r))
 }
 
-// keyCleanupInterval is how often a node checks for obsolete private keys.
 const keyCleanupInterval = time.Second
 
-// WatchSigningKeys deletes the private keys that the cluster no longer signs with.
-func (ks *Keys) WatchSigningKeys() {
+// DeleteObsoleteKeysPeriodically deletes the private keys that the cluster no longer signs with.
+func (ks *Keys) DeleteObsoleteKeysPeriodically() {
 	for pace.Beat(ks.core.Ctx, keyCleanupInterval) {
 		deleted, err := ks.core.Identity.DeleteObsoleteKeys(ks.core.View())
 		if err != nil {
-			ks.core.FailToWrite(err)
+			ks.core.FailAfterWriteError(err)
 			return
 		}
 		if len(deleted) > 0 {

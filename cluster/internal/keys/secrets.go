@@ -23,7 +23,7 @@ func (ks *Keys) ServePutSecrets(
 	if files == nil {
 		return nil, errors.New("the node has no secret files")
 	}
-	caller, _ := transport.PeerNode(ctx)
+	caller, _ := transport.CallerNodeID(ctx)
 	if len(request.Files) > 0 {
 		if err := files.Replace(request.Files); err != nil {
 			return nil, err

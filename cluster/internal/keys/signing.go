@@ -29,8 +29,8 @@ type Keys struct {
 
 	// Keyring is nil if gossip is not encrypted.
 	Keyring *gossip.Keyring
-	// rotating is held while the leader changes gossip or signing keys.
-	rotating sync.Mutex
+	// rotationMu is held while the leader changes gossip or signing keys.
+	rotationMu sync.Mutex
 }
 
 // New returns the Keys of a node.
@@ -40,11 +40,11 @@ func New(
 	return &Keys{core: core, upgrade: upgrade, guard: guard, rights: rights, writer: writer}
 }
 
-// Handle derives the secret handle for one item of a request (rule K6). The derivation key comes
+// DeriveHandle derives the secret handle for one item of a request (rule K6). The derivation key comes
 // from the cluster's first signing key, and only members have it. A retry through any node
 // therefore gets the same handle (rule E1), and handles are never stored.
-func (ks *Keys) Handle(actor, requestID string, item int) (string, error) {
-	handle, ok := ks.core.Identity.SigningKeys().Handle(actor, requestID, item)
+func (ks *Keys) DeriveHandle(actor, requestID string, item int) (string, error) {
+	handle, ok := ks.core.Identity.SigningKeys().DeriveHandle(actor, requestID, item)
 	if !ok {
 		return "", ks.missingKeyError()
 	}
@@ -79,10 +79,10 @@ func (ks *Keys) SignLicenseKey(k *signed.LicenseKey) (string, error) {
 	return k.Sign(key)
 }
 
-// TokenSecret derives the secret for the API token that a request creates. As with a lease's
+// DeriveTokenSecret derives the secret for the API token that a request creates. As with a lease's
 // handle, a retry through any node gets the same secret (rule E1), and it is never stored.
-func (ks *Keys) TokenSecret(actor, requestID string) ([]byte, error) {
-	secret, ok := ks.core.Identity.SigningKeys().TokenSecret(actor, requestID)
+func (ks *Keys) DeriveTokenSecret(actor, requestID string) ([]byte, error) {
+	secret, ok := ks.core.Identity.SigningKeys().DeriveTokenSecret(actor, requestID)
 	if !ok {
 		return nil, ks.missingKeyError()
 	}

@@ -28,7 +28,7 @@ func TestHandle(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = own.Close() })
-		if err := own.Bind("test", "", 0, keys); err != nil {
+		if err := own.BindToCluster("test", "", 0, keys); err != nil {
 			t.Fatal(err)
 		}
 		return &Keys{core: &core.Core{Identity: own}}
@@ -36,7 +36,7 @@ func TestHandle(t *testing.T) {
 	one, other, stranger := with(7), with(7), with(8)
 	handle := func(ks *Keys, actor, id string, item int) string {
 		t.Helper()
-		h, err := ks.Handle(actor, id, item)
+		h, err := ks.DeriveHandle(actor, id, item)
 		if err != nil || len(h) != 32 {
 			t.Fatalf("Handle returned %q, %v; want 32 characters", h, err)
 		}
@@ -62,7 +62,7 @@ func TestHandle(t *testing.T) {
 func TestHandleWithoutKey(t *testing.T) {
 	ks := &Keys{core: &core.Core{Identity: &identity.Identity{}, Replica: replica.New(time.Now, nil)}}
 	ks.guard = guard.New(ks.core, nil)
-	if _, err := ks.Handle("operator", "id-1", 0); !saysNotReady(err) {
+	if _, err := ks.DeriveHandle("operator", "id-1", 0); !saysNotReady(err) {
 		t.Errorf("handle: %v", err)
 	}
 	if _, err := ks.SignBorrow(&signed.Borrow{}); !saysNotReady(err) {

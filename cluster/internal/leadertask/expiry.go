@@ -11,9 +11,9 @@ import (
 // RetryDelay is the pause before a failed task is tried again.
 const RetryDelay = 200 * time.Millisecond
 
-// expiryTick is the longest pause between two checks for expiry, in case a command has brought a
+// maxExpiryCheckInterval is the longest pause between two checks for expiry, in case a command has brought a
 // deadline forward.
-const expiryTick = 200 * time.Millisecond
+const maxExpiryCheckInterval = 200 * time.Millisecond
 
 // ExpireWhenDue proposes an Expire command whenever a deadline in the state, such as a lease's end, has passed, and
 // nothing otherwise (rule D4).
@@ -43,8 +43,8 @@ func timeUntilNextCheck(leader Leader) time.Duration {
 	view := leader.View()
 	due, ok := view.NextDue()
 	if !ok {
-		return pace.UntilBeat(expiryTick)
+		return pace.UntilBeat(maxExpiryCheckInterval)
 	}
 	left := time.Duration(due-leader.NowMs(view)) * time.Millisecond
-	return max(0, min(pace.UntilBeat(expiryTick), left))
+	return max(0, min(pace.UntilBeat(maxExpiryCheckInterval), left))
 }

@@ -18,9 +18,9 @@ const (
 
 // HomeNodes holds the callbacks that ConfirmWhenDue needs besides the leader.
 type HomeNodes struct {
-	// LeaseMs returns the lease clock (the cluster's clock for lease expiry) as it would be after an entry proposed
-	// now.
-	LeaseMs func() int64
+	// LeaseClockMs returns the lease clock (the cluster's clock for lease expiry) as it would be after an entry
+	// proposed now.
+	LeaseClockMs func() int64
 	// RequestConfirmation asks a home node to confirm that its leases have ended. It may confirm less than
 	// requested.
 	RequestConfirmation func(context.Context, *fsmpb.Confirmation) (*fsmpb.Confirmation, error)
@@ -36,7 +36,7 @@ func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
 	for pace.Beat(ctx, confirmInterval) {
 		// Read the time before the view. If a restore sets the clock back in between, the view holds the restored
 		// leases, which have no home nodes, so the outdated time is not used.
-		now := homeNodes.LeaseMs()
+		now := homeNodes.LeaseClockMs()
 		view := leader.View()
 		for _, node := range view.DueHomeNodes(now) {
 			if _, busy := inProgress.LoadOrStore(node, true); busy {

@@ -16,8 +16,7 @@ import (
 
 // Leader gives a task access to the leading node.
 type Leader struct {
-	Log hclog.Logger
-	// View returns the node's current state.
+	Log  hclog.Logger
 	View func() *fsm.View
 	// NowMs returns the time that the state would have after an entry proposed now.
 	NowMs func(*fsm.View) int64

@@ -46,8 +46,7 @@ type dispatcher struct {
 	Notifier
 	leader Leader
 	// scan remembers which part of the state to scan next.
-	scan fsm.NoticeScan
-	// lastScan is the time of the last scan for new notifications.
+	scan     fsm.NoticeScan
 	lastScan time.Time
 
 	running sync.WaitGroup
@@ -165,7 +164,7 @@ func (d *dispatcher) releaseReceiver(receiver string) {
 func (d *dispatcher) attemptDelivery(ctx context.Context, view *fsm.View, letter *notices.Letter) {
 	result := d.Deliver(ctx, view, letter)
 	if ctx.Err() != nil {
-		// The term ended, which is not the receiver's err. The next leader repeats the attempt.
+		// The term ended, which is not the receiver's fault. The next leader repeats the attempt.
 		return
 	}
 	// gofail: var beforeDeliveryIsNoted struct{}

@@ -30,14 +30,14 @@ type Watch struct {
 	// there is no leader now.
 	onChange func(id string, without time.Duration)
 
-	mu          sync.Mutex
-	address     string        // the leader's address, or ""
-	id          string        // the leader's id, or ""
-	outageStart time.Time     // start of the current outage, or zero
-	lostAt      time.Time     // start of the last outage that has ended
-	changedAt   time.Time     // when the leader last changed
-	caughtUp    bool          // the node has caught up with the current leader
-	change      chan struct{} // closed and replaced to wake the waiting requests
+	mu                  sync.Mutex
+	address             string        // the leader's address, or ""
+	id                  string        // the leader's id, or ""
+	outageStart         time.Time     // start of the current outage, or zero
+	previousOutageStart time.Time     // start of the last outage that has ended
+	changedAt           time.Time     // when the leader last changed
+	caughtUp            bool          // the node has caught up with the current leader
+	nextChange          chan struct{} // closed and replaced to wake the waiting requests
 	// leaderCtx is cancelled, by cancelLeaderCtx, when the leader changes.
 	leaderCtx       context.Context
 	cancelLeaderCtx context.CancelFunc
@@ -45,7 +45,7 @@ type Watch struct {
 
 // New returns a watch whose leader contexts are derived from ctx.
 func New(ctx context.Context, r *raft.Raft, maxWait time.Duration, onChange func(string, time.Duration)) *Watch {
-	w := &Watch{raft: r, maxWait: maxWait, onChange: onChange, outageStart: time.Now(), change: make(chan struct{})}
+	w := &Watch{raft: r, maxWait: maxWait, onChange: onChange, outageStart: time.Now(), nextChange: make(chan struct{})}
 	w.leaderCtx, w.cancelLeaderCtx = context.WithCancel(ctx)
 	return w
 }
@@ -105,7 +105,7 @@ func (w *Watch) update(ctx context.Context) (leader string, outage time.Duration
 // trackOutageLocked ends the current outage, if there is one, and starts a new one if there is no leader now.
 func (w *Watch) trackOutageLocked() {
 	if !w.outageStart.IsZero() {
-		w.lostAt = w.outageStart
+		w.previousOutageStart = w.outageStart
 	}
 	w.outageStart = time.Time{}
 	if w.address == "" {
@@ -121,9 +121,9 @@ func (w *Watch) leaderlessFor() time.Duration {
 	return time.Since(w.outageStart)
 }
 
-// Outage returns how long there has been no leader that this node can call. A known leader doesn't count if the link
-// to it is broken: over a one-way link, a node hears from its leader but can forward nothing to it.
-func (w *Watch) Outage() time.Duration {
+// UnreachableFor returns how long there has been no leader that this node can call. A known leader doesn't count if the
+// link to it is broken: over a one-way link, a node hears from its leader but can forward nothing to it.
+func (w *Watch) UnreachableFor() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.address == "" {
@@ -137,16 +137,16 @@ func (w *Watch) Outage() time.Duration {
 	return 0
 }
 
-// Wake tells waiting requests to try again, because the leader has become ready.
-func (w *Watch) Wake() {
+// WakeWaiters tells waiting requests to try again, because the leader has become ready.
+func (w *Watch) WakeWaiters() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.wakeLocked()
 }
 
 func (w *Watch) wakeLocked() {
-	close(w.change)
-	w.change = make(chan struct{})
+	close(w.nextChange)
+	w.nextChange = make(chan struct{})
 }
 
 // Address returns the leader's address, or "" if there is no known leader.
@@ -156,9 +156,9 @@ func (w *Watch) Address() string {
 	return w.address
 }
 
-// Context returns a context for calls to the leader. It ends when the leader changes, because
+// ContextUntilChange returns a context for calls to the leader. It ends when the leader changes, because
 // an isolated leader may never answer and its successor can be asked instead.
-func (w *Watch) Context() context.Context {
+func (w *Watch) ContextUntilChange() context.Context {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.leaderCtx
@@ -181,11 +181,11 @@ func (w *Watch) IsCaughtUp() bool {
 	return w.caughtUp
 }
 
-// LostAt returns when the last outage began, not counting an outage that is still going on.
-func (w *Watch) LostAt() time.Time {
+// PreviousOutageStart returns when the last outage began, not counting an outage that is still going on.
+func (w *Watch) PreviousOutageStart() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.lostAt
+	return w.previousOutageStart
 }
 
 // ID returns the leader's id, or "" if there is no known leader.
@@ -195,18 +195,18 @@ func (w *Watch) ID() string {
 	return w.id
 }
 
-// Changed returns a channel that is closed at the next change.
-func (w *Watch) Changed() <-chan struct{} {
+// NextChange returns a channel that is closed at the next change.
+func (w *Watch) NextChange() <-chan struct{} {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.change
+	return w.nextChange
 }
 
-// Wait blocks until another attempt is worthwhile. It returns an error if ctx ends, or if there has
-// been no leader for longer than an election takes. Get changed from Changed before each attempt, so that a change
+// WaitBeforeRetry blocks until another attempt is worthwhile. It returns an error if ctx ends, or if there has
+// been no leader for longer than an election takes. Get changed from NextChange before each attempt, so that a change
 // during the attempt is not missed.
-func (w *Watch) Wait(ctx context.Context, changed <-chan struct{}) *failure.Error {
-	outage := w.Outage()
+func (w *Watch) WaitBeforeRetry(ctx context.Context, changed <-chan struct{}) *failure.Error {
+	outage := w.UnreachableFor()
 	// A node with an empty log has yet to join a cluster, so it doesn't count as isolated.
 	if outage >= IsolatedAfter && w.raft.LastIndex() > 0 {
 		return failure.Isolated(w.Site, outage)

@@ -21,19 +21,19 @@ const (
 
 // Table is one node's copy of the table. It is safe for concurrent use.
 type Table struct {
-	id, site, url string
-	steady        func() time.Time
+	ownID, site, url string
+	steady           func() time.Time
 
 	mu sync.Mutex
-	// probed has an entry for each member that was probed. The entry is zero if the last probe succeeded.
-	probed map[string]failures
-	rows   map[string]datedRow
+	// failuresByMember has an entry for each member that was probed. The entry is zero if the last probe succeeded.
+	failuresByMember map[string]failureStreak
+	rows             map[string]datedRow
 }
 
-// failures is an unbroken series of failed probes.
-type failures struct{ first, last time.Time }
+// failureStreak is an unbroken series of failed probes.
+type failureStreak struct{ first, last time.Time }
 
-func (f failures) duration() time.Duration { return f.last.Sub(f.first) }
+func (f failureStreak) duration() time.Duration { return f.last.Sub(f.first) }
 
 // datedRow is a member's row, with the time at which that member wrote it.
 type datedRow struct {
@@ -44,12 +44,12 @@ type datedRow struct {
 // New returns an empty table for the node with this id, site and API URL. steady reads the monotonic clock.
 func New(id, site, url string, steady func() time.Time) *Table {
 	return &Table{
-		id:     id,
-		site:   site,
-		url:    url,
-		steady: steady,
-		probed: map[string]failures{},
-		rows:   map[string]datedRow{},
+		ownID:            id,
+		site:             site,
+		url:              url,
+		steady:           steady,
+		failuresByMember: map[string]failureStreak{},
+		rows:             map[string]datedRow{},
 	}
 }
 
@@ -70,28 +70,28 @@ func (t *Table) Merge(reply *clusterpb.ProbeReply, sent time.Time) {
 	}
 }
 
-// Record notes whether a probe has reached a member.
-func (t *Table) Record(id string, reached bool) {
+// RecordProbe notes whether a probe has reached a member.
+func (t *Table) RecordProbe(id string, reached bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.steady()
 	if reached {
-		t.probed[id] = failures{}
+		t.failuresByMember[id] = failureStreak{}
 		return
 	}
-	series := t.probed[id]
+	series := t.failuresByMember[id]
 	if series.first.IsZero() {
 		series.first = now
 	}
 	series.last = now
-	t.probed[id] = series
+	t.failuresByMember[id] = series
 }
 
 // KeepOnly forgets all nodes except these.
 func (t *Table) KeepOnly(ids []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	maps.DeleteFunc(t.probed, func(id string, _ failures) bool { return !slices.Contains(ids, id) })
+	maps.DeleteFunc(t.failuresByMember, func(id string, _ failureStreak) bool { return !slices.Contains(ids, id) })
 	maps.DeleteFunc(t.rows, func(id string, _ datedRow) bool { return !slices.Contains(ids, id) })
 }
 
@@ -99,7 +99,7 @@ func (t *Table) KeepOnly(ids []string) {
 func (t *Table) FailingFor(id string) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.probed[id].duration()
+	return t.failuresByMember[id].duration()
 }
 
 // Rows returns a copy of the table. It omits the links of a member that may have stopped since it wrote its row.
@@ -118,22 +118,22 @@ func (t *Table) Rows() Rows {
 		}
 		rows[id] = row
 	}
-	rows[t.id] = t.rowFromProbes()
+	rows[t.ownID] = t.rowFromProbes()
 	return rows
 }
 
 // mayHaveStoppedSince reports whether a member's probes are failing, and began to fail after it wrote its row. A row
 // from a later time shows that the member is still running behind a broken link. The caller holds t.mu.
 func (t *Table) mayHaveStoppedSince(id string, writtenAt time.Time) bool {
-	firstFailure := t.probed[id].first // the zero time if the last probe succeeded
+	firstFailure := t.failuresByMember[id].first // the zero time if the last probe succeeded
 	return !writtenAt.After(firstFailure)
 }
 
 // rowFromProbes builds this node's own row. The caller holds t.mu.
 func (t *Table) rowFromProbes() *clusterpb.LinkRow {
 	ownRow := &clusterpb.LinkRow{Site: t.site, HttpAddress: t.url}
-	for _, id := range slices.Sorted(maps.Keys(t.probed)) {
-		switch f := t.probed[id]; {
+	for _, id := range slices.Sorted(maps.Keys(t.failuresByMember)) {
+		switch f := t.failuresByMember[id]; {
 		case f.first.IsZero(): // the last probe succeeded
 			ownRow.Reaches = append(ownRow.Reaches, id)
 		case f.duration() >= BrokenAfter:
@@ -146,13 +146,13 @@ func (t *Table) rowFromProbes() *clusterpb.LinkRow {
 // Rows has the row of each member, by its id.
 type Rows map[string]*clusterpb.LinkRow
 
-// Works reports whether one member is known to reach another.
-func (r Rows) Works(from, to string) bool {
+// Reaches reports whether one member is known to reach another.
+func (r Rows) Reaches(from, to string) bool {
 	return from == to || slices.Contains(r[from].GetReaches(), to)
 }
 
-// Broken reports whether one member is known not to reach another.
-func (r Rows) Broken(from, to string) bool { return slices.Contains(r[from].GetUnreachable(), to) }
+// IsBroken reports whether one member is known not to reach another.
+func (r Rows) IsBroken(from, to string) bool { return slices.Contains(r[from].GetUnreachable(), to) }
 
 // HasReported says whether a member has recently reported its links, which shows that it is running.
 func (r Rows) HasReported(id string) bool {

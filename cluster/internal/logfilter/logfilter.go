@@ -13,8 +13,8 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// Window is how long a failure must stay away before it is a warning again.
-const Window = time.Minute
+// RepeatWindow is how long a failure must stay away before it is a warning again.
+const RepeatWindow = time.Minute
 
 // Capacity limits how many failures a Filter remembers.
 const Capacity = 1000
@@ -36,9 +36,9 @@ func NewFilter(now func() time.Time) *Filter {
 	return &Filter{now: now, lastSeen: map[[2]string]time.Time{}}
 }
 
-// Level records a failure. It returns hclog.Warn if the failure is new, and hclog.Debug for a
+// RecordAndChooseLevel records a failure. It returns hclog.Warn if the failure is new, and hclog.Debug for a
 // repeat.
-func (f *Filter) Level(subject, reason string) hclog.Level {
+func (f *Filter) RecordAndChooseLevel(subject, reason string) hclog.Level {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	key := [2]string{subject, currentTime().ReplaceAllString(reason, "")}
@@ -48,7 +48,7 @@ func (f *Filter) Level(subject, reason string) hclog.Level {
 		clear(f.lastSeen)
 	}
 	f.lastSeen[key] = now
-	if known && now.Sub(last) <= Window {
+	if known && now.Sub(last) <= RepeatWindow {
 		return hclog.Debug
 	}
 	return hclog.Warn

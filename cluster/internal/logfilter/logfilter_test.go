@@ -9,7 +9,7 @@ import (
 func TestFilterIsBounded(t *testing.T) {
 	f := NewFilter(time.Now)
 	for i := range 3 * Capacity {
-		f.Level(strconv.Itoa(i), "refused")
+		f.RecordAndChooseLevel(strconv.Itoa(i), "refused")
 	}
 	if n := len(f.lastSeen); n > Capacity {
 		t.Errorf("%d hosts are remembered", n)

@@ -11,13 +11,13 @@ import (
 	"github.com/licet/licet/cluster/internal/peers"
 )
 
-// Move changes a member's address, on the leader. The caller has the member's certificate and data. Two nodes must
-// never run with one id, so Move refuses if another process still answers under that id at the old address.
-func (mgr *Manager) Move(request *clusterpb.JoinRequest) *failure.Error {
+// ChangeAddress changes a member's address, on the leader. The caller has the member's certificate and data. Two nodes
+// must never run with one id, so the leader refuses if another process still answers under that id at the old address.
+func (mgr *Manager) ChangeAddress(request *clusterpb.JoinRequest) *failure.Error {
 	if mgr.core.Raft.State() != raft.Leader {
 		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID)
 	}
-	if mgr.core.Identity.IsExcluded(request.Node) {
+	if mgr.core.Identity.IsFormerMember(request.Node) {
 		return failure.Errorf(failure.MemberRefused, "Node %s was removed from the cluster.", request.Node)
 	}
 	if own, _ := mgr.core.Identity.Cluster(); own != request.Cluster {
@@ -53,8 +53,7 @@ func (mgr *Manager) Move(request *clusterpb.JoinRequest) *failure.Error {
 	return nil
 }
 
-// checkAddress refuses an address that belongs to another member.
-func (mgr *Manager) checkAddress(request *clusterpb.JoinRequest) *failure.Error {
+func (mgr *Manager) checkAddressIsFree(request *clusterpb.JoinRequest) *failure.Error {
 	for _, m := range mgr.core.Members() {
 		if string(m.Address) == request.Address && string(m.ID) != request.Node {
 			return failure.Errorf(failure.MemberRefused, "The address %s belongs to member %s.", request.Address, m.ID)
@@ -69,8 +68,8 @@ func (mgr *Manager) setAddress(m raft.Server, address string) *failure.Error {
 	if m.Suffrage != raft.Voter {
 		change = mgr.core.Raft.AddNonvoter
 	}
-	id, raftAddress := core.RaftServer(string(m.ID), address, mgr.core.AdmissionOf(string(m.ID)))
-	if err := change(id, raftAddress, 0, core.MemberTimeout).Error(); err != nil {
+	id, raftAddress := core.RaftIDAndAddress(string(m.ID), address, mgr.core.AdmissionOf(string(m.ID)))
+	if err := change(id, raftAddress, 0, core.MemberChangeTimeout).Error(); err != nil {
 		return failure.FromRaft(err)
 	}
 	return nil
@@ -80,7 +79,7 @@ func (mgr *Manager) setAddress(m raft.Server, address string) *failure.Error {
 // allows no duplicates. The previous owner gets a placeholder until it announces its new one. The
 // caller holds mgr.changing.
 func (mgr *Manager) freeAddress(request *clusterpb.JoinRequest) *failure.Error {
-	previousOwner := mgr.core.Locate(request.Address)
+	previousOwner := mgr.core.ResolvePeer(request.Address)
 	m, taken := mgr.core.FindMember(previousOwner.ID)
 	if !taken || previousOwner.ID == request.Node {
 		return nil
@@ -88,13 +87,13 @@ func (mgr *Manager) freeAddress(request *clusterpb.JoinRequest) *failure.Error {
 	ctx, cancel := context.WithTimeout(mgr.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
 	moved := peers.Peer{Address: request.Address, ID: request.Node}
-	probe := mgr.core.Peers.ProbeOne(ctx, moved, mgr.core.ProbeRequest())
+	probe := mgr.core.Peers.ProbeOne(ctx, moved, mgr.core.NewProbeRequest())
 	if probe.Err != nil {
 		// The node doesn't answer at the address that it claims, so refuse to take the address from its owner.
-		return mgr.checkAddress(request)
+		return mgr.checkAddressIsFree(request)
 	}
 	placeholder := previousOwner.ID + ":moved"
 	// If this node already dials the previous owner at another address than Raft lists, keep doing so.
-	mgr.core.Redirect(previousOwner.ID, placeholder, previousOwner.Address)
+	mgr.core.ChangeAddressOverride(previousOwner.ID, placeholder, previousOwner.Address)
 	return mgr.setAddress(m, placeholder)
 }

@@ -33,15 +33,16 @@ type Manager struct {
 
 	// Pilot promotes and removes members automatically while this node leads.
 	Pilot *pilot.Pilot
-	// rounds passes each round of the pilot's probe replies to package term, which runs the leader's periodic work.
-	rounds chan map[string]peers.ProbeResult
+	// probeRounds passes each round of the pilot's probe replies to package term, which runs the leader's periodic
+	// work.
+	probeRounds chan map[string]peers.ProbeResult
 	// changing is held while the leader changes Raft's configuration.
 	changing core.ChanMutex
-	// replacing holds the nodes that operators have allowed to rejoin.
-	replacing replacements
+	// rejoinPermits holds the nodes that operators have allowed to rejoin.
+	rejoinPermits rejoinPermits
 }
 
-// New returns a Manager. Call ConnectPilot once Raft runs.
+// New returns a Manager. Call CreatePilot once Raft runs.
 func New(
 	core *core.Core, upgrade *upgrade.Upgrade, guard *guard.Guard, rights *rights.Checker, keys *keys.Keys,
 ) *Manager {
@@ -74,7 +75,7 @@ func (mgr *Manager) Leave(ctx context.Context, principal roles.Principal) error 
 			mgr.core.Options.ID)
 	}
 	if mgr.core.Raft.State() == raft.Leader {
-		if err := mgr.rights.MayAdminister(principal); err != nil {
+		if err := mgr.rights.CheckMayAdminister(principal); err != nil {
 			return err
 		}
 		// A leader can't remove itself, so it hands leadership over first.
@@ -97,7 +98,7 @@ func (mgr *Manager) Leave(ctx context.Context, principal roles.Principal) error 
 
 // ServeRemove checks the principal's rights and calls removeAsLeader.
 func (mgr *Manager) ServeRemove(principal roles.Principal, id string) *failure.Error {
-	if err := mgr.rights.MayAdminister(principal); err != nil {
+	if err := mgr.rights.CheckMayAdminister(principal); err != nil {
 		return err
 	}
 	return mgr.removeAsLeader(id, principal.Actor())
@@ -130,7 +131,7 @@ func (mgr *Manager) removeMember(m raft.Server, actor string) *failure.Error {
 			return err
 		}
 	}
-	if err := mgr.core.Raft.RemoveServer(m.ID, 0, core.MemberTimeout).Error(); err != nil {
+	if err := mgr.core.Raft.RemoveServer(m.ID, 0, core.MemberChangeTimeout).Error(); err != nil {
 		return failure.FromRaft(err)
 	}
 	mgr.core.Log.Info("member removed", "node", m.ID, "voter", m.Suffrage == raft.Voter, "by", actor)
@@ -158,8 +159,7 @@ func (mgr *Manager) checkQuorumWithout(id string) *failure.Error {
 
 // countVotersExcept counts the voters other than id, and how many of those follow this leader.
 func (mgr *Manager) countVotersExcept(id string) (voters, healthy int) {
-	const noTerm = 0 // don't ask about the leaders of earlier terms
-	answers := mgr.core.ProbeMembers(mgr.core.Ctx, noTerm)
+	answers := mgr.core.ProbeMembers(mgr.core.Ctx)
 	for _, m := range mgr.core.Members() {
 		if m.Suffrage != raft.Voter || string(m.ID) == id {
 			continue

@@ -10,11 +10,10 @@ import (
 )
 
 const (
-	// diskCheckInterval is how often the free disk space is checked.
 	diskCheckInterval = time.Second
-	// minSpace is the free space below which a disk counts as almost full. It covers a few minutes
+	// minFreeBytes is the free space below which a disk counts as almost full. It covers a few minutes
 	// of writes and a snapshot of a medium-sized state.
-	minSpace = 64 << 20
+	minFreeBytes = 64 << 20
 )
 
 // WatchDiskSpace transfers leadership when the disk is almost full, before it fills up and stops the
@@ -29,13 +28,13 @@ func (mgr *Manager) WatchDiskSpace() {
 		case err != nil:
 			mgr.core.Log.Debug("can't measure the free disk space", "reason", err)
 			continue
-		case free < minSpace && !almostFull:
+		case free < minFreeBytes && !almostFull:
 			mgr.core.Log.Error("the disk is almost full; free up space, or the node will stop",
 				"free_bytes", free, "directory", filepath.Clean(mgr.core.Options.DataDir))
-		case free >= minSpace && almostFull:
+		case free >= minFreeBytes && almostFull:
 			mgr.core.Log.Info("the disk has enough free space again", "free_bytes", free)
 		}
-		almostFull = free < minSpace
+		almostFull = free < minFreeBytes
 		if !almostFull {
 			transferred = false
 			continue

@@ -12,10 +12,10 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
-// Transfer hands leadership to a voter. If id is empty, it picks the most up-to-date voter at the
+// TransferLeadership hands leadership to a voter. If id is empty, it picks the most up-to-date voter at the
 // most preferred site (see Policy). The leader checks the caller's rights and logs who asked.
-// Errors are *Error. Transfer is safe for concurrent use.
-func (mgr *Manager) Transfer(ctx context.Context, id string, principal roles.Principal) error {
+// Errors are *Error. It is safe for concurrent use.
+func (mgr *Manager) TransferLeadership(ctx context.Context, id string, principal roles.Principal) error {
 	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeTransfer(principal, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
 			request := &clusterpb.TransferRequest{
@@ -29,11 +29,11 @@ func (mgr *Manager) Transfer(ctx context.Context, id string, principal roles.Pri
 }
 
 // Handover records who requested a leadership transfer, and why.
-type Handover struct{ By, Reason string }
+type Handover struct{ Actor, Reason string }
 
 // ServeTransfer checks the principal's rights and calls TransferAsLeader.
 func (mgr *Manager) ServeTransfer(principal roles.Principal, id string) *failure.Error {
-	if err := mgr.rights.MayAdminister(principal); err != nil {
+	if err := mgr.rights.CheckMayAdminister(principal); err != nil {
 		return err
 	}
 	return mgr.TransferAsLeader(id, Handover{principal.Actor(), "requested"})
@@ -66,12 +66,11 @@ func (mgr *Manager) TransferAsLeader(id string, handover Handover) *failure.Erro
 	return nil
 }
 
-// logHandover logs a leadership transfer on the former leader.
 func (mgr *Manager) logHandover(to string, handover Handover) {
 	if to == "" {
 		to = "the most up-to-date node"
 	}
-	mgr.core.Log.Info("leadership transferred", "to", to, "by", handover.By, "reason", handover.Reason)
+	mgr.core.Log.Info("leadership transferred", "to", to, "by", handover.Actor, "reason", handover.Reason)
 }
 
 // NodeActor returns the actor name for something that a node does on its own initiative.
@@ -94,7 +93,7 @@ func (mgr *Manager) transferToBest() (to string, err error) {
 func (mgr *Manager) AwaitTransfer(change raft.Future) error {
 	allowPauses := mgr.core.Transport.PreventPauses()
 	defer allowPauses()
-	return mgr.core.Await(change)
+	return mgr.core.AwaitFuture(change)
 }
 
 // resolvedFuture is a Raft future whose result is already known.
@@ -104,7 +103,6 @@ func (f resolvedFuture) Error() error { return f.err }
 
 func (resolvedFuture) Index() uint64 { return 0 }
 
-// startTransfer starts a leadership transfer to a member.
 func (mgr *Manager) startTransfer(node raft.ServerID) raft.Future {
 	for _, m := range mgr.core.RaftServers() {
 		if m.ID == node {

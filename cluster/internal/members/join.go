@@ -15,7 +15,7 @@ import (
 // This file is the leader's side of a join. A node can lose its data and rejoin under the same id, so each node that
 // joins gets an admission number, which distinguishes it from earlier nodes with that id. A join takes two requests:
 //
-//  1. The leader rejects the first with the fault NumberOffered, and an unused admission number.
+//  1. The leader rejects the first with the fault AdmissionOffered, and an unused admission number.
 //  2. The node saves that number and repeats its request with it. The leader then adds the node, and sends it the
 //     cluster's keys.
 
@@ -30,7 +30,7 @@ func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinReques
 	}
 	if request.Cluster != "" {
 		// The node already belongs to a cluster, and only reports a new address.
-		fault := mgr.Move(request)
+		fault := mgr.ChangeAddress(request)
 		return &clusterpb.JoinReply{Fault: fault.Proto()}, nil // Fault is nil after a success
 	}
 	m, isMember := mgr.core.FindMember(request.Node)
@@ -54,18 +54,18 @@ func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinReques
 	}
 	admission, fault := mgr.addOrReplaceMember(request)
 	if fault != nil {
-		return &clusterpb.JoinReply{Fault: fault.Proto(), Admission: admission, Lost: fault.Lost}, nil
+		return &clusterpb.JoinReply{Fault: fault.Proto(), Admission: admission, Lost: fault.DataLost}, nil
 	}
 	return &clusterpb.JoinReply{
 		Cluster:    view.ClusterID(),
 		SigningKey: key,
-		Derivation: mgr.core.Identity.SigningKeys().Derivation(),
+		Derivation: mgr.core.Identity.SigningKeys().DerivationKeys(),
 		Admission:  admission,
 		Recovery:   mgr.core.Identity.Recovery().Proto(),
 	}, nil
 }
 
-// addOrReplaceMember adds a node and returns its admission number. If the fault is NumberOffered, the number is an
+// addOrReplaceMember adds a node and returns its admission number. If the fault is AdmissionOffered, the number is an
 // offer, with which the node must ask again. The caller holds mgr.changing.
 //
 // The list of members is up to date here. The lock ensures that none of this leader's own changes is under way, and
@@ -95,7 +95,7 @@ func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (admissio
 	if fault != nil {
 		return 0, fault
 	}
-	admission, fault = mgr.newAdmission(request)
+	admission, fault = mgr.acceptOrOfferAdmission(request)
 	if fault != nil {
 		return admission, fault
 	}
@@ -113,32 +113,31 @@ func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (admissio
 	return admission, nil
 }
 
-// newAdmission accepts the admission number in the request if no earlier node can have used it, and otherwise
+// acceptOrOfferAdmission accepts the admission number in the request if no earlier node can have used it, and otherwise
 // offers another. It returns 0 while the caller or a voter doesn't support admission numbers.
-func (mgr *Manager) newAdmission(request *clusterpb.JoinRequest) (uint64, *failure.Error) {
-	callerSupportsNumbers := request.Admissions
-	if !callerSupportsNumbers || len(mgr.upgrade.VotersWithoutAdmissions(request.Node)) > 0 {
+func (mgr *Manager) acceptOrOfferAdmission(request *clusterpb.JoinRequest) (uint64, *failure.Error) {
+	if !request.SupportsAdmissionNumbers() || len(mgr.upgrade.VotersWithoutAdmissions(request.Node)) > 0 {
 		return 0, nil
 	}
 	// The leader offers its last log index as the number. The entry that then adds the node has a higher index, so all
 	// numbers in use are below the index of the last membership change.
 	lastIndex := mgr.core.Raft.LastIndex()
-	mayBeInUse := request.Admission < mgr.guard.LastMembershipChange()
+	mayBeInUse := request.Admission < mgr.guard.LastMembershipChangeIndex()
 	aheadOfLog := request.Admission > lastIndex
 	if mayBeInUse || aheadOfLog {
-		return lastIndex, failure.Errorf(failure.NumberOffered, "Admission %d is offered.", lastIndex)
+		return lastIndex, failure.Errorf(failure.AdmissionOffered, "Admission %d is offered.", lastIndex)
 	}
 	return request.Admission, nil
 }
 
 func (mgr *Manager) addMember(request *clusterpb.JoinRequest, admission uint64, actor string) *failure.Error {
-	id, raftAddress := core.RaftServer(request.Node, request.Address, admission)
+	id, raftAddress := core.RaftIDAndAddress(request.Node, request.Address, admission)
 	// gofail: var beforeAdmission struct{}
-	if err := mgr.core.Raft.AddNonvoter(id, raftAddress, 0, core.MemberTimeout).Error(); err != nil {
+	if err := mgr.core.Raft.AddNonvoter(id, raftAddress, 0, core.MemberChangeTimeout).Error(); err != nil {
 		return failure.FromRaft(err)
 	}
 	// gofail: var afterAdmission struct{}
-	mgr.replacing.forget(request.Node) // an operator's permission to reuse the id is now used up
+	mgr.rejoinPermits.forget(request.Node) // a permit is valid only once
 	mgr.core.Log.Info("node added as non-voter", "node", request.Node, "address", request.Address, "by", actor)
 	return nil
 }
@@ -150,7 +149,7 @@ func (mgr *Manager) authoriseJoin(
 ) (actor string, fault *failure.Error) {
 	actor, fault = mgr.checkJoin(request, isMember, isRetry)
 	if fault == nil {
-		fault = mgr.checkAddress(request)
+		fault = mgr.checkAddressIsFree(request)
 	}
 	if fault != nil && fault.Kind == failure.JoinRefused {
 		mgr.core.Log.Warn("rejected a node's request to join",
@@ -164,34 +163,33 @@ func (mgr *Manager) authoriseJoin(
 func (mgr *Manager) checkJoin(
 	request *clusterpb.JoinRequest, isMember, isRetry bool,
 ) (actor string, fault *failure.Error) {
-	isFormerMember := mgr.core.Identity.IsExcluded(request.Node)
 	switch {
 	case isRetry:
 		return NodeActor(request.Node), nil
-	case !isMember && !isFormerMember:
+	case !isMember && !mgr.core.Identity.IsFormerMember(request.Node):
 		return NodeActor(request.Node), mgr.checkJoinToken(request)
 	}
 	actor, allowed := mgr.mayReuseID(request)
 	if !allowed {
-		return "", refuseReusedID(request.Node, isMember)
+		return "", reusedIDError(request.Node, isMember)
 	}
-	if callerSupportsNumbers := request.Admissions; !callerSupportsNumbers {
+	if !request.SupportsAdmissionNumbers() {
 		// Without an admission number, nothing would tell this node from the earlier one.
 		return "", failure.Errorf(failure.MemberRefused,
 			"Node %s can't rejoin under the same id with its version of licet; upgrade the node.", request.Node)
 	}
-	return actor, mgr.checkAdmissions(request.Node) // all voters must support the numbers too
+	return actor, mgr.checkVotersSupportAdmissions(request.Node)
 }
 
-// refuseReusedID returns the fault for a node that has the id of a current or former member, but no permission to
+// reusedIDError returns the fault for a node that has the id of a current or former member, but no permission to
 // reuse it.
-func refuseReusedID(id string, isMember bool) (fault *failure.Error) {
+func reusedIDError(id string, isMember bool) (fault *failure.Error) {
 	if isMember {
 		fault = failure.Errorf(failure.MemberRefused, "Node %s is a member of this cluster, but has lost its data.", id)
 	} else {
 		fault = failure.Errorf(failure.MemberRefused, "Node %s was removed from the cluster.", id)
 	}
-	fault.Lost = true // tells the node that it lacks the data that belongs to its id
+	fault.DataLost = true
 	return fault
 }
 

@@ -36,7 +36,7 @@ func (mgr *Manager) SignJoinToken(node string, lifetime time.Duration) (token st
 
 // hasClusterData reports whether a member still has its data. It probes the member, unless that is this node.
 func (mgr *Manager) hasClusterData(m raft.Server) bool {
-	return string(m.ID) == mgr.core.Options.ID || mgr.core.ProbeAddress(string(m.Address)).GetFormed()
+	return string(m.ID) == mgr.core.Options.ID || mgr.core.ProbeAddress(string(m.Address)).HasClusterData()
 }
 
 // checkJoinToken verifies the join token if the policy requires one. Its errors never quote the

@@ -88,7 +88,7 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	defer cancel()
-	request := mgr.core.ProbeRequest()
+	request := mgr.core.NewProbeRequest()
 	request.Thorough = true
 	answers := mgr.core.Peers.Probe(ctx, addresses, request)
 	leader := mgr.core.Leader.ID()
@@ -103,7 +103,7 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 		}
 		id := string(m.ID)
 		list[i].Site = links[id].GetSite()
-		list[i].HealthyElsewhere = links.Broken(mgr.core.Options.ID, id) && links[id].GetHealthy()
+		list[i].HealthyElsewhere = links.IsBroken(mgr.core.Options.ID, id) && links[id].GetHealthy()
 		if links.HasReported(id) {
 			list[i].Links = links[id]
 		}
@@ -114,11 +114,10 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 	return list, nil
 }
 
-// fillMemberFromProbe fills in what a member has reported about itself.
 func (mgr *Manager) fillMemberFromProbe(m *Member, probe peers.ProbeResult) {
 	m.Reachable = true
 	m.Replica = probe.Reply.Nonvoter
-	m.Differs = mgr.guard.Differs(probe.Reply)
+	m.Differs = mgr.guard.MemberHasDiverged(probe.Reply)
 	m.HTTPAddress = probe.Reply.HttpAddress
 	m.Site = probe.Reply.Site
 	m.Version = probe.Reply.Version
@@ -135,7 +134,7 @@ func (mgr *Manager) fillMemberFromProbe(m *Member, probe peers.ProbeResult) {
 // Rollback says whether the cluster can go back to the version before its last upgrade.
 type Rollback struct {
 	Version string
-	// ClosedBy says what made a rollback impossible, and Closed when. Both are empty while a rollback is possible.
+	// Blocker says what made a rollback impossible, and BlockedAt when. Both are empty while a rollback is possible.
 	ClosedBy string
 	Closed   time.Time
 }

@@ -18,30 +18,29 @@ import (
 // must ask again.
 const replaceTimeout = 30 * time.Second
 
-// replacements holds the node ids that operators have allowed to rejoin after data loss or removal.
+// rejoinPermits holds the node ids that operators have allowed to rejoin after data loss or removal.
 // The leader keeps them only for its term. It is safe for concurrent use.
-type replacements struct {
+type rejoinPermits struct {
 	mu    sync.Mutex
-	nodes map[string]replacement
+	nodes map[string]rejoinPermit
 }
 
-// replacement records who allowed a node to rejoin, and until when.
-type replacement struct {
+type rejoinPermit struct {
 	actor string
 	until time.Time
 }
 
-func (r *replacements) allow(node string, permission replacement) {
+func (r *rejoinPermits) allow(node string, permission rejoinPermit) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.nodes == nil {
-		r.nodes = map[string]replacement{}
+		r.nodes = map[string]rejoinPermit{}
 	}
 	r.nodes[node] = permission
 }
 
 // allowedBy returns who allowed the node to rejoin, or "" if there is no permission at that time.
-func (r *replacements) allowedBy(node string, at time.Time) (actor string) {
+func (r *rejoinPermits) allowedBy(node string, at time.Time) (actor string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if permission := r.nodes[node]; at.Before(permission.until) {
@@ -50,26 +49,24 @@ func (r *replacements) allowedBy(node string, at time.Time) (actor string) {
 	return ""
 }
 
-// forget drops the permission for a node that has rejoined.
-func (r *replacements) forget(node string) {
+func (r *rejoinPermits) forget(node string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.nodes, node)
 }
 
-// reset drops all permissions from earlier terms.
-func (r *replacements) reset() {
+func (r *rejoinPermits) reset() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	clear(r.nodes)
 }
 
-// ForgetReplacements drops the permissions to rejoin from earlier terms.
-func (mgr *Manager) ForgetReplacements() { mgr.replacing.reset() }
+// ClearRejoinPermits drops the permissions to rejoin from earlier terms.
+func (mgr *Manager) ClearRejoinPermits() { mgr.rejoinPermits.reset() }
 
-// Replace lets an empty node join with the id of a current or former member, within the next 30
+// AllowReplacement lets an empty node join with the id of a current or former member, within the next 30
 // seconds. The leader checks the caller's rights. Errors are *Error. It is safe for concurrent use.
-func (mgr *Manager) Replace(ctx context.Context, id string, principal roles.Principal) error {
+func (mgr *Manager) AllowReplacement(ctx context.Context, id string, principal roles.Principal) error {
 	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeReplace(principal, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
 			request := &clusterpb.ReplaceRequest{Node: id, Principal: rights.PrincipalProto(principal)}
@@ -78,12 +75,12 @@ func (mgr *Manager) Replace(ctx context.Context, id string, principal roles.Prin
 		})
 }
 
-// ServeReplace is the leader's side of Replace.
+// ServeReplace is the leader's side of AllowReplacement.
 func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.Error {
-	if err := mgr.rights.MayAdminister(principal); err != nil {
+	if err := mgr.rights.CheckMayAdminister(principal); err != nil {
 		return err
 	}
-	if mgr.core.LeaderTerm.Load() == 0 {
+	if !mgr.core.IsServingLeader() {
 		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID)
 	}
 	m, isMember := mgr.core.FindMember(id)
@@ -91,20 +88,20 @@ func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.
 	case id == mgr.core.Options.ID:
 		return failure.Errorf(failure.MemberRefused,
 			"Node %s is the leader, so it still has its data and doesn't need replacing.", id)
-	case !isMember && !mgr.core.Identity.IsExcluded(id):
+	case !isMember && !mgr.core.Identity.IsFormerMember(id):
 		return failure.Errorf(failure.MemberNotFound,
 			"No member has the id %q, and node %s knows of no former member with that id.", id, mgr.core.Options.ID)
 	}
-	if err := mgr.checkAdmissions(id); err != nil {
+	if err := mgr.checkVotersSupportAdmissions(id); err != nil {
 		return err
 	}
-	if isMember && mgr.guard.Differs(mgr.core.ProbeAddress(string(m.Address))) {
+	if isMember && mgr.guard.MemberHasDiverged(mgr.core.ProbeAddress(string(m.Address))) {
 		return failure.Errorf(failure.MemberRefused,
 			"Node %s is running with data that differs from the cluster's. "+
 				"Stop it, keep a copy of its data directory, wipe the directory, start the node and try again.", id)
 	}
 	if !isMember || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
-		mgr.replacing.allow(id, replacement{
+		mgr.rejoinPermits.allow(id, rejoinPermit{
 			actor: principal.Actor(),
 			until: mgr.core.Clock.Steady().Add(replaceTimeout),
 		})
@@ -112,9 +109,9 @@ func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.
 	return nil
 }
 
-// checkAdmissions refuses to reuse a node id while some voter can't tell the new node from the old
+// checkVotersSupportAdmissions refuses to reuse a node id while some voter can't tell the new node from the old
 // one.
-func (mgr *Manager) checkAdmissions(id string) *failure.Error {
+func (mgr *Manager) checkVotersSupportAdmissions(id string) *failure.Error {
 	if outdated := mgr.upgrade.VotersWithoutAdmissions(id); len(outdated) > 0 {
 		return failure.Errorf(failure.MemberRefused,
 			"Node %s can't rejoin under the same id until all voting nodes can distinguish it from the old node. "+
@@ -126,7 +123,7 @@ func (mgr *Manager) checkAdmissions(id string) *failure.Error {
 // mayReuseID reports whether a node may rejoin with its old id, and who allowed it. It may if an operator allowed
 // it, if the policy allows rejoining without a token, or if it has a valid join token.
 func (mgr *Manager) mayReuseID(request *clusterpb.JoinRequest) (actor string, ok bool) {
-	if actor := mgr.replacing.allowedBy(request.Node, mgr.core.Clock.Steady()); actor != "" {
+	if actor := mgr.rejoinPermits.allowedBy(request.Node, mgr.core.Clock.Steady()); actor != "" {
 		return actor, true
 	}
 	if p := mgr.core.Policy.Load(); p.Rejoin && !p.RequireJoinToken {

@@ -10,9 +10,9 @@ import (
 
 // A leader steps down if its clock or its state disagrees with the other nodes'.
 
-// CheckClock compares this node's clock with the probe replies, and reports whether it is trusted.
+// VerifyClockOrStepDown compares this node's clock with the probe replies, and reports whether it is trusted.
 // A leader hands over leadership if most nodes disagree with it.
-func (mgr *Manager) CheckClock(answers map[string]peers.ProbeResult) bool {
+func (mgr *Manager) VerifyClockOrStepDown(answers map[string]peers.ProbeResult) bool {
 	differences := make(map[string]time.Duration, len(answers))
 	for _, probe := range answers {
 		// Skip slow replies, because it is unclear when their clock was read.
@@ -24,7 +24,7 @@ func (mgr *Manager) CheckClock(answers map[string]peers.ProbeResult) bool {
 		return mgr.core.Clock.Fault() == nil // nobody answered, so the last result stands
 	}
 	previousFault := mgr.core.Clock.Fault()
-	disagreeCount, fault := mgr.core.Clock.Compare(differences)
+	disagreeCount, fault := mgr.core.Clock.RecordComparison(differences)
 	switch {
 	case fault == nil && previousFault != nil:
 		mgr.core.Log.Info("this node's clock is trusted again")
@@ -58,6 +58,6 @@ func (mgr *Manager) ResolveDivergence() {
 	}
 	if anyDiffers {
 		// The guard compares the states in the replies as they arrive.
-		mgr.core.ProbeMembers(mgr.core.Ctx, 0)
+		mgr.core.ProbeMembers(mgr.core.Ctx)
 	}
 }

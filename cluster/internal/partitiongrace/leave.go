@@ -67,7 +67,7 @@ func TakeOverSeats(
 	readState func() (*fsm.View, error),
 	propose func(context.Context, *fsmpb.Body) error,
 ) error {
-	caller, _ := transport.PeerNode(ctx)
+	caller, _ := transport.CallerNodeID(ctx)
 	if _, node, _ := seats.SplitHomeNodeName(confirmation.GetNode()); node != caller || !confirmation.GetLeft() {
 		return fmt.Errorf("node %s can't hand over the seats of %.80q", caller, confirmation.GetNode())
 	}

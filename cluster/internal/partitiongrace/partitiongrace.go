@@ -54,7 +54,7 @@ func (e *Extender) isThisNode(name string) bool {
 // returns nil if the node may not extend the lease. The outcome has no log index, because it didn't go
 // through Raft. Extend is safe for concurrent use.
 func (e *Extender) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
-	if e.guard.CheckCanServe() != nil || e.core.Stopping.Load() || e.core.Broken.Load() || e.core.Removed.Load() {
+	if e.guard.CheckCanServe() != nil || e.core.Stopping.Load() || e.core.HasFailed.Load() || e.core.Removed.Load() {
 		return nil
 	}
 	e.applyCommitted()
@@ -78,9 +78,9 @@ func (e *Extender) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 // leader, so the node applies by itself what it knew to be committed.
 func (e *Extender) Open() (err error) {
 	e.HomeNode, err = homenode.Open(e.core.Options.DataDir, homenode.Options{
-		Now:     e.core.Clock.Now,
-		Applied: e.core.Replica.LastApplied,
-		Skew:    func() time.Duration { return e.core.Clock.Status().Limit },
+		Now:         e.core.Clock.Now,
+		LastApplied: e.core.Replica.LastApplied,
+		MaxSkew:     func() time.Duration { return e.core.Clock.Status().Limit },
 	})
 	if err == nil {
 		e.applyCommitted()
@@ -98,7 +98,7 @@ func (e *Extender) applyCommitted() {
 // SavePeriodically saves what the node needs to go on extending leases after a restart.
 func (e *Extender) SavePeriodically() {
 	const whenDue, immediately = false, true
-	for pace.Beat(e.core.Ctx, timekeeper.ContactEvery) {
+	for pace.Beat(e.core.Ctx, timekeeper.ContactInterval) {
 		if e.core.Leader.Address() == "" {
 			// Without a leader, Raft doesn't apply the committed entries.
 			e.applyCommitted()
@@ -111,7 +111,7 @@ func (e *Extender) SavePeriodically() {
 // failOnError stops the node if the home node's record could not be written.
 func (e *Extender) failOnError(err error) {
 	if err != nil && e.core.Ctx.Err() == nil {
-		e.core.FailToWrite(err)
+		e.core.FailAfterWriteError(err)
 	}
 }
 
@@ -133,10 +133,10 @@ func (e *Extender) confirmLocally(ctx context.Context, request *fsmpb.Confirmati
 	if !e.isThisNode(request.GetNode()) || e.core.IsBlank() {
 		return nil, fmt.Errorf("node %s is not the home node %q", e.core.Options.ID, request.GetNode())
 	}
-	if _, err := e.core.Replica.Wait(ctx, request.Index); err != nil {
+	if _, err := e.core.Replica.WaitForIndex(ctx, request.Index); err != nil {
 		return nil, err
 	}
-	confirmed, err := e.HomeNode.Confirm(request)
+	confirmed, err := e.HomeNode.ConfirmEnds(request)
 	e.failOnError(err)
 	return confirmed, err
 }
@@ -171,14 +171,14 @@ func (e *Extender) IsReachable(ctx context.Context, name string) bool {
 	_, id, _ := seats.SplitHomeNodeName(name)
 	// The home node doesn't respond to this node. It still counts as reachable if only the direct link is broken, and
 	// other nodes have recently passed on its reports.
-	directLinkBroken := e.core.Links.Rows().Broken(e.core.Options.ID, id)
+	directLinkBroken := e.core.Links.Rows().IsBroken(e.core.Options.ID, id)
 	return directLinkBroken && e.isRunning(name)
 }
 
 // IsolatedFor returns for how long the node has reached no leader, or 0 if that is less than
 // leaderwatch.IsolatedAfter.
 func (e *Extender) IsolatedFor() time.Duration {
-	if outage := e.core.Leader.Outage(); outage >= leaderwatch.IsolatedAfter && e.core.HasClusterData() {
+	if outage := e.core.Leader.UnreachableFor(); outage >= leaderwatch.IsolatedAfter && e.core.HasClusterData() {
 		return outage
 	}
 	return 0

@@ -76,7 +76,7 @@ func (e *Extender) isSelfIsolated() bool {
 	if e.IsolatedFor() > 0 {
 		return true
 	}
-	return e.HomeNode.IsExtending() && !e.core.Links.Rows().Works(e.core.Options.ID, e.core.Leader.ID())
+	return e.HomeNode.IsExtending() && !e.core.Links.Rows().Reaches(e.core.Options.ID, e.core.Leader.ID())
 }
 
 // firstLossMs returns the earliest time at which a lease of these home nodes loses its seat, or 0 if none will.
@@ -112,10 +112,10 @@ func (e *Extender) isIsolated(name string, overdue bool) bool {
 		// A leader that runs an older release doesn't report its links, so use this node's links instead.
 		observer = e.core.Options.ID
 	}
-	if linkReports.Broken(observer, id) || linkReports.Broken(id, observer) {
+	if linkReports.IsBroken(observer, id) || linkReports.IsBroken(id, observer) {
 		return true
 	}
-	return overdue && !linkReports.Works(observer, id)
+	return overdue && !linkReports.Reaches(observer, id)
 }
 
 // isRunning reports whether the table of links has recent news from a home node.

@@ -36,9 +36,9 @@ type Pool struct {
 	refusals     *Refusals
 	// Dial opens connections. If it is nil, gRPC dials TCP itself. Set it before the first call.
 	Dial transport.Dial
-	// locate takes a node's known address. It returns the id of the node expected there, and the address to dial, which
-	// is the same unless it has been overridden.
-	locate func(address string) Peer
+	// resolve takes a node's known address. It returns the id of the node expected there, and the address to dial,
+	// which is the same unless it has been overridden.
+	resolve func(address string) Peer
 	// steady reads the steady clock, which measures elapsed time and is never set.
 	steady func() time.Time
 	// OnProbe is called with the expected id and the result of each probe. Set it before the first probe.
@@ -57,15 +57,15 @@ type Peer struct{ Address, ID string }
 // AnyNodeAt returns a peer that accepts any node at the address.
 func AnyNodeAt(address string) Peer { return Peer{Address: address} }
 
-// New returns a Pool without connections. locate says whom to dial for an address, and steady reads
+// New returns a Pool without connections. resolve says whom to dial for an address, and steady reads
 // the steady clock.
 func New(
-	certificates *transport.Certificates, refusals *Refusals, locate func(string) Peer, steady func() time.Time,
+	certificates *transport.Certificates, refusals *Refusals, resolve func(string) Peer, steady func() time.Time,
 ) *Pool {
 	return &Pool{
 		certificates: certificates,
 		refusals:     refusals,
-		locate:       locate,
+		resolve:      resolve,
 		steady:       steady,
 		conns:        map[Peer]*grpc.ClientConn{},
 	}
@@ -73,7 +73,7 @@ func New(
 
 // ClientAt returns a client for the node that is expected at an address.
 func (p *Pool) ClientAt(address string) (clusterpb.NodeClient, error) {
-	return p.clientFor(p.locate(address))
+	return p.clientFor(p.resolve(address))
 }
 
 func (p *Pool) clientFor(key Peer) (clusterpb.NodeClient, error) {
@@ -92,7 +92,7 @@ func (p *Pool) clientFor(key Peer) (clusterpb.NodeClient, error) {
 
 func (p *Pool) newConn(peer Peer) (*grpc.ClientConn, error) {
 	options := []grpc.DialOption{
-		grpc.WithTransportCredentials(p.certificates.ClientCredentials(peer.ID, p.refusals.AddOutgoing)),
+		grpc.WithTransportCredentials(p.certificates.ClientCredentials(peer.ID, p.refusals.LogOutgoing)),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff: backoff.Config{
 				BaseDelay:  50 * time.Millisecond,
@@ -117,7 +117,6 @@ func (p *Pool) newConn(peer Peer) (*grpc.ClientConn, error) {
 	return grpc.NewClient("passthrough:///"+peer.Address, options...)
 }
 
-// addClusterHeader adds ClusterHeader to a call.
 func (p *Pool) addClusterHeader(
 	ctx context.Context,
 	method string,
@@ -131,8 +130,8 @@ func (p *Pool) addClusterHeader(
 	return invoke(ctx, method, request, reply, conn, options...)
 }
 
-// KeepOnly closes all connections except those to members.
-func (p *Pool) KeepOnly(members map[Peer]bool) error {
+// CloseAllExcept closes all connections except those to members.
+func (p *Pool) CloseAllExcept(members map[Peer]bool) error {
 	var errs []error
 	for _, conn := range p.removeAllExcept(members) {
 		// Close can block for seconds on a broken link, so it runs outside the lock.
@@ -141,7 +140,6 @@ func (p *Pool) KeepOnly(members map[Peer]bool) error {
 	return errors.Join(errs...)
 }
 
-// removeAllExcept removes and returns all connections except those to members.
 func (p *Pool) removeAllExcept(members map[Peer]bool) (dropped []*grpc.ClientConn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -155,21 +153,21 @@ func (p *Pool) removeAllExcept(members map[Peer]bool) (dropped []*grpc.ClientCon
 }
 
 // Close closes all connections.
-func (p *Pool) Close() error { return p.KeepOnly(nil) }
+func (p *Pool) Close() error { return p.CloseAllExcept(nil) }
 
 // Probe probes all addresses in parallel, and returns the replies that arrive in time.
 func (p *Pool) Probe(ctx context.Context, addresses []string, request *clusterpb.ProbeRequest) map[string]ProbeResult {
-	return p.ProbeBy(ctx, p.locate, addresses, request)
+	return p.ProbeWithResolver(ctx, p.resolve, addresses, request)
 }
 
-// ProbeBy is like Probe, but locate says whom to dial for each address.
-func (p *Pool) ProbeBy(
-	ctx context.Context, locate func(string) Peer, addresses []string, request *clusterpb.ProbeRequest,
+// ProbeWithResolver is like Probe, but resolve says whom to dial for each address.
+func (p *Pool) ProbeWithResolver(
+	ctx context.Context, resolve func(string) Peer, addresses []string, request *clusterpb.ProbeRequest,
 ) map[string]ProbeResult {
 	results := make(chan ProbeResult, len(addresses))
 	for _, address := range addresses {
 		go func() {
-			r := p.ProbeOne(ctx, locate(address), request)
+			r := p.ProbeOne(ctx, resolve(address), request)
 			r.Address = address
 			results <- r
 		}()
@@ -185,17 +183,17 @@ func (p *Pool) ProbeBy(
 
 // ProbeResult is the reply or error from one probe, with its timing.
 type ProbeResult struct {
-	// Address is the requested address. Dialled is the one actually used, after any override.
-	Address, Dialled string
-	Reply            *clusterpb.ProbeReply
-	Err              error
+	// Address is the requested address. DialledAddress is the one actually used, after any override.
+	Address, DialledAddress string
+	Reply                   *clusterpb.ProbeReply
+	Err                     error
 	// SentAt and RepliedAt are readings of the steady clock.
 	SentAt, RepliedAt time.Time
 }
 
 // ProbeOne probes one peer. A reply that doesn't match the peer's certificate counts as an error.
 func (p *Pool) ProbeOne(ctx context.Context, peer Peer, request *clusterpb.ProbeRequest) ProbeResult {
-	result := ProbeResult{Address: peer.Address, Dialled: peer.Address, SentAt: p.steady()}
+	result := ProbeResult{Address: peer.Address, DialledAddress: peer.Address, SentAt: p.steady()}
 	client, err := p.clientFor(peer)
 	if err != nil {
 		result.Err = err
@@ -207,7 +205,7 @@ func (p *Pool) ProbeOne(ctx context.Context, peer Peer, request *clusterpb.Probe
 	if result.Err == nil {
 		result.Err = transport.CheckPeer(&remote, result.Reply.Node, result.Reply.Site)
 		if result.Err != nil {
-			p.refusals.AddOutgoing(peer.Address, result.Err)
+			p.refusals.LogOutgoing(peer.Address, result.Err)
 		}
 	}
 	if p.OnProbe != nil {

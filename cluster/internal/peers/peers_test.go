@@ -67,7 +67,7 @@ func TestProbesBelieveCertificatesOnly(t *testing.T) {
 	liar := &claims{}
 	server := grpc.NewServer(grpc.Creds(transport.ServerCredentials()))
 	clusterpb.RegisterNodeServer(server, liar)
-	go func() { _ = server.Serve(port.RPC()) }()
+	go func() { _ = server.Serve(port.RPCListener()) }()
 	defer server.Stop()
 	var log bytes.Buffer
 	p := New(

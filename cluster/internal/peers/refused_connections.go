@@ -23,14 +23,14 @@ func NewRefusals(log hclog.Logger) *Refusals {
 	return &Refusals{log: log, Filter: logfilter.NewFilter(time.Now)}
 }
 
-// Add logs a refused incoming connection. Use it as transport.Options.Rejected. remote is nil if Accept itself
+// Add logs a refused incoming connection. Use it as transport.Options.OnRejected. remote is nil if Accept itself
 // failed.
 func (r *Refusals) Add(remote net.Addr, err error) {
 	host := ""
 	if address, ok := remote.(*net.TCPAddr); ok {
 		host = address.IP.String()
 	}
-	level := r.Filter.Level(host, err.Error())
+	level := r.Filter.RecordAndChooseLevel(host, err.Error())
 	if remote != nil && errors.Is(err, net.ErrClosed) {
 		// The node is stopping, so this is not a real refusal.
 		level = hclog.Debug
@@ -38,8 +38,9 @@ func (r *Refusals) Add(remote net.Addr, err error) {
 	r.log.Log(level, "rejected an incoming connection", "remote", remote, "reason", err)
 }
 
-// AddOutgoing logs an outgoing connection that failed because one end didn't accept the other as a
-// node of its cluster. Use it as a transport.Refused.
-func (r *Refusals) AddOutgoing(address string, err error) {
-	r.log.Log(r.Filter.Level(address, err.Error()), "can't connect to node", "address", address, "reason", err)
+// LogOutgoing logs an outgoing connection that failed because one end didn't accept the other as a
+// node of its cluster. Use it as a transport.RefusalHandler.
+func (r *Refusals) LogOutgoing(address string, err error) {
+	level := r.Filter.RecordAndChooseLevel(address, err.Error())
+	r.log.Log(level, "can't connect to node", "address", address, "reason", err)
 }

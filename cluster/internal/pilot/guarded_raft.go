@@ -22,8 +22,8 @@ var errNotNonvoter = errors.New("it is no longer a non-voter of this cluster")
 func (g guardedRaft) AddVoter(
 	id raft.ServerID, _ raft.ServerAddress, previous uint64, timeout time.Duration,
 ) raft.IndexFuture {
-	g.node.Changing.Lock()
-	defer g.node.Changing.Unlock()
+	g.node.MembershipLock.Lock()
+	defer g.node.MembershipLock.Unlock()
 	current := g.GetConfiguration()
 	if err := current.Error(); err != nil {
 		return resolvedFuture{err}
@@ -44,7 +44,7 @@ func (g guardedRaft) AddVoter(
 
 // LeadershipTransferToServer implements autopilot.Raft.
 func (g guardedRaft) LeadershipTransferToServer(id raft.ServerID, address raft.ServerAddress) raft.Future {
-	return resolvedFuture{g.node.HandOver(id, address)}
+	return resolvedFuture{g.node.TransferLeadership(id, address)}
 }
 
 // resolvedFuture is a Raft future whose result is already known.

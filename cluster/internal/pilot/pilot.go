@@ -20,8 +20,8 @@ const (
 	// maxTrailingEntries is how many log entries a healthy member may lag behind.
 	maxTrailingEntries = 1024
 	autopilotEvery     = time.Second
-	// nodeReplica is autopilot's node type for nodes that never vote.
-	nodeReplica autopilot.NodeType = "replica"
+	// replicaNodeType is autopilot's node type for nodes that never vote.
+	replicaNodeType autopilot.NodeType = "replica"
 	// Actor is the name logged for automatic changes of members or leadership.
 	Actor = "autopilot"
 )
@@ -33,10 +33,10 @@ type Policy struct {
 	MinVoters                                      uint
 }
 
-// Answer is a member's reply to a probe, with its arrival time on the steady (monotonic) clock.
-type Answer struct {
-	Reply *clusterpb.ProbeReply
-	At    time.Time
+// TimedReply is a member's reply to a probe, with its arrival time on the steady (monotonic) clock.
+type TimedReply struct {
+	Reply      *clusterpb.ProbeReply
+	ReceivedAt time.Time
 }
 
 // Node gives the pilot access to its node.
@@ -45,21 +45,21 @@ type Node struct {
 	HeartbeatTimeout time.Duration
 	Raft             *raft.Raft
 	Log              hclog.Logger
-	// Changing is held while a member is promoted or removed.
-	Changing sync.Locker
-	Policy   func() Policy
+	// MembershipLock is held while a member is promoted or removed.
+	MembershipLock sync.Locker
+	Policy         func() Policy
 	// Members lists the members with their plain addresses.
 	Members func() []raft.Server
 	// Steady reads the steady clock. ClockAgrees reports whether a member's clock is near ours.
 	Steady      func() time.Time
 	ClockAgrees func(id string) bool
-	// Probe probes all other members. AnswersAs reports whether one member answers at an address.
-	Probe     func(context.Context) []Answer
-	AnswersAs func(address, id string) bool
+	// Probe probes all other members. IsNodeAt reports whether one member answers at an address.
+	Probe    func(context.Context) []TimedReply
+	IsNodeAt func(address, id string) bool
 	// Remove removes a member, unless the cluster would lose its quorum.
 	Remove func(id string) error
-	// HandOver gives leadership to a voter, and waits until that is done.
-	HandOver func(raft.ServerID, raft.ServerAddress) error
+	// TransferLeadership gives leadership to a voter, and waits until that is done.
+	TransferLeadership func(raft.ServerID, raft.ServerAddress) error
 }
 
 // Pilot runs HashiCorp's autopilot library on the leader. The library calls the Pilot's methods to learn the members'
@@ -71,8 +71,7 @@ type Pilot struct {
 	mu sync.Mutex
 	// leaderSince is when the node became leader, on the steady clock.
 	leaderSince time.Time
-	// lastReplies holds each member's latest reply.
-	lastReplies map[raft.ServerID]Answer
+	lastReplies map[raft.ServerID]TimedReply
 }
 
 var _ autopilot.ApplicationIntegration = (*Pilot)(nil)
@@ -92,7 +91,7 @@ func New(n Node) *Pilot {
 func (p *Pilot) Start(ctx context.Context) {
 	p.mu.Lock()
 	p.leaderSince = p.node.Steady()
-	p.lastReplies = map[raft.ServerID]Answer{}
+	p.lastReplies = map[raft.ServerID]TimedReply{}
 	p.mu.Unlock()
 	p.autopilot.Start(ctx)
 }
@@ -100,7 +99,7 @@ func (p *Pilot) Start(ctx context.Context) {
 // Stop returns when the pilot has stopped.
 func (p *Pilot) Stop() { <-p.autopilot.Stop() }
 
-func (p *Pilot) recordReplies(answers []Answer) {
+func (p *Pilot) recordReplies(answers []TimedReply) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, a := range answers {
@@ -116,7 +115,7 @@ func (p *Pilot) LastReply(id raft.ServerID) (*clusterpb.ProbeReply, time.Duratio
 	if !ok {
 		return nil, p.node.Steady().Sub(p.leaderSince)
 	}
-	return a.Reply, p.node.Steady().Sub(a.At)
+	return a.Reply, p.node.Steady().Sub(a.ReceivedAt)
 }
 
 func (p *Pilot) timeAsLeader() time.Duration {
@@ -155,7 +154,7 @@ func (p *Pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
 		}
 		if reply.GetNonvoter() && m.Suffrage != raft.Voter {
 			// The member is configured never to vote, so autopilot must not promote it.
-			kind = nodeReplica
+			kind = replicaNodeType
 		}
 		known[m.ID] = &autopilot.Server{
 			ID:          m.ID,
@@ -202,7 +201,7 @@ func (p *Pilot) FetchServerStats(
 // a leader that was suspended.
 func (p *Pilot) RemoveFailedServer(s *autopilot.Server) {
 	_, silence := p.LastReply(s.ID)
-	if p.node.AnswersAs(string(s.Address), string(s.ID)) {
+	if p.node.IsNodeAt(string(s.Address), string(s.ID)) {
 		return
 	}
 	p.node.Log.Warn("removing an unreachable member", "node", s.ID, "silent", silence.Round(time.Second))

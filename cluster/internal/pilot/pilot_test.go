@@ -23,7 +23,7 @@ func TestPromotionOfWhoIsGone(t *testing.T) {
 	if err := r.RemoveServer("quimper", 0, 0).Error(); err != nil {
 		t.Fatal(err)
 	}
-	g := guardedRaft{r, Node{Log: hclog.NewNullLogger(), Changing: new(sync.Mutex)}}
+	g := guardedRaft{r, Node{Log: hclog.NewNullLogger(), MembershipLock: new(sync.Mutex)}}
 	for _, id := range []raft.ServerID{"quimper", loneID} {
 		if err := g.AddVoter(id, "nowhere", 0, 0).Error(); !errors.Is(err, errNotNonvoter) {
 			t.Errorf("the promotion of %s: %v", id, err)
@@ -85,7 +85,7 @@ func TestPreferredSite(t *testing.T) {
 			p := promoter{
 				pilot: &Pilot{
 					node: n, leaderSince: c.led,
-					lastReplies: map[raft.ServerID]Answer{"paris": {Reply: paris}, "lyon": {Reply: lyon}},
+					lastReplies: map[raft.ServerID]TimedReply{"paris": {Reply: paris}, "lyon": {Reply: lyon}},
 				},
 			}
 			server := func(id raft.ServerID, healthy bool, since time.Time, state autopilot.RaftState) *autopilot.ServerState {

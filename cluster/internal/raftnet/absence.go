@@ -33,27 +33,25 @@ type absence struct {
 	returned chan struct{}
 }
 
-// begin marks a follower as absent.
-func (a *absences) begin(follower raft.ServerAddress, term uint64) {
+func (a *absences) markAbsent(follower raft.ServerAddress, term uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.byFollower == nil {
 		a.byFollower = map[raft.ServerAddress]absence{}
 	}
 	if a.byFollower[follower].term != term {
-		a.endLocked(follower)
+		a.markReturnedLocked(follower)
 		a.byFollower[follower] = absence{term, make(chan struct{})}
 	}
 }
 
-// end marks a follower as reachable again.
-func (a *absences) end(follower raft.ServerAddress) {
+func (a *absences) markReturned(follower raft.ServerAddress) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.endLocked(follower)
+	a.markReturnedLocked(follower)
 }
 
-func (a *absences) endLocked(follower raft.ServerAddress) {
+func (a *absences) markReturnedLocked(follower raft.ServerAddress) {
 	if absent, found := a.byFollower[follower]; found {
 		close(absent.returned)
 		delete(a.byFollower, follower)
@@ -74,7 +72,7 @@ func (a *absences) returnSignal(follower raft.ServerAddress, term uint64) <-chan
 // isReplicatingTo reports whether this node still leads the term, and still has the follower at that
 // address.
 func (t Transport) isReplicatingTo(id raft.ServerID, address raft.ServerAddress, term uint64) bool {
-	if r := t.running.Load(); r == nil || r.State() != raft.Leader || r.CurrentTerm() != term {
+	if r := t.attachedRaft.Load(); r == nil || r.State() != raft.Leader || r.CurrentTerm() != term {
 		return false
 	}
 	return slices.ContainsFunc(t.servers(), func(m raft.Server) bool { return m.ID == id && m.Address == address })

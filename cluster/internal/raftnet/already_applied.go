@@ -46,7 +46,7 @@ func (t Transport) skipAppliedSnapshot(message raft.RPC, args *raft.InstallSnaps
 // appliedByRaft returns the last index that Raft has passed to the state machine, or 0 before
 // Attach.
 func (t Transport) appliedByRaft() uint64 {
-	if r := t.running.Load(); r != nil {
+	if r := t.attachedRaft.Load(); r != nil {
 		return r.AppliedIndex()
 	}
 	return 0

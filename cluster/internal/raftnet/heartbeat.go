@@ -34,7 +34,7 @@ func (t Transport) handleHeartbeat(message raft.RPC) {
 
 // currentTerm returns Raft's term, or 0 while Raft is not running.
 func (t Transport) currentTerm() uint64 {
-	r := t.running.Load()
+	r := t.attachedRaft.Load()
 	if r == nil || r.State() == raft.Shutdown {
 		return 0
 	}

@@ -24,9 +24,9 @@ type idleState struct {
 	mu sync.Mutex
 	// lastIndex is the last entry that Raft has begun to store.
 	lastIndex uint64
-	// blockers counts the callers of PreventPauses that are not done yet.
-	blockers int
-	pauses   map[*pause]raft.ServerID
+	// pausePreventers counts the callers of PreventPauses that are not done yet.
+	pausePreventers int
+	pauses          map[*pause]raft.ServerID
 }
 
 // pause is one blocked call. Each heartbeat restarts its timer, but not beyond until.
@@ -40,7 +40,7 @@ type pause struct {
 // case the follower should get the commit index again.
 func (s *idleState) pauseWhileIdle(follower raft.ServerID, index uint64) (due bool) {
 	s.mu.Lock()
-	if s.lastIndex != index || s.blockers > 0 {
+	if s.lastIndex != index || s.pausePreventers > 0 {
 		s.mu.Unlock()
 		return false
 	}
@@ -95,8 +95,8 @@ func (s *idleState) updateAndWake(update func()) {
 // PreventPauses keeps replication from pausing until the caller is done. A transfer of leadership needs that,
 // because it asks for appends without storing an entry.
 func (t Transport) PreventPauses() (done func()) {
-	t.idle.updateAndWake(func() { t.idle.blockers++ })
-	return func() { t.idle.updateAndWake(func() { t.idle.blockers-- }) }
+	t.idle.updateAndWake(func() { t.idle.pausePreventers++ })
+	return func() { t.idle.updateAndWake(func() { t.idle.pausePreventers-- }) }
 }
 
 // Logs returns the log that Raft must use, so that a new entry ends all pauses.

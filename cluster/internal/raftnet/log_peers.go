@@ -25,7 +25,7 @@ type peerLog struct {
 }
 
 // NewLogger returns the logger to give to Raft. It reports a recurring failure only once.
-func NewLogger(log hclog.Logger) hclog.Logger { return newPeerLog(newRoundLog(log)) }
+func NewLogger(log hclog.Logger) hclog.Logger { return newPeerLog(newElectionLog(log)) }
 
 func newPeerLog(log hclog.Logger) *peerLog {
 	return &peerLog{Logger: log, filter: logfilter.NewFilter(time.Now)}
@@ -33,7 +33,7 @@ func newPeerLog(log hclog.Logger) *peerLog {
 
 // Error implements hclog.Logger.
 func (l *peerLog) Error(message string, args ...any) {
-	peer, reason := failureOf(args)
+	peer, reason := peerAndReason(args)
 	switch {
 	case message == "peer has newer term, stopping replication":
 		// This is normal after a leadership transfer.
@@ -43,13 +43,13 @@ func (l *peerLog) Error(message string, args ...any) {
 		l.Info(message, args...)
 	case message == "failed to decode incoming command", message == "failed to flush response":
 		// The other end has disconnected.
-		l.Log(l.filter.Level(message, reason), message, args...)
+		l.Log(l.filter.RecordAndChooseLevel(message, reason), message, args...)
 	case peer == "" || reason == "":
 		l.Logger.Error(message, args...)
 	case isCertificateError(args), reason == errFollowerAbsent.Error():
 		l.Debug(message, args...)
 	default:
-		l.Log(l.filter.Level(message+" "+peer, reason), message, args...)
+		l.Log(l.filter.RecordAndChooseLevel(message+" "+peer, reason), message, args...)
 	}
 }
 
@@ -62,9 +62,9 @@ func isCertificateError(args []any) bool {
 	})
 }
 
-// failureOf extracts the peer and the error from a Raft log line. It ignores other values, such as
+// peerAndReason extracts the peer and the error from a Raft log line. It ignores other values, such as
 // pauses and terms, because they differ each time.
-func failureOf(args []any) (peer, reason string) {
+func peerAndReason(args []any) (peer, reason string) {
 	// args alternates between keys and values.
 	for i := 0; i+1 < len(args); i += 2 {
 		key := args[i]

@@ -23,9 +23,9 @@ var electionMessages = []string{
 // pipelineMessages lists the messages that Raft logs for each connection to a follower.
 var pipelineMessages = []string{"pipelining replication", "aborting pipeline replication"}
 
-// roundLog logs the first of each message in electionMessages normally, and repeats at debug level. The node itself
+// electionLog logs the first of each message in electionMessages normally, and repeats at debug level. The node itself
 // reports a missing leader or an unreachable member. It is safe for concurrent use.
-type roundLog struct {
+type electionLog struct {
 	hclog.Logger
 	now func() time.Time
 
@@ -33,23 +33,23 @@ type roundLog struct {
 	lastSeen map[string]time.Time
 }
 
-func newRoundLog(log hclog.Logger) *roundLog {
-	return &roundLog{Logger: log, now: time.Now, lastSeen: make(map[string]time.Time, len(electionMessages))}
+func newElectionLog(log hclog.Logger) *electionLog {
+	return &electionLog{Logger: log, now: time.Now, lastSeen: make(map[string]time.Time, len(electionMessages))}
 }
 
 // Warn implements hclog.Logger.
-func (l *roundLog) Warn(message string, args ...any) {
+func (l *electionLog) Warn(message string, args ...any) {
 	l.Log(l.level(hclog.Warn, message), message, args...)
 }
 
 // Info implements hclog.Logger.
-func (l *roundLog) Info(message string, args ...any) {
+func (l *electionLog) Info(message string, args ...any) {
 	l.Log(l.level(hclog.Info, message), message, args...)
 }
 
 // level lowers a message to debug level if it is in pipelineMessages, or is in electionMessages and was seen within
 // logfilter.Window.
-func (l *roundLog) level(level hclog.Level, message string) hclog.Level {
+func (l *electionLog) level(level hclog.Level, message string) hclog.Level {
 	if slices.Contains(pipelineMessages, message) {
 		return hclog.Debug
 	}
@@ -61,7 +61,7 @@ func (l *roundLog) level(level hclog.Level, message string) hclog.Level {
 	last := l.lastSeen[message]
 	now := l.now()
 	l.lastSeen[message] = now
-	if now.Sub(last) <= logfilter.Window {
+	if now.Sub(last) <= logfilter.RepeatWindow {
 		return hclog.Debug
 	}
 	return level

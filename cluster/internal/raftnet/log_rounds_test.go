@@ -14,7 +14,7 @@ import (
 func TestRoundLog(t *testing.T) {
 	var out bytes.Buffer
 	now := time.Now()
-	l := newRoundLog(hclog.New(&hclog.LoggerOptions{Level: hclog.Info, Output: &out, DisableTime: true}))
+	l := newElectionLog(hclog.New(&hclog.LoggerOptions{Level: hclog.Info, Output: &out, DisableTime: true}))
 	l.now = func() time.Time { return now }
 	for range 3600 {
 		l.Warn("Election timeout reached, restarting election")

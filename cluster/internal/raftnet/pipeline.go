@@ -18,10 +18,10 @@ func (t Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAdd
 
 // commitUpdate is the content of an append without entries: the end of the follower's log, and the commit
 // index.
-type commitUpdate struct{ term, previous, previousTerm, committed uint64 }
+type commitUpdate struct{ term, previousIndex, previousTerm, commitIndex uint64 }
 
 // pipeline wraps Raft's pipeline to one follower, and skips redundant commit updates. It closes itself when it has
-// been full for Timeout; Raft then continues without a pipeline. Raft calls it from one goroutine.
+// been full for MessageTimeout; Raft then continues without a pipeline. Raft calls it from one goroutine.
 type pipeline struct {
 	raft.AppendPipeline
 	// repeatInterval is the minimum time between two identical commit updates.
@@ -53,7 +53,7 @@ func (p *pipeline) AppendEntries(
 		p.sentAt = time.Now()
 	}
 	trimToSizeLimit(args)
-	timeout := time.AfterFunc(Timeout, func() { _ = p.Close() }) // nobody needs the error
+	timeout := time.AfterFunc(MessageTimeout, func() { _ = p.Close() }) // nobody needs the error
 	defer timeout.Stop()
 	return p.AppendPipeline.AppendEntries(args, resp)
 }

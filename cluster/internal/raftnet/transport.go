@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Timeout limits the time for one Raft message.
-const Timeout = 2 * time.Second
+// MessageTimeout limits the time for one Raft message.
+const MessageTimeout = 2 * time.Second
 
 // CommitTimeout is the minimum interval at which an idle leader sends its commit index. Nodes with
 // a long heartbeat timeout use a longer one.
@@ -23,7 +23,7 @@ const CommitTimeout = 10 * time.Millisecond
 const maxAppendsInFlight = 32
 
 // maxMessageBytes roughly bounds the entries of one message. Raft would send 64 at a time, of up to a
-// megabyte each. A message must arrive within Timeout, which this size does at 5 Mbit/s.
+// megabyte each. A message must arrive within MessageTimeout, which this size does at 5 Mbit/s.
 const maxMessageBytes = 1 << 20
 
 // Transport wraps Raft's network transport, and changes how it sends:
@@ -40,13 +40,13 @@ const maxMessageBytes = 1 << 20
 type Transport struct {
 	*raft.NetworkTransport
 	options Options
-	// running is the Raft that uses this transport. It holds nil until Attach.
-	running  *atomic.Pointer[raft.Raft]
-	absences *absences
-	idle     *idleState
+	// attachedRaft is the Raft that uses this transport. It holds nil until Attach.
+	attachedRaft *atomic.Pointer[raft.Raft]
+	absences     *absences
+	idle         *idleState
 	// received passes incoming messages to Raft. lastAppend describes the latest append.
 	received   chan raft.RPC
-	lastAppend *atomic.Pointer[Append]
+	lastAppend *atomic.Pointer[AppendSummary]
 	// heartbeats holds a heartbeat that has been answered but not yet passed to Raft.
 	heartbeats chan raft.RPC
 	ctx        context.Context // ends when the transport is closed
@@ -73,7 +73,7 @@ func New(stream raft.StreamLayer, log hclog.Logger, o Options) Transport {
 	return wrap(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream:                  stream,
 		MaxPool:                 3,
-		Timeout:                 Timeout,
+		Timeout:                 MessageTimeout,
 		Logger:                  log,
 		MsgpackUseNewTimeFormat: true,
 		MaxRPCsInFlight:         maxAppendsInFlight,
@@ -84,10 +84,10 @@ func wrap(network *raft.NetworkTransport, o Options) Transport {
 	t := Transport{
 		NetworkTransport: network,
 		options:          o,
-		running:          new(atomic.Pointer[raft.Raft]),
+		attachedRaft:     new(atomic.Pointer[raft.Raft]),
 		absences:         new(absences),
 		received:         make(chan raft.RPC),
-		lastAppend:       new(atomic.Pointer[Append]),
+		lastAppend:       new(atomic.Pointer[AppendSummary]),
 		heartbeats:       make(chan raft.RPC, 1),
 		idle: &idleState{
 			heartbeatDeadline: 2 * o.Repeat,
@@ -102,11 +102,11 @@ func wrap(network *raft.NetworkTransport, o Options) Transport {
 
 // Attach tells the transport which Raft uses it. The transport must also work before that, because Raft starts to
 // send and receive before NewRaft returns.
-func (t Transport) Attach(r *raft.Raft) { t.running.Store(r) }
+func (t Transport) Attach(r *raft.Raft) { t.attachedRaft.Store(r) }
 
 // servers returns Raft's latest configuration, or nil before Attach.
 func (t Transport) servers() []raft.Server {
-	r := t.running.Load()
+	r := t.attachedRaft.Load()
 	if r == nil {
 		return nil
 	}
@@ -117,15 +117,15 @@ func (t Transport) servers() []raft.Server {
 	return future.Configuration().Servers
 }
 
-// Append summarises an AppendEntries request: its term, its range of entries, the leader's commit
+// AppendSummary summarises an AppendEntries request: its term, its range of entries, the leader's commit
 // index, and when it arrived.
-type Append struct {
-	Term, Previous, Last, Committed uint64
-	At                              time.Time
+type AppendSummary struct {
+	Term, PreviousIndex, LastIndex, CommitIndex uint64
+	ReceivedAt                                  time.Time
 }
 
 // LastAppend returns the latest append received, or nil.
-func (t Transport) LastAppend() *Append { return t.lastAppend.Load() }
+func (t Transport) LastAppend() *AppendSummary { return t.lastAppend.Load() }
 
 // receive passes incoming messages on to Raft. It skips what this node has already applied, and adjusts vote requests
 // so that Raft accepts a candidate whose promotion to voter this node has missed (candidate.go).
@@ -135,12 +135,12 @@ func (t Transport) receive() {
 		case message := <-t.NetworkTransport.Consumer():
 			switch args := message.Command.(type) {
 			case *raft.AppendEntriesRequest:
-				t.lastAppend.Store(&Append{
-					Term:      args.Term,
-					Previous:  args.PrevLogEntry,
-					Last:      args.PrevLogEntry + uint64(len(args.Entries)),
-					Committed: args.LeaderCommitIndex,
-					At:        time.Now(),
+				t.lastAppend.Store(&AppendSummary{
+					Term:          args.Term,
+					PreviousIndex: args.PrevLogEntry,
+					LastIndex:     args.PrevLogEntry + uint64(len(args.Entries)),
+					CommitIndex:   args.LeaderCommitIndex,
+					ReceivedAt:    time.Now(),
 				})
 				t.skipApplied(args)
 			case *raft.InstallSnapshotRequest:
@@ -208,7 +208,7 @@ func (t Transport) sendAndRecordHeartbeat(
 		t.idle.recordHeartbeat(id, false) // ends the pause
 		return err
 	}
-	t.absences.end(t.options.DialAddress(id, target))
+	t.absences.markReturned(t.options.DialAddress(id, target))
 	return nil
 }
 
@@ -256,7 +256,7 @@ func (t Transport) replicate(id raft.ServerID, target raft.ServerAddress, term u
 	}
 	err := send()
 	if err != nil {
-		t.absences.begin(t.options.DialAddress(id, target), term)
+		t.absences.markAbsent(t.options.DialAddress(id, target), term)
 	}
 	return err
 }
@@ -273,7 +273,7 @@ func (t Transport) awaitReturn(back <-chan struct{}, id raft.ServerID, target ra
 			return
 		case <-ticker.C:
 			if !t.isReplicatingTo(id, target, term) {
-				t.absences.end(t.options.DialAddress(id, target))
+				t.absences.markReturned(t.options.DialAddress(id, target))
 				return
 			}
 		}

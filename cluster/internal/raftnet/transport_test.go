@@ -33,7 +33,7 @@ func plainRaft(t *testing.T, id string) (*raft.Raft, *refusing, raft.Server) {
 	config := &raft.NetworkTransportConfig{
 		MaxPool:         3,
 		MaxRPCsInFlight: 2,
-		Timeout:         Timeout,
+		Timeout:         MessageTimeout,
 		Logger:          hclog.NewNullLogger(),
 	}
 	tcp, err := raft.NewTCPTransportWithConfig("127.0.0.1:0", nil, config)

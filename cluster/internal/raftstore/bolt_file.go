@@ -39,10 +39,10 @@ func (f *boltFile) open() error {
 	return err
 }
 
-// touchPages visits each page of a database, and panics at a damaged one. The caller can recover from that panic.
-// Opening the database for writing would panic too, but in a goroutine of bbolt's own, which would crash the process.
-// Errors are ignored here, because the caller gets them when it opens the database for writing.
-func touchPages(path string) {
+// panicIfPageDamaged visits each page of a database, and panics at a damaged one. The caller can recover from that
+// panic. Opening the database for writing would panic too, but in a goroutine of bbolt's own, which would crash the
+// process. Errors are ignored here, because the caller gets them when it opens the database for writing.
+func panicIfPageDamaged(path string) {
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: time.Second})
 	if err != nil {
 		return

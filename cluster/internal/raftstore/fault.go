@@ -19,9 +19,9 @@ const (
 		"`licet cluster replace` with its id"
 )
 
-// remedies has the advice for each error of the system. A failed write comes first, because the data
+// adviceByErrno has the advice for each error of the system. A failed write comes first, because the data
 // can't be trusted after it, whatever else went wrong.
-var remedies = []struct {
+var adviceByErrno = []struct {
 	cause  syscall.Errno
 	advice string
 }{
@@ -36,11 +36,11 @@ var remedies = []struct {
 	{syscall.ENOMEM, adviceRaiseLimits},
 }
 
-// remedyOf returns the advice for the system's error in err, or "". It compares texts, because Raft
+// adviceForErrno returns the advice for the system's error in err, or "". It compares texts, because Raft
 // and bbolt pass on only the text of some errors.
-func remedyOf(err error) string {
+func adviceForErrno(err error) string {
 	text := err.Error()
-	for _, r := range remedies {
+	for _, r := range adviceByErrno {
 		if strings.Contains(text, r.cause.Error()) {
 			return r.advice
 		}
@@ -48,21 +48,21 @@ func remedyOf(err error) string {
 	return ""
 }
 
-// Remedy returns advice for the operator after a disk error.
-func Remedy(err error) string {
-	if advice := remedyOf(err); advice != "" {
+// AdviceFor returns advice for the operator after a disk error.
+func AdviceFor(err error) string {
+	if advice := adviceForErrno(err); advice != "" {
 		return advice
 	}
 	return adviceReplaceNode
 }
 
-// WithRemedy appends the advice for a disk error, unless the error's text already contains it. It returns other
+// WithAdvice appends the advice for a disk error, unless the error's text already contains it. It returns other
 // errors as they are.
-func WithRemedy(err error) error {
+func WithAdvice(err error) error {
 	if err == nil {
 		return nil
 	}
-	if advice := remedyOf(err); advice != "" && !strings.Contains(err.Error(), advice) {
+	if advice := adviceForErrno(err); advice != "" && !strings.Contains(err.Error(), advice) {
 		return fmt.Errorf("%w; %s", err, advice)
 	}
 	return err

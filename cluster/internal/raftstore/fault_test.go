@@ -33,7 +33,8 @@ func TestHungDiskEndsTheNode(t *testing.T) {
 	}{{diskTimeout - time.Second, false}, {diskTimeout + time.Second, true}, {time.Hour, true}} {
 		synctest.Test(t, func(t *testing.T) {
 			var failed error
-			s := Store{bolt: faultyDatabase{do: func() error { <-time.After(c.takes); return nil }}, fail: func(err error) { failed = err }}
+			slow := faultyDatabase{do: func() error { <-time.After(c.takes); return nil }}
+			s := Store{bolt: slow, stopNode: func(err error) { failed = err }}
 			go func() { _ = s.StoreLogs([]*raft.Log{{Index: 1}}) }()
 			<-time.After(diskTimeout + time.Millisecond)
 			synctest.Wait()
@@ -67,7 +68,7 @@ func TestDiskFaultsSayWhatToDo(t *testing.T) {
 		{func() error { panic("page 7: invalid page type") }, "it is damaged: page 7: invalid page type; wipe the data directory"},
 	} {
 		var failed error
-		s := Store{bolt: faultyDatabase{do: c.do}, fail: func(err error) { failed = err }}
+		s := Store{bolt: faultyDatabase{do: c.do}, stopNode: func(err error) { failed = err }}
 		err := s.StoreLog(&raft.Log{Index: 1})
 		if err == nil || failed == nil || !strings.Contains(failed.Error(), c.want) || strings.Contains(failed.Error(), "\n") {
 			t.Errorf("%v: the node was told %v instead of %q", err, failed, c.want)
@@ -132,7 +133,8 @@ func TestSnapshotFaultsEndTheNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	var failed error
-	s := Snapshots{FileSnapshotStore: files, fail: func(err error) { failed = err }, persisted: func(uint64, uint64) error { return nil }}
+	ignore := func(uint64, uint64) error { return nil }
+	s := Snapshots{FileSnapshotStore: files, stopNode: func(err error) { failed = err }, onPersisted: ignore}
 	sink, err := s.Create(raft.SnapshotVersionMax, 7, 1, raft.Configuration{}, 0, nil)
 	if err == nil {
 		_, err = sink.Write([]byte("contents"))

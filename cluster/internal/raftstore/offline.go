@@ -33,7 +33,7 @@ type SnapshotFile struct {
 // OpenReadOnly opens the store of a stopped node without changing its directory.
 func OpenReadOnly(dir string) (Database, error) {
 	path := filepath.Join(dir, File)
-	if err := checkLength(path); err != nil {
+	if err := checkNotTruncated(path); err != nil {
 		return nil, fmt.Errorf("%s is damaged: %w", path, err)
 	}
 	s, err := raftboltdb.New(raftboltdb.Options{

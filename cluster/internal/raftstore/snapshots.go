@@ -36,18 +36,17 @@ func removeLeftovers(dir string) error {
 // that is never compacted fills the disk.
 type Snapshots struct {
 	*raft.FileSnapshotStore
-	fail func(error)
-	// persisted is called for each snapshot once it is on disk.
-	persisted func(index, term uint64) error
-	// createdMs is when the last snapshot was created.
-	createdMs atomic.Int64
+	stopNode func(error)
+	// onPersisted is called for each snapshot once it is on disk.
+	onPersisted   func(index, term uint64) error
+	lastCreatedMs atomic.Int64
 }
 
 // OpenSnapshots opens the snapshots of a data directory, and removes files that were left half
 // written. It calls fail when the node must stop.
 func OpenSnapshots(dir string, log hclog.Logger, fail func(error)) (*Snapshots, error) {
 	if err := removeLeftovers(dir); err != nil {
-		return nil, fmt.Errorf("remove partly written files in %s: %w; %s", dir, err, Remedy(err))
+		return nil, fmt.Errorf("remove partly written files in %s: %w; %s", dir, err, AdviceFor(err))
 	}
 	// Raft would let others read the directory, unless the umask forbids it.
 	var files *raft.FileSnapshotStore
@@ -56,16 +55,16 @@ func OpenSnapshots(dir string, log hclog.Logger, fail func(error)) (*Snapshots, 
 		files, err = raft.NewFileSnapshotStoreWithLogger(dir, RetainSnapshots, log)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("snapshots in %s: %w; %s", filepath.Join(dir, SnapshotDir), err, Remedy(err))
+		return nil, fmt.Errorf("snapshots in %s: %w; %s", filepath.Join(dir, SnapshotDir), err, AdviceFor(err))
 	}
-	return &Snapshots{FileSnapshotStore: files, fail: fail}, nil
+	return &Snapshots{FileSnapshotStore: files, stopNode: fail}, nil
 }
 
 // failOnError stops the node if err is a fault of the disk. It returns err unchanged.
 func (s *Snapshots) failOnError(action string, err error) error {
 	// A missing snapshot is not a fault: a newer one has replaced it.
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		s.fail(fmt.Errorf("a snapshot could not be %s: %w; %s", action, err, Remedy(err)))
+		s.stopNode(fmt.Errorf("a snapshot could not be %s: %w; %s", action, err, AdviceFor(err)))
 	}
 	return err
 }
@@ -75,12 +74,12 @@ func (s *Snapshots) Create(
 	version raft.SnapshotVersion, index, term uint64, c raft.Configuration, configIndex uint64, t raft.Transport,
 ) (raft.SnapshotSink, error) {
 	// Raft names a snapshot by term, index and millisecond, and fails if the name is taken.
-	if time.Now().UnixMilli() == s.createdMs.Load() {
+	if time.Now().UnixMilli() == s.lastCreatedMs.Load() {
 		time.Sleep(time.Millisecond) //nolint:forbidigo // The next millisecond is the condition.
 	}
 	// gofail: var beforeSnapshotFile struct{}
 	sink, err := s.FileSnapshotStore.Create(version, index, term, c, configIndex, t)
-	s.createdMs.Store(time.Now().UnixMilli())
+	s.lastCreatedMs.Store(time.Now().UnixMilli())
 	if err != nil {
 		return nil, s.failOnError("created", err)
 	}
@@ -93,7 +92,7 @@ func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	return meta, source, s.failOnError("read", err)
 }
 
-// watchedSink stops the node if a write fails, and calls store.persisted once the snapshot is on disk.
+// watchedSink stops the node if a write fails, and calls store.onPersisted once the snapshot is on disk.
 type watchedSink struct {
 	raft.SnapshotSink
 	store       *Snapshots
@@ -111,5 +110,5 @@ func (s watchedSink) Close() error {
 		return err
 	}
 	// gofail: var afterSnapshotDurable struct{}
-	return s.store.persisted(s.index, s.term)
+	return s.store.onPersisted(s.index, s.term)
 }

@@ -16,7 +16,7 @@ func TestTwoSnapshotsInOneMillisecond(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.persisted = func(uint64, uint64) error { return nil }
+		s.onPersisted = func(uint64, uint64) error { return nil }
 		for range 2 {
 			sink, err := s.Create(raft.SnapshotVersionMax, 123, 2, raft.Configuration{}, 1, nil)
 			if err != nil {

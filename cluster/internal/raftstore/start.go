@@ -14,13 +14,13 @@ type Storage struct {
 	// Logs is the log behind a cache of recent entries. While Raft runs, use it and not the Store.
 	Logs raft.LogStore
 
-	disk      raftStore
+	disk      exitingStore
 	snapshots *Snapshots
 }
 
 // Prepare puts a cache in front of the log, and keeps the log consistent with the snapshots.
 func Prepare(store Store, snapshots *Snapshots) (*Storage, error) {
-	disk := raftStore{store, new(atomic.Bool)}
+	disk := exitingStore{store, new(atomic.Bool)}
 	logs, err := raft.NewLogCache(logCacheSize, disk)
 	if err != nil {
 		return nil, err
@@ -47,27 +47,27 @@ func (s *Storage) NewRaft(c *raft.Config, machine raft.FSM, trans raft.Transport
 // larger cache could take hundreds of megabytes.
 const logCacheSize = 64
 
-// raftStore is the Store as Raft sees it. Raft panics after certain disk errors, while the node is
-// already stopping for the same reason. raftStore ends the calling goroutine instead, so that the
+// exitingStore is the Store as Raft sees it. Raft panics after certain disk errors, while the node is
+// already stopping for the same reason. exitingStore ends the calling goroutine instead, so that the
 // real reason is the last thing logged.
-type raftStore struct {
+type exitingStore struct {
 	Store
 	// running is set once Raft has started. Before that, the caller is the goroutine that starts
 	// Raft, which must not be ended.
 	running *atomic.Bool
 }
 
-func (s raftStore) exitOnError(err error) error {
+func (s exitingStore) exitOnError(err error) error {
 	if err != nil && !errors.Is(err, raft.ErrLogNotFound) && s.running.Load() {
 		runtime.Goexit()
 	}
 	return err
 }
 
-func (s raftStore) GetLog(index uint64, l *raft.Log) error {
+func (s exitingStore) GetLog(index uint64, l *raft.Log) error {
 	return s.exitOnError(s.Store.GetLog(index, l))
 }
 
-func (s raftStore) SetUint64(key []byte, value uint64) error {
+func (s exitingStore) SetUint64(key []byte, value uint64) error {
 	return s.exitOnError(s.Store.SetUint64(key, value))
 }

@@ -38,9 +38,8 @@ const deleteBatchSize = 256
 // carry on, and a follower with a failed append can then be stuck for ever while heartbeats hide it
 // (hashicorp/raft #612).
 type Store struct {
-	bolt Database
-	// fail stops the node.
-	fail func(error)
+	bolt     Database
+	stopNode func(error)
 }
 
 // Database keeps Raft's log and votes on disk. A completed write must survive a power cut. For
@@ -64,22 +63,22 @@ func Open(dir string, fail func(error)) (s Store, err error) {
 	path := filepath.Join(dir, File)
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%s: %w (%v); %s", path, errDamaged, p, Remedy(errDamaged))
+			err = fmt.Errorf("%s: %w (%v); %s", path, errDamaged, p, AdviceFor(errDamaged))
 		}
 	}()
-	if err := checkLength(path); err != nil {
-		return Store{}, fmt.Errorf("%s: %w: %w; %s", path, errDamaged, err, Remedy(errDamaged))
+	if err := checkNotTruncated(path); err != nil {
+		return Store{}, fmt.Errorf("%s: %w: %w; %s", path, errDamaged, err, AdviceFor(errDamaged))
 	}
-	touchPages(path) // makes a damaged page panic here, where the panic can be recovered
+	panicIfPageDamaged(path) // here, the panic can be recovered
 	bolt := &boltFile{path: path}
 	if err := bolt.open(); err != nil {
-		return Store{}, fmt.Errorf("open %s: %w; %s", path, err, Remedy(err))
+		return Store{}, fmt.Errorf("open %s: %w; %s", path, err, AdviceFor(err))
 	}
-	return Store{bolt: bolt, fail: fail}, nil
+	return Store{bolt: bolt, stopNode: fail}, nil
 }
 
 // New returns a Store over a database that is open. It calls fail when the node must stop.
-func New(db Database, fail func(error)) Store { return Store{bolt: db, fail: fail} }
+func New(db Database, fail func(error)) Store { return Store{bolt: db, stopNode: fail} }
 
 // Stats returns the statistics of the database.
 func (s Store) Stats() bbolt.Stats { return s.bolt.Stats() }
@@ -100,9 +99,9 @@ func (s Store) Rewrite() error {
 	return nil
 }
 
-// checkLength rejects a truncated database. bbolt maps the file into memory, and reading beyond its
+// checkNotTruncated rejects a truncated database. bbolt maps the file into memory, and reading beyond its
 // end would kill the process without a useful message.
-func checkLength(path string) error {
+func checkNotTruncated(path string) error {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -165,7 +164,7 @@ func sizeInMetaPages(f *os.File) uint64 {
 // no disk (hashicorp/raft #503).
 func (s Store) runOperation(action string, operation func() error) (err error) {
 	watchdog := time.AfterFunc(diskTimeout, func() {
-		s.fail(fmt.Errorf("the disk did not %s within %s; check the disk, then start the node again",
+		s.stopNode(fmt.Errorf("the disk did not %s within %s; check the disk, then start the node again",
 			action, diskTimeout))
 	})
 	defer func() {
@@ -174,7 +173,7 @@ func (s Store) runOperation(action string, operation func() error) (err error) {
 			err = fmt.Errorf("%w: %v", errDamaged, p)
 		}
 		if err != nil && !errors.Is(err, raft.ErrLogNotFound) && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
-			s.fail(fmt.Errorf("the Raft store failed to %s: %w; %s", action, err, Remedy(err)))
+			s.stopNode(fmt.Errorf("the Raft store failed to %s: %w; %s", action, err, AdviceFor(err)))
 		}
 	}()
 	return operation()

@@ -7,20 +7,20 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// errDivergent explains why a node must restart before it can use the leader's snapshot.
-var errDivergent = errors.New("the log had uncommitted entries that conflict with the leader's snapshot; " +
+// errLogConflict explains why a node must restart before it can use the leader's snapshot.
+var errLogConflict = errors.New("the log had uncommitted entries that conflict with the leader's snapshot; " +
 	"they have been removed, so start the node again")
 
 // truncateAtSnapshots removes the log entries that conflict with the newest snapshot, now and after
 // each new one.
 func (s *Snapshots) truncateAtSnapshots(logs raft.LogStore) error {
-	s.persisted = func(index, term uint64) error {
+	s.onPersisted = func(index, term uint64) error {
 		needsRestart, err := truncateConflicts(logs, index, term)
 		if err == nil && needsRestart {
-			err = errDivergent
+			err = errLogConflict
 		}
 		if err != nil {
-			s.fail(err)
+			s.stopNode(err)
 		}
 		return err
 	}

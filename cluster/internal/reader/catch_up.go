@@ -15,13 +15,13 @@ import (
 // catchUpInterval is how often a lagging node checks whether it has caught up with the leader.
 const catchUpInterval = 10 * time.Millisecond
 
-// WatchLog records when this node has caught up with each new leader. Knowing the leader is not
+// TrackCatchUp records when this node has caught up with each new leader. Knowing the leader is not
 // enough to be ready: heartbeats arrive before entries do, and a node that was away may need many
 // entries. Until then it isn't safe to stop another node.
-func (rd *Reader) WatchLog() {
+func (rd *Reader) TrackCatchUp() {
 	var compareOnce sync.Once
 	for rd.core.Ctx.Err() == nil {
-		leaderCtx := rd.core.Leader.Context() // ends when the leader changes
+		leaderCtx := rd.core.Leader.ContextUntilChange()
 		if rd.core.Leader.Address() != "" && rd.awaitCaughtUp(leaderCtx) {
 			// Before the node first reports ready, check that its state doesn't differ from the leader's.
 			compareOnce.Do(func() { rd.guard.CompareWithLeader(leaderCtx) })
@@ -33,11 +33,11 @@ func (rd *Reader) WatchLog() {
 
 // awaitCaughtUp waits until this node either serves as leader or has caught up. It returns false if the leader
 // changes first. A follower learns the leader's commit index from the last AppendEntries request (an "append"). It
-// has caught up once it has applied that index, provided that isUpToDate and isCommitComplete hold.
+// has caught up once it has applied that index, provided that isUpToDate and commitCoversEarlierTerms hold.
 func (rd *Reader) awaitCaughtUp(leaderCtx context.Context) bool {
 	for pace.Sleep(leaderCtx, catchUpInterval) {
 		if rd.core.Raft.State() == raft.Leader {
-			if acceptsWrites := rd.core.LeaderTerm.Load() != 0; acceptsWrites {
+			if rd.core.IsServingLeader() {
 				return true
 			}
 			continue
@@ -46,8 +46,8 @@ func (rd *Reader) awaitCaughtUp(leaderCtx context.Context) bool {
 		if lastAppend == nil || !rd.isUpToDate(lastAppend) {
 			continue
 		}
-		applied := rd.awaitApplied(leaderCtx, lastAppend.Committed)
-		if applied && rd.isCommitComplete(lastAppend) {
+		applied := rd.awaitApplied(leaderCtx, lastAppend.CommitIndex)
+		if applied && rd.commitCoversEarlierTerms(lastAppend) {
 			return true
 		}
 	}
@@ -56,19 +56,20 @@ func (rd *Reader) awaitCaughtUp(leaderCtx context.Context) bool {
 
 // isUpToDate reports whether an append came from the current leader, reached that leader's commit
 // index, and follows on from this node's log.
-func (rd *Reader) isUpToDate(lastAppend *raftnet.Append) bool {
-	fromCurrentLeader := lastAppend.Term == rd.core.Raft.CurrentTerm() && lastAppend.At.After(rd.core.Leader.LostAt())
-	return fromCurrentLeader && lastAppend.Committed <= lastAppend.Last &&
-		lastAppend.Previous <= rd.core.Raft.LastIndex()
+func (rd *Reader) isUpToDate(lastAppend *raftnet.AppendSummary) bool {
+	fromCurrentLeader := lastAppend.Term == rd.core.Raft.CurrentTerm() &&
+		lastAppend.ReceivedAt.After(rd.core.Leader.PreviousOutageStart())
+	return fromCurrentLeader && lastAppend.CommitIndex <= lastAppend.LastIndex &&
+		lastAppend.PreviousIndex <= rd.core.Raft.LastIndex()
 }
 
-// isCommitComplete reports whether an append's commit index covers all earlier terms. A leader knows
+// commitCoversEarlierTerms reports whether an append's commit index covers all earlier terms. A leader knows
 // that only once it has committed an entry of its own term. After a restart of all nodes, the leader's commit index
 // starts at 0.
-func (rd *Reader) isCommitComplete(lastAppend *raftnet.Append) bool {
+func (rd *Reader) commitCoversEarlierTerms(lastAppend *raftnet.AppendSummary) bool {
 	var entry raft.Log
-	if err := rd.core.Logs.GetLog(lastAppend.Committed, &entry); err != nil {
-		return lastAppend.Committed != 0 // a snapshot has replaced the entry
+	if err := rd.core.Logs.GetLog(lastAppend.CommitIndex, &entry); err != nil {
+		return lastAppend.CommitIndex != 0 // a snapshot has replaced the entry
 	}
 	return entry.Term == lastAppend.Term
 }
@@ -80,7 +81,7 @@ func (rd *Reader) awaitApplied(ctx context.Context, index uint64) bool {
 			return false
 		}
 	}
-	_, err := rd.core.Replica.Wait(ctx, rd.lastCommittedCommand())
+	_, err := rd.core.Replica.WaitForIndex(ctx, rd.lastCommittedCommand())
 	return err == nil
 }
 
@@ -99,7 +100,7 @@ func (rd *Reader) CheckCaughtUp() error {
 	applied := rd.core.View().Index()
 	var committed uint64
 	if lastAppend := rd.core.Transport.LastAppend(); lastAppend != nil {
-		committed = lastAppend.Committed
+		committed = lastAppend.CommitIndex
 	}
 	if committed <= applied {
 		return failure.Errorf(failure.NotReady, "Node %s is waiting for log entries from leader %s.",

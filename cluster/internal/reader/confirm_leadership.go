@@ -30,7 +30,7 @@ func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, caller str
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stop := context.AfterFunc(rd.core.Leader.Context(), cancel)
+	stop := context.AfterFunc(rd.core.Leader.ContextUntilChange(), cancel)
 	defer stop()
 	answers := make(chan termReply, len(voterAddresses))
 	requestTerms := func(voterAddresses []raft.ServerAddress) {
@@ -42,7 +42,7 @@ func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, caller str
 	// or fail.
 	firstRoundSize := min(missing, len(voterAddresses))
 	askOthers := sync.OnceFunc(func() { requestTerms(voterAddresses[firstRoundSize:]) })
-	slowTimer := time.AfterFunc(core.SlowBatch, askOthers)
+	slowTimer := time.AfterFunc(core.SlowBatchAfter, askOthers)
 	defer slowTimer.Stop()
 	requestTerms(voterAddresses[:firstRoundSize])
 	fault := failure.Errorf(failure.NotLeader,

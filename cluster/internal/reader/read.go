@@ -45,7 +45,8 @@ func (rd *Reader) Start() {
 	maxReads := queueSize
 	maxBytes := queueSize
 	oneByte := func(*waitingRead) int { return 1 }
-	rd.queue = batcher.New(queueSize, maxChecksInFlight, core.SlowBatch, maxReads, maxBytes, oneByte, rd.serveBatch)
+	rd.queue = batcher.New(
+		queueSize, maxChecksInFlight, core.SlowBatchAfter, maxReads, maxBytes, oneByte, rd.serveBatch)
 }
 
 // Stop closes the queue, if it was opened.
@@ -55,11 +56,11 @@ func (rd *Reader) Stop() {
 	}
 }
 
-// Waiting returns how many reads wait for the leader's confirmation.
-func (rd *Reader) Waiting() int { return rd.queue.Waiting() }
+// QueueLength returns how many reads wait for the leader's confirmation.
+func (rd *Reader) QueueLength() int { return rd.queue.QueueLength() }
 
-// Read says how up to date a view must be.
-type Read struct {
+// Consistency says how up to date a view must be.
+type Consistency struct {
 	// Stale accepts the node's local state without asking the leader.
 	Stale bool
 	// MinIndex makes the read wait until the node has applied this index.
@@ -74,33 +75,33 @@ type Read struct {
 //
 // Errors are *Error: NoLeader, NotReady, IndexTimeout, Timeout, Overloaded or ShuttingDown. Read is
 // safe for concurrent use.
-func (rd *Reader) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, error) {
+func (rd *Reader) Read(ctx context.Context, r Consistency) (*fsm.View, time.Duration, error) {
 	ctx, cancel := rd.core.WithRequestTimeout(ctx)
 	defer cancel()
 	if err := rd.guard.CheckCanServe(); err != nil {
 		return nil, 0, err
 	}
 	if !r.Stale {
-		index, err := rd.readIndex(ctx)
+		index, err := rd.awaitReadIndex(ctx)
 		if err != nil {
 			return nil, 0, err
 		}
 		// gofail: var beforeReadWaits struct{}
 		r.MinIndex = max(r.MinIndex, index)
 	}
-	view, err := rd.core.Replica.Wait(ctx, r.MinIndex)
+	view, err := rd.core.Replica.WaitForIndex(ctx, r.MinIndex)
 	if err != nil {
 		return nil, 0, err
 	}
 	if r.Stale {
-		return view, rd.Age(view), nil
+		return view, rd.TimeSinceLeaderContact(view), nil
 	}
 	return view, 0, nil
 }
 
-// Age returns the time since the node last heard from a leader.
-func (rd *Reader) Age(v *fsm.View) time.Duration {
-	if rd.servesAsLeader() {
+// TimeSinceLeaderContact returns the time since the node last heard from a leader.
+func (rd *Reader) TimeSinceLeaderContact(v *fsm.View) time.Duration {
+	if rd.core.IsServingLeader() {
 		return 0
 	}
 	if heard := rd.core.Raft.LastContact(); !heard.IsZero() {
@@ -108,14 +109,9 @@ func (rd *Reader) Age(v *fsm.View) time.Duration {
 	}
 	// No leader has been in contact since the node started. Use the age of the view's last entry, if it has one.
 	if v.Clock().WallMs == 0 {
-		return time.Since(rd.core.Started)
+		return time.Since(rd.core.StartedAt)
 	}
 	return max(0, rd.core.Clock.Wall().Sub(v.Clock().Wall()))
-}
-
-// servesAsLeader reports whether this node is the leader and is ready to accept writes.
-func (rd *Reader) servesAsLeader() bool {
-	return rd.core.LeaderTerm.Load() != 0
 }
 
 type waitingRead struct {
@@ -128,13 +124,13 @@ type readAnswer struct {
 	err   *failure.Error
 }
 
-// readIndex gets a confirmed read index from the leader. If the leader changes, it retries until
+// awaitReadIndex gets a confirmed read index from the leader. If the leader changes, it retries until
 // ctx ends.
-func (rd *Reader) readIndex(ctx context.Context) (uint64, error) {
+func (rd *Reader) awaitReadIndex(ctx context.Context) (uint64, error) {
 	for {
-		changed := rd.core.Leader.Changed()
+		changed := rd.core.Leader.NextChange()
 		r := &waitingRead{ctx: ctx, done: make(chan readAnswer, 1)}
-		if !rd.queue.Offer(r) {
+		if !rd.queue.TryEnqueue(r) {
 			return 0, failure.Errorf(failure.Overloaded, "%d reads are waiting, which is the maximum.",
 				rd.core.Options.Queue)
 		}
@@ -151,7 +147,7 @@ func (rd *Reader) readIndex(ctx context.Context) (uint64, error) {
 		case <-rd.core.Stopped:
 			return 0, failure.Errorf(failure.ShuttingDown, "Node %s stopped.", rd.core.Options.ID)
 		}
-		if err := rd.core.Leader.Wait(ctx, changed); err != nil {
+		if err := rd.core.Leader.WaitBeforeRetry(ctx, changed); err != nil {
 			return 0, err
 		}
 	}
@@ -164,22 +160,22 @@ func (rd *Reader) serveBatch(batch []*waitingRead) {
 		deadline, _ := r.ctx.Deadline()
 		latestDeadline = clock.Later(latestDeadline, deadline)
 	}
-	ctx, cancel := context.WithDeadline(rd.core.Leader.Context(), latestDeadline)
+	ctx, cancel := context.WithDeadline(rd.core.Leader.ContextUntilChange(), latestDeadline)
 	defer cancel()
 	began := time.Now()
-	index, err := rd.confirmedIndex(ctx)
+	index, err := rd.requestReadIndex(ctx)
 	rd.core.Metrics.ReadIndex.Observe(time.Since(began).Seconds())
 	for _, r := range batch {
 		r.done <- readAnswer{index, err}
 	}
 }
 
-// confirmedIndex makes one attempt to get a read index from the leader, which may be this node. If the leader can't be
-// reached, the error is NotLeader, so that readIndex tries again.
-func (rd *Reader) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
-	if rd.servesAsLeader() {
+// requestReadIndex makes one attempt to get a read index from the leader, which may be this node. If the leader can't
+// be reached, the error is NotLeader, so that awaitReadIndex tries again.
+func (rd *Reader) requestReadIndex(ctx context.Context) (uint64, *failure.Error) {
+	if rd.core.IsServingLeader() {
 		const noCaller, noCallerTerm = "", 0
-		return rd.leaderIndex(ctx, noCaller, noCallerTerm)
+		return rd.readIndexAsLeader(ctx, noCaller, noCallerTerm)
 	}
 	address := rd.core.Leader.Address()
 	if address == "" || address == rd.core.Options.Advertise {
@@ -198,12 +194,12 @@ func (rd *Reader) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
 	return reply.Index, failure.FromProto(reply.Fault)
 }
 
-// leaderIndex notes this leader's commit index, confirms with a quorum that the node still leads, and returns the
+// readIndexAsLeader notes this leader's commit index, confirms with a quorum that the node still leads, and returns the
 // index. That index covers every acknowledged write. A write of this term was committed before it was acknowledged, and
 // all earlier writes were committed before this node began to serve as leader (see package term).
 //
 // If a follower wants the read, caller and callerTerm are its id and term, so that it can count towards the quorum.
-func (rd *Reader) leaderIndex(ctx context.Context, caller string, callerTerm uint64) (uint64, *failure.Error) {
+func (rd *Reader) readIndexAsLeader(ctx context.Context, caller string, callerTerm uint64) (uint64, *failure.Error) {
 	term := rd.core.LeaderTerm.Load()
 	index := rd.lastCommittedCommand()
 	// gofail: var beforeProof struct{}
@@ -239,12 +235,12 @@ func (rd *Reader) lastCommittedCommand() uint64 {
 func (rd *Reader) ServeReadIndex(
 	ctx context.Context, request *clusterpb.ReadIndexRequest,
 ) (*clusterpb.ReadIndexReply, error) {
-	caller, _ := transport.PeerNode(ctx)
+	caller, _ := transport.CallerNodeID(ctx)
 	// The caller can count towards the quorum that confirms this leader. A node that was replaced must not count: it
 	// has the same id as its successor, but another admission number, which a node gets each time that it joins.
 	if rd.core.AdmissionOf(caller) != request.Admission {
 		caller = ""
 	}
-	index, err := rd.leaderIndex(ctx, caller, request.Term)
+	index, err := rd.readIndexAsLeader(ctx, caller, request.Term)
 	return &clusterpb.ReadIndexReply{Index: index, Fault: err.Proto()}, nil
 }

@@ -14,7 +14,7 @@ func TestProofOfAnotherTerm(t *testing.T) {
 	term := rd.core.Raft.CurrentTerm()
 	for opened, served := range map[uint64]bool{0: false, term - 1: false, term: true} {
 		rd.core.LeaderTerm.Store(opened)
-		_, err := rd.leaderIndex(t.Context(), "", 0)
+		_, err := rd.readIndexAsLeader(t.Context(), "", 0)
 		if served != (err == nil) || err != nil && err.Kind != failure.NotLeader {
 			t.Errorf("with term %d opened and term %d proved: %v", opened, term, err)
 		}

@@ -37,15 +37,14 @@ type Checker struct {
 	// OnMiscount is called whenever a check finds new wrong counts.
 	OnMiscount func()
 
-	mu   sync.Mutex
-	last checkResult
-	// nextCheck is when the pause after the last check ends.
-	nextCheck time.Time
-	// heldSince is since when AllowSnapshot has been rejecting snapshots, or zero if it allowed the last one.
-	heldSince time.Time
+	mu          sync.Mutex
+	lastResult  checkResult
+	nextCheckAt time.Time
+	// snapshotsPausedSince is since when CheckBeforeSnapshot has been rejecting snapshots, or zero if it allowed the
+	// last one.
+	snapshotsPausedSince time.Time
 }
 
-// checkResult is the result of one check.
 type checkResult struct {
 	// index is the log index of the view that was checked, and countedAt the index at which its counts were last
 	// rebuilt.
@@ -66,19 +65,19 @@ func (c *Checker) Watch(ctx context.Context, current func() *fsm.View) {
 // CheckIfDue checks a view, unless it is no newer than the last one or the pause has not ended.
 func (c *Checker) CheckIfDue(ctx context.Context, v *fsm.View) {
 	c.mu.Lock()
-	due := v.Index() > c.last.index && !time.Now().Before(c.nextCheck)
+	due := v.Index() > c.lastResult.index && !time.Now().Before(c.nextCheckAt)
 	c.mu.Unlock()
 	if !due {
 		return
 	}
-	if _, err := c.check(ctx, v); err != nil && ctx.Err() == nil {
+	if _, err := c.checkAndRecord(ctx, v); err != nil && ctx.Err() == nil {
 		c.Log.Error("failed to check this node's counts; this is a bug, please report it",
 			"index", v.Index(), "reason", err)
 	}
 }
 
-// check returns the names of a view's wrong counts. It records the result, and reports new findings.
-func (c *Checker) check(ctx context.Context, v *fsm.View) ([]string, error) {
+// checkAndRecord returns the names of a view's wrong counts. It records the result, and reports new findings.
+func (c *Checker) checkAndRecord(ctx context.Context, v *fsm.View) ([]string, error) {
 	began := time.Now()
 	wrongCounts, err := findWrongCounts(v, c.Pacer.Job(ctx))
 	if ctx.Err() != nil {
@@ -111,13 +110,13 @@ func findWrongCounts(v *fsm.View, yield func() error) (wrongCounts []string, err
 func (c *Checker) recordResult(result checkResult, duration time.Duration) (isNew bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.nextCheck = time.Now().Add(min(max(pauseFactor*duration, minPause), maxPause))
-	if result.index < c.last.index {
+	c.nextCheckAt = time.Now().Add(min(max(pauseFactor*duration, minPause), maxPause))
+	if result.index < c.lastResult.index {
 		return false
 	}
-	changed := result.countedAt != c.last.countedAt || !slices.Equal(result.wrongCounts, c.last.wrongCounts)
+	changed := result.countedAt != c.lastResult.countedAt || !slices.Equal(result.wrongCounts, c.lastResult.wrongCounts)
 	isNew = len(result.wrongCounts) > 0 && changed
-	c.last = result
+	c.lastResult = result
 	return isNew
 }
 
@@ -125,32 +124,32 @@ func (c *Checker) recordResult(result checkResult, duration time.Duration) (isNe
 func (c *Checker) WrongCounts(v *fsm.View) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.last.countedAt != v.CountedAt() {
+	if c.lastResult.countedAt != v.CountedAt() {
 		return nil
 	}
-	return c.last.wrongCounts
+	return c.lastResult.wrongCounts
 }
 
-// AllowSnapshot returns an error if a view has wrong counts, or can't be checked.
+// CheckBeforeSnapshot returns an error if a view has wrong counts, or can't be checked.
 //
 // All nodes must have the same counts, even if those are wrong. Loading a snapshot computes the counts afresh, so a
 // node that restarted from a snapshot of this view would be the only one with the right counts. Without the snapshot,
 // the node replays the log and repeats the others' mistake. After maxSnapshotDelay, a snapshot is allowed anyway.
-func (c *Checker) AllowSnapshot(v *fsm.View) error {
-	wrongCounts, err := c.check(context.Background(), v)
+func (c *Checker) CheckBeforeSnapshot(v *fsm.View) error {
+	wrongCounts, err := c.checkAndRecord(context.Background(), v)
 	if len(wrongCounts) > 0 {
 		err = fmt.Errorf("snapshots are paused until the cluster has recounted; these counts are wrong: %s",
 			strings.Join(wrongCounts, ", "))
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	heldTooLong := !c.heldSince.IsZero() && time.Since(c.heldSince) >= maxSnapshotDelay
+	heldTooLong := !c.snapshotsPausedSince.IsZero() && time.Since(c.snapshotsPausedSince) >= maxSnapshotDelay
 	switch {
 	case err == nil, heldTooLong:
-		c.heldSince = time.Time{}
+		c.snapshotsPausedSince = time.Time{}
 		return nil
-	case c.heldSince.IsZero():
-		c.heldSince = time.Now()
+	case c.snapshotsPausedSince.IsZero():
+		c.snapshotsPausedSince = time.Now()
 	}
 	return err
 }

@@ -87,7 +87,7 @@ func TestSnapshotsWaitForAnHour(t *testing.T) {
 			{mended, 0, true},
 		} {
 			<-time.After(step.after)
-			if err := c.AllowSnapshot(step.view); (err == nil) != step.allowed {
+			if err := c.CheckBeforeSnapshot(step.view); (err == nil) != step.allowed {
 				t.Fatalf("snapshot %d came to %v", i+1, err)
 			}
 		}
@@ -101,8 +101,8 @@ func TestPauseGrowsWithTheCheck(t *testing.T) {
 		} {
 			var c Checker
 			c.recordResult(checkResult{}, took)
-			if time.Until(c.nextCheck) != want {
-				t.Errorf("after a check of %s it pauses for %s", took, time.Until(c.nextCheck))
+			if time.Until(c.nextCheckAt) != want {
+				t.Errorf("after a check of %s it pauses for %s", took, time.Until(c.nextCheckAt))
 			}
 		}
 	})
@@ -111,7 +111,7 @@ func TestPauseGrowsWithTheCheck(t *testing.T) {
 // A state that can't be rebuilt ends no node, and gets no snapshot, since nobody could load that.
 func TestStateThatCannotBeRebuilt(t *testing.T) {
 	c := &Checker{Log: hclog.NewNullLogger()}
-	if err := c.AllowSnapshot(new(fsm.View)); err == nil || !strings.Contains(err.Error(), "nil pointer") {
+	if err := c.CheckBeforeSnapshot(new(fsm.View)); err == nil || !strings.Contains(err.Error(), "nil pointer") {
 		t.Errorf("a view without tables came to %v", err)
 	}
 }

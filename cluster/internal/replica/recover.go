@@ -26,8 +26,8 @@ func (r recoveryReplica) Apply(l *raft.Log) any {
 
 // Snapshot implements raft.FSM.
 func (r recoveryReplica) Snapshot() (raft.FSMSnapshot, error) {
-	if r.failed != nil {
-		return nil, r.failed
+	if r.fatalErr != nil {
+		return nil, r.fatalErr
 	}
 	if r.state.View().ClusterID() == "" {
 		return nil, errors.New("the state has no identity: the cluster was never initialised")

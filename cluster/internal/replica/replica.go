@@ -27,23 +27,23 @@ import (
 // Raft delivers an entry only when a leader tells it to. A node that is isolated from the leader uses ApplyAhead to
 // apply the entries that it knows to be committed. Apply skips those entries when Raft delivers them later.
 type Replica struct {
-	// applying guards state, failed and appliedAhead.
-	applying sync.Mutex
-	// appliedAhead is the last entry that ApplyAhead has applied, before Raft delivered it. It is reset to 0 when
+	// applyMu guards state, fatalErr and appliedAheadIndex.
+	applyMu sync.Mutex
+	// appliedAheadIndex is the last entry that ApplyAhead has applied, before Raft delivered it. It is reset to 0 when
 	// Raft delivers that entry.
-	appliedAhead uint64
-	// StartedFrom is the index of the snapshot that the process started from.
-	StartedFrom uint64
+	appliedAheadIndex uint64
+	// StartSnapshotIndex is the index of the snapshot that the process started from.
+	StartSnapshotIndex uint64
 
 	state *fsm.State
 	view  atomic.Pointer[fsm.View]
 	// steady reads a clock that never jumps. appliedAt is its reading when the last entry was applied.
 	steady    func() time.Time
 	appliedAt atomic.Pointer[time.Time]
-	// fail stops the node. A replica must not continue after it fails to apply an entry.
-	fail func(error)
-	// failed is the first such failure. All later entries are answered with it.
-	failed error
+	// stopNode is called if an entry can't be applied, because the replica must not continue then.
+	stopNode func(error)
+	// fatalErr is the first such failure. All later entries are answered with it.
+	fatalErr error
 	// Trail writes the audit trail. It may be nil in tests.
 	Trail *history.Keeper
 	// SnapshotDir is Raft's snapshot directory. It may be empty in tests.
@@ -53,8 +53,8 @@ type Replica struct {
 	// CheckSnapshotFormat returns an error if some member couldn't read this build's snapshots. It may be nil
 	// in tests.
 	CheckSnapshotFormat func() error
-	// Counts checks the derived data. It may be nil in tests.
-	Counts *recount.Checker
+	// CountChecker checks the derived data. It may be nil in tests.
+	CountChecker *recount.Checker
 	// OnConfiguration is called with each committed configuration. It may be nil in tests.
 	OnConfiguration func(index uint64, servers []raft.Server)
 
@@ -63,7 +63,7 @@ type Replica struct {
 	// Pacer makes long jobs yield while entries are being applied.
 	Pacer pace.Pacer
 
-	// mu guards waiters, which maps the channel of each call of Wait to the index that it waits for.
+	// mu guards waiters, which maps the channel of each call of WaitForIndex to the index that it waits for.
 	mu      sync.Mutex
 	waiters map[chan struct{}]uint64
 }
@@ -72,7 +72,7 @@ var _ raft.ConfigurationStore = (*Replica)(nil)
 
 // New returns a Replica with an empty state. It calls fail if it can't apply an entry.
 func New(steady func() time.Time, fail func(error)) *Replica {
-	r := &Replica{state: fsm.New(), steady: steady, fail: fail, waiters: map[chan struct{}]uint64{}}
+	r := &Replica{state: fsm.New(), steady: steady, stopNode: fail, waiters: map[chan struct{}]uint64{}}
 	r.view.Store(r.state.View())
 	return r
 }
@@ -81,41 +81,41 @@ func New(steady func() time.Time, fail func(error)) *Replica {
 type Applied struct {
 	Outcomes     []*fsmpb.Outcome
 	Began, Ended time.Time
-	// Waits holds the waiting time of each queued request that was offered a seat, in milliseconds.
-	Waits []int64
+	// TicketWaitsMs holds the waiting time of each queued request that was offered a seat, in milliseconds.
+	TicketWaitsMs []int64
 	// View is the state after the entry.
 	View *fsm.View
 }
 
 // Apply implements raft.FSM. It returns *Applied, or an error if the replica has failed.
 func (r *Replica) Apply(l *raft.Log) any {
-	r.applying.Lock()
-	defer r.applying.Unlock()
-	if l.Index > r.appliedAhead {
+	r.applyMu.Lock()
+	defer r.applyMu.Unlock()
+	if l.Index > r.appliedAheadIndex {
 		return r.apply(l)
 	}
 	// ApplyAhead has already applied this entry.
-	if l.Index == r.appliedAhead {
-		r.appliedAhead = 0 // Raft has caught up
+	if l.Index == r.appliedAheadIndex {
+		r.appliedAheadIndex = 0 // Raft has caught up
 	}
-	return r.failed // normally nil
+	return r.fatalErr // normally nil
 }
 
 func (r *Replica) apply(l *raft.Log) any {
-	if r.failed != nil {
-		return r.failed
+	if r.fatalErr != nil {
+		return r.fatalErr
 	}
 	// gofail: var beforeApply struct{}
 	began := time.Now()
 	outcomes, err := ApplyEntry(r.state, l)
 	if err != nil {
-		r.failed = err
-		r.fail(err)
+		r.fatalErr = err
+		r.stopNode(err)
 		return err
 	}
 	if err := r.publish(outcomes); err != nil {
 		// The error comes from r.Trail, which stops the node itself.
-		r.failed = err
+		r.fatalErr = err
 		return err
 	}
 	// gofail: var afterApply struct{}
@@ -125,7 +125,8 @@ func (r *Replica) apply(l *raft.Log) any {
 		r.Metrics.Apply.Observe(ended.Sub(began).Seconds())
 	}
 	return &Applied{
-		Outcomes: outcomes, Began: began, Ended: ended, Waits: slices.Clone(r.state.Waits()), View: r.view.Load(),
+		Outcomes: outcomes, Began: began, Ended: ended,
+		TicketWaitsMs: slices.Clone(r.state.Waits()), View: r.view.Load(),
 	}
 }
 
@@ -172,8 +173,8 @@ func (r *Replica) publish(outcomes []*fsmpb.Outcome) error {
 	return nil
 }
 
-// Wait returns once the view has reached index.
-func (r *Replica) Wait(ctx context.Context, index uint64) (*fsm.View, error) {
+// WaitForIndex returns once the view has reached index.
+func (r *Replica) WaitForIndex(ctx context.Context, index uint64) (*fsm.View, error) {
 	if v := r.view.Load(); v.Index() >= index {
 		return v, nil
 	}

@@ -18,12 +18,12 @@ import (
 
 // Snapshot implements raft.FSM. It only captures the current view, so it is cheap.
 func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
-	r.applying.Lock()
-	defer r.applying.Unlock()
-	if r.failed != nil {
-		return nil, r.failed
+	r.applyMu.Lock()
+	defer r.applyMu.Unlock()
+	if r.fatalErr != nil {
+		return nil, r.fatalErr
 	}
-	if r.appliedAhead != 0 {
+	if r.appliedAheadIndex != 0 {
 		// The state includes entries that Raft has yet to deliver, so Raft would give the snapshot too low an index.
 		return nil, raft.ErrNothingNewToSnapshot
 	}
@@ -33,7 +33,7 @@ func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
 			return nil, err
 		}
 	}
-	return snapshot{r.view.Load(), r.Trail, r.SnapshotDir, r.Metrics, &r.Pacer, r.Counts}, nil
+	return snapshot{r.view.Load(), r.Trail, r.SnapshotDir, r.Metrics, &r.Pacer, r.CountChecker}, nil
 }
 
 // Restore implements raft.FSM. It builds the new state separately, and switches to it only when it
@@ -46,10 +46,10 @@ func (r *Replica) Restore(source io.ReadCloser) error {
 	}
 	// gofail: var restoreFails string
 	// return errors.New(restoreFails)
-	r.applying.Lock()
-	defer r.applying.Unlock()
+	r.applyMu.Lock()
+	defer r.applyMu.Unlock()
 	r.state = state
-	r.appliedAhead = 0
+	r.appliedAheadIndex = 0
 	// gofail: var afterRestore struct{}
 	return r.publish(nil)
 }
@@ -69,7 +69,7 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 	// Postpone the snapshot while the state's derived counts are wrong. A node that started from it would recompute
 	// them, and then decide differently from its peers.
 	if s.counts != nil {
-		if err := s.counts.AllowSnapshot(s.view); err != nil {
+		if err := s.counts.CheckBeforeSnapshot(s.view); err != nil {
 			return errors.Join(err, sink.Cancel())
 		}
 	}

@@ -41,11 +41,11 @@ func ForwardedPrincipal(actor string, p *clusterpb.Principal) roles.Principal {
 		}
 		return roles.Principal{Kind: roles.ByFile, ID: LegacyOperator, Role: roles.Root}
 	}
-	return PrincipalFrom(p)
+	return PrincipalFromProto(p)
 }
 
-// PrincipalFrom is the reverse of PrincipalProto. For nil it returns a principal without rights.
-func PrincipalFrom(p *clusterpb.Principal) roles.Principal {
+// PrincipalFromProto is the reverse of PrincipalProto. For nil it returns a principal without rights.
+func PrincipalFromProto(p *clusterpb.Principal) roles.Principal {
 	return roles.Principal{
 		Kind:  roles.AuthMethod(p.GetKind()),
 		ID:    p.GetId(),
@@ -82,9 +82,9 @@ func (c *Checker) VerifiedPrincipal(principal roles.Principal) (roles.Principal,
 	return principal, ForbiddenError(principal, "this node can't verify the caller")
 }
 
-// MayAdminister authorises the operations that are not commands: changes of members, leadership and
+// CheckMayAdminister authorises the operations that are not commands: changes of members, leadership and
 // gossip keys. It fails if this node is not the leader.
-func (c *Checker) MayAdminister(principal roles.Principal) *failure.Error {
+func (c *Checker) CheckMayAdminister(principal roles.Principal) *failure.Error {
 	if c.core.Raft.State() != raft.Leader {
 		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", c.core.Options.ID)
 	}
@@ -92,8 +92,8 @@ func (c *Checker) MayAdminister(principal roles.Principal) *failure.Error {
 	if fault == nil && verified.WhyNot(roles.MayAdminister) != "" {
 		fault = ForbiddenError(verified, `it lacks the permission "`+string(roles.MayAdminister)+`"`)
 	}
-	if fault != nil && c.core.LeaderTerm.Load() == 0 {
-		// LeaderTerm is 0 until a new leader is ready. It may not know the caller's token yet, so let the caller retry.
+	if fault != nil && !c.core.IsServingLeader() {
+		// A new leader may not know the caller's token yet, so let the caller retry.
 		return failure.Errorf(failure.NotLeader, "Node %s is not ready to act as the leader yet.", c.core.Options.ID)
 	}
 	return fault

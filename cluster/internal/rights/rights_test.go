@@ -14,11 +14,12 @@ import (
 func TestWhoMayAdminister(t *testing.T) {
 	leader, follower := coretest.New(t), coretest.New(t, coretest.Voter("lyon"))
 	operator := rights.ForwardedPrincipal(rights.LegacyOperator, nil)
-	if fault := rights.New(follower, nil).MayAdminister(operator); fault == nil || fault.Kind != failure.NotLeader {
+	onFollower := rights.New(follower, nil)
+	if fault := onFollower.CheckMayAdminister(operator); fault == nil || fault.Kind != failure.NotLeader {
 		t.Errorf("a follower says: %v", fault)
 	}
 	checker := rights.New(leader, timekeeper.New(leader, nil))
-	if fault := checker.MayAdminister(operator); fault != nil {
+	if fault := checker.CheckMayAdminister(operator); fault != nil {
 		t.Errorf("the operator: %v", fault)
 	}
 	for name, who := range map[string]roles.Principal{
@@ -27,11 +28,11 @@ func TestWhoMayAdminister(t *testing.T) {
 		"another actor of an old version": rights.ForwardedPrincipal("ann", nil),
 	} {
 		leader.LeaderTerm.Store(0)
-		if fault := checker.MayAdminister(who); fault == nil || fault.Kind != failure.NotLeader {
+		if fault := checker.CheckMayAdminister(who); fault == nil || fault.Kind != failure.NotLeader {
 			t.Errorf("%s, before the term is open: %v", name, fault)
 		}
 		leader.LeaderTerm.Store(leader.Raft.CurrentTerm())
-		if fault := checker.MayAdminister(who); fault == nil || fault.Kind != failure.Forbidden {
+		if fault := checker.CheckMayAdminister(who); fault == nil || fault.Kind != failure.Forbidden {
 			t.Errorf("%s: MayAdminister returned %v, want code forbidden", name, fault)
 		}
 	}

@@ -57,7 +57,7 @@ func (l Leader) applyRemainingGossipSteps(ctx context.Context, reached []raft.Se
 	const onlyNewKeyLeft = clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED
 	keyring := l.Keyring.Current()
 	for {
-		keyring = gossip.NextStep(keyring)
+		keyring = gossip.NextRotationStep(keyring)
 		if fault := l.applyStep(ctx, keyring, reached); fault != nil {
 			l.Log.Warn("rotation of the gossip key stopped", "generation", keyring.Generation, "reason", fault)
 			return fault
@@ -157,7 +157,7 @@ func (l Leader) SyncGossipKey(ctx context.Context, answers map[string]*clusterpb
 		memberIsAhead := theirs.Generation > own.Generation
 		if err := l.syncKeyringWith(ctx, address, memberIsAhead); err != nil {
 			reason := status.Convert(err).Message()
-			l.Log.Log(l.LogFilter.Level(reply.Node, reason), "gossip keys could not be synchronised",
+			l.Log.Log(l.LogFilter.RecordAndChooseLevel(reply.Node, reason), "gossip keys could not be synchronised",
 				"node", reply.Node, "reason", reason)
 			continue
 		}
@@ -190,4 +190,6 @@ func (l Leader) pullKeyring(ctx context.Context, node clusterpb.NodeClient) erro
 	return err
 }
 
-func (l Leader) keyringState() *clusterpb.KeyringState { return gossip.Describe(l.Keyring.Current()) }
+func (l Leader) keyringState() *clusterpb.KeyringState {
+	return gossip.DescribeKeyring(l.Keyring.Current())
+}

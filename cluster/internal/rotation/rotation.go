@@ -80,7 +80,6 @@ func (l Leader) checkQuorum(keyKind string, others []raft.Server) *Error {
 	return nil
 }
 
-// memberResult is one member's reply or error.
 type memberResult[T any] struct {
 	member raft.Server
 	reply  T

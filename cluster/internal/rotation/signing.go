@@ -92,7 +92,7 @@ func (l Leader) SyncSigningKey(ctx context.Context, answers map[string]*clusterp
 		}
 		if err != nil {
 			reason := status.Convert(err).Message()
-			l.Log.Log(l.LogFilter.Level(reply.Node, reason), "signing keys could not be synchronised",
+			l.Log.Log(l.LogFilter.RecordAndChooseLevel(reply.Node, reason), "signing keys could not be synchronised",
 				"node", reply.Node, "reason", reason)
 			continue
 		}

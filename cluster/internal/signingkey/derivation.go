@@ -27,9 +27,9 @@ const tokenInfo = "licet API tokens v1"
 // still gets the same handle or token (rule E1). Only `licet cluster revoke-node` replaces it.
 type derivation [2 * sha256.Size]byte
 
-func (d *derivation) handles() []byte { return d[:sha256.Size] }
+func (d *derivation) handleKey() []byte { return d[:sha256.Size] }
 
-func (d *derivation) tokens() []byte { return d[sha256.Size:] }
+func (d *derivation) tokenKey() []byte { return d[sha256.Size:] }
 
 func deriveFrom(firstKey ed25519.PrivateKey) (*derivation, error) {
 	d := new(derivation)
@@ -43,39 +43,39 @@ func deriveFrom(firstKey ed25519.PrivateKey) (*derivation, error) {
 	return d, nil
 }
 
-// Handle derives the secret handle of one item of a request. ok is false if the set is empty.
-func (k Set) Handle(actor, requestID string, item int) (handle string, ok bool) {
+// DeriveHandle derives the secret handle of one item of a request. ok is false if the set is empty.
+func (k Set) DeriveHandle(actor, requestID string, item int) (handle string, ok bool) {
 	if k.derivation == nil {
 		return "", false
 	}
-	mac := hmac.New(sha256.New, k.derivation.handles())
+	mac := hmac.New(sha256.New, k.derivation.handleKey())
 	mac.Write([]byte(actor + "\x00" + requestID + "\x00" + strconv.Itoa(item)))
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil)[:handleBytes]), true
 }
 
-// TokenSecret derives the secret of the token that a request makes. ok is false if the set is
+// DeriveTokenSecret derives the secret of the token that a request makes. ok is false if the set is
 // empty.
-func (k Set) TokenSecret(actor, requestID string) (secret []byte, ok bool) {
+func (k Set) DeriveTokenSecret(actor, requestID string) (secret []byte, ok bool) {
 	if k.derivation == nil {
 		return nil, false
 	}
-	mac := hmac.New(sha256.New, k.derivation.tokens())
+	mac := hmac.New(sha256.New, k.derivation.tokenKey())
 	mac.Write([]byte(actor + "\x00" + requestID))
 	return mac.Sum(nil), true
 }
 
-// Derivation returns the derivation keys that a joining node passes to New. The set must not be
+// DerivationKeys returns the derivation keys that a joining node passes to New. The set must not be
 // empty.
-func (k Set) Derivation() []byte { return k.derivation[:] }
+func (k Set) DerivationKeys() []byte { return k.derivation[:] }
 
-// WithDerivation returns a copy of the set with new keys for handles and for tokens. An empty argument leaves that
+// WithDerivationKeys returns a copy of the set with new keys for handles and for tokens. An empty argument leaves that
 // key unchanged.
-func (k Set) WithDerivation(handles, tokens []byte) (Set, error) {
+func (k Set) WithDerivationKeys(handles, tokens []byte) (Set, error) {
 	if k.derivation == nil {
 		return k, errors.New("the node does not belong to a cluster yet")
 	}
 	k.derivation = new(*k.derivation)
-	copy(k.derivation.handles(), handles)
-	copy(k.derivation.tokens(), tokens)
+	copy(k.derivation.handleKey(), handles)
+	copy(k.derivation.tokenKey(), tokens)
 	return k, nil
 }

@@ -14,7 +14,7 @@ import (
 
 // A cluster signs its documents with one key, the current one. The replicated state (fsm.View) has only public keys,
 // and each node stores its private keys in the file signing.key. To rotate the key, the nodes first add the next key
-// (With), the state then makes it current, and the nodes finally drop the old one (WithoutObsolete).
+// (WithNextKey), the state then makes it current, and the nodes finally drop the old one (WithoutObsolete).
 //
 // The file also provides the derivation keys, from which nodes compute the secrets of leases and tokens. They come
 // from the cluster's first signing key, and stay the same through rotations.
@@ -113,9 +113,10 @@ func Decode(text []byte) (Set, error) {
 	return k, err
 }
 
-// With returns the set for a rotation to key: it holds the key that is current in v, and the new one. If v names no
-// current key, all existing keys are kept. Nothing changes if the set already has key, or v lists it as a former one.
-func (k Set) With(key ed25519.PrivateKey, v *fsm.View) (next Set, changed bool, err error) {
+// WithNextKey returns the set for a rotation to key: it holds the key that is current in v, and the new one. If v names
+// no current key, all existing keys are kept. Nothing changes if the set already has key, or v lists it as a former
+// one.
+func (k Set) WithNextKey(key ed25519.PrivateKey, v *fsm.View) (next Set, changed bool, err error) {
 	if k.PrivateKeyFor(PublicOf(key)) != nil || isFormer(PublicOf(key), v) {
 		return k, false, nil
 	}

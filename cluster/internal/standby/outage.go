@@ -76,8 +76,8 @@ func (k *Keeper) grantUnusedSeat(view *fsm.View, start seats.LocalStart, checkou
 	outcome *fsmpb.Outcome, handle string,
 ) {
 	// The node keeps the handles of its unused seats. Find their leases in the state.
-	leases := byHolder(view.StandbyAt(k.grace.HomeNodeName()))
-	for i, spare := range k.unused {
+	leases := byHandleHash(view.StandbyAt(k.grace.HomeNodeName()))
+	for i, spare := range k.unusedSeats {
 		lease := leases[string(spare.Holder)]
 		if lease == nil || lease.Pool != checkout.Pool || lease.Product != checkout.Product {
 			continue
@@ -88,7 +88,7 @@ func (k *Keeper) grantUnusedSeat(view *fsm.View, start seats.LocalStart, checkou
 		if outcome.GetLease() == nil {
 			continue // this lease can't be extended for this request
 		}
-		k.unused = slices.Delete(k.unused, i, i+1)
+		k.unusedSeats = slices.Delete(k.unusedSeats, i, i+1)
 		now := k.timekeeper.Wall().UnixMilli()
 		outcome.GetLease().Lease.SinceMs = now
 
@@ -104,8 +104,8 @@ func (k *Keeper) grantUnusedSeat(view *fsm.View, start seats.LocalStart, checkou
 	return nil, ""
 }
 
-// Granted returns the leases that the node has granted, but not yet reported.
-func (k *Keeper) Granted() (leases []uint64) {
+// UnreportedLeases returns the leases that the node has granted, but not yet reported.
+func (k *Keeper) UnreportedLeases() (leases []uint64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, earlier := range k.grants {
@@ -120,10 +120,10 @@ func (k *Keeper) recordDenial(checkout *fsmpb.Checkout, requestKey string) {
 		// A waiting program may use a new request id for each attempt.
 		requestKey = joinRequestKey(checkout.Pool, checkout.Product, checkout.User, checkout.Client, checkout.Job)
 	}
-	if k.denied[requestKey] || len(k.denied) >= maxDenials {
+	if k.deniedRequestKeys[requestKey] || len(k.deniedRequestKeys) >= maxDenials {
 		return
 	}
-	k.denied[requestKey] = true
+	k.deniedRequestKeys[requestKey] = true
 	// A denial is reported as a request without a lease, and without the user's groups.
 	checkout.Groups = nil
 	checkout.VouchedGroups = nil
@@ -159,7 +159,7 @@ func (k *Keeper) reportOutage(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		k.lastIndex = max(k.lastIndex, outcome.Index)
+		k.lastCommandIndex = max(k.lastCommandIndex, outcome.Index)
 		k.pendingReport = nil
 	}
 }
@@ -176,7 +176,7 @@ func (k *Keeper) prepareReport() (err error) {
 		// Everything has been reported, so forget the partition.
 		k.unreported = nil
 		k.grants = nil
-		clear(k.denied)
+		clear(k.deniedRequestKeys)
 		return nil
 	}
 	cmd := new(fsmpb.ReportOutage)

@@ -52,35 +52,35 @@ type Keeper struct {
 	grace      *partitiongrace.Extender
 	writer     *writer.Writer
 
-	// updating is held during a whole update, and guards the fields up to mu.
-	updating             core.ChanMutex
+	// updateMu is held during a whole update, and guards the fields up to mu.
+	updateMu             core.ChanMutex
 	plannedAt, renewedAt time.Time
-	// lastIndex is the log index of the keeper's last command. The next plan needs a view that includes it.
-	lastIndex uint64
+	// lastCommandIndex is the log index of the keeper's last command. The next plan needs a view that includes it.
+	lastCommandIndex uint64
 	// sawFreeSeats is true if the last plan found free seats to check out. closed is set by Close.
 	sawFreeSeats, closed bool
-	// releasing has the hashes of destroyed handles, until the cluster has released their leases.
-	releasing [][]byte
+	// hashesToRelease has the hashes of destroyed handles, until the cluster has released their leases.
+	hashesToRelease [][]byte
 	// pendingReport is the command that tells the cluster of the oldest requests in unreported. It is kept until it
 	// is committed.
 	pendingReport *fsmpb.Command
 
 	// mu is never held while the keeper waits for the cluster.
-	mu     sync.Mutex
-	unused []seat
+	mu          sync.Mutex
+	unusedSeats []seat
 	// unreported has the requests for seats that the node answered while it was isolated, and that the cluster doesn't
-	// know of yet. grants holds the granted ones and denied the keys of the denied ones, to recognise retries.
-	unreported []*fsmpb.OutageRequest
-	grants     []grant
-	denied     map[string]bool
+	// know of yet. grants holds the granted ones and deniedRequestKeys the denied ones, to recognise retries.
+	unreported        []*fsmpb.OutageRequest
+	grants            []grant
+	deniedRequestKeys map[string]bool
 }
 
 // New returns a Keeper without seats.
 func New(
 	core *core.Core, timekeeper *timekeeper.Timekeeper, grace *partitiongrace.Extender, writer *writer.Writer,
 ) *Keeper {
-	k := &Keeper{core: core, timekeeper: timekeeper, grace: grace, writer: writer, denied: map[string]bool{}}
-	k.loadUnreleased() // fills k.releasing with what the previous process could not release
+	k := &Keeper{core: core, timekeeper: timekeeper, grace: grace, writer: writer, deniedRequestKeys: map[string]bool{}}
+	k.loadUnreleased()
 	return k
 }
 
@@ -107,10 +107,10 @@ func (k *Keeper) Close() {
 // update reports the requests from the last partition, and then adjusts the seats. It does nothing without a
 // leader. From the first call with closing set, updates release all unused seats.
 func (k *Keeper) update(closing bool) {
-	k.updating.Lock()
-	defer k.updating.Unlock()
+	k.updateMu.Lock()
+	defer k.updateMu.Unlock()
 	k.closed = k.closed || closing
-	reachesLeader := k.core.Leader.Address() != "" && k.core.Leader.Outage() <= 0
+	reachesLeader := k.core.Leader.Address() != "" && k.core.Leader.UnreachableFor() <= 0
 	if !reachesLeader {
 		return
 	}
@@ -131,7 +131,7 @@ func usesStandby(view *fsm.View) bool { return view.WantsStandby() || view.Stand
 
 // commitSeats commits the node's seats if they have changed, or are due for renewal.
 func (k *Keeper) commitSeats(ctx context.Context) error {
-	view, err := k.core.Replica.Wait(ctx, k.lastIndex)
+	view, err := k.core.Replica.WaitForIndex(ctx, k.lastCommandIndex)
 	if err != nil {
 		return err
 	}
@@ -153,9 +153,9 @@ func (k *Keeper) commitSeats(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	k.lastIndex = outcome.Index
+	k.lastCommandIndex = outcome.Index
 	k.renewedAt = time.Now()
-	k.releasing = nil
+	k.hashesToRelease = nil
 	return nil
 }
 
@@ -172,7 +172,7 @@ func (k *Keeper) hasRecalledSeat(view *fsm.View) bool {
 // too: a seat that has only just come free may have been recalled for a request, which needs time to get it.
 func (k *Keeper) mayCheckOutMore() bool {
 	stayedFree := k.sawFreeSeats && time.Since(k.plannedAt) >= planEvery
-	return stayedFree && !k.closed && len(k.releasing) == 0
+	return stayedFree && !k.closed && len(k.hashesToRelease) == 0
 }
 
 // planSeats asks the view which leases the node should keep, and which free seats it should add. It destroys and
@@ -190,46 +190,45 @@ func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
 	k.destroySurplusHandles(keptLeases)
 	// Each remaining handle belongs to a kept lease. If leases are left over, as after a restart, the cluster must
 	// learn that the node no longer has their handles.
-	hasLeaseWithoutHandle := len(keptLeases) != len(k.unused)
-	changed := len(newSeats) > 0 || len(k.releasing) > 0 || hasLeaseWithoutHandle
+	hasLeaseWithoutHandle := len(keptLeases) != len(k.unusedSeats)
+	changed := len(newSeats) > 0 || len(k.hashesToRelease) > 0 || hasLeaseWithoutHandle
 	renewalDue := len(keptLeases) > 0 && time.Since(k.renewedAt) >= renewEvery
 	if !changed && !renewalDue {
 		return nil
 	}
-	return k.buildCommand(newSeats)
+	return k.addSeatsAndBuildCommand(newSeats)
 }
 
 // destroySurplusHandles removes the unused seats that are not among keptLeases, or all of them if the keeper is closed.
-// It adds their hashes to k.releasing. The caller holds k.mu.
+// It adds their hashes to k.hashesToRelease. The caller holds k.mu.
 func (k *Keeper) destroySurplusHandles(keptLeases []*seats.Lease) {
-	leases := byHolder(keptLeases)
+	leases := byHandleHash(keptLeases)
 	isSurplus := func(spare seat) bool { return k.closed || leases[string(spare.Holder)] == nil }
-	for _, spare := range k.unused {
+	for _, spare := range k.unusedSeats {
 		if isSurplus(spare) {
-			k.releasing = append(k.releasing, spare.Holder)
+			k.hashesToRelease = append(k.hashesToRelease, spare.Holder)
 		}
 	}
-	k.unused = slices.DeleteFunc(k.unused, isSurplus)
+	k.unusedSeats = slices.DeleteFunc(k.unusedSeats, isSurplus)
 }
 
-// buildCommand creates handles for new seats, and adds those seats to the unused ones. It returns the command that
-// keeps all unused seats, and releases those in k.releasing. The caller holds k.mu.
-func (k *Keeper) buildCommand(newSeats []*fsmpb.StandbySeat) *fsmpb.KeepStandby {
+// addSeatsAndBuildCommand creates handles for new seats, and adds those seats to the unused ones. It returns the
+// command that keeps all unused seats, and releases those in k.hashesToRelease. The caller holds k.mu.
+func (k *Keeper) addSeatsAndBuildCommand(newSeats []*fsmpb.StandbySeat) *fsmpb.KeepStandby {
 	for _, spare := range newSeats {
 		handle := (rand.Text() + rand.Text())[:handleLength] // one random text is too short
 		sum := sha256.Sum256([]byte(handle))
 		spare.Holder = sum[:seats.HolderSize]
-		k.unused = append(k.unused, seat{spare, handle})
+		k.unusedSeats = append(k.unusedSeats, seat{spare, handle})
 	}
-	cmd := &fsmpb.KeepStandby{Release: k.releasing}
-	for _, spare := range k.unused {
+	cmd := &fsmpb.KeepStandby{Release: k.hashesToRelease}
+	for _, spare := range k.unusedSeats {
 		cmd.Keep = append(cmd.Keep, spare.StandbySeat)
 	}
 	return cmd
 }
 
-// byHolder indexes leases by the hashes of their handles.
-func byHolder(list []*seats.Lease) map[string]*seats.Lease {
+func byHandleHash(list []*seats.Lease) map[string]*seats.Lease {
 	leases := map[string]*seats.Lease{}
 	for _, lease := range list {
 		leases[string(lease.Holder[:])] = lease

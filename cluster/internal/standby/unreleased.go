@@ -23,18 +23,18 @@ func (k *Keeper) unreleasedFile() string {
 
 // saveUnreleased destroys the remaining handles, and then saves the hashes of all seats that are not released yet.
 func (k *Keeper) saveUnreleased() {
-	k.updating.Lock()
-	defer k.updating.Unlock()
+	k.updateMu.Lock()
+	defer k.updateMu.Unlock()
 	k.mu.Lock()
-	for _, spare := range k.unused {
-		k.releasing = append(k.releasing, spare.Holder)
+	for _, spare := range k.unusedSeats {
+		k.hashesToRelease = append(k.hashesToRelease, spare.Holder)
 	}
-	k.unused = nil
+	k.unusedSeats = nil
 	k.mu.Unlock()
-	if len(k.releasing) == 0 {
+	if len(k.hashesToRelease) == 0 {
 		return
 	}
-	if err := atomicfile.Write(k.unreleasedFile(), bytes.Join(k.releasing, nil)); err != nil {
+	if err := atomicfile.Write(k.unreleasedFile(), bytes.Join(k.hashesToRelease, nil)); err != nil {
 		k.core.Log.Warn("unused standby seats will stay taken for a few minutes after the next start", "reason", err)
 	}
 }
@@ -42,7 +42,7 @@ func (k *Keeper) saveUnreleased() {
 // loadUnreleased queues the seats in the file for release, and deletes the file.
 func (k *Keeper) loadUnreleased() {
 	if hashes, err := os.ReadFile(k.unreleasedFile()); err == nil {
-		k.releasing = slices.Collect(slices.Chunk(hashes, seats.HolderSize))
+		k.hashesToRelease = slices.Collect(slices.Chunk(hashes, seats.HolderSize))
 		_ = os.Remove(k.unreleasedFile()) // a second release has no effect
 	}
 }

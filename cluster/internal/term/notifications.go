@@ -51,7 +51,7 @@ func (ld *Leader) memberChanges(view *fsm.View) (list []*fsmpb.NodeSubject) {
 			}
 			continue
 		}
-		if silence >= lostAfter && !ld.core.AnswersAs(string(m.Address), id) {
+		if silence >= lostAfter && !ld.core.IsNodeAt(string(m.Address), id) {
 			lostMs := ld.timekeeper.NowMs(view) - silence.Milliseconds()
 			list = append(list, &fsmpb.NodeSubject{Node: id, LostMs: lostMs})
 		}
@@ -78,7 +78,7 @@ func (ld *Leader) expiringCertificates(view *fsm.View) (list []*fsmpb.Certificat
 		reply, _ := ld.members.Pilot.LastReply(m.ID)
 		switch id := string(m.ID); {
 		case id == ld.core.Options.ID:
-			expiries[id] = ld.core.CertificateEndsMs()
+			expiries[id] = ld.core.CertificateExpiryMs()
 		case reply != nil && ld.core.Clock.Wall().Sub(time.UnixMilli(reply.WallMs)) < lostAfter:
 			// Use only a recent reply, because a node may renew its certificate when it starts.
 			expiries[id] = reply.CertificateEndsMs

@@ -27,7 +27,6 @@ func (ld *Leader) PeerStatus() []Peer {
 	return nil
 }
 
-// recordPeerStatus stores the other members' status from the leader's latest probe.
 func (ld *Leader) recordPeerStatus(answers map[string]peers.ProbeResult) {
 	lastIndex := ld.core.Raft.LastIndex()
 	var statuses []Peer

@@ -17,13 +17,12 @@ func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 	if len(recount.Wrong) == 0 {
 		return
 	}
-	// Recount came with revision 5. AwaitsRules means that all members support the newest revision, although the
-	// cluster doesn't use it yet.
-	allSupportRecount := view.Rules() >= rules.Revision5 || ld.upgrade.AwaitsRules(view)
+	// Recount came with revision 5 of the state machine's rules.
+	allSupportRecount := view.Rules() >= rules.Revision5 || ld.upgrade.IsReadyToFinalise(view)
 	if !allSupportRecount {
 		return
 	}
-	outcome, err := ld.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: recount}})
+	outcome, err := ld.writer.CommitLeaderCommand(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: recount}})
 	switch {
 	case err != nil:
 		ld.core.Log.Warn("the recount failed; will retry", "reason", err)
@@ -38,7 +37,7 @@ func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 // firstMiscount returns a Recount for the first node that reports wrong counts, beginning with this leader. Its field
 // Wrong is empty if no node does.
 func (ld *Leader) firstMiscount(view *fsm.View, answers map[string]peers.ProbeResult) *fsmpb.Recount {
-	recount := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.Counts.WrongCounts(view)}
+	recount := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.CountChecker.WrongCounts(view)}
 	for _, probe := range answers {
 		if len(recount.Wrong) > 0 {
 			break

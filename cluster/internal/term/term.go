@@ -70,7 +70,7 @@ func (ld *Leader) lead(ctx context.Context) {
 	term := ld.core.Raft.CurrentTerm()
 	defer ld.core.LeaderTerm.Store(0)
 	defer ld.peerStatus.Store(nil)
-	ld.members.ForgetReplacements() // drop the permissions to rejoin that were given in an earlier term
+	ld.members.ClearRejoinPermits()
 	for !ld.openTerm(ctx, term) {
 		if !pace.Sleep(ctx, leadertask.RetryDelay) {
 			return
@@ -83,7 +83,6 @@ func (ld *Leader) lead(ctx context.Context) {
 	ld.runLeaderTasks(ctx, term)
 }
 
-// runLeaderTasks runs the leader's background work until ctx ends.
 func (ld *Leader) runLeaderTasks(ctx context.Context, term uint64) {
 	select {
 	case <-ld.members.ProbeRounds(): // drop answers from an earlier term
@@ -98,7 +97,7 @@ func (ld *Leader) runLeaderTasks(ctx context.Context, term uint64) {
 		// A lease's home node may have extended it during a network partition, so the leader asks that node to confirm
 		// that the lease has ended.
 		homeNodes := leadertask.HomeNodes{
-			LeaseMs:             ld.timekeeper.LeaseNowMs,
+			LeaseClockMs:        ld.timekeeper.LeaseNowMs,
 			RequestConfirmation: ld.grace.RequestConfirmation,
 		}
 		leadertask.ConfirmWhenDue(ctx, ld.taskLeader(term), homeNodes)
@@ -112,12 +111,12 @@ func (ld *Leader) runLeaderTasks(ctx context.Context, term uint64) {
 // serve. The caller retries until openTerm succeeds or the term ends.
 func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 	// Wait until the whole log is applied, because the cluster's clock must continue from the last entry's timestamp.
-	if err := ld.core.Await(ld.core.Raft.Barrier(ld.core.Options.RequestTimeout)); err != nil {
+	if err := ld.core.AwaitFuture(ld.core.Raft.Barrier(ld.core.Options.RequestTimeout)); err != nil {
 		ld.core.Log.Warn("elected leader, but can't start serving yet; will retry", "term", term, "reason", err)
 		return false
 	}
-	probeReplies := ld.core.ProbeMembers(ctx, term)
-	clockTrusted := ld.members.CheckClock(probeReplies)
+	probeReplies := ld.core.ProbeMembersForTerm(ctx, term)
+	clockTrusted := ld.members.VerifyClockOrStepDown(probeReplies)
 	if !clockTrusted {
 		return false
 	}
@@ -131,17 +130,17 @@ func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 		ld.core.Log.Warn("elected leader, but can't start serving yet; will retry", "term", term, "reason", err)
 		return false
 	}
-	if v := ld.core.View(); v.Rules() < rules.Revision5 && ld.upgrade.AwaitsRules(v) {
+	if v := ld.core.View(); v.Rules() < rules.Revision5 && ld.upgrade.IsReadyToFinalise(v) {
 		// The cluster is about to finish an upgrade from an old version, which may have left running counts that don't
 		// match the stored data. Fix them before the first request.
-		ld.core.Replica.Counts.CheckIfDue(ctx, v)
+		ld.core.Replica.CountChecker.CheckIfDue(ctx, v)
 		ld.fixCounts(term, probeReplies)
 	}
 	// From here on the node serves writes and linearizable reads. None can precede the term's first
 	// entry.
 	// gofail: var afterTermOpens struct{}
 	ld.core.LeaderTerm.Store(term)
-	ld.core.Leader.Wake() // wakes the requests that wait for a leader
+	ld.core.Leader.WakeWaiters()
 	return true
 }
 
@@ -165,7 +164,7 @@ func (ld *Leader) initialise(term uint64) *failure.Error {
 	for _, key := range ld.core.Options.VendorKeys {
 		body.VendorKeys = append(body.VendorKeys, key)
 	}
-	outcome, err := ld.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: body}})
+	outcome, err := ld.writer.CommitLeaderCommand(term, &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: body}})
 	if err != nil {
 		return err
 	}
@@ -184,10 +183,10 @@ func (ld *Leader) handleProbeRounds(ctx context.Context, term uint64) {
 	for {
 		select {
 		case probeReplies := <-ld.members.ProbeRounds():
-			ld.writer.AdoptRules(term, ld.timekeeper.RulesKnownFor(probeReplies)) // finalises an upgrade
+			ld.writer.FinaliseUpgradeIfDue(term, ld.timekeeper.UpgradeReadyFor(probeReplies))
 			ld.fixCounts(term, probeReplies)
 			ld.recordPeerStatus(probeReplies)
-			ld.members.CheckClock(probeReplies)
+			ld.members.VerifyClockOrStepDown(probeReplies)
 			ld.keys.SyncKeys(ctx, probeReplies)
 		case <-ctx.Done():
 			return
@@ -198,7 +197,7 @@ func (ld *Leader) handleProbeRounds(ctx context.Context, term uint64) {
 // taskLeader returns the interface to this node that the leader's tasks use during a term.
 func (ld *Leader) taskLeader(term uint64) leadertask.Leader {
 	propose := func(body *fsmpb.Body) error {
-		_, fault := ld.writer.ProposeOwn(term, body)
+		_, fault := ld.writer.CommitLeaderCommand(term, body)
 		return failure.AsError(fault)
 	}
 	return leadertask.Leader{Log: ld.core.Log, View: ld.core.View, NowMs: ld.timekeeper.NowMs, Propose: propose}

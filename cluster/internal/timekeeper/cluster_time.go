@@ -54,14 +54,14 @@ func (t *Timekeeper) endsContract(from, to time.Time) bool {
 	return to.Sub(from) >= minHeldJump && t.core.View().EndsContract(from.UnixMilli(), to.UnixMilli())
 }
 
-// PostponesJump reports whether the cluster should hold a jump back and keep its own time (rule D3).
-func (t *Timekeeper) PostponesJump(from, to time.Time) bool {
+// ShouldHoldJump reports whether the cluster should hold a jump back and keep its own time (rule D3).
+func (t *Timekeeper) ShouldHoldJump(from, to time.Time) bool {
 	return t.endsContract(from, to) && t.Stopwatches.Read().JumpHeld < acceptJumpAfter
 }
 
-// isJumpPending reports whether this node's clock is trusted, and following it would end a
+// hasJumpToHold reports whether this node's clock is trusted, and following it would end a
 // contract.
-func (t *Timekeeper) isJumpPending() bool {
+func (t *Timekeeper) hasJumpToHold() bool {
 	now := t.ClusterTime()
 	return t.endsContract(now, t.core.Clock.Wall()) && t.core.Clock.Fault() == nil
 }
@@ -70,7 +70,7 @@ func (t *Timekeeper) isJumpPending() bool {
 // while a jump is held back. It is safe for concurrent use.
 func (t *Timekeeper) Wall() time.Time {
 	wall := t.core.Clock.Wall()
-	if clusterTime := t.ClusterTime(); t.PostponesJump(clusterTime, wall) {
+	if clusterTime := t.ClusterTime(); t.ShouldHoldJump(clusterTime, wall) {
 		return clusterTime
 	}
 	return wall
@@ -87,7 +87,7 @@ func (t *Timekeeper) TimeAhead() time.Duration {
 	if clockStatus.Fault != nil {
 		return 0
 	}
-	if ahead > base.ClockTolerance+clockStatus.Limit || t.PostponesJump(clusterTime, wall) {
+	if ahead > base.ClockTolerance+clockStatus.Limit || t.ShouldHoldJump(clusterTime, wall) {
 		return ahead
 	}
 	return 0

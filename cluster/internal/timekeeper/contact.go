@@ -15,34 +15,36 @@ import (
 )
 
 // Clients can't renew while the cluster has no leader, so that time must not count against leases. Each node
-// therefore records when it last heard from a leader, and the next leader asks for these times.
+// therefore records when it last heard from a leader, and the next leader asks for these times. For example, the last
+// log entry is from 10:00, the leader fails at 10:02, and the next one is elected at 10:05. Only the first two minutes
+// count against leases.
 
-// ContactEvery is how often leader contact is recorded. An outage can look this much longer than it
+// ContactInterval is how often leader contact is recorded. An outage can look this much longer than it
 // was.
-const ContactEvery = 100 * time.Millisecond
+const ContactInterval = 100 * time.Millisecond
 
 // leaderContact remembers when this process last heard from a leader, per term, on the steady clock.
 // Leaders of older versions use it to work out how long an outage was. The zero value is ready to
 // use, and it is safe for concurrent use.
 type leaderContact struct {
 	mu sync.Mutex
-	// term is the newest term seen. inTerm is the last contact in that term, and beforeTerm the last in an earlier one.
-	term       uint64
-	inTerm     time.Time
-	beforeTerm time.Time
+	// term is the newest term seen. lastInTerm is the last contact in that term, and beforeTerm the last in an earlier
+	// one.
+	term           uint64
+	lastInTerm     time.Time
+	lastBeforeTerm time.Time
 }
 
-// observe records contact with the leader of a term.
 func (c *leaderContact) observe(term uint64, at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if term > c.term {
 		c.term = term
-		c.beforeTerm = clock.Later(c.beforeTerm, c.inTerm)
-		c.inTerm = time.Time{}
+		c.lastBeforeTerm = clock.Later(c.lastBeforeTerm, c.lastInTerm)
+		c.lastInTerm = time.Time{}
 	}
 	if term == c.term {
-		c.inTerm = clock.Later(c.inTerm, at)
+		c.lastInTerm = clock.Later(c.lastInTerm, at)
 	}
 }
 
@@ -51,20 +53,20 @@ func (c *leaderContact) lastBefore(term uint64) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.term < term {
-		return clock.Later(c.beforeTerm, c.inTerm)
+		return clock.Later(c.lastBeforeTerm, c.lastInTerm)
 	}
-	return c.beforeTerm
+	return c.lastBeforeTerm
 }
 
-// WatchContact records contact with the leader (rule D2), and advances the stopwatches, which measure durations
+// TrackLeaderContact records contact with the leader (rule D2), and advances the stopwatches, which measure durations
 // across restarts.
-func (t *Timekeeper) WatchContact() {
-	for pace.Beat(t.core.Ctx, ContactEvery) {
+func (t *Timekeeper) TrackLeaderContact() {
+	for pace.Beat(t.core.Ctx, ContactInterval) {
 		t.recordContact()
 	}
 }
 
-// recordContact is one round of WatchContact. It records nothing while the cluster has no working leader.
+// recordContact is one round of TrackLeaderContact. It records nothing while the cluster has no working leader.
 func (t *Timekeeper) recordContact() {
 	resumedAt := t.core.Clock.Pulse() // when the process last resumed after a hang
 	term := t.core.Raft.CurrentTerm()
@@ -91,9 +93,9 @@ func (t *Timekeeper) recordContact() {
 	if !hungSinceLastEntry {
 		t.Stopwatches.recordLeader(entryOf(view), contactSteady.Sub(appliedAt))
 	}
-	err := t.Stopwatches.advance(t.core.Clock.Steady(), t.upgrade.AwaitsRules(view), t.isJumpPending())
+	err := t.Stopwatches.advance(t.core.Clock.Steady(), t.upgrade.IsReadyToFinalise(view), t.hasJumpToHold())
 	if err != nil {
-		t.core.FailToWrite(err)
+		t.core.FailAfterWriteError(err)
 	}
 }
 
@@ -101,7 +103,7 @@ func (t *Timekeeper) recordContact() {
 // of a term before beforeTerm, or of any term if beforeTerm is 0.
 func (t *Timekeeper) DescribeTime(reply *clusterpb.ProbeReply, view *fsm.View, beforeTerm uint64) {
 	reply.LedMs = t.Stopwatches.timeWithLeaderAfter(entryOf(view)).Milliseconds()
-	reply.RulesKnownMs = new(t.Stopwatches.Read().RulesKnown.Milliseconds())
+	reply.RulesKnownMs = new(t.Stopwatches.Read().UpgradeReadyFor.Milliseconds())
 	if beforeTerm == 0 {
 		beforeTerm = math.MaxUint64
 	}
@@ -126,14 +128,14 @@ func (t *Timekeeper) LastLeaderTimeMs(answers map[string]peers.ProbeResult) int6
 	return view.Clock().WallMs + withLeaderMs
 }
 
-// RulesKnownFor returns how long all members have supported the newest rules. Every node measures
+// UpgradeReadyFor returns how long all members have supported the newest rules. Every node measures
 // this, and the shortest answer counts, because a node that was down may have missed a rollback.
-func (t *Timekeeper) RulesKnownFor(answers map[string]peers.ProbeResult) time.Duration {
-	known := t.Stopwatches.Read().RulesKnown
+func (t *Timekeeper) UpgradeReadyFor(answers map[string]peers.ProbeResult) time.Duration {
+	shortest := t.Stopwatches.Read().UpgradeReadyFor
 	for _, probe := range answers {
 		if ms := probe.Reply.RulesKnownMs; ms != nil {
-			known = min(known, time.Duration(*ms)*time.Millisecond)
+			shortest = min(shortest, time.Duration(*ms)*time.Millisecond)
 		}
 	}
-	return known
+	return shortest
 }

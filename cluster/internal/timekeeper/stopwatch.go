@@ -14,12 +14,12 @@ import (
 )
 
 const (
-	// ContactFile stores the stopwatch readings. Older versions overwrite it with other data, so a
+	// StopwatchFile stores the stopwatch readings. Older versions overwrite it with other data, so a
 	// rollback resets them, which is intended.
-	ContactFile = "contact"
-	// contactSaveEvery is how often the readings are saved, and so the most that a restart can
+	StopwatchFile = "contact"
+	// stopwatchSaveInterval is how often the readings are saved, and so the most that a restart can
 	// lose.
-	contactSaveEvery = 5 * time.Second
+	stopwatchSaveInterval = 5 * time.Second
 )
 
 // entryID names an entry of the log.
@@ -33,14 +33,15 @@ func entryOf(v *fsm.View) entryID { return entryID{v.Term(), v.Index()} }
 // Readings are durations that a node has measured with its steady clock. They may be too short, but
 // never too long.
 type Readings struct {
-	// WithLeader is how long there was a leader after Entry. That time counts against leases (rule D2).
-	Entry      entryID       `json:"entry"`
-	WithLeader time.Duration `json:"led_ns"`
-	// Rules is the newest revision of the state machine's rules that this node supports. RulesKnown is how long all
-	// members have supported that revision without the upgrade being finalised.
-	Rules      uint32        `json:"rules"`
-	RulesKnown time.Duration `json:"known_ns"`
-	// JumpHeld is how long the wall clock has shown a jump that would end a contract (rule D3).
+	// TimeWithLeader is how long there was a leader after Entry. That time counts against leases (rule D2).
+	Entry          entryID       `json:"entry"`
+	TimeWithLeader time.Duration `json:"led_ns"`
+	// RulesRevision is the newest revision of the state machine's rules that this node supports. UpgradeReadyFor is how
+	// long all members have supported that revision without the upgrade being finalised.
+	RulesRevision   uint32        `json:"rules"`
+	UpgradeReadyFor time.Duration `json:"known_ns"`
+	// JumpHeld is how long the cluster has held back (ignored) a forward jump of the wall clock, because following the
+	// jump would end a contract (rule D3).
 	JumpHeld time.Duration `json:"doubted_ns"`
 }
 
@@ -49,10 +50,9 @@ type Readings struct {
 type Stopwatches struct {
 	path string
 
-	mu      sync.Mutex
-	current Readings
-	// Earlier holds the readings that the previous process saved.
-	Earlier Readings
+	mu            sync.Mutex
+	current       Readings
+	BeforeRestart Readings
 	// advancedAt and savedAt are the steady times of the last advance and the last save.
 	advancedAt, savedAt time.Time
 }
@@ -60,19 +60,19 @@ type Stopwatches struct {
 // OpenStopwatches resumes from the saved readings. It ignores an unreadable file. Leases then last
 // a little longer, and the waiting periods for finalising an upgrade and accepting a clock jump start again.
 func OpenStopwatches(dir string) *Stopwatches {
-	s := &Stopwatches{path: filepath.Join(dir, ContactFile)}
+	s := &Stopwatches{path: filepath.Join(dir, StopwatchFile)}
 	text, err := os.ReadFile(s.path)
 	if err == nil {
-		err = json.Unmarshal(text, &s.Earlier)
+		err = json.Unmarshal(text, &s.BeforeRestart)
 	}
 	if err != nil {
-		s.Earlier = Readings{}
+		s.BeforeRestart = Readings{}
 	}
-	s.current = s.Earlier
-	if s.current.Rules != rules.Newest {
+	s.current = s.BeforeRestart
+	if s.current.RulesRevision != rules.Newest {
 		// The saved reading is about another revision.
-		s.current.Rules = rules.Newest
-		s.current.RulesKnown = 0
+		s.current.RulesRevision = rules.Newest
+		s.current.UpgradeReadyFor = 0
 	}
 	return s
 }
@@ -85,17 +85,17 @@ func (s *Stopwatches) recordLeader(entry entryID, after time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.current.Entry = entry
-	s.current.WithLeader = max(0, after)
-	if entry == s.Earlier.Entry {
+	s.current.TimeWithLeader = max(0, after)
+	if entry == s.BeforeRestart.Entry {
 		// The log hasn't grown since the restart, so the time that the previous process measured counts too.
-		s.current.WithLeader += s.Earlier.WithLeader
+		s.current.TimeWithLeader += s.BeforeRestart.TimeWithLeader
 	}
 }
 
 // timeWithLeaderAfter returns how long there was a leader after an entry, as far as this node knows.
 func (s *Stopwatches) timeWithLeaderAfter(entry entryID) time.Duration {
 	if r := s.Read(); r.Entry == entry {
-		return r.WithLeader
+		return r.TimeWithLeader
 	}
 	return 0
 }
@@ -107,26 +107,26 @@ func (s *Stopwatches) Read() Readings {
 	return s.current
 }
 
-// advance adds the elapsed time to RulesKnown if awaitsRules is set, and to JumpHeld if jumpPending is set. A reading
-// whose flag is false is reset. It saves the readings regularly. That needs no fsync, because a lost write only makes
-// them shorter.
-func (s *Stopwatches) advance(steady time.Time, awaitsRules, jumpPending bool) error {
+// advance adds the elapsed time to UpgradeReadyFor if upgradeReady is set, and to JumpHeld if hasJumpToHold is set. A
+// reading whose flag is false is reset. It saves the readings regularly. That needs no fsync, because a lost write only
+// makes them shorter.
+func (s *Stopwatches) advance(steady time.Time, upgradeReady, hasJumpToHold bool) error {
 	s.mu.Lock()
 	var elapsed time.Duration
 	if !s.advancedAt.IsZero() {
 		elapsed = steady.Sub(s.advancedAt)
 	}
 	s.advancedAt = steady
-	s.current.RulesKnown += elapsed
-	if !awaitsRules {
-		s.current.RulesKnown = 0
+	s.current.UpgradeReadyFor += elapsed
+	if !upgradeReady {
+		s.current.UpgradeReadyFor = 0
 	}
 	s.current.JumpHeld += elapsed
-	if !jumpPending {
+	if !hasJumpToHold {
 		s.current.JumpHeld = 0
 	}
 	readings := s.current
-	due := steady.Sub(s.savedAt) >= contactSaveEvery
+	due := steady.Sub(s.savedAt) >= stopwatchSaveInterval
 	if due {
 		s.savedAt = steady
 	}

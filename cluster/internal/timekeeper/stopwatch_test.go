@@ -18,9 +18,9 @@ func TestStopwatchesPauseWhileTheNodeIsDown(t *testing.T) {
 		if err := keeper.Stopwatches.advance(now, awaitsRules, insistsOnJump); err != nil {
 			t.Fatal(err)
 		}
-		if r := keeper.Stopwatches.Read(); r.RulesKnown != known || r.JumpHeld != doubted {
+		if r := keeper.Stopwatches.Read(); r.UpgradeReadyFor != known || r.JumpHeld != doubted {
 			t.Errorf("the rules are known for %s and the jump is doubted for %s, want %s and %s",
-				r.RulesKnown, r.JumpHeld, known, doubted)
+				r.UpgradeReadyFor, r.JumpHeld, known, doubted)
 		}
 	}
 	keeper.ResumeStopwatches()
@@ -36,13 +36,13 @@ func TestStopwatchesPauseWhileTheNodeIsDown(t *testing.T) {
 func TestShortestWaitForRulesCounts(t *testing.T) {
 	keeper := New(coretest.New(t), nil)
 	keeper.ResumeStopwatches()
-	keeper.Stopwatches.current.RulesKnown = time.Hour
+	keeper.Stopwatches.current.UpgradeReadyFor = time.Hour
 	answers := map[string]peers.ProbeResult{"older": {Reply: &clusterpb.ProbeReply{}}}
-	if got := keeper.RulesKnownFor(answers); got != time.Hour {
+	if got := keeper.UpgradeReadyFor(answers); got != time.Hour {
 		t.Errorf("beside an older version: %s", got)
 	}
 	answers["lyon"] = peers.ProbeResult{Reply: &clusterpb.ProbeReply{RulesKnownMs: new(time.Minute.Milliseconds())}}
-	if got := keeper.RulesKnownFor(answers); got != time.Minute {
+	if got := keeper.UpgradeReadyFor(answers); got != time.Minute {
 		t.Errorf("beside a member that has waited for a minute: %s", got)
 	}
 }

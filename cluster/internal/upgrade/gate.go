@@ -36,9 +36,9 @@ func (g Gate) Check(body *fsmpb.Body) *failure.Error {
 	return unsupportedError(feature.Gate(g).Check(body))
 }
 
-// CheckEncoded is like Check, for a command whose body is encoded.
-func (g Gate) CheckEncoded(c *fsmpb.Command) *failure.Error {
-	return unsupportedError(feature.Gate(g).CheckEncoded(c))
+// AdaptOrReject is like Check, for an encoded command. If the voters lack only optional fields, it removes those.
+func (g Gate) AdaptOrReject(c *fsmpb.Command) *failure.Error {
+	return unsupportedError(feature.Gate(g).AdaptOrReject(c))
 }
 
 // CheckAllFeatures returns an error if some voter lacks any feature.
@@ -73,9 +73,9 @@ func (u *Upgrade) CheckSnapshotFormat() error {
 	return u.Features.CheckSnapshotFormat(members)
 }
 
-// AwaitsRules reports whether all members support a newer revision of the state machine's rules than the cluster
+// IsReadyToFinalise reports whether all members support a newer revision of the state machine's rules than the cluster
 // uses, so that the upgrade can be finalised.
-func (u *Upgrade) AwaitsRules(v *fsm.View) bool {
+func (u *Upgrade) IsReadyToFinalise(v *fsm.View) bool {
 	if v.Rules() == rules.Newest {
 		return false
 	}
@@ -91,7 +91,7 @@ func (u *Upgrade) AwaitsRules(v *fsm.View) bool {
 func (u *Upgrade) VotersWithoutAdmissions(except string) (outdated []string) {
 	for _, m := range u.core.Members() {
 		a := u.Features.Announcement(string(m.ID))
-		if m.Suffrage == raft.Voter && string(m.ID) != except && !a.Admissions {
+		if m.Suffrage == raft.Voter && string(m.ID) != except && !a.SupportsAdmissionNumbers {
 			outdated = append(outdated, string(m.ID)+" (version "+a.Version+")")
 		}
 	}

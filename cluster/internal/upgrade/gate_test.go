@@ -24,7 +24,7 @@ func TestWhoHoldsBackWhat(t *testing.T) {
 		for _, id := range []string{"lyon", "replica"} {
 			says := feature.OwnAnnouncement("new")
 			if id == older {
-				says = feature.Announcement{Version: "old", Snapshot: fsm.SnapshotVersion - 1}
+				says = feature.Announcement{Version: "old", MaxSnapshotVersion: fsm.SnapshotVersion - 1}
 			}
 			if err := u.Features.Record(id, says, func(string) bool { return true }); err != nil {
 				t.Fatal(err)
@@ -38,7 +38,7 @@ func TestWhoHoldsBackWhat(t *testing.T) {
 		if err := u.CheckSnapshotFormat(); (err != nil) != want.snapshotsAndRules {
 			t.Errorf("%s is older, and snapshots get: %v", older, err)
 		}
-		if u.AwaitsRules(c.View()) == want.snapshotsAndRules {
+		if u.IsReadyToFinalise(c.View()) == want.snapshotsAndRules {
 			t.Errorf("%s is older, and new rules may be adopted: %v", older, want.snapshotsAndRules)
 		}
 	}

@@ -47,7 +47,7 @@ func (u *Upgrade) UpdateRollbackStatus() *clusterpb.Rollback {
 	if previous == nil {
 		return nil
 	}
-	if previous.ClosedBy == "" {
+	if previous.RollbackBlocker == "" {
 		if reason, wallMs := u.findRollbackBlocker(previous); reason != "" {
 			u.core.Log.Warn("the upgrade can no longer be rolled back",
 				"former_version", previous.Version, "reason", DisplayReason(reason))
@@ -57,7 +57,9 @@ func (u *Upgrade) UpdateRollbackStatus() *clusterpb.Rollback {
 			previous = u.Features.PreviousVersion()
 		}
 	}
-	return &clusterpb.Rollback{Version: previous.Version, ClosedBy: previous.ClosedBy, ClosedMs: previous.ClosedMs}
+	return &clusterpb.Rollback{
+		Version: previous.Version, ClosedBy: previous.RollbackBlocker, ClosedMs: previous.RollbackBlockedAtMs,
+	}
 }
 
 // findRollbackBlocker returns the first thing that keeps the previous version from running, and when it happened.
@@ -87,8 +89,8 @@ func (u *Upgrade) findBlockerOutsideLog(previous *feature.PreviousVersion, view 
 	switch {
 	case previous.LacksRules(view.Rules()):
 		// The upgrade was finalised, but this node learnt that from a snapshot and not from the log.
-		return adoptionReason(view.Rules()), view.Clock().WallMs
-	case !previous.Admissions && slices.ContainsFunc(u.core.Members(), hasAdmission):
+		return finalisedReason(view.Rules()), view.Clock().WallMs
+	case !previous.SupportsAdmissionNumbers && slices.ContainsFunc(u.core.Members(), hasAdmission):
 		return "a node joined or was replaced", u.core.Clock.Wall().UnixMilli()
 	case previous.LacksRules(rules.Revision5) && u.core.Options.Certificates.HasFormerAuthority():
 		// Only versions that know rules.Revision5 also support a replaced CA.
@@ -118,21 +120,23 @@ func unreadableReason(previous *feature.PreviousVersion, c *fsmpb.Command) strin
 	case missingFeature == "":
 		return ""
 	case body.GetAdoptRules() != nil:
-		return adoptionReason(body.GetAdoptRules().Rules)
+		return finalisedReason(body.GetAdoptRules().Rules)
 	default:
-		return fmt.Sprintf("a command %s used %s, which that version does not know", core.KindOf(body), missingFeature)
+		return fmt.Sprintf("a command %s used %s, which that version does not know",
+			core.CommandKind(body), missingFeature)
 	}
 }
 
-// adoptedText is stored in the data directory and sent to other nodes. DisplayReason turns it into what users see.
-const adoptedText = "the cluster adopted revision %d of the rules"
+// finalisedReasonFormat is stored in the data directory and sent to other nodes. DisplayReason turns it into what users
+// see.
+const finalisedReasonFormat = "the cluster adopted revision %d of the rules"
 
-func adoptionReason(rules uint32) string { return fmt.Sprintf(adoptedText, rules) }
+func finalisedReason(rules uint32) string { return fmt.Sprintf(finalisedReasonFormat, rules) }
 
 // DisplayReason returns the text that users see for a stored reason why an upgrade can't be rolled back.
 func DisplayReason(closedBy string) string {
 	var rules uint32
-	if _, err := fmt.Sscanf(closedBy, adoptedText, &rules); err != nil {
+	if _, err := fmt.Sscanf(closedBy, finalisedReasonFormat, &rules); err != nil {
 		return closedBy
 	}
 	return fmt.Sprintf("the upgrade was finalised (rules revision %d)", rules)

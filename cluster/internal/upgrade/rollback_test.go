@@ -46,7 +46,8 @@ func TestNewAuthorityPreventsRollback(t *testing.T) {
 		u.Features, err = feature.Open(c.Options.DataDir, coretest.ID, "new")
 		must(t, err)
 		old := feature.OwnAnnouncement("old")
-		old.Features = slices.DeleteFunc(old.Features, func(hash uint32) bool { return hash == feature.Hash(lacks) })
+		isLacking := func(hash uint32) bool { return hash == feature.Hash(lacks) }
+		old.FeatureHashes = slices.DeleteFunc(old.FeatureHashes, isLacking)
 		must(t, u.Features.Record("lyon", old, func(string) bool { return true }))
 
 		c.Options.Certificates = before

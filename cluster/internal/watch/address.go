@@ -16,14 +16,16 @@ import (
 func (w *Watcher) probeAnyNode(ctx context.Context, addresses []string) []peers.ProbeResult {
 	var fromAnyNode map[string]peers.ProbeResult
 	var probing sync.WaitGroup
-	probing.Go(func() { fromAnyNode = w.core.Peers.ProbeBy(ctx, peers.AnyNodeAt, addresses, w.core.ProbeRequest()) })
-	fromMembers := w.core.Peers.Probe(ctx, addresses, w.core.ProbeRequest())
+	probing.Go(func() {
+		fromAnyNode = w.core.Peers.ProbeWithResolver(ctx, peers.AnyNodeAt, addresses, w.core.NewProbeRequest())
+	})
+	fromMembers := w.core.Peers.Probe(ctx, addresses, w.core.NewProbeRequest())
 	probing.Wait()
 	var list []peers.ProbeResult
 	for _, answers := range []map[string]peers.ProbeResult{fromMembers, fromAnyNode} {
 		for _, address := range addresses {
 			probe, ok := answers[address]
-			isDuplicate := func(other peers.ProbeResult) bool { return other.Dialled == probe.Dialled }
+			isDuplicate := func(other peers.ProbeResult) bool { return other.DialledAddress == probe.DialledAddress }
 			if ok && !slices.ContainsFunc(list, isDuplicate) {
 				list = append(list, probe)
 			}
@@ -45,10 +47,10 @@ func (w *Watcher) reportNewAddress() {
 		return
 	}
 	var fault *failure.Error
-	if isLeader := w.core.LeaderTerm.Load() != 0; isLeader {
-		fault = w.members.Move(w.moveRequest())
+	if w.core.IsServingLeader() {
+		fault = w.members.ChangeAddress(w.moveRequest())
 	} else {
-		replies, _ := w.probeLeader()
+		replies, _ := w.probeCluster()
 		fault = w.announceAddress(replies)
 	}
 	if fault != nil && fault.Kind != failure.NotLeader {
@@ -70,11 +72,11 @@ func (w *Watcher) moveRequest() *clusterpb.JoinRequest {
 
 // announceAddress sends this node's address to the leader, if the leader is among the replies.
 func (w *Watcher) announceAddress(replies []*clusterpb.ProbeReply) *failure.Error {
-	i := slices.IndexFunc(replies, (*clusterpb.ProbeReply).GetLeads)
+	i := slices.IndexFunc(replies, (*clusterpb.ProbeReply).IsLeader)
 	if i < 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(w.core.Ctx, core.MemberTimeout)
+	ctx, cancel := context.WithTimeout(w.core.Ctx, core.MemberChangeTimeout)
 	defer cancel()
 	move := func(ctx context.Context, c clusterpb.NodeClient) (*clusterpb.Fault, error) {
 		reply, err := c.Join(ctx, w.moveRequest())

@@ -24,8 +24,8 @@ func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 	}
 	if id != "" && id != w.core.Options.ID {
 		// A node without this cluster's data doesn't count as the expected member.
-		reachedMember := sameCluster && result.Reply.Formed
-		w.core.Links.Record(id, reachedMember)
+		reachedMember := sameCluster && result.Reply.HasClusterData()
+		w.core.Links.RecordProbe(id, reachedMember)
 	}
 }
 
@@ -47,7 +47,7 @@ func (w *Watcher) WatchLinks() {
 		reached := w.core.Links.Rows()[w.core.Options.ID].Reaches
 		if len(reached) < len(ids) {
 			ctx, cancel := context.WithTimeout(w.core.Ctx, links.BrokenAfter/2)
-			w.core.Peers.Probe(ctx, addresses, w.core.ProbeRequest()) // the results go to HandleProbe
+			w.core.Peers.Probe(ctx, addresses, w.core.NewProbeRequest()) // the results go to HandleProbe
 			cancel()
 		}
 	}

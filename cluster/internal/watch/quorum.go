@@ -14,15 +14,14 @@ import (
 // voterCount counts all voters, and those that a leaderless node can reach, including itself.
 type voterCount struct {
 	voters, reachable int
-	// lost lists the voters that respond, but have no data.
-	lost []string
+	withoutData       []string
 }
 
 func (c *voterCount) quorum() int { return c.voters/2 + 1 }
 
-// countVoters records which voters have replied, and which have lost their data. emptyNodes maps the address of
+// updateVoterCount records which voters have replied, and which have lost their data. emptyNodes maps the address of
 // each node without data to its id.
-func (w *Watcher) countVoters(replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
+func (w *Watcher) updateVoterCount(replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
 	count := new(voterCount)
 	for _, m := range w.core.Members() {
 		if m.Suffrage != raft.Voter {
@@ -33,35 +32,35 @@ func (w *Watcher) countVoters(replies []*clusterpb.ProbeReply, emptyNodes map[st
 		if string(m.ID) == w.core.Options.ID || slices.ContainsFunc(replies, isFromMember) {
 			count.reachable++
 		} else if emptyNodes[string(m.Address)] == string(m.ID) {
-			count.lost = append(count.lost, string(m.ID))
+			count.withoutData = append(count.withoutData, string(m.ID))
 		}
 	}
 	w.voterCount.Store(count)
 }
 
-// QuorumLost explains why the cluster can never elect a leader again, or returns "". Silent voters don't count as
-// lost, because a network partition looks the same.
-func (w *Watcher) QuorumLost() string {
+// QuorumLossMessage explains why the cluster can never elect a leader again, or returns "". Silent voters don't count
+// as lost, because a network partition looks the same.
+func (w *Watcher) QuorumLossMessage() string {
 	count := w.voterCount.Load()
-	if count == nil || len(count.lost) == 0 {
+	if count == nil || len(count.withoutData) == 0 {
 		return ""
 	}
-	votersWithData := count.voters - len(count.lost)
+	votersWithData := count.voters - len(count.withoutData)
 	if votersWithData >= count.quorum() || w.core.Leader.Address() != "" {
 		return ""
 	}
 	return fmt.Sprintf("The cluster has lost its quorum for good. It needs %d of its %d voting nodes to elect a "+
-		"leader, but the data of %s is gone.", count.quorum(), count.voters, strings.Join(count.lost, " and "))
+		"leader, but the data of %s is gone.", count.quorum(), count.voters, strings.Join(count.withoutData, " and "))
 }
 
 // NoLeaderError returns a NoLeader error that says why the node reaches no leader.
 func (w *Watcher) NoLeaderError() *failure.Error {
-	if lost := w.QuorumLost(); lost != "" {
+	if lost := w.QuorumLossMessage(); lost != "" {
 		return failure.LostQuorum(failure.NoLeader, lost)
 	}
 	id := w.core.Options.ID
 	links := w.core.Links.Rows() // for each member, the members that it can and can't reach
-	if leader := w.core.Leader.ID(); links.Broken(id, leader) {
+	if leader := w.core.Leader.ID(); links.IsBroken(id, leader) {
 		return failure.Errorf(failure.NoLeader,
 			"Node %s hears from leader %s, but can't connect to it to forward writes.", id, leader)
 	}

@@ -49,7 +49,7 @@ func (w *Watcher) WatchMembership() {
 	warnedOfVoterSetting := false
 	for pace.Beat(w.core.Ctx, time.Second) {
 		if w.core.Gossip != nil {
-			w.core.Gossip.Join()
+			w.core.Gossip.JoinSeeds()
 		}
 		w.closeUnusedConnections(outsiders)
 		if w.core.Removed.Load() {
@@ -59,7 +59,7 @@ func (w *Watcher) WatchMembership() {
 		hasLeader := w.core.Leader.Address() != ""
 		if hasLeader {
 			w.voterCount.Store(nil)
-			w.guard.EndWaiting() // a node that started from a copy of its data accepts all members only now
+			w.guard.StopWaitingForLongestLog() // matters only after a start from a copied data directory
 			w.joining.JoinAgain()
 			outsiders = w.guard.ProbeOutsiders()
 			w.members.ResolveDivergence()
@@ -77,8 +77,7 @@ func (w *Watcher) WatchMembership() {
 				"`licet cluster replace`")
 			warnedOfVoterSetting = true
 		}
-		isLeader := w.core.LeaderTerm.Load() != 0
-		if !isLeader && w.core.Clock.Since(clocksComparedAt) >= compareClocksEvery {
+		if !w.core.IsServingLeader() && w.core.Clock.Since(clocksComparedAt) >= compareClocksEvery {
 			w.compareClockWithMembers()
 			clocksComparedAt = w.core.Clock.Steady()
 		}
@@ -86,8 +85,7 @@ func (w *Watcher) WatchMembership() {
 }
 
 func (w *Watcher) compareClockWithMembers() {
-	const noTerm = 0 // a probe can also ask about the leaders of earlier terms, which isn't needed here
-	w.members.CheckClock(w.core.ProbeMembers(w.core.Ctx, noTerm))
+	w.members.VerifyClockOrStepDown(w.core.ProbeMembers(w.core.Ctx))
 }
 
 // closeUnusedConnections keeps only the connections to members, and to the outsiders that have replied. An outsider
@@ -97,7 +95,7 @@ func (w *Watcher) closeUnusedConnections(outsiders map[string]peers.ProbeResult)
 	for address := range outsiders {
 		peersToKeep[peers.AnyNodeAt(address)] = true
 	}
-	if err := w.core.Peers.KeepOnly(peersToKeep); err != nil {
+	if err := w.core.Peers.CloseAllExcept(peersToKeep); err != nil {
 		w.core.Log.Debug("closing connections", "reason", err)
 	}
 }
@@ -111,8 +109,8 @@ func (w *Watcher) isVoterDespiteSetting() bool {
 // searchForLeader probes the other nodes to find out why this node hears from no leader. Too few voters may be
 // reachable, the node may have been removed, or the leader may not have its address. A removed node is stopped.
 func (w *Watcher) searchForLeader() (removed bool) {
-	replies, emptyNodes := w.probeLeader()
-	w.countVoters(replies, emptyNodes)
+	replies, emptyNodes := w.probeCluster()
+	w.updateVoterCount(replies, emptyNodes)
 	removed = w.stopIfRemoved(replies)
 	if !removed {
 		// The leader may be silent because it gave this node's address to another node in the meantime.
@@ -126,8 +124,7 @@ func (w *Watcher) searchForLeader() (removed bool) {
 // as new as its own.
 func (w *Watcher) stopIfRemoved(replies []*clusterpb.ProbeReply) (removed bool) {
 	for _, r := range replies {
-		knowsThisNode := r.Member
-		if r.Leads && !knowsThisNode && r.LastTerm >= w.core.Raft.CurrentTerm() {
+		if r.IsLeader() && !r.CallerIsMember() && r.LastTerm >= w.core.Raft.CurrentTerm() {
 			if err := w.core.Identity.MarkLeft(); err != nil {
 				w.core.Log.Error("failed to record the node's removal in its data directory", "reason", err)
 			}
@@ -139,28 +136,27 @@ func (w *Watcher) stopIfRemoved(replies []*clusterpb.ProbeReply) (removed bool) 
 	return false
 }
 
-// probeLeader probes all known peers and members, and then the leaders that they name. It returns
+// probeCluster probes all known peers and members, and then the leaders that they name. It returns
 // the replies from this cluster, and the ids of the nodes without any data, by address. It also records the new
 // addresses of members that have moved.
-func (w *Watcher) probeLeader() (replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
+func (w *Watcher) probeCluster() (replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
 	cluster, _ := w.core.Identity.Cluster()
-	search := leaderProbes{cluster: cluster, emptyNodes: map[string]string{}}
+	search := clusterProbes{cluster: cluster, emptyNodes: map[string]string{}}
 	// Also try the nodes that have recently called this one.
-	addresses := append(w.guard.KnownAddresses(), w.guard.TakeCallers()...)
+	addresses := append(w.guard.KnownAddresses(), w.guard.TakeCallerAddresses()...)
 	for _, m := range w.core.Members() {
 		addresses = append(addresses, string(m.Address))
 	}
 	unprobedLeaders := w.probeAndCollect(addresses, &search)
 	w.probeAndCollect(unprobedLeaders, &search)
-	w.core.UpdateOverrides(search.fromCluster) // records the new addresses
+	w.core.UpdateAddressOverrides(search.fromCluster)
 	for _, probe := range search.fromCluster {
 		replies = append(replies, probe.Reply)
 	}
 	return replies, search.emptyNodes
 }
 
-// leaderProbes collects the results of probeLeader.
-type leaderProbes struct {
+type clusterProbes struct {
 	// cluster is the id of this node's cluster, and fromCluster has the results from its other nodes.
 	cluster     string
 	fromCluster []peers.ProbeResult
@@ -169,18 +165,17 @@ type leaderProbes struct {
 
 // probeAndCollect probes some addresses, and adds the results to search. It returns the addresses of any further
 // leaders that the replies name.
-func (w *Watcher) probeAndCollect(addresses []string, search *leaderProbes) (unprobedLeaders []string) {
-	addresses = w.core.OtherAddresses(addresses)
+func (w *Watcher) probeAndCollect(addresses []string, search *clusterProbes) (unprobedLeaders []string) {
+	addresses = w.core.WithoutOwnAddress(addresses)
 	ctx, cancel := context.WithTimeout(w.core.Ctx, peers.ProbeTimeout)
 	probes := w.probeAnyNode(ctx, addresses)
 	cancel()
 	for _, probe := range probes {
 		reply := probe.Reply
-		hasData := reply.Formed
 		switch {
-		case !hasData && reply.Cluster == "":
+		case !reply.HasClusterData() && reply.Cluster == "":
 			search.emptyNodes[probe.Address] = reply.Node
-		case hasData && reply.Cluster == search.cluster && reply.Node != w.core.Options.ID:
+		case reply.HasClusterData() && reply.Cluster == search.cluster && reply.Node != w.core.Options.ID:
 			search.fromCluster = append(search.fromCluster, probe)
 			if leader := reply.LeaderAddress; leader != "" && !slices.Contains(addresses, leader) {
 				unprobedLeaders = append(unprobedLeaders, leader)

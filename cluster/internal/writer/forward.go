@@ -49,7 +49,7 @@ func (w *Writer) proposeFor(
 	ctx, cancel := w.core.WithRequestTimeout(ctx)
 	defer cancel()
 	deadline, _ := ctx.Deadline()
-	mayWait = mayWait && w.canWait(body, deadline)
+	mayWait = mayWait && w.isDelayableRenewal(body, deadline)
 	began := time.Now()
 	// A lease's home node extends the lease during a network partition. For that, it must know when it sent the
 	// command, on both the wall clock and the steady (monotonic) clock.
@@ -79,7 +79,7 @@ func (w *Writer) sendWithRetries(
 ) (*fsmpb.Outcome, *failure.Error) {
 	var unknownOutcome *failure.Error
 	for {
-		leaderChanged := w.core.Leader.Changed() // taken before sending, so that no change is missed
+		leaderChanged := w.core.Leader.NextChange() // taken before sending, so that no change is missed
 		result := w.sendOnce(ctx, principal, c, body, mayWait)
 		mayWait = false
 		switch {
@@ -97,7 +97,7 @@ func (w *Writer) sendWithRetries(
 			return nil, preferUnknownOutcome(unknownOutcome, result.err)
 		}
 		// The leader has changed or didn't answer, so wait and try again.
-		if err := w.core.Leader.Wait(ctx, leaderChanged); err != nil {
+		if err := w.core.Leader.WaitBeforeRetry(ctx, leaderChanged); err != nil {
 			return nil, preferUnknownOutcome(unknownOutcome, err)
 		}
 	}
@@ -140,21 +140,21 @@ func (w *Writer) sendOnce(
 		return answer{err: failure.Errorf(failure.NotLeader, "No leader is known.")}
 	}
 	if p.span != nil {
-		return w.traceForward(ctx, p) // calls sendToLeader within a tracing span
+		return w.sendToLeaderTraced(ctx, p)
 	}
 	return w.sendToLeader(ctx, p)
 }
 
 // sendToLeader queues a command for the next batch to the leader, and waits for the answer. Renewals that may wait
-// have a separate queue. Offer returns false if a queue is full.
+// have a separate queue.
 func (w *Writer) sendToLeader(ctx context.Context, p *proposal) answer {
-	if p.mayWait && w.renewalForwards.Offer(p) {
+	if p.mayWait && w.renewalForwardQueue.TryEnqueue(p) {
 		return w.awaitAnswer(ctx, p)
 	}
 	// The ordinary queue also takes the renewals that didn't fit into theirs. They must not wait any more: the leader
 	// replies to a batch as a whole, so they would delay the urgent commands in it.
 	p.mayWait = false
-	if !w.forwards.Offer(p) {
+	if !w.forwardQueue.TryEnqueue(p) {
 		return answer{err: failure.Errorf(failure.Overloaded,
 			"%d writes are waiting to be forwarded, which is the maximum.", w.core.Options.Queue)}
 	}
@@ -215,7 +215,7 @@ func (w *Writer) forwardBatch(batch []*proposal) {
 	}
 	// Cancel the call if the leader changes. The commands then go to the new leader with the same
 	// request ids (rule E1).
-	ctx, cancel := context.WithDeadline(w.core.Leader.Context(), latestDeadline)
+	ctx, cancel := context.WithDeadline(w.core.Leader.ContextUntilChange(), latestDeadline)
 	defer cancel()
 	reply, err := w.callForwardRPC(ctx, request)
 	if err != nil {
@@ -283,12 +283,11 @@ func (w *Writer) ServeForward(ctx context.Context, request *clusterpb.ForwardReq
 	return reply, nil
 }
 
-// proposalFromForwarded converts a forwarded command to a proposal.
 func proposalFromForwarded(w *Writer, f *clusterpb.Forwarded, now time.Time) *proposal {
 	principal := rights.ForwardedPrincipal(f.GetCommand().GetActor(), f.GetPrincipal())
 	deadline := now.Add(time.Duration(f.GetTimeoutMs()) * time.Millisecond)
 	p := newProposal(principal, f.GetCommand(), deadline)
-	p.span = w.spanFrom(f.GetTraceparent())
+	p.span = w.spanFromTraceparent(f.GetTraceparent())
 	p.mayWait = f.GetMayWait()
 	return p
 }
@@ -303,7 +302,7 @@ func (w *Writer) acceptForwarded(p *proposal) *failure.Error {
 		return err
 	}
 	p.body = body
-	p.mayWait = p.mayWait && w.canWait(body, p.deadline)
+	p.mayWait = p.mayWait && w.isDelayableRenewal(body, p.deadline)
 	return w.enqueue(p)
 }
 

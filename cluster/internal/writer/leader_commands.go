@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// ProposeOwn proposes one of the leader's own commands, and returns its outcome.
-func (w *Writer) ProposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *failure.Error) {
+// CommitLeaderCommand proposes one of the leader's own commands, and returns its outcome.
+func (w *Writer) CommitLeaderCommand(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *failure.Error) {
 	if fault := w.upgrade.Gate().Check(body); fault != nil {
 		return nil, fault
 	}
@@ -22,7 +22,7 @@ func (w *Writer) ProposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *fai
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
 	view := w.core.View()
-	if fault := w.trials.tryCommand(term, view, c, w.timekeeper.NowMs(view)); fault != nil {
+	if fault := w.dryRuns.tryCommand(term, view, c, w.timekeeper.NowMs(view)); fault != nil {
 		return nil, fault
 	}
 	applied, fault := w.Commit(term, []*fsmpb.Command{c}, nil)
@@ -32,19 +32,19 @@ func (w *Writer) ProposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *fai
 	return applied.Outcomes[0], nil
 }
 
-// trialRuns keeps a leader from repeatedly writing an entry that crashes the state machine. For example, if ending
+// dryRuns keeps a leader from repeatedly writing an entry that crashes the state machine. For example, if ending
 // a lease hit a bug, that lease is still due after a recovery. So in each term, the leader first tries each kind of
 // its own commands on a copy of the state, until one completes all its work. It is safe for concurrent use.
-type trialRuns struct {
-	// passed maps a command kind to the last term in which its trial succeeded.
-	passed sync.Map
+type dryRuns struct {
+	// passedInTerm maps a command kind to the last term in which its dry run succeeded.
+	passedInTerm sync.Map
 }
 
 // tryCommand runs a command on a copy of the state, unless its kind has already passed in this term. It returns an
 // error only if the command panics.
-func (t *trialRuns) tryCommand(term uint64, v *fsm.View, c *fsmpb.Command, nowMs int64) (fault *failure.Error) {
+func (t *dryRuns) tryCommand(term uint64, v *fsm.View, c *fsmpb.Command, nowMs int64) (fault *failure.Error) {
 	name := trail.CommandName(c)
-	if last, _ := t.passed.Load(name); last == term {
+	if last, _ := t.passedInTerm.Load(name); last == term {
 		return nil
 	}
 	defer func() {
@@ -57,33 +57,33 @@ func (t *trialRuns) tryCommand(term uint64, v *fsm.View, c *fsmpb.Command, nowMs
 	outcome, err := v.DryRun(c, nowMs)
 	hasWorkLeft := outcome.GetExpired().GetMore()
 	if err == nil && !hasWorkLeft {
-		t.passed.Store(name, term)
+		t.passedInTerm.Store(name, term)
 	}
 	return nil
 }
 
-// adoptAfter is how long all members must support a newer revision of the state machine's rules before the cluster
+// finaliseAfter is how long all members must support a newer revision of the state machine's rules before the cluster
 // adopts it, which finalises the upgrade. Until then the upgrade can be rolled back.
-const adoptAfter = 24 * time.Hour
+const finaliseAfter = 24 * time.Hour
 
-// AdoptRules proposes the newest rules once all members have supported them for adoptAfter.
-func (w *Writer) AdoptRules(term uint64, supportedFor time.Duration) {
-	if supportedFor < adoptAfter || !w.upgrade.AwaitsRules(w.core.View()) {
+// FinaliseUpgradeIfDue proposes the newest rules once all members have supported them for finaliseAfter.
+func (w *Writer) FinaliseUpgradeIfDue(term uint64, supportedFor time.Duration) {
+	if supportedFor < finaliseAfter || !w.upgrade.IsReadyToFinalise(w.core.View()) {
 		return
 	}
 	adopt := &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.Newest}}}
-	if _, err := w.ProposeOwn(term, adopt); err != nil {
+	if _, err := w.CommitLeaderCommand(term, adopt); err != nil {
 		w.core.Log.Warn("failed to finalise the upgrade; will retry", "reason", err)
 		return
 	}
 	w.core.Log.Info("upgrade finalised; older versions can no longer join the cluster", "rules", rules.Newest)
 }
 
-// adoptBeforeMiscount adopts the newest rules at once if the present ones would miscount a command of the batch,
-// and all members support the corrected rules.
-func (w *Writer) adoptBeforeMiscount(batch []*proposal) {
+// finaliseUpgradeBeforeMiscount adopts the newest rules at once if the present ones would miscount a command of the
+// batch, and all members support the corrected rules.
+func (w *Writer) finaliseUpgradeBeforeMiscount(batch []*proposal) {
 	v := w.core.View()
 	if slices.ContainsFunc(batch, func(p *proposal) bool { return v.WouldMiscount(p.command) }) {
-		w.AdoptRules(w.core.LeaderTerm.Load(), adoptAfter) // passing adoptAfter skips the waiting period
+		w.FinaliseUpgradeIfDue(w.core.LeaderTerm.Load(), finaliseAfter) // as if the waiting period were over
 	}
 }

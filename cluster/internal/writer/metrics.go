@@ -35,5 +35,5 @@ func (w *Writer) countOutcome(body *fsmpb.Body, o *fsmpb.Outcome) {
 	case body.GetCheckout() != nil && o.GetTicket() != nil:
 		outcome = "queued"
 	}
-	w.core.Metrics.CountOutcome(core.KindOf(body), outcome)
+	w.core.Metrics.CountOutcome(core.CommandKind(body), outcome)
 }

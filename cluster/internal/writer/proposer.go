@@ -33,16 +33,15 @@ type Writer struct {
 	rights     *rights.Checker
 	grace      *partitiongrace.Extender
 
-	// proposals queues commands for the log, on the leader. forwards queues them for the leader, on a follower.
-	proposals *batcher.Batcher[*proposal]
-	forwards  *batcher.Batcher[*proposal]
-	// renewals and renewalForwards are like proposals and forwards, for lease renewals that may wait a little,
-	// so that more of them share an entry.
-	renewals, renewalForwards *batcher.Batcher[*proposal]
-	// stamping is held while the leader stamps an entry and hands it to Raft.
-	stamping core.ChanMutex
-	// trials records which of the leader's own commands have passed a trial run on a copy of the state.
-	trials trialRuns
+	// The leader uses commitQueue, and a follower uses forwardQueue.
+	commitQueue  *batcher.Batcher[*proposal]
+	forwardQueue *batcher.Batcher[*proposal]
+	// Lease renewals that may wait a little have their own queues, so that more of them share an entry.
+	renewalCommitQueue, renewalForwardQueue *batcher.Batcher[*proposal]
+	// stampMu is held while the leader stamps an entry and hands it to Raft.
+	stampMu core.ChanMutex
+	// dryRuns records which of the leader's own commands have passed a dry run on a copy of the state.
+	dryRuns dryRuns
 }
 
 // New returns a Writer. It takes commands between Start and Stop.
@@ -70,33 +69,21 @@ const (
 func (w *Writer) Start() {
 	o := w.core.Options
 	size := (*proposal).size
-	w.proposals = batcher.New(
-		o.Queue,
-		maxEntriesInFlight,
-		core.SlowBatch,
-		o.BatchCommands,
-		o.BatchBytes,
-		size,
-		w.proposeBatch,
-	)
-	w.forwards = batcher.New(
-		o.Queue,
-		maxForwardsInFlight,
-		core.SlowBatch,
-		o.BatchCommands,
-		o.BatchBytes,
-		size,
-		w.forwardBatch,
-	)
+	w.commitQueue = batcher.New(
+		o.Queue, maxEntriesInFlight, core.SlowBatchAfter, o.BatchCommands, o.BatchBytes, size, w.proposeBatch)
+	w.forwardQueue = batcher.New(
+		o.Queue, maxForwardsInFlight, core.SlowBatchAfter, o.BatchCommands, o.BatchBytes, size, w.forwardBatch)
 	maxRenewals := min(o.BatchCommands, maxRenewalsPerBatch)
-	w.renewals = batcher.NewLingering(o.Queue, renewalDelayAtLeader, maxRenewals, o.BatchBytes, size, w.proposeRenewals)
-	w.renewalForwards = batcher.NewLingering(
+	w.renewalCommitQueue = batcher.NewLingering(
+		o.Queue, renewalDelayAtLeader, maxRenewals, o.BatchBytes, size, w.proposeRenewals)
+	w.renewalForwardQueue = batcher.NewLingering(
 		o.Queue, renewalDelayAtFollower, min(maxRenewals, o.Queue), o.BatchBytes, size, w.forwardBatch)
 }
 
 // Stop closes the queues, if they were opened.
 func (w *Writer) Stop() {
-	for _, b := range []*batcher.Batcher[*proposal]{w.renewalForwards, w.renewals, w.forwards, w.proposals} {
+	queues := []*batcher.Batcher[*proposal]{w.renewalForwardQueue, w.renewalCommitQueue, w.forwardQueue, w.commitQueue}
+	for _, b := range queues {
 		if b != nil {
 			b.Close()
 		}
@@ -104,22 +91,20 @@ func (w *Writer) Stop() {
 }
 
 // WaitingProposals returns how many writes wait for an entry on the leader.
-func (w *Writer) WaitingProposals() int { return w.proposals.Waiting() }
+func (w *Writer) WaitingProposals() int { return w.commitQueue.QueueLength() }
 
 // WaitingForwards returns how many writes wait to be sent to the leader.
-func (w *Writer) WaitingForwards() int { return w.forwards.Waiting() }
+func (w *Writer) WaitingForwards() int { return w.forwardQueue.QueueLength() }
 
 // proposal is a command in flight, with the channel on which its caller waits.
 type proposal struct {
 	command *fsmpb.Command
-	// body is the command's decoded body.
-	body *fsmpb.Body
+	body    *fsmpb.Body
 	// principal is the caller. The leader checks its rights.
 	principal roles.Principal
 	deadline  time.Time
 	// mayWait is set for a renewal that waits for others. Latency metrics leave it out.
-	mayWait bool
-	// queuedAt is when the proposal was created.
+	mayWait  bool
 	queuedAt time.Time
 	// span is the caller's span or the forwarding span. It is nil if the command is not traced.
 	span trace.Span
@@ -128,7 +113,6 @@ type proposal struct {
 	done chan answer
 }
 
-// answer is an outcome or an error.
 type answer struct {
 	outcome *fsmpb.Outcome
 	err     *failure.Error
@@ -154,14 +138,14 @@ func failAll(batch []*proposal, err *failure.Error) {
 func (w *Writer) proposeBatch(batch []*proposal) {
 	w.traceWait(batch)
 	batch = w.startBatch(batch, w.core.Metrics.EntryCommands)
-	batch = w.dropUnreadable(batch)
+	batch = w.rejectUnreadable(batch)
 	batch = w.commitClockCommands(batch)
 	if len(batch) == 0 {
 		return
 	}
 	// After an upgrade, the state machine keeps its older revision of the rules for a while. Old revisions miscount the
 	// seats after some changes to pools, so try to switch to the newest one before such a command.
-	w.adoptBeforeMiscount(batch)
+	w.finaliseUpgradeBeforeMiscount(batch)
 	commands := make([]*fsmpb.Command, len(batch))
 	for i, p := range batch {
 		commands[i] = p.command
@@ -195,7 +179,7 @@ func (w *Writer) commitClockCommands(batch []*proposal) []*proposal {
 
 // startBatch drops the expired proposals from a batch, and records the batch's size and waiting times.
 func (w *Writer) startBatch(batch []*proposal, sizeMetric interface{ Observe(float64) }) []*proposal {
-	batch = dropExpired(batch)
+	batch = rejectExpired(batch)
 	if len(batch) == 0 {
 		return nil
 	}
@@ -209,8 +193,8 @@ func (w *Writer) startBatch(batch []*proposal, sizeMetric interface{ Observe(flo
 	return batch
 }
 
-// dropExpired fails the proposals whose deadline passed in the queue, and returns the rest.
-func dropExpired(batch []*proposal) []*proposal {
+// rejectExpired fails the proposals whose deadline passed in the queue, and returns the rest.
+func rejectExpired(batch []*proposal) []*proposal {
 	now := time.Now()
 	kept := batch[:0]
 	for _, p := range batch {
@@ -232,7 +216,7 @@ func (w *Writer) Commit(term uint64, commands []*fsmpb.Command, traced *entryTra
 		return nil, failure.Errorf(failure.NotLeader, "This node is not the leader.")
 	}
 	entry := &fsmpb.Entry{Term: term, Commands: commands}
-	future, fault := w.stampAndApply(entry)
+	future, fault := w.stampAndSubmit(entry)
 	if fault != nil {
 		return nil, fault
 	}
@@ -249,8 +233,8 @@ func (w *Writer) Commit(term uint64, commands []*fsmpb.Command, traced *entryTra
 // advanceClockToState moves the leader's clock forward to the state's time. The state can be ahead after a backup with
 // a later time was restored. Its time would then stand still, and no lease would expire, until the leader caught up.
 func (w *Writer) advanceClockToState() {
-	w.stamping.Lock()
-	defer w.stamping.Unlock()
+	w.stampMu.Lock()
+	defer w.stampMu.Unlock()
 	w.core.Clock.AdvanceTo(w.core.View().Clock().WallMs)
 }
 
@@ -259,7 +243,7 @@ func (w *Writer) awaitEntry(
 	entry *fsmpb.Entry, future raft.ApplyFuture, traced *entryTrace,
 ) (*replica.Applied, *failure.Error) {
 	began := time.Now()
-	if err := w.core.Await(future); err != nil {
+	if err := w.core.AwaitFuture(future); err != nil {
 		// PauseMs reports a forward jump of the clock, so that the jump doesn't count against leases. This entry may be
 		// lost, so the next one must report the jump again.
 		w.core.Clock.ReportJumpAgain(entry.PauseMs)
@@ -272,21 +256,20 @@ func (w *Writer) awaitEntry(
 		return nil, failure.Errorf(failure.OutcomeUnknown, "This node failed while applying the log entry: %v", err)
 	}
 	traced.recordApplied(future.Index(), entry.Term, applied)
-	// Waits says how long the requests that this entry served were queued for seats. Record them here, and not in the
-	// state machine, which applies the entry on every node and again after a restart.
-	for _, ms := range applied.Waits {
+	// Record the waiting times here, because the state machine applies the entry on every node and after each restart.
+	for _, ms := range applied.TicketWaitsMs {
 		w.core.Metrics.TicketWait.Observe(float64(ms) / 1000)
 	}
 	return applied, nil
 }
 
-// stampAndApply stamps an entry and hands it to Raft. The lock keeps entries in the order of their
+// stampAndSubmit stamps an entry and hands it to Raft. The lock keeps entries in the order of their
 // stamps. That matters after a clock jump: the first entry after it reports the jump, so no earlier
 // entry may carry the new time. Encoding under the lock delays little, because usually only one
 // batch is in flight.
-func (w *Writer) stampAndApply(entry *fsmpb.Entry) (future raft.ApplyFuture, fault *failure.Error) {
-	w.stamping.Lock()
-	defer w.stamping.Unlock()
+func (w *Writer) stampAndSubmit(entry *fsmpb.Entry) (future raft.ApplyFuture, fault *failure.Error) {
+	w.stampMu.Lock()
+	defer w.stampMu.Unlock()
 	entry.WallMs, entry.PauseMs, fault = w.core.Clock.Stamp()
 	if fault != nil {
 		return nil, fault
@@ -294,7 +277,7 @@ func (w *Writer) stampAndApply(entry *fsmpb.Entry) (future raft.ApplyFuture, fau
 	return w.submitToRaft(entry)
 }
 
-// submitToRaft hands a stamped entry to Raft. The caller holds w.stamping.
+// submitToRaft hands a stamped entry to Raft. The caller holds w.stampMu.
 func (w *Writer) submitToRaft(entry *fsmpb.Entry) (raft.ApplyFuture, *failure.Error) {
 	data, err := fsm.EncodeEntry(entry)
 	if err != nil {
@@ -307,27 +290,27 @@ func (w *Writer) submitToRaft(entry *fsmpb.Entry) (raft.ApplyFuture, *failure.Er
 
 // enqueue hands a command to one of the leader's batchers. It never forwards.
 func (w *Writer) enqueue(p *proposal) *failure.Error {
-	if p.mayWait && w.core.LeaderTerm.Load() != 0 {
-		if accepted := w.renewals.Offer(p); accepted {
-			return nil // proposeRenewals makes the checks of mayCommit later
+	if p.mayWait && w.core.IsServingLeader() {
+		if accepted := w.renewalCommitQueue.TryEnqueue(p); accepted {
+			return nil // proposeRenewals makes the checks of checkMayCommit later
 		}
 		// The queue for renewals is full, so treat this one like any other command.
 	}
-	if fault := w.mayCommit(p); fault != nil {
+	if fault := w.checkMayCommit(p); fault != nil {
 		return fault
 	}
-	if !w.proposals.Offer(p) {
+	if !w.commitQueue.TryEnqueue(p) {
 		return failure.Errorf(failure.Overloaded, "%d writes are waiting, which is the maximum.", w.core.Options.Queue)
 	}
 	return nil
 }
 
-// mayCommit checks that this node can commit a command, and that its principal has the right.
-func (w *Writer) mayCommit(p *proposal) *failure.Error {
+// checkMayCommit checks that this node can commit a command, and that its principal has the right.
+func (w *Writer) checkMayCommit(p *proposal) *failure.Error {
 	if fault := w.core.Clock.Fault(); fault != nil && w.core.Raft.State() == raft.Leader {
 		return fault
 	}
-	if w.core.LeaderTerm.Load() == 0 || w.core.Stopping.Load() {
+	if !w.core.IsServingLeader() || w.core.Stopping.Load() {
 		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", w.core.Options.ID)
 	}
 	return w.Authorise(p.principal, p.command, p.body)
@@ -348,15 +331,15 @@ func (w *Writer) awaitAnswer(ctx context.Context, p *proposal) answer {
 	}
 }
 
-// dropUnreadable refuses the proposals that a voter with an older release can't decode, and returns the others.
-func (w *Writer) dropUnreadable(batch []*proposal) []*proposal {
+// rejectUnreadable refuses the proposals that a voter with an older release can't decode, and returns the others.
+func (w *Writer) rejectUnreadable(batch []*proposal) []*proposal {
 	gate := w.upgrade.Gate()
 	if gate == nil { // no command needs to be checked
 		return batch
 	}
 	kept := batch[:0]
 	for _, p := range batch {
-		if fault := gate.CheckEncoded(p.command); fault != nil {
+		if fault := gate.AdaptOrReject(p.command); fault != nil {
 			p.done <- answer{err: fault}
 		} else {
 			kept = append(kept, p)

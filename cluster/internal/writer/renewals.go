@@ -29,8 +29,8 @@ func (w *Writer) ProposePatiently(ctx context.Context, p roles.Principal, c *fsm
 	return w.proposeFor(ctx, p, c, mayWait)
 }
 
-// canWait reports whether a command is a renewal with time to spare.
-func (w *Writer) canWait(body *fsmpb.Body, deadline time.Time) bool {
+// isDelayableRenewal reports whether a command is a renewal with time to spare.
+func (w *Writer) isDelayableRenewal(body *fsmpb.Body, deadline time.Time) bool {
 	renewal := body.GetRenew()
 	if renewal == nil || time.Until(deadline) < minRequestTimeLeft {
 		return false
@@ -43,7 +43,7 @@ func (w *Writer) canWait(body *fsmpb.Body, deadline time.Time) bool {
 // wait, so that a token that was revoked meanwhile renews nothing.
 func (w *Writer) proposeRenewals(batch []*proposal) {
 	authorised := slices.DeleteFunc(batch, func(p *proposal) bool {
-		fault := w.mayCommit(p)
+		fault := w.checkMayCommit(p)
 		if fault != nil {
 			p.done <- answer{err: fault}
 		}

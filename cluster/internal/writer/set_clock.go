@@ -42,8 +42,8 @@ func (w *Writer) setClock(term uint64, c *fsmpb.Command) answer {
 	}
 	// Block all other stamps until the outcome is known, because an entry with the old time would
 	// undo the command.
-	w.stamping.Lock()
-	defer w.stamping.Unlock()
+	w.stampMu.Lock()
+	defer w.stampMu.Unlock()
 	entry := &fsmpb.Entry{Term: term, Commands: []*fsmpb.Command{c}}
 	entry.WallMs, entry.PauseMs, fault = w.core.Clock.Stamp()
 	if fault != nil {

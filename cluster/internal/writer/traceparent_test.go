@@ -25,7 +25,7 @@ const someTraceparent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01
 func TestTraceparentOfAnotherNode(t *testing.T) {
 	w := &Writer{core: &core.Core{}}
 	w.core.Options.Tracer = sdk.NewTracerProvider().Tracer("test")
-	s := w.spanFrom(someTraceparent)
+	s := w.spanFromTraceparent(someTraceparent)
 	if s == nil || s.SpanContext().SpanID().String() != "00f067aa0ba902b7" || !s.SpanContext().IsRemote() {
 		t.Errorf("%s is read as %v", someTraceparent, s)
 	}
@@ -35,7 +35,7 @@ func TestTraceparentOfAnotherNode(t *testing.T) {
 		"00-00000000000000000000000000000000-00f067aa0ba902b7-01",
 		"00-4bf92f3577b34da6a3ce929d0e0e4736-0000000000000000-01", string(make([]byte, 1<<20)),
 	} {
-		if s := w.spanFrom(bad); s != nil {
+		if s := w.spanFromTraceparent(bad); s != nil {
 			t.Errorf("%.60q is read as %v", bad, s.SpanContext())
 		}
 	}
@@ -87,7 +87,7 @@ func TestNoTracingAllocatesNothing(t *testing.T) {
 		newProposal(roles.Principal{}, &fsmpb.Command{}, time.Time{}),
 	}
 	if n := testing.AllocsPerRun(100, func() {
-		batch[0].span, batch[1].span = w.spanOf(ctx), w.spanFrom(someTraceparent)
+		batch[0].span, batch[1].span = w.spanOf(ctx), w.spanFromTraceparent(someTraceparent)
 		w.traceWait(batch)
 		entry := w.traceEntry(batch)
 		entry.recordApplied(1, 1, nil)

@@ -43,9 +43,9 @@ func (w *Writer) spanOf(ctx context.Context) trace.Span {
 	return nil
 }
 
-// spanFrom returns the span for another node's traceparent, or nil if that is empty, invalid or not
+// spanFromTraceparent returns the span for another node's traceparent, or nil if that is empty, invalid or not
 // sampled.
-func (w *Writer) spanFrom(header string) trace.Span {
+func (w *Writer) spanFromTraceparent(header string) trace.Span {
 	if w.core.Options.Tracer == nil || header == "" {
 		return nil
 	}
@@ -53,8 +53,7 @@ func (w *Writer) spanFrom(header string) trace.Span {
 	return w.spanOf(propagation.TraceContext{}.Extract(context.Background(), carrier))
 }
 
-// traceForward wraps sendToLeader in a span.
-func (w *Writer) traceForward(ctx context.Context, p *proposal) answer {
+func (w *Writer) sendToLeaderTraced(ctx context.Context, p *proposal) answer {
 	_, p.span = w.core.Options.Tracer.Start(ctx, spanForward, trace.WithSpanKind(trace.SpanKindClient),
 		trace.WithAttributes(attribute.String("licet.leader", w.core.Leader.ID())))
 	a := w.sendToLeader(ctx, p)
@@ -98,9 +97,9 @@ func (w *Writer) traceWait(batch []*proposal) {
 type entryTrace struct {
 	tracer trace.Tracer
 	began  time.Time
-	// first is the context of the first span.
-	first context.Context
-	spans []trace.Span
+	// firstSpanCtx is the context of the first span.
+	firstSpanCtx context.Context
+	spans        []trace.Span
 }
 
 // traceEntry starts a span for each traced command of an entry.
@@ -131,7 +130,7 @@ func (e *entryTrace) startSpan(p *proposal, commands int) {
 	}
 	ctx, span := e.tracer.Start(p.context(), spanEntry, options...)
 	if len(e.spans) == 0 {
-		e.first = ctx
+		e.firstSpanCtx = ctx
 	}
 	e.spans = append(e.spans, span)
 }
@@ -153,7 +152,7 @@ func (e *entryTrace) recordApplied(index, term uint64, a *replica.Applied) {
 }
 
 func (e *entryTrace) addChildSpan(name string, began, ended time.Time) {
-	_, span := e.tracer.Start(e.first, name, trace.WithTimestamp(began))
+	_, span := e.tracer.Start(e.firstSpanCtx, name, trace.WithTimestamp(began))
 	span.End(trace.WithTimestamp(ended))
 }
 
