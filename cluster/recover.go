@@ -112,7 +112,8 @@ func recoverAsOnlyMember(o Options, admission uint64, broken []InspectedEntry, f
 		return slices.ContainsFunc(broken, func(e InspectedEntry) bool { return e.Index == index })
 	}
 	membership := raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}}
-	return raft.RecoverCluster(config, r.ForRecovery(nodeClock.Wall, skip), store, store, snapshots, transport, membership)
+	machine := r.ForRecovery(nodeClock.Wall, skip)
+	return raft.RecoverCluster(config, machine, store, store, snapshots, transport, membership)
 }
 
 // ForgetAdmission undoes an incomplete join: a cluster has added the stopped node, but never sent it the log. The
