@@ -39,22 +39,22 @@ type reply struct {
 // attemptFailure describes why one attempt of a call failed, and whether the call may be retried.
 type attemptFailure struct {
 	*Error
-	// outcomeUnknown is true if the request may have been carried out. The request is then said to be in doubt.
-	outcomeUnknown bool
+	// inDoubt is true if the request may have been carried out.
+	inDoubt bool
 	// retryable is true if another attempt may succeed.
 	retryable bool
-	// skipEndpoint is true if the call should not try this endpoint again.
-	skipEndpoint bool
-	// decided is true if the cluster has processed the request id and rejected the request. All attempts have the same
-	// id, so this shows that no earlier attempt was carried out either.
-	decided bool
+	// excludeEndpoint is true if the call should not try this endpoint again.
+	excludeEndpoint bool
+	// rejectedByQuorum is true if the cluster has processed the request id and rejected the request. All attempts have
+	// the same id, so this shows that no earlier attempt was carried out either.
+	rejectedByQuorum bool
 	// retryAfter is the wait that the node asked for in Retry-After.
 	retryAfter time.Duration
 }
 
 // allowRetryIfSafe makes the failure retryable, unless its outcome is unknown and the request forbids a retry then.
 func (f *attemptFailure) allowRetryIfSafe(r *request) {
-	isUnsafe := f.outcomeUnknown && r.noRetryInDoubt
+	isUnsafe := f.inDoubt && r.noRetryInDoubt
 	f.retryable = !isUnsafe
 }
 
@@ -67,7 +67,7 @@ func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (
 	if r.noRetryInDoubt {
 		limit = c.timeout // an attempt that times out can't be retried, so it gets the time of the whole call
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit+r.wait)
+	ctx, cancel := context.WithTimeout(ctx, limit+r.longPollTime)
 	defer cancel()
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
@@ -86,7 +86,7 @@ func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (
 		_ = response.Body.Close()
 	}()
 	result, failure := readResponse(endpoint, r, response)
-	c.trackIndex(r, httpRequest, parseMeta(response.Header))
+	c.trackLogIndex(r, httpRequest, parseMeta(response.Header))
 	if failure == nil {
 		failure = c.verifyResponse(r, response.Header, result)
 	}
@@ -96,10 +96,10 @@ func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (
 	return result, nil
 }
 
-// trackIndex records the highest Raft log index that the client has seen. A new write always gets a higher index
-// than an earlier one. A lower index means that the cluster was rolled back to older data, so trackIndex calls
+// trackLogIndex records the highest Raft log index that the client has seen. A new write always gets a higher index
+// than an earlier one. A lower index means that the cluster was rolled back to older data, so trackLogIndex calls
 // onRollback, which is Options.SetBack.
-func (c *Client) trackIndex(r *request, sent *http.Request, meta Meta) {
+func (c *Client) trackLogIndex(r *request, sent *http.Request, meta Meta) {
 	isNewWrite := r.id != "" && !meta.Repeated && !meta.DryRun
 	if !isNewWrite || meta.Index == 0 {
 		return
@@ -108,13 +108,13 @@ func (c *Client) trackIndex(r *request, sent *http.Request, meta Meta) {
 	seenIndex, _ := strconv.ParseUint(sent.Header.Get("Licet-Seen"), 10, 64) // 0 if the header is absent
 	if meta.Index < seenIndex {
 		// If several concurrent calls notice the rollback, only the one that lowers the index reports it.
-		lowered := c.highestIndex.CompareAndSwap(seenIndex, meta.Index)
+		lowered := c.highestLogIndex.CompareAndSwap(seenIndex, meta.Index)
 		if lowered && c.onRollback != nil {
 			c.onRollback(seenIndex, meta.Index)
 		}
 		return
 	}
-	storeMax(c.highestIndex, meta.Index)
+	storeMax(c.highestLogIndex, meta.Index)
 }
 
 // storeMax atomically raises highest to n, unless it is at least n already.
@@ -144,7 +144,7 @@ func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request
 	if token != "" {
 		httpRequest.Header.Set("Authorization", "Bearer "+token)
 	}
-	if r.body != nil || r.source != nil {
+	if r.body != nil || r.uploadFrom != nil {
 		httpRequest.Header.Set("Content-Type", cmp.Or(r.contentType, jsonType))
 	}
 	for _, header := range []struct{ name, value string }{
@@ -181,7 +181,7 @@ func nodeTimeoutMillis(deadline time.Time) int64 {
 func connectionFailure(endpoint string, r *request, err error, nothingSent bool) *attemptFailure {
 	e := &Error{Code: CodeUnreachable, Detail: describeNetworkError(err), Meta: Meta{Endpoint: endpoint}, cause: err}
 	f := &attemptFailure{Error: e}
-	f.outcomeUnknown = r.mutates && !nothingSent
+	f.inDoubt = r.mutates && !nothingSent
 	f.allowRetryIfSafe(r)
 	return f
 }
@@ -280,17 +280,17 @@ func readProblem(r *request, response *http.Response, meta Meta) *attemptFailure
 	failure.retryAfter = retryAfter(response.Header)
 	switch {
 	case problem.Code == apiv1.CodeOutcomeUnknown, problem.Code == apiv1.CodeInternal:
-		failure.outcomeUnknown = r.mutates
+		failure.inDoubt = r.mutates
 		failure.allowRetryIfSafe(r)
 	case response.StatusCode == http.StatusServiceUnavailable, response.StatusCode == http.StatusTooManyRequests,
 		problem.Code == apiv1.CodeTimeout, problem.Code == apiv1.CodeIndexTimeout:
 		failure.retryable = true
 	case response.StatusCode >= 500 && problem.Code != apiv1.CodeUnsupported:
 		// This may be a newer node's code, so assume that the write may have happened.
-		failure.outcomeUnknown = r.mutates
+		failure.inDoubt = r.mutates
 	default:
 		// The node echoes the request id if the rejection is the cluster's decision about that id.
-		failure.decided = r.id != "" && response.Header.Get("Idempotency-Key") == r.id
+		failure.rejectedByQuorum = r.id != "" && response.Header.Get("Idempotency-Key") == r.id
 	}
 	return failure
 }
@@ -308,9 +308,9 @@ func badResponse(r *request, response *http.Response, meta Meta, description str
 	// A proxy sends a redirect or a 4xx instead of forwarding the request. With other statuses, it may have forwarded
 	// it.
 	mayHaveReachedNode := response.StatusCode < 300 || response.StatusCode >= 500
-	failure.outcomeUnknown = r.mutates && mayHaveReachedNode
+	failure.inDoubt = r.mutates && mayHaveReachedNode
 	failure.allowRetryIfSafe(r)
-	failure.skipEndpoint = !mayHaveReachedNode
+	failure.excludeEndpoint = !mayHaveReachedNode
 	return failure
 }
 
@@ -344,7 +344,7 @@ func (c *Client) setHomeNodeHeaders(ctx context.Context, header http.Header, r *
 // It also sends the highest log index that the client has seen, so that a rollback of the cluster is detected.
 func (c *Client) setProofHeaders(header http.Header, r *request) {
 	verifiesProofs := len(c.vendorKeys) > 0
-	wantsProof := verifiesProofs || c.provable
+	wantsProof := verifiesProofs || c.prefersProvableSeats
 	if r.acquiresOrRenewsSeats() && wantsProof {
 		header.Set("Licet-Prove", "true")
 	}
@@ -354,7 +354,7 @@ func (c *Client) setProofHeaders(header http.Header, r *request) {
 		const newestKnownFormat = "3"
 		header.Set("Licet-Proof-Version", newestKnownFormat)
 	}
-	if seen := c.highestIndex.Load(); r.acquiresOrRenewsSeats() && seen > 0 {
+	if seen := c.highestLogIndex.Load(); r.acquiresOrRenewsSeats() && seen > 0 {
 		header.Set("Licet-Seen", strconv.FormatUint(seen, 10))
 	}
 }

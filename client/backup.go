@@ -25,7 +25,7 @@ const (
 func (c *Client) Backup(ctx context.Context, w io.Writer, options ...ReadOption) (*Answer[struct{}], error) {
 	r := routeGetBackup.read(options)
 	r.accept = backupType
-	r.sink = w
+	r.downloadTo = w
 	return call[struct{}](ctx, c, r)
 }
 
@@ -55,20 +55,18 @@ func (c *Client) Restore(ctx context.Context, options RestoreOf) (*Answer[apiv1.
 	r.query.Set("into", options.Into)
 	r.set("from", options.From)
 	r.contentType = backupType
-	r.source = options.Backup
-	r.length = options.Bytes
+	r.uploadFrom = options.Backup
+	r.uploadBytes = options.Bytes
 	leaderOnly := c.withEndpoints(c.endpoints) // this copy of the client doesn't discover other nodes
 	return call[apiv1.Restored](ctx, leaderOnly, r)
 }
 
-// isStreamed reports whether the request downloads into r.sink, or uploads from r.source.
-func (r *request) isStreamed() bool { return r.sink != nil || r.source != nil }
+func (r *request) isStreamed() bool { return r.downloadTo != nil || r.uploadFrom != nil }
 
 // stallTimer cancels an attempt when its stream stops making progress.
 type stallTimer struct {
-	timer *time.Timer
-	// bytes counts the bytes transferred so far.
-	bytes int64
+	timer            *time.Timer
+	bytesTransferred int64
 }
 
 // newStallTimer starts the timer, which ends the attempt with a timeout.
@@ -90,9 +88,10 @@ func (c *Client) tryStream(callCtx context.Context, endpoint string, r *request)
 	if err != nil {
 		return nil, &attemptFailure{Error: invalidRequest(err)}
 	}
-	if r.source != nil {
-		httpRequest.Body = io.NopCloser(&progressReader{stall: stall, reader: r.source, finalTimeout: restoreTimeout})
-		httpRequest.ContentLength = r.length
+	if r.uploadFrom != nil {
+		upload := &progressReader{stall: stall, reader: r.uploadFrom, finalTimeout: restoreTimeout}
+		httpRequest.Body = io.NopCloser(upload)
+		httpRequest.ContentLength = r.uploadBytes
 	}
 	response, nothingSent, err := c.send(httpRequest)
 	stopWatching()
@@ -101,16 +100,16 @@ func (c *Client) tryStream(callCtx context.Context, endpoint string, r *request)
 		return nil, connectionFailure(endpoint, r, cause, nothingSent)
 	}
 	defer func() { _ = response.Body.Close() }() // the rest of the body is not needed
-	if r.sink == nil || response.StatusCode != http.StatusOK {
+	if r.downloadTo == nil || response.StatusCode != http.StatusOK {
 		// An error, or the reply to an upload, is an ordinary response and not a stream.
 		stall.timer.Reset(stallTimeout)
 		return readResponse(endpoint, r, response)
 	}
-	return downloadToSink(callCtx, ctx, endpoint, r, response, stall)
+	return downloadBody(callCtx, ctx, endpoint, r, response, stall)
 }
 
-// downloadToSink copies the body of a successful response to r.sink.
-func downloadToSink(
+// downloadBody copies the body of a successful response to r.downloadTo.
+func downloadBody(
 	callCtx, ctx context.Context, endpoint string, r *request, response *http.Response, stall *stallTimer,
 ) (*reply, *attemptFailure) {
 	meta := parseMeta(response.Header)
@@ -119,13 +118,13 @@ func downloadToSink(
 		return nil, badResponse(r, response, meta, fmt.Sprintf("%.60q instead of %s", kind, r.accept))
 	}
 	download := &progressReader{stall: stall, reader: response.Body, finalTimeout: stallTimeout}
-	if _, err := io.Copy(r.sink, download); err != nil {
+	if _, err := io.Copy(r.downloadTo, download); err != nil {
 		const nothingSent = false // the node has responded, so it has received the request
 		failure := connectionFailure(endpoint, r, timeoutIfStalled(callCtx, ctx, err), nothingSent)
-		// Retry only if the sink is still empty. Another attempt would append to a partial body.
-		failure.retryable = stall.bytes == 0
+		// Retry only if nothing was written yet. Another attempt would append to a partial body.
+		failure.retryable = stall.bytesTransferred == 0
 		failure.Detail = fmt.Sprintf("The response from %s was interrupted after %d bytes (%s).",
-			endpoint, stall.bytes, failure.Detail)
+			endpoint, stall.bytesTransferred, failure.Detail)
 		return nil, failure
 	}
 	return &reply{meta: meta}, nil
@@ -151,7 +150,7 @@ type progressReader struct {
 func (p *progressReader) Read(b []byte) (int, error) {
 	p.stall.timer.Reset(stallTimeout)
 	n, err := p.reader.Read(b)
-	p.stall.bytes += int64(n)
+	p.stall.bytesTransferred += int64(n)
 	if err != nil {
 		p.stall.timer.Reset(p.finalTimeout)
 	}

@@ -41,7 +41,7 @@ func (v *Verifier) Hold(ctx context.Context, checkout apiv1.Checkout, token stri
 	go func() {
 		defer close(s.done)
 		defer close(s.idle.events)
-		s.keepBorrow(borrowedLease{v, lease})
+		s.keepVerifyingBorrow(borrowedLease{v, lease})
 	}()
 	return s, nil
 }
@@ -125,7 +125,7 @@ func (s *Seat) UseBorrow(v *Verifier, token string) error {
 		return err
 	}
 	select {
-	case s.borrows <- borrowedLease{v, lease}:
+	case s.newBorrows <- borrowedLease{v, lease}:
 		s.cancelLease() // makes the Seat's goroutine stop renewing, and call switchToBorrow
 		return nil
 	case <-s.ctx.Done():
@@ -141,8 +141,8 @@ func (s *Seat) UseBorrow(v *Verifier, token string) error {
 // after three seconds if the machine has just woken from sleep.
 func (s *Seat) BeforeLoss(f func(context.Context)) { s.beforeLoss.Store(&f) }
 
-// awaitBorrow calls the function from BeforeLoss, if there is one, and waits for it for a limited time.
-func (s *Seat) awaitBorrow(within time.Duration) {
+// runBeforeLoss calls the function from BeforeLoss, if there is one, and waits for it for a limited time.
+func (s *Seat) runBeforeLoss(within time.Duration) {
 	if f := s.beforeLoss.Load(); f != nil {
 		ctx, cancel := context.WithTimeout(s.leaseCtx, within)
 		go func() {
@@ -156,21 +156,21 @@ func (s *Seat) awaitBorrow(within time.Duration) {
 // switchToBorrow replaces the Seat's lease with the borrowed one that UseBorrow has sent, and checks the old
 // lease in.
 func (s *Seat) switchToBorrow() borrowedLease {
-	borrowed := <-s.borrows
+	borrowed := <-s.newBorrows
 	old := s.lease.Swap(borrowed.lease)
 	// A borrowed seat has no idle limit and no partition grace period. SeatKept withdraws an earlier idle warning.
-	s.idle.limit.Store(0)
+	s.idle.timeoutSeconds.Store(0)
 	s.partition.graceEnd.Store(0)
 	if s.idle.warned {
 		s.emit(SeatEvent{Kind: SeatKept})
 	}
-	s.markRegained()
+	s.reportRegained()
 	s.releaseLease(*old)
 	return borrowed
 }
 
-// keepBorrow verifies the borrow token periodically, until the seat ends.
-func (s *Seat) keepBorrow(borrowed borrowedLease) {
+// keepVerifyingBorrow verifies the borrow token periodically, until the seat ends.
+func (s *Seat) keepVerifyingBorrow(borrowed borrowedLease) {
 	// The deadline is on the monotonic clock. If a later verification fails only because the wall clock is wrong or
 	// the disk is full, the program may keep running until that deadline.
 	deadline := time.Now().Add(borrowed.timeLeft())
@@ -191,9 +191,9 @@ func (s *Seat) keepBorrow(borrowed borrowedLease) {
 			// Tolerate the error until the deadline.
 		}
 		timeLeft := max(time.Until(deadline), time.Second)
-		s.warnOfLicense(borrowed.now()) // if the license itself ends soon
+		s.warnOfLicenseEndIfDue(borrowed.now())
 		select {
-		case borrowed = <-s.borrows: // UseBorrow has sent another token
+		case borrowed = <-s.newBorrows: // UseBorrow has sent another token
 			deadline = time.Now().Add(borrowed.timeLeft())
 		case <-time.After(min(borrowCheckInterval, timeLeft)):
 		case <-s.ctx.Done():

@@ -69,32 +69,29 @@ func decodeError(r *request, meta Meta, err error) *Error {
 
 // callHistory records the results of a call's attempts.
 type callHistory struct {
-	start                    time.Time
+	startedAt                time.Time
 	attempts, internalErrors int
-	// inDoubt is the last attempt that may have been carried out.
-	inDoubt *attemptFailure
-	// last is the latest failure. lastErrorResponse is the latest failure that came with a response.
-	last, lastErrorResponse *attemptFailure
+	lastInDoubt              *attemptFailure
+	// lastErrorResponse is the latest failure that came with a response.
+	lastFailure, lastErrorResponse *attemptFailure
 	// lastIsolated is the latest rejection by a node that can't reach a quorum.
 	lastIsolated *attemptFailure
-	// unreachable maps each endpoint that did not answer to the reason.
-	unreachable map[string]string
+	// unreachableReasons maps each endpoint that did not answer to the reason.
+	unreachableReasons map[string]string
 	// connectionErr is the latest connection error. A timeout, or the error of an endpoint that the call gives up on,
 	// never replaces an earlier error.
-	connectionErr error
-	// unknownCA holds the endpoints whose certificate comes from an unknown CA.
-	unknownCA map[string]bool
-	// otherCluster is true if a node of another cluster has responded.
-	otherCluster bool
+	connectionErr      error
+	unknownCAEndpoints map[string]bool
+	sawOtherCluster    bool
 	// delayReported is true once Options.Waiting has been called.
 	delayReported bool
 }
 
 // add records a failed attempt at an endpoint.
 func (h *callHistory) add(endpoint string, failure *attemptFailure) {
-	h.last = failure
-	if failure.outcomeUnknown {
-		h.inDoubt = failure
+	h.lastFailure = failure
+	if failure.inDoubt {
+		h.lastInDoubt = failure
 	}
 	if failure.Code == apiv1.CodeInternal {
 		h.internalErrors++
@@ -108,29 +105,29 @@ func (h *callHistory) add(endpoint string, failure *attemptFailure) {
 
 // addUnreachable records why an endpoint could not be reached.
 func (h *callHistory) addUnreachable(endpoint string, failure *attemptFailure) {
-	h.otherCluster = h.otherCluster || errors.Is(failure.cause, errOtherCluster)
+	h.sawOtherCluster = h.sawOtherCluster || errors.Is(failure.cause, errOtherCluster)
 	timedOut := errors.Is(failure.cause, context.DeadlineExceeded)
-	informative := !failure.skipEndpoint && !timedOut
+	informative := !failure.excludeEndpoint && !timedOut
 	if h.connectionErr == nil || informative {
 		h.connectionErr = failure.cause
 	}
-	if h.unreachable == nil {
-		h.unreachable = make(map[string]string)
-		h.unknownCA = make(map[string]bool)
+	if h.unreachableReasons == nil {
+		h.unreachableReasons = make(map[string]string)
+		h.unknownCAEndpoints = make(map[string]bool)
 	}
 	if isUnknownCA(failure.cause) {
-		h.unknownCA[endpoint] = true
+		h.unknownCAEndpoints[endpoint] = true
 	}
-	if _, known := h.unreachable[endpoint]; known && timedOut {
+	if _, known := h.unreachableReasons[endpoint]; known && timedOut {
 		// Keep the endpoint's earlier error, which says more than a timeout.
 		return
 	}
-	h.unreachable[endpoint] = failure.Detail
+	h.unreachableReasons[endpoint] = failure.Detail
 }
 
 // sendWithRetries tries the endpoints in turn until the request has a final answer or times out.
 func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *Error) {
-	ctx, cancel := context.WithTimeout(parent, c.timeout+r.wait)
+	ctx, cancel := context.WithTimeout(parent, c.timeout+r.longPollTime)
 	defer cancel()
 	deadline, _ := ctx.Deadline()
 	if r.isStreamed() {
@@ -138,8 +135,8 @@ func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *E
 		ctx = parent
 	}
 	c = c.withCurrentMembers()
-	order := newRotation(c.endpoints, c.preferredIndex())
-	history := &callHistory{start: time.Now()}
+	order := newEndpointRotation(c.endpoints, c.preferredIndex())
+	history := &callHistory{startedAt: time.Now()}
 	for {
 		now := time.Now()
 		node, wait := order.next(now)
@@ -152,13 +149,13 @@ func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *E
 			return nil, history.giveUpError(parent, r, c)
 		}
 		history.attempts++
-		result, failure := c.tryRefreshing(ctx, node.endpoint, r)
+		result, failure := c.tryWithReauthentication(ctx, node.endpoint, r)
 		nodeResponded := failure == nil || failure.Raw != nil // Raw is the node's error document
 		if nodeResponded {
-			c.hasResponse.Store(true)
+			c.anyNodeResponded.Store(true)
 		}
 		if failure == nil {
-			c.preferred.Store(&node.endpoint)
+			c.preferredEndpoint.Store(&node.endpoint)
 			result.meta.Attempts = history.attempts
 			return result, nil
 		}
@@ -170,7 +167,7 @@ func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *E
 		c.scheduleRetry(ctx, order, node, r, history)
 		// If none of the discovered members responds, continue with a copy of the client that also tries all
 		// configured addresses. Otherwise c and order stay the same.
-		c, order = c.startOver(order, history)
+		c, order = c.fallBackToConfigured(order, history)
 		c.reportDelay(history, deadline)
 	}
 }
@@ -184,12 +181,12 @@ func (r *request) mayTry(node *endpointState) bool {
 // valid proof of the vendor's license. The cluster may have applied the write all the same.
 func (r *request) recordFailure(f *attemptFailure) {
 	r.mayBatch = false // only a first attempt may wait to be batched with other renewals
-	r.inDoubt = r.inDoubt || f.outcomeUnknown || f.Code == CodeUnproven
+	r.inDoubt = r.inDoubt || f.inDoubt || f.Code == CodeUnproven
 }
 
 // reportDelay tells the application once that a request is taking long, and why.
 func (c *Client) reportDelay(h *callHistory, deadline time.Time) {
-	if c.onDelay != nil && !h.delayReported && time.Since(h.start) >= reportDelayAfter {
+	if c.onDelay != nil && !h.delayReported && time.Since(h.startedAt) >= reportDelayAfter {
 		h.delayReported = true
 		c.onDelay(h.describeDelay(c), time.Until(deadline))
 	}
@@ -197,11 +194,11 @@ func (c *Client) reportDelay(h *callHistory, deadline time.Time) {
 
 // scheduleRetry decides when the node that has just failed is tried again, and which node comes next.
 func (c *Client) scheduleRetry(
-	ctx context.Context, order *rotation, node *endpointState, r *request, history *callHistory,
+	ctx context.Context, order *endpointRotation, node *endpointState, r *request, history *callHistory,
 ) {
-	failure := history.last
+	failure := history.lastFailure
 	node.recordFailure(time.Now(), failure.retryAfter)
-	node.excluded = failure.skipEndpoint || c.oneRound // oneRound allows one attempt for each endpoint
+	node.excluded = failure.excludeEndpoint || c.triesEachEndpointOnce
 	if len(r.endingLeases) > 0 {
 		// The request may end leases, so its outcome must be known. Sending it into a dead connection would
 		// leave the outcome in doubt, whereas a failure to open a new connection doesn't.
@@ -211,28 +208,28 @@ func (c *Client) scheduleRetry(
 	switch {
 	case errors.As(failure.cause, &unresponsive):
 		// This node hangs, but another one (the alternative) has responded to a health check. Try that one next.
-		if i := slices.Index(c.endpoints, unresponsive.alternative); !order.endpoints[i].excluded {
+		if i := slices.Index(c.endpoints, unresponsive.responsiveEndpoint); !order.endpoints[i].excluded {
 			order.nextIndex = i
 		}
 	case r.failIfIsolated && failure.Isolated():
 		// The node can't reach a quorum, and a person is waiting, so don't wait for the node to recover.
 		node.excluded = true
 		r.isolatedEndpoints = append(r.isolatedEndpoints, node.endpoint)
-		c.skipUnreachable(ctx, order, history)
+		c.excludeUnreachable(ctx, order, history)
 	}
 }
 
 // lacksCA reports whether the client doesn't trust the nodes' CA, so that waiting won't help. At least half of
 // the endpoints must show this, because a single node may just have a wrong certificate.
 func (h *callHistory) lacksCA(c *Client) bool {
-	mayHaveReachedNode := h.lastErrorResponse != nil || h.inDoubt != nil
-	return !mayHaveReachedNode && 2*len(h.unknownCA) >= len(c.endpoints)
+	mayHaveReachedNode := h.lastErrorResponse != nil || h.lastInDoubt != nil
+	return !mayHaveReachedNode && 2*len(h.unknownCAEndpoints) >= len(c.endpoints)
 }
 
 // minAttemptTime returns how much time must remain to start another attempt. Normally any time will do. But if a write
 // has certainly failed so far, a hasty last attempt could time out, and turn that clear result into an unknown outcome.
 func (h *callHistory) minAttemptTime(r *request, c *Client) time.Duration {
-	certainlyNotApplied := h.lastErrorResponse != nil && h.inDoubt == nil
+	certainlyNotApplied := h.lastErrorResponse != nil && h.lastInDoubt == nil
 	if r.mutates && certainlyNotApplied {
 		return min(time.Second, c.timeout/4)
 	}
@@ -244,10 +241,10 @@ const reportDelayAfter = 2 * time.Second
 
 // finalResult returns the result of a call whose last failure is not retryable.
 func (h *callHistory) finalResult(r *request) (*reply, *Error) {
-	failure := h.last
+	failure := h.lastFailure
 	failure.Meta.Attempts = h.attempts
 	switch {
-	case h.inDoubt == nil || failure.decided:
+	case h.lastInDoubt == nil || failure.rejectedByQuorum:
 		// No earlier attempt is in doubt, or the cluster's decision on this request id shows that none was applied.
 		return nil, failure.Error
 	case r.isMemberRemoved(failure):
@@ -265,7 +262,7 @@ func (r *request) isMemberRemoved(f *attemptFailure) bool {
 
 // giveUpError returns the error for a call that has run out of time or endpoints.
 func (h *callHistory) giveUpError(ctx context.Context, r *request, c *Client) *Error {
-	if h.inDoubt != nil {
+	if h.lastInDoubt != nil {
 		return h.outcomeUnknownError(r)
 	}
 	if h.lastErrorResponse != nil {
@@ -279,8 +276,8 @@ func (h *callHistory) giveUpError(ctx context.Context, r *request, c *Client) *E
 		Meta:      Meta{RequestID: r.id, Attempts: h.attempts},
 		cause:     ctx.Err(),
 	}
-	if h.last != nil {
-		e.cause = errors.Join(e.cause, h.last.cause)
+	if h.lastFailure != nil {
+		e.cause = errors.Join(e.cause, h.lastFailure.cause)
 	}
 	e.Next = connectionAdvice(h.connectionErr)
 	if h.lacksCA(c) {
@@ -303,7 +300,7 @@ func (h *callHistory) describeDelay(c *Client) string {
 func (h *callHistory) describeUnreachable(c *Client) string {
 	var reasons []string
 	for _, endpoint := range c.endpoints {
-		if reason, ok := h.unreachable[endpoint]; ok {
+		if reason, ok := h.unreachableReasons[endpoint]; ok {
 			reasons = append(reasons, endpoint+": "+reason)
 		}
 	}
@@ -311,7 +308,7 @@ func (h *callHistory) describeUnreachable(c *Client) string {
 	case len(reasons) == 0:
 		return "The request timed out before a license server could be contacted."
 	case len(c.endpoints) == 1:
-		return c.endpoints[0] + " is not responding (" + h.unreachable[c.endpoints[0]] + ")."
+		return c.endpoints[0] + " is not responding (" + h.unreachableReasons[c.endpoints[0]] + ")."
 	}
 	return "No license server responded (" + strings.Join(reasons, "; ") + ")."
 }
@@ -319,16 +316,16 @@ func (h *callHistory) describeUnreachable(c *Client) string {
 // outcomeUnknownError returns the error for a write that may have been carried out. It describes the
 // attempt in doubt, because later attempts changed nothing.
 func (h *callHistory) outcomeUnknownError(r *request) *Error {
-	why := strings.TrimSuffix(h.inDoubt.Detail, ".")
-	if h.inDoubt.Code == CodeUnreachable {
-		why = h.inDoubt.Meta.Endpoint + ": " + why
+	why := strings.TrimSuffix(h.lastInDoubt.Detail, ".")
+	if h.lastInDoubt.Code == CodeUnreachable {
+		why = h.lastInDoubt.Meta.Endpoint + ": " + why
 	}
 	e := &Error{
 		Code:      apiv1.CodeOutcomeUnknown,
-		Status:    h.inDoubt.Status,
+		Status:    h.lastInDoubt.Status,
 		RequestID: r.id,
-		Meta:      h.inDoubt.Meta,
-		cause:     h.inDoubt.Error,
+		Meta:      h.lastInDoubt.Meta,
+		cause:     h.lastInDoubt.Error,
 		Detail:    "The request may or may not have been applied (" + why + ").",
 		Next:      "Send the same request again with request id " + r.id + ". It will be applied at most once.",
 	}
@@ -365,5 +362,5 @@ func (h *callHistory) isHopeless(c *Client) bool {
 	if h.internalErrors > internalErrorsPerEndpoint*len(c.endpoints) {
 		return true
 	}
-	return h.lacksCA(c) && len(h.unreachable) == len(c.endpoints)
+	return h.lacksCA(c) && len(h.unreachableReasons) == len(c.endpoints)
 }

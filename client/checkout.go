@@ -28,12 +28,12 @@ func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer
 	_, hasRequestID := ctx.Value(requestIDKey{}).(string)
 	waitsInOutage := checkout.Queue && outageHandler(ctx) != nil && !isDryRun(ctx)
 	for {
-		isAbandoned := c.abandonedCheck(ctx)
+		callerGaveUp := c.newCallerGaveUpCheck(ctx)
 		answer, sentAt, err := c.checkOutThroughOutage(ctx, checkout)
 		if err != nil {
 			// The cluster may have granted seats all the same. Release them if the caller has stopped waiting, and
 			// has no request id with which to get them later.
-			stoppedWaiting := waitsInOutage || isAbandoned()
+			stoppedWaiting := waitsInOutage || callerGaveUp()
 			if stoppedWaiting && !hasRequestID {
 				c.undoCheckout(ctx, checkout, err)
 			}
@@ -43,7 +43,7 @@ func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer
 			return answer, nil
 		}
 		// An outage may have delayed the response for most of the lease time, or longer.
-		_, err = c.renewIfOld(ctx, answer.Value.Lease, sentAt)
+		_, err = c.renewIfDelayed(ctx, answer.Value.Lease, sentAt)
 		switch {
 		case err == nil:
 			return answer, nil
@@ -56,12 +56,13 @@ func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer
 	}
 }
 
-// abandonedCheck returns a function that tells why a request has timed out: true if the caller abandoned it through
-// ctx, and false if the client's own Timeout ended it. Call abandonedCheck just before sending the request.
+// newCallerGaveUpCheck returns a function that tells why a request has timed out: true if the caller abandoned it
+// through ctx, and false if the client's own Timeout ended it. Call newCallerGaveUpCheck just before sending the
+// request.
 //
 // ctx.Err alone can't tell, because nodes give up a few milliseconds before the deadline. A request therefore also
 // counts as abandoned if the deadline of ctx comes before the client's Timeout.
-func (c *Client) abandonedCheck(ctx context.Context) func() bool {
+func (c *Client) newCallerGaveUpCheck(ctx context.Context) func() bool {
 	deadline, hasDeadline := ctx.Deadline()
 	contextEndsFirst := hasDeadline && deadline.Before(time.Now().Add(c.timeout))
 	return func() bool { return contextEndsFirst || ctx.Err() != nil }
@@ -135,7 +136,7 @@ func (c *Client) checkOutOnce(ctx context.Context, checkout apiv1.Checkout) (*An
 	fromOlderNode := answer.Value.Asked == ""                // newer nodes set Asked, which ties a proof to its request
 	if gotRealTicket && fromOlderNode {
 		// Remember that the ticket came without a proof. The client checks this when it claims the ticket's offer.
-		c.olderTickets.add(answer.Value.Ticket.ID)
+		c.unprovenTickets.add(answer.Value.Ticket.ID)
 	}
 	return answer, nil
 }
@@ -167,16 +168,16 @@ func (c *Client) Bulk(ctx context.Context, items []apiv1.BulkItem) (*Answer[apiv
 }
 
 // markBulkLeasesAsEnded keeps later programs from resuming the leases that the items may end. The client has a record
-// on disk (c.marks) for each lease that can be resumed. A single request calls Finish once it knows its result, but a
+// on disk for each lease that can be resumed. A single request calls Finish once it knows its result, but a
 // bulk request assumes in advance that the leases have ended.
 func (c *Client) markBulkLeasesAsEnded(items []apiv1.BulkItem) {
 	const mayHaveEnded = true
 	for _, item := range items {
 		switch {
 		case item.CheckIn != nil:
-			c.marks.BeforeCheckIn(item.CheckIn.Handle).Finish(mayHaveEnded)
+			c.resumeStore.SuspendForCheckIn(item.CheckIn.Handle).Finish(mayHaveEnded)
 		case item.Checkout != nil:
-			c.marks.BeforeCheckout(*item.Checkout).Finish(mayHaveEnded)
+			c.resumeStore.SuspendForCheckout(*item.Checkout).Finish(mayHaveEnded)
 		}
 	}
 }

@@ -118,38 +118,37 @@ type Client struct {
 	reauthenticate func(context.Context) error
 	// discovery learns the cluster's members. It is nil if the client uses only its configured endpoints.
 	discovery *discovery
-	// preferred is the endpoint that answered last.
-	preferred *atomic.Pointer[string]
-	clock     clock
-	// highestIndex is the highest log index in any answer to a write.
-	highestIndex *atomic.Uint64
-	onRollback   func(seen, met uint64) // Options.SetBack
-	// hasResponse is true once any node has responded, which shows that the endpoints are right.
-	hasResponse *atomic.Bool
+	// preferredEndpoint is the endpoint that answered last.
+	preferredEndpoint *atomic.Pointer[string]
+	clock             clock
+	// highestLogIndex is the highest log index in any answer to a write.
+	highestLogIndex *atomic.Uint64
+	onRollback      func(seen, met uint64) // Options.SetBack
+	// anyNodeResponded shows that the endpoints are right.
+	anyNodeResponded *atomic.Bool
 	// vendorKeys holds the parsed Options.VendorKeys.
 	vendorKeys []ed25519.PublicKey
-	// olderTickets remembers which places in a queue (tickets) the client has accepted without the proof that
+	// unprovenTickets remembers which places in a queue (tickets) the client has accepted without the proof that
 	// Options.VendorKeys describes.
-	olderTickets *olderTickets
-	// provable is Options.ProvableSeats.
-	provable bool
-	// marks records on disk which leases a restarted program can resume during a network partition (rule S7).
-	marks resume.Store
+	unprovenTickets      *unprovenTickets
+	prefersProvableSeats bool
+	// resumeStore records on disk which leases a restarted program can resume during a network partition (rule S7).
+	resumeStore resume.Store
 
 	// A single call or a Seat works with a shallow copy of the Client, which is why shared state is behind pointers.
 	// The remaining fields are set only in such copies.
 
 	// members are the nodes that were known when the call began; see withCurrentMembers.
 	members *membership
-	// startedOver is true if no known node has responded, and the call now tries all configured addresses too.
-	startedOver bool
-	// oneRound is true if the call tries each endpoint only once.
-	oneRound bool
+	// fellBackToConfigured is true if no known node has responded, and the call now tries all configured addresses too.
+	fellBackToConfigured  bool
+	triesEachEndpointOnce bool
 	// wantsHomeNode is true for a Seat. Its leases get a home node, which can extend them during a network partition
 	// (rule S1).
 	wantsHomeNode bool
-	// resumed is set while Hold gets its first lease. If the checkout resumes an earlier lease, it records that here.
-	resumed *resumeState
+	// newSeatResume is set while Hold gets its first lease. If the checkout resumes an earlier lease, it records that
+	// here.
+	newSeatResume *resumeState
 }
 
 // New validates the options and returns a Client. It contacts no node. The error lists every
@@ -179,26 +178,26 @@ func New(options Options) (*Client, error) {
 	timeout := cmp.Or(options.Timeout, DefaultTimeout)
 	token, currentToken := options.tokens()
 	dir := cmp.Or(options.ResumeDir, connection.UserDirectory(os.Getenv))
-	marks := resume.Store{Dir: dir, Boot: resume.Boot(), Now: newClock()}
+	marks := resume.Store{Dir: dir, BootID: resume.CurrentBootID(), Now: newClock()}
 	return &Client{
-		endpoints:      endpoints,
-		token:          token,
-		timeout:        timeout,
-		attemptTimeout: min(cmp.Or(options.Attempt, DefaultAttempt), timeout),
-		http:           httpClient,
-		onDelay:        options.Waiting,
-		clock:          newClock(),
-		vendorKeys:     vendors,
-		provable:       options.ProvableSeats,
-		highestIndex:   new(atomic.Uint64),
-		onRollback:     options.SetBack,
-		olderTickets:   new(olderTickets),
-		currentToken:   currentToken,
-		hasResponse:    new(atomic.Bool),
-		preferred:      new(atomic.Pointer[string]),
-		discovery:      members,
-		reauthenticate: options.Reauthenticate,
-		marks:          marks,
+		endpoints:            endpoints,
+		token:                token,
+		timeout:              timeout,
+		attemptTimeout:       min(cmp.Or(options.Attempt, DefaultAttempt), timeout),
+		http:                 httpClient,
+		onDelay:              options.Waiting,
+		clock:                newClock(),
+		vendorKeys:           vendors,
+		prefersProvableSeats: options.ProvableSeats,
+		highestLogIndex:      new(atomic.Uint64),
+		onRollback:           options.SetBack,
+		unprovenTickets:      new(unprovenTickets),
+		currentToken:         currentToken,
+		anyNodeResponded:     new(atomic.Bool),
+		preferredEndpoint:    new(atomic.Pointer[string]),
+		discovery:            members,
+		reauthenticate:       options.Reauthenticate,
+		resumeStore:          marks,
 	}, nil
 }
 
@@ -219,14 +218,14 @@ func (c *Client) At(endpoint string) (*Client, error) {
 func (c *Client) withEndpoints(endpoints []string) *Client {
 	clone := *c
 	clone.endpoints = endpoints
-	clone.preferred = new(atomic.Pointer[string])
+	clone.preferredEndpoint = new(atomic.Pointer[string])
 	clone.discovery = nil
 	return &clone
 }
 
 // preferredIndex returns the index of the endpoint that a call tries first.
 func (c *Client) preferredIndex() int {
-	preferred := c.preferred.Load()
+	preferred := c.preferredEndpoint.Load()
 	if preferred == nil {
 		return 0
 	}

@@ -109,8 +109,8 @@ func (c *Client) Profile(ctx context.Context, name string, length time.Duration)
 	r := routeGetProfile.local(name)
 	r.accept = "application/octet-stream"
 	if name == "profile" {
-		r.wait = min(cmp.Or(length, 30*time.Second), MaxWait).Truncate(time.Second)
-		r.query.Set("seconds", strconv.Itoa(int(r.wait/time.Second)))
+		r.longPollTime = min(cmp.Or(length, 30*time.Second), MaxWait).Truncate(time.Second)
+		r.query.Set("seconds", strconv.Itoa(int(r.longPollTime/time.Second)))
 	}
 	return call[[]byte](ctx, c, r)
 }

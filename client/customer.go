@@ -46,7 +46,7 @@ func (c *Client) ExportCustomer(
 ) (*Answer[struct{}], error) {
 	r := routeExportCustomer.read(options, name)
 	r.accept = jsonType
-	r.sink = w
+	r.downloadTo = w
 	return call[struct{}](ctx, c, r)
 }
 

@@ -51,7 +51,7 @@ func readAfresh(t *testing.T, o Options, dns resolver) error {
 	}
 	defer c.Close()
 	c.http.Transport.(*http.Transport).Proxy = nil
-	c.oneRound = true
+	c.triesEachEndpointOnce = true
 	_, err = c.Keys(t.Context())
 	return err
 }

@@ -20,9 +20,9 @@ import (
 // a header which members the client knows, and the headers of a response can list the current ones. It is safe for
 // concurrent use.
 type discovery struct {
-	// configured is Options.Endpoints. file stores the members for later runs, and may be "".
-	configured []string
-	file       string
+	// configured is Options.Endpoints. membersFile stores the members for later runs, and may be "".
+	configured  []string
+	membersFile string
 
 	updateMu sync.Mutex
 	latest   atomic.Pointer[membership]
@@ -31,12 +31,12 @@ type discovery struct {
 // membership is an immutable snapshot of what the client knows about the cluster's members.
 type membership struct {
 	connection.Members
-	// version is the value for connection.ClusterHeader. It has the form CLUSTER/DIGEST, where DIGEST is a hash of the
-	// members' addresses.
-	version string
-	// endpoints are the addresses to try. changed is closed when a newer snapshot has different endpoints.
-	endpoints []string
-	changed   chan struct{}
+	// clusterHeader is the value for connection.ClusterHeader. It has the form CLUSTER/DIGEST, where DIGEST is a hash
+	// of the members' addresses.
+	clusterHeader string
+	// endpoints are the addresses to try. endpointsChanged is closed when a newer snapshot has different endpoints.
+	endpoints        []string
+	endpointsChanged chan struct{}
 }
 
 // newDiscovery returns nil for a client that stays with its one endpoint.
@@ -44,15 +44,16 @@ func newDiscovery(options Options, configured []string) *discovery {
 	if len(configured) == 1 && !options.Discover {
 		return nil
 	}
-	d := &discovery{configured: configured, file: connection.MembersFile(options.MembersDir, configured, options.CA)}
-	m := &membership{version: connection.Unknown, changed: make(chan struct{})}
-	if d.file != "" {
-		m.Members = connection.ReadMembers(d.file, configured)
+	file := connection.MembersFile(options.MembersDir, configured, options.CA)
+	d := &discovery{configured: configured, membersFile: file}
+	m := &membership{clusterHeader: connection.Unknown, endpointsChanged: make(chan struct{})}
+	if d.membersFile != "" {
+		m.Members = connection.ReadMembers(d.membersFile, configured)
 	}
 	if m.Cluster != "" {
-		m.version = m.Cluster + "/" // the file doesn't store the digest
+		m.clusterHeader = m.Cluster + "/" // the file doesn't store the digest
 	}
-	m.endpoints = m.InOrder(configured)
+	m.endpoints = m.EndpointsToTry(configured)
 	d.latest.Store(m)
 	return d
 }
@@ -69,17 +70,17 @@ func (d *discovery) updateMembers(target *url.URL, h http.Header) {
 	d.updateMu.Lock()
 	defer d.updateMu.Unlock()
 	old := d.latest.Load()
-	members := old.Update(d.configured, target.Scheme+"://"+target.Host, cluster, listed)
-	updated := &membership{Members: members, version: version, changed: old.changed}
-	updated.endpoints = updated.InOrder(d.configured)
+	members := old.AfterResponse(d.configured, target.Scheme+"://"+target.Host, cluster, listed)
+	updated := &membership{Members: members, clusterHeader: version, endpointsChanged: old.endpointsChanged}
+	updated.endpoints = updated.EndpointsToTry(d.configured)
 	if !slices.Equal(updated.endpoints, old.endpoints) {
-		updated.changed = make(chan struct{})
-		defer close(old.changed) // deferred, so that whoever wakes up finds the new snapshot
+		updated.endpointsChanged = make(chan struct{})
+		defer close(old.endpointsChanged) // deferred, so that whoever wakes up finds the new snapshot
 	}
 	d.latest.Store(updated)
-	if d.file != "" && !updated.Equal(old.Members) {
+	if d.membersFile != "" && !updated.Equal(old.Members) {
 		// Without a writable directory, only this process knows the members.
-		_ = updated.Save(d.file)
+		_ = updated.Save(d.membersFile)
 	}
 }
 
@@ -98,27 +99,28 @@ func (c *Client) withCurrentMembers() *Client {
 	return &snapshot
 }
 
-// startOver returns the client and the order of endpoints with which a call continues. Normally these are c and order.
+// fallBackToConfigured returns the client and the order of endpoints with which a call continues. Normally these are c
+// and order.
 //
 // If no known node has responded, the learned addresses may be out of reach, or the cluster may have been rebuilt. The
-// call then starts over, once, and tries all configured addresses as if the client had learned nothing. That includes
-// members.Former, the configured addresses whose nodes have left the cluster.
-func (c *Client) startOver(order *rotation, history *callHistory) (*Client, *rotation) {
-	if c.members == nil || c.startedOver || c.oneRound {
+// call then falls back, once, and tries all configured addresses as if the client had learned nothing. That includes
+// members.FormerEndpoints, the configured addresses whose nodes have left the cluster.
+func (c *Client) fallBackToConfigured(order *endpointRotation, history *callHistory) (*Client, *endpointRotation) {
+	if c.members == nil || c.fellBackToConfigured || c.triesEachEndpointOnce {
 		return c, order // the endpoints are fixed, or the call may not try them again
 	}
-	allUnreachable := len(history.unreachable) >= len(c.endpoints)
-	mayHaveReachedNode := history.lastErrorResponse != nil || history.inDoubt != nil
+	allUnreachable := len(history.unreachableReasons) >= len(c.endpoints)
+	mayHaveReachedNode := history.lastErrorResponse != nil || history.lastInDoubt != nil
 	if !allUnreachable || mayHaveReachedNode {
 		return c, order
 	}
-	if len(c.members.Former) == 0 && !history.otherCluster {
-		return c, order // no address was skipped or ignored, so starting over would change nothing
+	if len(c.members.FormerEndpoints) == 0 && !history.sawOtherCluster {
+		return c, order // no address was skipped or ignored, so falling back would change nothing
 	}
 	restarted := *c
-	restarted.startedOver = true
-	restarted.endpoints = slices.Concat(c.members.Former, c.endpoints)
-	return &restarted, newRotation(restarted.endpoints, 0)
+	restarted.fellBackToConfigured = true
+	restarted.endpoints = slices.Concat(c.members.FormerEndpoints, c.endpoints)
+	return &restarted, newEndpointRotation(restarted.endpoints, 0)
 }
 
 // setClusterHeader tells the node which cluster and members the client knows.
@@ -126,11 +128,11 @@ func (c *Client) setClusterHeader(header http.Header, endpoint string, r *reques
 	switch {
 	case c.members == nil, r.nodeLocal:
 		// The client doesn't follow the members, or the request is meant for one particular node.
-	case c.startedOver && slices.Contains(c.discovery.configured, endpoint):
+	case c.fellBackToConfigured && slices.Contains(c.discovery.configured, endpoint):
 		// Name no cluster, so that a rebuilt cluster at a configured address accepts the request.
 		header.Set(connection.ClusterHeader, connection.Unknown)
 	default:
-		header.Set(connection.ClusterHeader, c.members.version)
+		header.Set(connection.ClusterHeader, c.members.clusterHeader)
 	}
 }
 
@@ -143,7 +145,7 @@ var (
 // ignoreNonMember treats an error from a former member or from another cluster like no response. The call then
 // continues with the other nodes, whatever the new owner of the address has said.
 func (c *Client) ignoreNonMember(endpoint string, failure *attemptFailure) *attemptFailure {
-	if failure == nil || c.members == nil || failure.outcomeUnknown {
+	if failure == nil || c.members == nil || failure.inDoubt {
 		return failure
 	}
 	var cause error
@@ -156,7 +158,7 @@ func (c *Client) ignoreNonMember(endpoint string, failure *attemptFailure) *atte
 		return failure
 	}
 	e := &Error{Code: CodeUnreachable, Detail: cause.Error(), Meta: Meta{Endpoint: endpoint}, cause: cause}
-	return &attemptFailure{Error: e, retryable: true, skipEndpoint: true}
+	return &attemptFailure{Error: e, retryable: true, excludeEndpoint: true}
 }
 
 // comesFromOtherCluster reports whether a node of another cluster has rejected an attempt.
@@ -164,15 +166,15 @@ func (c *Client) comesFromOtherCluster(failure *attemptFailure) bool {
 	if _, nodeSaysSo := failure.Facts[connection.OtherClusterFact]; nodeSaysSo {
 		return true
 	}
-	// After starting over, the request names no cluster, so the node can't notice a mismatch. The only sign is
+	// After falling back, the request names no cluster, so the node can't notice a mismatch. The only sign is
 	// then that it rejects the token of a client that has had responses before.
-	return failure.Code == apiv1.CodeUnauthorized && c.startedOver && c.hasResponse.Load()
+	return failure.Code == apiv1.CodeUnauthorized && c.fellBackToConfigured && c.anyNodeResponded.Load()
 }
 
 // comesFromFormerMember reports whether an attempt failed because the endpoint's node has left the cluster. Whatever is
 // at such an address now either rejects the token, or doesn't respond as a licet node.
 func (c *Client) comesFromFormerMember(endpoint string, failure *attemptFailure) bool {
-	if !slices.Contains(c.members.Former, endpoint) {
+	if !slices.Contains(c.members.FormerEndpoints, endpoint) {
 		return false
 	}
 	// Raw is the error that a node sent. CodeUnproven means that a node responded, but without a valid signature.
@@ -187,8 +189,8 @@ var lookupHost = net.DefaultResolver.LookupHost
 func newDial(options Options, members *discovery) func(context.Context, string, string) (net.Conn, error) {
 	lacksTLS := func(endpoint string) bool { return !strings.HasPrefix(endpoint, "https:") }
 	hasPlainHTTP := slices.ContainsFunc(options.Endpoints, lacksTLS)
-	// The dialer falls back on cached IP addresses when DNS fails. Verified tells it that TLS checks every host.
-	d := &dial.Dialer{Dir: options.MembersDir, Lookup: lookupHost, AlwaysTLS: !hasPlainHTTP}
+	// The dialer falls back on cached IP addresses when DNS fails.
+	d := &dial.Dialer{CacheDir: options.MembersDir, Lookup: lookupHost, AlwaysTLS: !hasPlainHTTP}
 	if members == nil {
 		return d.DialContext
 	}
@@ -196,7 +198,7 @@ func newDial(options Options, members *discovery) func(context.Context, string, 
 		// Resolve the other members' names now, because DNS may be unreachable by the time they are needed.
 		for _, endpoint := range members.latest.Load().endpoints {
 			if u, err := url.Parse(endpoint); err == nil && u.Host != address {
-				d.Prepare(ctx, u.Hostname())
+				d.Prefetch(ctx, u.Hostname())
 			}
 		}
 		return d.DialContext(ctx, network, address)

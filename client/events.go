@@ -55,7 +55,7 @@ func (c *Client) Events(ctx context.Context, filter EventFilter) iter.Seq2[apiv1
 			r.query.Set("after", strconv.FormatUint(*filter.After, 10))
 		}
 		e := &eventReader{client: c, request: r, yield: yield}
-		if err := e.follow(ctx); err != nil && ctx.Err() == nil {
+		if err := e.streamWithReconnects(ctx); err != nil && ctx.Err() == nil {
 			yield(apiv1.AuditRow{}, err)
 		}
 	}
@@ -65,28 +65,27 @@ func (c *Client) Events(ctx context.Context, filter EventFilter) iter.Seq2[apiv1
 type eventReader struct {
 	client *Client
 	// request keeps the id of the last received event in its query.
-	request *request
-	yield   func(apiv1.AuditRow, error) bool
-	// stopped is true once the caller has left the loop.
-	stopped bool
+	request       *request
+	yield         func(apiv1.AuditRow, error) bool
+	callerStopped bool
 }
 
 // streamSearch is the state of one search for a node that streams events. A new search begins whenever a stream ends.
 type streamSearch struct {
 	// client is a copy of the client, whose endpoints are the nodes to try. order says whose turn it is.
-	client  *Client
-	order   *rotation
-	history *callHistory
-	start   time.Time
+	client    *Client
+	order     *endpointRotation
+	history   *callHistory
+	startedAt time.Time
 	// isReconnect is true if a node has streamed before.
 	isReconnect bool
-	// missingEntries is set once a node has responded that it no longer has the next audit entries.
-	missingEntries *attemptFailure
+	// missingEntriesFailure is set once a node has responded that it no longer has the next audit entries.
+	missingEntriesFailure *attemptFailure
 }
 
-// follow streams events until it has to give up, and returns the reason. It returns nil if the
+// streamWithReconnects streams events until it has to give up, and returns the reason. It returns nil if the
 // caller stops.
-func (e *eventReader) follow(ctx context.Context) error {
+func (e *eventReader) streamWithReconnects(ctx context.Context) error {
 	search := e.firstSearch()
 	for {
 		node, wait := search.order.next(time.Now())
@@ -100,7 +99,7 @@ func (e *eventReader) follow(ctx context.Context) error {
 		search.history.attempts++
 		failure := e.streamFrom(ctx, search.client, node.endpoint)
 		failure = search.client.ignoreNonMember(node.endpoint, failure)
-		if e.stopped {
+		if e.callerStopped {
 			return nil
 		}
 		if failure == nil { // the stream worked, and then ended
@@ -115,31 +114,31 @@ func (e *eventReader) follow(ctx context.Context) error {
 
 func (e *eventReader) firstSearch() streamSearch {
 	c := e.client.withCurrentMembers()
-	order := newRotation(c.endpoints, c.preferredIndex())
-	return streamSearch{client: c, order: order, history: new(callHistory), start: time.Now()}
+	order := newEndpointRotation(c.endpoints, c.preferredIndex())
+	return streamSearch{client: c, order: order, history: new(callHistory), startedAt: time.Now()}
 }
 
 // searchAfterStream begins a new search once a node's stream has ended, with no record of earlier failures.
 func (e *eventReader) searchAfterStream(node *endpointState) streamSearch {
 	c := e.client.withCurrentMembers()
-	c.preferred.Store(&node.endpoint)
+	c.preferredEndpoint.Store(&node.endpoint)
 	now := time.Now()
 	order := c.rotationAfterStream(now)
-	return streamSearch{client: c, order: order, history: new(callHistory), start: now, isReconnect: true}
+	return streamSearch{client: c, order: order, history: new(callHistory), startedAt: now, isReconnect: true}
 }
 
 // timesOutWithin reports whether the search would time out during a wait. A reconnect normally waits out any outage.
 // But it doesn't wait for ever for a node that might have the entries that another node lacks.
 func (s *streamSearch) timesOutWithin(wait time.Duration) bool {
-	if s.isReconnect && s.missingEntries == nil {
+	if s.isReconnect && s.missingEntriesFailure == nil {
 		return false
 	}
-	return time.Since(s.start)+wait >= s.client.timeout
+	return time.Since(s.startedAt)+wait >= s.client.timeout
 }
 
 func (s *streamSearch) giveUpError(ctx context.Context, r *request) error {
-	if s.missingEntries != nil {
-		return s.missingEntries.Error
+	if s.missingEntriesFailure != nil {
+		return s.missingEntriesFailure.Error
 	}
 	return s.history.giveUpError(ctx, r, s.client)
 }
@@ -148,24 +147,23 @@ func (s *streamSearch) giveUpError(ctx context.Context, r *request) error {
 func (s *streamSearch) recordFailure(node *endpointState, failure *attemptFailure) (mayRetry bool) {
 	s.history.add(node.endpoint, failure)
 	node.recordFailure(time.Now(), failure.retryAfter)
-	node.excluded = failure.skipEndpoint
+	node.excluded = failure.excludeEndpoint
 	if failure.Code == apiv1.CodeAuditRowNotFound {
 		// Each node keeps old entries in its own files, so another node may have them.
 		node.excluded = true
-		s.missingEntries = failure
+		s.missingEntriesFailure = failure
 	} else if !failure.retryable {
 		return false
 	}
-	// If none of the known members is reachable, fall back on the addresses that the client was given.
-	s.client, s.order = s.client.startOver(s.order, s.history)
+	s.client, s.order = s.client.fallBackToConfigured(s.order, s.history)
 	return true
 }
 
 // rotationAfterStream returns the order in which to try the nodes once the preferred node's stream has ended. That node
 // comes last, and only after a back-off, as if it had failed.
-func (c *Client) rotationAfterStream(now time.Time) *rotation {
+func (c *Client) rotationAfterStream(now time.Time) *endpointRotation {
 	index := c.preferredIndex()
-	order := newRotation(c.endpoints, index+1)
+	order := newEndpointRotation(c.endpoints, index+1)
 	order.endpoints[index].recordFailure(now, 0)
 	return order
 }
@@ -232,7 +230,7 @@ func (e *eventReader) yieldEvents(body io.Reader) error {
 		}
 		id, data = "", ""
 		if !e.yield(row, nil) {
-			e.stopped = true
+			e.callerStopped = true
 			return nil
 		}
 	}

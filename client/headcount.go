@@ -32,11 +32,11 @@ func (c *Client) OpenHeadcount(
 	if count == nil {
 		return nil, errors.New("count: the value is missing")
 	}
-	h := &Headcount{Installation{client: c, countActive: count, sender: senderName(options.Dir)}}
+	h := &Headcount{Installation{client: c, countActive: count, senderID: senderName(options.Dir)}}
 	if err := h.open(ctx, options); err != nil {
 		return nil, err
 	}
-	h.start(h.keepRenewing)
+	h.startBackground(h.keepRenewing)
 	return h, nil
 }
 

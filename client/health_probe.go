@@ -14,7 +14,7 @@ import (
 const healthCheckDelay = 300 * time.Millisecond
 
 // unresponsiveError cancels an attempt at a node that is silent while another node answers.
-type unresponsiveError struct{ alternative string }
+type unresponsiveError struct{ responsiveEndpoint string }
 
 func (unresponsiveError) Error() string { return "no response, although other servers respond" }
 
@@ -33,15 +33,15 @@ func (c *Client) cancelIfUnresponsive(ctx context.Context, endpoint string, r *r
 		if !sleep(ctx, delay) {
 			return
 		}
-		if other := c.findAlternative(ctx, endpoint); other != "" {
+		if other := c.findResponsiveEndpoint(ctx, endpoint); other != "" {
 			abort(unresponsiveError{other})
 		}
 	}()
 }
 
-// findAlternative sends a health check to all endpoints. If endpoint stays silent for clearly longer than
+// findResponsiveEndpoint sends a health check to all endpoints. If endpoint stays silent for clearly longer than
 // another one, it returns the first that responded. Otherwise it returns "".
-func (c *Client) findAlternative(ctx context.Context, endpoint string) (first string) {
+func (c *Client) findResponsiveEndpoint(ctx context.Context, endpoint string) (first string) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	start := time.Now()

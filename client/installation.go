@@ -53,19 +53,19 @@ type Installation struct {
 	client *Client
 	// countActive is nil for a Roster, whose accounts the cluster manages.
 	countActive func(context.Context) (apiv1.Quantities, error)
-	// sender names this copy of a Headcount in its reports.
-	sender string
-	// byToken is true if the client's token is the only credential.
-	byToken bool
-	// initialKey is the license key with which the installation was opened, and instance is that key's content.
-	initialKey string
-	instance   *signed.LicenseKey
-	permitFile string
-	verifier   *Verifier
-	onProblem  func(error)
+	// senderID names this copy of a Headcount in its reports.
+	senderID     string
+	hasOnlyToken bool
+	// givenLicenseKey is the license key with which the installation was opened, and parsedKey is that key's
+	// content.
+	givenLicenseKey string
+	parsedKey       *signed.LicenseKey
+	permitFile      string
+	verifier        *Verifier
+	onProblem       func(error)
 
-	permit  atomic.Pointer[permit]
-	renewal atomic.Pointer[permitRenewal]
+	permit      atomic.Pointer[permit]
+	lastRenewal atomic.Pointer[permitRenewal]
 	// offline is true if the last request failed. Logins then don't wait for the cluster.
 	offline atomic.Bool
 	// renewalLock serialises renewals, so that an older answer never replaces a newer one. Logins
@@ -73,8 +73,8 @@ type Installation struct {
 	renewalLock chan struct{}
 	// renewalRequests asks for an early renewal.
 	renewalRequests chan struct{}
-	stop            context.CancelFunc
-	running         sync.WaitGroup
+	stopBackground  context.CancelFunc
+	background      sync.WaitGroup
 }
 
 // open loads the stored permit and tries to renew it. It fails only if neither yields a permit.
@@ -103,10 +103,10 @@ func (inst *Installation) open(ctx context.Context, options InstallationOptions)
 func (inst *Installation) hasPermit() bool { return inst.permit.Load() != nil }
 
 func (inst *Installation) configure(options InstallationOptions) (err error) {
-	inst.byToken = options.LicenseKey == nil
+	inst.hasOnlyToken = options.LicenseKey == nil
 	inst.onProblem = options.OnProblem
-	if !inst.byToken {
-		if err := inst.useKey(string(text.Decode(options.LicenseKey))); err != nil {
+	if !inst.hasOnlyToken {
+		if err := inst.setLicenseKey(string(text.Decode(options.LicenseKey))); err != nil {
 			return err
 		}
 	}
@@ -131,7 +131,7 @@ func (inst *Installation) configure(options InstallationOptions) (err error) {
 	inst.permitFile = filepath.Join(options.Dir, "permit.json")
 	inst.renewalLock = make(chan struct{}, 1)
 	inst.renewalRequests = make(chan struct{}, 1)
-	inst.renewal.Store(new(permitRenewal))
+	inst.lastRenewal.Store(new(permitRenewal))
 	return os.MkdirAll(options.Dir, 0o700)
 }
 
@@ -159,45 +159,44 @@ func (inst *Installation) decodePermitFile(content []byte) (*permit, error) {
 	if err := json.Unmarshal(content, &saved); err != nil {
 		return nil, err
 	}
-	if inst.byToken {
-		if err := inst.useKey(saved.Key); err != nil {
+	if inst.hasOnlyToken {
+		if err := inst.setLicenseKey(saved.NewestLicenseKey); err != nil {
 			return nil, err
 		}
 	}
-	// Given is the license key that the application supplied last time, and Key is the newest one known since. If the
-	// application now supplies another key, it replaces both.
-	if saved.Given != inst.initialKey {
-		saved.Given = inst.initialKey
-		saved.Key = inst.initialKey
+	// If the application supplies another key than last time, that key replaces both saved ones.
+	if saved.GivenLicenseKey != inst.givenLicenseKey {
+		saved.GivenLicenseKey = inst.givenLicenseKey
+		saved.NewestLicenseKey = inst.givenLicenseKey
 	}
 	if saved.Document == "" {
 		return nil, nil
 	}
-	return verifyPermit(saved, inst.verifier.Keys, inst.instance)
+	return verifyPermit(saved, inst.verifier.Keys, inst.parsedKey)
 }
 
-// start runs each job in its own goroutine until Close.
-func (inst *Installation) start(jobs ...func(context.Context)) {
+// startBackground runs each job in its own goroutine until Close.
+func (inst *Installation) startBackground(jobs ...func(context.Context)) {
 	var ctx context.Context
-	ctx, inst.stop = context.WithCancel(context.Background())
+	ctx, inst.stopBackground = context.WithCancel(context.Background())
 	for _, job := range jobs {
-		inst.running.Go(func() { job(ctx) })
+		inst.background.Go(func() { job(ctx) })
 	}
 }
 
 // Close stops the renewals. The offline permit stays on disk for the next start.
 func (inst *Installation) Close() {
-	inst.stop()
-	inst.running.Wait()
+	inst.stopBackground()
+	inst.background.Wait()
 }
 
 // Serial returns the instance's serial number, for use with Client.Accounts and related methods.
-func (inst *Installation) Serial() uint64 { return inst.instance.Serial }
+func (inst *Installation) Serial() uint64 { return inst.parsedKey.Serial }
 
 // currentDenial returns why a permit lets nobody log in right now, or "" if it is valid. Checking the clock also saves
 // the latest known time (the clock mark). A failure to save it is ignored, so that a full disk locks nobody out.
 func (inst *Installation) currentDenial(p *permit) signed.Denial {
-	now, err := inst.verifier.checkClock(time.Time{})
+	now, err := inst.verifier.advanceClockMark(time.Time{})
 	if errors.Is(err, ErrClockTurnedBack) || errors.Is(err, ErrMarkUnreadable) {
 		return signed.DeniedClock
 	}
@@ -235,7 +234,7 @@ type InstallationStatus struct {
 // Status returns the current license status without contacting the cluster.
 func (inst *Installation) Status() InstallationStatus {
 	p := inst.permit.Load()
-	s := InstallationStatus{Permit: *p.Permit, Problem: inst.renewal.Load().err}
+	s := InstallationStatus{Permit: *p.Permit, Problem: inst.lastRenewal.Load().err}
 	// Copy the maps and slices, so that the caller can't change the permit.
 	s.Areas = maps.Clone(s.Areas)
 	s.Denial = inst.currentDenial(p)
@@ -257,20 +256,20 @@ func (inst *Installation) Status() InstallationStatus {
 func (inst *Installation) RequestSeats(
 	ctx context.Context, area string, seats uint64, note string,
 ) (*Answer[apiv1.LicenseRequest], error) {
-	opening := apiv1.LicenseRequestOpening{Contract: inst.instance.Contract, Area: area, Seats: seats, Note: note}
+	opening := apiv1.LicenseRequestOpening{Contract: inst.parsedKey.Contract, Area: area, Seats: seats, Note: note}
 	return inst.instanceClient().OpenRequest(ctx, opening)
 }
 
 // Requests lists the license requests of the instance's contract, with the vendor's replies.
 func (inst *Installation) Requests(ctx context.Context) (*Answer[apiv1.LicenseRequestList], error) {
 	page := NumberPage{Limit: 1000} // one page is always enough
-	return inst.instanceClient().LicenseRequests(ctx, inst.instance.Contract, page)
+	return inst.instanceClient().LicenseRequests(ctx, inst.parsedKey.Contract, page)
 }
 
-// useKey parses the license key that identifies the instance.
-func (inst *Installation) useKey(key string) (err error) {
-	if inst.initialKey, err = signed.Received(key, signed.LicenseKeyKind); err == nil {
-		inst.instance, _, err = signed.ReadLicenseKey(inst.initialKey)
+// setLicenseKey parses the license key that identifies the instance.
+func (inst *Installation) setLicenseKey(key string) (err error) {
+	if inst.givenLicenseKey, err = signed.Received(key, signed.LicenseKeyKind); err == nil {
+		inst.parsedKey, _, err = signed.ReadLicenseKey(inst.givenLicenseKey)
 	}
 	if err != nil {
 		return fmt.Errorf("license key: %w", err)
@@ -281,7 +280,7 @@ func (inst *Installation) useKey(key string) (err error) {
 // fetchLicenseKey fetches the license key if a token is the only credential (rule I12). It drops a stored permit that
 // belongs to another instance.
 func (inst *Installation) fetchLicenseKey(ctx context.Context) error {
-	if !inst.byToken {
+	if !inst.hasOnlyToken {
 		return nil
 	}
 	self, err := inst.client.Principal(ctx)
@@ -301,24 +300,24 @@ func (inst *Installation) fetchLicenseKey(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	previous := inst.instance
-	if err := inst.useKey(current.Value.Key); err != nil {
+	previous := inst.parsedKey
+	if err := inst.setLicenseKey(current.Value.Key); err != nil {
 		inst.permit.Store(nil)
 		return err
 	}
-	sameInstance := previous != nil && previous.Serial == inst.Serial() && previous.Cluster == inst.instance.Cluster
+	sameInstance := previous != nil && previous.Serial == inst.Serial() && previous.Cluster == inst.parsedKey.Cluster
 	if !sameInstance {
 		inst.permit.Store(nil)
 	}
 	return nil
 }
 
-// currentKey returns the newest license key that the installation knows.
-func (inst *Installation) currentKey() string {
+// newestLicenseKey returns the newest license key that the installation knows.
+func (inst *Installation) newestLicenseKey() string {
 	if p := inst.permit.Load(); p != nil {
-		return p.saved.Key
+		return p.saved.NewestLicenseKey
 	}
-	return inst.initialKey
+	return inst.givenLicenseKey
 }
 
 // instanceClient returns a client that may activate the instance and report its counts. The client has no vendor keys,
@@ -326,8 +325,8 @@ func (inst *Installation) currentKey() string {
 func (inst *Installation) instanceClient() *Client {
 	c := *inst.client
 	c.vendorKeys = nil
-	if !inst.byToken {
-		c.token = inst.currentKey()
+	if !inst.hasOnlyToken {
+		c.token = inst.newestLicenseKey()
 	}
 	return &c
 }

@@ -21,8 +21,7 @@ const (
 	// after a failure.
 	permitRenewalInterval = 5 * time.Minute
 	permitRetryInterval   = 30 * time.Second
-	// permitPause is the least time between two renewals in the background.
-	permitPause = time.Second
+	minPermitRenewalGap   = time.Second
 )
 
 // permitRenewal holds the time and the error of the last renewal.
@@ -36,16 +35,16 @@ func (inst *Installation) isHeadcount() bool { return inst.countActive != nil }
 // renewalAge returns the time since the last renewal. It takes the absolute value, so that a clock that
 // was turned back triggers a renewal too.
 func (inst *Installation) renewalAge() time.Duration {
-	return inst.verifier.Now().Sub(inst.renewal.Load().at).Abs()
+	return inst.verifier.Now().Sub(inst.lastRenewal.Load().at).Abs()
 }
 
 // keepRenewing renews the offline permit whenever that is due, until ctx is done.
 func (inst *Installation) keepRenewing(ctx context.Context) {
 	// All calls of renewSoon during the pause lead to a single renewal.
-	for sleep(ctx, permitPause) {
+	for sleep(ctx, minPermitRenewalGap) {
 		select {
 		case <-inst.renewalRequests:
-		case <-time.After(permitRetryInterval - permitPause):
+		case <-time.After(permitRetryInterval - minPermitRenewalGap):
 			if !inst.isPermitRenewalDue() {
 				continue
 			}
@@ -58,7 +57,7 @@ func (inst *Installation) keepRenewing(ctx context.Context) {
 
 // isPermitRenewalDue reports whether the last contact with the cluster has failed, or the regular interval has passed.
 func (inst *Installation) isPermitRenewalDue() bool {
-	return inst.offline.Load() || inst.renewal.Load().err != nil || inst.renewalAge() >= permitRenewalInterval
+	return inst.offline.Load() || inst.lastRenewal.Load().err != nil || inst.renewalAge() >= permitRenewalInterval
 }
 
 // renewSoon asks keepRenewing for an early renewal. Call it when a response shows that the stored permit is out of
@@ -93,7 +92,8 @@ func (inst *Installation) renew(ctx context.Context, forceReport bool) error {
 		denyAll := *before.Permit
 		denyAll.Denial = signed.DeniedRemoved
 		denyAll.Areas = nil
-		inst.permit.Store(&permit{Permit: &denyAll, saved: savedPermit{Key: before.saved.Key}})
+		saved := savedPermit{NewestLicenseKey: before.saved.NewestLicenseKey}
+		inst.permit.Store(&permit{Permit: &denyAll, saved: saved})
 	}
 	// Don't store the permit after a failed first start, so that the next start fails in the same
 	// way.
@@ -109,7 +109,7 @@ func (inst *Installation) renew(ctx context.Context, forceReport bool) error {
 // recordRenewal stores the result of a renewal. After the first start, it calls onProblem when renewals begin to fail,
 // and again, with nil, when they recover.
 func (inst *Installation) recordRenewal(err error, isFirstStart bool) {
-	last := inst.renewal.Swap(&permitRenewal{inst.verifier.Now(), err})
+	last := inst.lastRenewal.Swap(&permitRenewal{inst.verifier.Now(), err})
 	failing := err != nil
 	wasFailing := last.err != nil
 	if failing != wasFailing && !isFirstStart && inst.onProblem != nil {
@@ -121,7 +121,7 @@ func (inst *Installation) recordRenewal(err error, isFirstStart bool) {
 // instance again and fetches another permit.
 func (inst *Installation) syncWithCluster(ctx context.Context, forceReport bool) error {
 	licensee := inst.instanceClient() // has the credentials that may activate the instance
-	p, mustActivate, err := inst.fetchPermit(ctx, inst.currentKey())
+	p, mustActivate, err := inst.fetchPermit(ctx, inst.newestLicenseKey())
 	if err != nil {
 		return err
 	}
@@ -134,8 +134,8 @@ func (inst *Installation) syncWithCluster(ctx context.Context, forceReport bool)
 	}
 	// Also fetch a new license key if the signing key has changed, because the old signing key may
 	// be retired.
-	_, licenseKeySigner, _ := signed.ReadLicenseKey(inst.currentKey())
-	signingKeyChanged := licenseKeySigner != p.signer
+	_, licenseKeySigner, _ := signed.ReadLicenseKey(inst.newestLicenseKey())
+	signingKeyChanged := licenseKeySigner != p.signingKeyID
 	needsActivation := mustActivate || changed || forceReport || signingKeyChanged
 	if !needsActivation {
 		return nil
@@ -144,7 +144,7 @@ func (inst *Installation) syncWithCluster(ctx context.Context, forceReport bool)
 	if err != nil {
 		return err
 	}
-	if _, err := licensee.activate(ctx, current.Value.Key, counts, inst.sender); err != nil {
+	if _, err := licensee.activate(ctx, current.Value.Key, counts, inst.senderID); err != nil {
 		return err
 	}
 	_, _, err = inst.fetchPermit(ctx, current.Value.Key)
@@ -164,22 +164,23 @@ func (inst *Installation) fetchPermit(ctx context.Context, key string) (p *permi
 		return nil, false, err
 	}
 	received := savedPermit{
-		SignedPermit: answer.Value.Permit, Accounts: answer.Value.Accounts, Given: inst.initialKey, Key: key,
+		SignedPermit: answer.Value.Permit, Accounts: answer.Value.Accounts,
+		GivenLicenseKey: inst.givenLicenseKey, NewestLicenseKey: key,
 	}
-	if p, err = inst.verify(received); err != nil {
+	if p, err = inst.verifyNewPermit(received); err != nil {
 		return nil, false, err
 	}
 	inst.permit.Store(p)
 	return p, answer.Value.Activate, nil
 }
 
-// verify calls verifyPermit. It first adds the previous permit's key rotation records (Successors), which link the
-// application's trusted keys to the cluster's current signing key.
-func (inst *Installation) verify(saved savedPermit) (*permit, error) {
+// verifyNewPermit calls verifyPermit. It first adds the previous permit's key rotation records (Successors), which link
+// the application's trusted keys to the cluster's current signing key.
+func (inst *Installation) verifyNewPermit(saved savedPermit) (*permit, error) {
 	if before := inst.permit.Load(); before != nil {
 		saved.Successors += " " + before.saved.Successors
 	}
-	p, err := verifyPermit(saved, inst.verifier.Keys, inst.instance)
+	p, err := verifyPermit(saved, inst.verifier.Keys, inst.parsedKey)
 	if err != nil {
 		return nil, fmt.Errorf("the license server's offline permit does not match this application's public keys or "+
 			"license key: %w", err)

@@ -15,16 +15,17 @@ const (
 	minIsolatedSearchTime = 500 * time.Millisecond
 )
 
-// skipUnreachable records that an isolated node, one that can't reach a quorum, has rejected a request. The
+// excludeUnreachable records that an isolated node, one that can't reach a quorum, has rejected a request. The
 // first time, it probes all endpoints and excludes the unreachable ones from the call: they are on the other
 // side of the network partition, and waiting for them won't help.
-func (c *Client) skipUnreachable(ctx context.Context, order *rotation, history *callHistory) {
+func (c *Client) excludeUnreachable(ctx context.Context, order *endpointRotation, history *callHistory) {
 	first := history.lastIsolated == nil
-	history.lastIsolated = history.last
+	history.lastIsolated = history.lastFailure
 	if !first {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, max(isolatedSearchTime-time.Since(history.start), minIsolatedSearchTime))
+	timeout := max(isolatedSearchTime-time.Since(history.startedAt), minIsolatedSearchTime)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var probes sync.WaitGroup
 	for i := range order.endpoints {

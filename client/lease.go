@@ -56,7 +56,7 @@ func (c *Client) Return(ctx context.Context, id uint64, handle string) (*Answer[
 	// dry run, suspend this lease's record. Finish deletes the record if the check-in may have succeeded, and otherwise
 	// makes it usable again.
 	if r.mutates {
-		r.endingLeases = c.marks.BeforeCheckIn(handle)
+		r.endingLeases = c.resumeStore.SuspendForCheckIn(handle)
 	}
 	a, err := call[apiv1.LeaseEnded](ctx, c, r)
 	r.endingLeases.Finish(err == nil || r.inDoubt)

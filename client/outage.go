@@ -10,19 +10,19 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-type outageKey struct{}
+type outageHandlerKey struct{}
 
 // WithOutageHandler returns a context in which a request that may wait reports network partitions
 // and other outages to handle. That applies to Hold, Await, RetryInOutage, and a Checkout with Queue
 // set, which otherwise fails after the client's Timeout. handle is called after each failure, on the
 // caller's goroutine, and returns whether to keep waiting.
 func WithOutageHandler(ctx context.Context, handle func(error) (wait bool)) context.Context {
-	return context.WithValue(ctx, outageKey{}, handle)
+	return context.WithValue(ctx, outageHandlerKey{}, handle)
 }
 
 // outageHandler returns the context's handler, or nil.
 func outageHandler(ctx context.Context) func(error) bool {
-	handle, _ := ctx.Value(outageKey{}).(func(error) bool)
+	handle, _ := ctx.Value(outageHandlerKey{}).(func(error) bool)
 	return handle
 }
 
@@ -47,7 +47,7 @@ func (c *Client) RetryInOutage(ctx context.Context, try func() error) error {
 	onOutage := outageHandler(withOutageLog(ctx))
 	for failures := 0; ; failures++ {
 		err := try()
-		if !isTemporary(err) || !c.hasResponse.Load() || ctx.Err() != nil {
+		if !isTemporary(err) || !c.anyNodeResponded.Load() || ctx.Err() != nil {
 			return err
 		}
 		if !onOutage(err) || !sleep(ctx, backOff(failures)) {
@@ -89,9 +89,9 @@ func (c *Client) checkOutThroughOutage(
 	return answer, sent, err
 }
 
-// renewIfOld renews a new lease if an outage has delayed its response by more than half of the lease time. sent is
+// renewIfDelayed renews a new lease if an outage has delayed its response by more than half of the lease time. sent is
 // when the checkout was sent. The result is the start of the lease time: either sent, or when the renewal was sent.
-func (c *Client) renewIfOld(ctx context.Context, lease *apiv1.Lease, sent time.Duration) (time.Duration, error) {
+func (c *Client) renewIfDelayed(ctx context.Context, lease *apiv1.Lease, sent time.Duration) (time.Duration, error) {
 	if lease.Borrow || c.clock()-sent <= seconds(lease.TTL)/2 {
 		return sent, nil
 	}

@@ -16,20 +16,19 @@ import (
 type savedPermit struct {
 	apiv1.SignedPermit
 	Accounts []string `json:"accounts,omitempty"`
-	// Given is the license key that the application supplied. Key is the newest key, which replaces
-	// it.
-	Given string `json:"given"`
-	Key   string `json:"key"`
+	// GivenLicenseKey came from the application. The cluster may have replaced it with NewestLicenseKey.
+	GivenLicenseKey  string `json:"given"`
+	NewestLicenseKey string `json:"key"`
 }
 
 // permit is a verified offline permit: a signed document that says who may log in while the cluster is
-// unreachable. Only its accounts field changes.
+// unreachable. Only its areaByUser field changes.
 type permit struct {
 	*signed.Permit
-	saved  savedPermit
-	signer string
-	// accounts maps the names.Key of each account that may log in to its *signed.PermitUsers.
-	accounts sync.Map
+	saved        savedPermit
+	signingKeyID string
+	// areaByUser maps the names.Key of each account that may log in to its *signed.PermitUsers.
+	areaByUser sync.Map
 }
 
 // verifyPermit verifies a permit and its account list, and checks that it belongs to the license
@@ -41,7 +40,7 @@ func verifyPermit(saved savedPermit, keys []ed25519.PublicKey, licenseKey *signe
 		return nil, err
 	}
 	p := &permit{saved: saved}
-	p.Permit, p.signer, err = signed.VerifyPermit(saved.Document, trusted.keys)
+	p.Permit, p.signingKeyID, err = signed.VerifyPermit(saved.Document, trusted.keys)
 	switch {
 	case err != nil:
 		return nil, err
@@ -62,7 +61,7 @@ func verifyPermit(saved savedPermit, keys []ed25519.PublicKey, licenseKey *signe
 	return p, p.indexAccounts(saved.Accounts)
 }
 
-// indexAccounts fills p.accounts. The list is grouped by area, and the permit says how many accounts each area has.
+// indexAccounts fills p.areaByUser. The list is grouped by area, and the permit says how many accounts each area has.
 func (p *permit) indexAccounts(accounts []string) error {
 	// An older node's permit doesn't say who is in which area.
 	areas := []signed.PermitUsers{{Count: uint64(len(accounts)), Ends: p.Ends}}
@@ -75,7 +74,7 @@ func (p *permit) indexAccounts(accounts []string) error {
 			return fmt.Errorf("%w: the list of users was altered", signed.ErrSignature)
 		}
 		for _, name := range accounts[:area.Count] {
-			p.accounts.Store(names.Key(name), &area)
+			p.areaByUser.Store(names.Key(name), &area)
 		}
 		accounts = accounts[area.Count:]
 	}
@@ -84,7 +83,7 @@ func (p *permit) indexAccounts(accounts []string) error {
 
 // areaOf returns the area of the account with this names.Key, or nil if the permit doesn't list the account.
 func (p *permit) areaOf(key string) *signed.PermitUsers {
-	entry, _ := p.accounts.Load(key)
+	entry, _ := p.areaByUser.Load(key)
 	area, _ := entry.(*signed.PermitUsers)
 	return area
 }

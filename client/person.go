@@ -14,7 +14,7 @@ func (c *Client) Person(
 ) (*Answer[struct{}], error) {
 	r := routeShowPerson.read(options).with(apiv1.PersonName{Name: name}).ofCustomer(ctx)
 	r.accept = jsonType
-	r.sink = w
+	r.downloadTo = w
 	return call[struct{}](ctx, c, r)
 }
 
@@ -24,7 +24,7 @@ func (c *Client) Person(
 func (c *Client) ForgetPerson(ctx context.Context, name string) (*Answer[apiv1.PersonForgotten], error) {
 	r := routeForgetPerson.write(ctx).with(apiv1.PersonName{Name: name}).ofCustomer(ctx)
 	// The node first searches its history for former names and machines.
-	r.wait = MaxWait
+	r.longPollTime = MaxWait
 	return call[apiv1.PersonForgotten](ctx, c, r)
 }
 

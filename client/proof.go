@@ -142,7 +142,8 @@ func (c *Client) verifyResponse(r *request, h http.Header, got *reply) *attemptF
 		return nil
 	}
 	if err := c.checkProof(r, h.Get("Licet-Proof"), got.body); err != nil {
-		return &attemptFailure{retryable: true, skipEndpoint: true, Error: unprovenError(r.id, got.meta, got.body, err)}
+		unproven := unprovenError(r.id, got.meta, got.body, err)
+		return &attemptFailure{retryable: true, excludeEndpoint: true, Error: unproven}
 	}
 	return nil
 }
@@ -178,7 +179,7 @@ func (c *Client) checkProof(r *request, proof string, body []byte) error {
 		return fmt.Errorf("%w: %w", signed.ErrUnproven, errRequestModified)
 	}
 	// If the request claims the seats of a ticket, that ticket must have had a proof too.
-	return c.olderTickets.checkClaim(r.claimedTicket)
+	return c.unprovenTickets.checkClaim(r.claimedTicketID)
 }
 
 // errRequestModified is the error for a genuine answer to another request than the one that was sent.
@@ -200,7 +201,7 @@ func unprovenError(requestID string, meta Meta, body []byte, err error) *Error {
 	switch {
 	case errors.Is(err, errOlderNode):
 		next = "Ask the operator to upgrade the cluster, and to check that no proxy removes the Licet-Prove header."
-	case errors.Is(err, errRequestModified), errors.Is(err, errOlderTicket):
+	case errors.Is(err, errRequestModified), errors.Is(err, errUnprovenTicket):
 		next = "Ask your license administrator to check that no proxy modifies requests or responses."
 	}
 	return &Error{

@@ -19,8 +19,8 @@ func (c *Client) WaitTicket(
 	ctx context.Context, id uint64, wait time.Duration, options ...ReadOption,
 ) (*Answer[apiv1.Ticket], error) {
 	r := routeGetTicket.read(options, id)
-	r.wait = min(max(wait, 0), MaxWait).Truncate(time.Second)
-	r.query.Set("wait", strconv.Itoa(int(r.wait/time.Second)))
+	r.longPollTime = min(max(wait, 0), MaxWait).Truncate(time.Second)
+	r.query.Set("wait", strconv.Itoa(int(r.longPollTime/time.Second)))
 	return call[apiv1.Ticket](ctx, c, r)
 }
 
@@ -47,7 +47,7 @@ func (c *Client) claim(
 ) (*Answer[apiv1.CheckoutDone], error) {
 	r := routeClaimOffer.write(ctx, id).with(apiv1.Held{Handle: handle})
 	r.checkResponse = requireProof
-	r.claimedTicket = id
+	r.claimedTicketID = id
 	if wanted != nil {
 		r.checkResponse = wanted.checkResponse
 	}

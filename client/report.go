@@ -42,7 +42,7 @@ func (c *Client) Report(
 ) (*Answer[struct{}], error) {
 	r := routeGetReport.read(options, question.Kind)
 	r.accept = "application/x-ndjson"
-	r.sink = w
+	r.downloadTo = w
 	r.setTime("from", question.From)
 	r.setTime("to", question.To)
 	// Turn "[10 20 30]" into "10,20,30".

@@ -44,19 +44,19 @@ type request struct {
 	// mayBatch is true if the node may delay a renewal by up to renewalBatchDelay. It applies only to the first
 	// attempt.
 	mayBatch bool
-	// wait is how long the node may hold the request. It is added to the timeouts.
-	wait time.Duration
+	// longPollTime is how long the node may hold the request. It is added to the timeouts.
+	longPollTime time.Duration
 	// checkResponse validates the answer for a client that has the vendor's keys, and so demands proof that its seats
 	// are genuine. It is nil unless the request acquires or renews seats.
 	checkResponse responseCheck
-	// claimedTicket is the ticket whose offer the request claims, or 0.
-	claimedTicket uint64
+	// claimedTicketID is the ticket whose offer the request claims, or 0.
+	claimedTicketID uint64
 	// mayBorrow is true if the answer may have a borrow token.
 	mayBorrow bool
-	// sink receives a streamed answer. source supplies a streamed request body of length bytes.
-	sink   io.Writer
-	source io.Reader
-	length int64
+	// These fields are set if the answer or the request body is streamed.
+	downloadTo  io.Writer
+	uploadFrom  io.Reader
+	uploadBytes int64
 	// argumentErr is the error for the first invalid argument. If it is set, nothing is sent.
 	argumentErr *Error
 	// A client records its leases in local files, so that the user's next program can resume one during a network

@@ -13,34 +13,34 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// maxUnreported is the size of the queue of logins to report. If it is full, an account is reported at
+// maxUnreportedLogins is the size of the queue of logins to report. If it is full, an account is reported at
 // its next login.
-const maxUnreported = 1000
+const maxUnreportedLogins = 1000
 
 // Roster decides who may log in to an application whose named users the cluster manages (rule A8).
 // It keeps an offline permit, a signed list of those users, so that logins also work while the cluster is unreachable.
 // It is safe for concurrent use.
 type Roster struct {
 	Installation
-	// unreported queues the users whom the permit has let in, until the cluster is told of their login. Here and in the
-	// rest of the file, a user is identified by a key, which is their normalised name (names.Key).
-	unreported chan string
+	// unreportedLogins queues the users whom the permit has let in, until the cluster is told of their login. Here and
+	// in the rest of the file, a user is identified by a key, which is their normalised name (names.Key).
+	unreportedLogins chan string
 
 	mu sync.Mutex
-	// reported holds the accounts whose login on day has been reported or queued.
-	reported map[string]bool
-	day      time.Time
+	// reportedUsers holds the accounts whose login on reportedDay has been reported or queued.
+	reportedUsers map[string]bool
+	reportedDay   time.Time
 }
 
 // OpenRoster activates an instance and fetches its offline permit. The client needs a token for
 // that instance, which may be read-only if o has the license key. If an offline permit is stored, the call also
 // succeeds while the cluster is unreachable. Close the Roster when the application exits.
 func (c *Client) OpenRoster(ctx context.Context, o InstallationOptions) (*Roster, error) {
-	r := &Roster{Installation: Installation{client: c}, unreported: make(chan string, maxUnreported)}
+	r := &Roster{Installation: Installation{client: c}, unreportedLogins: make(chan string, maxUnreportedLogins)}
 	if err := r.open(ctx, o); err != nil {
 		return nil, err
 	}
-	r.start(r.keepRenewing, r.keepReporting)
+	r.startBackground(r.keepRenewing, r.keepReporting)
 	return r, nil
 }
 
@@ -117,7 +117,7 @@ func (r *Roster) askCluster(ctx context.Context, key string) (loginResult, error
 		if permitStillAllows {
 			r.renewSoon()
 		}
-		p.accounts.Delete(key)
+		p.areaByUser.Delete(key)
 		return loginResult{denial: cmp.Or(signed.Denial(answer.Value.Reason), signed.DeniedUnconfirmed)}, nil
 	case answer.Value.Permit == nil || names.Key(answer.Value.Account) != key:
 		return loginResult{}, errors.New("the license server allowed the login, but sent no offline permit for it")
@@ -129,7 +129,7 @@ func (r *Roster) askCluster(ctx context.Context, key string) (loginResult, error
 // acceptUserPermit verifies the permit for one user that came with the cluster's answer, and decides the login from it.
 // If the user may log in, it adds them to the current permit.
 func (r *Roster) acceptUserPermit(current *permit, received savedPermit, key string) (loginResult, error) {
-	userPermit, err := r.verify(received)
+	userPermit, err := r.verifyNewPermit(received)
 	if err != nil {
 		return loginResult{}, err
 	}
@@ -141,8 +141,8 @@ func (r *Roster) acceptUserPermit(current *permit, received savedPermit, key str
 	if currentIsOutdated {
 		r.renewSoon()
 	}
-	current.accounts.Store(key, userPermit.areaOf(key))
-	r.setReported(key, true)
+	current.areaByUser.Store(key, userPermit.areaOf(key))
+	r.swapReported(key, true)
 	return login, nil
 }
 
@@ -189,21 +189,21 @@ func (r *Roster) Remove(ctx context.Context, name string) error {
 	if err != nil && CodeOf(err) != apiv1.CodeAccountNotFound {
 		return err
 	}
-	r.permit.Load().accounts.Delete(names.Key(name))
+	r.permit.Load().areaByUser.Delete(names.Key(name))
 	_ = r.Renew(ctx) // Status reports the error
 	return nil
 }
 
 // reportLogin reports an account's first login of the day to the cluster, in the background.
 func (r *Roster) reportLogin(key string) {
-	alreadyReported := r.setReported(key, true)
+	alreadyReported := r.swapReported(key, true)
 	if alreadyReported {
 		return
 	}
 	select {
-	case r.unreported <- key:
+	case r.unreportedLogins <- key:
 	default:
-		r.setReported(key, false) // the queue is full, so try again at the user's next login
+		r.swapReported(key, false) // the queue is full, so try again at the user's next login
 	}
 }
 
@@ -211,9 +211,9 @@ func (r *Roster) reportLogin(key string) {
 func (r *Roster) keepReporting(ctx context.Context) {
 	for {
 		select {
-		case key := <-r.unreported:
+		case key := <-r.unreportedLogins:
 			if _, err := r.askCluster(ctx, key); err != nil {
-				r.setReported(key, false)
+				r.swapReported(key, false)
 			}
 		case <-ctx.Done():
 			return
@@ -221,16 +221,16 @@ func (r *Roster) keepReporting(ctx context.Context) {
 	}
 }
 
-// setReported records whether today's login of a user has been reported, and returns the previous value.
-func (r *Roster) setReported(key string, reported bool) (before bool) {
+// swapReported records whether today's login of a user has been reported, and returns the previous value.
+func (r *Roster) swapReported(key string, reported bool) (before bool) {
 	today := r.verifier.Now().Truncate(24 * time.Hour)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.reported == nil || !today.Equal(r.day) {
-		r.reported = map[string]bool{}
-		r.day = today
+	if r.reportedUsers == nil || !today.Equal(r.reportedDay) {
+		r.reportedUsers = map[string]bool{}
+		r.reportedDay = today
 	}
-	before = r.reported[key]
-	r.reported[key] = reported
+	before = r.reportedUsers[key]
+	r.reportedUsers[key] = reported
 	return before
 }

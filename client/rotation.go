@@ -12,9 +12,9 @@ const (
 	maxBackOff = 2 * time.Second
 )
 
-// rotation decides which endpoint a call tries next. A failed endpoint backs off, and the others
+// endpointRotation decides which endpoint a call tries next. A failed endpoint backs off, and the others
 // take turns meanwhile.
-type rotation struct {
+type endpointRotation struct {
 	endpoints []endpointState
 	// nextIndex is the index of the endpoint whose turn is next.
 	nextIndex int
@@ -30,8 +30,8 @@ type endpointState struct {
 	excluded bool
 }
 
-func newRotation(endpoints []string, first int) *rotation {
-	order := &rotation{endpoints: make([]endpointState, len(endpoints)), nextIndex: first % len(endpoints)}
+func newEndpointRotation(endpoints []string, first int) *endpointRotation {
+	order := &endpointRotation{endpoints: make([]endpointState, len(endpoints)), nextIndex: first % len(endpoints)}
 	for i, endpoint := range endpoints {
 		order.endpoints[i].endpoint = endpoint
 	}
@@ -40,7 +40,7 @@ func newRotation(endpoints []string, first int) *rotation {
 
 // next returns the endpoint that is available soonest, and how long to wait for it. Available endpoints take
 // turns. It returns nil if all are excluded.
-func (r *rotation) next(now time.Time) (best *endpointState, wait time.Duration) {
+func (r *endpointRotation) next(now time.Time) (best *endpointState, wait time.Duration) {
 	bestIndex := 0
 	for i := range r.endpoints {
 		n := (r.nextIndex + i) % len(r.endpoints)

@@ -30,7 +30,7 @@ const (
 	// A seat is renewed after a third of its TTL, which leaves time for retries.
 	renewalsPerTTL = 3
 	// The holder stops a tenth of the TTL early, because clocks drift and stopping takes time.
-	marginDivisor = 10
+	safetyMarginDivisor = 10
 	// Each node gets a sixth of the TTL to answer a renewal. If three nodes hang, there is still
 	// time to ask a fourth.
 	attemptsPerTTL = 6
@@ -58,8 +58,8 @@ type Seat struct {
 	// borrowed lease.
 	leaseCtx    context.Context
 	cancelLease context.CancelFunc
-	// borrows passes the borrowed lease from UseBorrow to the Seat's goroutine.
-	borrows chan borrowedLease
+	// newBorrows passes the borrowed lease from UseBorrow to the Seat's goroutine.
+	newBorrows chan borrowedLease
 	// beforeLoss is the function that BeforeLoss has set.
 	beforeLoss atomic.Pointer[func(context.Context)]
 	// done is closed when the seat's goroutine has finished. checkInErr then holds the result of the check-in.
@@ -83,12 +83,12 @@ type Seat struct {
 	// renewalID is the request id of the pending renewal, and renewalSentAt is when it was first sent.
 	renewalID     string
 	renewalSentAt time.Duration
-	// failures counts the failed renewals since the last success, and lastErr is the latest error.
-	failures int
-	lastErr  error
-	// leaseGone is true if the lease has ended, but the program may continue because its pool is monitored; see
+	// failedRenewals counts from the last success.
+	failedRenewals int
+	lastRenewalErr error
+	// runsWithoutLease is true if the lease has ended, but the program may continue because its pool is monitored; see
 	// seat_monitored.go.
-	leaseGone bool
+	runsWithoutLease bool
 }
 
 // Hold checks out seats and renews their lease until the Seat is closed (rules K1, K2). The seats
@@ -116,18 +116,18 @@ func (c *Client) Hold(ctx context.Context, checkout apiv1.Checkout, onTicket ...
 		return nil, errDryHold()
 	}
 	// Check out through a copy of the client, which differs in two ways. It asks for a home node, the node that
-	// extends the lease during a network partition. And it fills in resumed with the lease's mark, a record on this
-	// machine with which the user's next program can take over the lease.
+	// extends the lease during a network partition. And it fills in newSeatResume with the lease's mark, a record on
+	// this machine with which the user's next program can take over the lease.
 	holder := *c
 	holder.wantsHomeNode = true
-	holder.resumed = new(resumeState)
+	holder.newSeatResume = new(resumeState)
 	lease, sent, err := holder.obtainLease(ctx, checkout, onTicket)
 	if err != nil {
-		holder.resumed.mark.Stop() // leave any resumable lease to the next program
+		holder.newSeatResume.mark.RecordProgramStopped() // leave any resumable lease to the next program
 		return nil, err
 	}
 	s := c.newSeat(ctx, checkout, lease)
-	s.resume = holder.resumed
+	s.resume = holder.newSeatResume
 	s.sleep.lastReading = sent
 	s.adoptLease(sent, lease)
 	go s.run()
@@ -158,7 +158,7 @@ func (c *Client) obtainLease(
 		case ctx.Err() != nil && !errors.Is(err, ctx.Err()):
 			// The caller has given up, but the error doesn't say so yet.
 			return nil, 0, errors.Join(context.Cause(ctx), err)
-		case errors.Is(err, errOlderTicket) && !requeuedForProof:
+		case errors.Is(err, errUnprovenTicket) && !requeuedForProof:
 			// The ticket came without a signed proof, perhaps because the cluster was upgraded during the wait. Queue
 			// once more, to get a ticket with a proof.
 			requeuedForProof = true
@@ -176,10 +176,10 @@ func (c *Client) obtainLease(
 func (c *Client) checkOutOrWait(
 	ctx context.Context, checkout apiv1.Checkout, onTicket []func(apiv1.Ticket),
 ) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
-	callerGaveUp := c.abandonedCheck(ctx)
+	callerGaveUp := c.newCallerGaveUpCheck(ctx)
 	answer, sent, err := c.checkOutThroughOutage(ctx, checkout)
 	// A request that may queue has already been retried through any outage, provided that a node has ever responded.
-	alreadyRetried := checkout.Queue && c.hasResponse.Load()
+	alreadyRetried := checkout.Queue && c.anyNodeResponded.Load()
 	if err != nil && (callerGaveUp() || alreadyRetried) {
 		// Nobody will retry this checkout. If its outcome is unknown, release any seats that it got.
 		c.undoCheckout(ctx, checkout, err)
@@ -193,7 +193,7 @@ func (c *Client) checkOutOrWait(
 	}
 	if checkout.Queue || isFromIsolatedNode(answer) {
 		// An outage may have delayed the response for much of the lease time.
-		sent, err = c.renewIfOld(ctx, answer.Value.Lease, sent)
+		sent, err = c.renewIfDelayed(ctx, answer.Value.Lease, sent)
 	}
 	return answer, sent, err
 }
@@ -246,7 +246,7 @@ func (c *Client) Resume(ctx context.Context, checkout apiv1.Checkout, lease apiv
 	// A crashed process may have recorded the lease as resumable. Remove that record, or a second program could
 	// start on the same lease.
 	const removeRecord = true
-	c.marks.BeforeCheckIn(lease.Handle).Finish(removeRecord)
+	c.resumeStore.SuspendForCheckIn(lease.Handle).Finish(removeRecord)
 	s.sleep.lastReading = sent
 	s.applyRenewal(sent, answer.Value)
 	go s.run()
@@ -263,8 +263,8 @@ func (c *Client) newSeat(ctx context.Context, checkout apiv1.Checkout, lease *ap
 	seatClient.wantsHomeNode = true
 	seatClient.attemptTimeout = min(c.attemptTimeout, seconds(lease.TTL)/attemptsPerTTL)
 	// The Seat has its own preferred node, so that the client's other calls don't redirect its renewals.
-	seatClient.preferred = new(atomic.Pointer[string])
-	seatClient.preferred.Store(c.preferred.Load())
+	seatClient.preferredEndpoint = new(atomic.Pointer[string])
+	seatClient.preferredEndpoint.Store(c.preferredEndpoint.Load())
 	s := newOfflineSeat(ctx, checkout, lease)
 	s.client = &seatClient
 	s.idle.wakeUp = make(chan struct{}, 1)
@@ -275,10 +275,10 @@ func (c *Client) newSeat(ctx context.Context, checkout apiv1.Checkout, lease *ap
 func newOfflineSeat(ctx context.Context, checkout apiv1.Checkout, lease *apiv1.Lease) *Seat {
 	checkout.Replaces = nil
 	s := &Seat{
-		checkout: checkout,
-		done:     make(chan struct{}),
-		borrows:  make(chan borrowedLease, 1),
-		resume:   new(resumeState),
+		checkout:   checkout,
+		done:       make(chan struct{}),
+		newBorrows: make(chan borrowedLease, 1),
+		resume:     new(resumeState),
 	}
 	s.lease.Store(lease)
 	s.idle.events = make(chan SeatEvent, eventBufferSize)
@@ -290,13 +290,13 @@ func newOfflineSeat(ctx context.Context, checkout apiv1.Checkout, lease *apiv1.L
 // adoptLease makes the Seat use a new lease. sent is when its checkout was sent.
 func (s *Seat) adoptLease(sent time.Duration, lease *apiv1.Lease) {
 	s.renewalID = ""
-	s.failures = 0
-	s.lastErr = nil
+	s.failedRenewals = 0
+	s.lastRenewalErr = nil
 	s.lease.Store(lease)
-	s.idle.limit.Store(lease.IdleAfter)
+	s.idle.timeoutSeconds.Store(lease.IdleAfter)
 	s.extendDeadline(sent, seconds(lease.TTL))
 	s.clusterClock = clusterClock{}
-	s.limitDeadline(lease.Ends, lease.Since, seconds(lease.TTL)) // the pool or the contract may expire within the TTL
+	s.limitDeadlineToExpiry(lease.Ends, lease.Since, seconds(lease.TTL))
 	fromIsolatedNode := lease.Riding
 	if fromIsolatedNode {
 		s.adoptIsolatedLease(sent, lease)
@@ -393,15 +393,15 @@ func (s *Seat) Confirm(ctx context.Context) error {
 	if lease.Borrow || s.Left() == 0 {
 		return s.Err()
 	}
-	idle := uint32(min(s.idleTime(), maxIdle) / time.Second) //nolint:gosec // G115: at most maxIdle
+	idle := uint32(min(s.idleTime(), maxIdleTime) / time.Second) //nolint:gosec // G115: at most maxIdleTime
 	_, err := s.client.RenewWith(ctx, lease.ID, apiv1.Renewal{Handle: lease.Handle, Idle: idle})
 	// The Seat watches the lease's count of renewals, to detect another program on the same lease. Forget the last
 	// count, so that the extra renewal isn't mistaken for such a program's.
-	s.resume.renewals.Store(0)
+	s.resume.lastRenewalCount.Store(0)
 	if IsForgotten(err) {
 		// A restore or a recovery has lost the lease. Make the Seat's goroutine renew now, which replaces the lease.
 		s.partition.renewNow.Store(true)
-		s.wake()
+		s.wakeRunLoop()
 		return nil
 	}
 	if !isLeaseGone(err) || s.survivesLeaseEnd(err) {
@@ -428,7 +428,7 @@ func (s *Seat) Err() error { return context.Cause(s.ctx) }
 func (s *Seat) Close() error {
 	s.cancel(ErrReturned)
 	<-s.done
-	s.releaseOnce.Do(s.returnResources)
+	s.releaseOnce.Do(s.finishResourceCheckIn)
 	return s.checkInErr
 }
 

@@ -13,9 +13,9 @@ type clusterClock struct {
 	epoch, previousEpoch time.Time
 }
 
-// limitDeadline brings the seat's deadline forward if its pool or contract expires within the TTL (rule C5).
+// limitDeadlineToExpiry brings the seat's deadline forward if its pool or contract expires within the TTL (rule C5).
 // leaseEnd is the lease's expiry on the cluster's clock. since is a past time on that clock, or zero.
-func (s *Seat) limitDeadline(leaseEnd, since time.Time, ttl time.Duration) {
+func (s *Seat) limitDeadlineToExpiry(leaseEnd, since time.Time, ttl time.Duration) {
 	if leaseEnd.IsZero() {
 		return
 	}

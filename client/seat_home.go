@@ -21,9 +21,9 @@ const (
 // prepareForPartition records the lease as resumable and starts trackHomeNode. hasGracePeriod is true if the
 // lease has a partition grace period, or may get one from Start.
 func (s *Seat) prepareForPartition(hasGracePeriod bool) {
-	s.markLease(hasGracePeriod)
-	if hasGracePeriod && s.partition.trackerDone == nil && s.client.discovery != nil {
-		s.partition.trackerDone = make(chan struct{})
+	s.updateResumeMark(hasGracePeriod)
+	if hasGracePeriod && s.partition.homeTrackerDone == nil && s.client.discovery != nil {
+		s.partition.homeTrackerDone = make(chan struct{})
 		go s.trackHomeNode()
 	}
 }
@@ -32,18 +32,18 @@ func (s *Seat) prepareForPartition(hasGracePeriod bool) {
 // a lease becomes its home node, and during a network partition a desktop can reach only its own site. A
 // connection file can't name that node, because all sites get the same file.
 func (s *Seat) trackHomeNode() {
-	defer close(s.partition.trackerDone)
+	defer close(s.partition.homeTrackerDone)
 	held := sleep(s.ctx, homeSearchDelay)
 	for held {
 		c := s.client.withCurrentMembers()
-		missing := s.findHomeNode(c)
-		held = s.awaitSearch(c, missing)
+		missing := s.switchToNearestNode(c)
+		held = s.awaitNextHomeSearch(c, missing)
 	}
 }
 
-// findHomeNode moves the renewals to the nearest of c's endpoints. It returns the indexes of the endpoints that didn't
-// respond, and may turn out to be nearer.
-func (s *Seat) findHomeNode(c *Client) (missing []int) {
+// switchToNearestNode moves the renewals to the nearest of c's endpoints. It returns the indexes of the endpoints that
+// didn't respond, and may turn out to be nearer.
+func (s *Seat) switchToNearestNode(c *Client) (missing []int) {
 	if len(c.endpoints) == 1 {
 		return nil
 	}
@@ -52,17 +52,17 @@ func (s *Seat) findHomeNode(c *Client) (missing []int) {
 	current := c.preferredIndex()
 	probe := func(i int) (reachable, sameSite bool) { return c.probeHealth(ctx, c.endpoints[i]) }
 	home, missing := nearest.Find(len(c.endpoints), current, probe)
-	s.partition.home.Store(&c.endpoints[home])
+	s.partition.homeEndpoint.Store(&c.endpoints[home])
 	if home != current {
 		s.partition.renewNow.Store(true)
-		s.wake()
+		s.wakeRunLoop()
 	}
 	return missing
 }
 
-// awaitSearch waits until the next search is due, a missing node is back, or the members have changed. It returns
-// false if the seat has ended.
-func (s *Seat) awaitSearch(c *Client, missing []int) bool {
+// awaitNextHomeSearch waits until the next search is due, a missing node is back, or the members have changed. It
+// returns false if the seat has ended.
+func (s *Seat) awaitNextHomeSearch(c *Client, missing []int) bool {
 	pause := homeSearchInterval
 	if len(missing) > 0 {
 		renewalInterval := seconds(s.Lease().TTL) / renewalsPerTTL
@@ -77,7 +77,7 @@ func (s *Seat) awaitSearch(c *Client, missing []int) bool {
 		select {
 		case <-s.ctx.Done():
 			return false
-		case <-c.members.changed:
+		case <-c.members.endpointsChanged:
 			return true
 		case <-time.After(pause):
 		}

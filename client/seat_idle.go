@@ -11,7 +11,7 @@ import (
 )
 
 // This file has the events that a Seat reports to its program, and the handling of idle seats. An idle seat goes
-// through these steps: a renewal brings a warning (applyRenewal), the seat is released (markReleased), and the Seat
+// through these steps: a renewal brings a warning (applyRenewal), the seat is released (reportReleased), and the Seat
 // checks out again when the user is back (regainAfterIdle).
 
 // ErrIdle is the reason of a SeatReleased event.
@@ -69,8 +69,8 @@ type SeatEvent struct {
 }
 
 const (
-	// maxIdle is the longest idle time that a renewal can report.
-	maxIdle = 366 * 24 * time.Hour
+	// maxIdleTime is the longest idle time that a renewal can report.
+	maxIdleTime = 366 * 24 * time.Hour
 	// checkoutRetryInterval is the pause between checkouts while the Seat waits for a seat but can't queue.
 	checkoutRetryInterval = 10 * time.Second
 	eventBufferSize       = 16
@@ -80,19 +80,19 @@ const (
 // unused. The pool may respond with a warning and then reclaim the seat, and the Seat checks out again when the
 // user is back.
 type idleState struct {
-	// lastUse is the time of the last use, on the client's clock, whose readings are Durations. It is nil until
+	// lastUsedAt is the time of the last use, on the client's clock, whose readings are Durations. It is nil until
 	// the program first calls Active or IdleFor.
-	lastUse  atomic.Pointer[time.Duration]
-	released atomic.Bool
-	// limit is the pool's idle timeout in seconds, or 0 if the pool doesn't reclaim idle seats.
-	limit  atomic.Uint32
-	wakeUp chan struct{}
-	events chan SeatEvent
+	lastUsedAt atomic.Pointer[time.Duration]
+	released   atomic.Bool
+	// timeoutSeconds is 0 if the pool doesn't reclaim idle seats.
+	timeoutSeconds atomic.Uint32
+	wakeUp         chan struct{}
+	events         chan SeatEvent
 
-	// Only the goroutine of Seat.run uses these fields. warned is true after the pool's idle warning. reported
+	// Only the goroutine of Seat.run uses these fields. warned is true after the pool's idle warning. reportedIdleTime
 	// is the idle time in the pending renewal.
-	warned   bool
-	reported time.Duration
+	warned           bool
+	reportedIdleTime time.Duration
 }
 
 // Active records that somebody is using the program now. It is cheap enough to call on every key
@@ -108,13 +108,13 @@ func (s *Seat) IdleFor(d time.Duration) {
 	if s.client == nil {
 		return // a borrowed seat has no client, and is never idle
 	}
-	used := s.client.clock() - min(max(d, 0), maxIdle)
-	s.idle.lastUse.Store(&used)
-	s.wake()
+	used := s.client.clock() - min(max(d, 0), maxIdleTime)
+	s.idle.lastUsedAt.Store(&used)
+	s.wakeRunLoop()
 }
 
-// wake wakes the goroutine of Seat.run.
-func (s *Seat) wake() {
+// wakeRunLoop wakes the goroutine of Seat.run.
+func (s *Seat) wakeRunLoop() {
 	select {
 	case s.idle.wakeUp <- struct{}{}:
 	default:
@@ -123,7 +123,7 @@ func (s *Seat) wake() {
 
 // IdleAfter returns how long the program may be idle before the pool can reclaim its seat, or 0 if
 // the pool never reclaims idle seats. It can change with each renewal.
-func (s *Seat) IdleAfter() time.Duration { return seconds(s.idle.limit.Load()) }
+func (s *Seat) IdleAfter() time.Duration { return seconds(s.idle.timeoutSeconds.Load()) }
 
 // Held reports whether the program may work now. It is false once the seat is lost or closed.
 // Unlike Lost, it also reflects temporary gaps: it is false from SeatReleased or SeatLapsed until
@@ -158,15 +158,16 @@ func (s *Seat) emit(e SeatEvent) {
 // idleTime returns how long the program has been unused. It is 0 if the pool has no idle timeout, because nodes
 // of earlier versions reject a renewal that reports idle time.
 func (s *Seat) idleTime() time.Duration {
-	used := s.idle.lastUse.Load()
+	used := s.idle.lastUsedAt.Load()
 	if used == nil || s.IdleAfter() == 0 {
 		return 0
 	}
 	return s.client.clock() - *used
 }
 
-// inUse reports whether the program was used within the pool's idle timeout. Without a timeout, it is always in use.
-func (s *Seat) inUse() bool {
+// isProgramInUse reports whether the program was used within the pool's idle timeout. Without a timeout, it is always
+// in use.
+func (s *Seat) isProgramInUse() bool {
 	idle := s.idleTime()
 	return idle <= 0 || idle < s.IdleAfter()
 }
@@ -174,18 +175,18 @@ func (s *Seat) inUse() bool {
 // usedSinceWarning reports whether the program was used since the pool's idle warning, which calls for an
 // immediate renewal. It is false after a failed renewal, so that the back-off applies.
 func (s *Seat) usedSinceWarning() bool {
-	if !s.idle.warned || s.failures != 0 {
+	if !s.idle.warned || s.failedRenewals != 0 {
 		return false
 	}
-	lastRenewalSaidIdle := s.idle.reported >= s.IdleAfter()
-	return lastRenewalSaidIdle && s.inUse()
+	lastRenewalSaidIdle := s.idle.reportedIdleTime >= s.IdleAfter()
+	return lastRenewalSaidIdle && s.isProgramInUse()
 }
 
 // applyRenewal updates the Seat from the response to a renewal that was sent at the given time.
 func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 	s.renewalID = ""
-	s.failures = 0
-	s.lastErr = nil
+	s.failedRenewals = 0
+	s.lastRenewalErr = nil
 	oldDeadline := s.deadline
 	s.storeRenewedLease(renewal)
 	s.extendDeadline(sent, seconds(renewal.TTL))
@@ -196,12 +197,12 @@ func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 	}
 	if !renewal.Warned {
 		// Without an idle warning, an early end means that the pool or the contract expires within the TTL.
-		s.limitDeadline(renewal.Ends, time.Time{}, seconds(renewal.TTL))
+		s.limitDeadlineToExpiry(renewal.Ends, time.Time{}, seconds(renewal.TTL))
 	}
 	s.clearOutage()
 	hasHomeNode := renewal.Anchor != ""
 	s.prepareForPartition(hasHomeNode)
-	s.idle.limit.Store(renewal.IdleAfter)
+	s.idle.timeoutSeconds.Store(renewal.IdleAfter)
 	s.updateIdleWarning(renewal.Warned, oldDeadline)
 }
 
@@ -247,12 +248,13 @@ func leaseEndCause(err error) string {
 	return e.Facts["cause"].String()
 }
 
-// markReleased tells the program that it has no seat.
-func (s *Seat) markReleased() {
+// reportReleased tells the program that it has no seat.
+func (s *Seat) reportReleased() {
 	s.idle.warned = false
 	s.sharedDeadline.Store(0)
 	s.idle.released.Store(true)
-	cause := fmt.Errorf("%w because the program was idle for %s", ErrIdle, s.idle.reported.Truncate(time.Second))
+	cause := fmt.Errorf("%w because the program was idle for %s",
+		ErrIdle, s.idle.reportedIdleTime.Truncate(time.Second))
 	s.emit(SeatEvent{Kind: SeatReleased, Err: cause})
 }
 
@@ -262,8 +264,8 @@ func (s *Seat) regainAfterIdle() {
 	lease := s.Lease()
 	hasResources := lease.SeatNumbers != nil
 	if hasResources {
-		// renewIdle waits for the user, and renews the old lease if it has not expired by then.
-		if finished := s.renewIdle(); finished {
+		// awaitUseAndRenew waits for the user, and renews the old lease if it has not expired by then.
+		if finished := s.awaitUseAndRenew(); finished {
 			return // the old lease is in use again, or the Seat has ended
 		}
 	} else {
@@ -298,12 +300,12 @@ func (s *Seat) waitForSeat(wantsSeat func() bool) {
 		err := s.acquireNewLease(ctx, reportPosition)
 		switch {
 		case err == nil:
-			s.markRegained()
+			s.reportRegained()
 			return
 		case s.leaseCtx.Err() != nil:
 			// The Seat no longer needs a lease, so wantsSeat ends the loop.
 		case !s.isWorthWaiting(err):
-			s.markLost(err) // this ends the Seat, and so the loop
+			s.endAsLost(err) // this ends the Seat, and so the loop
 		default:
 			reportDelay(err)
 		}
@@ -329,8 +331,8 @@ func (s *Seat) isWorthWaiting(err error) bool {
 	return isTemporary(err) || deniedForNow || signedOut
 }
 
-// markRegained tells a program that had to stop that it may work again.
-func (s *Seat) markRegained() {
+// reportRegained tells a program that had to stop that it may work again.
+func (s *Seat) reportRegained() {
 	if s.Left() == 0 {
 		return // the machine has slept again, and the new lease has expired too
 	}
@@ -343,7 +345,7 @@ func (s *Seat) markRegained() {
 
 // awaitUse waits until somebody uses the program. It returns false if the Seat ends first.
 func (s *Seat) awaitUse() bool {
-	for s.leaseCtx.Err() == nil && !s.inUse() {
+	for s.leaseCtx.Err() == nil && !s.isProgramInUse() {
 		select {
 		case <-s.idle.wakeUp:
 		case <-s.leaseCtx.Done():

@@ -27,30 +27,29 @@ const (
 // renewal with a short extension, until the pool's partition grace period is over. The API calls an isolated site "cut
 // off".
 //
-// Points in time, such as since and warnAt, have the type time.Duration. They are readings of Client.clock, which
-// counts from an arbitrary start.
+// Points in time, such as isolatedSince and finalWarningAt, have the type time.Duration. They are readings of
+// Client.clock, which counts from an arbitrary start.
 type partitionState struct {
 	// graceEnd is when the grace period ends, on the client's clock. It is 0 while there is no partition.
 	graceEnd atomic.Int64
 	// hasListener is true once the program has asked for the Seat's events.
 	hasListener atomic.Bool
 
-	// home is the nearest endpoint, or nil if it is not known. renewNow requests an immediate renewal, for
-	// example after home has changed.
-	home     atomic.Pointer[string]
-	renewNow atomic.Bool
+	// homeEndpoint is the nearest endpoint, or nil if it is not known. renewNow requests an immediate renewal, for
+	// example after homeEndpoint has changed.
+	homeEndpoint atomic.Pointer[string]
+	renewNow     atomic.Bool
 
 	// Only the goroutine of Seat.run uses the remaining fields.
 
-	// trackerDone is closed when trackHomeNode has returned. It is nil until trackHomeNode starts.
-	trackerDone chan struct{}
-	// since is when the first extension of this partition was requested.
-	since *time.Duration
-	// site is the isolated site, and warnAt is when to warn that the seat will end.
-	site   string
-	warnAt time.Duration
-	// announced is the last event that the user got about this outage, or 0.
-	announced SeatEventKind
+	// homeTrackerDone is closed when trackHomeNode has returned. It is nil until trackHomeNode starts.
+	homeTrackerDone chan struct{}
+	// isolatedSince is when the first extension of this partition was requested.
+	isolatedSince  *time.Duration
+	isolatedSite   string
+	finalWarningAt time.Duration
+	// lastAnnouncement is the last event that the user got about this outage, or 0.
+	lastAnnouncement SeatEventKind
 }
 
 // CutUntil returns the time until which the program can keep working while a network partition
@@ -69,10 +68,10 @@ func (s *Seat) CutUntil() time.Time {
 // while, because nodes also extend leases during an election. sent is when the renewal was first sent.
 func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 	end := s.safeGraceEnd(sent, extension)
-	if s.partition.since == nil {
-		s.partition.since = &sent
+	if s.partition.isolatedSince == nil {
+		s.partition.isolatedSince = &sent
 	}
-	announceAt := *s.partition.since + maxElectionTime
+	announceAt := *s.partition.isolatedSince + maxElectionTime
 	const shortGracePeriod = 4 * maxElectionTime // with so little time left, the user must know at once
 	hasTimeToWait := end-sent > shortGracePeriod
 	if sent < announceAt && hasTimeToWait {
@@ -87,7 +86,7 @@ func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 	case end < announcedEnd:
 		// The grace period now ends earlier than the user was told, so move the final warning by as much.
 		s.partition.graceEnd.Store(int64(end))
-		s.partition.warnAt -= announcedEnd - end
+		s.partition.finalWarningAt -= announcedEnd - end
 	}
 }
 
@@ -95,9 +94,9 @@ func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 // end.
 func (s *Seat) announcePartition(site string, end time.Duration) {
 	s.partition.graceEnd.Store(int64(end))
-	s.partition.site = site
+	s.partition.isolatedSite = site
 	graceLeft := end - s.client.clock()
-	s.partition.warnAt = end - min(finalWarningTime, graceLeft/4)
+	s.partition.finalWarningAt = end - min(finalWarningTime, graceLeft/4)
 	s.announceDeadline(SeatCutOff, end, "A network outage has disconnected site "+site+
 		" from the other license servers. Keep the program open: you can work until ")
 }
@@ -109,33 +108,33 @@ func (s *Seat) safeGraceEnd(sent time.Duration, extension apiv1.Renewed) time.Du
 	// that can have been. After retries, that is later than sent: the last attempt began at most attemptTimeout ago.
 	graceLeft := seconds(extension.RideFor)
 	earliestResponse := max(sent, s.client.clock()-s.client.attemptTimeout)
-	margin := min(seconds(s.Lease().TTL)/marginDivisor, maxGraceMargin)
+	margin := min(seconds(s.Lease().TTL)/safetyMarginDivisor, maxGraceMargin)
 	return max(earliestResponse+graceLeft-margin, s.deadline)
 }
 
 // clearOutage records that the cluster itself has renewed the seat, or granted a new one.
 func (s *Seat) clearOutage() {
-	s.partition.since = nil
+	s.partition.isolatedSince = nil
 	s.partition.graceEnd.Store(0)
-	if s.partition.announced != 0 {
-		s.partition.announced = 0
+	if s.partition.lastAnnouncement != 0 {
+		s.partition.lastAnnouncement = 0
 		const message = "The license servers are reachable again. You can keep working."
 		s.announce(SeatEvent{Kind: SeatAllWell, Message: message})
 	}
 }
 
-// warnIfDue tells the user once that the seat will end: because the extensions run out, or because
+// warnOfOutageIfDue tells the user once that the seat will end: because the extensions run out, or because
 // renewals are failing and the lease is about to expire.
-func (s *Seat) warnIfDue(now time.Duration) {
+func (s *Seat) warnOfOutageIfDue(now time.Duration) {
 	end := time.Duration(s.partition.graceEnd.Load())
 	left := s.deadline - now
 	switch {
-	case s.partition.announced == SeatEnding || s.idle.warned:
+	case s.partition.lastAnnouncement == SeatEnding || s.idle.warned:
 		// The user already knows that the seat will end.
-	case end != 0 && now >= s.partition.warnAt:
-		s.announceDeadline(SeatEnding, end, "The network outage at site "+s.partition.site+" is not over yet. "+
+	case end != 0 && now >= s.partition.finalWarningAt:
+		s.announceDeadline(SeatEnding, end, "The network outage at site "+s.partition.isolatedSite+" is not over yet. "+
 			"Save your work: you can work only until ")
-	case s.failures > 0 && s.isTimeToWarn(left):
+	case s.failedRenewals > 0 && s.isTimeToWarn(left):
 		// Reset graceEnd, so that the user is notified again if an extension still arrives.
 		s.partition.graceEnd.Store(0)
 		s.announceDeadline(SeatEnding, s.deadline,
@@ -153,7 +152,7 @@ func (s *Seat) isTimeToWarn(left time.Duration) bool {
 func (s *Seat) announceDeadline(kind SeatEventKind, end time.Duration, prefix string) {
 	now := time.Now()
 	left := max(end-s.client.clock(), 0)
-	s.partition.announced = kind
+	s.partition.lastAnnouncement = kind
 	s.announce(SeatEvent{Kind: kind, Left: left, Message: prefix + timeOfDay(now, left) + "."})
 }
 
@@ -180,15 +179,15 @@ func timeOfDay(now time.Time, left time.Duration) string {
 	return then.Format("Monday 2 January, 15:04")
 }
 
-// preferCluster sends the renewal to the other nodes once, after an isolated node has granted an extension. A
+// retryAtQuorum sends the renewal to the other nodes once, after an isolated node has granted an extension. A
 // desktop that still reaches a quorum then notices no outage, and learns if its seat was revoked.
-func (s *Seat) preferCluster(ctx context.Context, extended renewalResult, renewal apiv1.Renewal) renewalResult {
+func (s *Seat) retryAtQuorum(ctx context.Context, extended renewalResult, renewal apiv1.Renewal) renewalResult {
 	// others is a copy of the client that tries each node once, except the isolated one, and reports no delays.
 	others := *s.client.withCurrentMembers()
 	others.endpoints = slices.DeleteFunc(others.Nodes(), func(e string) bool { return e == extended.answer.Endpoint })
-	others.preferred = new(atomic.Pointer[string]) // not shared with s.client
+	others.preferredEndpoint = new(atomic.Pointer[string]) // not shared with s.client
 	others.onDelay = nil
-	others.oneRound = true
+	others.triesEachEndpointOnce = true
 	if len(others.endpoints) == 0 {
 		return extended
 	}
@@ -199,7 +198,7 @@ func (s *Seat) preferCluster(ctx context.Context, extended renewalResult, renewa
 	renewedByQuorum := err == nil && answer.Value.CutOff == ""
 	if renewedByQuorum || isLeaseGone(err) {
 		// Send later requests to the node that has answered.
-		s.client.preferred.Store(&others.endpoints[others.preferredIndex()])
+		s.client.preferredEndpoint.Store(&others.endpoints[others.preferredIndex()])
 		return renewalResult{answer: answer, err: err}
 	}
 	return extended

@@ -21,11 +21,10 @@ import (
 type renewalResult struct {
 	answer *Answer[apiv1.Renewed]
 	err    error
-	// lease is the new lease if the old one had to be replaced, and sent is when its checkout was sent.
-	lease *apiv1.Lease
-	sent  time.Duration
-	// denied is true if err is the denial of such a checkout.
-	denied bool
+	// newLease is set if the old lease had to be replaced.
+	newLease          *apiv1.Lease
+	newLeaseSentAt    time.Duration
+	replacementDenied bool
 }
 
 // run is the Seat's background goroutine. It keeps the lease alive, and finally checks it in unless the seat was
@@ -35,15 +34,14 @@ func (s *Seat) run() {
 	defer close(s.idle.events)
 	// A record on disk lets another program take over the lease if this one dies. Remove that record at the end, even
 	// if the seat was lost, because this program may still renew the lease with Resume.
-	defer s.resume.forget()
-	s.keepLease()
+	defer s.resume.removeMark()
+	s.keepRenewingLease()
 	if s.ctx.Err() == nil {
-		// The Seat is still held, so keepLease has returned because UseBorrow was called.
-		s.keepBorrow(s.switchToBorrow())
+		// The Seat is still held, so keepRenewingLease has returned because UseBorrow was called.
+		s.keepVerifyingBorrow(s.switchToBorrow())
 	}
-	// Wait for the goroutine that tracks the lease's home node, if one was started.
-	if s.partition.trackerDone != nil {
-		<-s.partition.trackerDone
+	if s.partition.homeTrackerDone != nil {
+		<-s.partition.homeTrackerDone
 	}
 	s.checkInUnlessEnded()
 }
@@ -52,25 +50,25 @@ func (s *Seat) run() {
 func (s *Seat) checkInUnlessEnded() {
 	lease := s.Lease()
 	switch {
-	case errors.Is(s.Err(), ErrLost) || lease.Borrow || s.leaseGone:
+	case errors.Is(s.Err(), ErrLost) || lease.Borrow || s.runsWithoutLease:
 		// The lease has already ended, or it is borrowed and outlives the program.
 	case s.idle.released.Load():
 		// The seat was released as idle. Only a shared resource still needs a check-in, which Close makes.
-		s.returnAtClose()
+		s.deferResourceCheckIn()
 	default:
 		s.checkInErr = s.checkIn(lease)
 	}
 }
 
-// keepLease renews the lease until the seat ends or a borrowed seat takes its place. Each renewal runs in its
+// keepRenewingLease renews the lease until the seat ends or a borrowed seat takes its place. Each renewal runs in its
 // own goroutine, so that a slow node can't make the Seat miss its deadline.
-func (s *Seat) keepLease() {
+func (s *Seat) keepRenewingLease() {
 	results := make(chan renewalResult, 1)
 	renewalInFlight := false
 	timer := time.NewTimer(clockCheckInterval)
 	defer timer.Stop()
 	for s.leaseCtx.Err() == nil {
-		now, slept := s.justWoke()
+		now, slept := s.readClockAndWakeState()
 		s.extendIfMonitored(now)
 		if now >= s.deadline && s.recoversAfterDeadline(slept) {
 			s.regainExpiredSeat(results, renewalInFlight)
@@ -78,12 +76,12 @@ func (s *Seat) keepLease() {
 			continue
 		}
 		if now >= s.deadline {
-			s.markLost(s.notRenewedError())
+			s.endAsLost(s.notRenewedError())
 			break
 		}
-		s.warnIfDue(now)
-		s.warnOfLicense(time.Now())
-		if !renewalInFlight && s.renewalDue(now) {
+		s.warnOfOutageIfDue(now)
+		s.warnOfLicenseEndIfDue(time.Now())
+		if !renewalInFlight && s.consumeRenewalDue(now) {
 			renewalInFlight = true
 			s.prepareRenewal(now)
 			ctx := WithRequestID(s.leaseCtx, s.renewalID)
@@ -110,10 +108,10 @@ func (s *Seat) keepLease() {
 func (s *Seat) regainExpiredSeat(results <-chan renewalResult, renewalInFlight bool) {
 	var regain func()
 	if s.idle.warned { // the pool has warned that it would reclaim the idle seat
-		s.markReleased()
+		s.reportReleased()
 		regain = s.regainAfterIdle
 	} else {
-		s.markLapsed()
+		s.reportLapsed()
 		regain = s.regainAfterSleep
 	}
 	// runWatchingClock keeps reading the clock, so that a long wait is not mistaken for the machine sleeping.
@@ -123,18 +121,18 @@ func (s *Seat) regainExpiredSeat(results <-chan renewalResult, renewalInFlight b
 	s.runWatchingClock(regain)
 }
 
-// renewalDue reports whether to send a renewal now. It clears any request for an immediate renewal.
-func (s *Seat) renewalDue(now time.Duration) bool {
-	if s.leaseGone {
+// consumeRenewalDue reports whether to send a renewal now. It clears any request for an immediate renewal.
+func (s *Seat) consumeRenewalDue(now time.Duration) bool {
+	if s.runsWithoutLease {
 		return false
 	}
 	requested := s.partition.renewNow.Swap(false)
 	return requested || now >= s.renewAt || s.usedSinceWarning()
 }
 
-// timeToNextCheck returns how long keepLease may sleep.
+// timeToNextCheck returns how long keepRenewingLease may sleep.
 func (s *Seat) timeToNextCheck(now time.Duration, renewalInFlight bool) time.Duration {
-	if renewalInFlight || s.leaseGone {
+	if renewalInFlight || s.runsWithoutLease {
 		return min(clockCheckInterval, s.deadline-now)
 	}
 	return min(clockCheckInterval, s.deadline-now, s.renewAt-now)
@@ -155,14 +153,14 @@ func (s *Seat) prepareRenewal(now time.Duration) {
 	if s.renewalID == "" {
 		s.renewalID = newRequestID()
 		s.renewalSentAt = now
-		s.idle.reported = min(s.idleTime(), maxIdle)
+		s.idle.reportedIdleTime = min(s.idleTime(), maxIdleTime)
 	}
 }
 
 // mayBatchRenewal reports whether the node may delay the renewal to batch it with others. The seat must be
 // healthy, the delay a small part of the attempt timeout, and three attempts must fit before the deadline.
 func (s *Seat) mayBatchRenewal(now time.Duration) bool {
-	healthy := s.failures == 0 && s.partition.since == nil && !s.idle.warned
+	healthy := s.failedRenewals == 0 && s.partition.isolatedSince == nil && !s.idle.warned
 	delayIsSmall := s.client.attemptTimeout >= 3*renewalBatchDelay
 	hasTimeToRetry := s.deadline-now >= 3*s.client.attemptTimeout
 	return healthy && delayIsSmall && hasTimeToRetry
@@ -172,18 +170,18 @@ func (s *Seat) mayBatchRenewal(now time.Duration) bool {
 // partition. If the cluster has lost the lease or its license has ended, renew may check out a replacement.
 func (s *Seat) renew(ctx context.Context, mayBatch bool) renewalResult {
 	lease := s.Lease()
-	idle := uint32(s.idle.reported / time.Second) //nolint:gosec // G115: at most maxIdle
-	if home := s.partition.home.Load(); home != nil {
-		s.client.preferred.Store(home)
+	idle := uint32(s.idle.reportedIdleTime / time.Second) //nolint:gosec // G115: at most maxIdleTime
+	if home := s.partition.homeEndpoint.Load(); home != nil {
+		s.client.preferredEndpoint.Store(home)
 	}
 	renewal := apiv1.Renewal{Handle: lease.Handle, Idle: idle}
 	answer, err := s.client.renew(ctx, lease.ID, renewal, mayBatch)
 	result := renewalResult{answer: answer, err: err}
 	if err == nil && answer.Value.CutOff != "" {
 		// An isolated node has only extended the lease. Another node may still reach a quorum.
-		result = s.preferCluster(ctx, result, renewal)
+		result = s.retryAtQuorum(ctx, result, renewal)
 	}
-	if s.mayReplace(result.err) {
+	if s.mayReplaceLease(result.err) {
 		return s.replaceLease(ctx, result.err)
 	}
 	return result
@@ -193,22 +191,22 @@ func (s *Seat) renew(ctx context.Context, mayBatch bool) renewalResult {
 func (s *Seat) handleRenewal(result renewalResult) {
 	defer s.reportSuspension(result.err)
 	switch {
-	case result.lease != nil: // a new lease has replaced the old one
-		s.adoptLease(result.sent, result.lease)
-	case result.denied: // the lease had to be replaced, but the cluster has denied the checkout
+	case result.newLease != nil:
+		s.adoptLease(result.newLeaseSentAt, result.newLease)
+	case result.replacementDenied:
 		s.pauseOrLose(result.err)
 	case result.err != nil:
 		s.handleFailedRenewal(result.err)
 	default:
 		s.applyRenewal(s.renewalSentAt, result.answer.Value)
-		s.checkSoleHolder(result.answer.Value)
+		s.endIfLeaseIsShared(result.answer.Value)
 	}
 }
 
 // handleFailedRenewal decides what becomes of the seat if its lease has ended, and otherwise schedules a retry.
 func (s *Seat) handleFailedRenewal(err error) {
 	if leaseEndCause(err) == "idle" {
-		// The pool has reclaimed the idle seat. Move the deadline into the past, so that keepLease calls
+		// The pool has reclaimed the idle seat. Move the deadline into the past, so that keepRenewingLease calls
 		// regainExpiredSeat next.
 		s.idle.warned = true
 		s.deadline = 0
@@ -216,15 +214,15 @@ func (s *Seat) handleFailedRenewal(err error) {
 	}
 	if isLeaseGone(err) && s.survivesLeaseEnd(err) {
 		// The pool only monitors another license server, so the program may continue without a lease.
-		s.leaseGone = true
+		s.runsWithoutLease = true
 		return
 	}
-	now, slept := s.justWoke()
-	expiredDuringSleep := slept && now >= s.deadline // keepLease then checks out again
+	now, slept := s.readClockAndWakeState()
+	expiredDuringSleep := slept && now >= s.deadline // keepRenewingLease then checks out again
 	if isLeaseGone(err) && !expiredDuringSleep {
-		// Give the BeforeLoss callback time to switch to a borrowed seat. If it does, markLost has no effect.
-		s.awaitBorrow(s.deadline - now)
-		s.markLost(err)
+		// Give the BeforeLoss callback time to switch to a borrowed seat. If it does, endAsLost has no effect.
+		s.runBeforeLoss(s.deadline - now)
+		s.endAsLost(err)
 		return
 	}
 	s.scheduleRenewalRetry(err)
@@ -236,9 +234,9 @@ func (s *Seat) scheduleRenewalRetry(err error) {
 		// The renewal certainly failed, so the next one gets a new request id.
 		s.renewalID = ""
 	}
-	s.lastErr = err
-	s.renewAt = s.client.clock() + backOff(s.failures)
-	s.failures++
+	s.lastRenewalErr = err
+	s.renewAt = s.client.clock() + backOff(s.failedRenewals)
+	s.failedRenewals++
 }
 
 // extendDeadline sets the seat's next renewal and its end. It counts from sent, because the cluster can't
@@ -249,7 +247,7 @@ func (s *Seat) extendDeadline(sent, ttl time.Duration) {
 		ttl = min(ttl, proofLifetime)
 	}
 	s.confirmedAt = sent
-	s.deadline = sent + ttl - ttl/marginDivisor // stop a little before the cluster lets the lease expire
+	s.deadline = sent + ttl - ttl/safetyMarginDivisor // stop a little before the cluster lets the lease expire
 	s.sharedDeadline.Store(int64(s.deadline))
 	// Add jitter, so that programs that start together don't renew together.
 	interval := ttl / renewalsPerTTL
@@ -264,13 +262,13 @@ func (s *Seat) notRenewedError() error {
 	gracePeriodOver := graceEnd != 0 && s.deadline >= graceEnd-maxElectionTime
 	if gracePeriodOver {
 		return &Error{
-			Code: apiv1.CodeNoLeader, Status: http.StatusServiceUnavailable, cause: s.lastErr,
-			Detail: "The network outage at site " + s.partition.site + " has lasted too long, " +
+			Code: apiv1.CodeNoLeader, Status: http.StatusServiceUnavailable, cause: s.lastRenewalErr,
+			Detail: "The network outage at site " + s.partition.isolatedSite + " has lasted too long, " +
 				"and your seat can't be extended any further.",
 			Next: waitForNetwork,
 		}
 	}
-	cause := s.lastErr
+	cause := s.lastRenewalErr
 	if cause == nil {
 		cause = &Error{
 			Code: CodeUnreachable, Detail: "No license server responded to the renewal in time.",
@@ -280,10 +278,10 @@ func (s *Seat) notRenewedError() error {
 	return fmt.Errorf("lease %d was not renewed in time: %w", s.Lease().ID, cause)
 }
 
-// markLost ends the seat, unless a borrow has taken the place of its lease.
-func (s *Seat) markLost(cause error) {
+// endAsLost ends the seat, unless a borrow has taken the place of its lease.
+func (s *Seat) endAsLost(cause error) {
 	if s.leaseCtx.Err() == nil {
-		s.returnAtClose()
+		s.deferResourceCheckIn()
 		s.cancel(fmt.Errorf("%w: %w", ErrLost, cause))
 	}
 }

@@ -28,27 +28,26 @@ func IsForgotten(err error) bool {
 // replacementState is the part of a Seat that gets a new lease while the program keeps working, after a restore
 // has lost the old lease or its license has ended. Only the goroutine of the pending renewal uses it.
 type replacementState struct {
-	// leaseID is the lease that a pending checkout replaces, or 0 if no checkout is pending.
-	leaseID uint64
+	// oldLeaseID is the lease that a pending checkout replaces, or 0 if no checkout is pending.
+	oldLeaseID uint64
 	// requestID identifies that checkout. sentAt is the reading of Client.clock when it was first sent.
 	requestID string
 	sentAt    time.Duration
-	// replaced lists the last leases that were replaced. The restore of a newer backup can bring one of them back.
-	replaced []apiv1.Lease
+	// earlierLeases lists the last leases that were replaced. The restore of a newer backup can bring one of them back.
+	earlierLeases []apiv1.Lease
 }
 
-// maxReplacedLeases is how many replaced leases a Seat remembers.
-const maxReplacedLeases = 8
+const maxEarlierLeases = 8
 
 func (state *replacementState) remember(old apiv1.Lease) {
-	state.replaced = append(state.replaced, old)
-	if excess := len(state.replaced) - maxReplacedLeases; excess > 0 {
-		state.replaced = state.replaced[excess:]
+	state.earlierLeases = append(state.earlierLeases, old)
+	if excess := len(state.earlierLeases) - maxEarlierLeases; excess > 0 {
+		state.earlierLeases = state.earlierLeases[excess:]
 	}
 }
 
-// mayReplace reports whether the Seat should try to get a new lease after a renewal has failed with err.
-func (s *Seat) mayReplace(err error) bool {
+// mayReplaceLease reports whether the Seat should try to get a new lease after a renewal has failed with err.
+func (s *Seat) mayReplaceLease(err error) bool {
 	if s.survivesLeaseEnd(err) {
 		return false // the program has its seat from a monitored license server, and can go on without a lease
 	}
@@ -71,7 +70,7 @@ func (s *Seat) replaceLease(ctx context.Context, renewalErr error) renewalResult
 
 // renewEarlierLease tries to renew the leases that the Seat has replaced, in case a restore has brought one back.
 func (s *Seat) renewEarlierLease(ctx context.Context) (result renewalResult, renewed bool) {
-	for _, earlier := range s.replacement.replaced {
+	for _, earlier := range s.replacement.earlierLeases {
 		sent := s.client.clock()
 		const sameTTL = 0
 		answer, err := s.client.Renew(withoutRequestID(ctx), earlier.ID, earlier.Handle, sameTTL)
@@ -81,7 +80,7 @@ func (s *Seat) renewEarlierLease(ctx context.Context) (result renewalResult, ren
 			earlier.TTL = answer.Value.TTL
 			earlier.Ends = answer.Value.Ends
 			earlier.Riding = false // the lease no longer depends on an isolated node
-			return renewalResult{lease: &earlier, sent: sent}, true
+			return renewalResult{newLease: &earlier, newLeaseSentAt: sent}, true
 		}
 	}
 	return renewalResult{}, false
@@ -91,8 +90,8 @@ func (s *Seat) renewEarlierLease(ctx context.Context) (result renewalResult, ren
 // id, so that the cluster doesn't grant two leases.
 func (s *Seat) checkOutReplacement(ctx context.Context, old apiv1.Lease, renewalErr error) renewalResult {
 	state := &s.replacement
-	if state.leaseID != old.ID {
-		state.leaseID = old.ID
+	if state.oldLeaseID != old.ID {
+		state.oldLeaseID = old.ID
 		state.requestID = newRequestID()
 		state.sentAt = s.client.clock()
 	}
@@ -100,17 +99,17 @@ func (s *Seat) checkOutReplacement(ctx context.Context, old apiv1.Lease, renewal
 	lease, _, err := s.checkOutAgain(WithRequestID(ctx, state.requestID), reportedForgotten, nil)
 	if !isTemporary(err) {
 		// The outcome is known, so a further attempt is a new request (rule E2).
-		state.leaseID = 0
+		state.oldLeaseID = 0
 	}
 	switch {
 	case err == nil:
 		state.remember(old)
-		return renewalResult{lease: lease, sent: state.sentAt}
+		return renewalResult{newLease: lease, newLeaseSentAt: state.sentAt}
 	case !IsForgotten(renewalErr):
 		// The license has ended and no other pool has granted a seat, so report the end of the license.
 		return renewalResult{err: renewalErr}
 	}
-	return renewalResult{err: notRegrantedError(old.ID, err), denied: !mayBeRepaired(err)}
+	return renewalResult{err: notRegrantedError(old.ID, err), replacementDenied: !mayBeRepaired(err)}
 }
 
 // errNotRegranted is a cause of each failure to replace a forgotten lease.
@@ -143,19 +142,19 @@ func mayBeRepaired(err error) bool {
 func (s *Seat) pauseOrLose(denial error) {
 	if !s.mayPause() {
 		// Give the program's BeforeLoss function a last chance to borrow a seat.
-		s.awaitBorrow(min(cleanupTimeout, s.Left()))
-		s.markLost(denial)
+		s.runBeforeLoss(min(cleanupTimeout, s.Left()))
+		s.endAsLost(denial)
 		return
 	}
 	// End the seat's remaining time, tell the program to pause, and queue for a new seat.
 	s.sharedDeadline.Store(0)
-	s.markLapsed()
+	s.reportLapsed()
 	s.runWatchingClock(func() { s.waitForSeat(s.needsLease) })
 }
 
 // mayPause reports whether the program can pause until it has a seat again. A program declares that by calling
 // WaitAfterSleep. It never applies to shared resources.
-func (s *Seat) mayPause() bool { return s.sleep.waitForSeat.Load() && s.Lease().SeatNumbers == nil }
+func (s *Seat) mayPause() bool { return s.sleep.programCanPause.Load() && s.Lease().SeatNumbers == nil }
 
 // recoversAfterDeadline reports whether the Seat asks for another lease when its own has run out, instead of being
 // lost. It does so in three cases:
@@ -166,7 +165,7 @@ func (s *Seat) recoversAfterDeadline(slept bool) bool {
 	if slept || s.idle.warned {
 		return true
 	}
-	return s.mayPause() && errors.Is(s.lastErr, errNotRegranted)
+	return s.mayPause() && errors.Is(s.lastRenewalErr, errNotRegranted)
 }
 
 // needsLease reports whether the Seat is still open, and has not switched to a borrowed lease.
@@ -174,8 +173,8 @@ func (s *Seat) needsLease() bool { return s.leaseCtx.Err() == nil }
 
 // discardResult releases the new lease of a renewal that came too late.
 func (s *Seat) discardResult(r renewalResult) {
-	if r.lease != nil {
-		s.releaseLease(*r.lease)
+	if r.newLease != nil {
+		s.releaseLease(*r.newLease)
 	}
 }
 
@@ -225,7 +224,7 @@ func (s *Seat) checkOutAgain(
 
 // selectsResourcesByNumber reports whether to ask for the old lease's shared resources by their numbers.
 func selectsResourcesByNumber(old apiv1.Lease, reportedForgotten bool) bool {
-	if len(rig.Of(old)) > 1 {
+	if len(rig.ResourcesOf(old)) > 1 {
 		return true // a request can have only one name
 	}
 	// Older clusters reject numbers, so a single resource is normally requested by name alone. But a cluster that

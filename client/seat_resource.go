@@ -22,7 +22,7 @@ var pendingCheckIns sync.Map
 //
 // The result is nil for a vendor's seat. It is also nil for a borrowed seat, whose token doesn't name its resources.
 func (s *Seat) Resources() (resources []apiv1.LentSeat) {
-	for _, resource := range rig.Of(s.Lease()) {
+	for _, resource := range rig.ResourcesOf(s.Lease()) {
 		resources = append(resources, apiv1.LentSeat{
 			Number: resource.Number,
 			Name:   rig.Name(resource),
@@ -32,16 +32,16 @@ func (s *Seat) Resources() (resources []apiv1.LentSeat) {
 	return resources
 }
 
-// returnAtClose defers the check-in of shared resources until Close, because the program may still be using them
+// deferResourceCheckIn defers the check-in of shared resources until Close, because the program may still be using them
 // although the Seat has stopped renewing (rule V8).
-func (s *Seat) returnAtClose() {
+func (s *Seat) deferResourceCheckIn() {
 	if lease := s.Lease(); lease.SeatNumbers != nil {
 		pendingCheckIns.Store(lease.Handle, s.done)
 	}
 }
 
-// returnResources checks in a lease that returnAtClose has noted, unless another Seat has resumed it.
-func (s *Seat) returnResources() {
+// finishResourceCheckIn checks in a lease that deferResourceCheckIn has noted, unless another Seat has resumed it.
+func (s *Seat) finishResourceCheckIn() {
 	lease := s.Lease()
 	wasPending := pendingCheckIns.CompareAndDelete(lease.Handle, s.done)
 	if wasPending {
@@ -49,9 +49,9 @@ func (s *Seat) returnResources() {
 	}
 }
 
-// renewIdle waits until somebody uses the program again, and then tries to renew the idle lease of its shared
+// awaitUseAndRenew waits until somebody uses the program again, and then tries to renew the idle lease of its shared
 // resources. finished is true if the Seat is held again or has ended. Otherwise the caller must check out a new lease.
-func (s *Seat) renewIdle() (finished bool) {
+func (s *Seat) awaitUseAndRenew() (finished bool) {
 	if usedAgain := s.awaitUse(); !usedAgain {
 		return true // the Seat has ended
 	}
@@ -61,9 +61,9 @@ func (s *Seat) renewIdle() (finished bool) {
 	switch {
 	case err == nil:
 		s.applyRenewal(sent, answer.Value)
-		s.markRegained()
+		s.reportRegained()
 	case leaseEndCause(err) == "revoked":
-		s.markLost(err)
+		s.endAsLost(err)
 	default:
 		return false
 	}

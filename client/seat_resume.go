@@ -24,19 +24,21 @@ type resumeState struct {
 	// mark belongs to the lease with this handle. It is nil if that lease can't be resumed.
 	mark   *resume.Mark
 	handle string
-	// renewals is how often the lease has been renewed, according to the last response. It is 0 if that count is
-	// unreliable, because this Seat may have sent further renewals since.
-	renewals atomic.Uint64
-	// gaps is the number of responses in a row in which the count has skipped a number, for example from 7 to 9.
-	gaps int
+	// lastRenewalCount is how often the lease has been renewed, according to the last response. It is 0 if that count
+	// is unreliable, because this Seat may have sent further renewals since.
+	lastRenewalCount atomic.Uint64
+	// consecutiveGaps is the number of responses in a row in which the count has skipped a number, for example from 7
+	// to 9.
+	consecutiveGaps int
 }
 
-// maxGaps is how many gaps show that another program renews the lease. A delayed request can cause a single one.
-const maxGaps = 3
+// maxConsecutiveGaps is how many gaps show that another program renews the lease. A delayed request can cause a single
+// one.
+const maxConsecutiveGaps = 3
 
 // isOpeningSeat reports whether the client checks out for a new Seat, and so may resume a lease. Only Hold sets
-// c.resumed, in which it receives the mark of the resumed lease.
-func (c *Client) isOpeningSeat() bool { return c.resumed != nil }
+// c.newSeatResume, in which it receives the mark of the resumed lease.
+func (c *Client) isOpeningSeat() bool { return c.newSeatResume != nil }
 
 // resumeOrCheckOut sends a checkout. For a new Seat, it first offers to resume the leases of the user's stopped
 // programs. Otherwise the user would take one of the standby seats that the site keeps for a partition, while their
@@ -47,7 +49,7 @@ func (c *Client) resumeOrCheckOut(
 	if !c.isOpeningSeat() {
 		return c.sendCheckout(ctx, checkout, r)
 	}
-	search, err := c.marks.Search(checkout, c.Nodes())
+	search, err := c.resumeStore.Search(checkout, c.Nodes())
 	if err != nil {
 		return nil, invalidRequest(err)
 	}
@@ -57,8 +59,8 @@ func (c *Client) resumeOrCheckOut(
 		return answer, err
 	}
 	// The cluster is reachable, so the leases that the search has found needn't be resumed.
-	search.Forget()
-	freed := c.finishCheckIn(ctx, r.resumeMark)
+	search.RemoveLockedMarks()
+	freed := c.checkInStoppedLease(ctx, r.resumeMark)
 	// The check-in has freed a seat, so repeat a denied checkout. That is pointless if the caller has set the request
 	// id, because the same id gets the same denial (rule E1).
 	denied := err != nil
@@ -78,10 +80,10 @@ func decidedByQuorum(a *Answer[apiv1.CheckoutDone], err error) bool {
 	return err == nil && !isFromIsolatedNode(a)
 }
 
-// finishCheckIn releases the lease of a program that was closed during a partition. Otherwise the user could have to
-// wait for their own unused seat after the partition. It reports whether it has released a lease. m may be nil.
-func (c *Client) finishCheckIn(ctx context.Context, m *resume.Mark) bool {
-	if m == nil || !m.Stopped || isDryRun(ctx) {
+// checkInStoppedLease releases the lease of a program that was closed during a partition. Otherwise the user could have
+// to wait for their own unused seat after the partition. It reports whether it has released a lease. m may be nil.
+func (c *Client) checkInStoppedLease(ctx context.Context, m *resume.Mark) bool {
+	if m == nil || !m.ProgramStopped || isDryRun(ctx) {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(withoutRequestID(ctx), cleanupTimeout)
@@ -130,7 +132,7 @@ func (c *Client) tryResumableLeases(
 		}
 		// Send the next attempt only to the isolated nodes that have responded.
 		isolatedClient := c.withEndpoints(r.isolatedEndpoints)
-		isolatedClient.preferred = c.preferred
+		isolatedClient.preferredEndpoint = c.preferredEndpoint
 		c = isolatedClient
 	}
 }
@@ -138,10 +140,10 @@ func (c *Client) tryResumableLeases(
 // claimResumeMark gives the new Seat the mark of the lease that an isolated node has agreed to resume. It returns
 // false if the mark is no longer usable.
 func (c *Client) claimResumeMark(ctx context.Context, search *resume.Search, mark *resume.Mark) bool {
-	started := search.Start(mark, resume.DelayOf(ctx))
+	started := search.ClaimMark(mark, resume.DelayOf(ctx))
 	if started {
-		c.resumed.mark = mark
-		c.resumed.handle = mark.Handle
+		c.newSeatResume.mark = mark
+		c.newSeatResume.handle = mark.Handle
 	}
 	return started
 }
@@ -155,7 +157,7 @@ func (w *ticketWaiter) waitOrResume(ctx context.Context, checkout apiv1.Checkout
 	var resumed *Answer[apiv1.CheckoutDone]
 	var sentAt time.Duration // a reading of the client's clock
 	tryToResume := func(outage error) (keepWaiting bool) {
-		if w.client.isOpeningSeat() && w.client.marks.Has(checkout, w.client.Nodes()) {
+		if w.client.isOpeningSeat() && w.client.resumeStore.HasResumableLease(checkout, w.client.Nodes()) {
 			sentAt = w.client.clock()
 			resumed, _ = w.client.checkOutOnce(ctx, checkout) // after an error, the ticket keeps waiting
 		}
@@ -178,7 +180,7 @@ func (c *Client) sendCheckout(
 	ctx context.Context, checkout apiv1.Checkout, r *request,
 ) (*Answer[apiv1.CheckoutDone], error) {
 	if r.mutates {
-		r.endingLeases = c.marks.BeforeCheckout(checkout)
+		r.endingLeases = c.resumeStore.SuspendForCheckout(checkout)
 	}
 	answer, err := sendWithVendorKeys[apiv1.CheckoutDone](ctx, c, checkout, r)
 	grantedByQuorum := err == nil && !isFromIsolatedNode(answer)
@@ -200,66 +202,66 @@ func (s *Seat) adoptIsolatedLease(sentAt time.Duration, lease *apiv1.Lease) {
 		graceLeft += max(graceEnd.Sub(lease.Ends), 0)
 	}
 	// The user is told of an outage once it has lasted longer than an election. This one already has, so backdate it.
-	s.partition.since = new(sentAt - maxElectionTime)
+	s.partition.isolatedSince = new(sentAt - maxElectionTime)
 	graceSeconds := uint32(graceLeft / time.Second) //nolint:gosec // G115: a grace period is at most seven days
 	isolatedSite := lease.Anchor
 	s.applyExtension(sentAt, apiv1.Renewed{CutOff: isolatedSite, RideFor: graceSeconds})
 }
 
-// markLease replaces the mark of the Seat's previous lease. Only a lease with a home node gets one.
-func (s *Seat) markLease(hasHome bool) {
+// updateResumeMark replaces the mark of the Seat's previous lease. Only a lease with a home node gets one.
+func (s *Seat) updateResumeMark(hasHome bool) {
 	lease := s.Lease()
 	state := s.resume
 	if lease.Handle == state.handle {
 		return
 	}
-	state.forget()
+	state.removeMark()
 	if hasHome {
-		state.mark = s.client.marks.Keep(lease, s.client.Nodes(), resume.DelayOf(s.ctx))
+		state.mark = s.client.resumeStore.CreateMark(lease, s.client.Nodes(), resume.DelayOf(s.ctx))
 		state.handle = lease.Handle
 	}
 }
 
-func (state *resumeState) forget() {
-	state.mark.Forget()
+func (state *resumeState) removeMark() {
+	state.mark.Remove()
 	state.mark = nil
 	state.handle = ""
 }
 
 // checkIn releases the lease of a program that has stopped. If that certainly fails, the next program can resume it.
 func (s *Seat) checkIn(lease apiv1.Lease) error {
-	if home := s.partition.home.Load(); home != nil {
+	if home := s.partition.homeEndpoint.Load(); home != nil {
 		// Prefer the home node. If a request to another site got lost, nobody would know whether the lease has ended,
 		// and so it couldn't be resumed.
-		s.client.preferred.Store(home)
+		s.client.preferredEndpoint.Store(home)
 	}
 	_, err := s.client.Return(context.WithoutCancel(s.ctx), lease.ID, lease.Handle)
 	if err != nil {
-		s.resume.mark.Stop() // leaves the mark to the next program
+		s.resume.mark.RecordProgramStopped() // leaves the mark to the next program
 		s.resume.mark = nil
 	}
 	return err
 }
 
-// checkSoleHolder ends a Seat from an isolated node if another program keeps renewing its lease. Otherwise somebody who
-// has extracted a handle could keep any number of programs running on one lease long after the partition. The
+// endIfLeaseIsShared ends a Seat from an isolated node if another program keeps renewing its lease. Otherwise somebody
+// who has extracted a handle could keep any number of programs running on one lease long after the partition. The
 // cluster signs the count of renewals, so a proxy can't hide the other programs.
-func (s *Seat) checkSoleHolder(renewed apiv1.Renewed) {
+func (s *Seat) endIfLeaseIsShared(renewed apiv1.Renewed) {
 	state := s.resume
 	cameFromIsolatedNode := s.Lease().Riding
 	stillIsolated := renewed.CutOff != ""
 	if !cameFromIsolatedNode || stillIsolated {
 		return
 	}
-	previousCount := state.renewals.Swap(renewed.Renewals)
+	previousCount := state.lastRenewalCount.Swap(renewed.Renewals)
 	hasGap := previousCount != 0 && renewed.Renewals > previousCount+1
 	if !hasGap {
-		state.gaps = 0
+		state.consecutiveGaps = 0
 		return
 	}
-	state.gaps++
-	if state.gaps >= maxGaps {
-		s.markLost(&Error{
+	state.consecutiveGaps++
+	if state.consecutiveGaps >= maxConsecutiveGaps {
+		s.endAsLost(&Error{
 			Code: apiv1.CodeLeaseEnded, Status: http.StatusGone, Next: "Start the program again.",
 			Detail: fmt.Sprintf("Another program is using lease %d, which covers only one.", renewed.Lease),
 		})

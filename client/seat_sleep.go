@@ -16,8 +16,8 @@ const (
 
 // sleepState is the part of a Seat that notices that its machine slept or its process was stopped.
 type sleepState struct {
-	// waitForSeat is set by WaitAfterSleep. lapsed is true from SeatLapsed until SeatRegained.
-	waitForSeat, lapsed atomic.Bool
+	// programCanPause is set by WaitAfterSleep. lapsed is true from SeatLapsed until SeatRegained.
+	programCanPause, lapsed atomic.Bool
 
 	mu sync.Mutex
 	// lastReading is the latest reading of the clock. wokeAt is the first reading after the last sleep.
@@ -36,8 +36,8 @@ func (state *sleepState) readClock(c clock) (now, woke time.Duration) {
 	return now, state.wokeAt
 }
 
-// justWoke reads the clock, and reports whether the seat has yet to reach the cluster after a sleep.
-func (s *Seat) justWoke() (now time.Duration, reconnecting bool) {
+// readClockAndWakeState reads the clock, and reports whether the seat has yet to reach the cluster after a sleep.
+func (s *Seat) readClockAndWakeState() (now time.Duration, reconnecting bool) {
 	now, woke := s.sleep.readClock(s.client.clock)
 	return now, woke > s.confirmedAt && now-woke < reconnectTimeout
 }
@@ -47,11 +47,11 @@ func (s *Seat) justWoke() (now time.Duration, reconnecting bool) {
 // read Events or check Held. It receives SeatLapsed, possibly SeatWaiting, and then SeatRegained.
 // The same applies if the cluster was restored from a backup that lacks the lease, unless the seat
 // is a shared resource.
-func (s *Seat) WaitAfterSleep() { s.sleep.waitForSeat.Store(true) }
+func (s *Seat) WaitAfterSleep() { s.sleep.programCanPause.Store(true) }
 
-// markLapsed sends SeatLapsed, once, so that the program pauses. It does nothing unless WaitAfterSleep was called.
-func (s *Seat) markLapsed() {
-	if !s.sleep.waitForSeat.Load() {
+// reportLapsed sends SeatLapsed, once, so that the program pauses. It does nothing unless WaitAfterSleep was called.
+func (s *Seat) reportLapsed() {
+	if !s.sleep.programCanPause.Load() {
 		return
 	}
 	if alreadyLapsed := s.sleep.lapsed.Swap(true); !alreadyLapsed {
@@ -87,7 +87,7 @@ func (s *Seat) regainAfterSleep() {
 			s.applyRenewal(sent, renewed.Value)
 		} else if isLeaseGone(err) {
 			// Give the program's BeforeLoss function a chance to switch to a borrowed seat.
-			s.awaitBorrow(cleanupTimeout)
+			s.runBeforeLoss(cleanupTimeout)
 			isSharedResource := lease.SeatNumbers != nil
 			switch {
 			case isSharedResource && leaseEndCause(err) == "revoked":
@@ -101,14 +101,14 @@ func (s *Seat) regainAfterSleep() {
 			}
 		}
 		if err == nil {
-			s.markRegained()
+			s.reportRegained()
 			return
 		}
 		// The timeout counts from the latest wake-up, because a laptop may wake briefly and sleep again.
 		now, woke := s.sleep.readClock(s.client.clock)
 		if !isTemporary(err) || now-woke >= reconnectTimeout {
 			// This cancels leaseCtx, which ends the loop.
-			s.markLost(fmt.Errorf("lease %d ended while the program was suspended or the computer was asleep: %w",
+			s.endAsLost(fmt.Errorf("lease %d ended while the program was suspended or the computer was asleep: %w",
 				lease.ID, err))
 		}
 		sleep(s.leaseCtx, backOff(failures))

@@ -6,20 +6,20 @@ import (
 	"sync/atomic"
 )
 
-// deferredKey is the context key for an *atomic.Bool, which becomes true when Seat.Start has succeeded.
-type deferredKey struct{}
+// deferredStartKey is the context key for an *atomic.Bool, which becomes true when Seat.Start has succeeded.
+type deferredStartKey struct{}
 
 // WithDeferredStart returns a context for one call of Hold, by a job that can't start at once because it needs other
 // seats too. Until you call Seat.Start, the lease gets no home node, which is the node that extends it during a network
 // partition. If a partition begins before then, other sites can use the seat after one lease time, instead of after
 // the whole partition grace period (rule S1).
 func WithDeferredStart(ctx context.Context) context.Context {
-	return context.WithValue(ctx, deferredKey{}, new(atomic.Bool))
+	return context.WithValue(ctx, deferredStartKey{}, new(atomic.Bool))
 }
 
 // awaitsStart reports whether ctx belongs to a seat whose job has yet to start.
 func awaitsStart(ctx context.Context) bool {
-	started, deferred := ctx.Value(deferredKey{}).(*atomic.Bool)
+	started, deferred := ctx.Value(deferredStartKey{}).(*atomic.Bool)
 	return deferred && !started.Load()
 }
 
@@ -31,11 +31,11 @@ func (s *Seat) Start(ctx context.Context) error {
 	if lease.Borrow || !awaitsStart(s.ctx) {
 		return s.Confirm(ctx)
 	}
-	if home := s.partition.home.Load(); home != nil {
-		s.client.preferred.Store(home)
+	if home := s.partition.homeEndpoint.Load(); home != nil {
+		s.client.preferredEndpoint.Store(home)
 	}
-	// A renewal without deferredKey asks the node to become the home node.
-	ctx = context.WithValue(withoutRequestID(ctx), deferredKey{}, nil)
+	// A renewal without deferredStartKey asks the node to become the home node.
+	ctx = context.WithValue(withoutRequestID(ctx), deferredStartKey{}, nil)
 	answer, err := s.client.Renew(ctx, lease.ID, lease.Handle, 0)
 	switch {
 	case err == nil:
@@ -47,7 +47,7 @@ func (s *Seat) Start(ctx context.Context) error {
 	default:
 		return err
 	}
-	started := s.ctx.Value(deferredKey{}).(*atomic.Bool)
+	started := s.ctx.Value(deferredStartKey{}).(*atomic.Bool)
 	started.Store(true)
 	return s.Err()
 }

@@ -41,12 +41,12 @@ type ticketWaiter struct {
 	keepAliveSentAt time.Duration
 	// leaseTime is the pool's default lease time.
 	leaseTime time.Duration
-	// claimID is the request id of the pending claim. claimSentAt is when it was first sent, on the client's
+	// claimRequestID is the request id of the pending claim. claimSentAt is when it was first sent, on the client's
 	// clock.
-	claimID     string
-	claimSentAt time.Duration
-	// result is nil until the claim has succeeded.
-	result *Answer[apiv1.CheckoutDone]
+	claimRequestID string
+	claimSentAt    time.Duration
+	// claimAnswer is nil until the claim has succeeded.
+	claimAnswer *Answer[apiv1.CheckoutDone]
 }
 
 // wait calls step until the offer is claimed, and retries temporary failures.
@@ -67,8 +67,8 @@ func (w *ticketWaiter) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], e
 	for {
 		err := w.step(ctx)
 		switch {
-		case err == nil && w.result != nil:
-			return w.result, nil
+		case err == nil && w.claimAnswer != nil:
+			return w.claimAnswer, nil
 		case err == nil:
 			failures = 0
 			w.reportTicket()
@@ -172,18 +172,18 @@ func (w *ticketWaiter) updateTicket(latest apiv1.Ticket) {
 
 // claimOffer claims the offer. It reuses the request id until the outcome is known (rule E2).
 func (w *ticketWaiter) claimOffer(ctx context.Context) error {
-	if w.claimID == "" {
-		w.claimID = newRequestID()
+	if w.claimRequestID == "" {
+		w.claimRequestID = newRequestID()
 		w.claimSentAt = w.client.clock()
 	}
-	answer, err := w.client.claim(WithRequestID(ctx, w.claimID), w.ticket.ID, w.ticket.Handle, &w.spec)
+	answer, err := w.client.claim(WithRequestID(ctx, w.claimRequestID), w.ticket.ID, w.ticket.Handle, &w.spec)
 	switch {
 	case err == nil:
-		w.result = answer
+		w.claimAnswer = answer
 	case CodeOf(err) == apiv1.CodeNotOffered:
 		// The pool was deactivated or changed. The offer is withdrawn, but the ticket keeps its
 		// place.
-		w.claimID = ""
+		w.claimRequestID = ""
 		w.ticket.State = apiv1.TicketStateWaiting
 		err = nil
 	}
@@ -195,9 +195,9 @@ func (w *ticketWaiter) claimOffer(ctx context.Context) error {
 func (w *ticketWaiter) leaveQueue(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	if w.claimID != "" {
+	if w.claimRequestID != "" {
 		// The outcome of the claim is unknown. Repeat it with the same request id to find out.
-		answer, err := w.client.claim(WithRequestID(ctx, w.claimID), w.ticket.ID, w.ticket.Handle, &w.spec)
+		answer, err := w.client.claim(WithRequestID(ctx, w.claimRequestID), w.ticket.ID, w.ticket.Handle, &w.spec)
 		if err == nil {
 			w.client.releaseCheckout(ctx, answer.Value)
 			return

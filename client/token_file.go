@@ -8,8 +8,8 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// maxTokenFile is the size of the largest token file that is read again, in bytes.
-const maxTokenFile = 16 << 10
+// maxTokenFileBytes is the size of the largest token file that is read again, in bytes.
+const maxTokenFileBytes = 16 << 10
 
 // FollowTokenFile says that Token was read from a file. The client then reads that file again before
 // each request, so that another program can replace the token before it expires. While the file is
@@ -45,7 +45,7 @@ func (f *tokenFile) current() string {
 	defer f.mu.Unlock()
 	// A pipe can be read only once, and opening it again would block.
 	info, err := os.Stat(f.path)
-	if err != nil || !info.Mode().IsRegular() || info.Size() > maxTokenFile {
+	if err != nil || !info.Mode().IsRegular() || info.Size() > maxTokenFileBytes {
 		return f.lastToken
 	}
 	saved, err := os.ReadFile(f.path)

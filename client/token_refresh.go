@@ -7,18 +7,18 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// tryRefreshing is like tryEndpoint, but calls Options.Reauthenticate if the node rejects the token.
-func (c *Client) tryRefreshing(ctx context.Context, endpoint string, r *request) (*reply, *attemptFailure) {
+// tryWithReauthentication is like tryEndpoint, but calls Options.Reauthenticate if the node rejects the token.
+func (c *Client) tryWithReauthentication(ctx context.Context, endpoint string, r *request) (*reply, *attemptFailure) {
 	response, failure := c.tryEndpoint(ctx, endpoint, r)
 	failure = c.ignoreNonMember(endpoint, failure)
 	if failure == nil || failure.Code != apiv1.CodeUnauthorized || c.reauthenticate == nil {
 		return response, failure
 	}
-	c.hasResponse.Store(true) // even a rejection shows that the endpoints are right
+	c.anyNodeResponded.Store(true) // even a rejection shows that the endpoints are right
 	if err := c.reauthenticate(ctx); err != nil {
 		return nil, reauthenticationFailure(err, r, failure)
 	}
-	if r.source != nil {
+	if r.uploadFrom != nil {
 		// The request's body is a stream, which can't be sent twice.
 		return nil, failure
 	}

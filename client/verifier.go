@@ -27,8 +27,8 @@ const (
 	// DefaultTolerance is how far the clock may go back before it counts as turned back. It allows
 	// for normal clock corrections.
 	DefaultTolerance = 5 * time.Minute
-	// markStep is how far the time must advance before the mark is stored again.
-	markStep = time.Minute
+	// minMarkAdvance is how far the time must advance before the mark is stored again.
+	minMarkAdvance = time.Minute
 )
 
 // Verifier verifies license keys and borrow tokens offline, for one user on one host. It accepts
@@ -68,10 +68,10 @@ type Verifier struct {
 	Now func() time.Time
 
 	mu sync.Mutex
-	// latest is the latest time seen, and stored is the value last written to the mark. Both are
+	// latestTime is the latest time seen, and stored is the value last written to the mark. Both are
 	// zero until the mark is loaded.
-	latest, stored time.Time
-	loaded         bool
+	latestTime, storedTime time.Time
+	markLoaded             bool
 }
 
 // VerifyBorrow checks that a borrow token is valid now for this user and host, and returns its
@@ -108,7 +108,7 @@ func (v *Verifier) verifyBorrow(text string) (borrow *signed.Borrow, proven bool
 	if err := v.attachBorrowDocuments(borrow, trusted, text, token); err != nil {
 		return nil, false, err
 	}
-	now, clockErr := v.checkClock(borrow.Issued)
+	now, clockErr := v.advanceClockMark(borrow.Issued)
 	contractErr := trusted.checkExpiry(ErrBorrowEnded, now)
 	return borrow, trusted.proof != nil, errors.Join(v.checkBorrow(borrow, now), contractErr, clockErr)
 }
@@ -169,7 +169,7 @@ func (v *Verifier) VerifyLicenseKey(text string) (*signed.LicenseKey, Phase, err
 	if err != nil {
 		return nil, PhaseEnded, err
 	}
-	now, clockErr := v.checkClock(time.Time{})
+	now, clockErr := v.advanceClockMark(time.Time{})
 	contractErr := trusted.checkExpiry(ErrLicenseEnded, now)
 	return license, PhaseOf(license, now), errors.Join(checkLicenseEnded(license, now), contractErr, clockErr)
 }
@@ -288,9 +288,9 @@ func (v *Verifier) Trust(now time.Time) error {
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.latest = now
-	v.stored = time.Time{} // forces storeMark to write
-	v.loaded = true
+	v.latestTime = now
+	v.storedTime = time.Time{} // forces storeMark to write
+	v.markLoaded = true
 	return v.storeMark()
 }
 
@@ -317,9 +317,9 @@ func (v *Verifier) checkUserAndClient() error {
 	return nil
 }
 
-// checkClock returns the time to check documents against, and any problem with the clock. It first advances the
+// advanceClockMark returns the time to check documents against, and any problem with the clock. It first advances the
 // mark to the clock and to signedAt, which is a time from a signed document, or zero.
-func (v *Verifier) checkClock(signedAt time.Time) (time.Time, error) {
+func (v *Verifier) advanceClockMark(signedAt time.Time) (time.Time, error) {
 	now := time.Now
 	if v.Now != nil {
 		now = v.Now
@@ -334,44 +334,44 @@ func (v *Verifier) checkClock(signedAt time.Time) (time.Time, error) {
 	if err := v.loadMark(); err != nil {
 		return clockTime, err
 	}
-	if signedAt.After(v.latest) {
-		v.latest = signedAt
+	if signedAt.After(v.latestTime) {
+		v.latestTime = signedAt
 	}
 	var clockErr error
-	if back := v.latest.Sub(clockTime); back > tolerance {
+	if back := v.latestTime.Sub(clockTime); back > tolerance {
 		clockErr = fmt.Errorf("%w: it shows %s, which is %s before the last known time, %s", ErrClockTurnedBack,
-			clockTime.UTC().Format(time.RFC3339), back.Round(time.Second), v.latest.UTC().Format(time.RFC3339))
+			clockTime.UTC().Format(time.RFC3339), back.Round(time.Second), v.latestTime.UTC().Format(time.RFC3339))
 	}
-	if clockTime.After(v.latest) {
-		v.latest = clockTime
+	if clockTime.After(v.latestTime) {
+		v.latestTime = clockTime
 	}
-	return v.latest, errors.Join(clockErr, v.storeMark())
+	return v.latestTime, errors.Join(clockErr, v.storeMark())
 }
 
 func (v *Verifier) loadMark() error {
-	if v.loaded {
+	if v.markLoaded {
 		return nil
 	}
 	mark, err := v.Mark.Load()
 	if err == nil && mark != nil {
-		v.latest, err = decodeMark(mark)
+		v.latestTime, err = decodeMark(mark)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrMarkUnreadable, err)
 	}
-	v.stored = v.latest
-	v.loaded = true
+	v.storedTime = v.latestTime
+	v.markLoaded = true
 	return nil
 }
 
-// storeMark saves v.latest, unless it has advanced by less than markStep since it was last saved.
+// storeMark saves v.latest, unless it has advanced by less than minMarkAdvance since it was last saved.
 func (v *Verifier) storeMark() error {
-	if !v.stored.IsZero() && v.latest.Sub(v.stored) < markStep {
+	if !v.storedTime.IsZero() && v.latestTime.Sub(v.storedTime) < minMarkAdvance {
 		return nil
 	}
-	if err := v.Mark.Store(encodeMark(v.latest)); err != nil {
+	if err := v.Mark.Store(encodeMark(v.latestTime)); err != nil {
 		return fmt.Errorf("%w: %w", ErrMarkNotKept, err)
 	}
-	v.stored = v.latest
+	v.storedTime = v.latestTime
 	return nil
 }

@@ -60,7 +60,7 @@ func Activate(ctx context.Context, r Request) (*Seat, error) {
 		return nil, err
 	}
 	tracker := store.Follow(held, request)
-	stopExtending := store.Extend(held, request, r.connect)
+	stopExtending := store.StartExtending(held, request, r.connect)
 	seat := &Seat{Seat: held.Seat, released: make(chan struct{})}
 	go func() {
 		defer close(seat.released)
@@ -74,8 +74,8 @@ func Activate(ctx context.Context, r Request) (*Seat, error) {
 // context with the reason, closes the seat, and stops tracking the seat in the store.
 func releaseWhenEnded(held *desktop.Seat, tracker *desktop.Tracker, cancel context.CancelCauseFunc) error {
 	select {
-	case <-tracker.Gone(): // another process has returned the seat
-		cancel(fmt.Errorf("%w: %w", client.ErrLost, desktop.BorrowEnded(desktop.ErrReturned)))
+	case <-tracker.Returned():
+		cancel(fmt.Errorf("%w: %w", client.ErrLost, desktop.BorrowEndedError(desktop.ErrReturned)))
 	case <-held.Lost(): // closing the seat signals this too
 		cancel(held.Err())
 	}
@@ -94,11 +94,11 @@ func (r Request) holdSeat(ctx context.Context, store desktop.Store, request *des
 	c, err := r.connect()
 	if err != nil {
 		// If no stored seat is usable either, the error gives both reasons.
-		seat, borrowErr := store.Hold(ctx, *request)
+		seat, borrowErr := store.HoldOffline(ctx, *request)
 		if seat != nil {
 			return seat, nil
 		}
-		return nil, desktop.WithBorrow(err, borrowErr)
+		return nil, desktop.AddBorrowProblem(err, borrowErr)
 	}
 	defer c.Close()
 	request.Endpoints = c.Endpoints()
@@ -179,7 +179,7 @@ func (r Request) prepare() (desktop.Store, desktop.Request, error) {
 	request := desktop.Request{
 		Checkout:   checkout,
 		VendorKeys: keys,
-		Child:      true, // the seat is for the application itself, and not for a job of `licet run`
+		Child:      true,
 	}
 	return desktop.Open(os.Getenv), request, err
 }
@@ -202,7 +202,7 @@ func (r Request) withClient(step func(desktop.Store, *client.Client, desktop.Req
 func (r Request) connect() (*client.Client, error) {
 	c, err := client.New(r.Options)
 	if err != nil {
-		return nil, desktop.NoConnection(err)
+		return nil, desktop.NoConnectionError(err)
 	}
 	return c, nil
 }

@@ -84,7 +84,7 @@ func New(known []string, members []apiv1.Member, ca []byte, token string) File {
 		}
 	}
 	if !f.Local() {
-		f.Endpoints = slices.DeleteFunc(f.Endpoints, isLocal)
+		f.Endpoints = slices.DeleteFunc(f.Endpoints, isLoopback)
 	}
 	return f
 }
@@ -102,10 +102,10 @@ func hasTLS(endpoint string) bool {
 
 // Local reports whether all endpoints are loopback addresses, so that the file works only on the nodes' machine.
 func (f File) Local() bool {
-	return !slices.ContainsFunc(f.Endpoints, func(endpoint string) bool { return !isLocal(endpoint) })
+	return !slices.ContainsFunc(f.Endpoints, func(endpoint string) bool { return !isLoopback(endpoint) })
 }
 
-func isLocal(endpoint string) bool {
+func isLoopback(endpoint string) bool {
 	u, err := url.Parse(endpoint)
 	return err == nil && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
 }

@@ -36,17 +36,17 @@ type Members struct {
 	Cluster string `json:"cluster"`
 	// Endpoints are the addresses of the current members.
 	Endpoints []string `json:"endpoints"`
-	// Former are the given addresses that once belonged to a member, and no longer do.
-	Former []string `json:"former,omitempty"`
+	// FormerEndpoints are the given addresses that once belonged to a member, and no longer do.
+	FormerEndpoints []string `json:"former,omitempty"`
 }
 
-// Update returns what the client knows after a response. given are the addresses in the client's configuration, and
-// responder is the address that responded. cluster is the id in ClusterHeader, and listed are the addresses in
+// AfterResponse returns what the client knows after a response. given are the addresses in the client's configuration,
+// and responder is the address that responded. cluster is the id in ClusterHeader, and listed are the addresses in
 // EndpointsHeader.
 //
 // If none of the given addresses has ever belonged to a member, the client may be behind a proxy. It then learns
 // nothing, and keeps using only the given addresses.
-func (m Members) Update(given []string, responder, cluster string, listed []string) Members {
+func (m Members) AfterResponse(given []string, responder, cluster string, listed []string) Members {
 	if cluster != m.Cluster {
 		m = Members{} // forget what was learned about another cluster
 	}
@@ -61,13 +61,13 @@ func (m Members) Update(given []string, responder, cluster string, listed []stri
 			givenCurrentMember = true
 			continue
 		}
-		wasMember := slices.Contains(m.Endpoints, endpoint) || slices.Contains(m.Former, endpoint)
+		wasMember := slices.Contains(m.Endpoints, endpoint) || slices.Contains(m.FormerEndpoints, endpoint)
 		// An address that has just responded stays in use, even though it is no longer listed.
 		if wasMember && endpoint != responder {
-			next.Former = append(next.Former, endpoint)
+			next.FormerEndpoints = append(next.FormerEndpoints, endpoint)
 		}
 	}
-	mayBeBehindProxy := !givenCurrentMember && len(next.Former) == 0
+	mayBeBehindProxy := !givenCurrentMember && len(next.FormerEndpoints) == 0
 	if mayBeBehindProxy {
 		return Members{}
 	}
@@ -92,7 +92,7 @@ func usableEndpoints(given, listed []string) []string {
 			continue // the address is malformed, or would expose the token
 		}
 		// A local address, such as 127.0.0.1, is only of use to a client that was given one too.
-		if !isLocal(endpoint) || slices.ContainsFunc(given, isLocal) {
+		if !isLoopback(endpoint) || slices.ContainsFunc(given, isLoopback) {
 			kept = append(kept, endpoint)
 		}
 	}
@@ -114,12 +114,12 @@ func canonicalEndpoint(endpoint string) string {
 	return strings.TrimSuffix(strings.ToLower(endpoint), ":80")
 }
 
-// InOrder returns the addresses to try: first the given ones, except those of former members, and
+// EndpointsToTry returns the addresses to try: first the given ones, except those of former members, and
 // then the learned ones, which the client may not be able to reach.
-func (m Members) InOrder(given []string) []string {
+func (m Members) EndpointsToTry(given []string) []string {
 	var all []string
 	for _, endpoint := range slices.Concat(given, m.Endpoints) {
-		if !slices.Contains(m.Former, endpoint) && !slices.Contains(all, endpoint) {
+		if !slices.Contains(m.FormerEndpoints, endpoint) && !slices.Contains(all, endpoint) {
 			all = append(all, endpoint)
 		}
 	}
@@ -129,7 +129,7 @@ func (m Members) InOrder(given []string) []string {
 // Equal reports whether both have the same content.
 func (m Members) Equal(other Members) bool {
 	return m.Cluster == other.Cluster && slices.Equal(m.Endpoints, other.Endpoints) &&
-		slices.Equal(m.Former, other.Former)
+		slices.Equal(m.FormerEndpoints, other.FormerEndpoints)
 }
 
 // MembersDirectory is where a user's programs keep Members. It is empty if the environment names no home.
@@ -161,8 +161,8 @@ func ReadMembers(path string, given []string) Members {
 	}
 	// Treat the stored addresses as if a node had just listed them, so that they pass the same checks.
 	const noResponder = ""
-	withoutEndpoints := Members{Cluster: m.Cluster, Former: m.Former}
-	next := withoutEndpoints.Update(given, noResponder, m.Cluster, m.Endpoints)
+	withoutEndpoints := Members{Cluster: m.Cluster, FormerEndpoints: m.FormerEndpoints}
+	next := withoutEndpoints.AfterResponse(given, noResponder, m.Cluster, m.Endpoints)
 	if next.Endpoints == nil {
 		return Members{}
 	}

@@ -17,7 +17,7 @@ func TestWhichAddressesAreLearned(t *testing.T) {
 		{"nothing through a proxy", "https://proxy", "https://a https://b", "https://proxy"},
 	} {
 		given := strings.Fields(x.given)
-		got := Members{}.Update(given, given[0], "ours", strings.Fields(x.listed)).InOrder(given)
+		got := Members{}.AfterResponse(given, given[0], "ours", strings.Fields(x.listed)).EndpointsToTry(given)
 		if !slices.Equal(got, strings.Fields(x.want)) {
 			t.Errorf("%s: got endpoints %v, want %s", x.name, got, x.want)
 		}

@@ -48,9 +48,9 @@ func TestMembersOfReleases(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := Members{
-		Cluster:   "c1",
-		Endpoints: []string{"https://lyon.example:7001", "https://nice.example:7001"},
-		Former:    []string{"https://paris.example:7001"},
+		Cluster:         "c1",
+		Endpoints:       []string{"https://lyon.example:7001", "https://nice.example:7001"},
+		FormerEndpoints: []string{"https://paris.example:7001"},
 	}
 	path := MembersFile("testdata/released/bebea40/members", f.Endpoints, f.Authority())
 	if got := ReadMembers(path, f.Endpoints); !got.Equal(want) {

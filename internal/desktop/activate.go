@@ -19,11 +19,11 @@ const (
 	// program soon notices a purchase.
 	extendInterval      = day
 	trialExtendInterval = time.Hour
-	// extendRetry is the pause after an attempt that has failed.
-	extendRetry = 10 * time.Minute
-	// reachTimeout is how long after its start a program that wants to exit still waits for the cluster's first
+	// extendRetryInterval is the pause after an attempt that has failed.
+	extendRetryInterval = 10 * time.Minute
+	// firstResponseTimeout is how long after its start a program that wants to exit still waits for the cluster's first
 	// response. A short-lived program must get to extend its borrow, but must not be slow to exit without a network.
-	reachTimeout = 500 * time.Millisecond
+	firstResponseTimeout = 500 * time.Millisecond
 	// finishTimeout is how much longer the program waits for the extension, if the cluster has responded.
 	finishTimeout = 3 * time.Second
 )
@@ -41,11 +41,11 @@ func (r Request) forActivation() Request {
 
 // Activate returns a seat from a stored borrow. If none covers the request, it first borrows for the longest period.
 func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
-	seat, storedErr := s.Hold(ctx, r) // tries only the stored borrows
+	seat, storedErr := s.HoldOffline(ctx, r)
 	switch {
 	case seat != nil:
 		return seat, nil
-	case errors.Is(storedErr, errBusy):
+	case errors.Is(storedErr, errBorrowBusy):
 		// The machine is activated, but another job is using the borrow. Take falls back to an ordinary checkout.
 		return s.Take(ctx, c, r)
 	}
@@ -55,7 +55,7 @@ func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat
 			// connection. So replace the advice.
 			e.Next = "If you no longer need the seat there, return it, or move it to this computer."
 		}
-		return nil, WithBorrow(err, storedErr) // adds why the stored borrow was unusable
+		return nil, AddBorrowProblem(err, storedErr)
 	}
 	seat, err := s.Take(ctx, c, r) // uses the borrow that was just stored
 	if err == nil {
@@ -98,12 +98,12 @@ type extender struct {
 	// the program counts as the user's wish to activate this machine, even if its borrow was revoked or moved. The
 	// attempts after that decision are automatic, and must not bring such a borrow back.
 	activationDecided bool
-	// reached is true while an attempt is under way to which the cluster has responded.
-	reached atomic.Bool
+	// clusterResponded is true while an attempt is under way to which the cluster has responded.
+	clusterResponded atomic.Bool
 }
 
-// Extend extends a seat's borrow in the background, now and from time to time, until stop is called.
-func (s Store) Extend(seat *Seat, r Request, connect Connect) (stop func()) {
+// StartExtending extends a seat's borrow in the background, now and from time to time, until stop is called.
+func (s Store) StartExtending(seat *Seat, r Request, connect Connect) (stop func()) {
 	worker := &extender{
 		store:             s,
 		request:           r.forActivation(),
@@ -137,12 +137,12 @@ func (x *extender) start() (stop func()) {
 	}
 }
 
-// awaitLastAttempt waits for the goroutine to return, within the limits of reachTimeout and finishTimeout.
+// awaitLastAttempt waits for the goroutine to return, within the limits of firstResponseTimeout and finishTimeout.
 func (x *extender) awaitLastAttempt(goroutineCtx context.Context, started time.Time) {
-	// pause sleeps, and returns false if its context ends first.
-	stillRunning := pause(goroutineCtx, reachTimeout-time.Since(started))
-	if stillRunning && x.reached.Load() {
-		pause(goroutineCtx, finishTimeout)
+	// sleep returns false if its context ends first.
+	stillRunning := sleep(goroutineCtx, firstResponseTimeout-time.Since(started))
+	if stillRunning && x.clusterResponded.Load() {
+		sleep(goroutineCtx, finishTimeout)
 	}
 }
 
@@ -155,7 +155,7 @@ func (x *extender) run(attemptCtx, loopCtx context.Context) {
 	// Timers stop while a laptop sleeps, so poll the wall clock. Round(0) strips the monotonic reading, and Abs
 	// allows for a clock that was set back.
 	lastAttempt := time.Now().Round(0)
-	for pause(loopCtx, time.Second) {
+	for sleep(loopCtx, time.Second) {
 		failed := err != nil
 		if time.Since(lastAttempt).Abs() >= extensionDelay(x.seat.Lease(), lastAttempt, failed) {
 			err = x.attempt(attemptCtx)
@@ -170,7 +170,7 @@ func extensionDelay(l apiv1.Lease, attempt time.Time, failed bool) time.Duration
 	interval := extendInterval
 	switch {
 	case failed:
-		interval = extendRetry
+		interval = extendRetryInterval
 	case l.Validity != nil && l.Validity.Trial:
 		interval = trialExtendInterval
 	}
@@ -191,12 +191,12 @@ func (x *extender) attempt(ctx context.Context) error {
 	if _, err := c.Keys(ctx); err != nil {
 		return err
 	}
-	x.reached.Store(true)
-	defer x.reached.Store(false)
+	x.clusterResponded.Store(true)
+	defer x.clusterResponded.Store(false)
 	r := x.request
 	r.Endpoints = c.Endpoints()
 	if x.activationDecided {
-		if err := x.store.dropEnded(ctx, c, r); err != nil {
+		if err := x.store.removeRevokedBorrows(ctx, c, r); err != nil {
 			return err
 		}
 	}
@@ -207,11 +207,12 @@ func (x *extender) attempt(ctx context.Context) error {
 	return err
 }
 
-// dropEnded removes the borrows that were revoked or moved, because an automatic extension would bring them back.
-func (s Store) dropEnded(ctx context.Context, c *client.Client, r Request) error {
-	borrowsOfThisMachine := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere)
+// removeRevokedBorrows removes the borrows that were revoked or moved, because an automatic extension would bring them
+// back.
+func (s Store) removeRevokedBorrows(ctx context.Context, c *client.Client, r Request) error {
+	borrowsOfThisMachine := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isTiedToOtherMachine)
 	for _, e := range borrowsOfThisMachine {
-		state := e.Confirm(ctx, c) // asks the cluster
+		state := e.Confirm(ctx, c)
 		// stateMissing comes from an older cluster, which lacks the borrow but can't say whether it has ended.
 		isGone := state == apiv1.BorrowStateEnded || state == stateMissing
 		if !isGone {

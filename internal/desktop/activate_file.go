@@ -56,14 +56,14 @@ func (s Store) checkUsable(r Request, e Entry) error {
 	const next = "Load the response to this application's request, or write a new request."
 	e.path = s.pathOf(e.Lease)
 	v := r.verifier(e)
-	v.Mark = noMark{}                                    // this verification must not record the time in the store
+	v.Mark = noClockMark{}                               // this verification must not record the time in the store
 	e.verifiedBorrow, _ = v.VerifyBorrow(e.borrowText()) // nil unless a trusted key has signed the borrow
 	switch {
 	case e.Lease.Product != r.Checkout.Product:
 		return badFile(next, "The response file is for %.60s, not for %s.", e.Lease.Product, r.Checkout.Product)
 	case e.verifiedBorrow == nil:
 		return badFile(next, "The response file contains no seat from a contract of this application's vendor.")
-	case e.isLockedHere() && !r.matches(e):
+	case e.isTiedToThisMachine() && !r.matches(e):
 		// The seat is for this machine, but for another user or pool. Load reports a seat for another machine.
 		return badFile(next, "The response file is for %s in pool %s, which the application has not asked for.",
 			e.verifiedBorrow.User, e.verifiedBorrow.Pool)

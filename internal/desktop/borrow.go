@@ -39,8 +39,8 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	}
 	defer discardTemp(file)
 	// Take two locks: one against checkouts of the product on this computer, and one against other calls of Borrow.
-	allowCheckouts := s.awaitCheckouts(ctx, r)
-	defer allowCheckouts()
+	unlockProduct := s.lockProductExclusive(ctx, r)
+	defer unlockProduct()
 	unlock := s.lockBorrowing(ctx)
 	defer unlock()
 	if err := s.ensureFingerprint(&r); err != nil {
@@ -52,8 +52,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	if err != nil {
 		return apiv1.Lease{}, err
 	}
-	// A borrow can be locked to one computer. Those that are locked to another computer don't work here.
-	localBorrows := slices.DeleteFunc(slices.Clone(storedBorrows), Entry.isLockedElsewhere)
+	localBorrows := slices.DeleteFunc(slices.Clone(storedBorrows), Entry.isTiedToOtherMachine)
 	if len(localBorrows) > 0 {
 		// Unless the user asks for a number of seats, an existing borrow must be large enough for their programs.
 		r.Checkout.Count = cmp.Or(r.Checkout.Count, s.largestRunningCount(r))
@@ -73,7 +72,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	// Cancelling the checkout would release the new seats, and with them the replaced ones.
 	lease, old, err := r.borrowReplacing(context.WithoutCancel(ctx), c, replaceable)
 	if err != nil {
-		removeEnded(err, localBorrows) // may also add to err whether the last borrow still works
+		removeEndedAndExplain(err, localBorrows)
 		return apiv1.Lease{}, err
 	}
 
@@ -90,9 +89,9 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 		return apiv1.Lease{}, storageError(err)
 	}
 	removeAll(superseded)
-	lockedElsewhere := slices.DeleteFunc(storedBorrows, func(other Entry) bool { return !other.isLockedElsewhere() })
-	entry.removeReplaced(ctx, c, old, slices.Concat(localBorrows, lockedElsewhere))
-	s.learnVendor(ctx, c, r, entry)
+	ofOtherMachines := slices.DeleteFunc(storedBorrows, func(other Entry) bool { return !other.isTiedToOtherMachine() })
+	entry.removeReplaced(ctx, c, old, slices.Concat(localBorrows, ofOtherMachines))
+	s.lookUpAndSaveVendor(ctx, c, r, entry)
 	return *lease, nil
 }
 
@@ -130,7 +129,7 @@ func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, 
 		case other.isMissingInCluster(): // there is nothing to return
 		case other.Lease.ID == e.Lease.Replaced && other.IsFrom(e.Endpoints):
 			other.Remove() // the cluster has already ended this lease by replacing it
-		case !other.isLockedElsewhere():
+		case !other.isTiedToOtherMachine():
 			_ = returnAndRemove(ctx, c, other) // on failure, the borrow expires
 		}
 	}
@@ -139,15 +138,14 @@ func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, 
 // newBorrowEntry makes the entry of a new borrow. old is the entry that it replaces, or empty.
 func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string, keys []apiv1.PublicKey) Entry {
 	e := Entry{
-		Endpoints: endpoints,
-		Lease:     lease,
-		Vendor:    old.Vendor,
-		Machine:   r.machineDigest(lease.Handle),
-		Groups:    r.replacementFor(old).Groups,
-		// The borrow is the user's own if their application asked for it (Child), or if they named nobody else.
-		ForSelf: r.Child || r.UserOmitted || old.ForSelf,
+		Endpoints:      endpoints,
+		Lease:          lease,
+		Vendor:         old.Vendor,
+		MachineDigest:  r.machineDigest(lease.Handle),
+		Groups:         r.replacementFor(old).Groups,
+		ForCurrentUser: r.Child || r.UserOmitted || old.ForCurrentUser,
 	}
-	if lock := old.siblingPath(".lock"); old.SwitchesToBorrow && isFileLocked(lock) {
+	if lock := old.siblingPath(".lock"); old.CanSwitchToBorrow && isFileLocked(lock) {
 		// The program with the replaced lease is still running. Reserve its seats until it switches to the borrow.
 		e.Predecessor = &Predecessor{filepath.Base(lock), old.Lease.Count}
 	}
@@ -155,7 +153,7 @@ func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string
 		e.Vendor = cmp.Or(e.Vendor, r.Checkout.Vendor)
 	}
 	for _, key := range keys {
-		e.Keys += key.Pem
+		e.ClusterKeysPEM += key.Pem
 	}
 	return e
 }
@@ -169,10 +167,10 @@ func (s Store) updateBorrowEndpoints(ctx context.Context, c *client.Client, r Re
 		if !e.Lease.Borrow || e.IsFrom(c.Endpoints()) || time.Now().After(e.Lease.Ends) {
 			continue
 		}
-		briefCtx, cancel := context.WithTimeout(ctx, briefTimeout)
+		briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
 		keys, err := c.Keys(briefCtx)
 		cancel()
-		isKnown := func(k apiv1.PublicKey) bool { return strings.Contains(e.Keys, k.Pem) }
+		isKnown := func(k apiv1.PublicKey) bool { return strings.Contains(e.ClusterKeysPEM, k.Pem) }
 		if err == nil && slices.ContainsFunc(keys.Value.SigningKeys, isKnown) {
 			e.Endpoints = c.Endpoints()
 			const withLock = false
@@ -193,7 +191,7 @@ func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Requ
 		return nil, err
 	}
 	if r.onlyExtend && len(found) == 0 {
-		return nil, r.notBorrowed()
+		return nil, r.notBorrowedError()
 	}
 	return found, r.checkSingleVendor(ctx, c, found)
 }
@@ -201,7 +199,7 @@ func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Requ
 // largestRunningCount returns how many seats the largest of the user's running programs has.
 func (s Store) largestRunningCount(r Request) (largest uint64) {
 	for _, e := range s.replaceableLeases(r) {
-		if r.isOfVendor(e) && !e.isAbandoned() {
+		if r.isKnownToMatchVendor(e) && !e.isAbandoned() {
 			largest = max(largest, e.Lease.Count)
 		}
 	}
@@ -232,7 +230,7 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 		if r.isTooSmallFor(old) || old.isMissingInCluster() {
 			continue
 		}
-		if _, err := c.Lease(ctx, oldLease.ID, client.WithHandle(oldLease.Handle)); isGone(err) {
+		if _, err := c.Lease(ctx, oldLease.ID, client.WithHandle(oldLease.Handle)); isLeaseGone(err) {
 			continue
 		}
 		checkout := r.replacementFor(old)
@@ -258,7 +256,7 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 
 // hasProgramWithSeats reports whether an entry belongs to a program that has count seats and can switch to a borrow.
 func hasProgramWithSeats(entries []Entry, count uint64) bool {
-	return slices.ContainsFunc(entries, func(e Entry) bool { return e.SwitchesToBorrow && e.Lease.Count == count })
+	return slices.ContainsFunc(entries, func(e Entry) bool { return e.CanSwitchToBorrow && e.Lease.Count == count })
 }
 
 // borrowAdditionalSeats borrows free seats, once it is clear that none of the entries can be replaced.
@@ -335,7 +333,7 @@ func (r Request) replacementFor(old Entry) apiv1.Checkout {
 	checkout.Pool = l.Pool
 	checkout.Vendor = ""
 	checkout.Count = max(checkout.Count, l.Count)
-	checkout.Released = cmp.Or(checkout.Released, old.Released) // the release date of the program's version
+	checkout.Released = cmp.Or(checkout.Released, old.ProgramReleaseDate)
 	if l.Borrow {
 		left := max(time.Until(l.Ends), 0)
 		daysLeft := uint32((left + day - 1) / day) //nolint:gosec // G115: a Duration has fewer days
@@ -350,7 +348,7 @@ func withNamesOf(checkout apiv1.Checkout, old Entry) apiv1.Checkout {
 	checkout.User = old.Lease.User
 	checkout.Client = old.Lease.Client
 	checkout.CostCentre = cmp.Or(checkout.CostCentre, old.Lease.CostCentre)
-	if old.isLockedHere() {
+	if old.isTiedToThisMachine() {
 		checkout.Fingerprint = old.verifiedBorrow.Lock.Fingerprint
 	}
 	if checkout.Groups == nil {

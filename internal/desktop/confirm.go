@@ -26,7 +26,7 @@ const (
 // Confirm asks the cluster for the state of the entry's borrow. A borrow is "counted" if it occupies a seat in its
 // pool. A cluster that has lost the borrow counts it again if it can, and otherwise reports it as "uncounted".
 func (e Entry) Confirm(ctx context.Context, c *client.Client) apiv1.BorrowState {
-	briefCtx, cancel := context.WithTimeout(ctx, briefTimeout)
+	briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
 	// A read is enough for nearly all borrows, and leaves no audit entry.
 	lease, readErr := c.Lease(briefCtx, e.Lease.ID, client.WithHandle(e.Lease.Handle))
@@ -46,14 +46,14 @@ func (e Entry) Confirm(ctx context.Context, c *client.Client) apiv1.BorrowState 
 	switch {
 	case !leaseIsGone:
 		return stateUnknown
-	case lacksRoute(confirmErr):
+	case isTooOldToConfirm(confirmErr):
 		return stateMissing
 	}
 	return apiv1.BorrowStateUncounted
 }
 
-// lacksRoute reports whether an error means that the cluster is too old to confirm borrows.
-func lacksRoute(err error) bool {
+// isTooOldToConfirm reports whether an error means that the cluster is too old to confirm borrows.
+func isTooOldToConfirm(err error) bool {
 	e, ok := errors.AsType[*client.Error](err)
 	return ok && (e.Status == http.StatusNotFound || e.Code == apiv1.CodeUnsupported)
 }
@@ -83,8 +83,8 @@ func (r Request) confirmBorrows(ctx context.Context, c *client.Client, earlier [
 	}
 	for i := range earlier {
 		e := &earlier[i]
-		e.state = e.Confirm(ctx, c)
-		if slices.Contains(usable, e.state) && r.isMetBy(*e) {
+		e.stateInCluster = e.Confirm(ctx, c)
+		if slices.Contains(usable, e.stateInCluster) && r.isMetBy(*e) {
 			return &e.Lease
 		}
 	}
@@ -93,13 +93,13 @@ func (r Request) confirmBorrows(ctx context.Context, c *client.Client, earlier [
 
 // isMissingInCluster reports whether confirmBorrows has found that the cluster doesn't have the entry's lease.
 func (e Entry) isMissingInCluster() bool {
-	return e.state != apiv1.BorrowStateCounted && e.state != stateUnknown
+	return e.stateInCluster != apiv1.BorrowStateCounted && e.stateInCluster != stateUnknown
 }
 
-// removeEnded is called after a request to borrow has failed, and deletes the entries that confirmBorrows found to have
-// ended. If the cluster doesn't have the newest borrow, earlier[0], removeEnded also changes err, to tell the user
-// whether that borrow still works.
-func removeEnded(err error, earlier []Entry) {
+// removeEndedAndExplain is called after a request to borrow has failed, and deletes the entries that confirmBorrows
+// found to have ended. If the cluster doesn't have the newest borrow, earlier[0], removeEndedAndExplain also changes
+// err, to tell the user whether that borrow still works.
+func removeEndedAndExplain(err error, earlier []Entry) {
 	denial, ok := errors.AsType[*client.Error](err)
 	if !ok || isInconclusive(err) {
 		return // after a lost response, the earlier borrows may be the user's only working seats
@@ -111,8 +111,8 @@ func removeEnded(err error, earlier []Entry) {
 	}, denial.Code)
 	for i, e := range earlier {
 		result := "still works until " + humanize.FormatTime(e.Lease.Ends)
-		presumedEnded := e.state == stateMissing && seatIsGone
-		if e.state == apiv1.BorrowStateEnded || presumedEnded {
+		presumedEnded := e.stateInCluster == stateMissing && seatIsGone
+		if e.stateInCluster == apiv1.BorrowStateEnded || presumedEnded {
 			e.Remove()
 			result = "was moved or ended, and no longer works"
 		}
@@ -126,8 +126,8 @@ func removeEnded(err error, earlier []Entry) {
 // have the old lease. But an uncounted borrow still works offline, so e must have at least as many seats and last at
 // least as long.
 func (e Entry) supersedes(old Entry) bool {
-	if old.state != apiv1.BorrowStateUncounted {
+	if old.stateInCluster != apiv1.BorrowStateUncounted {
 		return old.isMissingInCluster()
 	}
-	return e.isOfCluster(old) && e.Lease.Count >= old.Lease.Count && !e.Lease.Ends.Before(old.Lease.Ends)
+	return e.hasSameClusterAs(old) && e.Lease.Count >= old.Lease.Count && !e.Lease.Ends.Before(old.Lease.Ends)
 }

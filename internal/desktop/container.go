@@ -8,8 +8,9 @@ import (
 	"sync"
 )
 
-// idIsOfImage reports whether /etc/machine-id comes from a container's image, and so changes with every build.
-var idIsOfImage = sync.OnceValue(func() bool { return hasImageID(os.DirFS("/"), os.Getenv) })
+// machineIDComesFromImage reports whether /etc/machine-id comes from a container's image, and so changes with every
+// build.
+var machineIDComesFromImage = sync.OnceValue(func() bool { return hasImageID(os.DirFS("/"), os.Getenv) })
 
 // hasImageID reports whether the process runs in a container whose /etc/machine-id is not mounted from the host.
 func hasImageID(root fs.FS, getenv func(string) string) bool {

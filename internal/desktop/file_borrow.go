@@ -20,9 +20,8 @@ import (
 
 // requestFile is the content of a request file.
 type requestFile struct {
-	Checkout apiv1.Checkout `json:"checkout"`
-	// ForSelf is true unless the seat is borrowed for somebody else.
-	ForSelf bool `json:"own,omitempty"`
+	Checkout       apiv1.Checkout `json:"checkout"`
+	ForCurrentUser bool           `json:"own,omitempty"`
 	// CurrentBorrow is the borrow that the computer has, in case the cluster has forgotten it.
 	CurrentBorrow *apiv1.BorrowConfirmation `json:"has,omitempty"`
 }
@@ -30,8 +29,8 @@ type requestFile struct {
 // responseFile is the content of a response file.
 type responseFile struct {
 	Entry Entry `json:"borrow"`
-	// Replaces is the lease that the request asked to replace, or 0.
-	Replaces uint64 `json:"replaces,omitempty"`
+	// ReplacedLeaseID is the lease that the request asked to replace, or 0.
+	ReplacedLeaseID uint64 `json:"replaces,omitempty"`
 }
 
 // WriteRequest returns the request file for a borrow on this machine. It extends the user's current borrow, if any.
@@ -46,9 +45,8 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 	}
 	// Lock the borrow to this machine, even if the request has another host name.
 	r.Checkout.Portable = false
-	// The seat is for this login if the application itself asks (through a child process), or if no user was named.
-	request := requestFile{Checkout: r.Checkout, ForSelf: r.Child || r.UserOmitted}
-	borrowsHere := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere)
+	request := requestFile{Checkout: r.Checkout, ForCurrentUser: r.Child || r.UserOmitted}
+	borrowsHere := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isTiedToOtherMachine)
 	if len(borrowsHere) > 0 {
 		current := borrowsHere[0]
 		request.Checkout = r.replacementFor(current)
@@ -96,10 +94,10 @@ func Respond(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, [
 	r := Request{Checkout: request.Checkout}
 	var noOldEntry Entry // only the offline computer has the replaced entry
 	response := responseFile{Entry: r.newBorrowEntry(*lease, noOldEntry, c.Endpoints(), keys.Value.SigningKeys)}
-	response.Entry.ForSelf = request.ForSelf
-	response.Entry.Machine = "" // the entry is for the offline computer, not for this one
+	response.Entry.ForCurrentUser = request.ForCurrentUser
+	response.Entry.MachineDigest = "" // the entry is for the offline computer, not for this one
 	if old := request.Checkout.Replaces; old != nil {
-		response.Replaces = old.Lease
+		response.ReplacedLeaseID = old.Lease
 	}
 	encoded, err := encodeFile(responseFormat, response)
 	return *lease, encoded, err
@@ -121,7 +119,7 @@ func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1
 	if err := r.checkResponse(e); err != nil {
 		return apiv1.Lease{}, err
 	}
-	replaced, err := s.replacedBy(r, e, response.Replaces)
+	replaced, err := s.entriesReplacedBy(r, e, response.ReplacedLeaseID)
 	if err != nil {
 		return apiv1.Lease{}, err
 	}
@@ -134,11 +132,11 @@ func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1
 	return e.Lease, nil
 }
 
-// replacedBy returns the entries that the loaded borrow e replaces: those of the same pool, and replacedLease, which
-// the request file asked to replace. It fails if e was already returned, or if a newer borrow is stored.
-func (s Store) replacedBy(r Request, e Entry, replacedLease uint64) (replaced []Entry, err error) {
+// entriesReplacedBy returns the entries that the loaded borrow e replaces: those of the same pool, and replacedLease,
+// which the request file asked to replace. It fails if e was already returned, or if a newer borrow is stored.
+func (s Store) entriesReplacedBy(r Request, e Entry, replacedLease uint64) (replaced []Entry, err error) {
 	for _, old := range slices.Concat(s.borrows(r), s.returnedBorrows(r)) {
-		if !old.isOfCluster(e) || old.isLockedElsewhere() {
+		if !old.hasSameClusterAs(e) || old.isTiedToOtherMachine() {
 			continue // borrows of other clusters and machines are unaffected
 		}
 		samePool := old.Lease.Pool == e.Lease.Pool
@@ -174,7 +172,7 @@ func checkResponseNotOutdated(loaded, stored Entry) error {
 // checkResponse refuses a borrow that would not work here and now.
 func (r Request) checkResponse(e Entry) error {
 	v := r.verifier(e)
-	v.Mark = noMark{}
+	v.Mark = noClockMark{}
 	// If the token is genuine but can't be used, VerifyBorrow returns its content together with the error.
 	borrow, err := v.VerifyBorrow(e.borrowText())
 	switch {
@@ -194,17 +192,17 @@ func (r Request) checkResponse(e Entry) error {
 	return nil
 }
 
-// isOfCluster reports whether two borrows come from the same cluster: the keys of e verify the other's token.
-func (e Entry) isOfCluster(other Entry) bool {
-	keys, _ := client.ParsePublicKeys([]byte(e.Keys)) // without keys, nothing verifies
+// hasSameClusterAs reports whether two borrows come from the same cluster: the keys of e verify the other's token.
+func (e Entry) hasSameClusterAs(other Entry) bool {
+	keys, _ := client.ParsePublicKeys([]byte(e.ClusterKeysPEM)) // without keys, nothing verifies
 	_, err := signed.VerifyBorrow(other.Lease.Token, keys)
 	return err == nil
 }
 
-// noMark replaces the clock mark, the file in which a Verifier records the latest time that it has seen. It stores
+// noClockMark replaces the clock mark, the file in which a Verifier records the latest time that it has seen. It stores
 // nothing, so that verifying a borrow doesn't change the store.
-type noMark struct{}
+type noClockMark struct{}
 
-func (noMark) Load() ([]byte, error) { return nil, nil }
+func (noClockMark) Load() ([]byte, error) { return nil, nil }
 
-func (noMark) Store([]byte) error { return nil }
+func (noClockMark) Store([]byte) error { return nil }

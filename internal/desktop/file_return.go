@@ -58,7 +58,7 @@ func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) er
 		content.Leases = append(content.Leases, e.Lease)
 	}
 	if content.Leases == nil {
-		return nil, r.notBorrowed()
+		return nil, r.notBorrowedError()
 	}
 	file, err := encodeFile(returnFormat, content)
 	if err != nil {
@@ -75,7 +75,7 @@ func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) er
 				Next:   "Don't send the file. Check that your home directory is writable, and try again.",
 			}
 		}
-		_ = os.Remove(e.markPath()) // a leftover clock mark is harmless
+		_ = os.Remove(e.clockMarkPath()) // a leftover clock mark is harmless
 	}
 	return content.Leases, nil
 }

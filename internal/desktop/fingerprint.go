@@ -24,30 +24,33 @@ var systemID = sync.OnceValue(func() string {
 	return ""
 })
 
-// usesVolume reports whether the store's directory identifies the machine, because the system has no lasting id.
-func usesVolume() bool { return systemID() == "" || idIsOfImage() }
+// usesVolumeID reports whether the store's directory identifies the machine, because the system has no lasting id.
+func usesVolumeID() bool { return systemID() == "" || machineIDComesFromImage() }
 
-// idPath returns the path of the file that holds the volume's id.
-func (s Store) idPath() string { return filepath.Join(s.dir, "machine-id") }
+// volumeIDPath returns the path of the file that holds the volume's id.
+func (s Store) volumeIDPath() string { return filepath.Join(s.dir, "machine-id") }
 
 func (s Store) volumeID() string {
-	if !usesVolume() {
+	if !usesVolumeID() {
 		return ""
 	}
-	saved, _ := text.ReadFile(s.idPath()) // without an id, no lock matches
+	saved, _ := text.ReadFile(s.volumeIDPath()) // without an id, no lock matches
 	return strings.TrimSpace(string(saved))
 }
 
-// id returns the id from which fingerprints are derived: the volume's if there is one, and otherwise the system's.
-func (s Store) id() string { return cmp.Or(s.volumeID(), systemID()) }
+// fingerprintSource returns the id from which fingerprints are derived: the volume's if there is one, and otherwise the
+// system's.
+func (s Store) fingerprintSource() string { return cmp.Or(s.volumeID(), systemID()) }
 
 // fingerprint identifies this machine for a product (rule K12).
-func (s Store) fingerprint(product string) string { return client.Fingerprint(s.id(), product) }
+func (s Store) fingerprint(product string) string {
+	return client.Fingerprint(s.fingerprintSource(), product)
+}
 
 // ensureFingerprint gives the volume an id if it needs one, and adds the fingerprint to the request. The caller must
 // have called lockBorrowing.
 func (s Store) ensureFingerprint(r *Request) error {
-	if usesVolume() && s.volumeID() == "" {
+	if usesVolumeID() && s.volumeID() == "" {
 		file, err := s.createTemp()
 		if err != nil {
 			return err
@@ -56,7 +59,7 @@ func (s Store) ensureFingerprint(r *Request) error {
 		// earlier release has borrowed, and can recover its seat if the volume is lost.
 		id := cmp.Or(systemID(), rand.Text())
 		const durable = true
-		if err := commitTemp(file, []byte(id+"\n"), s.idPath(), durable); err != nil {
+		if err := commitTemp(file, []byte(id+"\n"), s.volumeIDPath(), durable); err != nil {
 			return err
 		}
 	}
@@ -73,7 +76,8 @@ func (s Store) addFingerprint(r *Request) {
 // fingerprint returns this machine's fingerprint for a stored seat, which is normally the store's. But earlier releases
 // locked a seat to the system's id even if the volume had another, so such a lock also counts as this machine's.
 func (e Entry) fingerprint(product string) string {
-	if id := systemID(); id != "" && e.isTiedToMachine() && e.verifiedBorrow.Lock.Fingerprint == client.Fingerprint(id, product) {
+	id := systemID()
+	if id != "" && e.isTiedToMachine() && e.verifiedBorrow.Lock.Fingerprint == client.Fingerprint(id, product) {
 		return e.verifiedBorrow.Lock.Fingerprint
 	}
 	return e.store().fingerprint(product)
@@ -84,12 +88,12 @@ func (r Request) IsForHere() bool { return names.Machine(r.Checkout.Client) == n
 
 func (e Entry) store() Store { return Store{filepath.Dir(e.path)} }
 
-// isTiedToMachine reports whether the entry is a borrow that is locked to some machine. It is false until the entry's token
-// has been verified, as productEntries does.
+// isTiedToMachine reports whether the entry is a borrow that is locked to some machine. It is false until the entry's
+// token has been verified, as productEntries does.
 func (e Entry) isTiedToMachine() bool { return e.verifiedBorrow != nil && e.verifiedBorrow.Lock != nil }
 
-func (e Entry) isLockedHere() bool {
+func (e Entry) isTiedToThisMachine() bool {
 	return e.isTiedToMachine() && e.verifiedBorrow.Lock.Fingerprint == e.fingerprint(e.verifiedBorrow.Product)
 }
 
-func (e Entry) isLockedElsewhere() bool { return e.isTiedToMachine() && !e.isLockedHere() }
+func (e Entry) isTiedToOtherMachine() bool { return e.isTiedToMachine() && !e.isTiedToThisMachine() }

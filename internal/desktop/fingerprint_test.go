@@ -16,9 +16,9 @@ import (
 
 // beOn has the test go on as if on a machine with an id and a host name. It returns ann's request there.
 func beOn(t *testing.T, id, host string) Request {
-	ownID, ownHost, ownImage := systemID, Host, idIsOfImage
-	t.Cleanup(func() { systemID, Host, idIsOfImage = ownID, ownHost, ownImage })
-	idIsOfImage = func() bool { return strings.HasPrefix(id, "image") }
+	ownID, ownHost, ownImage := systemID, Host, machineIDComesFromImage
+	t.Cleanup(func() { systemID, Host, machineIDComesFromImage = ownID, ownHost, ownImage })
+	machineIDComesFromImage = func() bool { return strings.HasPrefix(id, "image") }
 	systemID, Host = func() string { return id }, func() string { return host }
 	return Request{Checkout: apiv1.Checkout{Product: "cad", User: "ann", Client: host}}
 }
@@ -48,7 +48,7 @@ func responseFor(t *testing.T, s Store, r Request) []byte {
 	lock := &signed.Lock{SHA256: signed.Sum([]byte(l.Token)), Fingerprint: x.Checkout.Fingerprint, Sessions: 2}
 	l.SignedValidity = must(lock.Sign(key))
 	keys, err := signed.EncodePublicKey(public)
-	file, packed := encodeFile(responseFormat, responseFile{Entry: Entry{Lease: l, Keys: string(keys)}})
+	file, packed := encodeFile(responseFormat, responseFile{Entry: Entry{Lease: l, ClusterKeysPEM: string(keys)}})
 	must("", errors.Join(err, packed))
 	return file
 }
@@ -65,7 +65,7 @@ func activated(t *testing.T, r Request) (Store, []byte) {
 
 func holds(t *testing.T, s Store, r Request, want error) *Seat {
 	t.Helper()
-	seat, err := s.Hold(t.Context(), r)
+	seat, err := s.HoldOffline(t.Context(), r)
 	if !errors.Is(err, want) || (seat == nil) != (want != nil) {
 		t.Fatalf("on %s: %v, want %v", r.Checkout.Client, err, want)
 	}
@@ -94,7 +94,7 @@ func TestVolumeIsAnIdentity(t *testing.T) {
 	s, _ := activated(t, beOn(t, "", "3f2a9c"))
 	r := beOn(t, "", "8be04c")
 	holds(t, s, r, nil)
-	if err := os.Remove(s.idPath()); err != nil {
+	if err := os.Remove(s.volumeIDPath()); err != nil {
 		t.Fatal(err)
 	}
 	holds(t, s, r, client.ErrOtherClient)
@@ -108,9 +108,9 @@ func TestProgramsShareABorrow(t *testing.T) {
 	two.Checkout.Count = 2
 	first := holds(t, s, r, nil)
 	holds(t, s, two, nil)
-	holds(t, s, two, errBusy)
+	holds(t, s, two, errBorrowBusy)
 	holds(t, s, r, nil)
-	holds(t, s, r, errBusy)
+	holds(t, s, r, errBorrowBusy)
 	// A program that crashes leaves its file behind.
 	if err := first.slot.Load().lock.Close(); err != nil {
 		t.Fatal(err)

@@ -16,12 +16,12 @@ import (
 // Login returns the name of the current user. If the user id has no name, as is common in containers, the name comes
 // from the environment, or else from the id's number.
 func Login() string {
-	login, _ := logins()
+	login, _ := loginAndAccount()
 	return login
 }
 
-// logins returns the user's login and the name of their account, which earlier releases used as the login.
-var logins = sync.OnceValues(func() (login, account string) {
+// loginAndAccount returns the user's login and the name of their account, which earlier releases used as the login.
+var loginAndAccount = sync.OnceValues(func() (login, account string) {
 	if u, err := user.Current(); err == nil && u.Username != "" {
 		return namesOf(u.Username)
 	}
@@ -65,7 +65,7 @@ func (r Request) machineDigest(handle string) string {
 
 // matchesOwner reports whether an entry belongs to the request's user and machine, under current or earlier names.
 func (r Request) matchesOwner(e Entry) bool {
-	login, account := logins()
+	login, account := loginAndAccount()
 	user := names.Key(e.Lease.User)
 	sameUser := user == names.Key(r.Checkout.User)
 	if !sameUser && r.Checkout.User == login {
@@ -78,8 +78,8 @@ func (r Request) matchesOwner(e Entry) bool {
 		return true
 	}
 	// The host may have been renamed. Recognise it by its digest, or by the fingerprint in a borrow.
-	if e.Machine != "" && e.Machine == r.machineDigest(e.Lease.Handle) {
+	if e.MachineDigest != "" && e.MachineDigest == r.machineDigest(e.Lease.Handle) {
 		return true
 	}
-	return r.IsForHere() && e.isLockedHere()
+	return r.IsForHere() && e.isTiedToThisMachine()
 }

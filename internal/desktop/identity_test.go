@@ -24,9 +24,9 @@ func TestBorrowFollowsTheMachine(t *testing.T) {
 	here := Request{Checkout: apiv1.Checkout{User: "ann", Client: Host()}}
 	other := Request{Checkout: apiv1.Checkout{User: "ann", Client: "ws-2"}}
 	lease := apiv1.Lease{User: "ann", Client: "name-of-last-week", Handle: "h"}
-	e := Entry{Lease: lease, Machine: here.machineDigest("h")}
+	e := Entry{Lease: lease, MachineDigest: here.machineDigest("h")}
 	if !here.matchesOwner(e) || other.matchesOwner(e) ||
-		other.matchesOwner(Entry{Lease: lease, Machine: other.machineDigest("h")}) {
+		other.matchesOwner(Entry{Lease: lease, MachineDigest: other.machineDigest("h")}) {
 		t.Errorf("it serves here: %v, and for another client: %v", here.matchesOwner(e), other.matchesOwner(e))
 	}
 	own := stableMachineName

@@ -13,7 +13,7 @@ func asksToMove(checkout apiv1.Checkout) bool { return checkout.Move || checkout
 // MoveChoices returns the comma-separated names of the machines from which the user could move a borrowed seat to this
 // machine (rule K13). It gets them from a dry run of the move. It returns "" unless there are several.
 func (s Store) MoveChoices(ctx context.Context, c *client.Client, r Request) string {
-	borrows := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere)
+	borrows := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isTiedToOtherMachine)
 	s.addFingerprint(&r)
 	lease, err := requestBorrowOnce(client.WithDryRun(ctx), c, r.plainCheckout(borrows))
 	if err != nil || lease.OtherMachines == "" {

@@ -32,13 +32,13 @@ func (s Store) productLockPath(r Request) string {
 	return filepath.Join(s.dir, fmt.Sprintf("product-%x.lock", sum[:6]))
 }
 
-// awaitCheckouts takes the product's lock exclusively, and returns the function that unlocks it.
-func (s Store) awaitCheckouts(ctx context.Context, r Request) func() {
+// lockProductExclusive takes the product's lock exclusively, and returns the function that unlocks it.
+func (s Store) lockProductExclusive(ctx context.Context, r Request) func() {
 	return awaitLock(ctx, s.productLockPath(r), productLockTimeout)
 }
 
-// awaitBorrows takes the product's lock in shared mode, and returns the function that unlocks it.
-func (s Store) awaitBorrows(ctx context.Context, r Request) func() {
+// lockProductShared takes the product's lock in shared mode, and returns the function that unlocks it.
+func (s Store) lockProductShared(ctx context.Context, r Request) func() {
 	if s.makeDirectory() != nil {
 		return func() {} // nobody can borrow either
 	}
@@ -49,12 +49,12 @@ func (s Store) awaitBorrows(ctx context.Context, r Request) func() {
 	return func() { _ = lock.Close() }
 }
 
-// checkoutWithLock asks the cluster for a seat. It shares the product's lock until Follow has stored the seat, or until
+// checkoutWithLock asks the cluster for a seat. It shares the product's lock until Track has stored the seat, or until
 // the request is queued. It fails with errNewBorrow if a borrow appears that is not among the known files.
 func (s Store) checkoutWithLock(
 	ctx context.Context, c *client.Client, r Request, knownFiles []string, onTicket ...func(apiv1.Ticket),
 ) (*Seat, error) {
-	unlockProduct := s.awaitBorrows(ctx, r)
+	unlockProduct := s.lockProductShared(ctx, r)
 	if s.hasNewBorrow(ctx, r, knownFiles) {
 		unlockProduct()
 		return nil, errNewBorrow
@@ -77,7 +77,7 @@ func (s Store) checkoutWithLock(
 		unlockProduct()
 		return nil, err
 	}
-	return &Seat{Seat: seat, From: c, unlockProduct: unlockProduct}, nil
+	return &Seat{Seat: seat, CheckoutClient: c, unlockProduct: unlockProduct}, nil
 }
 
 // hasNewBorrow reports whether a borrow outside the known files covers the request.

@@ -22,11 +22,11 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 		User: r.Checkout.User, Client: r.Checkout.Client, Groups: r.Checkout.Groups, CostCentre: r.Checkout.CostCentre,
 		BorrowDays: 1, // the minimum; the cluster never shortens the existing borrow
 	}
-	if s.id() == "" {
+	if s.fingerprintSource() == "" {
 		return false, nil // a machine without an id has no locked borrow
 	}
 	s.addFingerprint(&r)
-	briefCtx, cancel := context.WithTimeout(ctx, briefTimeout)
+	briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
 	preview, err := requestBorrowOnce(client.WithDryRun(briefCtx), c, r.Checkout)
 	if isInconclusive(err) {
@@ -45,7 +45,7 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 // Extending a borrow replaces it, so the store lacks the successor if the response to the extension was lost.
 func (s Store) recoverSuccessor(ctx context.Context, c *client.Client, r Request, e Entry) (bool, error) {
 	stillHoldsSeat := e.Confirm(ctx, c) == apiv1.BorrowStateCounted
-	if stillHoldsSeat || !e.isLockedHere() {
+	if stillHoldsSeat || !e.isTiedToThisMachine() {
 		return false, nil
 	}
 	return s.recoverBorrow(ctx, c, r.forEntry(e), e.Lease.ID)
@@ -91,9 +91,9 @@ func (s Store) takeOrRecover(
 		if lease.Seat == string(signed.SeatMachine) && !inPartition {
 			// The product is licensed per machine, and another login may have borrowed this machine's seat.
 			// Recover that borrow, so that the machine doesn't occupy two seats.
-			seat.allowBorrows() // release the product's lock
+			seat.releaseProductLock()
 			r.Checkout.Pool = lease.Pool
-			recoverOnce() // Follow later switches the running program to the borrow
+			recoverOnce() // Track later switches the running program to the borrow
 		}
 		return seat, nil // don't call leaveQueue: ending queueCtx would release the seat
 	}

@@ -81,8 +81,8 @@ func TestRequestFileOfReleases(t *testing.T) {
 func TestResponseFileOfReleases(t *testing.T) {
 	var got responseFile
 	file := unpackReleased(t, "cad.response", responseFormat, &got)
-	if diff := entryDiff(borrowOfBebea40().entry, got.Entry); diff != "" || got.Replaces != 4 {
-		t.Errorf("it replaces lease %d, -want +got:\n%s", got.Replaces, diff)
+	if diff := entryDiff(borrowOfBebea40().entry, got.Entry); diff != "" || got.ReplacedLeaseID != 4 {
+		t.Errorf("it replaces lease %d, -want +got:\n%s", got.ReplacedLeaseID, diff)
 	}
 	onActivatedMachine(t, func(t *testing.T) {
 		empty := Store{dir: t.TempDir()}

@@ -75,8 +75,8 @@ func borrowOfA773668() releasedBorrow {
 	const sum = "6720f03b76baf539cdbfe6158bfbcb387c21334e14571f9fbb2d3c1c7ba5e6f5"
 	return releasedBorrow{
 		Entry{
-			Endpoints: trialEndpoints, Vendor: "acme", Groups: []string{"wings"}, ForSelf: true,
-			Machine: "01dfb5a058bf70e820ac84048c517688be02f36b72a3315466a8cc164aa6838d",
+			Endpoints: trialEndpoints, Vendor: "acme", Groups: []string{"wings"}, ForCurrentUser: true,
+			MachineDigest: "01dfb5a058bf70e820ac84048c517688be02f36b72a3315466a8cc164aa6838d",
 			Lease: apiv1.Lease{
 				ID: 4, Pool: "design", Product: "cad", User: "ann", Client: "ws-1", Count: 1, CostCentre: "4711",
 				Borrow: true, Values: &releasedValues, Handle: "q-TLvdCW8M9sOgZwFSFBZA6S4QUKy1IY",
@@ -127,7 +127,7 @@ func checkReleasedBorrow(t *testing.T, release string, want releasedBorrow) {
 		if diff := entryDiff(want.entry, e) + cmp.Diff(want.borrow, got); err != nil || diff != "" {
 			t.Errorf("%v, -want +got:\n%s", err, diff)
 		}
-		if _, err := os.Stat(filepath.Join(dir, "seats", filepath.Base(e.markPath()))); err != nil {
+		if _, err := os.Stat(filepath.Join(dir, "seats", filepath.Base(e.clockMarkPath()))); err != nil {
 			t.Errorf("the mark of the clock was overlooked: %v", err)
 		}
 	}
@@ -142,9 +142,10 @@ func TestAbandonedLeaseOfReleases(t *testing.T) {
 	stableMachineName = func() string { return "machine-1" }
 	since := time.Date(2026, 12, 30, 3, 45, 34, 389e6, time.UTC)
 	want := Entry{
-		Endpoints: trialEndpoints, Vendor: "acme", Groups: []string{"wings"}, ForSelf: true, SwitchesToBorrow: true,
-		Machine:  "4dca9be8aadfac5c07db2e69289887189f8f10820da2f20c83bf9c7807e26eff",
-		Released: new(time.Date(2026, 6, 1, 0, 0, 0, 0, time.UTC)),
+		Endpoints: trialEndpoints, Vendor: "acme", Groups: []string{"wings"},
+		ForCurrentUser: true, CanSwitchToBorrow: true,
+		MachineDigest:      "4dca9be8aadfac5c07db2e69289887189f8f10820da2f20c83bf9c7807e26eff",
+		ProgramReleaseDate: new(time.Date(2026, 6, 1, 0, 0, 0, 0, time.UTC)),
 		Lease: apiv1.Lease{
 			ID: 5, Pool: "design", Product: "sim", User: "ann", Client: "ws-1", Count: 1, CostCentre: "4711",
 			TTL: 300, Handle: "D18d7YL8rbTsr5YwbwKpGAXVk7EovXQx", Since: since, Ends: since.Add(5 * time.Minute),

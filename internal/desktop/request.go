@@ -23,14 +23,15 @@ type Request struct {
 	VendorKeys []byte
 	// Endpoints identify the cluster. For borrows, the vendor keys identify it too. Nil means any cluster.
 	Endpoints []string
-	// Child is true if this process is a child of the application, which notices at once if the process dies.
+	// Child is false for a job of `licet run`. An application notices at once if this process dies.
 	Child bool
 	// UserOmitted is true if no user name was given, so that the checkout has the login instead.
 	UserOmitted bool
-	// Offline is true if there is no connection file, so that only a borrow can be used.
-	Offline bool
-	// OnWait is called when a job waits for a borrowed seat that another job has. Without it, the job asks the cluster.
-	OnWait func()
+	// NoConnectionFile means that only a borrow can be used.
+	NoConnectionFile bool
+	// OnBorrowBusy is called when a job waits for a borrowed seat that another job has. Without it, the job asks the
+	// cluster.
+	OnBorrowBusy func()
 	// onlyExtend forbids a new borrow unless one is stored, because the user may have returned theirs meanwhile.
 	onlyExtend bool
 }
@@ -41,14 +42,14 @@ func (e Entry) borrowText() string { return client.BorrowText(e.Lease) }
 func (r Request) verifier(e Entry) *client.Verifier {
 	trusted := r.VendorKeys
 	if trusted == nil {
-		trusted = []byte(e.Keys)
+		trusted = []byte(e.ClusterKeysPEM)
 	}
 	keys, _ := client.ParsePublicKeys(trusted) // without keys, the Verifier refuses
 	v := &client.Verifier{
 		Keys:   keys,
 		User:   r.Checkout.User,
 		Client: r.Checkout.Client,
-		Mark:   client.FileMark(e.markPath()),
+		Mark:   client.FileMark(e.clockMarkPath()),
 	}
 	if r.matchesOwner(e) {
 		// The token may have another name for the same user or host, for example from before the host was renamed.
@@ -109,7 +110,7 @@ func (s Store) EndpointsOf(r Request) []string {
 func (s Store) replaceableLeases(r Request) []Entry {
 	return slices.DeleteFunc(s.productEntries(r), func(e Entry) bool {
 		// The program that holds the lease must be able to switch to the replacement. Earlier releases can't.
-		if !e.SwitchesToBorrow || !r.matches(e) {
+		if !e.CanSwitchToBorrow || !r.matches(e) {
 			return true
 		}
 		hasSharedResources := e.Lease.SeatNumbers != nil
@@ -117,9 +118,9 @@ func (s Store) replaceableLeases(r Request) []Entry {
 	})
 }
 
-// isOfVendor reports whether an entry from productEntries certainly belongs to the request's vendor. False means
-// "unknown", because productEntries has already dropped the entries that certainly belong to another vendor.
-func (r Request) isOfVendor(e Entry) bool {
+// isKnownToMatchVendor reports whether an entry from productEntries certainly belongs to the request's vendor. False
+// means "unknown", because productEntries has already dropped the entries that certainly belong to another vendor.
+func (r Request) isKnownToMatchVendor(e Entry) bool {
 	if r.Checkout.Pool != "" {
 		return true // the pool determines the vendor
 	}
@@ -133,7 +134,7 @@ func (r Request) isOfVendor(e Entry) bool {
 func (r Request) filterByVendor(
 	ctx context.Context, c *client.Client, entries []Entry, options ...client.ReadOption,
 ) ([]Entry, error) {
-	if !slices.ContainsFunc(entries, func(e Entry) bool { return !r.isOfVendor(e) }) {
+	if !slices.ContainsFunc(entries, func(e Entry) bool { return !r.isKnownToMatchVendor(e) }) {
 		return entries, nil
 	}
 	pools, err := poolsFor(ctx, c, r.Checkout, r.Checkout.Vendor, options...)
@@ -141,7 +142,7 @@ func (r Request) filterByVendor(
 		return entries, err
 	}
 	// Any other error means that the cluster has no pool for this request, so all doubtful entries are dropped.
-	ofOtherVendor := func(e Entry) bool { return !r.isOfVendor(e) && !slices.Contains(pools, e.Lease.Pool) }
+	ofOtherVendor := func(e Entry) bool { return !r.isKnownToMatchVendor(e) && !slices.Contains(pools, e.Lease.Pool) }
 	return slices.DeleteFunc(entries, ofOtherVendor), nil
 }
 
@@ -164,7 +165,7 @@ func (s Store) defaultUser(r Request) string {
 	otherNames := map[string]bool{}
 	for _, e := range s.productEntries(r) {
 		expiredBorrow := e.Lease.Borrow && e.hasExpired()
-		unusableLease := !e.Lease.Borrow && (!e.SwitchesToBorrow || e.isAbandoned())
+		unusableLease := !e.Lease.Borrow && (!e.CanSwitchToBorrow || e.isAbandoned())
 		if expiredBorrow || unusableLease {
 			continue
 		}
@@ -173,8 +174,7 @@ func (s Store) defaultUser(r Request) string {
 		}
 		underOtherName := r
 		underOtherName.Checkout.User = e.Lease.User
-		// ForSelf rules out the seats that this person has borrowed for somebody else.
-		if e.ForSelf && underOtherName.matches(e) {
+		if e.ForCurrentUser && underOtherName.matches(e) {
 			otherNames[e.Lease.User] = true
 		}
 	}
@@ -205,9 +205,9 @@ func poolsFor(
 	return pools, nil
 }
 
-// learnVendor stores a borrow's vendor if several vendors have a product of the same name, because the cluster can't be
-// asked later, while offline.
-func (s Store) learnVendor(ctx context.Context, c *client.Client, r Request, e Entry) {
+// lookUpAndSaveVendor stores a borrow's vendor if several vendors have a product of the same name, because the cluster
+// can't be asked later, while offline.
+func (s Store) lookUpAndSaveVendor(ctx context.Context, c *client.Client, r Request, e Entry) {
 	if e.Vendor != "" {
 		return
 	}

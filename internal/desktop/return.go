@@ -38,7 +38,7 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 		found = s.borrows(r)
 	}
 	if len(found) == 0 {
-		return nil, r.notBorrowed()
+		return nil, r.notBorrowedError()
 	}
 	for _, e := range found {
 		if returnErr := returnAndRemove(ctx, c, e); returnErr != nil {
@@ -64,7 +64,7 @@ func (s Store) Newest(ctx context.Context, c *client.Client, e Entry) (Entry, er
 	return e, err
 }
 
-func (r Request) notBorrowed() error {
+func (r Request) notBorrowedError() error {
 	return &client.Error{
 		Code: CodeNotBorrowed, Next: "There is nothing to return.",
 		Detail: fmt.Sprintf("%s has no borrowed seat of %s on this computer.", r.Checkout.User, r.Checkout.Product),

@@ -27,21 +27,21 @@ import (
 // KillGrace is how long a job may keep running after its `licet run` process was killed.
 const KillGrace = 11 * time.Second
 
-var errBusy = errors.New("another job is using it")
+var errBorrowBusy = errors.New("another job is using it")
 
 // Seat is the seat of a job or an application.
 type Seat struct {
 	*client.Seat
-	// From is the client that has checked the seat out. It is nil for a seat from the store.
-	From *client.Client
+	// CheckoutClient is nil for a seat from the store.
+	CheckoutClient *client.Client
 	// unlockProduct, if set, releases a lock on the product. Other processes that want to borrow the product wait for
 	// that lock, until this seat's lease is in the store.
 	unlockProduct func()
 	// justBorrowed is true if Activate has borrowed the seat, which then needs no extension yet.
 	justBorrowed bool
 	// resources are the shared resources of a borrow that the job or the application has to itself.
-	resources []apiv1.LentSeat
-	locks     []*flock.Flock
+	resources     []apiv1.LentSeat
+	resourceLocks []*flock.Flock
 	// slot is this program's place in a borrow that only a limited number of programs may use at once, or nil.
 	slot atomic.Pointer[programSlot]
 }
@@ -61,7 +61,7 @@ func (s *Seat) Lease() apiv1.Lease {
 	return l
 }
 
-func (s *Seat) allowBorrows() {
+func (s *Seat) releaseProductLock() {
 	if s.unlockProduct != nil {
 		s.unlockProduct()
 	}
@@ -69,12 +69,12 @@ func (s *Seat) allowBorrows() {
 
 // Close releases the seat, and lets the next job use its part of a borrow.
 func (s *Seat) Close() error {
-	defer s.allowBorrows()
-	for _, lock := range s.locks {
+	defer s.releaseProductLock()
+	for _, lock := range s.resourceLocks {
 		_ = os.Remove(usedMarkerPath(lock)) // a leftover marker only delays the next job by KillGrace
 	}
-	unlockAll(s.locks)
-	s.locks = nil              // a second call must leave the next job's files alone
+	unlockAll(s.resourceLocks)
+	s.resourceLocks = nil      // a second call must leave the next job's files alone
 	s.slot.Swap(nil).release() // release accepts a nil slot
 	return s.Seat.Close()
 }
@@ -126,7 +126,7 @@ func (e Entry) hasUnlockedResources(candidates []apiv1.LentSeat, count uint64) b
 
 // ReturnBorrow checks the entry's borrow in, unless a job is running on one of its shared resources.
 func (e Entry) ReturnBorrow(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
-	all := rig.Of(e.Lease)
+	all := rig.ResourcesOf(e.Lease)
 	resources, locks := e.lockResources(all, uint64(len(all)))
 	defer unlockAll(locks)
 	if len(resources) < len(all) {
@@ -145,7 +145,7 @@ func (r Request) resourcesFor(e Entry) []apiv1.LentSeat {
 	isUnwanted := func(resource apiv1.LentSeat) bool {
 		return wanted != "" && wanted != resource.Name && wanted != fmt.Sprint(resource.Number)
 	}
-	return slices.DeleteFunc(slices.Clone(rig.Of(e.Lease)), isUnwanted)
+	return slices.DeleteFunc(slices.Clone(rig.ResourcesOf(e.Lease)), isUnwanted)
 }
 
 // wantsOtherResource reports whether the request names a shared resource that the entry doesn't have.
@@ -158,7 +158,7 @@ func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry
 	count := max(r.Checkout.Count, 1)
 	// Probe the locks first, so that a waiting job doesn't query the cluster on every attempt.
 	if !e.hasUnlockedResources(r.resourcesFor(e), count) {
-		return errBusy
+		return errBorrowBusy
 	}
 	usable, whyUnusable := e.filterInService(ctx, c, r.resourcesFor(e))
 	if uint64(len(usable)) < count {
@@ -166,14 +166,14 @@ func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry
 	}
 	resources, locks := e.lockResources(usable, count)
 	if resources == nil {
-		return errBusy
+		return errBorrowBusy
 	}
 	if slices.ContainsFunc(locks, hasUsedMarker) {
 		// The last holder was killed, and its job may still be running.
-		if r.OnWait != nil {
-			r.OnWait()
+		if r.OnBorrowBusy != nil {
+			r.OnBorrowBusy()
 		}
-		if !pause(ctx, KillGrace) {
+		if !sleep(ctx, KillGrace) {
 			unlockAll(locks)
 			return ctx.Err()
 		}
@@ -182,7 +182,7 @@ func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry
 		_ = os.WriteFile(usedMarkerPath(lock), nil, 0o600) // it matters only after a kill
 	}
 	seat.resources = resources
-	seat.locks = locks
+	seat.resourceLocks = locks
 	return nil
 }
 
@@ -197,7 +197,7 @@ func (e Entry) filterInService(
 	if c == nil {
 		return resources, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, briefTimeout)
+	ctx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
 	switch e.Confirm(ctx, c) {
 	case apiv1.BorrowStateEnded, stateMissing:
@@ -227,8 +227,8 @@ func (e Entry) dropDisabledResources(
 	return resources, reason
 }
 
-// pause waits for a duration. It returns false if the context ends first.
-func pause(ctx context.Context, d time.Duration) bool {
+// sleep waits for a duration. It returns false if the context ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
 		return true

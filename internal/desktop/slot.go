@@ -26,13 +26,13 @@ import (
 // Each running program holds a slot: it locks a file named KEY-SEATS-RANDOM.lock. KEY, the slot key, is a hash that
 // says which borrow the program uses. A crash unlocks the file, and so frees the slot.
 //
-// An Entry is a lease or borrow that is saved on this machine. Its field signed is the borrow's verified token.
+// An Entry is a lease or borrow that is saved on this machine.
 
 // programSlot is a program's part of a borrow.
 type programSlot struct {
-	// borrowKey is the slot key, which stays the same when the borrow is extended.
-	borrowKey string
-	lock      *flock.Flock
+	// slotKey stays the same when the borrow is extended.
+	slotKey string
+	lock    *flock.Flock
 }
 
 func (p *programSlot) release() {
@@ -46,19 +46,19 @@ func (p *programSlot) release() {
 // Predecessor is a program that was already running when the user turned its ordinary lease into a borrow. A slot is
 // reserved for it, so that no other program takes its place before it has switched to the borrow.
 type Predecessor struct {
-	// Lock names the file that the program keeps locked until it has switched to the borrow.
-	Lock  string `json:"lock"`
-	Count uint64 `json:"count"`
+	// LockFileName names the file that the program keeps locked until it has switched to the borrow.
+	LockFileName string `json:"lock"`
+	Count        uint64 `json:"count"`
 }
 
-// fullError says that other programs use all of a borrow.
-type fullError struct{ capacity uint64 }
+// borrowFullError says that other programs use all of a borrow.
+type borrowFullError struct{ capacity uint64 }
 
-func (e fullError) Error() string {
+func (e borrowFullError) Error() string {
 	return "it is in use, and covers " + humanize.Plural(e.capacity, "program") + " at a time"
 }
 
-func (fullError) Is(target error) bool { return target == errBusy }
+func (borrowFullError) Is(target error) bool { return target == errBorrowBusy }
 
 // slotKey returns the prefix of the slot files of a verified borrow. Slots are counted per user, or per machine if the
 // borrow is for all of the machine's logins.
@@ -66,8 +66,7 @@ func (e Entry) slotKey() string {
 	b := e.verifiedBorrow
 	prefix := ""
 	owner := fmt.Appendln(nil, b.Cluster, b.Pool, b.Product, names.Key(b.User), b.Client)
-	tiedToMachine := e.isTiedToMachine()
-	if e.Lease.AllLogins && tiedToMachine {
+	if e.Lease.AllLogins && e.isTiedToMachine() {
 		prefix = "licet." // these files are in machineDirectory, among those of other programs
 		owner = fmt.Appendln(nil, b.Cluster, b.Pool, b.Lock.Fingerprint)
 	}
@@ -127,9 +126,9 @@ func (e Entry) acquireSlot(
 		return nil, nil
 	}
 	count = max(count, 1)
-	slot := &programSlot{borrowKey: e.slotKey()}
+	slot := &programSlot{slotKey: e.slotKey()}
 	dir := filepath.Join(e.store().dir, "programs")
-	if current != nil && slices.Contains(e.slotKeys(), current.borrowKey) {
+	if current != nil && slices.Contains(e.slotKeys(), current.slotKey) {
 		return current, nil // the slot already counts for this borrow
 	}
 	_ = os.Mkdir(dir, 0o700) // if the directory is unusable, all its slots count as free
@@ -144,7 +143,7 @@ func (e Entry) acquireSlot(
 		used += countUsedSeats(dir, e.slotKeys())
 	}
 	if used+count > capacity {
-		return nil, fullError{capacity}
+		return nil, borrowFullError{capacity}
 	}
 	slot.createLockFile(dir, count, e.Lease.AllLogins)
 	return slot, nil
@@ -152,7 +151,7 @@ func (e Entry) acquireSlot(
 
 // programCapacity returns how many programs of one seat each may run on a borrow at once.
 func (e Entry) programCapacity() (capacity uint64, limited bool) {
-	if tiedToMachine := e.isTiedToMachine(); !tiedToMachine {
+	if !e.isTiedToMachine() {
 		return 0, false
 	}
 	programsPerSeat := uint64(e.verifiedBorrow.Lock.Sessions) // 0 means any number
@@ -161,7 +160,7 @@ func (e Entry) programCapacity() (capacity uint64, limited bool) {
 
 // createLockFile creates and locks the slot's file, by which other programs count its seats.
 func (p *programSlot) createLockFile(dir string, count uint64, forAllLogins bool) {
-	p.lock = flock.New(filepath.Join(dir, fmt.Sprintf("%s-%d-%s.lock", p.borrowKey, count, rand.Text())))
+	p.lock = flock.New(filepath.Join(dir, fmt.Sprintf("%s-%d-%s.lock", p.slotKey, count, rand.Text())))
 	// The name is new, so only the file system can make this fail. The program then runs without being counted,
 	// which is better than denying a valid borrowed seat while offline.
 	if locked, _ := p.lock.TryLock(); locked && forAllLogins {
@@ -172,10 +171,10 @@ func (p *programSlot) createLockFile(dir string, count uint64, forAllLogins bool
 // reservedForPredecessor returns how many seats are reserved for the predecessor, or 0 if the caller is that program.
 func (e Entry) reservedForPredecessor(caller Entry) uint64 {
 	predecessor := e.Predecessor
-	if predecessor == nil || predecessor.Lock == filepath.Base(caller.siblingPath(".lock")) {
+	if predecessor == nil || predecessor.LockFileName == filepath.Base(caller.siblingPath(".lock")) {
 		return 0
 	}
-	if !isFileLocked(filepath.Join(e.store().dir, predecessor.Lock)) {
+	if !isFileLocked(filepath.Join(e.store().dir, predecessor.LockFileName)) {
 		return 0 // the predecessor has switched or ended
 	}
 	return predecessor.Count

@@ -40,28 +40,27 @@ func Open(getenv func(string) string) Store {
 // a borrow, which is checked out for days and works offline.
 //
 // An entry is saved as NAME.json. Beside it may be NAME.lock, which the holder keeps locked while it is alive, and
-// NAME.mark (see markPath).
+// NAME.mark (see clockMarkPath).
 type Entry struct {
 	// Endpoints are those of the cluster that granted the seat.
 	Endpoints []string `json:"endpoints"`
 	// Lease includes its secrets: the handle of an ordinary lease, or the signed token and the proof of a borrow.
 	Lease apiv1.Lease `json:"lease"`
-	// Keys are the cluster's public keys. They verify a borrow if the program has no vendor's key.
-	Keys string `json:"keys,omitempty"`
+	// ClusterKeysPEM verifies a borrow if the program has no vendor's key.
+	ClusterKeysPEM string `json:"keys,omitempty"`
 	// Vendor is the cluster's name for the vendor, if it is known.
 	Vendor string `json:"vendor,omitempty"`
-	// Machine is the machineDigest of the machine that checked the seat out for its own use.
-	Machine string `json:"machine,omitempty"`
-	// SwitchesToBorrow is true if the holder keeps running on the borrow when the user borrows its seat. A holder from
+	// MachineDigest identifies the machine that checked the seat out for its own use.
+	MachineDigest string `json:"machine,omitempty"`
+	// CanSwitchToBorrow is true if the holder keeps running on the borrow when the user borrows its seat. A holder from
 	// an earlier release of licet can't do that.
-	SwitchesToBorrow bool `json:"follows,omitempty"`
-	// Released is the release date of the holder's program, from its request.
-	Released *time.Time `json:"released,omitempty"`
+	CanSwitchToBorrow  bool       `json:"follows,omitempty"`
+	ProgramReleaseDate *time.Time `json:"released,omitempty"`
 	// Groups are those that the request named.
 	Groups []string `json:"groups,omitempty"`
-	// ForSelf is true if the user borrowed the seat for themselves. Comparing Lease.User with the login would not show
-	// this, because a program may know the person by another name.
-	ForSelf bool `json:"own,omitempty"`
+	// ForCurrentUser is true if the user borrowed the seat for themselves. Comparing Lease.User with the login would
+	// not show this, because a program may know the person by another name.
+	ForCurrentUser bool `json:"own,omitempty"`
 	// Predecessor is set if the borrow has replaced the lease of a running program.
 	Predecessor *Predecessor `json:"predecessor,omitempty"`
 	// Each program that runs on a borrow locks a file, called a slot, so that the programs can be counted. The names of
@@ -69,12 +68,12 @@ type Entry struct {
 	// replaced, so that programs that still run on them count against this borrow.
 	InheritedSlotKeys []string `json:"continues,omitempty"`
 
-	path string
-	lock *flock.Flock
+	path       string
+	holderLock *flock.Flock
 	// verifiedBorrow is the content of a borrow's token, once filterByProduct has verified it.
 	verifiedBorrow *signed.Borrow
-	// state is the borrow's state in the cluster, once confirmBorrows has asked.
-	state apiv1.BorrowState
+	// stateInCluster is set by confirmBorrows.
+	stateInCluster apiv1.BorrowState
 }
 
 // IsFrom reports whether the seat is from the cluster with these addresses.
@@ -97,14 +96,14 @@ func (e Entry) Remove() {
 		// An entry that can't be removed now is removed once it is stale.
 		_ = atomicfile.Remove(e.path)
 		e.unlock()
-		_ = atomicfile.Remove(e.markPath())
+		_ = atomicfile.Remove(e.clockMarkPath())
 		_ = os.Remove(e.siblingPath(".lock"))
 	}
 }
 
 func (e Entry) unlock() {
-	if e.lock != nil {
-		_ = e.lock.Close()
+	if e.holderLock != nil {
+		_ = e.holderLock.Close()
 	}
 }
 
@@ -113,8 +112,9 @@ func (e Entry) siblingPath(extension string) string {
 	return strings.TrimSuffix(e.path, filepath.Ext(e.path)) + extension
 }
 
-// markPath names a borrow's clock mark. That file has the latest time seen, which reveals a clock that was set back.
-func (e Entry) markPath() string { return e.siblingPath(".mark") }
+// clockMarkPath names a borrow's clock mark. That file has the latest time seen, which reveals a clock that was set
+// back.
+func (e Entry) clockMarkPath() string { return e.siblingPath(".mark") }
 
 // staleAfter is how long an entry stays after the original end of its lease. Only a process that was killed leaves an
 // entry behind.
@@ -181,8 +181,8 @@ func (s Store) save(e *Entry, withLock bool) error {
 // tryLock tries to take the lock that shows that the entry's process is alive. flag is os.O_CREATE, or 0 to lock only
 // an existing file.
 func (e *Entry) tryLock(flag int) bool {
-	e.lock = flock.New(e.siblingPath(".lock"), flock.SetFlag(os.O_RDWR|flag))
-	locked, _ := e.lock.TryLock()
+	e.holderLock = flock.New(e.siblingPath(".lock"), flock.SetFlag(os.O_RDWR|flag))
+	locked, _ := e.holderLock.TryLock()
 	return locked
 }
 

@@ -40,7 +40,7 @@ func TestProgramsShareTheStore(t *testing.T) {
 					t.Errorf("the borrow is not among the %d entries", len(all))
 				}
 				reader.Close()
-				e, mark := kept, client.FileMark(kept.markPath())
+				e, mark := kept, client.FileMark(kept.clockMarkPath())
 				stored := mark.Store([]byte(time.Now().String()))
 				_, loaded := mark.Load()
 				if err := errors.Join(stored, loaded, s.save(&e, false)); err != nil {

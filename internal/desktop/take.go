@@ -25,14 +25,15 @@ import (
 // lockExistingOnly is the flag with which Entry.tryLock doesn't create a missing lock file.
 const lockExistingOnly = 0
 
-// briefTimeout limits optional queries to the cluster, so that a borrowed seat starts quickly without a network.
-const briefTimeout = 2 * time.Second
+// optionalQueryTimeout limits optional queries to the cluster, so that a borrowed seat starts quickly without a
+// network.
+const optionalQueryTimeout = 2 * time.Second
 
 // checkoutRetryInterval is how often a job that waits for a borrowed seat asks the cluster for another.
 const checkoutRetryInterval = 30 * time.Second
 
 // Take gives a job or an application a borrowed seat if there is one, and otherwise asks the cluster.
-// The caller passes the seat to Follow at once.
+// The caller passes the seat to Track at once.
 func (s Store) Take(ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
 	validBorrows := slices.DeleteFunc(s.borrows(r), Entry.hasExpired)
 	if len(validBorrows) == 0 {
@@ -60,7 +61,7 @@ func (s Store) acquireSeat(
 		}
 		// If another job is using the borrow, poll for it here, and only now and then ask the cluster for a free seat.
 		// Don't join the cluster's queue, where the job might have to wait until its own user's borrow expires.
-		waitsLocally := r.OnWait != nil && r.Checkout.Queue && errors.Is(borrowErr, errBusy)
+		waitsLocally := r.OnBorrowBusy != nil && r.Checkout.Queue && errors.Is(borrowErr, errBorrowBusy)
 		attempt := r
 		attempt.Checkout.Queue = r.Checkout.Queue && !waitsLocally
 		if !waitsLocally || time.Since(lastAttempt) > checkoutRetryInterval {
@@ -71,12 +72,12 @@ func (s Store) acquireSeat(
 			case errors.Is(err, errNewBorrow):
 				continue
 			case !waitsLocally || !isTemporary(err):
-				return nil, WithBorrow(err, borrowErr)
+				return nil, AddBorrowProblem(err, borrowErr)
 			}
 			lastAttempt = time.Now()
-			r.OnWait()
+			r.OnBorrowBusy()
 		}
-		if !pause(ctx, pollInterval) {
+		if !sleep(ctx, pollInterval) {
 			return nil, ctx.Err()
 		}
 	}
@@ -96,7 +97,7 @@ func (s Store) holdBorrowRepairingClock(ctx context.Context, c *client.Client, r
 func isTemporary(err error) bool {
 	var e *client.Error
 	denied := errors.As(err, &e) && e.Status == http.StatusConflict
-	return denied || Unanswered(err)
+	return denied || IsUnanswered(err)
 }
 
 // resetClockMarks repairs the clock marks of the request's valid borrows, if borrowErr blames a mark. A clock mark
@@ -106,7 +107,7 @@ func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request,
 	if !errors.Is(borrowErr, client.ErrClockTurnedBack) && !errors.Is(borrowErr, client.ErrMarkUnreadable) {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, briefTimeout)
+	ctx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
 	for _, e := range s.borrows(r) {
 		state := e.Confirm(ctx, c)
@@ -122,26 +123,26 @@ func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request,
 	return anyReset
 }
 
-// holdStoredBorrow is like Hold. If the request is a job's, it also asks the cluster briefly about the borrow.
+// holdStoredBorrow is like HoldOffline. If the request is a job's, it also asks the cluster briefly about the borrow.
 func (s Store) holdStoredBorrow(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
-	if r.Child { // the request is an application's
-		return s.Hold(ctx, r)
+	if r.Child {
+		return s.HoldOffline(ctx, r)
 	}
-	briefCtx, cancel := context.WithTimeout(ctx, briefTimeout)
+	briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
 	borrows := slices.DeleteFunc(s.productEntries(r), func(e Entry) bool { return !e.Lease.Borrow })
 	entries, _ := r.filterByVendor(briefCtx, c, borrows) // without a response, all borrows are kept
 	return r.holdFirstUsable(ctx, c, entries)
 }
 
-// Hold returns a seat from a stored borrow, and contacts no node. If no borrow is usable, the seat is nil. The error
-// then gives the reason, or is nil if there is no borrow at all.
-func (s Store) Hold(ctx context.Context, r Request) (*Seat, error) {
+// HoldOffline returns a seat from a stored borrow, and contacts no node. If no borrow is usable, the seat is nil. The
+// error then gives the reason, or is nil if there is no borrow at all.
+func (s Store) HoldOffline(ctx context.Context, r Request) (*Seat, error) {
 	return r.holdFirstUsable(ctx, nil, s.productEntries(r))
 }
 
-// BorrowedFrom returns the pool of a borrow that serves the request, even if it is in use, or "".
-func (s Store) BorrowedFrom(ctx context.Context, r Request) string {
+// BorrowedPool returns the pool of a borrow that serves the request, even if it is in use, or "".
+func (s Store) BorrowedPool(ctx context.Context, r Request) string {
 	for _, e := range s.borrows(r) {
 		if r.isCoveredBy(ctx, e) {
 			return e.Lease.Pool
@@ -175,7 +176,7 @@ func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries 
 			_ = seat.Close() // the borrow stays
 		}
 		// Report the most useful reason: a busy borrow comes first, and another user's borrow last.
-		if borrowErr == nil || errors.Is(borrowErr, client.ErrOtherUser) || errors.Is(err, errBusy) {
+		if borrowErr == nil || errors.Is(borrowErr, client.ErrOtherUser) || errors.Is(err, errBorrowBusy) {
 			borrowErr = fmt.Errorf("borrowed seat of %s can't be used: %w", r.Checkout.Product, err)
 		}
 	}
@@ -200,15 +201,15 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 	return err
 }
 
-// WithBorrow adds to the cluster's error why a stored borrow was unusable. If the cluster was unreachable, it reports
-// only the borrow's problem, because a user who has borrowed expects to be offline.
-func WithBorrow(err, borrowErr error) error {
+// AddBorrowProblem adds to the cluster's error why a stored borrow was unusable. If the cluster was unreachable, it
+// reports only the borrow's problem, because a user who has borrowed expects to be offline.
+func AddBorrowProblem(err, borrowErr error) error {
 	var e *client.Error
 	if borrowErr == nil || !errors.As(err, &e) {
 		return err
 	}
 	reason := strings.ReplaceAll(borrowErr.Error(), "\n", "; ") + "."
-	if !Unanswered(err) || errors.Is(borrowErr, client.ErrOtherUser) {
+	if !IsUnanswered(err) || errors.Is(borrowErr, client.ErrOtherUser) {
 		e.Detail += " Also, the " + reason
 		return err
 	}
@@ -218,9 +219,9 @@ func WithBorrow(err, borrowErr error) error {
 		next = "Check this computer's date and time. If they are correct, connect to the license server once."
 	case errors.Is(borrowErr, client.ErrLicenseEnded):
 		next = LicenseAdvice(borrowErr)
-	case errors.As(borrowErr, new(fullError)):
+	case errors.As(borrowErr, new(borrowFullError)):
 		next = "Close another program that uses it, and try again."
-	case errors.Is(borrowErr, errBusy):
+	case errors.Is(borrowErr, errBorrowBusy):
 		next = "Try again when that job has finished."
 	}
 	return &client.Error{
@@ -231,8 +232,8 @@ func WithBorrow(err, borrowErr error) error {
 	}
 }
 
-// BorrowEnded explains to a user why their program can't go on with its borrow.
-func BorrowEnded(cause error) error {
+// BorrowEndedError explains to a user why their program can't go on with its borrow.
+func BorrowEndedError(cause error) error {
 	return &client.Error{
 		Code: apiv1.CodeLeaseEnded, Detail: "The borrowed seat can't be used any more: " + cause.Error() + ".",
 		Next: cmp.Or(LicenseAdvice(cause), "Borrow or activate again while you are connected to the license server."),
@@ -242,8 +243,8 @@ func BorrowEnded(cause error) error {
 // CodeNoConnection means that the connection file is missing or invalid.
 const CodeNoConnection apiv1.Code = "no_connection"
 
-// NoConnection explains to a user why an application has no client.
-func NoConnection(cause error) error {
+// NoConnectionError explains to a user why an application has no client.
+func NoConnectionError(cause error) error {
 	return &client.Error{
 		Code: CodeNoConnection,
 		Detail: "The connection to the license server is not set up: " +
@@ -272,9 +273,9 @@ func LicenseAdvice(err error) string {
 	return ""
 }
 
-// Unanswered reports whether a request got no valid response from the cluster. That includes a response from something
-// else, such as a hotel's login page.
-func Unanswered(err error) bool {
+// IsUnanswered reports whether a request got no valid response from the cluster. That includes a response from
+// something else, such as a hotel's login page.
+func IsUnanswered(err error) bool {
 	var e *client.Error
 	definite := []apiv1.Code{apiv1.CodeUnsupported, apiv1.CodeBadRequest, client.CodeUnproven}
 	if !errors.As(err, &e) || slices.Contains(definite, e.Code) {
@@ -287,11 +288,11 @@ func Unanswered(err error) bool {
 // isInconclusive reports whether an error says nothing about the seat: there was no valid response, or the token was
 // rejected. A node of an earlier release rejects all tokens just after it starts.
 func isInconclusive(err error) bool {
-	return Unanswered(err) || client.CodeOf(err) == apiv1.CodeUnauthorized
+	return IsUnanswered(err) || client.CodeOf(err) == apiv1.CodeUnauthorized
 }
 
-// isGone reports whether a lease has ended, or its number now belongs to another lease.
-func isGone(err error) bool {
+// isLeaseGone reports whether a lease has ended, or its number now belongs to another lease.
+func isLeaseGone(err error) bool {
 	gone := []apiv1.Code{apiv1.CodeLeaseEnded, apiv1.CodeLeaseNotFound, apiv1.CodeNotHolder, apiv1.CodeForbidden}
 	return slices.Contains(gone, client.CodeOf(err))
 }
@@ -301,7 +302,7 @@ func isGone(err error) bool {
 func (s Store) checkout(
 	ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket),
 ) (*client.Seat, error) {
-	if r.Offline {
+	if r.NoConnectionFile {
 		return nil, &client.Error{Code: client.CodeUnreachable, Detail: "This computer has no connection file."}
 	}
 	seat, err := s.replaceAbandonedThroughOutage(ctx, c, r)

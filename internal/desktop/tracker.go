@@ -25,19 +25,19 @@ type Tracker struct {
 	store   Store
 	request Request
 	seat    *Seat
-	// gone is closed when the borrow that the seat uses was returned.
-	gone chan struct{}
+	// returned is closed when the borrow that the seat uses was returned.
+	returned chan struct{}
 
 	mu sync.Mutex
-	// entry is the lease or borrow that the seat uses, and files are the store's file names at the last poll.
-	entry   Entry
-	files   []string
-	stopped bool
+	// entry is the lease or borrow that the seat uses.
+	entry         Entry
+	lastFileNames []string
+	stopped       bool
 }
 
 // Follow starts tracking a seat. r is the request that got the seat.
 func (s Store) Follow(seat *Seat, r Request) *Tracker {
-	t := &Tracker{store: s, request: r, seat: seat, gone: make(chan struct{})}
+	t := &Tracker{store: s, request: r, seat: seat, returned: make(chan struct{})}
 	if lease := seat.Lease(); lease.Borrow {
 		t.entry.Lease = lease // in case the store doesn't have the borrow
 		for _, e := range s.borrows(r) {
@@ -46,9 +46,9 @@ func (s Store) Follow(seat *Seat, r Request) *Tracker {
 			}
 		}
 	}
-	seat.BeforeLoss(t.findBorrow)
+	seat.BeforeLoss(t.switchToBorrowBeforeLoss)
 	t.syncWithStore()
-	seat.allowBorrows() // borrowing had to wait until the lease was in the store
+	seat.releaseProductLock() // borrowing had to wait until the lease was in the store
 	go t.pollUntilSeatIsLost()
 	return t
 }
@@ -65,24 +65,23 @@ func (t *Tracker) pollUntilSeatIsLost() {
 	}
 }
 
-// findBorrow runs just before the seat would be lost, and looks for a borrow that has replaced its lease. Switching to
-// such a borrow ends ctx.
-func (t *Tracker) findBorrow(ctx context.Context) {
+// switchToBorrowBeforeLoss runs just before the seat would be lost, and looks for a borrow that has replaced its lease.
+// Switching to such a borrow ends ctx.
+func (t *Tracker) switchToBorrowBeforeLoss(ctx context.Context) {
 	// Another process may be borrowing right now. Take its lock only to wait until it has finished.
 	unlock := t.store.lockBorrowing(ctx)
 	unlock()
 	t.mu.Lock()
-	t.files = nil // look at all borrows again, because one that was full may have room by now
-	canSwitch := t.entry.SwitchesToBorrow
+	t.lastFileNames = nil // look at all borrows again, because one that was full may have room by now
+	canSwitch := t.entry.CanSwitchToBorrow
 	t.mu.Unlock()
 	t.syncWithStore()
 	stored := slices.DeleteFunc(t.store.borrows(t.request), Entry.hasExpired)
-	hasClient := t.seat.From != nil
-	if !canSwitch || !hasClient || len(stored) > 0 {
+	if !canSwitch || t.seat.CheckoutClient == nil || len(stored) > 0 {
 		return
 	}
 	// The process that borrowed may have died, or lost the response, so ask the cluster for the borrow.
-	if recovered, _ := t.store.recoverBorrow(ctx, t.seat.From, t.request, t.seat.Lease().ID); recovered {
+	if recovered, _ := t.store.recoverBorrow(ctx, t.seat.CheckoutClient, t.request, t.seat.Lease().ID); recovered {
 		t.syncWithStore()
 	}
 }
@@ -90,13 +89,13 @@ func (t *Tracker) findBorrow(ctx context.Context) {
 // ErrReturned is why a program must stop using a borrow that has left the store.
 var ErrReturned = errors.New("the seat was returned, moved or ended")
 
-// Gone returns a channel that is closed when the seat's borrow was returned, and no other has taken its place.
-func (t *Tracker) Gone() <-chan struct{} { return t.gone }
+// Returned returns a channel that is closed when the seat's borrow was returned, and no other has taken its place.
+func (t *Tracker) Returned() <-chan struct{} { return t.returned }
 
-// WasReturned reports whether Gone is closed.
+// WasReturned reports whether Returned is closed.
 func (t *Tracker) WasReturned() bool {
 	select {
-	case <-t.gone:
+	case <-t.returned:
 		return true
 	default:
 		return false
@@ -109,8 +108,8 @@ func (t *Tracker) WasReturned() bool {
 func (t *Tracker) Stop(releaseErr error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	clusterMayHaveLease := releaseErr != nil && !isGone(releaseErr)
-	hasLockFile := t.entry.SwitchesToBorrow // storeNewLease gives only these entries one
+	clusterMayHaveLease := releaseErr != nil && !isLeaseGone(releaseErr)
+	hasLockFile := t.entry.CanSwitchToBorrow // storeNewLease gives only these entries one
 	switch {
 	case t.stopped || t.entry.Lease.Borrow:
 		// There is nothing to remove.
@@ -146,19 +145,18 @@ func (t *Tracker) storeNewLease(lease apiv1.Lease) {
 			e.Remove()
 		}
 	}
-	isJob := !t.request.Child                // a child process only holds the seat for its parent application
 	hasResources := lease.SeatNumbers != nil // the numbers identify shared resources, such as test rigs
-	// Such a job never switches to a borrow, because the borrow could be returned while the job runs.
-	isJobWithResources := isJob && hasResources
+	// A job of `licet run` with resources never switches to a borrow, which could be returned while the job runs.
+	isJobWithResources := !t.request.Child && hasResources
 	t.entry = Entry{
-		Endpoints:        t.request.Endpoints,
-		Lease:            lease,
-		Vendor:           t.request.Checkout.Vendor,
-		Machine:          t.request.machineDigest(lease.Handle),
-		SwitchesToBorrow: !isJobWithResources,
-		Released:         t.request.Checkout.Released,
-		Groups:           t.request.Checkout.Groups,
-		ForSelf:          true,
+		Endpoints:          t.request.Endpoints,
+		Lease:              lease,
+		Vendor:             t.request.Checkout.Vendor,
+		MachineDigest:      t.request.machineDigest(lease.Handle),
+		CanSwitchToBorrow:  !isJobWithResources,
+		ProgramReleaseDate: t.request.Checkout.Released,
+		Groups:             t.request.Checkout.Groups,
+		ForCurrentUser:     true,
 	}
 	// A lock file lets others see that this process has died. A job with resources gets none, because it may outlive
 	// this process, so the next job must wait until the lease expires.
@@ -166,21 +164,21 @@ func (t *Tracker) storeNewLease(lease apiv1.Lease) {
 	_ = t.store.save(&t.entry, withLock) // the seat works without its entry
 }
 
-// reactToBorrowChanges switches to a better borrow if the store has changed. It closes t.gone if the current borrow was
-// returned, and no other can take its place. The caller holds t.mu.
+// reactToBorrowChanges switches to a better borrow if the store has changed. It closes t.returned if the current borrow
+// was returned, and no other can take its place. The caller holds t.mu.
 func (t *Tracker) reactToBorrowChanges() {
 	// Check the entry before listing the files. An extended borrow is stored before the old one is removed, so if the
 	// entry is gone, the list includes any replacement.
 	borrowMissing := t.entry.Lease.Borrow && !t.entry.Exists()
 	files := t.store.fileNames()
-	if !borrowMissing && slices.Equal(files, t.files) {
+	if !borrowMissing && slices.Equal(files, t.lastFileNames) {
 		return
 	}
-	t.files = files
+	t.lastFileNames = files
 	returned := borrowMissing && t.store.wasReturned(t.entry)
 	switched := t.switchToBestBorrow(borrowMissing)
 	if returned && !switched {
-		close(t.gone)
+		close(t.returned)
 	}
 }
 
@@ -188,7 +186,7 @@ func (t *Tracker) reactToBorrowChanges() {
 // borrowMissing means that the current borrow has left the store. It reports whether it has switched.
 func (t *Tracker) switchToBestBorrow(borrowMissing bool) bool {
 	current := t.entry.Lease
-	if !current.Borrow && !t.entry.SwitchesToBorrow {
+	if !current.Borrow && !t.entry.CanSwitchToBorrow {
 		return false
 	}
 	for _, e := range t.store.borrows(t.request) {
@@ -218,7 +216,7 @@ func (t *Tracker) isCompatible(e Entry) bool {
 		return true
 	}
 	// In another pool, the same seat numbers would mean other resources.
-	return t.request.isOfVendor(e) && current.SeatNumbers == nil
+	return t.request.isKnownToMatchVendor(e) && current.SeatNumbers == nil
 }
 
 // switchToBorrow switches the seat to a borrow, if the borrow covers the request and has room for the program. A

@@ -6,11 +6,11 @@ import (
 )
 
 const (
-	// shortInterval is the wait before a retry, which catches processes that started while others were paused or
+	// retryInterval is the wait before a retry, which catches processes that started while others were paused or
 	// killed.
-	shortInterval = 50 * time.Millisecond
-	// longInterval is the longest wait. Timers stop while the machine sleeps, so the clock must be polled.
-	longInterval = 500 * time.Millisecond
+	retryInterval = 50 * time.Millisecond
+	// pollInterval is the longest wait. Timers stop while the machine sleeps, so the clock must be polled.
+	pollInterval = 500 * time.Millisecond
 )
 
 // processSet controls all processes of a job. Unix and Windows each implement it.
@@ -51,7 +51,7 @@ func (e *enforcer) terminate(now time.Time) {
 	if e.isTerminating() {
 		return
 	}
-	e.killAt = now.Add(Grace)
+	e.killAt = now.Add(TerminationGrace)
 	if !e.mustKill(now) {
 		e.processSet.signal(syscall.SIGTERM)
 	}
@@ -70,9 +70,9 @@ func (e *enforcer) enforce(now time.Time) time.Duration {
 	default:
 		retry = e.processSet.resume()
 	}
-	wait := longInterval
+	wait := pollInterval
 	if retry {
-		wait = shortInterval
+		wait = retryInterval
 	}
 	if e.Until.After(now) {
 		wait = min(wait, e.Until.Sub(now))

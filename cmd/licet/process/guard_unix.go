@@ -39,8 +39,8 @@ type controlMessage struct {
 	End    bool
 }
 
-// report is a message from the guard to licet. The guard sends one when the program starts, and one when it exits.
-type report struct {
+// guardReport is a message from the guard to licet. The guard sends one when the program starts, and one when it exits.
+type guardReport struct {
 	// Witness is the pid of the witness process.
 	Witness int
 	// Ended is false in the report that the program has started.
@@ -50,7 +50,7 @@ type report struct {
 	Wait  syscall.WaitStatus
 }
 
-func (r report) status() Status {
+func (r guardReport) status() Status {
 	switch {
 	case r.Errno == syscall.ENOENT:
 		// licet has already found the program, so the missing file is its interpreter.
@@ -78,7 +78,7 @@ func init() {
 	runtime.LockOSThread()
 	unix.CloseOnExec(int(fd))
 	socket := os.NewFile(uintptr(fd), "licet")
-	g := &guard{reports: json.NewEncoder(socket), group: unix.Getpgrp()}
+	g := &guard{reports: json.NewEncoder(socket), licetGroupID: unix.Getpgrp()}
 	g.serve(json.NewDecoder(socket))
 	os.Exit(0)
 }
@@ -92,25 +92,25 @@ type guard struct {
 	pauser
 	reports *json.Encoder
 	// witness is a process that stays in licet's process group, and records the signals sent to the whole group.
-	witness *witness
-	// group is the id of licet's process group.
-	group int
-	// program is the program's pid, or 0 once the program has exited.
-	program int
-	// pending are the signals that licet has received, and that are not forwarded yet.
-	pending []syscall.Signal
+	witness      *witness
+	licetGroupID int
+	// programPID is 0 once the program has exited.
+	programPID int
+	// pendingSignals are the signals that licet has received, and that are not forwarded yet.
+	pendingSignals []syscall.Signal
 	// signalsDuringStart are the signals that the group got while the program was being started. The program may have
 	// missed them, so they are forwarded as if only licet had received them.
 	signalsDuringStart map[syscall.Signal]bool
-	// cancelSignal is the last signal that told the job to end. sentToGroup is true if the whole group received it.
-	cancelSignal syscall.Signal
-	sentToGroup  bool
+	// cancelSignal is the last signal that told the job to end. cancelSentToGroup is true if the whole group received
+	// it.
+	cancelSignal      syscall.Signal
+	cancelSentToGroup bool
 }
 
 // childExit is the exit status of a child process.
 type childExit struct {
-	pid  int
-	wait syscall.WaitStatus
+	pid    int
+	status syscall.WaitStatus
 }
 
 // serve reads licet's start message, starts the program, and supervises it until the job is over.
@@ -134,7 +134,7 @@ func (g *guard) serve(socket *json.Decoder) {
 	mayStart := g.awaitFutureDeadline(control)
 	if !mayStart {
 		// The program never ran. Report it as killed.
-		g.sendReport(report{Ended: true, Wait: syscall.WaitStatus(syscall.SIGKILL)})
+		g.sendReport(guardReport{Ended: true, Wait: syscall.WaitStatus(syscall.SIGKILL)})
 		return
 	}
 	started := g.start(launch, duringStart)
@@ -168,7 +168,7 @@ func (g *guard) awaitFutureDeadline(control <-chan controlMessage) bool {
 	return true
 }
 
-func (g *guard) sendReport(r report) {
+func (g *guard) sendReport(r guardReport) {
 	r.Witness = g.witness.pid
 	_ = g.reports.Encode(r) // if licet has exited, watch sees the socket close
 }
@@ -177,11 +177,11 @@ func (g *guard) sendReport(r report) {
 // would stop the job even where no shell can resume it.
 func (g *guard) start(launch startMessage, duringStart chan os.Signal) (started bool) {
 	var err error
-	g.program, err = g.forkProgram(launch)
+	g.programPID, err = g.forkProgram(launch)
 	if err != nil {
 		errno := syscall.EINVAL // the default, if err has no error number
 		errors.As(err, &errno)
-		g.sendReport(report{Ended: true, Errno: errno})
+		g.sendReport(guardReport{Ended: true, Errno: errno})
 		return false
 	}
 	_, _ = unix.Setsid() // it fails only for the leader of a group
@@ -190,7 +190,7 @@ func (g *guard) start(launch startMessage, duringStart chan os.Signal) (started 
 	for len(duringStart) > 0 {
 		g.signalsDuringStart[signalNumber(<-duringStart)] = true
 	}
-	g.sendReport(report{Ended: false})
+	g.sendReport(guardReport{Ended: false})
 	return true
 }
 
@@ -201,7 +201,7 @@ func (g *guard) forkProgram(launch startMessage) (pid int, err error) {
 	for i, arg := range launch.Args {
 		args[i] = string(arg)
 	}
-	restoreIgnored() // the program inherits the signals that were ignored at the start, as under nohup
+	restoreIgnoredSignals() // the program inherits the signals that were ignored at the start, as under nohup
 	attr := &syscall.ProcAttr{Env: os.Environ(), Files: []uintptr{0, 1, 2}}
 	if g.Tied { // the job must not outlive licet
 		attr.Sys = killWithParent()
@@ -223,9 +223,9 @@ func (g *guard) watch(control <-chan controlMessage) {
 	var forwardTimer <-chan time.Time
 	enforceTimer := time.NewTimer(0)
 	for {
-		if forwardTimer == nil && len(g.pending) > 0 {
+		if forwardTimer == nil && len(g.pendingSignals) > 0 {
 			// A sender that signals one process at a time, as systemd does, needs a moment to reach the witness.
-			forwardTimer = time.After(shortInterval)
+			forwardTimer = time.After(retryInterval)
 		}
 		select {
 		case message, open := <-control:
@@ -265,7 +265,7 @@ func (g *guard) handleMessage(message controlMessage) {
 	case message.End:
 		g.terminate(time.Now())
 	default:
-		g.pending = append(g.pending, message.Signal)
+		g.pendingSignals = append(g.pendingSignals, message.Signal)
 	}
 }
 
@@ -291,19 +291,19 @@ func (g *guard) handleExit(e childExit, moreExitsQueued bool) bool {
 	switch e.pid {
 	case g.witness.pid:
 		g.witness.pid = 0
-	case g.program:
-		g.program = 0
-		g.sendReport(report{Ended: true, Wait: e.wait})
+	case g.programPID:
+		g.programPID = 0
+		g.sendReport(guardReport{Ended: true, Wait: e.status})
 		if g.Leave && !g.isTerminating() {
 			// The job's terms let the remaining processes run on without a guard, so none may stay paused.
 			g.resume()
 			return true
 		}
-		g.cancelRemainingProcesses(e.wait)
+		g.cancelRemainingProcesses(e.status)
 	}
-	if g.program == 0 && !moreExitsQueued && len(g.members()) == 0 {
+	if g.programPID == 0 && !moreExitsQueued && len(g.members()) == 0 {
 		// The witness is the last child. Its exit ends reapChildren, and thus watch.
-		g.witness.stop()
+		g.witness.kill()
 	}
 	return false
 }
@@ -311,11 +311,11 @@ func (g *guard) handleExit(e childExit, moreExitsQueued bool) bool {
 // cancelRemainingProcesses forwards the cancel signal, if there was one, to the processes that outlive the program. It
 // spares them if the program handled Ctrl-C and exited normally.
 func (g *guard) cancelRemainingProcesses(programExit syscall.WaitStatus) {
-	fromKeyboard := g.sentToGroup && (g.cancelSignal == syscall.SIGINT || g.cancelSignal == syscall.SIGQUIT)
+	fromKeyboard := g.cancelSentToGroup && (g.cancelSignal == syscall.SIGINT || g.cancelSignal == syscall.SIGQUIT)
 	killedBySignal := programExit.Signal() > 0
 	handledByProgram := fromKeyboard && !killedBySignal
 	if g.cancelSignal != 0 && !g.isTerminating() && !handledByProgram {
-		g.signalMembers(g.cancelSignal, g.sentToGroup)
+		g.signalMembers(g.cancelSignal, g.cancelSentToGroup)
 	}
 }
 
@@ -323,24 +323,24 @@ func (g *guard) cancelRemainingProcesses(programExit syscall.WaitStatus) {
 // skips processes that already received a signal through their process group.
 func (g *guard) forwardPending() {
 	groupSignals := g.witness.receivedSignals()
-	for _, sig := range g.pending {
+	for _, sig := range g.pendingSignals {
 		sentToGroup := groupSignals[sig] && !g.signalsDuringStart[sig]
 		if IsCancelSignal(sig) {
 			g.cancelSignal = sig
-			g.sentToGroup = sentToGroup
+			g.cancelSentToGroup = sentToGroup
 		}
-		switch programGroup, err := unix.Getpgid(g.program); {
-		case g.program == 0:
+		switch programGroup, err := unix.Getpgid(g.programPID); {
+		case g.programPID == 0:
 			g.signalMembers(sig, sentToGroup)
 		case !sentToGroup:
-			_ = unix.Kill(g.program, sig) // it may have ended meanwhile
-		case err == nil && programGroup != g.group:
+			_ = unix.Kill(g.programPID, sig) // it may have ended meanwhile
+		case err == nil && programGroup != g.licetGroupID:
 			// The program has moved to a process group of its own, and so missed the signal. Without licet, the signal
 			// would have gone to that group.
 			_ = unix.Kill(-programGroup, sig) // it may have ended meanwhile
 		}
 	}
-	g.pending = nil
+	g.pendingSignals = nil
 	g.signalsDuringStart = nil
 }
 
@@ -348,7 +348,7 @@ func (g *guard) forwardPending() {
 func (g *guard) signalMembers(sig syscall.Signal, skipLicetGroup bool) {
 	for pid := range g.members() {
 		group, err := unix.Getpgid(pid)
-		skipped := skipLicetGroup && group == g.group
+		skipped := skipLicetGroup && group == g.licetGroupID
 		if err == nil && !skipped {
 			_ = unix.Kill(pid, sig) // it may have ended meanwhile
 		}
@@ -359,8 +359,8 @@ func (g *guard) signalMembers(sig syscall.Signal, skipLicetGroup bool) {
 func (g *guard) members() map[int]processInfo {
 	excluded := map[int]processInfo{g.witness.pid: {}}
 	all := descendants(os.Getpid(), excluded)
-	if g.program != 0 {
-		all[g.program] = processInfo{}
+	if g.programPID != 0 {
+		all[g.programPID] = processInfo{}
 	}
 	return all
 }

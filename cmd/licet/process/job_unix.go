@@ -42,9 +42,9 @@ type Job struct {
 	jobState
 	guard   *exec.Cmd
 	control *json.Encoder
-	// witness is the pid of a helper process, from which the guard learns whether a signal went to the whole process
+	// witnessPID is the pid of a helper process, from which the guard learns whether a signal went to the whole process
 	// group. It is the guard's child, but not part of the job.
-	witness atomic.Int64
+	witnessPID atomic.Int64
 }
 
 // Start starts a job. It fails only if the guard can't be started. If the guard then can't start the program, the
@@ -103,15 +103,15 @@ func (j *Job) readReports(socket *os.File, tied bool, unrelated map[int]processI
 	endReported := false
 	reports := json.NewDecoder(socket)
 	for {
-		var r report
+		var r guardReport
 		if reports.Decode(&r) != nil {
 			break
 		}
-		j.witness.Store(int64(r.Witness))
+		j.witnessPID.Store(int64(r.Witness))
 		if r.Ended {
 			endReported = true
 			j.status = r.status()
-			close(j.ended)
+			close(j.programExited)
 		}
 	}
 	_ = j.guard.Wait() // the exit status is in ProcessState
@@ -123,8 +123,8 @@ func (j *Job) readReports(socket *os.File, tied bool, unrelated map[int]processI
 	if !endReported {
 		// The program's exit status is lost, so use the guard's.
 		wait, _ := j.guard.ProcessState.Sys().(syscall.WaitStatus)
-		j.status = report{Wait: wait}.status()
-		close(j.ended)
+		j.status = guardReport{Wait: wait}.status()
+		close(j.programExited)
 	}
 }
 
@@ -140,7 +140,7 @@ func awaitOrphanedJob(kill bool, unrelated map[int]processInfo) {
 				_ = unix.Kill(pid, unix.SIGKILL) // it may have ended meanwhile
 			}
 		}
-		<-time.After(longInterval)
+		<-time.After(pollInterval)
 	}
 }
 
@@ -150,12 +150,12 @@ func (j *Job) Forward(sig os.Signal) { j.sendToGuard(controlMessage{Signal: sign
 // SetDeadline changes the time at which the job is paused.
 func (j *Job) SetDeadline(until time.Time) { j.sendToGuard(controlMessage{Until: &until}) }
 
-// Terminate asks all of the job to end, and kills it after Grace.
+// Terminate asks all of the job to end, and kills it after TerminationGrace.
 func (j *Job) Terminate() { j.sendToGuard(controlMessage{End: true}) }
 
 // members returns the job's processes by pid.
 func (j *Job) members() map[int]processInfo {
-	excluded := map[int]processInfo{int(j.witness.Load()): {}}
+	excluded := map[int]processInfo{int(j.witnessPID.Load()): {}}
 	return descendants(j.guard.Process.Pid, excluded)
 }
 
@@ -171,7 +171,7 @@ func (j *Job) Names() map[int]string {
 // Activity returns the job's processor time, and when its terminal was last read. known is false if no process of the
 // job was found.
 func (j *Job) Activity() (activity Activity, known bool) {
-	activity.Input = j.lastTerminalReadNanos()
+	activity.LastInputStamp = j.lastTerminalReadNanos()
 	for _, member := range j.members() {
 		activity.CPUTime += member.cpuTime
 		known = true

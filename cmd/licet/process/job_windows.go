@@ -91,7 +91,7 @@ func Start(p Program, _ Signals) (*Job, error) {
 	go func() {
 		_ = c.Wait() // how it ended is in ProcessState
 		j.status.Code = c.ProcessState.ExitCode()
-		close(j.ended)
+		close(j.programExited)
 	}()
 	go j.watch()
 	return j, nil
@@ -113,7 +113,7 @@ func (j *Job) setKillOnClose(tied bool) error {
 func (j *Job) watch() {
 	defer close(j.allExited)
 	defer j.console.reattach()
-	ended := j.ended
+	ended := j.programExited
 	programExited := false
 	for {
 		j.mu.Lock()
@@ -151,7 +151,7 @@ func (j *Job) SetDeadline(until time.Time) {
 	j.enforce(time.Now())
 }
 
-// Terminate closes the job's windows, and kills it after Grace.
+// Terminate closes the job's windows, and kills it after TerminationGrace.
 func (j *Job) Terminate() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -251,7 +251,7 @@ func (j *Job) Activity() (activity Activity, known bool) {
 	if !known {
 		return Activity{}, false
 	}
-	return Activity{CPUTime: cpuTime, Input: j.lastInputTick()}, true
+	return Activity{CPUTime: cpuTime, LastInputStamp: j.lastInputTick()}, true
 }
 
 // cpuTimeOfMembers returns the processor time that the job has used, without licet's own.

@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// Grace is how long a job may take to end once it was asked to.
-const Grace = 10 * time.Second
+// TerminationGrace is how long a job may take to end once it was asked to.
+const TerminationGrace = 10 * time.Second
 
 // ErrNoInterpreter means that the program's file exists, but not what it needs to run.
 var ErrNoInterpreter = errors.New("the interpreter that its #! line names, or its loader, is missing")
@@ -54,27 +54,27 @@ type Status struct {
 
 // jobState is the part of a Job that all systems share.
 type jobState struct {
-	ended, allExited chan struct{}
-	status           Status
-	notes            io.Writer
+	programExited, allExited chan struct{}
+	status                   Status
+	notes                    io.Writer
 }
 
 func newJobState(p Program) jobState {
-	return jobState{ended: make(chan struct{}), allExited: make(chan struct{}), notes: p.Err}
+	return jobState{programExited: make(chan struct{}), allExited: make(chan struct{}), notes: p.Err}
 }
 
-// Notes returns the writer for licet's own messages while the job runs.
-func (s *jobState) Notes() io.Writer { return s.notes }
+// NoteWriter returns the writer for licet's own messages while the job runs.
+func (s *jobState) NoteWriter() io.Writer { return s.notes }
 
 // ProgramExited is closed when the program has ended.
-func (s *jobState) ProgramExited() <-chan struct{} { return s.ended }
+func (s *jobState) ProgramExited() <-chan struct{} { return s.programExited }
 
 // AllExited is closed when all of the job has ended.
 func (s *jobState) AllExited() <-chan struct{} { return s.allExited }
 
 // Status waits for the program to end.
 func (s *jobState) Status() Status {
-	<-s.ended
+	<-s.programExited
 	return s.status
 }
 
@@ -82,8 +82,8 @@ func (s *jobState) Status() Status {
 type Activity struct {
 	// CPUTime is the processor time of the job.
 	CPUTime time.Duration
-	// Input changes when the user types or moves the mouse.
-	Input int64
+	// LastInputStamp changes when the user types or moves the mouse.
+	LastInputStamp int64
 }
 
 // signalExitBase is what shells add to a signal's number.

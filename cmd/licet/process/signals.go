@@ -20,7 +20,7 @@ func Listen() Signals {
 	s := Signals{C: make(chan os.Signal, 16), pipe: make(chan os.Signal, 1)}
 	signal.Notify(s.C, fatalSignals...)
 	signal.Notify(s.pipe, syscall.SIGPIPE)
-	restoreIgnored()
+	restoreIgnoredSignals()
 	return s
 }
 
@@ -30,8 +30,8 @@ func (s Signals) Stop() {
 	signal.Stop(s.pipe)
 }
 
-// restoreIgnored ignores the signals that were ignored when this process started, so that its children do too.
-func restoreIgnored() {
+// restoreIgnoredSignals ignores the signals that were ignored when this process started, so that its children do too.
+func restoreIgnoredSignals() {
 	for _, sig := range ignoredSignals {
 		signal.Ignore(sig)
 	}

@@ -81,7 +81,7 @@ func (w *witness) receivedSignals() map[syscall.Signal]bool {
 	return seen
 }
 
-func (w *witness) stop() {
+func (w *witness) kill() {
 	if w.pid != 0 {
 		_ = syscall.Kill(w.pid, syscall.SIGKILL) // it may have ended meanwhile
 	}
@@ -89,7 +89,7 @@ func (w *witness) stop() {
 
 // close kills the witness and reaps it.
 func (w *witness) close() {
-	w.stop()
+	w.kill()
 	if w.pid != 0 {
 		_, _ = syscall.Wait4(w.pid, nil, 0, nil) // the guard may have collected it already
 	}

@@ -23,15 +23,12 @@ func wallClock() time.Time { return time.Now().Round(0) }
 // no seat is free, so that people can work while their laptop reconnects.
 type allowance struct {
 	// enforced is false if the job may keep running without a seat (--on-loss warn).
-	enforced bool
-	// exclusive is true if one of the job's seats is a shared resource.
-	exclusive bool
-	// idle is true if the seat was released because nobody used the program.
-	idle bool
-	// waiting is true if the job needs a seat, and none is free.
-	waiting bool
-	// graceUntil is the end of the time in which a job with an ordinary license may handle a signal without a seat.
-	graceUntil time.Time
+	enforced          bool
+	hasSharedResource bool
+	releasedAsIdle    bool
+	waitingForSeat    bool
+	// cleanupUntil is the end of the time in which a job with an ordinary license may handle a signal without a seat.
+	cleanupUntil time.Time
 	// seatEnd is when the seat ends, as last seen, and deadline is when the job must stop. Zero means never.
 	seatEnd, deadline time.Time
 	// paused is whether the job's time was over at the last check.
@@ -41,7 +38,7 @@ type allowance struct {
 // longAgo is a deadline that has always passed.
 var longAgo = time.Unix(1, 0)
 
-func (a *allowance) isExpired(now time.Time) bool {
+func (a *allowance) isPastDeadline(now time.Time) bool {
 	return !a.deadline.IsZero() && !now.Before(a.deadline)
 }
 
@@ -52,20 +49,20 @@ func (a *allowance) update(now time.Time, left time.Duration) bool {
 	switch end := now.Add(left); {
 	case !a.enforced:
 		// The job never gets a deadline.
-	case a.exclusive && left > 0:
+	case a.hasSharedResource && left > 0:
 		// The job has its shared resource. Each renewal of the lease moves the deadline.
 		if end.Sub(a.seatEnd).Abs() > endTolerance {
 			a.seatEnd = end
 			a.deadline = end.Add(left / overtimeDivisor)
 		}
-	case left == 0 && a.waiting && now.Before(a.graceUntil):
+	case left == 0 && a.waitingForSeat && now.Before(a.cleanupUntil):
 		// No seat is free, but the job may still handle a signal.
-		a.deadline = a.graceUntil
-	case left == 0 && a.waiting:
+		a.deadline = a.cleanupUntil
+	case left == 0 && a.waitingForSeat:
 		// No seat is free: pause the job.
 		a.seatEnd = longAgo
 		a.deadline = longAgo
-	case !a.exclusive || a.idle:
+	case !a.hasSharedResource || a.releasedAsIdle:
 		// An ordinary license or an idle program needs no deadline.
 		a.seatEnd = longAgo
 		a.deadline = time.Time{}

@@ -10,15 +10,15 @@ import (
 // K2: a job on a rig ends after its seat was given up, but before the cluster may lend that again.
 func TestRigsJobRunsOnlyWithinItsLease(t *testing.T) {
 	for _, ttl := range []time.Duration{10 * time.Second, time.Hour} {
-		a, start := allowance{enforced: true, exclusive: true}, wallClock()
+		a, start := allowance{enforced: true, hasSharedResource: true}, wallClock()
 		if !a.update(start, ttl*9/10) || a.update(start.Add(time.Second), ttl*9/10-time.Second) {
 			t.Errorf("%s: the job must hear of each end once", ttl)
 		}
 		a.update(start.Add(ttl*9/10), 0)
-		if a.isExpired(start.Add(ttl*9/10)) || !a.isExpired(start.Add(ttl*96/100)) {
+		if a.isPastDeadline(start.Add(ttl*9/10)) || !a.isPastDeadline(start.Add(ttl*96/100)) {
 			t.Errorf("%s: the job may run for %s", ttl, a.deadline.Sub(start))
 		}
-		if again := start.Add(2 * ttl); !a.update(again, ttl/2) || a.isExpired(again) {
+		if again := start.Add(2 * ttl); !a.update(again, ttl/2) || a.isPastDeadline(again) {
 			t.Errorf("%s: the job stays paused with a new seat", ttl)
 		}
 	}
@@ -31,27 +31,27 @@ func TestWhoIsPausedWithoutASeat(t *testing.T) {
 		allowance
 		paused bool
 	}{
-		"a rig's job":                           {allowance{enforced: true, exclusive: true}, true},
-		"a rig's job with --on-loss warn":       {allowance{exclusive: true, waiting: true}, false},
+		"a rig's job":                           {allowance{enforced: true, hasSharedResource: true}, true},
+		"a rig's job with --on-loss warn":       {allowance{hasSharedResource: true, waitingForSeat: true}, false},
 		"a program whose laptop has just woken": {allowance{enforced: true}, false},
-		"a program that waits":                  {allowance{enforced: true, waiting: true}, true},
+		"a program that waits":                  {allowance{enforced: true, waitingForSeat: true}, true},
 		"a program that waits, and got a signal": {
-			allowance{enforced: true, waiting: true, graceUntil: now.Add(time.Second)}, false,
+			allowance{enforced: true, waitingForSeat: true, cleanupUntil: now.Add(time.Second)}, false,
 		},
 		"a program that had time for its signal": {
-			allowance{enforced: true, waiting: true, graceUntil: now}, true,
+			allowance{enforced: true, waitingForSeat: true, cleanupUntil: now}, true,
 		},
-		"an idle program": {allowance{enforced: true, exclusive: true, idle: true}, false},
+		"an idle program": {allowance{enforced: true, hasSharedResource: true, releasedAsIdle: true}, false},
 		"an idle program that is used again": {
-			allowance{enforced: true, exclusive: true, idle: true, waiting: true}, true,
+			allowance{enforced: true, hasSharedResource: true, releasedAsIdle: true, waitingForSeat: true}, true,
 		},
 	} {
 		tt.update(now, 0)
-		if tt.isExpired(now) != tt.paused {
+		if tt.isPastDeadline(now) != tt.paused {
 			t.Errorf("%s: paused should be %v", name, tt.paused)
 		}
 		tt.update(now, time.Minute)
-		if tt.isExpired(now) {
+		if tt.isPastDeadline(now) {
 			t.Errorf("%s: it is paused with a seat", name)
 		}
 	}
@@ -61,10 +61,10 @@ func TestWhoIsPausedWithoutASeat(t *testing.T) {
 func TestSignsOfUse(t *testing.T) {
 	before := usageSample{process.Activity{CPUTime: time.Second}, time.Now()}
 	for now, used := range map[process.Activity]bool{
-		{CPUTime: 1020 * time.Millisecond}: false,
-		{CPUTime: 1030 * time.Millisecond}: true,
-		{CPUTime: time.Second, Input: 1}:   true,
-		{}:                                 true,
+		{CPUTime: 1020 * time.Millisecond}:        false,
+		{CPUTime: 1030 * time.Millisecond}:        true,
+		{CPUTime: time.Second, LastInputStamp: 1}: true,
+		{}: true,
 	} {
 		if (usageSample{now, before.at.Add(usageInterval)}).usedSince(before) != used {
 			t.Errorf("%+v: used should be %v", now, used)

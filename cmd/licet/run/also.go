@@ -76,9 +76,9 @@ func parseAlso(text string, checkout apiv1.Checkout) (_ apiv1.Checkout, err erro
 	return checkout, cmp.Or(suffixErr, poolErr, signed.CheckName("PRODUCT", text))
 }
 
-// sharedPools names the group of all shared pools. A group is a set of requests that can compete for the same seats,
-// and shared pools compete for the seats of their contracts. The ~ sorts the group after the name of any pool.
-const sharedPools = "~shared"
+// sharedPoolsGroup names the group of all shared pools. A group is a set of requests that can compete for the same
+// seats, and shared pools compete for the seats of their contracts. The ~ sorts the group after the name of any pool.
+const sharedPoolsGroup = "~shared"
 
 // orderRequests sorts requests into the order in which all jobs check out seats, which prevents deadlocks. Each pool
 // that has seats of its own is a group, and the shared pools together are the last group. A dry run finds each
@@ -107,7 +107,7 @@ func orderRequests(
 func resolveRequest(
 	ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout,
 ) (*productRequest, error) {
-	if pool := borrowedFrom(s, c, checkout); pool != "" {
+	if pool := borrowedPool(s, c, checkout); pool != "" {
 		// Another job may be using the borrowed seat, so this request needs a group too. A request that names a vendor
 		// stays unchanged, because only the cluster knows whether the pool is that vendor's.
 		if checkout.Vendor == "" {
@@ -136,7 +136,7 @@ func resolveRequest(
 	err = c.RetryInOutage(ctx, func() error {
 		pool, err := c.Pool(ctx, checkout.Pool)
 		if err == nil && pool.Value.Definition.Shared {
-			req.group = sharedPools
+			req.group = sharedPoolsGroup
 		}
 		return err
 	})

@@ -34,30 +34,30 @@ const (
 type outerSeat struct {
 	// pid is the process of the `licet run` that holds the lease.
 	pid           int
-	lease         uint64
+	leaseID       uint64
 	pool, product string
 	weight        uint64
-	// names is for a pool of shared resources, such as test rigs. It lists the numbers and the names of the lease's
-	// resources between slashes, as in "/2/rig-b/".
-	names string
+	// resourceNames is for a pool of shared resources, such as test rigs. It lists the numbers and the names of the
+	// lease's resources between slashes, as in "/2/rig-b/".
+	resourceNames string
 }
 
 func newOuterSeat(l apiv1.Lease) outerSeat {
 	names := strings.ReplaceAll(noun.SeatNumbers(l)+","+noun.SeatNames(l), ",", "/")
 	return outerSeat{
-		pid:     os.Getpid(),
-		lease:   l.ID,
-		pool:    l.Pool,
-		product: l.Product,
-		weight:  weightOfLease(l),
-		names:   "/" + names + "/",
+		pid:           os.Getpid(),
+		leaseID:       l.ID,
+		pool:          l.Pool,
+		product:       l.Product,
+		weight:        weightOfLease(l),
+		resourceNames: "/" + names + "/",
 	}
 }
 
 func weightOfLease(l apiv1.Lease) uint64 { return max(l.Count, l.Units, 1) }
 
 func (o outerSeat) String() string {
-	return fmt.Sprintf(heldFormat, o.pid, o.lease, o.pool, o.product, o.weight, o.names)
+	return fmt.Sprintf(heldFormat, o.pid, o.leaseID, o.pool, o.product, o.weight, o.resourceNames)
 }
 
 // outerSeats returns the seats of the jobs around this one.
@@ -73,7 +73,7 @@ func parseOuterSeats(s *command.Session) (list []outerSeat) {
 	}
 	for _, entry := range entries {
 		var o outerSeat
-		_, err := fmt.Sscanf(entry, heldFormat, &o.pid, &o.lease, &o.pool, &o.product, &o.weight, &o.names)
+		_, err := fmt.Sscanf(entry, heldFormat, &o.pid, &o.leaseID, &o.pool, &o.product, &o.weight, &o.resourceNames)
 		if err == nil {
 			list = append(list, o)
 		}
@@ -84,7 +84,7 @@ func parseOuterSeats(s *command.Session) (list []outerSeat) {
 // isHeld reports whether the enclosing job still holds the seat in this cluster. The environment can also name a seat
 // of another cluster, or of a job that has ended and left a background process behind.
 func (o outerSeat) isHeld(ctx context.Context, c *client.Client) bool {
-	lease, err := c.Lease(ctx, o.lease)
+	lease, err := c.Lease(ctx, o.leaseID)
 	switch client.CodeOf(err) {
 	case "": // success, or an error that has no code
 		return err == nil && lease.Value.Pool == o.pool && lease.Value.Product == o.product
@@ -188,7 +188,7 @@ func (check deadlockCheck) failsForever(
 	if check.checkout.Seat != "" && !lacksCapacity {
 		// The request waits for one particular resource, which an enclosing job may hold.
 		return slices.ContainsFunc(check.outer, func(o outerSeat) bool {
-			return o.pool == pool && strings.Contains(o.names, "/"+check.checkout.Seat+"/")
+			return o.pool == pool && strings.Contains(o.resourceNames, "/"+check.checkout.Seat+"/")
 		})
 	}
 	return check.blockedByOwnSeats(ctx, c, pool, condition) || check.blockedByHeldSeats(ctx, c, pool, condition)
@@ -267,17 +267,17 @@ func (check deadlockCheck) blockedByOwnSeats(
 		// The free seats are reserved for others. If only this job uses the pool, no further seat will become free.
 		return check.ownWeight > 0 && current.Value.Use.Used <= check.ownWeight
 	case apiv1.CodeQuantityReached:
-		units := check.unitsIn(ctx, c, current.Value)
+		units := check.ownUnitsInSupplyOf(ctx, c, current.Value)
 		return units > 0 && units+check.requestedWeight(condition) > numericFact(condition, "limit")
 	}
 	return false
 }
 
-// unitsIn adds up the units that the job holds from the supply that the given pool uses. A pool has a supply of its
-// own, except that the Shared pools of a contract use a common one. Pool.Units names the kind of units, and is empty
-// for a pool of seats. If several contracts are involved, the source of a lease's units is uncertain, and the lease
-// doesn't count.
-func (check deadlockCheck) unitsIn(ctx context.Context, c *client.Client, pool apiv1.Pool) (sum uint64) {
+// ownUnitsInSupplyOf adds up the units that the job holds from the supply that the given pool uses. A pool has a supply
+// of its own, except that the Shared pools of a contract use a common one. Pool.Units names the kind of units, and is
+// empty for a pool of seats. If several contracts are involved, the source of a lease's units is uncertain, and the
+// lease doesn't count.
+func (check deadlockCheck) ownUnitsInSupplyOf(ctx context.Context, c *client.Client, pool apiv1.Pool) (sum uint64) {
 	definition := pool.Definition
 	if pool.Units == "" || len(definition.MoreContracts) > 0 {
 		return 0

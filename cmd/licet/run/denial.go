@@ -123,7 +123,7 @@ func explainToken(ctx context.Context, c *client.Client, checkout apiv1.Checkout
 // timeoutError is the error for when the wait limit has passed. The set is closed by then.
 func (set *seatSet) timeoutError(waitLimit time.Duration) error {
 	cause := ""
-	if req := set.awaited; req != nil {
+	if req := set.awaitedRequest; req != nil {
 		ctx, cancel := context.WithTimeout(set.session.Ctx(), queryTimeout)
 		defer cancel()
 		var err error

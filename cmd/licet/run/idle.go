@@ -25,7 +25,7 @@ type usageSample struct {
 func (u usageSample) usedSince(before usageSample) bool {
 	cpuTime := (u.CPUTime - before.CPUTime).Abs()
 	elapsed := u.at.Sub(before.at)
-	return u.Input != before.Input || cpuTime > elapsed/busyDivisor
+	return u.LastInputStamp != before.LastInputStamp || cpuTime > elapsed/busyDivisor
 }
 
 // reportUse marks the seat as active if the program was used, so that the seat is not released as idle (rule L1). If
@@ -37,14 +37,14 @@ func (r *runningJob) reportUse() {
 		return
 	}
 	measured := false
-	if r.seat.IdleAfter() > 0 {
+	if r.seats.IdleAfter() > 0 {
 		sample.Activity, measured = r.processes.Activity()
 	}
 	canCompare := measured && !r.lastUsage.at.IsZero()
 	// A job that waits for a seat, or that licet has paused, doesn't count as idle.
-	blocked := r.allowance.waiting || r.allowance.paused
+	blocked := r.allowance.waitingForSeat || r.allowance.paused
 	if !canCompare || blocked || sample.usedSince(r.lastUsage) {
-		r.seat.Active()
+		r.seats.Active()
 	}
 	r.lastUsage = sample
 }
@@ -59,17 +59,17 @@ func (r *runningJob) handleEvent(e client.SeatEvent) {
 	case client.SeatKept:
 		r.session.Note("the program keeps its seat")
 	case client.SeatReleased:
-		r.allowance.idle = true
+		r.allowance.releasedAsIdle = true
 		r.session.Note("%v. The program stays open, and gets a seat again when you next use it", e.Err)
 	case client.SeatWaiting:
-		r.allowance.waiting = true
-		r.seat.noteWait(e)
+		r.allowance.waitingForSeat = true
+		r.seats.noteWait(e)
 	case client.SeatCutOff, client.SeatEnding, client.SeatAllWell, client.SeatLicenseEnding:
 		r.session.Note("%s", e.Message)
 	case client.SeatRegained:
-		r.allowance.idle = false
-		r.allowance.waiting = false
-		r.allowance.graceUntil = time.Time{}
-		r.seat.noteWait(e)
+		r.allowance.releasedAsIdle = false
+		r.allowance.waitingForSeat = false
+		r.allowance.cleanupUntil = time.Time{}
+		r.seats.noteWait(e)
 	}
 }

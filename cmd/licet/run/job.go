@@ -134,7 +134,7 @@ func startError(name string, err error) error {
 // runningJob is a job that has started.
 type runningJob struct {
 	*job
-	seat      heldSeats
+	seats     heldSeats
 	processes *process.Job
 	// allowance has the deadline at which the job is paused. Each renewal of the seat moves the deadline forward.
 	allowance allowance
@@ -149,12 +149,11 @@ type runningJob struct {
 
 // run starts the program, and returns when all of the job has ended.
 func (j *job) run(seat heldSeats) error {
-	r := &runningJob{job: j, seat: seat}
+	r := &runningJob{job: j, seats: seat}
 	r.allowance = allowance{
 		// With --on-loss warn, the job is never paused or terminated.
-		enforced: j.onLoss == lossTerminate,
-		// A job with a shared resource, such as a test rig, must stop before another job gets the resource.
-		exclusive: seat.hasResource(),
+		enforced:          j.onLoss == lossTerminate,
+		hasSharedResource: seat.hasSharedResource(),
 	}
 	r.allowance.update(wallClock(), seat.Left())
 	var err error
@@ -167,7 +166,7 @@ func (j *job) run(seat heldSeats) error {
 		Err:  j.session.Err,
 		Terms: process.Terms{
 			Tied:      r.allowance.enforced, // the job ends if licet is killed
-			Exclusive: r.allowance.exclusive,
+			Exclusive: r.allowance.hasSharedResource,
 			Leave:     j.leftovers == leftoversLeave,
 			Until:     r.allowance.deadline,
 		},
@@ -175,7 +174,7 @@ func (j *job) run(seat heldSeats) error {
 	if err != nil {
 		return startError(j.args[0], err)
 	}
-	j.session.Err = r.processes.Notes() // where licet's own messages go while the job runs
+	j.session.Err = r.processes.NoteWriter()
 	r.watch()
 	return r.exitAfterJob()
 }
@@ -185,8 +184,8 @@ func (r *runningJob) exitAfterJob() error {
 	status := r.processes.Status()
 	switch {
 	case r.terminatedForLoss:
-		if poolProblem := r.seat.describeEndedPool(); poolProblem != "" {
-			next := cmp.Or(desktop.LicenseAdvice(r.seat.Err()), "Ask the operator which pool to use now.")
+		if poolProblem := r.seats.describeEndedPool(); poolProblem != "" {
+			next := cmp.Or(desktop.LicenseAdvice(r.seats.Err()), "Ask the operator which pool to use now.")
 			return command.Failf(command.ExitSeatLost, next, "%s, and %s; the program was terminated",
 				r.lossReason(), poolProblem)
 		}
@@ -207,23 +206,23 @@ func (r *runningJob) exitAfterJob() error {
 func (r *runningJob) wasKilledWhilePaused() bool { return r.cancelSignal != nil && r.killTimer == nil }
 
 // lossReason says why the seat is lost, as the first half of a sentence.
-func (r *runningJob) lossReason() string { return strings.TrimSuffix(r.seat.Err().Error(), ".") }
+func (r *runningJob) lossReason() string { return strings.TrimSuffix(r.seats.Err().Error(), ".") }
 
 func (r *runningJob) adviceAfterLoss() string {
-	if client.CodeOf(r.seat.Err()) == apiv1.CodeNoLeader {
+	if client.CodeOf(r.seats.Err()) == apiv1.CodeNoLeader {
 		return "Start the program again when the license servers are back."
 	}
-	if client.CodeOf(r.seat.Err()) == apiv1.CodeUnauthorized {
+	if client.CodeOf(r.seats.Err()) == apiv1.CodeUnauthorized {
 		return "Ask your administrator for a new connection file or token, and start the program again."
 	}
-	return cmp.Or(desktop.LicenseAdvice(r.seat.Err()), "Start the program again.")
+	return cmp.Or(desktop.LicenseAdvice(r.seats.Err()), "Start the program again.")
 }
 
 // watch forwards signals, and pauses or terminates the job when it has no seat. It returns when all processes have
 // exited.
 func (r *runningJob) watch() {
-	lost := r.seat.Lost()
-	events := r.seat.Events()
+	lost := r.seats.Lost()
+	events := r.seats.Events()
 	ended := r.processes.ProgramExited()
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
@@ -268,15 +267,15 @@ func (r *runningJob) updateDeadline() {
 		return
 	}
 	now := wallClock()
-	deadlineChanged := r.allowance.update(now, r.seat.Left())
+	deadlineChanged := r.allowance.update(now, r.seats.Left())
 	if deadlineChanged {
 		r.processes.SetDeadline(r.allowance.deadline)
 	}
 	wasPaused := r.allowance.paused
-	r.allowance.paused = r.allowance.isExpired(now)
+	r.allowance.paused = r.allowance.isPastDeadline(now)
 	justPaused := r.allowance.paused && !wasPaused
 	switch {
-	case justPaused && r.seat.Err() == nil: // handleLoss reports a seat that is lost for good
+	case justPaused && r.seats.Err() == nil: // handleLoss reports a seat that is lost for good
 		r.session.Note("the program is paused until it has a seat")
 	case !r.allowance.paused && r.killTimer != nil:
 		// The seat is back in time, so the program can handle the signal itself.
@@ -292,9 +291,9 @@ func (r *runningJob) forwardSignal(sig os.Signal) {
 	switch now := wallClock(); {
 	case !process.IsCancelSignal(sig):
 		// The signal doesn't ask the job to end, so the job needs no time to clean up.
-	case !r.allowance.exclusive:
-		r.allowance.graceUntil = now.Add(process.Grace)
-	case r.allowance.isExpired(now) && r.cancelSignal == nil:
+	case !r.allowance.hasSharedResource:
+		r.allowance.cleanupUntil = now.Add(process.TerminationGrace)
+	case r.allowance.isPastDeadline(now) && r.cancelSignal == nil:
 		// The job is paused and must stay so. Wait a while for its seat to come back, and otherwise kill it.
 		r.cancelSignal = sig
 		r.killTimer = time.After(regainTimeout)
@@ -309,8 +308,8 @@ func (r *runningJob) handleLoss() {
 	}
 	r.terminatedForLoss = true
 	r.processes.Terminate()
-	grace := process.Grace
-	if r.allowance.exclusive && !r.allowance.deadline.IsZero() {
+	grace := process.TerminationGrace
+	if r.allowance.hasSharedResource && !r.allowance.deadline.IsZero() {
 		// Another job may get the shared resource at the deadline, so the clean-up can't last beyond it.
 		grace = min(grace, time.Until(r.allowance.deadline).Round(time.Second/10))
 	}

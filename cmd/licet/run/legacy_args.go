@@ -11,10 +11,10 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// findPoolBeforeDashes keeps `licet run POOL -- PRODUCT PROGRAM` working, which an earlier release accepted. That
+// rewriteLegacyArgs keeps `licet run POOL -- PRODUCT PROGRAM` working, which an earlier release accepted. That
 // form looks like `licet run PRODUCT -- PROGRAM ARGUMENT`. If both could be meant, the function asks the cluster
 // whether such a pool has such a product, and if so removes the placeholder for the omitted pool from s.Args.
-func findPoolBeforeDashes(s *command.Session) error {
+func rewriteLegacyArgs(s *command.Session) error {
 	// licet-seat never had that form, and must start a borrowed seat without the network.
 	if s.Program.Desktop {
 		return nil

@@ -47,7 +47,7 @@ func Command() *cli.Command {
 
 // parseCheckouts reads which seats the job needs, and how long it may wait for them. A waitLimit of 0 means no limit.
 func parseCheckouts(s *command.Session) (checkouts []apiv1.Checkout, waitLimit time.Duration, err error) {
-	if err := cmp.Or(seatrequest.SetDefaultUserAndHost(s), findPoolBeforeDashes(s)); err != nil {
+	if err := cmp.Or(seatrequest.SetDefaultUserAndHost(s), rewriteLegacyArgs(s)); err != nil {
 		return nil, 0, err
 	}
 	checkout, err := seatrequest.FromFlags(s)

@@ -26,8 +26,8 @@ type heldSeats interface {
 	// IdleAfter is how long the job may be idle before its seat is released, or 0. Active says that it isn't idle.
 	IdleAfter() time.Duration
 	Active()
-	// hasResource reports whether any seat is a shared resource, such as a test rig.
-	hasResource() bool
+	// hasSharedResource reports whether any seat is a shared resource, such as a test rig.
+	hasSharedResource() bool
 	// environ returns the job's environment, given the one that it would inherit.
 	environ(inherited []string) []string
 	// noteWait reports a wait in the middle of the job: the events SeatWaiting and SeatRegained.
@@ -53,20 +53,20 @@ type seatSet struct {
 	requestedAt time.Time
 	// ready is closed when the job may start, and done when all seats have been released.
 	ready, done chan struct{}
-	// lost is cancelled, with the cause, when the job can't get or keep its seats.
-	lost     context.Context
+	// lostCtx is cancelled, with the cause, when the job can't get or keep its seats.
+	lostCtx  context.Context
 	markLost context.CancelCauseFunc
-	// cancel ends eventLoop, which reads updates from the requests and sends events to the job.
-	cancel  context.CancelFunc
-	updates chan seatUpdate
-	events  chan client.SeatEvent
+	// stopEventLoop ends eventLoop, which reads updates from the requests and sends events to the job.
+	stopEventLoop context.CancelFunc
+	updates       chan seatUpdate
+	events        chan client.SeatEvent
 
 	// Only eventLoop uses the fields below, until done is closed.
 
-	// started is true once ready is closed.
-	started bool
-	// awaited is the request that the job is waiting for, or nil while the job has all its seats.
-	awaited *productRequest
+	// jobStarted is true once ready is closed.
+	jobStarted bool
+	// awaitedRequest is the request that the job is waiting for, or nil while the job has all its seats.
+	awaitedRequest *productRequest
 	waitState
 }
 
@@ -81,10 +81,9 @@ type productRequest struct {
 	// queuedPool is the pool in which the request last had a ticket (a place in the queue), or nil.
 	queuedPool atomic.Pointer[string]
 
-	// Only eventLoop uses the fields below. stop is nil unless a goroutine checks out or holds the seat. regaining is
-	// true while the seat is getting a new lease.
-	stop      func()
-	regaining bool
+	// Only eventLoop uses the fields below. stopGoroutine is nil unless a goroutine checks out or holds the seat.
+	stopGoroutine  func()
+	regainingLease bool
 	// waiting is true while the request is queued, and outOfService if the resource that it waits for is disabled.
 	waiting, outOfService bool
 	// keptTicket is true if the request stayed queued while the job yielded its other seats. hadSeat is true once the
@@ -120,15 +119,15 @@ func startSeatSet(
 	}
 	// A signal must not release the seats: they are held until the job has ended.
 	ctx := context.WithoutCancel(s.Ctx())
-	set.lost, set.markLost = context.WithCancelCause(ctx)
-	ctx, set.cancel = context.WithCancel(ctx)
+	set.lostCtx, set.markLost = context.WithCancelCause(ctx)
+	ctx, set.stopEventLoop = context.WithCancel(ctx)
 	go set.eventLoop(ctx)
 	return set
 }
 
 // close releases all seats, and leaves the queue.
 func (set *seatSet) close() {
-	set.cancel()
+	set.stopEventLoop()
 	<-set.done
 }
 
@@ -146,8 +145,8 @@ func (set *seatSet) eventLoop(ctx context.Context) {
 			}
 		case <-set.yieldTimer:
 			set.yieldSeats()
-		case <-set.pauseTimer:
-			set.pauseTimer = nil // advance may send requests again
+		case <-set.requestDelayTimer:
+			set.requestDelayTimer = nil // advance may send requests again
 		}
 	}
 	set.release(set.requests...)
@@ -159,7 +158,7 @@ func (set *seatSet) advance(ctx context.Context) {
 		set.requestNext(ctx, set.requests[i])
 		return
 	}
-	wasWaiting := set.awaited != nil
+	wasWaiting := set.awaitedRequest != nil
 	if wasWaiting {
 		if confirmed := set.confirmSeats(ctx); !confirmed {
 			// A seat was lost during the wait. Start over to request it again, unless the job has failed.
@@ -170,7 +169,7 @@ func (set *seatSet) advance(ctx context.Context) {
 		}
 	}
 	switch {
-	case !set.started:
+	case !set.jobStarted:
 		set.letJobStart()
 	case wasWaiting:
 		set.letJobResume(ctx)
@@ -178,14 +177,14 @@ func (set *seatSet) advance(ctx context.Context) {
 }
 
 // hasFailed reports whether the job has failed to get or keep its seats.
-func (set *seatSet) hasFailed() bool { return set.lost.Err() != nil }
+func (set *seatSet) hasFailed() bool { return set.lostCtx.Err() != nil }
 
 func (set *seatSet) letJobStart() {
 	for _, req := range set.requests {
 		req.initialLease = req.seat.Load().Lease()
 		set.noteGranted(req.initialLease)
 	}
-	set.started = true
+	set.jobStarted = true
 	set.endWait()
 	close(set.ready)
 }
@@ -197,7 +196,7 @@ func (set *seatSet) letJobResume(ctx context.Context) {
 
 // endWait resets the state of a finished wait. The job may have to wait again after a suspension.
 func (set *seatSet) endWait() {
-	set.awaited = nil
+	set.awaitedRequest = nil
 	set.waitState = waitState{}
 	for _, req := range set.requests {
 		req.keptTicket = false
@@ -218,7 +217,7 @@ func (set *seatSet) confirmSeats(ctx context.Context) bool {
 		if ctx.Err() == nil {
 			set.handleUpdate(ctx, seatUpdate{request: req, err: err})
 		}
-		if !set.started {
+		if !set.jobStarted {
 			// A confirmed lease stays alive during a network partition. The job has to wait again, so release the
 			// leases confirmed so far, or a partition could keep their seats taken without any use.
 			set.release(set.requests[:i]...)
@@ -248,7 +247,7 @@ func (set *seatSet) handleUpdate(ctx context.Context, update seatUpdate) {
 		req.seat.Store(update.seat)
 		set.markGranted(req)
 	case update.ticket != nil:
-		set.markWaiting(req, update.ticket.OutOfService != "")
+		set.beginWaiting(req, update.ticket.OutOfService != "")
 	case update.err != nil:
 		set.handleRequestError(req, update.err)
 	default:
@@ -264,16 +263,16 @@ func (set *seatSet) handleRequestError(req *productRequest, err error) {
 	switch {
 	case checkoutFailed && set.mayRetry(req, err):
 		set.retryLater(req)
-	case checkoutFailed && set.started:
+	case checkoutFailed && set.jobStarted:
 		// The running job could not get its seat back.
 		set.fail(fmt.Errorf("%w: %w", client.ErrLost, err))
-	case seatLost && !set.started:
+	case seatLost && !set.jobStarted:
 		set.session.Note("%s: %v; the job has not started yet, and is queuing again",
 			req.checkout.Product, trimFullStop(err.Error()))
 		set.release(req)
 	default:
 		// Either the checkout was denied before the start, or the running job has lost its seat.
-		set.awaited = req
+		set.awaitedRequest = req
 		set.fail(err)
 	}
 }
@@ -281,7 +280,7 @@ func (set *seatSet) handleRequestError(req *productRequest, err error) {
 // fail stops all further checkouts. The job keeps the seats that it has until it ends.
 func (set *seatSet) fail(cause error) {
 	set.markLost(cause)
-	set.yieldTimer, set.pauseTimer = nil, nil
+	set.yieldTimer, set.requestDelayTimer = nil, nil
 }
 
 // handleSeatEvent acts on an event of a seat.
@@ -291,23 +290,23 @@ func (set *seatSet) handleSeatEvent(ctx context.Context, req *productRequest, e 
 		set.markGranted(req)
 		return
 	case client.SeatLapsed, client.SeatReleased, client.SeatWaiting:
-		req.regaining = true
+		req.regainingLease = true
 	}
 	// The job gets the event first, so that it is paused before its other seats are released.
 	set.forwardEvent(ctx, e)
 	if e.Kind != client.SeatWaiting {
 		return
 	}
-	// markWaiting can make the job release its other seats. That is pointless during an outage, because no other job
+	// beginWaiting can make the job release its other seats. That is pointless during an outage, because no other job
 	// could check them out.
-	if inOutage := desktop.Unanswered(e.Err); !inOutage {
+	if inOutage := desktop.IsUnanswered(e.Err); !inOutage {
 		outOfService := e.Ticket != nil && e.Ticket.OutOfService != ""
-		set.markWaiting(req, outOfService)
+		set.beginWaiting(req, outOfService)
 	}
 }
 
 func (set *seatSet) forwardEvent(ctx context.Context, e client.SeatEvent) {
-	if set.started {
+	if set.jobStarted {
 		select {
 		case set.events <- e:
 		case <-ctx.Done():
@@ -315,8 +314,8 @@ func (set *seatSet) forwardEvent(ctx context.Context, e client.SeatEvent) {
 	}
 }
 
-func (set *seatSet) Lost() <-chan struct{}           { return set.lost.Done() }
-func (set *seatSet) Err() error                      { return context.Cause(set.lost) }
+func (set *seatSet) Lost() <-chan struct{}           { return set.lostCtx.Done() }
+func (set *seatSet) Err() error                      { return context.Cause(set.lostCtx) }
 func (set *seatSet) Events() <-chan client.SeatEvent { return set.events }
 
 func (set *seatSet) Left() time.Duration {
@@ -353,7 +352,7 @@ func (set *seatSet) Active() {
 	}
 }
 
-func (set *seatSet) hasResource() bool {
+func (set *seatSet) hasSharedResource() bool {
 	return slices.ContainsFunc(set.requests, func(req *productRequest) bool {
 		return req.initialLease.SeatNumbers != nil // only shared resources are numbered
 	})

@@ -25,13 +25,13 @@ import (
 //     turn. Each turn that runs out makes the next one longer.
 
 const (
-	firstTurn   = 4 * time.Second
-	longestTurn = 24 * time.Hour
-	turnGrowth  = 4
+	firstTurnLength  = 4 * time.Second
+	maxTurnLength    = 24 * time.Hour
+	turnGrowthFactor = 4
 	// requeueJitter spreads out the jobs that queue for a group again, so that their tickets don't interleave.
 	requeueJitter = 2 * time.Second
-	// fullQueuePause is the time between two requests to a pool whose queue has no room.
-	fullQueuePause = 10 * time.Second
+	// fullQueueDelay is the time between two requests to a pool whose queue has no room.
+	fullQueueDelay = 10 * time.Second
 )
 
 // waitState is the part of a seatSet that is reset after each wait for all of its seats.
@@ -41,14 +41,14 @@ type waitState struct {
 	// expiredTurns counts the turns that have run out. limitedByTurn is true if yieldTimer measures a turn.
 	expiredTurns  int
 	limitedByTurn bool
-	// yieldTimer fires when the job must release its seats. The job sends no request while pauseTimer is running.
-	yieldTimer, pauseTimer <-chan time.Time
+	// yieldTimer fires when the job must release its seats. The job sends no request while requestDelayTimer is
+	// running.
+	yieldTimer, requestDelayTimer <-chan time.Time
 	// yielded is true from yielding until a queued request gets its seat. yieldNoted is true once the user was told.
 	yielded, yieldNoted bool
 }
 
-// hasSeat reports whether the request has a seat. A seat that is getting a new lease (regaining) doesn't count.
-func (req *productRequest) hasSeat() bool   { return req.seat.Load() != nil && !req.regaining }
+func (req *productRequest) hasSeat() bool   { return req.seat.Load() != nil && !req.regainingLease }
 func (req *productRequest) lacksSeat() bool { return !req.hasSeat() }
 func (req *productRequest) isWaiting() bool { return req.waiting }
 
@@ -65,23 +65,23 @@ func (set *seatSet) splitAtGroup(req *productRequest) (group, later []*productRe
 }
 
 // requestNext sends the next request in the group of firstMissing, the job's first request without a seat. If there is
-// none to send, the job waits. Either way, set.awaited becomes the request that the job is waiting for.
+// none to send, the job waits. Either way, set.awaitedRequest becomes the request that the job is waiting for.
 func (set *seatSet) requestNext(ctx context.Context, firstMissing *productRequest) {
 	group, _ := set.splitAtGroup(firstMissing)
 	lacksSeatAndTicket := func(req *productRequest) bool { return req.lacksSeat() && !req.waiting }
 	next := firstMatchingRequest(group, lacksSeatAndTicket)
-	mayRequest := !set.yielded && set.pauseTimer == nil
+	mayRequest := !set.yielded && set.requestDelayTimer == nil
 	if next != nil && mayRequest {
-		set.awaited = next
-		if alreadySent := next.stop != nil; !alreadySent {
+		set.awaitedRequest = next
+		if alreadySent := next.stopGoroutine != nil; !alreadySent {
 			set.startRequest(ctx, next)
 		}
 		return
 	}
 	if queued := firstMatchingRequest(set.requests, (*productRequest).isWaiting); queued != nil {
-		set.awaited = queued
+		set.awaitedRequest = queued
 	} else {
-		set.awaited = firstMissing
+		set.awaitedRequest = firstMissing
 	}
 	if set.yieldTimer == nil && anyHasSeat(set.requests) {
 		set.startYieldTimer(group)
@@ -119,9 +119,9 @@ func (set *seatSet) startYieldTimer(group []*productRequest) {
 }
 
 func (set *seatSet) nextTurnLength() time.Duration {
-	turn := firstTurn
+	turn := firstTurnLength
 	for range set.expiredTurns {
-		turn = min(turnGrowth*turn, longestTurn)
+		turn = min(turnGrowthFactor*turn, maxTurnLength)
 	}
 	return turn
 }
@@ -136,7 +136,7 @@ func (set *seatSet) yieldSeats() {
 		set.yieldNoted = true
 		set.session.Note(
 			"the job lets others use its other seats while it waits for %s, and checks them out again later",
-			set.awaited.checkout.Product,
+			set.awaitedRequest.checkout.Product,
 		)
 	}
 	if set.limitedByTurn {
@@ -152,8 +152,8 @@ func (set *seatSet) yieldSeats() {
 	set.yielded = slices.ContainsFunc(set.requests, (*productRequest).isWaiting)
 }
 
-// markWaiting records that a request has to wait, and releases the seats that the job must not hold meanwhile.
-func (set *seatSet) markWaiting(req *productRequest, outOfService bool) {
+// beginWaiting records that a request has to wait, and releases the seats that the job must not hold meanwhile.
+func (set *seatSet) beginWaiting(req *productRequest, outOfService bool) {
 	if set.hasFailed() {
 		return
 	}
@@ -176,20 +176,20 @@ func (set *seatSet) markWaiting(req *productRequest, outOfService bool) {
 		// Leave the queues and join them again together, so that the tickets are next to each other.
 		set.release(group...)
 		set.yielded = false
-		set.pauseTimer = time.After(randomDuration(requeueJitter))
+		set.requestDelayTimer = time.After(randomDuration(requeueJitter))
 	}
 }
 
 // markGranted records that a request has its seat.
 func (set *seatSet) markGranted(req *productRequest) {
 	req.hadSeat = true
-	req.regaining = false
+	req.regainingLease = false
 	req.waiting = false
 	req.outOfService = false
 	set.yielded = false
-	set.yieldTimer, set.pauseTimer = nil, nil
-	if jobIsWaiting := set.awaited != nil; jobIsWaiting {
-		set.awaited = req
+	set.yieldTimer, set.requestDelayTimer = nil, nil
+	if jobIsWaiting := set.awaitedRequest != nil; jobIsWaiting {
+		set.awaitedRequest = req
 	}
 }
 
@@ -208,14 +208,14 @@ func (set *seatSet) mayRetry(req *productRequest, err error) bool {
 	return false
 }
 
-// retryLater sends a denied request again after a pause. The pause counts as waiting, so markWaiting releases what the
+// retryLater sends a denied request again after a pause. The pause counts as waiting, so beginWaiting releases what the
 // job must not hold meanwhile. The request has no ticket, however, so release then resets it to be sent again.
 func (set *seatSet) retryLater(req *productRequest) {
 	const notOutOfService = false
-	set.markWaiting(req, notOutOfService)
+	set.beginWaiting(req, notOutOfService)
 	set.release(req)
 	set.yielded = false
-	set.pauseTimer = time.After(fullQueuePause)
+	set.requestDelayTimer = time.After(fullQueueDelay)
 }
 
 // release checks in the seats of some requests, and leaves their queues. Earlier requests go first, so that another
@@ -223,11 +223,11 @@ func (set *seatSet) retryLater(req *productRequest) {
 func (set *seatSet) release(requests ...*productRequest) {
 	for _, req := range requests {
 		req.seat.Store(nil)
-		if req.stop != nil {
-			req.stop()
+		if req.stopGoroutine != nil {
+			req.stopGoroutine()
 		}
-		req.stop = nil
-		req.regaining = false
+		req.stopGoroutine = nil
+		req.regainingLease = false
 		req.waiting = false
 		req.outOfService = false
 		req.keptTicket = false

@@ -46,7 +46,7 @@ func (set *seatSet) awaitSeats(signals <-chan os.Signal, start time.Time, waitLi
 
 // explainFailedWait returns the error for a set that has failed before the program was started. The set is closed.
 func (set *seatSet) explainFailedWait() error {
-	if set.started {
+	if set.jobStarted {
 		// The job had got all its seats, but lost one straight away.
 		next := cmp.Or(desktop.LicenseAdvice(set.Err()), "Start the program again.")
 		return command.Failf(command.ExitSeatLost, next, "%s; the program was not started",
@@ -58,7 +58,7 @@ func (set *seatSet) explainFailedWait() error {
 			e.Next = "Ask the operator which pool to use now."
 		}
 	}
-	return explainDenial(set.session, set.client, set.awaited.checkout, set.Err())
+	return explainDenial(set.session, set.client, set.awaitedRequest.checkout, set.Err())
 }
 
 // startRequest starts the goroutine that checks out a seat, forwards its updates, and releases it when stopped.
@@ -67,7 +67,7 @@ func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
 	checkout := rig.RequestSame(req.checkout, req.initialLease)
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
-	req.stop = func() {
+	req.stopGoroutine = func() {
 		cancel()
 		<-done
 	}
@@ -282,21 +282,21 @@ func holdSeat(
 		}
 		return &desktop.Seat{Seat: seat}, nil
 	}
-	request := desktop.Request{Checkout: checkout, Endpoints: c.Endpoints(), Offline: isOffline(s)}
+	request := desktop.Request{Checkout: checkout, Endpoints: c.Endpoints(), NoConnectionFile: isOffline(s)}
 	// An enclosing job would never free the borrowed seat, so don't wait for it.
 	holdsProduct := func(o outerSeat) bool { return o.product == checkout.Product && processExists(o.pid) }
 	if !slices.ContainsFunc(parseOuterSeats(s), holdsProduct) {
-		request.OnWait = onBorrowBusy
+		request.OnBorrowBusy = onBorrowBusy
 	}
 	return desktop.Open(s.Getenv).Take(ctx, c, request, onTicket)
 }
 
-// borrowedFrom returns the pool from which this desktop has borrowed the seat, or "". It needs no cluster for that.
-func borrowedFrom(s *command.Session, c *client.Client, checkout apiv1.Checkout) string {
+// borrowedPool returns the pool from which this desktop has borrowed the seat, or "". It needs no cluster for that.
+func borrowedPool(s *command.Session, c *client.Client, checkout apiv1.Checkout) string {
 	if !s.Program.Desktop {
 		return ""
 	}
-	return desktop.Open(s.Getenv).BorrowedFrom(s.Ctx(), desktop.Request{Checkout: checkout, Endpoints: c.Endpoints()})
+	return desktop.Open(s.Getenv).BorrowedPool(s.Ctx(), desktop.Request{Checkout: checkout, Endpoints: c.Endpoints()})
 }
 
 // leases returns the job's current leases.

@@ -22,22 +22,20 @@ const (
 	queryTimeout = 5 * time.Second
 	// holdersInterval is the minimum time between two queries for who holds the seats.
 	holdersInterval = 30 * time.Second
-	// holdersRead is how many leases are fetched, and holdersShown is how many of them are printed.
-	holdersRead  = 100
-	holdersShown = 5
+	maxHoldersRead  = 100
+	maxHoldersShown = 5
 )
 
 // waitLog tells the user about the wait for one product: the queue position, the cause, and who holds the seats.
 type waitLog struct {
-	set     *seatSet
-	request *productRequest
-	// position, cause and holders are the values printed last. lastQuery is when cause and holders were fetched.
-	position  uint64
-	cause     string
-	holders   []uint64
-	lastQuery time.Time
-	// outOfService is why the resource was out of service at lastQuery, or "".
-	outOfService string
+	set             *seatSet
+	request         *productRequest
+	printedPosition uint64
+	printedCause    string
+	printedLeaseIDs []uint64
+	lastQueryAt     time.Time
+	// outOfServiceReason is why the resource was out of service at lastQueryAt, or "".
+	outOfServiceReason string
 	// positionOnly is true if another product's log already reports on the same pool.
 	positionOnly bool
 }
@@ -56,17 +54,17 @@ func (w *waitLog) describeWanted(seat string) string {
 
 // noteTicket reports only what has changed, because the client also passes on unchanged tickets.
 func (w *waitLog) noteTicket(ctx context.Context, t apiv1.Ticket) {
-	if t.Position != w.position {
-		w.position = t.Position
+	if t.Position != w.printedPosition {
+		w.printedPosition = t.Position
 		estimate := seatrequest.CommaClause(noun.FormatEstimatedWait(t))
 		w.set.session.Note("waiting for %s: position %d in the queue%s", w.describeWanted(t.Seat), t.Position, estimate)
 	}
-	upToDate := time.Since(w.lastQuery) < holdersInterval && t.OutOfService == w.outOfService
+	upToDate := time.Since(w.lastQueryAt) < holdersInterval && t.OutOfService == w.outOfServiceReason
 	if upToDate || w.positionOnly || w.set.session.JSON() {
 		return
 	}
-	w.lastQuery = time.Now()
-	w.outOfService = t.OutOfService
+	w.lastQueryAt = time.Now()
+	w.outOfServiceReason = t.OutOfService
 	w.noteCauseAndHolders(ctx, t)
 }
 
@@ -79,8 +77,8 @@ func (w *waitLog) noteCauseAndHolders(ctx context.Context, t apiv1.Ticket) {
 	checkout.Pool = t.Pool
 	checkout.Vendor = ""
 	checkout.Seat = t.Seat
-	if cause, _ := whyNoSeat(ctx, w.set.client, checkout); cause != "" && cause != w.cause {
-		w.cause = cause
+	if cause, _ := whyNoSeat(ctx, w.set.client, checkout); cause != "" && cause != w.printedCause {
+		w.printedCause = cause
 		w.set.session.Note("%s", cause)
 	}
 	w.noteHolders(blockingLeases(ctx, w.set.client, checkout))
@@ -90,8 +88,8 @@ func (w *waitLog) noteCauseAndHolders(ctx context.Context, t apiv1.Ticket) {
 // queue, so the job counts as first in line.
 func (w *waitLog) noteBorrowBusy() {
 	const notWaitingYet, firstInLine = 0, 1
-	if w.position == notWaitingYet {
-		w.position = firstInLine
+	if w.printedPosition == notWaitingYet {
+		w.printedPosition = firstInLine
 		w.set.session.Note("waiting for your borrowed seat of %s, which another job is using",
 			w.request.checkout.Product)
 	}
@@ -99,15 +97,15 @@ func (w *waitLog) noteBorrowBusy() {
 
 // noteHolders prints who holds the first few leases, unless the same leases were printed last time.
 func (w *waitLog) noteHolders(leases []apiv1.Lease) {
-	shown := leases[:min(len(leases), holdersShown)]
+	shown := leases[:min(len(leases), maxHoldersShown)]
 	var ids []uint64
 	for _, l := range shown {
 		ids = append(ids, l.ID)
 	}
-	if len(ids) == 0 || slices.Equal(ids, w.holders) {
+	if len(ids) == 0 || slices.Equal(ids, w.printedLeaseIDs) {
 		return
 	}
-	w.holders = ids
+	w.printedLeaseIDs = ids
 	for _, l := range shown {
 		heldFor := humanize.FormatElapsed(time.Since(l.Since))
 		w.set.session.Note("%s on %s has had %s for %s%s",
@@ -130,7 +128,7 @@ func blockingLeases(ctx context.Context, c *client.Client, checkout apiv1.Checko
 			continue
 		case l.Product != checkout.Product:
 			otherProducts = append(otherProducts, l)
-		case checkout.Seat == "" || hasSeat(l, checkout.Seat):
+		case checkout.Seat == "" || leaseHasResource(l, checkout.Seat):
 			sameProduct = append(sameProduct, l)
 		}
 	}
@@ -147,7 +145,7 @@ func readableLeases(ctx context.Context, c *client.Client, pool string) (leases 
 	case err != nil:
 		return nil
 	case principal.Value.Role != "client":
-		if a, err := c.Leases(ctx, client.LeasePage{Pool: pool, Limit: holdersRead}); err == nil {
+		if a, err := c.Leases(ctx, client.LeasePage{Pool: pool, Limit: maxHoldersRead}); err == nil {
 			leases = a.Value.Leases
 		}
 	case seatrequest.IsPerson(principal.Value):
@@ -158,8 +156,8 @@ func readableLeases(ctx context.Context, c *client.Client, pool string) (leases 
 	return leases
 }
 
-// hasSeat reports whether a lease has a shared resource, given its name or number.
-func hasSeat(l apiv1.Lease, seat string) bool {
+// leaseHasResource reports whether a lease has a shared resource, given its name or number.
+func leaseHasResource(l apiv1.Lease, seat string) bool {
 	numbersAndNames := noun.SeatNumbers(l) + "," + noun.SeatNames(l) // both are comma-separated lists
 	return slices.Contains(strings.Split(numbersAndNames, ","), seat)
 }

@@ -27,21 +27,21 @@ const (
 // Dialer remembers the addresses of hosts, and uses them when DNS is slow or fails. It only makes the TCP connection,
 // so TLS still verifies the host's name. It is safe for concurrent use.
 type Dialer struct {
-	// Dir keeps the addresses for later processes. If it is empty or not writable, they stay in memory.
-	Dir string
+	// CacheDir keeps the addresses for later processes. If it is empty or not writable, they stay in memory.
+	CacheDir string
 	// Lookup resolves a name, like net.Resolver.LookupHost.
 	Lookup func(ctx context.Context, host string) ([]string, error)
 	// AlwaysTLS says that all connections use TLS. Only then is a cached address used when DNS says that the name
 	// doesn't exist. That happens when a public DNS server stands in for the company's.
 	AlwaysTLS bool
 
-	// cache maps hosts to their addresses. prepared has the hosts that Prepare has seen.
-	cache, prepared sync.Map
+	// cache maps hosts to their addresses.
+	cache, prefetchedHosts sync.Map
 }
 
-// Prepare looks up a host once, in the background. The client may first need that host during a partition.
-func (d *Dialer) Prepare(ctx context.Context, host string) {
-	if _, seen := d.prepared.LoadOrStore(host, true); !seen && net.ParseIP(host) == nil {
+// Prefetch looks up a host once, in the background. The client may first need that host during a partition.
+func (d *Dialer) Prefetch(ctx context.Context, host string) {
+	if _, seen := d.prefetchedHosts.LoadOrStore(host, true); !seen && net.ParseIP(host) == nil {
 		d.startLookup(ctx, host)
 	}
 }
@@ -150,7 +150,7 @@ func connectToAny(ctx context.Context, network string, addresses []string, port 
 }
 
 func (d *Dialer) cacheFile(host string) string {
-	return filepath.Join(d.Dir, "host-"+url.QueryEscape(host)+".txt")
+	return filepath.Join(d.CacheDir, "host-"+url.QueryEscape(host)+".txt")
 }
 
 // cachedAddresses returns the addresses that a host had last.
@@ -158,7 +158,7 @@ func (d *Dialer) cachedAddresses(host string) []string {
 	if addresses, ok := d.cache.Load(host); ok {
 		return addresses.([]string)
 	}
-	if d.Dir == "" {
+	if d.CacheDir == "" {
 		return nil
 	}
 	saved, _ := os.ReadFile(d.cacheFile(host)) // a file that is missing or damaged counts as empty
@@ -168,8 +168,8 @@ func (d *Dialer) cachedAddresses(host string) []string {
 // cacheAddresses records a host's addresses. If the file can't be written, only this process knows them.
 func (d *Dialer) cacheAddresses(host string, addresses []string) {
 	addresses = slices.Sorted(slices.Values(addresses))
-	if d.Dir != "" && !slices.Equal(addresses, d.cachedAddresses(host)) {
-		_ = os.MkdirAll(d.Dir, 0o700)
+	if d.CacheDir != "" && !slices.Equal(addresses, d.cachedAddresses(host)) {
+		_ = os.MkdirAll(d.CacheDir, 0o700)
 		_ = os.WriteFile(d.cacheFile(host), []byte(strings.Join(addresses, "\n")+"\n"), 0o600)
 	}
 	d.cache.Store(host, addresses)

@@ -75,11 +75,11 @@ func (k *keeper) readAndHandleRequest(ctx context.Context, stop func(), protocol
 		})
 	}
 	lines := bufio.NewScanner(in)
-	lines.Buffer(nil, maxLine)
+	lines.Buffer(nil, maxLineBytes)
 	hasRequest := lines.Scan()
 	switch {
 	case errors.Is(lines.Err(), bufio.ErrTooLong):
-		return errorLine("error", badRequest(fmt.Errorf("it is longer than %d bytes", maxLine)))
+		return errorLine("error", badRequest(fmt.Errorf("it is longer than %d bytes", maxLineBytes)))
 	case !hasRequest || lines.Text() == "close":
 		return line{"closed"}
 	}

@@ -180,7 +180,7 @@ func TestSeatIsKeptWhileNobodyReads(t *testing.T) {
 	n := startNode(t)
 	a := startApplication(t, Protocol, "take\tproduct=cad")
 	a.hears("held")
-	for range 100 * maxPending {
+	for range 100 * maxPendingLines {
 		a.say("status")
 	}
 	a.say("close")

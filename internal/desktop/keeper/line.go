@@ -10,16 +10,16 @@ import (
 	"time"
 )
 
-// maxLine bounds a line in either direction, in bytes.
-const maxLine = 64 << 10
+// maxLineBytes bounds a line in either direction, in bytes.
+const maxLineBytes = 64 << 10
 
 // line is one message of the pipe protocol: a verb, followed by alternating field names and values.
 type line []string
 
 func (l line) verb() string { return l[0] }
 
-// isLast reports whether the program ends after this line.
-func (l line) isLast() bool {
+// isFinal reports whether the program ends after this line.
+func (l line) isFinal() bool {
 	return slices.Contains([]string{"borrowed", "returned", "written", "error", "closed"}, l.verb())
 }
 
@@ -73,8 +73,8 @@ type sender struct {
 	done    chan struct{}
 }
 
-// maxPending bounds the lines that wait for room in the pipe.
-const maxPending = 16
+// maxPendingLines bounds the lines that wait for room in the pipe.
+const maxPendingLines = 16
 
 func newSender(w io.Writer) *sender {
 	s := &sender{wake: make(chan struct{}, 1), done: make(chan struct{})}
@@ -90,7 +90,7 @@ func newSender(w io.Writer) *sender {
 				text.WriteString(l.String())
 			}
 			_, _ = io.WriteString(w, text.String()) // if the application has gone, the input ends too
-			if slices.ContainsFunc(lines, line.isLast) {
+			if slices.ContainsFunc(lines, line.isFinal) {
 				return
 			}
 		}
@@ -102,7 +102,7 @@ func newSender(w io.Writer) *sender {
 func (s *sender) send(l line) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.pending) == maxPending {
+	if len(s.pending) == maxPendingLines {
 		s.pending = slices.Delete(s.pending, 0, 1)
 	}
 	s.pending = append(s.pending, l)

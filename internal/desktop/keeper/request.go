@@ -80,7 +80,7 @@ func readRequest(text string) (request, error) {
 		r.Checkout.User = desktop.Login()
 	}
 	r.Checkout.Client = cmp.Or(r.Checkout.Client, desktop.Host())
-	r.Child = true // the keeper runs as a child process of the application
+	r.Child = true
 	return r, signed.CheckName("product", r.Checkout.Product)
 }
 
@@ -203,12 +203,12 @@ func (r *request) newClient() (*client.Client, error) {
 		options, err = client.ForVendor(r.vendor)
 	}
 	if err != nil {
-		return nil, desktop.NoConnection(err)
+		return nil, desktop.NoConnectionError(err)
 	}
 	options.VendorKeys = r.VendorKeys
 	c, err := client.New(options)
 	if err != nil {
-		return nil, desktop.NoConnection(err)
+		return nil, desktop.NoConnectionError(err)
 	}
 	return c, nil
 }

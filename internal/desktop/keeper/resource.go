@@ -22,29 +22,29 @@ import (
 // recordFirstLease records the application's first lease, if that has shared resources.
 func (k *keeper) recordFirstLease(l apiv1.Lease) {
 	if l.SeatNumbers != nil {
-		k.firstLease.Store(&l)
+		k.firstResourceLease.Store(&l)
 	}
 }
 
 // hasResources reports whether the application was given shared resources, even if it has lost them since.
-func (k *keeper) hasResources() bool { return k.firstLease.Load() != nil }
+func (k *keeper) hasResources() bool { return k.firstResourceLease.Load() != nil }
 
 // withResources adds the application's shared resources to a message for the application. It leaves them out if the
 // message would become too long for the libraries to read.
 func (k *keeper) withResources(l line) line {
-	first := k.firstLease.Load()
+	first := k.firstResourceLease.Load()
 	if first == nil {
 		return l
 	}
 	full := slices.Clone(l)
-	for i, resource := range rig.Of(*first) {
+	for i, resource := range rig.ResourcesOf(*first) {
 		prefix := fmt.Sprintf("resource.%d.", i)
 		full = append(full, prefix+"number", fmt.Sprint(resource.Number), prefix+"name", rig.Name(resource))
 		for _, name := range slices.Sorted(maps.Keys(resource.Values)) {
 			full = append(full, prefix+"value."+name, resource.Values[name])
 		}
 	}
-	if len(full.String()) > maxLine {
+	if len(full.String()) > maxLineBytes {
 		return l
 	}
 	return full
@@ -53,34 +53,34 @@ func (k *keeper) withResources(l line) line {
 // nextRequest returns the request for the next seat. It asks for the shared resources that the application knows.
 func (k *keeper) nextRequest() desktop.Request {
 	r := k.Request
-	r.OnWait = k.reportBorrowBusy
-	if first := k.firstLease.Load(); first != nil {
+	r.OnBorrowBusy = k.reportBorrowBusy
+	if first := k.firstResourceLease.Load(); first != nil {
 		r.Checkout = rig.RequestSame(r.Checkout, *first)
 	}
 	return r
 }
 
-// sameResources returns the Replaces field that asks again for the resources of a lease that the cluster has lost, as
-// in a restore. It returns nil for a single resource, which nextRequest asks for by name.
-func sameResources(l apiv1.Lease) *apiv1.Replaced {
-	if len(rig.Of(l)) < 2 {
+// replacesForSameResources returns the Replaces field that asks again for the resources of a lease that the cluster has
+// lost, as in a restore. It returns nil for a single resource, which nextRequest asks for by name.
+func replacesForSameResources(l apiv1.Lease) *apiv1.Replaced {
+	if len(rig.ResourcesOf(l)) < 2 {
 		return nil
 	}
 	return &apiv1.Replaced{Lease: l.ID, Handle: l.Handle, SeatNumbers: l.SeatNumbers}
 }
 
-// checkout gets a seat from the local store of borrowed seats or from the cluster. If k.activates is set, it first
-// tries to borrow the seat.
+// checkout gets a seat from the local store of borrowed seats or from the cluster. If k.wantsActivation is set, it
+// first tries to borrow the seat.
 func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Request) (*desktop.Seat, error) {
-	if k.activates {
+	if k.wantsActivation {
 		seat, err := k.store.Activate(ctx, c, r)
 		// A program that is running goes on with an ordinary seat if it may no longer borrow.
-		useOrdinarySeat := err != nil && k.started && !desktop.Unanswered(err)
+		useOrdinarySeat := err != nil && k.hadSeat && !desktop.IsUnanswered(err)
 		if !useOrdinarySeat {
 			return k.requireSameResources(seat, err)
 		}
 	}
-	report := &waitReport{keeper: k}
+	report := &waitReporter{keeper: k}
 	ctx = client.WithOutageHandler(ctx, report.onOutage)
 	seat, err := k.store.Take(ctx, c, r, report.onTicket)
 	// k.Checkout is the application's original request. r differs from it if it asks for the same resources again.
@@ -97,7 +97,7 @@ func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Reque
 // requireSameResources passes on the result of getting a seat, unless the seat has other shared resources than
 // the application knows. It releases such a seat.
 func (k *keeper) requireSameResources(seat *desktop.Seat, err error) (*desktop.Seat, error) {
-	first := k.firstLease.Load()
+	first := k.firstResourceLease.Load()
 	if seat == nil || first == nil {
 		return seat, err
 	}

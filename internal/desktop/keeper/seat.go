@@ -29,8 +29,8 @@ const (
 	// maxBorrowDeadline limits the deadline that is reported for a borrowed seat. Otherwise an application could keep
 	// its seat for days while the keeper is suspended.
 	maxBorrowDeadline = 30 * time.Second
-	// maxPause is the longest pause between two attempts to get a lost seat back.
-	maxPause = 30 * time.Second
+	// maxRetryPause is the longest pause between two attempts to get a lost seat back.
+	maxRetryPause = 30 * time.Second
 	// lossReportDelay is how long the end of a borrow goes unreported while the keeper gets another seat. The libraries
 	// wait as long for a confirmation.
 	lossReportDelay = 2 * time.Second
@@ -43,17 +43,16 @@ type keeper struct {
 	store desktop.Store
 	// retryRequested has a value if the application has asked for its seat again.
 	retryRequested chan struct{}
-	// firstLease is the application's first lease if that had shared resources, and otherwise nil.
-	firstLease atomic.Pointer[apiv1.Lease]
-	// activates is true while the application wants an activated seat: one that the keeper borrows for offline use, and
-	// keeps extending in the background.
-	activates bool
-	// started is true once the keeper has had a seat.
-	started bool
+	// firstResourceLease is the application's first lease if that had shared resources, and otherwise nil.
+	firstResourceLease atomic.Pointer[apiv1.Lease]
+	// wantsActivation is true while the application wants an activated seat: one that the keeper borrows for offline
+	// use, and keeps extending in the background.
+	wantsActivation bool
+	hadSeat         bool
 
 	mu sync.Mutex
-	// state builds the line that describes the current state. It is nil before the first report.
-	state func() line
+	// buildStateLine is nil before the first report.
+	buildStateLine func() line
 	// seat is the latest seat, and lastActivity is when the user last worked.
 	seat         *client.Seat
 	lastActivity time.Time
@@ -63,15 +62,15 @@ type keeper struct {
 func (k *keeper) reportState(state func() line) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.state = state
+	k.buildStateLine = state
 	k.out.send(state())
 }
 
 func (k *keeper) repeatState() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.state != nil {
-		k.out.send(k.state())
+	if k.buildStateLine != nil {
+		k.out.send(k.buildStateLine())
 	}
 }
 
@@ -88,10 +87,10 @@ type heldSeat struct {
 	// client is nil for a borrowed seat on a computer that has no connection file.
 	client  *client.Client
 	tracker *desktop.Tracker
-	// mayStillExist is true while the cluster may have kept the lease of a lost seat.
-	mayStillExist bool
-	// forgotten is true if the cluster has no record of that lease (rule K14).
-	forgotten bool
+	// leaseMayStillExist is true while the cluster may have kept the lease of a lost seat.
+	leaseMayStillExist bool
+	// leaseForgotten is true if the cluster has no record of that lease (rule K14).
+	leaseForgotten bool
 	// stopExtending is nil unless the seat is activated.
 	stopExtending func()
 }
@@ -99,18 +98,18 @@ type heldSeat struct {
 // keepSeat takes a seat and keeps it until ctx ends. If it can't get the first seat, it fails at once. After
 // that, it replaces each seat that is lost.
 func (k *keeper) keepSeat(ctx context.Context) error {
-	k.activates = k.verb == "activate"
+	k.wantsActivation = k.verb == "activate"
 	held, err := k.acquireSeat(ctx, k.nextRequest(), &heldSeat{})
 	if err != nil {
 		return err
 	}
-	k.started = true
+	k.hadSeat = true
 	k.recordFirstLease(held.Lease())
 	for err == nil {
 		cause := k.watchSeat(ctx, held)
 		// The client gives up a lease that it can't renew in time, but the cluster may still have that lease.
 		lostOnlineLease := !held.Lease().Borrow && errors.Is(held.Err(), client.ErrLost)
-		held.mayStillExist = lostOnlineLease && !endedOnPurpose(cause)
+		held.leaseMayStillExist = lostOnlineLease && !endedOnPurpose(cause)
 		if ctx.Err() != nil {
 			held.release(context.WithoutCancel(ctx))
 			return ctx.Err()
@@ -131,9 +130,9 @@ func (k *keeper) keepSeat(ctx context.Context) error {
 // replaceBorrow gets a seat after a borrow has ended. Unlike regainSeat, it reports no loss if it succeeds quickly.
 func (k *keeper) replaceBorrow(ctx context.Context, old *heldSeat, cause error) (*heldSeat, error) {
 	if errors.Is(cause, desktop.ErrReturned) {
-		k.activates = false // the user has returned the seat, so don't borrow it again
+		k.wantsActivation = false // the user has returned the seat, so don't borrow it again
 	}
-	cause = desktop.BorrowEnded(cause)
+	cause = desktop.BorrowEndedError(cause)
 	reported := make(chan struct{})
 	reportTimer := time.AfterFunc(lossReportDelay, func() {
 		defer close(reported)
@@ -158,13 +157,13 @@ func (k *keeper) replaceBorrow(ctx context.Context, old *heldSeat, cause error) 
 func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSeat) (*heldSeat, error) {
 	// A borrowed seat works without a connection, so this error only rules out the other two sources.
 	c, err := k.connect()
-	seat, borrowErr := k.requireSameResources(k.store.Hold(ctx, r))
-	if seat == nil && err == nil && old.mayStillExist {
+	seat, borrowErr := k.requireSameResources(k.store.HoldOffline(ctx, r))
+	if seat == nil && err == nil && old.leaseMayStillExist {
 		seat, err = k.resumeLease(ctx, c, old)
 	}
-	if old.forgotten {
+	if old.leaseForgotten {
 		// Ask for the shared resources, such as test rigs, that the application was using.
-		r.Checkout.Replaces = sameResources(old.Lease())
+		r.Checkout.Replaces = replacesForSameResources(old.Lease())
 	}
 	if seat == nil && err == nil {
 		// The checkout's error already explains why a borrow is unusable.
@@ -177,24 +176,24 @@ func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSe
 	if c != nil {
 		c.Close()
 	}
-	return nil, desktop.WithBorrow(err, borrowErr)
+	return nil, desktop.AddBorrowProblem(err, borrowErr)
 }
 
 // resumeLease renews a lost lease, because checking it in and out again would give the seat to the queue. It records in
 // old what it learns about the lease. It returns neither a seat nor an error if a new checkout is worth trying.
 func (k *keeper) resumeLease(ctx context.Context, c *client.Client, old *heldSeat) (*desktop.Seat, error) {
 	resumed, err := c.Resume(ctx, k.Checkout, old.Lease())
-	old.forgotten = client.IsForgotten(err)
+	old.leaseForgotten = client.IsForgotten(err)
 	// Only a lease that was ended or forgotten is certainly gone. Even a rejected token may be temporary, because a
 	// node that has just started knows no tokens yet.
-	old.mayStillExist = err != nil && !endedOnPurpose(err) && !old.forgotten
-	if !old.mayStillExist {
+	old.leaseMayStillExist = err != nil && !endedOnPurpose(err) && !old.leaseForgotten
+	if !old.leaseMayStillExist {
 		old.tracker.Stop(nil)
 	}
 	switch {
 	case err == nil:
-		return &desktop.Seat{Seat: resumed, From: c}, nil
-	case desktop.Unanswered(err) || k.resourcesRevoked(err):
+		return &desktop.Seat{Seat: resumed, CheckoutClient: c}, nil
+	case desktop.IsUnanswered(err) || k.resourcesRevoked(err):
 		return nil, err
 	}
 	return nil, nil
@@ -202,8 +201,8 @@ func (k *keeper) resumeLease(ctx context.Context, c *client.Client, old *heldSea
 
 func (k *keeper) newHeldSeat(seat *desktop.Seat, c *client.Client) *heldSeat {
 	h := &heldSeat{Seat: seat, client: c, tracker: k.store.Follow(seat, k.Request)}
-	if k.activates {
-		h.stopExtending = k.store.Extend(seat, k.Request, k.newClient)
+	if k.wantsActivation {
+		h.stopExtending = k.store.StartExtending(seat, k.Request, k.newClient)
 	}
 	return h
 }
@@ -305,7 +304,7 @@ func (k *keeper) watchSeat(ctx context.Context, held *heldSeat) error {
 			if !held.Held() {
 				k.recordActivity() // activity makes the client regain a seat that was released as idle
 			}
-		case <-held.tracker.Gone():
+		case <-held.tracker.Returned():
 			return desktop.ErrReturned
 		case <-tick.C:
 		}
@@ -315,7 +314,7 @@ func (k *keeper) watchSeat(ctx context.Context, held *heldSeat) error {
 // release gives the seat back, and also a lost one that the cluster may have kept.
 func (h *heldSeat) release(ctx context.Context) {
 	err := h.Close()
-	if lease := h.Lease(); h.mayStillExist {
+	if lease := h.Lease(); h.leaseMayStillExist {
 		_, err = h.client.Return(ctx, lease.ID, lease.Handle)
 	}
 	h.tracker.Stop(err)
@@ -338,7 +337,7 @@ func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*h
 	// A failed attempt is reported only if its error code differs from reportedCode.
 	const reportAgain apiv1.Code = ""
 	reportedCode := reportAgain
-	for pause := time.Duration(0); ; pause = min(2*pause+time.Second, maxPause) {
+	for pause := time.Duration(0); ; pause = min(2*pause+time.Second, maxRetryPause) {
 		pause = old.limitRetryPause(pause)
 		retryDue := retryTimer(retry, pause)
 		if code := client.CodeOf(cause); code != reportedCode && ctx.Err() == nil {
@@ -375,7 +374,7 @@ func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*h
 // limitRetryPause shortens the pause between attempts while the lost lease may still exist. After an outage, the
 // cluster keeps the lease for only part of a TTL, and an attempt must fall within that time.
 func (h *heldSeat) limitRetryPause(pause time.Duration) time.Duration {
-	if !h.mayStillExist {
+	if !h.leaseMayStillExist {
 		return pause
 	}
 	const attemptsPerTTL = 6
@@ -385,7 +384,7 @@ func (h *heldSeat) limitRetryPause(pause time.Duration) time.Duration {
 // releasesAtLoss reports whether a lost lease is returned at once. A lease of shared resources stays
 // until the application closes its seat, or has the resources again.
 func (k *keeper) releasesAtLoss(old *heldSeat) bool {
-	return !old.mayStillExist && !k.hasResources()
+	return !old.leaseMayStillExist && !k.hasResources()
 }
 
 // retryTimer fires within the pause, or never if there is no retry. The time is random, so that
@@ -401,7 +400,7 @@ func retryTimer(retry bool, pause time.Duration) <-chan time.Time {
 func (k *keeper) isWaiting() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.state().verb() == "waiting"
+	return k.buildStateLine().verb() == "waiting"
 }
 
 // endedOnPurpose reports whether the cluster ended a lease that was renewed in time. To take the

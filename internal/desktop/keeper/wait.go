@@ -9,15 +9,15 @@ import (
 const outageMessage = "The license servers are unavailable, possibly because of a network outage. " +
 	"The program keeps waiting for a seat."
 
-// waitReport tells the application why one request for a seat has to wait.
-type waitReport struct {
+// waitReporter tells the application why one request for a seat has to wait.
+type waitReporter struct {
 	keeper *keeper
 	// lastTicket is the latest ticket, if there was one. inOutage is true if an outage was reported since.
 	lastTicket apiv1.Ticket
 	inOutage   bool
 }
 
-func (w *waitReport) onTicket(t apiv1.Ticket) {
+func (w *waitReporter) onTicket(t apiv1.Ticket) {
 	w.lastTicket = t
 	w.inOutage = false
 	w.keeper.reportTicket(t)
@@ -25,7 +25,7 @@ func (w *waitReport) onTicket(t apiv1.Ticket) {
 
 // onOutage is a handler for client.WithOutageHandler. It sends "waiting" and not "notice", because an application's
 // notification callback may expect to have a seat. It always returns true, so that the client keeps waiting.
-func (w *waitReport) onOutage(err error) bool {
+func (w *waitReporter) onOutage(err error) bool {
 	if !w.inOutage {
 		w.inOutage = true
 		log.Print("Waiting for the license servers to be available again: ", err)

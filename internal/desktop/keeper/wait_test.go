@@ -18,7 +18,7 @@ func TestWaitingApplicationHearsOfAnOutage(t *testing.T) {
 }
 
 func TestEachOutageIsReportedOnce(t *testing.T) {
-	w := waitReport{keeper: &keeper{out: new(sender)}}
+	w := waitReporter{keeper: &keeper{out: new(sender)}}
 	for range 2 {
 		w.onTicket(apiv1.Ticket{State: apiv1.TicketStateWaiting, Position: 3, Ahead: 2})
 		w.onOutage(io.EOF)

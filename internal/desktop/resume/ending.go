@@ -17,8 +17,8 @@ const endingPrefix = "ending-"
 // request, the marks stay suspended.
 type Ending map[string]*Mark
 
-// BeforeCheckIn must be called before a lease is checked in.
-func (s Store) BeforeCheckIn(handle string) Ending {
+// SuspendForCheckIn must be called before a lease is checked in.
+func (s Store) SuspendForCheckIn(handle string) Ending {
 	e := Ending{}
 	if !s.isDisabled() {
 		e.suspend(s.markOf(handle))
@@ -26,12 +26,12 @@ func (s Store) BeforeCheckIn(handle string) Ending {
 	return e
 }
 
-// BeforeCheckout must be called before a checkout is sent, because it may replace leases (rule K9).
-func (s Store) BeforeCheckout(checkout apiv1.Checkout) Ending {
+// SuspendForCheckout must be called before a checkout is sent, because it may replace leases (rule K9).
+func (s Store) SuspendForCheckout(checkout apiv1.Checkout) Ending {
 	if checkout.Replaces == nil {
 		return nil
 	}
-	e := s.BeforeCheckIn(checkout.Replaces.Handle)
+	e := s.SuspendForCheckIn(checkout.Replaces.Handle)
 	if checkout.BorrowDays == 0 {
 		return e
 	}
@@ -56,7 +56,7 @@ func (e Ending) suspend(m *Mark) {
 		_ = file.Close() // it is empty
 		e[file.Name()] = m
 	case !errors.Is(err, os.ErrNotExist):
-		m.Forget()
+		m.Remove()
 	}
 }
 
@@ -64,7 +64,7 @@ func (e Ending) suspend(m *Mark) {
 func (e Ending) Finish(mayHaveEnded bool) {
 	for file, m := range e {
 		if mayHaveEnded {
-			m.Forget()
+			m.Remove()
 		} else {
 			_ = atomicfile.Remove(file)
 		}

@@ -25,7 +25,7 @@ const mustExist = 0
 // Mark is the local record of a lease that may be resumed: a directory with a lock file and lease.json. Only the
 // process that holds the lock may start a program with the lease.
 //
-// Its methods are not safe for concurrent use. Stop, Unlock and Forget do nothing on a nil Mark.
+// Its methods are not safe for concurrent use. RecordProgramStopped, Unlock and Remove do nothing on a nil Mark.
 type Mark struct {
 	record
 	store Store
@@ -37,14 +37,16 @@ type Mark struct {
 type record struct {
 	apiv1.Lease `json:"lease"`
 	Nodes       []string `json:"nodes"`
-	// Boot identifies the machine's current boot, and LockID the lock file. They distinguish the mark from its copies.
-	Boot   string `json:"boot"`
+	// BootID identifies the machine's current boot, and LockID the lock file. They distinguish the mark from its
+	// copies.
+	BootID string `json:"boot"`
 	LockID string `json:"lock_id"`
-	// Stopped is true if the program is known to have stopped. Otherwise it may outlive the mark's owner by Delay.
-	// Abandoned is when a process first found that the owner had died, as a reading of the clock Store.Now.
-	Stopped   bool           `json:"stopped,omitempty"`
-	Delay     time.Duration  `json:"delay_ns,omitempty"`
-	Abandoned *time.Duration `json:"abandoned_ns,omitempty"`
+	// ProgramStopped is true if the program is known to have stopped. Otherwise it may outlive the mark's owner by
+	// ResumeDelay. AbandonedAt is when a process first found that the owner had died, as a reading of the clock
+	// Store.Now.
+	ProgramStopped bool           `json:"stopped,omitempty"`
+	ResumeDelay    time.Duration  `json:"delay_ns,omitempty"`
+	AbandonedAt    *time.Duration `json:"abandoned_ns,omitempty"`
 }
 
 func (m *Mark) lockPath() string   { return filepath.Join(m.dir, "lock") }
@@ -76,38 +78,39 @@ func (m *Mark) write(flag int) bool {
 	return errors.Join(err, file.Close()) == nil
 }
 
-// isValid reloads the mark. It reports whether the mark is the original and not a copy of the directory, and no request
-// can have ended its lease. A request that may end the lease first suspends the mark, by creating an ending-* file.
-func (m *Mark) isValid() bool {
+// reloadAndValidate reloads the mark. It reports whether the mark is the original and not a copy of the directory, and
+// no request can have ended its lease. A request that may end the lease first suspends the mark, by creating an
+// ending-* file.
+func (m *Mark) reloadAndValidate() bool {
 	files, err := os.ReadDir(m.dir)
 	suspends := func(file os.DirEntry) bool { return strings.HasPrefix(file.Name(), endingPrefix) }
 	if err != nil || slices.ContainsFunc(files, suspends) || !m.read() {
 		return false
 	}
-	return m.Boot == m.store.Boot && m.LockID != "" && m.LockID == fileID(m.lockPath())
+	return m.BootID == m.store.BootID && m.LockID != "" && m.LockID == fileID(m.lockPath())
 }
 
-// hasStopped reports whether the last program can't be running any more. The caller has the lock. If the mark's owner
-// has died, the first call records the time, and the program counts as stopped Delay later.
-func (m *Mark) hasStopped() bool {
-	if m.Stopped {
+// pollProgramStopped reports whether the last program can't be running any more. The caller has the lock. If the mark's
+// owner has died, the first call records the time, and the program counts as stopped ResumeDelay later.
+func (m *Mark) pollProgramStopped() bool {
+	if m.ProgramStopped {
 		return true
 	}
 	if isSharedResource := m.SeatNumbers != nil; isSharedResource {
 		// Work that a job has started on a shared resource, such as a test rig, may continue after the job has died.
 		return false
 	}
-	if m.Abandoned == nil {
-		m.Abandoned = new(m.store.Now())
+	if m.AbandonedAt == nil {
+		m.AbandonedAt = new(m.store.Now())
 		m.write(mustExist)
 	}
-	return m.store.Now()-*m.Abandoned >= m.Delay
+	return m.store.Now()-*m.AbandonedAt >= m.ResumeDelay
 }
 
-// Stop records that the program has stopped, and lets the next one have the lease.
-func (m *Mark) Stop() {
+// RecordProgramStopped records that the program has stopped, and lets the next one have the lease.
+func (m *Mark) RecordProgramStopped() {
 	if m != nil {
-		m.Stopped = true
+		m.ProgramStopped = true
 		m.write(mustExist)
 		m.Unlock()
 	}
@@ -120,8 +123,8 @@ func (m *Mark) Unlock() {
 	}
 }
 
-// Forget removes the mark, so that nobody resumes its lease.
-func (m *Mark) Forget() {
+// Remove removes the mark, so that nobody resumes its lease.
+func (m *Mark) Remove() {
 	if m == nil {
 		return
 	}

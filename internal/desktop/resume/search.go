@@ -12,12 +12,12 @@ import (
 // Search finds the stored leases that a checkout may resume at an isolated site. It keeps their marks locked until it
 // is closed, so that no other program resumes them. A Mark is the local record of one such lease.
 type Search struct {
-	store    Store
-	checkout apiv1.Checkout
-	nodes    []string
-	owned    []*Mark
-	// replaced is the mark of the lease that the checkout replaces, until Next has considered it.
-	replaced *Mark
+	store       Store
+	checkout    apiv1.Checkout
+	nodes       []string
+	lockedMarks []*Mark
+	// replacedMark is the mark of the lease that the checkout replaces, until Next has considered it.
+	replacedMark *Mark
 }
 
 // Search begins a search among the leases from the cluster that has these nodes. It fails with ErrInUse if the
@@ -33,14 +33,14 @@ func (s Store) Search(checkout apiv1.Checkout, nodes []string) (*Search, error) 
 	case errors.Is(err, ErrInUse):
 		return nil, err
 	case err == nil:
-		search.replaced = m
-		search.owned = append(search.owned, m)
+		search.replacedMark = m
+		search.lockedMarks = append(search.lockedMarks, m)
 	}
 	return search, nil
 }
 
-// Has reports whether a search would find a mark now.
-func (s Store) Has(checkout apiv1.Checkout, nodes []string) bool {
+// HasResumableLease reports whether a search would find a mark now.
+func (s Store) HasResumableLease(checkout apiv1.Checkout, nodes []string) bool {
 	search := &Search{store: s, checkout: checkout, nodes: nodes}
 	defer search.Close()
 	return search.Next() != nil
@@ -48,9 +48,9 @@ func (s Store) Has(checkout apiv1.Checkout, nodes []string) bool {
 
 // Next returns a further mark whose program has stopped, or nil if there is none at the moment.
 func (search *Search) Next() *Mark {
-	first := search.replaced
-	search.replaced = nil
-	if first != nil && first.isValid() && first.hasStopped() {
+	first := search.replacedMark
+	search.replacedMark = nil
+	if first != nil && first.reloadAndValidate() && first.pollProgramStopped() {
 		return first
 	}
 	for _, m := range search.store.listMarks() {
@@ -61,8 +61,8 @@ func (search *Search) Next() *Mark {
 		if err := m.tryLock(mustExist); err != nil {
 			continue
 		}
-		if m.isValid() && m.hasStopped() {
-			search.owned = append(search.owned, m)
+		if m.reloadAndValidate() && m.pollProgramStopped() {
+			search.lockedMarks = append(search.lockedMarks, m)
 			return m
 		}
 		m.Unlock()
@@ -81,33 +81,33 @@ func (search *Search) matches(m *Mark) bool {
 		slices.ContainsFunc(m.Nodes, known)
 }
 
-// Start records that a program is starting with a mark from Next, after a node has extended the lease. If it returns
-// true, the caller owns the mark; otherwise the program must not start. delay is how long the program may outlive this
-// process.
-func (search *Search) Start(m *Mark, delay time.Duration) bool {
-	if !m.isValid() {
+// ClaimMark records that a program is starting with a mark from Next, after a node has extended the lease. If it
+// returns true, the caller owns the mark; otherwise the program must not start. delay is how long the program may
+// outlive this process.
+func (search *Search) ClaimMark(m *Mark, delay time.Duration) bool {
+	if !m.reloadAndValidate() {
 		return false
 	}
-	m.Stopped = false
-	m.Abandoned = nil
-	m.Delay = delay
+	m.ProgramStopped = false
+	m.AbandonedAt = nil
+	m.ResumeDelay = delay
 	if !m.write(mustExist) {
 		return false
 	}
-	search.owned = slices.DeleteFunc(search.owned, func(other *Mark) bool { return other == m })
+	search.lockedMarks = slices.DeleteFunc(search.lockedMarks, func(other *Mark) bool { return other == m })
 	return true
 }
 
-// Forget removes the marks that the search owns.
-func (search *Search) Forget() {
-	for _, m := range search.owned {
-		m.Forget()
+// RemoveLockedMarks removes the marks that the search owns.
+func (search *Search) RemoveLockedMarks() {
+	for _, m := range search.lockedMarks {
+		m.Remove()
 	}
 }
 
 // Close leaves the marks that the search owns to other programs.
 func (search *Search) Close() {
-	for _, m := range search.owned {
+	for _, m := range search.lockedMarks {
 		m.Unlock()
 	}
 }

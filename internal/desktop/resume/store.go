@@ -33,18 +33,18 @@ const staleAfter = 90 * 24 * time.Hour
 
 // Store has a user's marks. The zero Store remembers nothing. Several goroutines and processes may use it at once.
 type Store struct {
-	// Dir is the user's directory, and Boot identifies the current boot of this machine.
-	Dir, Boot string
+	// Dir is the user's directory, and BootID identifies the current boot of this machine.
+	Dir, BootID string
 	// Now reads a clock that all processes of this boot share.
 	Now func() time.Duration
 }
 
-// Boot identifies the current boot of this machine. It returns "" if the system doesn't say.
-var Boot = sync.OnceValue(bootID)
+// CurrentBootID identifies the current boot of this machine. It returns "" if the system doesn't say.
+var CurrentBootID = sync.OnceValue(bootID)
 
-func (s Store) isDisabled() bool { return s.Dir == "" || s.Boot == "" }
+func (s Store) isDisabled() bool { return s.Dir == "" || s.BootID == "" }
 
-func (s Store) bootDir() string { return filepath.Join(s.Dir, "resume", digest(s.Boot)) }
+func (s Store) bootDir() string { return filepath.Join(s.Dir, "resume", digest(s.BootID)) }
 
 func (s Store) markOf(handle string) *Mark {
 	return &Mark{store: s, dir: filepath.Join(s.bootDir(), digest(handle))}
@@ -68,9 +68,9 @@ func (s Store) listMarks() (marks []*Mark) {
 	return marks
 }
 
-// Keep marks a lease that the caller's program is about to use. nodes are the addresses of its cluster, and delay is
-// how long the program may outlive this process. The result is nil if the lease can't be resumed.
-func (s Store) Keep(l apiv1.Lease, nodes []string, delay time.Duration) *Mark {
+// CreateMark records a lease that the caller's program is about to use. nodes are the addresses of its cluster, and
+// delay is how long the program may outlive this process. The result is nil if the lease can't be resumed.
+func (s Store) CreateMark(l apiv1.Lease, nodes []string, delay time.Duration) *Mark {
 	if s.isDisabled() || l.Project != "" || l.Watched {
 		return nil
 	}
@@ -85,7 +85,7 @@ func (s Store) Keep(l apiv1.Lease, nodes []string, delay time.Duration) *Mark {
 		return nil
 	}
 	l.OwnSeats = nil // don't store the shared resources, whose values may be secret
-	m.record = record{Lease: l, Nodes: nodes, Boot: s.Boot, LockID: fileID(m.lockPath()), Delay: delay}
+	m.record = record{Lease: l, Nodes: nodes, BootID: s.BootID, LockID: fileID(m.lockPath()), ResumeDelay: delay}
 	m.write(os.O_CREATE)
 	return m
 }
@@ -101,7 +101,7 @@ func (s Store) makeRoom() bool {
 	}
 	for _, m := range marks {
 		if hasNoOwner := m.tryLock(os.O_CREATE) == nil; hasNoOwner {
-			m.Forget()
+			m.Remove()
 			return true
 		}
 	}

@@ -22,12 +22,12 @@ func leaseOf(handle string) apiv1.Lease {
 
 func newStore(t *testing.T) (Store, *time.Duration) {
 	now := new(time.Duration)
-	return Store{Dir: t.TempDir(), Boot: "monday", Now: func() time.Duration { return *now }}, now
+	return Store{Dir: t.TempDir(), BootID: "monday", Now: func() time.Duration { return *now }}, now
 }
 
 func wantResumable(t *testing.T, s Store, want bool, when string) {
 	t.Helper()
-	if got := s.Has(ask, nodes); got != want {
+	if got := s.HasResumableLease(ask, nodes); got != want {
 		t.Errorf("%s: resumable is %t, want %t", when, got, want)
 	}
 }
@@ -37,7 +37,7 @@ func start(t *testing.T, s Store) *Mark {
 	search, _ := s.Search(ask, nodes)
 	defer search.Close()
 	m := search.Next()
-	if m == nil || !search.Start(m, 0) {
+	if m == nil || !search.ClaimMark(m, 0) {
 		t.Fatal("no program can start, want a resumable lease")
 	}
 	t.Cleanup(m.Unlock)
@@ -47,10 +47,10 @@ func start(t *testing.T, s Store) *Mark {
 // S7
 func TestHandleHasOneOwner(t *testing.T) {
 	s, _ := newStore(t)
-	m := s.Keep(leaseOf("h"), nodes, 0)
+	m := s.CreateMark(leaseOf("h"), nodes, 0)
 	wantResumable(t, s, false, "while the program runs")
 	m.Unlock()
-	if s.Has(ask, []string{"https://elsewhere"}) {
+	if s.HasResumableLease(ask, []string{"https://elsewhere"}) {
 		t.Error("the handle would go to another cluster, want it kept back")
 	}
 	start(t, s)
@@ -62,7 +62,7 @@ func TestHandleHasOneOwner(t *testing.T) {
 
 func TestCopiesCannotResume(t *testing.T) {
 	s, _ := newStore(t)
-	s.Keep(leaseOf("h"), nodes, 0).Stop()
+	s.CreateMark(leaseOf("h"), nodes, 0).RecordProgramStopped()
 	copied, _ := newStore(t)
 	if err := os.CopyFS(copied.Dir, os.DirFS(s.Dir)); err != nil {
 		t.Fatal(err)
@@ -70,7 +70,7 @@ func TestCopiesCannotResume(t *testing.T) {
 	wantResumable(t, s, true, "the original")
 	wantResumable(t, copied, false, "a copy")
 	rebooted := s
-	rebooted.Boot = "tuesday"
+	rebooted.BootID = "tuesday"
 	if err := os.Rename(s.bootDir(), rebooted.bootDir()); err != nil {
 		t.Fatal(err)
 	}
@@ -79,14 +79,14 @@ func TestCopiesCannotResume(t *testing.T) {
 
 func TestRequestsThatEndALeaseSuspendIt(t *testing.T) {
 	s, _ := newStore(t)
-	s.Keep(leaseOf("h"), nodes, 0).Stop()
-	first, second := s.BeforeCheckIn("h"), s.BeforeCheckIn("h")
+	s.CreateMark(leaseOf("h"), nodes, 0).RecordProgramStopped()
+	first, second := s.SuspendForCheckIn("h"), s.SuspendForCheckIn("h")
 	first.Finish(false)
 	wantResumable(t, s, false, "while a check-in is under way")
 	second.Finish(false)
 	owner := start(t, s)
-	s.BeforeCheckIn("h").Finish(true)
-	owner.Stop()
+	s.SuspendForCheckIn("h").Finish(true)
+	owner.RecordProgramStopped()
 	wantResumable(t, s, false, "after a check-in in doubt")
 }
 
@@ -95,42 +95,42 @@ func TestBorrowEndsTheSessionsOfASharedSeat(t *testing.T) {
 		s, _ := newStore(t)
 		sibling := leaseOf("sibling")
 		sibling.Seat = seat
-		s.Keep(sibling, nodes, 0).Stop()
+		s.CreateMark(sibling, nodes, 0).RecordProgramStopped()
 		borrow := apiv1.Checkout{Product: "cad", BorrowDays: 1, Replaces: &apiv1.Replaced{Handle: "h"}}
-		s.BeforeCheckout(borrow).Finish(true)
+		s.SuspendForCheckout(borrow).Finish(true)
 		wantResumable(t, s, stays, fmt.Sprintf("with seat %q", seat))
 	}
 }
 
 func TestProgramMustHaveStopped(t *testing.T) {
 	s, now := newStore(t)
-	s.Keep(leaseOf("h"), nodes, 11*time.Second).Unlock()
+	s.CreateMark(leaseOf("h"), nodes, 11*time.Second).Unlock()
 	*now = time.Hour
 	wantResumable(t, s, false, "when the kill is noticed")
 	*now += 11 * time.Second
-	start(t, s).Forget()
+	start(t, s).Remove()
 
 	rig := leaseOf("rig")
 	rig.SeatNumbers = &[]uint32{1}
-	s.Keep(rig, nodes, 0).Stop()
+	s.CreateMark(rig, nodes, 0).RecordProgramStopped()
 	start(t, s).Unlock()
 	wantResumable(t, s, false, "a rig whose job was killed")
 }
 
 func TestStoreIsBounded(t *testing.T) {
 	s, _ := newStore(t)
-	running := s.Keep(leaseOf("running"), nodes, 0)
+	running := s.CreateMark(leaseOf("running"), nodes, 0)
 	defer running.Unlock()
 	for i := range 300 {
-		s.Keep(leaseOf(fmt.Sprint(i)), nodes, 0).Stop()
+		s.CreateMark(leaseOf(fmt.Sprint(i)), nodes, 0).RecordProgramStopped()
 	}
-	if n := len(s.listMarks()); n != 256 || !running.isValid() {
+	if n := len(s.listMarks()); n != 256 || !running.reloadAndValidate() {
 		t.Errorf("%d marks, want 256, including the running program's", n)
 	}
 }
 
 func TestOnlyStaleBootsAreRemoved(t *testing.T) {
-	s := Store{Dir: t.TempDir(), Boot: "today"}
+	s := Store{Dir: t.TempDir(), BootID: "today"}
 	days := map[string]int{digest("old"): 91, digest("recent"): 89, "photos": 91}
 	for name, age := range days {
 		dir := filepath.Join(s.Dir, "resume", name)
@@ -139,7 +139,7 @@ func TestOnlyStaleBootsAreRemoved(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.Keep(apiv1.Lease{Handle: "h"}, nil, 0).Forget()
+	s.CreateMark(apiv1.Lease{Handle: "h"}, nil, 0).Remove()
 	for name := range days {
 		_, err := os.Stat(filepath.Join(s.Dir, "resume", name))
 		if want := name != digest("old"); (err == nil) != want {

@@ -11,9 +11,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// Of returns the shared resources of a lease, which the API calls OwnSeats and LentSeat. If the pool doesn't describe
-// its resources, they have only numbers. A lease of a vendor's product has none.
-func Of(l apiv1.Lease) (seats []apiv1.LentSeat) {
+// ResourcesOf returns the shared resources of a lease, which the API calls OwnSeats and LentSeat. If the pool doesn't
+// describe its resources, they have only numbers. A lease of a vendor's product has none.
+func ResourcesOf(l apiv1.Lease) (seats []apiv1.LentSeat) {
 	if l.OwnSeats != nil {
 		return *l.OwnSeats
 	}
@@ -32,7 +32,7 @@ func Name(seat apiv1.LentSeat) string { return cmp.Or(seat.Name, fmt.Sprint(seat
 // RequestSame returns the request for the seats of an earlier lease. A request can name only one resource, so for a
 // lease with several it only selects the pool. Use CheckSame on the new lease.
 func RequestSame(checkout apiv1.Checkout, old apiv1.Lease) apiv1.Checkout {
-	seats := Of(old)
+	seats := ResourcesOf(old)
 	if len(seats) > 0 {
 		checkout.Pool = old.Pool
 	}
@@ -57,20 +57,21 @@ func IsUnsupported(code apiv1.Code) bool {
 // CheckSame returns an error unless the next lease has the same shared resources as the old one. It compares names as
 // well as numbers, because a new resource may have got the number of one that was removed (rule V6).
 func CheckSame(old, next apiv1.Lease) error {
-	oldResources, nextResources := Of(old), Of(next)
+	oldResources := ResourcesOf(old)
+	nextResources := ResourcesOf(next)
 	same := func(a, b apiv1.LentSeat) bool { return a.Number == b.Number && (a.Name == "" || a.Name == b.Name) }
 	if oldResources == nil || slices.EqualFunc(oldResources, nextResources, same) {
 		return nil
 	}
 	return fmt.Errorf(
 		"the program had %s of %s, and would now get %s",
-		describeSeats(oldResources),
+		describeResources(oldResources),
 		old.Product,
-		describeSeats(nextResources),
+		describeResources(nextResources),
 	)
 }
 
-func describeSeats(seats []apiv1.LentSeat) string {
+func describeResources(seats []apiv1.LentSeat) string {
 	var descriptions []string
 	for _, seat := range seats {
 		if seat.Name == "" {

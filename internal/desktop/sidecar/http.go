@@ -27,8 +27,8 @@ const (
 	statusPath = "/v1/status"
 	// clusterTimeout is how long a request can wait for the cluster.
 	clusterTimeout = 10 * time.Second
-	// maxBody is the size of the largest request, in bytes.
-	maxBody = 16 << 10
+	// maxBodyBytes is the size of the largest request, in bytes.
+	maxBodyBytes = 16 << 10
 )
 
 // ServeHTTP authenticates an application's request, runs the operation for its path, and responds with JSON.
@@ -100,8 +100,8 @@ func (s *Service) errorResponse(err error) (int, result) {
 // request has the fields of a request's body. active is the number of active users in each area, which is a
 // category of users in the license.
 type request struct {
-	user, area string
-	active     apiv1.Quantities
+	user, area   string
+	activeByArea apiv1.Quantities
 }
 
 // readRequest reads a body with exactly these fields. Ignoring others would be unsafe. With --own-users, the service
@@ -121,8 +121,8 @@ func readRequest(body io.Reader, fields []string) (r request, err error) {
 			return r, err
 		}
 	}
-	needsAreaCount := r.active != nil && r.area != ""
-	if _, counted := r.active[r.area]; needsAreaCount && !counted {
+	needsAreaCount := r.activeByArea != nil && r.area != ""
+	if _, counted := r.activeByArea[r.area]; needsAreaCount && !counted {
 		// A misspelt area would report 0 users for the real one.
 		return r, fmt.Errorf(`the field "active" has no count for the area %.80q`, r.area)
 	}
@@ -131,10 +131,10 @@ func readRequest(body io.Reader, fields []string) (r request, err error) {
 
 // readObject reads a body as a JSON object. An empty body counts as an object without fields.
 func readObject(body io.Reader) (fields map[string]json.RawMessage, err error) {
-	content, err := io.ReadAll(io.LimitReader(body, maxBody+1))
+	content, err := io.ReadAll(io.LimitReader(body, maxBodyBytes+1))
 	switch {
-	case len(content) > maxBody:
-		return nil, fmt.Errorf("the body is longer than %d bytes", maxBody)
+	case len(content) > maxBodyBytes:
+		return nil, fmt.Errorf("the body is longer than %d bytes", maxBodyBytes)
 	case len(content) > 0 && (!utf8.Valid(content) || json.Unmarshal(content, &fields) != nil):
 		return nil, errors.New("the body is not a JSON object in UTF-8")
 	}
@@ -164,12 +164,12 @@ func (r *request) readCounts(value json.RawMessage) (err error) {
 	if json.Unmarshal(value, &given) != nil || len(given) > signed.MaxAreas {
 		return invalid
 	}
-	r.active = apiv1.Quantities{}
+	r.activeByArea = apiv1.Quantities{}
 	for area, n := range given {
 		if n == nil || *n > signed.MaxQuantity {
 			return invalid
 		}
-		r.active[area] = *n
+		r.activeByArea[area] = *n
 		err = cmp.Or(err, signed.CheckName("active", area))
 	}
 	return err

@@ -54,7 +54,7 @@ func OpenRoster(ctx context.Context, c *client.Client, o client.InstallationOpti
 	return newService(&roster.Installation, map[string]operation{
 		"/v1/login": {[]string{"user"}, func(ctx context.Context, r request) (any, error) {
 			area, err := roster.LogIn(ctx, r.user)
-			return licenseOf(roster.Purchase(), area), err
+			return newLoginResponse(roster.Purchase(), area), err
 		}},
 		"/v1/add": {[]string{"area", "user"}, func(ctx context.Context, r request) (any, error) {
 			return allowed, roster.Add(ctx, r.user, r.area)
@@ -75,8 +75,9 @@ type result struct {
 
 var allowed = result{Allowed: true}
 
-// license is the response to a login. Empty values are sent too, so applications needn't check for missing fields.
-type license struct {
+// loginResponse is the response to a login. Empty values are sent too, so applications needn't check for missing
+// fields.
+type loginResponse struct {
 	result
 	Area        string            `json:"area"`
 	Application string            `json:"application"`
@@ -84,14 +85,14 @@ type license struct {
 	Values      map[string]string `json:"values"`
 }
 
-func licenseOf(p signed.Purchase, area string) license {
-	l := license{allowed, area, p.Application, p.Trial, map[string]string{}}
+func newLoginResponse(p signed.Purchase, area string) loginResponse {
+	l := loginResponse{allowed, area, p.Application, p.Trial, map[string]string{}}
 	maps.Copy(l.Values, p.Values)
 	return l
 }
 
-type status struct {
-	license
+type statusResponse struct {
+	loginResponse
 	Serial       uint64                `json:"serial"`
 	Expiry       time.Time             `json:"expiry"`
 	OfflineUntil time.Time             `json:"offline_until"`
@@ -104,14 +105,14 @@ type areaStatus struct {
 	Overdraft uint64 `json:"overdraft"`
 }
 
-func (s *Service) status() status {
+func (s *Service) status() statusResponse {
 	current := s.Status()
-	out := status{
-		license:      licenseOf(s.Purchase(), ""),
-		Serial:       current.Serial,
-		Expiry:       current.Expiry,
-		OfflineUntil: current.Until,
-		Areas:        map[string]areaStatus{},
+	out := statusResponse{
+		loginResponse: newLoginResponse(s.Purchase(), ""),
+		Serial:        current.Serial,
+		Expiry:        current.Expiry,
+		OfflineUntil:  current.Until,
+		Areas:         map[string]areaStatus{},
 	}
 	out.result = result{
 		Allowed: current.Denial == "",
@@ -136,20 +137,20 @@ const maxCountAge = time.Minute
 
 // OpenHeadcount starts a service for an application that keeps its own users.
 func OpenHeadcount(ctx context.Context, c *client.Client, o client.InstallationOptions) (*Service, error) {
-	lastCounts := new(counts)
+	lastCounts := new(userCounts)
 	headcount, err := c.OpenHeadcount(ctx, o, lastCounts.get)
 	if err != nil {
 		return nil, err
 	}
 	return newService(&headcount.Installation, map[string]operation{
 		"/v1/login": {nil, func(context.Context, request) (any, error) {
-			return licenseOf(headcount.Purchase(), ""), headcount.MayLogIn()
+			return newLoginResponse(headcount.Purchase(), ""), headcount.MayLogIn()
 		}},
 		"/v1/add": {[]string{"active", "area"}, func(ctx context.Context, r request) (any, error) {
-			if err := checkAreas(r.active, headcount.Status().Areas); err != nil {
+			if err := checkAreas(r.activeByArea, headcount.Status().Areas); err != nil {
 				return nil, err
 			}
-			lastCounts.raise(r.active)
+			lastCounts.raise(r.activeByArea)
 			// Renew sends lastCounts to the cluster.
 			if err := headcount.Renew(ctx); err != nil {
 				return nil, err
@@ -160,10 +161,10 @@ func OpenHeadcount(ctx context.Context, c *client.Client, o client.InstallationO
 			return allowed, headcount.Add(ctx, r.area, createNothing)
 		}},
 		"/v1/report": {[]string{"active"}, func(ctx context.Context, r request) (any, error) {
-			if err := checkAreas(r.active, headcount.Status().Areas); err != nil {
+			if err := checkAreas(r.activeByArea, headcount.Status().Areas); err != nil {
 				return nil, err
 			}
-			lastCounts.set(r.active)
+			lastCounts.set(r.activeByArea)
 			return allowed, headcount.Renew(ctx)
 		}},
 	}), nil
@@ -192,41 +193,41 @@ func checkAreas(active apiv1.Quantities, areas map[string]signed.PermitArea) err
 	return nil
 }
 
-// counts are the numbers of active users that the application has last sent.
-type counts struct {
-	mu      sync.Mutex
-	active  apiv1.Quantities
-	updated time.Time
+// userCounts are the numbers of active users that the application has last sent.
+type userCounts struct {
+	mu        sync.Mutex
+	active    apiv1.Quantities
+	updatedAt time.Time
 }
 
-func (c *counts) get(context.Context) (apiv1.Quantities, error) {
+func (c *userCounts) get(context.Context) (apiv1.Quantities, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.updated) >= maxCountAge {
+	if time.Since(c.updatedAt) >= maxCountAge {
 		return nil, client.ErrCountUnknown
 	}
 	return c.active, nil
 }
 
-func (c *counts) set(active apiv1.Quantities) {
+func (c *userCounts) set(active apiv1.Quantities) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.active = active
-	c.updated = time.Now()
+	c.updatedAt = time.Now()
 }
 
 // raise is like set, but keeps a recent count that is higher. For example, one worker of the application counts 9
 // users, and another then adds and reports the 10th. If the late 9 replaced the 10, a used license would seem free.
-func (c *counts) raise(active apiv1.Quantities) {
+func (c *userCounts) raise(active apiv1.Quantities) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	updated := time.Now()
 	for area, n := range c.active {
-		if n > active[area] && time.Since(c.updated) < maxCountAge {
+		if n > active[area] && time.Since(c.updatedAt) < maxCountAge {
 			active[area] = n
-			updated = c.updated // keeping a count must not extend its life
+			updated = c.updatedAt // keeping a count must not extend its life
 		}
 	}
 	c.active = active
-	c.updated = updated
+	c.updatedAt = updated
 }
