@@ -19,13 +19,14 @@ import (
 // Erasure says what Erase removes from a directory: entries past their retention period, and the names of people who
 // are to be forgotten.
 type Erasure struct {
-	// BeforeMs is the time before which entries are deleted (rule R3). The last deleted entry is called the cut.
+	// DeleteBeforeMs is the start of the retention period (rule R3).
 	BeforeMs int64
-	// SignCut returns a signed checkpoint of the cut, which proves that licet itself has deleted the entries.
+	// SignDeletion returns a signed checkpoint of the last expired entry, which proves that licet itself has deleted
+	// the entries.
 	SignCut func(last *trail.Write) (string, error)
 	// Setbacks are the occasions on which the cluster's clock was set back. They correct the times of entries.
 	Setbacks base.ClockSetbacks
-	// Names erases names from the remaining entries, and Key signs each changed entry (rule R4).
+	// Names erases names from the remaining entries, and SigningKey signs each changed entry (rule R4).
 	Names *trail.Eraser
 	Key   ed25519.PrivateKey
 	// Keys verify the signatures of earlier erasures.
@@ -42,7 +43,7 @@ func Erase(dir string, e Erasure) (lastDeleted uint64, err error) {
 		return 0, err
 	}
 	// A crash may have left an uncompressed copy beside a packed (compressed) file.
-	if err := dropSuperseded(dir, list); err != nil {
+	if err := removePlainDuplicates(dir, list); err != nil {
 		return 0, err
 	}
 	lastDeleted, err = e.deleteExpiredEntries(dir, list)
@@ -67,53 +68,53 @@ func withoutOpenFile(list []auditdir.File) []auditdir.File {
 	return list[:len(list)-1]
 }
 
-// deleteExpiredEntries deletes the entries before e.BeforeMs from the closed files. It returns the number of the last
-// deleted entry, or 0 if none has expired.
+// deleteExpiredEntries deletes the entries before e.DeleteBeforeMs from the closed files. It returns the number of the
+// last deleted entry, or 0 if none has expired.
 func (e Erasure) deleteExpiredEntries(dir string, list []auditdir.File) (lastDeleted uint64, err error) {
 	read := func(after uint64, limit int) ([]*trail.Write, error) { return auditdir.ReadEntries(dir, after, limit) }
 	openFile := list[len(list)-1]
-	lastClosedEntry := openFile.First - 1
-	cut, err := auditdir.LastBefore(e.BeforeMs, lastClosedEntry, e.Setbacks, read)
-	if err != nil || cut == nil {
+	lastClosedEntry := openFile.FirstSeq - 1
+	lastExpired, err := auditdir.LastBefore(e.BeforeMs, lastClosedEntry, e.Setbacks, read)
+	if err != nil || lastExpired == nil {
 		return 0, err
 	}
-	return cut.Seq, e.deleteUpTo(dir, list, cut)
+	return lastExpired.Seq, e.deleteUpTo(dir, list, lastExpired)
 }
 
 // deleteDamagedFiles deletes the damaged files that may hold expired entries or names to erase, because such files
 // can't be rewritten.
 func (e Erasure) deleteDamagedFiles(damaged []auditdir.File, lastDeleted uint64) (err error) {
 	for _, f := range damaged {
-		// Names.Last is the number of the entry with the newest request to erase a name.
-		if f.First <= lastDeleted || f.First <= e.Names.Last() {
+		// NameEraser.Last is the number of the entry with the newest request to erase a name.
+		if f.FirstSeq <= lastDeleted || f.FirstSeq <= e.Names.Last() {
 			err = errors.Join(err, auditdir.RemoveIfExists(f.Path))
 		}
 	}
 	return err
 }
 
-// deleteUpTo deletes the entries up to last. It first stores a checkpoint that certifies the deletion, so that no entry
-// is ever missing without one.
-func (e Erasure) deleteUpTo(dir string, list []auditdir.File, last *trail.Write) error {
-	document, err := e.SignCut(last)
+// deleteUpTo deletes the entries up to lastExpired. It first stores a checkpoint that certifies the deletion, so that
+// no entry is ever missing without one.
+func (e Erasure) deleteUpTo(dir string, list []auditdir.File, lastExpired *trail.Write) error {
+	document, err := e.SignCut(lastExpired)
 	if err != nil {
 		return err
 	}
-	if err := auditdir.Replace(filepath.Join(dir, auditdir.CutFile), func(out io.Writer) error {
+	if err := auditdir.Replace(filepath.Join(dir, auditdir.DeletionCheckpointFile), func(out io.Writer) error {
 		_, err := io.WriteString(out, document+"\n")
 		return err
 	}); err != nil {
 		return err
 	}
 	for i, file := range withoutOpenFile(list) {
-		if file.First > last.Seq {
+		if file.FirstSeq > lastExpired.Seq {
 			break
 		}
-		lastOfFile := list[i+1].First - 1
-		if lastOfFile > last.Seq {
-			// The cut is inside this file, so keep the entries after it.
+		lastOfFile := list[i+1].FirstSeq - 1
+		if lastOfFile > lastExpired.Seq {
+			// Only the beginning of this file has expired.
 			unchanged := func(entry *trail.Write) *trail.Write { return entry }
-			err = e.rewriteFile(file, last, unchanged)
+			err = e.rewriteFile(file, lastExpired, unchanged)
 		} else {
 			err = file.Delete()
 		}
@@ -131,11 +132,11 @@ func (e Erasure) eraseNamesInFiles(dir string) error {
 		return err
 	}
 	for _, file := range withoutOpenFile(list) {
-		if file.First >= e.Names.Last() {
+		if file.FirstSeq >= e.Names.Last() {
 			break
 		}
-		var noCut *trail.Write
-		if err := e.rewriteFile(file, noCut, e.eraseNames); err != nil {
+		var noneExpired *trail.Write
+		if err := e.rewriteFile(file, noneExpired, e.eraseNames); err != nil {
 			return err
 		}
 	}
@@ -159,20 +160,24 @@ func (e Erasure) eraseNames(entry *trail.Write) *trail.Write {
 	return erased
 }
 
-// fileRewriter copies one audit file, dropping its expired entries and passing the others through change.
+// fileRewriter copies one audit file, dropping its expired entries and passing the others through transform.
 type fileRewriter struct {
-	// cut is the last entry that is left out; nil if none is.
-	cut     *trail.Write
-	change  func(*trail.Write) *trail.Write
-	yield   func() error
-	changed bool
+	// lastExpired is nil if all entries stay.
+	lastExpired *trail.Write
+	transform   func(*trail.Write) *trail.Write
+	yield       func() error
+	changed     bool
 }
 
 // errUnchanged says that a file can stay as it is.
 var errUnchanged = errors.New("nothing has changed")
 
-// rewriteFile passes the entries of a file through change, and leaves out those up to cut.
-func (e Erasure) rewriteFile(f auditdir.File, cut *trail.Write, change func(*trail.Write) *trail.Write) error {
+// rewriteFile passes the entries of a file through transform, and leaves out those up to lastExpired.
+func (e Erasure) rewriteFile(
+	f auditdir.File,
+	lastExpired *trail.Write,
+	transform func(*trail.Write) *trail.Write,
+) error {
 	for {
 		source, packed, err := f.Open()
 		if errors.Is(err, fs.ErrNotExist) {
@@ -180,7 +185,9 @@ func (e Erasure) rewriteFile(f auditdir.File, cut *trail.Write, change func(*tra
 		} else if err != nil {
 			return err
 		}
-		rewriter := &fileRewriter{cut: cut, change: change, yield: e.Yield, changed: cut != nil}
+		rewriter := &fileRewriter{
+			lastExpired: lastExpired, transform: transform, yield: e.Yield, changed: lastExpired != nil,
+		}
 		err = rewriter.replaceFile(source, packed)
 		_ = source.Close() // it was only read
 		switch {
@@ -200,9 +207,9 @@ func (e Erasure) rewriteFile(f auditdir.File, cut *trail.Write, change func(*tra
 // errUnchanged if the copy would be the same, and fs.ErrNotExist if source was replaced or deleted meanwhile.
 func (r *fileRewriter) replaceFile(source *os.File, packed bool) error {
 	target := auditdir.File{Path: source.Name()}
-	if r.cut != nil {
+	if r.lastExpired != nil {
 		// A file is named after its first entry.
-		target.Path = filepath.Join(filepath.Dir(source.Name()), auditdir.FileName(r.cut.Seq+1))
+		target.Path = filepath.Join(filepath.Dir(source.Name()), auditdir.FileName(r.lastExpired.Seq+1))
 	}
 	copyEntries := r.rewritePlain
 	if packed {
@@ -223,21 +230,22 @@ func (r *fileRewriter) replaceFile(source *os.File, packed bool) error {
 	})
 }
 
-// omits reports whether the line of an entry is left out.
-func (r *fileRewriter) omits(seq uint64) bool { return r.cut != nil && seq <= r.cut.Seq }
+func (r *fileRewriter) isExpired(seq uint64) bool {
+	return r.lastExpired != nil && seq <= r.lastExpired.Seq
+}
 
-// adjustHeader returns a file's header, adjusted to the cut.
+// adjustHeader makes a file's header begin after the expired entries.
 func (r *fileRewriter) adjustHeader(h auditfile.Header) auditfile.Header {
-	if r.cut != nil {
-		h.First = r.cut.Seq + 1
-		h.Oldest = h.First
-		h.Before = r.cut.Chain // the value of the hash chain before the file's first entry
+	if r.lastExpired != nil {
+		h.FirstSeq = r.lastExpired.Seq + 1
+		h.OldestRetainedSeq = h.FirstSeq
+		h.HashBefore = r.lastExpired.Chain
 	}
 	return h
 }
 
-func (r *fileRewriter) changeEntry(entry *trail.Write) *trail.Write {
-	next := r.change(entry)
+func (r *fileRewriter) transformEntry(entry *trail.Write) *trail.Write {
+	next := r.transform(entry)
 	r.changed = r.changed || next != entry
 	return next
 }
@@ -254,7 +262,7 @@ func (r *fileRewriter) rewritePlain(source *os.File, out io.Writer) error {
 		}
 		text := auditfile.WithNewline(scanner.Text)
 		seq := auditfile.PeekSeq(scanner.Text) // 0 for a line without a number, such as the header
-		if seq > 0 && r.omits(seq) {
+		if seq > 0 && r.isExpired(seq) {
 			continue
 		}
 		record, parseErr := auditfile.SkimLine(scanner.Text)
@@ -263,7 +271,7 @@ func (r *fileRewriter) rewritePlain(source *os.File, out io.Writer) error {
 		case record.Header != nil:
 			text = auditfile.AppendHeader(nil, r.adjustHeader(*record.Header))
 		case record.Entry != nil:
-			if next := r.changeEntry(record.Entry); next != record.Entry {
+			if next := r.transformEntry(record.Entry); next != record.Entry {
 				text = encoder.Append(nil, next)
 			}
 		}
@@ -303,19 +311,19 @@ func (r *fileRewriter) rewritePacked(source *os.File, out io.Writer) error {
 }
 
 // rewriteRecord copies one record of a packed file, unless it has expired. The file's signature covers a running hash
-// of all records, which starts from writer.KeptBefore. Advancing that starting value past each expired record keeps the
-// final hash the same.
+// of all records, which starts from writer.KeptHashBefore. Advancing that starting value past each expired record keeps
+// the final hash the same.
 func (r *fileRewriter) rewriteRecord(record auditfile.Record, writer *auditfile.PackWriter) error {
-	if r.omits(record.LastSeq()) {
-		writer.KeptBefore = auditfile.NextKeptHash(writer.KeptBefore, record)
-		writer.FromMs = 0 // the first remaining entry sets it below
+	if r.isExpired(record.LastSeq()) {
+		writer.KeptHashBefore = auditfile.NextKeptHash(writer.KeptHashBefore, record)
+		writer.FirstEntryMs = 0 // the first remaining entry sets it below
 		return nil
 	}
 	if record.Entry != nil {
-		if writer.FromMs == 0 {
-			writer.FromMs = record.Entry.WallMs // the time of the file's first entry
+		if writer.FirstEntryMs == 0 {
+			writer.FirstEntryMs = record.Entry.WallMs
 		}
-		record.Entry = r.changeEntry(record.Entry)
+		record.Entry = r.transformEntry(record.Entry)
 	}
 	return writer.Add(record)
 }

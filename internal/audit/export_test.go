@@ -10,7 +10,7 @@ import (
 )
 
 // FoldAway forges a packed file: it passes one more row off as folded. With a seal it signs the result.
-func FoldAway(path string, row uint64, seal auditdir.SealFunc) error {
+func FoldAway(path string, row uint64, seal auditdir.SignPackFunc) error {
 	source, err := os.Open(path)
 	if err != nil {
 		return err
@@ -21,14 +21,14 @@ func FoldAway(path string, row uint64, seal auditdir.SealFunc) error {
 		return err
 	}
 	return auditdir.Replace(path, func(out io.Writer) error {
-		job := &packJob{checker: auditfile.ChainChecker{Next: p.Last + 1, Head: p.Chain}}
+		job := &packJob{checker: auditfile.ChainChecker{Next: p.LastSeq + 1, LastHash: p.LastHash}}
 		if job.out, err = auditfile.NewPackWriter(out, p.Contents); err != nil {
 			return err
 		}
-		job.out.Kept = p.KeptBefore
-		next, before := p.First, auditfile.Hash(p.Before)
+		job.out.KeptHash = p.KeptHashBefore
+		next, before := p.FirstSeq, auditfile.Hash(p.HashBefore)
 		for i := range p.Blocks {
-			rows, _ := p.ReadEntries(i, 0, p.Last)
+			rows, _ := p.ReadEntries(i, 0, p.LastSeq)
 			for _, w := range rows {
 				if w.FirstSeq() < w.Seq {
 					before = w.Fold.Before
@@ -47,7 +47,7 @@ func FoldAway(path string, row uint64, seal auditdir.SealFunc) error {
 		if seal == nil {
 			return job.out.Close()
 		}
-		return job.sealAndClose(seal)
+		return job.signAndClose(seal)
 	})
 }
 

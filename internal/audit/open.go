@@ -13,20 +13,18 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// Recovery describes a file that Open repaired.
-type Recovery struct {
-	// Cut is how many bytes were removed from the end of File.
+// Repair describes a file that Open repaired.
+type Repair struct {
 	Cut  int64
 	File string
-	// Aside is the path of a copy of the file as it was. The copy is made only if the cut removes complete entries.
-	Aside string
-	// Reason says why the file was cut.
+	// DamagedCopyPath has the file as it was. The copy is made only if the truncation removes complete entries.
+	Aside  string
 	Reason error
 }
 
 // Open returns a Writer that continues after the last complete entry in the directory, which it creates if necessary.
 // It also returns the repairs that it made after a crash or damage.
-func Open(options auditdir.Options) (*Writer, []Recovery, error) {
+func Open(options auditdir.Options) (*Writer, []Repair, error) {
 	w := &Writer{
 		Options:        options,
 		allowedVersion: auditfile.FirstVersion,
@@ -41,7 +39,7 @@ func Open(options auditdir.Options) (*Writer, []Recovery, error) {
 	}
 	// Remove what a crash during compaction may have left: a file that was already packed, and a temporary file.
 	tempPath := filepath.Join(options.Dir, auditdir.WriterTempName)
-	if err := errors.Join(dropSuperseded(options.Dir, list), auditdir.RemoveIfExists(tempPath)); err != nil {
+	if err := errors.Join(removePlainDuplicates(options.Dir, list), auditdir.RemoveIfExists(tempPath)); err != nil {
 		return nil, nil, err
 	}
 	repairs, err := w.resumeNewestFile(list)
@@ -51,11 +49,11 @@ func Open(options auditdir.Options) (*Writer, []Recovery, error) {
 	// The entries of a process that was killed may not be on disk yet.
 	w.needsSync = w.file != nil
 	// Delete the snapshots of seats that were taken after the last remaining entry.
-	return w, repairs, dropSnapshots(options.Dir, func(s SeatSnapshot) bool { return s.Seq > w.last })
+	return w, repairs, dropSnapshots(options.Dir, func(s SeatSnapshot) bool { return s.Seq > w.lastSeq })
 }
 
 // resumeNewestFile makes the writer continue after the newest usable file of the list.
-func (w *Writer) resumeNewestFile(list []auditdir.File) (repairs []Recovery, err error) {
+func (w *Writer) resumeNewestFile(list []auditdir.File) (repairs []Repair, err error) {
 	for _, f := range slices.Backward(list) {
 		if f.IsPacked() {
 			return repairs, w.resumeAfterPacked(f)
@@ -82,15 +80,15 @@ func (w *Writer) resumeAfterPacked(f auditdir.File) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w; move it elsewhere", f.Path, err)
 	}
-	w.last = packed.Last
-	w.chain = packed.Chain
+	w.lastSeq = packed.LastSeq
+	w.lastHash = packed.LastHash
 	w.allowedVersion = auditfile.FoldingVersion // the format that introduced packed files
 	return nil
 }
 
 // resumeFile opens the newest file for appending after its last complete entry. A file with an invalid header is
 // removed, so that the one before it becomes the newest.
-func (w *Writer) resumeFile(f auditdir.File) (repair Recovery, err error) {
+func (w *Writer) resumeFile(f auditdir.File) (repair Repair, err error) {
 	source, err := os.OpenFile(f.Path, os.O_RDWR, 0)
 	if err != nil {
 		return repair, err
@@ -100,19 +98,19 @@ func (w *Writer) resumeFile(f auditdir.File) (repair Recovery, err error) {
 			err = errors.Join(err, source.Close())
 		}
 	}()
-	valid, err := w.replayLines(source, f.First)
+	valid, err := w.replayLines(source, f.FirstSeq)
 	if err != nil {
 		return repair, err
 	}
 	size := f.Size()
-	hasHeader := valid.end > 0 // the header is the first line
-	isIntact := hasHeader && valid.end == size
+	hasHeader := valid.endOffset > 0 // the header is the first line
+	isIntact := hasHeader && valid.endOffset == size
 	if isIntact {
 		w.file = source
-		w.size = valid.end
+		w.fileSize = valid.endOffset
 		return repair, nil
 	}
-	repair = Recovery{Cut: size - valid.end, File: f.Path, Reason: valid.fault}
+	repair = Repair{Cut: size - valid.endOffset, File: f.Path, Reason: valid.fault}
 	if valid.entriesFollow {
 		repair.Aside = f.Path + auditdir.DamagedSuffix
 		if err := copyFile(repair.Aside, f.Path); err != nil {
@@ -123,14 +121,13 @@ func (w *Writer) resumeFile(f auditdir.File) (repair Recovery, err error) {
 		return repair, os.Remove(f.Path)
 	}
 	w.file = source
-	w.size = valid.end
-	return repair, source.Truncate(valid.end)
+	w.fileSize = valid.endOffset
+	return repair, source.Truncate(valid.endOffset)
 }
 
 // validPrefix describes the valid lines with which a file begins.
 type validPrefix struct {
-	// end is the offset at which the valid lines end.
-	end int64
+	endOffset int64
 	// fault says why the next line is invalid. It is nil if all lines are valid.
 	fault error
 	// entriesFollow is set if a complete entry follows the invalid line, which indicates damage rather than an
@@ -151,8 +148,8 @@ func (w *Writer) replayLines(source io.Reader, first uint64) (validPrefix, error
 			return valid, err
 		}
 		record, decodeErr := auditfile.DecodeLine(scanner.Text)
-		valid.fault = chain.CheckLine(scanner, record, decodeErr)
-		if errors.Is(valid.fault, auditfile.ErrNewer) {
+		valid.fault = chain.AdvanceLine(scanner, record, decodeErr)
+		if errors.Is(valid.fault, auditfile.ErrNewerVersion) {
 			return valid, valid.fault // a newer version of licet wrote the file, so it must not be repaired
 		}
 		if valid.fault != nil {
@@ -160,9 +157,9 @@ func (w *Writer) replayLines(source io.Reader, first uint64) (validPrefix, error
 			valid.entriesFollow, err = scanForCompleteEntry(scanner)
 			return valid, err
 		}
-		valid.end = scanner.NextOffset
-		w.last = chain.Next - 1
-		w.chain = chain.Head
+		valid.endOffset = scanner.NextOffset
+		w.lastSeq = chain.Next - 1
+		w.lastHash = chain.LastHash
 		w.trackVersionAndDay(record)
 	}
 }
@@ -177,7 +174,7 @@ func scanForCompleteEntry(scanner *auditfile.LineScanner) (found bool, err error
 			return false, err
 		}
 		record, decodeErr := auditfile.DecodeLine(scanner.Text)
-		if scanner.Complete && decodeErr == nil && record.Entry != nil {
+		if scanner.HasNewline && decodeErr == nil && record.Entry != nil {
 			return true, nil
 		}
 	}
@@ -187,11 +184,11 @@ func scanForCompleteEntry(scanner *auditfile.LineScanner) (found bool, err error
 // when to start a new file.
 func (w *Writer) trackVersionAndDay(record auditfile.Record) {
 	if record.Header != nil {
-		w.version = record.Header.Version
+		w.fileVersion = record.Header.Version
 		w.allowedVersion = record.Header.Version
-		w.day = 0
+		w.lastEntryDay = 0
 	} else if record.Entry != nil {
-		w.day = dayOf(record.Entry.WallMs)
+		w.lastEntryDay = dayOf(record.Entry.WallMs)
 	}
 }
 

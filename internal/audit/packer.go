@@ -27,14 +27,13 @@ var errNoSigningKey = errors.New("there is no key to sign it with")
 
 // Packer compacts the closed files of a directory into packed files: it drops ("folds") heartbeats and repeated
 // denials, compresses the rest, and signs the result. It may run at the same time as the directory's Writer, but not as
-// Erase or SaveSeats. It is not safe for concurrent use.
+// Erase or SaveSeatSnapshot. It is not safe for concurrent use.
 type Packer struct {
 	// Options must be the same as the Writer's.
 	auditdir.Options
 	// damaged has the files that failed their check. The key is a file's first entry. Such files stay as they are, for
 	// verification to report.
-	damaged map[uint64]bool
-	// tempName is the name under which a file is written.
+	damaged  map[uint64]bool
 	tempName string
 }
 
@@ -49,21 +48,21 @@ func (p *Packer) Pack(nowMs int64, yield func() error) error {
 	closed := list[:len(list)-1] // the Writer still appends to the last file
 	isOldEnough := func(i int) bool {
 		// A file was closed when the next one began. The time is 0 if it is unknown.
-		_, closedMs := list[i+1].ReadStart(nil)
+		_, closedMs := list[i+1].ReadVersionAndStartTime(nil)
 		// Take the absolute difference: after the clock was set back, the file seems to be closed in the future.
 		ageMs := max(nowMs-closedMs, closedMs-nowMs)
 		return closedMs != 0 && ageMs >= heartbeatRetention.Milliseconds()
 	}
-	return p.packWhile(closed, yield, isOldEnough)
+	return p.packDueFiles(closed, yield, isOldEnough)
 }
 
-// packWhile packs closed files, the oldest first, while they are due or the plain (unpacked) files take too much room.
-// due reports whether closed[i] should be packed in any case.
-func (p *Packer) packWhile(closed []auditdir.File, yield func() error, due func(i int) bool) error {
+// packDueFiles packs closed files, the oldest first, while they are due or the plain (unpacked) files take too much
+// room. due reports whether closed[i] should be packed in any case.
+func (p *Packer) packDueFiles(closed []auditdir.File, yield func() error, due func(i int) bool) error {
 	if p.Seal == nil {
 		return nil // packed files can't be signed
 	}
-	needsPacking := func(f auditdir.File) bool { return !f.IsPacked() && !p.damaged[f.First] }
+	needsPacking := func(f auditdir.File) bool { return !f.IsPacked() && !p.damaged[f.FirstSeq] }
 	var plainBytes int64
 	for _, f := range closed {
 		if needsPacking(f) {
@@ -93,7 +92,7 @@ func (p *Packer) packWhile(closed []auditdir.File, yield func() error, due func(
 			if p.damaged == nil {
 				p.damaged = map[uint64]bool{}
 			}
-			p.damaged[f.First] = true
+			p.damaged[f.FirstSeq] = true
 			return fmt.Errorf("%s was not compacted, because %w; check it with `licet audit verify`", f.Path, err)
 		case err != nil:
 			return err
@@ -109,25 +108,25 @@ func (p *Packer) packFile(f auditdir.File, previous auditfile.Contents, yield fu
 		return err
 	}
 	defer func() { _ = source.Close() }() // it was only read
-	job := &packJob{checker: auditfile.ChainChecker{Next: f.First}, yield: yield}
+	job := &packJob{checker: auditfile.ChainChecker{Next: f.FirstSeq}, yield: yield}
 	if job.checkpointed, err = checkpointedSeqs(p.Dir); err != nil {
 		return err
 	}
 	write := func(out io.Writer) error {
-		if err := job.startOutput(out, f.First, previous); err != nil {
+		if err := job.startOutput(out, f.FirstSeq, previous); err != nil {
 			return err
 		}
 		if err := job.readPlainFile(source); err != nil {
 			return err
 		}
-		return job.sealAndClose(p.Seal)
+		return job.signAndClose(p.Seal)
 	}
 	tempName := cmp.Or(p.tempName, auditdir.TempName)
 	if err := auditdir.Supersede(source, f.PackedPath(), tempName, write); err != nil {
 		return err
 	}
-	// The file's signature (its seal) also serves as a checkpoint, a signed record of the hash chain at one entry.
-	checkpointErr := auditdir.AppendCheckpoint(p.Dir, job.out.Seal)
+	// The file's signature also serves as a checkpoint, a signed record of the hash chain at one entry.
+	checkpointErr := auditdir.AppendCheckpoint(p.Dir, job.out.SignedCheckpoint)
 	return errors.Join(checkpointErr, thinSnapshots(p.Dir, &job.out.Contents))
 }
 
@@ -153,26 +152,27 @@ type packJob struct {
 	out          *auditfile.PackWriter
 	checkpointed map[uint64]bool
 	yield        func() error
-	// held is the last entry that was read, and before is the hash chain before it. An entry can be folded only if
-	// another entry follows, which records what was folded before it. So each entry waits here for the next line.
-	held   *trail.Write
-	before auditfile.Hash
-	// index is the Raft index of the last entry.
-	index uint64
-	// encoder and text are buffers that decodeLine reuses.
-	encoder auditfile.LineEncoder
-	text    []byte
+	// pendingEntry is the last entry that was read. An entry can be folded only if another entry follows, which records
+	// what was folded before it. So each entry waits here for the next line.
+	pendingEntry      *trail.Write
+	hashBeforePending auditfile.Hash
+	lastRaftIndex     uint64
+	encoder           auditfile.LineEncoder
+	lineBuffer        []byte
 }
 
 // startOutput begins a packed file whose first entry has the number first, and connects the folder to it.
 func (j *packJob) startOutput(out io.Writer, first uint64, previous auditfile.Contents) (err error) {
-	// Two values carry over from the previous file: Kept, the running hash of the entries that were not folded, and
-	// Broken, the number of the last entry at which the trail has a gap or a restored backup.
-	start := auditfile.Contents{KeptBefore: previous.Kept, Kept: previous.Kept, Broken: previous.Broken}
+	// The running hash of the kept entries continues from the previous file.
+	start := auditfile.Contents{
+		KeptHashBefore:       previous.KeptHash,
+		KeptHash:             previous.KeptHash,
+		LastDiscontinuitySeq: previous.LastDiscontinuitySeq,
+	}
 	if j.out, err = auditfile.NewPackWriter(out, start); err != nil {
 		return err
 	}
-	j.folder = fold.Folder{Emit: j.writeRecord, Next: first}
+	j.folder = fold.Folder{Emit: j.writeRecord, NextSeq: first}
 	return nil
 }
 
@@ -182,27 +182,27 @@ func (j *packJob) readPlainFile(source io.Reader) error {
 	for {
 		err := scanner.Scan()
 		if errors.Is(err, io.EOF) {
-			const mustKeepHeld = true // no entry follows that could record it
-			return cmp.Or(j.releaseHeld(mustKeepHeld), j.folder.Flush())
+			const mustKeepPending = true // no entry follows that could record it
+			return cmp.Or(j.passPendingToFolder(mustKeepPending), j.folder.Flush())
 		}
 		if err != nil {
 			return err
 		}
-		before := j.checker.Head
+		hashBefore := j.checker.LastHash
 		record, decodeErr := j.decodeLine(scanner.Text)
-		if err := j.checker.CheckLine(scanner, record, decodeErr); err != nil {
-			return fmt.Errorf("%w on line %d: %w", auditfile.ErrDamaged, scanner.Number, err)
+		if err := j.checker.AdvanceLine(scanner, record, decodeErr); err != nil {
+			return fmt.Errorf("%w on line %d: %w", auditfile.ErrDamaged, scanner.LineNumber, err)
 		}
-		if err := j.addVerifiedRecord(record, before); err != nil {
+		if err := j.addVerifiedRecord(record, hashBefore); err != nil {
 			return err
 		}
 	}
 }
 
-// addVerifiedRecord passes on the held entry, and then takes the next record. before is the hash chain before it.
-func (j *packJob) addVerifiedRecord(record auditfile.Record, before auditfile.Hash) error {
-	mustKeepHeld := record.Entry == nil // a header or a gap can't record a folded entry
-	if err := cmp.Or(j.releaseHeld(mustKeepHeld), j.yield()); err != nil {
+// addVerifiedRecord passes on the pending entry, and then takes the next record.
+func (j *packJob) addVerifiedRecord(record auditfile.Record, hashBefore auditfile.Hash) error {
+	mustKeepPending := record.Entry == nil // a header or a gap can't record a folded entry
+	if err := cmp.Or(j.passPendingToFolder(mustKeepPending), j.yield()); err != nil {
 		return err
 	}
 	switch {
@@ -211,11 +211,11 @@ func (j *packJob) addVerifiedRecord(record auditfile.Record, before auditfile.Ha
 	case record.Gap != nil:
 		return j.folder.AddGap(record.Gap)
 	default:
-		j.held = record.Entry
-		j.before = before
-		j.index = record.Entry.Index
-		if j.out.FromMs == 0 { // this is the file's first entry
-			j.out.FromMs = record.Entry.WallMs
+		j.pendingEntry = record.Entry
+		j.hashBeforePending = hashBefore
+		j.lastRaftIndex = record.Entry.Index
+		if j.out.FirstEntryMs == 0 { // this is the file's first entry
+			j.out.FirstEntryMs = record.Entry.WallMs
 		}
 	}
 	return nil
@@ -225,8 +225,8 @@ func (j *packJob) addVerifiedRecord(record auditfile.Record, before auditfile.Ha
 // doesn't detect edits, so its result is used only if encoding the entry again gives the same line.
 func (j *packJob) decodeLine(text []byte) (auditfile.Record, error) {
 	if record, err := auditfile.SkimLine(text); err == nil && record.Entry != nil {
-		j.text = j.encoder.Append(j.text[:0], record.Entry)
-		withoutNewline := j.text[:len(j.text)-1]
+		j.lineBuffer = j.encoder.Append(j.lineBuffer[:0], record.Entry)
+		withoutNewline := j.lineBuffer[:len(j.lineBuffer)-1]
 		if bytes.Equal(withoutNewline, text) {
 			return record, nil
 		}
@@ -234,52 +234,52 @@ func (j *packJob) decodeLine(text []byte) (auditfile.Record, error) {
 	return auditfile.DecodeLine(text)
 }
 
-// releaseHeld passes the held entry to the folder. If keep is set, the entry is not folded.
-func (j *packJob) releaseHeld(keep bool) error {
-	entry := j.held
+// passPendingToFolder passes on the pending entry, if any. If keep is set, the entry is not folded.
+func (j *packJob) passPendingToFolder(keep bool) error {
+	entry := j.pendingEntry
 	if entry == nil {
 		return nil
 	}
-	j.held = nil
+	j.pendingEntry = nil
 	// In files of earlier releases, reports need the heartbeats to work out when leases and tickets ended.
 	fromEarlierRelease := j.out.Version < auditfile.FoldingVersion
 	keep = keep || j.checkpointed[entry.Seq] || fromEarlierRelease
-	return j.folder.AddEntry(entry, j.before, keep)
+	return j.folder.AddEntry(entry, j.hashBeforePending, keep)
 }
 
 // writeRecord adds an entry or a gap that was not folded to the packed file.
 func (j *packJob) writeRecord(record auditfile.Record) error {
 	if record.Gap != nil || record.Entry.RestoredJSON() != nil {
-		j.out.Broken = record.LastSeq()
+		j.out.LastDiscontinuitySeq = record.LastSeq()
 	}
-	j.out.Kept = auditfile.NextKeptHash(j.out.Kept, record)
+	j.out.KeptHash = auditfile.NextKeptHash(j.out.KeptHash, record)
 	return j.out.Add(record)
 }
 
-// sealAndClose signs the packed file, and finishes writing it.
-func (j *packJob) sealAndClose(sign auditdir.SealFunc) (err error) {
-	hasHeader := j.out.First != 0
-	hasEntries := j.checker.Next > j.out.First
+// signAndClose signs the packed file, and finishes writing it.
+func (j *packJob) signAndClose(sign auditdir.SignPackFunc) (err error) {
+	hasHeader := j.out.FirstSeq != 0
+	hasEntries := j.checker.Next > j.out.FirstSeq
 	if !hasHeader || !hasEntries {
 		return fmt.Errorf("%w: it has no entries", auditfile.ErrDamaged)
 	}
-	j.out.Last = j.checker.Next - 1
-	j.out.Chain = j.checker.Head
-	raftIndex := max(j.index, 1) // a file that holds only a gap has no index, but a checkpoint needs one
-	if j.out.Seal, err = sign(j.out.Last, raftIndex, j.checker.Head, j.out.Kept); err != nil {
+	j.out.LastSeq = j.checker.Next - 1
+	j.out.LastHash = j.checker.LastHash
+	raftIndex := max(j.lastRaftIndex, 1) // a file that holds only a gap has no index, but a checkpoint needs one
+	if j.out.SignedCheckpoint, err = sign(j.out.LastSeq, raftIndex, j.checker.LastHash, j.out.KeptHash); err != nil {
 		return err
 	}
-	if j.out.Seal == "" {
+	if j.out.SignedCheckpoint == "" {
 		return errNoSigningKey
 	}
 	return j.out.Close()
 }
 
-// dropSuperseded removes the plain files that a crash left beside their packed ones.
-func dropSuperseded(dir string, list []auditdir.File) (err error) {
+// removePlainDuplicates removes the plain files that a crash left beside their packed ones.
+func removePlainDuplicates(dir string, list []auditdir.File) (err error) {
 	for _, f := range list {
 		if f.IsPacked() {
-			err = errors.Join(err, auditdir.RemoveIfExists(filepath.Join(dir, auditdir.FileName(f.First))))
+			err = errors.Join(err, auditdir.RemoveIfExists(filepath.Join(dir, auditdir.FileName(f.FirstSeq))))
 		}
 	}
 	return err

@@ -176,7 +176,7 @@ func TestADecisionCannotPassForAHeartbeat(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, x := range map[string]struct {
-		seal    auditdir.SealFunc
+		seal    auditdir.SignPackFunc
 		anchors *verify.Anchors
 		others  []string
 	}{

@@ -22,10 +22,10 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// snapshotName is the format of a snapshot's file name, with its Seq and WallMs. The file has the pools, leases and
-// tickets as fsmpb.Outcome messages, the type in which audit entries describe them too. Each message follows its
+// snapshotNameFormat is the format of a snapshot's file name, with its Seq and WallMs. The file has the pools, leases
+// and tickets as fsmpb.Outcome messages, the type in which audit entries describe them too. Each message follows its
 // length, and the whole file is compressed with gzip.
-const snapshotName = "seats-%020d-%d.gz"
+const snapshotNameFormat = "seats-%020d-%d.gz"
 
 // SeatSnapshot is a file with the pools, leases and tickets as they were after an audit entry. A report starts from a
 // snapshot, and so needs only the later entries.
@@ -48,7 +48,7 @@ func (s SeatSnapshot) WithCorrectedTime(setbacks base.ClockSetbacks) SeatSnapsho
 }
 
 func (s SeatSnapshot) path() string {
-	return filepath.Join(s.dir, fmt.Sprintf(snapshotName, s.Seq, s.WallMs+s.correctionMs))
+	return filepath.Join(s.dir, fmt.Sprintf(snapshotNameFormat, s.Seq, s.WallMs+s.correctionMs))
 }
 
 // ListSeatSnapshots returns the snapshots in an audit directory, the oldest first. If dir is instead a file of exported
@@ -60,7 +60,7 @@ func ListSeatSnapshots(dir string) (list []SeatSnapshot) {
 		if !strings.HasPrefix(e.Name(), "seats-") {
 			continue
 		}
-		_, err := fmt.Sscanf(e.Name(), snapshotName, &snapshot.Seq, &snapshot.WallMs)
+		_, err := fmt.Sscanf(e.Name(), snapshotNameFormat, &snapshot.Seq, &snapshot.WallMs)
 		// Sscanf ignores trailing text, so check that the numbers give exactly this name.
 		if err == nil && filepath.Base(snapshot.path()) == e.Name() {
 			list = append(list, snapshot)
@@ -69,8 +69,8 @@ func ListSeatSnapshots(dir string) (list []SeatSnapshot) {
 	return list
 }
 
-// SaveSeats writes a snapshot of a view, and deletes the snapshots whose entries are gone. It calls yield after each
-// message, so that the caller can pause or stop the work. It must not run at the same time as Erase.
+// SaveSeats writes a snapshot of a view, and deletes the snapshots whose entries are gone. It calls yield after
+// each message, so that the caller can pause or stop the work. It must not run at the same time as Erase.
 func SaveSeats(dir string, view *fsm.View, yield func() error) (SeatSnapshot, error) {
 	snapshot := SeatSnapshot{WallMs: view.Clock().WallMs, dir: dir}
 	snapshot.Seq, _, _ = view.Chain() // the number of the last audit entry
@@ -148,22 +148,22 @@ func dropOldSnapshots(dir string) error {
 	if err != nil || len(list) == 0 {
 		return err
 	}
-	oldestEntry := list[0].First
+	oldestEntry := list[0].FirstSeq
 	return dropSnapshots(dir, func(s SeatSnapshot) bool { return s.Seq+1 < oldestEntry })
 }
 
 // thinSnapshots deletes most snapshots within the range of an audit file that has been packed. Packing drops the lease
 // renewals, so a whole day's entries are then quick to read, and one snapshot a day is enough.
 //
-// A report can't replay across a break in the trail, which is a gap or a restored backup. So all snapshots stay, up to
-// and including the first one after the last break.
+// A report can't replay across a discontinuity in the trail, which is a gap or a restored backup. So all snapshots
+// stay, up to and including the first one after the last discontinuity.
 func thinSnapshots(dir string, packed *auditfile.Contents) (err error) {
 	var lastKept SeatSnapshot
 	for _, snapshot := range ListSeatSnapshots(dir) {
-		outsideFile := snapshot.Seq < packed.First || snapshot.Seq > packed.Last
+		outsideFile := snapshot.Seq < packed.FirstSeq || snapshot.Seq > packed.LastSeq
 		firstOfDay := lastKept.Seq == 0 || dayOf(lastKept.WallMs) != dayOf(snapshot.WallMs)
-		neededForBreak := lastKept.Seq < packed.Broken // Broken is the entry number of the last break
-		if outsideFile || firstOfDay || neededForBreak {
+		neededForDiscontinuity := lastKept.Seq < packed.LastDiscontinuitySeq
+		if outsideFile || firstOfDay || neededForDiscontinuity {
 			lastKept = snapshot
 		} else {
 			err = errors.Join(err, auditdir.RemoveIfExists(snapshot.path()))

@@ -26,22 +26,21 @@ import (
 type Writer struct {
 	auditdir.Options
 	file *os.File
-	// size is the size of the file, including the buffer.
-	size   int64
-	buffer []byte
-	// line is a reusable buffer for the encoder.
-	line    []byte
-	encoder auditfile.LineEncoder
-	// last is the last entry that was written or recorded as part of a gap, and chain is the hash chain after it.
-	last  uint64
-	chain auditfile.Hash
+	// fileSize includes the buffer.
+	fileSize   int64
+	buffer     []byte
+	lineBuffer []byte
+	encoder    auditfile.LineEncoder
+	// lastSeq is the last entry that was written or recorded as part of a gap.
+	lastSeq  uint64
+	lastHash auditfile.Hash
 	// chainChecked is set once an entry of the state has been checked against the chain in the files.
 	chainChecked bool
 	needsSync    bool
-	// version is the format of the current file, and allowedVersion is the newest that the cluster's rules allow.
-	version, allowedVersion int
-	// day is the day of the file's last entry, counted from 1970, or 0 if the file has none.
-	day int64
+	// allowedVersion is the newest file format that the cluster's rules allow.
+	fileVersion, allowedVersion int
+	// lastEntryDay counts days from 1970. It is 0 if the file has no entries.
+	lastEntryDay int64
 	// packer compacts (packs) closed files to make room when the background Packer is behind.
 	packer Packer
 }
@@ -49,7 +48,7 @@ type Writer struct {
 func dayOf(ms int64) int64 { return ms / (24 * time.Hour).Milliseconds() }
 
 // Last returns the number of the last entry that was written or recorded as part of a gap.
-func (w *Writer) Last() uint64 { return w.last }
+func (w *Writer) Last() uint64 { return w.lastSeq }
 
 // Append writes the entries of a view that the files lack. If the view no longer has some of them, Append records a gap
 // and returns it.
@@ -58,13 +57,13 @@ func (w *Writer) Append(view *fsm.View) (gap *auditfile.Gap, err error) {
 		w.allowedVersion = auditfile.FoldingVersion // all nodes now understand the format that can be compacted
 	}
 	for {
-		entries := view.WritesAfter(w.last, auditdir.ViewBatch)
+		entries := view.WritesAfter(w.lastSeq, auditdir.ViewBatchEntries)
 		if len(entries) == 0 {
 			return gap, w.flush()
 		}
-		if entries[0].Seq != w.last+1 {
+		if entries[0].Seq != w.lastSeq+1 {
 			_, _, chainAfterGap := view.Chain() // the hash chain before the view's oldest entry
-			gap = &auditfile.Gap{From: w.last + 1, To: entries[0].Seq - 1, After: &chainAfterGap}
+			gap = &auditfile.Gap{From: w.lastSeq + 1, To: entries[0].Seq - 1, HashAfter: &chainAfterGap}
 			w.reportDiscontinuity(gap.To)
 			if err := w.appendLine(auditfile.AppendGap(nil, *gap), gap.To, chainAfterGap); err != nil {
 				return gap, err
@@ -84,10 +83,10 @@ func (w *Writer) Append(view *fsm.View) (gap *auditfile.Gap, err error) {
 
 func (w *Writer) appendEntry(entry *trail.Write) error {
 	// The state has computed the chain between its entries, so only the first entry needs checking against the files.
-	if !w.chainChecked && trail.NextChain(w.chain, entry.Proto()) != entry.Chain {
+	if !w.chainChecked && trail.NextChain(w.lastHash, entry.Proto()) != entry.Chain {
 		return fmt.Errorf("the audit trail in %s ends with entry %d, and entry %d of the node's state does not "+
 			"follow from it: the files belong to another cluster or were altered; "+
-			"move them elsewhere and start the node without them", w.Dir, w.last, entry.Seq)
+			"move them elsewhere and start the node without them", w.Dir, w.lastSeq, entry.Seq)
 	}
 	w.chainChecked = true
 	if restoresBackup := entry.RestoredJSON() != nil; restoresBackup {
@@ -98,22 +97,22 @@ func (w *Writer) appendEntry(entry *trail.Write) error {
 			return err
 		}
 	}
-	w.line = w.encoder.Append(w.line[:0], entry)
-	err := w.appendLine(w.line, entry.Seq, entry.Chain)
-	w.day = dayOf(entry.WallMs)
+	w.lineBuffer = w.encoder.Append(w.lineBuffer[:0], entry)
+	err := w.appendLine(w.lineBuffer, entry.Seq, entry.Chain)
+	w.lastEntryDay = dayOf(entry.WallMs)
 	return err
 }
 
 // needsRotationBefore reports whether an entry should begin a new file for the sake of compaction. Only closed files
 // are compacted, so even a quiet cluster closes one each day. A file in an outdated format is closed at once.
 func (w *Writer) needsRotationBefore(entry *trail.Write) bool {
-	newDay := w.day != 0 && w.day != dayOf(entry.WallMs)
-	oldFormat := w.version < w.allowedVersion
-	return w.mayCompact() && (oldFormat || newDay)
+	newDay := w.lastEntryDay != 0 && w.lastEntryDay != dayOf(entry.WallMs)
+	oldFormat := w.fileVersion < w.allowedVersion
+	return w.mayPack() && (oldFormat || newDay)
 }
 
-// mayCompact reports whether the cluster's rules allow compacted files.
-func (w *Writer) mayCompact() bool {
+// mayPack reports whether the cluster's rules allow compacted files.
+func (w *Writer) mayPack() bool {
 	return w.allowedVersion >= auditfile.FoldingVersion
 }
 
@@ -125,9 +124,9 @@ func (w *Writer) appendLine(text []byte, last uint64, chain auditfile.Hash) erro
 		}
 	}
 	w.buffer = append(w.buffer, text...)
-	w.size += int64(len(text))
-	w.last = last
-	w.chain = chain
+	w.fileSize += int64(len(text))
+	w.lastSeq = last
+	w.lastHash = chain
 	if len(w.buffer) >= auditfile.BufferBytes {
 		return w.flush()
 	}
@@ -136,13 +135,13 @@ func (w *Writer) appendLine(text []byte, last uint64, chain auditfile.Hash) erro
 
 // lacksRoomFor reports whether a line would make the file too large. A file without entries takes a line of any length.
 func (w *Writer) lacksRoomFor(line []byte) bool {
-	return w.size > 0 && w.size+int64(len(line)) > w.FileBytes && w.hasEntries()
+	return w.fileSize > 0 && w.fileSize+int64(len(line)) > w.FileBytes && w.hasEntries()
 }
 
 // hasEntries reports whether the file has more than its header. A file is named after its first entry, so a file that
 // is named after the next entry has none yet.
 func (w *Writer) hasEntries() bool {
-	return w.file.Name() != filepath.Join(w.Dir, auditdir.FileName(w.last+1))
+	return w.file.Name() != filepath.Join(w.Dir, auditdir.FileName(w.lastSeq+1))
 }
 
 // reportDiscontinuity reports a gap or a restored backup at entry seq. Replaying the entries across that point doesn't
@@ -161,7 +160,7 @@ func (w *Writer) Rotate() error {
 	return w.startNextFile()
 }
 
-// startNextFile closes the file and starts the next one. It then deletes the oldest files that exceed TotalBytes.
+// startNextFile closes the file and starts the next one. It then deletes the oldest files that exceed MaxTotalBytes.
 func (w *Writer) startNextFile() error {
 	if w.file != nil {
 		if err := errors.Join(w.Sync(), w.file.Close()); err != nil {
@@ -169,15 +168,15 @@ func (w *Writer) startNextFile() error {
 		}
 		w.file = nil
 	}
-	intact, damaged, excess, err := w.makeRoom()
+	intact, damaged, excess, err := w.packAndListExcess()
 	if err != nil {
 		return err
 	}
 	// Damaged copies are deleted first, and then the oldest intact files.
 	intactToDelete := max(0, excess-len(damaged))
-	oldestKept := w.last + 1
+	oldestKept := w.lastSeq + 1
 	if intactToDelete < len(intact) {
-		oldestKept = intact[intactToDelete].First
+		oldestKept = intact[intactToDelete].FirstSeq
 	}
 	// The new file's header names the oldest entry, so it must be on disk before older files are deleted.
 	if err := w.createNextFile(oldestKept); err != nil {
@@ -197,38 +196,38 @@ func (w *Writer) startNextFile() error {
 // createNextFile creates the file for the next entry, and syncs its header to disk. oldest is the first entry that
 // the directory keeps.
 func (w *Writer) createNextFile(oldest uint64) (err error) {
-	path := filepath.Join(w.Dir, auditdir.FileName(w.last+1))
+	path := filepath.Join(w.Dir, auditdir.FileName(w.lastSeq+1))
 	if w.file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
 		return err
 	}
 	h := auditfile.Header{
-		Version: w.allowedVersion,
-		Node:    w.Node,
-		First:   w.last + 1,
-		Before:  auditfile.HexHash(w.chain),
-		Oldest:  oldest,
+		Version:           w.allowedVersion,
+		Node:              w.Node,
+		FirstSeq:          w.lastSeq + 1,
+		HashBefore:        auditfile.HexHash(w.lastHash),
+		OldestRetainedSeq: oldest,
 	}
 	w.buffer = auditfile.AppendHeader(w.buffer[:0], h)
-	w.size = int64(len(w.buffer))
-	w.version = w.allowedVersion
-	w.day = 0
+	w.fileSize = int64(len(w.buffer))
+	w.fileVersion = w.allowedVersion
+	w.lastEntryDay = 0
 	return errors.Join(w.Sync(), atomicfile.SyncDir(w.Dir))
 }
 
-// makeRoom lists the directory's files, and returns as excess how many must be deleted so that a new one fits. If space
-// is short, it first compacts files, which drops routine renewals, so that these never displace more important entries.
-// All files must be closed.
-func (w *Writer) makeRoom() (intact, damaged []auditdir.File, excess int, err error) {
+// packAndListExcess lists the directory's files, and returns as excess how many must be deleted so that a new one fits.
+// If space is short, it first compacts files, which drops routine renewals, so that these never displace more important
+// entries. All files must be closed.
+func (w *Writer) packAndListExcess() (intact, damaged []auditdir.File, excess int, err error) {
 	intact, damaged, excess, err = auditdir.ListExcess(w.Options)
-	if err != nil || excess == 0 || !w.mayCompact() {
+	if err != nil || excess == 0 || !w.mayPack() {
 		return intact, damaged, excess, err
 	}
-	// packWhile compacts files while they are due or take too much room. Only room matters here, and there is no time
-	// for pauses.
+	// packDueFiles compacts files while they are due or take too much room. Only room matters here, and there is no
+	// time for pauses.
 	noYield := func() error { return nil }
 	neverDue := func(int) bool { return false }
 	// The node must continue if this fails. The background Packer meets the same error, and reports it.
-	_ = w.packer.packWhile(intact, noYield, neverDue)
+	_ = w.packer.packDueFiles(intact, noYield, neverDue)
 	return auditdir.ListExcess(w.Options)
 }
 
@@ -238,7 +237,7 @@ func (w *Writer) flush() error {
 	}
 	w.needsSync = true
 	// gofail: var beforeTrailWrite struct{}
-	_, err := w.file.WriteAt(w.buffer, w.size-int64(len(w.buffer)))
+	_, err := w.file.WriteAt(w.buffer, w.fileSize-int64(len(w.buffer)))
 	w.buffer = w.buffer[:0]
 	return err
 }

@@ -22,13 +22,12 @@ import (
 const (
 	magic = "LICETBAK"
 	// Version is the newest version that this build reads; without a key it writes version 1.
-	Version = 2
-	// plainVersion is the format version of backups without a key.
-	plainVersion = 1
+	Version           = 2
+	versionWithoutKey = 1
 	// chunkBytes is how much of a snapshot is in a frame.
 	chunkBytes = 256 << 10
-	// maxFrame bounds what a damaged length can make a reader allocate.
-	maxFrame = 1 << 20
+	// maxFrameBytes bounds what a damaged length can make a reader allocate.
+	maxFrameBytes = 1 << 20
 )
 
 // Errors of Read. They are wrapped with what was found.
@@ -37,6 +36,6 @@ var (
 	ErrDamaged = errors.New("the backup is damaged")
 	// ErrNewer says that a newer build wrote the backup.
 	ErrNewer = errors.New("the backup was written by a newer version of licet; use that version")
-	// ErrSeal says that none of the given keys signed the backup.
-	ErrSeal = errors.New("the backup is not signed by this cluster")
+	// ErrWrongSigner says that none of the given keys signed the backup.
+	ErrWrongSigner = errors.New("the backup is not signed by this cluster")
 )

@@ -92,7 +92,7 @@ func TestBackupIsTheStateThatWasWritten(t *testing.T) {
 		if err := b.Verify([]ed25519.PublicKey{public(testKey(2))}); err != nil {
 			t.Error(err)
 		}
-		if err := b.Verify([]ed25519.PublicKey{public(testKey(3))}); !errors.Is(err, ErrSeal) {
+		if err := b.Verify([]ed25519.PublicKey{public(testKey(3))}); !errors.Is(err, ErrWrongSigner) {
 			t.Errorf("a stranger's key: %v", err)
 		}
 	}

@@ -53,7 +53,7 @@ func Describe(path string) (Stored, error) {
 		return Stored{}, err
 	}
 	s := Stored{Path: path, Bytes: info.Size()}
-	_, err = (&frameReader{r: f, sum: sha256.New()}).readHeader(&s.BackupHeader)
+	_, err = (&frameReader{r: f, checksum: sha256.New()}).readHeader(&s.BackupHeader)
 	return s, errors.Join(err, f.Close())
 }
 

@@ -40,7 +40,7 @@ func FuzzRead(f *testing.F) {
 		f.Add(whole)
 		f.Add(whole[:len(whole)-1])
 		other := bytes.Clone(whole)
-		other[len(magic)+3] ^= plainVersion ^ Version
+		other[len(magic)+3] ^= versionWithoutKey ^ Version
 		f.Add(other)
 	}
 	// A key that is not the state's.

@@ -26,7 +26,7 @@ import (
 const uint32Bytes = 4
 
 // hasKeyFrame reports whether a backup of this format version includes the private signing key.
-func hasKeyFrame(version uint32) bool { return version > plainVersion }
+func hasKeyFrame(version uint32) bool { return version > versionWithoutKey }
 
 // Backup is a backup that was read completely, and whose checksum and state digest are correct.
 type Backup struct {
@@ -46,7 +46,7 @@ type Backup struct {
 // Read reads a backup and checks that it is complete. An error comes from r, or wraps ErrDamaged. For a backup of a
 // newer build, it wraps ErrNewer or store.ErrSnapshotVersion. Use Verify to check who signed the backup.
 func Read(r io.Reader) (*Backup, error) {
-	in := &frameReader{r: r, sum: sha256.New()}
+	in := &frameReader{r: r, checksum: sha256.New()}
 	b := new(Backup)
 	version, err := in.readHeader(&b.BackupHeader)
 	if err != nil {
@@ -60,14 +60,14 @@ func Read(r io.Reader) (*Backup, error) {
 			return nil, err
 		}
 	}
-	b.SHA256 = hex.EncodeToString(in.sum.Sum(nil))
-	bytesBeforeSeal := in.bytes
+	b.SHA256 = hex.EncodeToString(in.checksum.Sum(nil))
+	bytesBeforeSeal := in.bytesRead
 	document, err := in.readFrame()
 	if err != nil {
 		return nil, err
 	}
 	b.seal = string(document)
-	b.Bytes = in.bytes
+	b.Bytes = in.bytesRead
 	if !isAtEOF(r) {
 		return nil, fmt.Errorf("%w: it has extra data after its signature", ErrDamaged)
 	}
@@ -104,10 +104,10 @@ func (b *Backup) checkConsistency(bytesBeforeSeal uint64) error {
 	return nil
 }
 
-// Verify checks that one of the keys signed the backup. Its error wraps ErrSeal.
+// Verify checks that one of the keys signed the backup. Its error wraps ErrWrongSigner.
 func (b *Backup) Verify(keys []ed25519.PublicKey) error {
 	if _, err := signed.VerifyBackupSeal(b.seal, keys); err != nil {
-		return fmt.Errorf("%w: %w", ErrSeal, err)
+		return fmt.Errorf("%w: %w", ErrWrongSigner, err)
 	}
 	return nil
 }
@@ -115,28 +115,26 @@ func (b *Backup) Verify(keys []ed25519.PublicKey) error {
 // frameReader reads and hashes the frames of a backup. As an io.Reader, it returns the snapshot, up to the empty frame
 // that ends it.
 type frameReader struct {
-	r io.Reader
-	// sum and bytes are the checksum and the length of everything read so far.
-	sum   hash.Hash
-	bytes uint64
-	// chunk is the part of the current frame that Read has not returned yet.
-	chunk []byte
+	r           io.Reader
+	checksum    hash.Hash
+	bytesRead   uint64
+	unreadChunk []byte
 	// err is the error that has ended Read. It is io.EOF at the end of the snapshot.
 	err error
 }
 
 func (in *frameReader) Read(p []byte) (int, error) {
-	if len(in.chunk) == 0 && in.err == nil {
-		in.chunk, in.err = in.readFrame()
-		if in.err == nil && len(in.chunk) == 0 {
+	if len(in.unreadChunk) == 0 && in.err == nil {
+		in.unreadChunk, in.err = in.readFrame()
+		if in.err == nil && len(in.unreadChunk) == 0 {
 			in.err = io.EOF
 		}
 	}
 	if in.err != nil {
 		return 0, in.err
 	}
-	n := copy(p, in.chunk)
-	in.chunk = in.chunk[n:]
+	n := copy(p, in.unreadChunk)
+	in.unreadChunk = in.unreadChunk[n:]
 	return n, nil
 }
 
@@ -203,8 +201,8 @@ func (in *frameReader) readFrame() ([]byte, error) {
 		return nil, err
 	}
 	size := binary.BigEndian.Uint32(head)
-	if size > maxFrame {
-		return nil, fmt.Errorf("%w: a frame of %d bytes exceeds the limit of %d", ErrDamaged, size, maxFrame)
+	if size > maxFrameBytes {
+		return nil, fmt.Errorf("%w: a frame of %d bytes exceeds the limit of %d", ErrDamaged, size, maxFrameBytes)
 	}
 	payload := make([]byte, size)
 	return payload, in.readFull(payload)
@@ -218,8 +216,8 @@ func (in *frameReader) readFull(b []byte) error {
 	case err != nil:
 		return fmt.Errorf("read backup: %w", err)
 	}
-	in.bytes += uint64(len(b))
-	in.sum.Write(b)
+	in.bytesRead += uint64(len(b))
+	in.checksum.Write(b)
 	return nil
 }
 
@@ -243,7 +241,7 @@ func Check(r io.Reader, size int64, keys []ed25519.PublicKey) error {
 
 // checkWithoutLoading verifies a backup's checksum and signature. It only hashes the snapshot, and doesn't decode it.
 func checkWithoutLoading(r io.Reader, keys []ed25519.PublicKey) error {
-	in := &frameReader{r: r, sum: sha256.New()}
+	in := &frameReader{r: r, checksum: sha256.New()}
 	version, err := in.readHeader(new(signed.BackupHeader))
 	if err != nil {
 		return err
@@ -256,7 +254,7 @@ func checkWithoutLoading(r io.Reader, keys []ed25519.PublicKey) error {
 			return err
 		}
 	}
-	sum := hex.EncodeToString(in.sum.Sum(nil))
+	sum := hex.EncodeToString(in.checksum.Sum(nil))
 	document, err := in.readFrame()
 	if err != nil {
 		return err
@@ -264,7 +262,7 @@ func checkWithoutLoading(r io.Reader, keys []ed25519.PublicKey) error {
 	seal, err := signed.VerifyBackupSeal(string(document), keys)
 	switch {
 	case err != nil:
-		return fmt.Errorf("%w: %w", ErrSeal, err)
+		return fmt.Errorf("%w: %w", ErrWrongSigner, err)
 	case seal.SHA256 != sum:
 		return fmt.Errorf("%w: its checksum does not match its signature", ErrDamaged)
 	}

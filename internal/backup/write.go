@@ -27,8 +27,8 @@ func Write(w io.Writer, view *fsm.View, header signed.BackupHeader, key ed25519.
 	if err != nil {
 		return err
 	}
-	out := &frameWriter{out: w, sum: sha256.New()}
-	version := uint32(plainVersion)
+	out := &frameWriter{out: w, checksum: sha256.New()}
+	version := uint32(versionWithoutKey)
 	if withKey {
 		version = Version
 	}
@@ -46,7 +46,9 @@ func Write(w io.Writer, view *fsm.View, header signed.BackupHeader, key ed25519.
 		}
 		out.writeFrame(secret)
 	}
-	seal := signed.BackupSeal{BackupHeader: header, Bytes: out.bytes, SHA256: hex.EncodeToString(out.sum.Sum(nil))}
+	seal := signed.BackupSeal{
+		BackupHeader: header, Bytes: out.bytesWritten, SHA256: hex.EncodeToString(out.checksum.Sum(nil)),
+	}
 	document, err := seal.Sign(key)
 	if err != nil {
 		return err
@@ -57,11 +59,11 @@ func Write(w io.Writer, view *fsm.View, header signed.BackupHeader, key ed25519.
 
 // frameWriter splits a stream into length-prefixed frames, hashes all that it writes, and remembers the first error.
 type frameWriter struct {
-	out     io.Writer
-	sum     hash.Hash
-	bytes   uint64
-	pending []byte
-	err     error
+	out          io.Writer
+	checksum     hash.Hash
+	bytesWritten uint64
+	pending      []byte
+	err          error
 }
 
 func (w *frameWriter) Write(b []byte) (int, error) {
@@ -96,7 +98,7 @@ func (w *frameWriter) writeRaw(b []byte) {
 	if w.err != nil {
 		return
 	}
-	w.bytes += uint64(len(b))
-	w.sum.Write(b)
+	w.bytesWritten += uint64(len(b))
+	w.checksum.Write(b)
 	_, w.err = w.out.Write(b)
 }

@@ -16,7 +16,7 @@ func (r *Report) CheckCluster(ctx context.Context, c *client.Client, s *Snapshot
 	r.checkIndirectNodes(s)
 	r.checkReplicas(s)
 	r.checkNodes(s)
-	r.checkHistory(s)
+	r.checkAuditCoverage(s)
 	r.checkTime(s)
 	if s.Members == nil {
 		r.checkPartitions(s, nil) // only ongoing partitions, without the exposure to future ones
@@ -51,7 +51,7 @@ func (r *Report) CheckCluster(ctx context.Context, c *client.Client, s *Snapshot
 // it also warns if nobody has set up the copying of backups.
 func (r *Report) CheckEssentials(s *Snapshot, forOperator bool) {
 	r.checkTime(s)
-	r.checkHistory(s)
+	r.checkAuditCoverage(s)
 	r.checkOutage(s.Members)
 	r.addFindings(topology.Cluster(s.Members).BrokenLinks())
 	r.checkCertificates(s.Members)

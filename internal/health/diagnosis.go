@@ -14,8 +14,8 @@ import (
 const RecoverAdvice = "Stop a node that still has its data, and run `licet cluster recover --config FILE` on it, " +
 	"as described in docs/backup.md."
 
-// IfGoneForGood completes the next step for a cluster without a leader. Unlike RecoverAdvice it is conditional, because
-// nodes that don't respond may only be isolated.
+// ConditionalRecoverAdvice completes the next step for a cluster without a leader. Unlike RecoverAdvice it is
+// conditional, because nodes that don't respond may only be isolated.
 const IfGoneForGood = "If the missing nodes are gone for good, stop a node that still has its data, and run " +
 	"`licet cluster recover --config FILE` on it, as described in docs/backup.md."
 
@@ -96,7 +96,7 @@ func (p *Problems) checkNodeResponse(node Node) {
 // summarise returns a diagnosis without the list of problems.
 func (s *Snapshot) summarise(inconsistent bool) Diagnosis {
 	statuses := s.Statuses()
-	responded := fmt.Sprintf("%d of %d nodes responded; ", len(statuses), s.Expected)
+	responded := fmt.Sprintf("%d of %d nodes responded; ", len(statuses), s.ExpectedNodes)
 	switch leader := s.leader(); {
 	case s.Rejection() != nil:
 		return Diagnosis{State: Rejected, Summary: "All nodes rejected the request.", Next: s.Rejection().Failure.Next}
@@ -111,8 +111,8 @@ func (s *Snapshot) summarise(inconsistent bool) Diagnosis {
 			Next: "Stop making changes, preserve the data directories, and find out which node is wrong.",
 		}
 	case leader != "":
-		if s.PublicURL() != "" && len(s.Indirect) > 0 {
-			responded += fmt.Sprintf("the cluster reports %d more as healthy; ", len(s.Indirect))
+		if s.PublicURL() != "" && len(s.IndirectEndpoints) > 0 {
+			responded += fmt.Sprintf("the cluster reports %d more as healthy; ", len(s.IndirectEndpoints))
 		}
 		return Diagnosis{State: Working, Summary: responded + leader + " is the leader."}
 	case QuorumLost(s.Nodes) != nil:

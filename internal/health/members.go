@@ -54,7 +54,7 @@ func (p *Problems) checkPresence(s *Snapshot) {
 		case LostData(m) && !responded:
 			p.add(replaceAdvice(m.ID), "member %s has lost its data", m.ID)
 		case LostData(m): // checkReadiness reports this
-		case !responded && !m.Healthy && topology.Running(m):
+		case !responded && !m.Healthy && topology.IsRunning(m):
 			p.add("Check the network between the nodes, and the member's log.",
 				"member %s is running, but is not responding to the leader", m.ID)
 		case !responded && !m.Healthy:

@@ -12,10 +12,9 @@ import (
 // The thresholds for warnings about a node. The alerts in deploy/prometheus/alerts.yaml have the same ones.
 const (
 	// A disk should have both minFreeShare of its size and minFreeBytes free.
-	minFreeShare = 0.1
-	minFreeBytes = 1 << 30
-	// maxLag is how many log entries a node may be behind.
-	maxLag = 1000
+	minFreeShare  = 0.1
+	minFreeBytes  = 1 << 30
+	maxLagEntries = 1000
 	// MaxContactAgeMs is the longest time that a healthy follower goes without hearing from the leader.
 	MaxContactAgeMs = 2000
 )
@@ -76,7 +75,7 @@ func Unapplied(c apiv1.Consensus) uint64 { return c.CommitIndex - min(c.CommitIn
 
 // checkResources reports a node that is slow, is short of disk space, or has a certificate that expires soon.
 func (p *Problems) checkResources(status *apiv1.NodeStatus) {
-	if behind := Unapplied(status.Consensus); behind > maxLag {
+	if behind := Unapplied(status.Consensus); behind > maxLagEntries {
 		p.add("If the node has just started, wait. Otherwise check its CPU and its disk.",
 			"%s has %d committed entries still to apply", status.ID, behind)
 	}
@@ -116,8 +115,8 @@ func IsSpaceLow(free, size uint64) bool {
 	return size > 0 && (float64(free) < minFreeShare*float64(size) || free < minFreeBytes)
 }
 
-// checkHistory reports how many days the audit trail will cover, on the node where it covers the fewest.
-func (r *Report) checkHistory(s *Snapshot) {
+// checkAuditCoverage reports how many days the audit trail will cover, on the node where it covers the fewest.
+func (r *Report) checkAuditCoverage(s *Snapshot) {
 	var shortest *apiv1.NodeStatus
 	for _, status := range s.Statuses() {
 		if status.History == nil {

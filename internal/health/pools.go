@@ -40,8 +40,8 @@ func (r *Report) addPoolWarnings(warnings []noun.Warning) {
 	}
 }
 
-// standbyGrace is the partition grace period that covers a night and the next working day, in seconds.
-const standbyGrace = 24 * 3600
+// minStandbyGraceSeconds is the partition grace period that covers a night and the next working day, in seconds.
+const minStandbyGraceSeconds = 24 * 3600
 
 // checkStandby checks a pool's standby seats, which a site's node keeps so that it can grant them while it is isolated
 // (rule S8). It warns if the site has no node, or if the partition grace period (RideOut) is too short.
@@ -58,7 +58,7 @@ func (r *Report) checkStandby(pool apiv1.PoolDefinition, sites []string) {
 				pool.Name, site, humanize.AbbreviateList(sites))
 		}
 	}
-	if len(standbySites) > 0 && pool.RideOut < standbyGrace {
+	if len(standbySites) > 0 && pool.RideOut < minStandbyGraceSeconds {
 		r.Warn("pools", "Run "+update+" --ride-out 24h`; docs/isolated-site.md explains the trade-off.",
 			"pool %s has standby seats, but a partition grace period of less than 24 hours, "+
 				"so they may expire overnight", pool.Name)

@@ -20,7 +20,7 @@ func (s *Snapshot) PublicURL() (address string) {
 // checkIndirectNodes lists the healthy members that the caller can't query, which is expected with a public address.
 func (r *Report) checkIndirectNodes(s *Snapshot) {
 	const detail = "the node at %s is healthy, but this command can't query it to check its disk"
-	for _, endpoint := range s.Indirect {
+	for _, endpoint := range s.IndirectEndpoints {
 		if s.PublicURL() != "" {
 			r.OK("node", detail, endpoint)
 			continue

@@ -59,7 +59,7 @@ func (p *Problems) checkLag(replicas []*apiv1.NodeStatus) {
 	byIndex := func(a, b *apiv1.NodeStatus) int { return cmp.Compare(a.State.Index, b.State.Index) }
 	newest := slices.MaxFunc(replicas, byIndex)
 	for _, node := range replicas {
-		if lag := newest.State.Index - node.State.Index; node.Cluster == newest.Cluster && lag > maxLag {
+		if lag := newest.State.Index - node.State.Index; node.Cluster == newest.Cluster && lag > maxLagEntries {
 			p.add("Wait. If the node does not catch up, check its log and its disk.",
 				"%s is %d entries behind %s", node.ID, lag, newest.ID)
 		}

@@ -23,7 +23,7 @@ const (
 // Node is the result of asking one endpoint for its status.
 type Node struct {
 	Endpoint string
-	// Value is the status, or nil if the request failed. Raw is the same status as the node sent it.
+	// Status is nil if the request failed. RawStatus is the same status as the node sent it.
 	Value *apiv1.NodeStatus
 	Raw   json.RawMessage
 	// Err is why the request failed, and Failure explains that to the user.
@@ -40,16 +40,16 @@ type Snapshot struct {
 	Members []apiv1.Member
 	// membersForbidden is true if Members is nil because the caller may not list them.
 	membersForbidden bool
-	// Indirect has the addresses of the members that are known only indirectly: the list of members says that they
-	// are healthy, but the caller's own query has failed, for example because of a firewall.
-	Indirect []string
-	// Expected is the total in "2 of 3 nodes responded". It can include members whose address nobody knows.
-	Expected int
+	// IndirectEndpoints has the addresses of the members that are known only indirectly: the list of members says that
+	// they are healthy, but the caller's own query has failed, for example because of a firewall.
+	IndirectEndpoints []string
+	// ExpectedNodes is the total in "2 of 3 nodes responded". It can include members whose address nobody knows.
+	ExpectedNodes int
 }
 
 // TakeSnapshot queries the endpoints, and gets the list of members from one of them.
 func TakeSnapshot(ctx context.Context, c *client.Client, endpoints []string) *Snapshot {
-	s := &Snapshot{Nodes: QueryNodes(ctx, c, endpoints), Expected: len(endpoints)}
+	s := &Snapshot{Nodes: QueryNodes(ctx, c, endpoints), ExpectedNodes: len(endpoints)}
 	listMembers := func(node *client.Client, ctx context.Context) (*client.Answer[apiv1.MemberList], error) {
 		answer, err := node.Members(ctx)
 		s.membersForbidden = client.CodeOf(err) == apiv1.CodeForbidden
@@ -65,11 +65,11 @@ func TakeSnapshot(ctx context.Context, c *client.Client, endpoints []string) *Sn
 func (s *Snapshot) QueryOtherMembers(ctx context.Context, c *client.Client) {
 	for _, node := range QueryNodes(ctx, c, s.unqueriedEndpoints()) {
 		if !node.hasStatus() && s.listsHealthyMemberAt(node.Endpoint) {
-			s.Indirect = append(s.Indirect, node.Endpoint)
+			s.IndirectEndpoints = append(s.IndirectEndpoints, node.Endpoint)
 		}
 		s.Nodes = append(s.Nodes, node)
 	}
-	s.Expected = max(len(s.Nodes), len(s.Members))
+	s.ExpectedNodes = max(len(s.Nodes), len(s.Members))
 }
 
 // unqueriedEndpoints returns the addresses of the members that are not in Nodes, under that address or another.
@@ -91,12 +91,14 @@ func (s *Snapshot) listsHealthyMemberAt(endpoint string) bool {
 	return slices.ContainsFunc(s.Members, func(m apiv1.Member) bool { return m.Healthy && m.HTTP == endpoint })
 }
 
-// ExcuseIndirect removes the members in Indirect from Nodes, so that their silence doesn't count as a failure.
+// ExcuseIndirect removes the members in IndirectEndpoints from Nodes, so that their silence doesn't count as a
+// failure.
 func (s *Snapshot) ExcuseIndirect() {
-	s.Nodes = slices.DeleteFunc(s.Nodes, func(node Node) bool { return slices.Contains(s.Indirect, node.Endpoint) })
-	if len(s.Indirect) > 0 {
+	isIndirect := func(node Node) bool { return slices.Contains(s.IndirectEndpoints, node.Endpoint) }
+	s.Nodes = slices.DeleteFunc(s.Nodes, isIndirect)
+	if len(s.IndirectEndpoints) > 0 {
 		// Nodes has shrunk, so count again. The total still includes every member.
-		s.Expected = max(len(s.Nodes), len(s.Members))
+		s.ExpectedNodes = max(len(s.Nodes), len(s.Members))
 	}
 }
 
@@ -110,8 +112,8 @@ func (s *Snapshot) Statuses() (statuses []*apiv1.NodeStatus) {
 	return statuses
 }
 
-// IsBrief reports whether the nodes have withheld their details, and said only whether they are ready. They do so if
-// the caller is a customer on a cluster that a vendor hosts (rule M7).
+// IsBrief reports whether the nodes have withheld their details, and said only whether they are ready. They do
+// so if the caller is a customer on a cluster that a vendor hosts (rule M7).
 func (s *Snapshot) IsBrief() bool {
 	return slices.ContainsFunc(s.Statuses(), func(status *apiv1.NodeStatus) bool { return status.Brief })
 }

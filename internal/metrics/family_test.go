@@ -56,14 +56,14 @@ func TestSignals(t *testing.T) {
 	fed := map[string]bool{}
 	for key, x := range mappings {
 		f := findFamily(raftFamilies, x.family)
-		values := len(x.values)
-		if x.label != "" {
+		values := len(x.labelValues)
+		if x.libraryLabel != "" {
 			values++
 		}
 		if values != len(f.Labels) {
 			t.Errorf("%s: %d values for the labels %v of %s", key, values, f.Labels, f.Name)
 		}
-		if f.Unit == "seconds" && x.scale != millis {
+		if f.Unit == "seconds" && x.scale != secondsPerMs {
 			t.Errorf("%s: %s is in seconds, and go-metrics measures milliseconds", key, f.Name)
 		}
 		fed[x.family] = true

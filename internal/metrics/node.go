@@ -210,18 +210,16 @@ type Sample struct {
 	Proposals, Forwards, Reads, QueueLimit int
 	DiskFree, DiskSize                     uint64
 	Store                                  Store
-	// TrailLast is the last entry in the node's audit files. TrailReach is how far back the files will reach, and
-	// TrailWanted how far back they should.
+	// AuditLastSeq is the last entry in the node's audit files. AuditCoverage is how far back the files will reach, and
+	// WantedAuditCoverage how far back they should.
 	TrailLast               uint64
 	TrailReach, TrailWanted time.Duration
 	// Copies are the running copies of the audit trail, by target.
-	Copies map[string]Copy
-	// Certificates has the expiry of each certificate.
+	Copies       map[string]Copy
 	Certificates map[string]time.Time
-	// Backup is the time of the newest backup, and BackupCopy is when one was last copied off the machine.
-	Backup      time.Time
-	BackupEvery time.Duration
-	BackupCopy  time.Time
+	Backup       time.Time
+	BackupEvery  time.Duration
+	BackupCopy   time.Time
 	// CopiesBackups is set if the node is configured to copy its backups off its machine.
 	CopiesBackups bool
 	// GraceLeft is the time until each isolated site loses its first seat.

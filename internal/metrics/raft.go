@@ -111,118 +111,123 @@ var raftFamilies = []Family{
 	},
 }
 
-// millis converts the libraries' timings, which are in milliseconds, to seconds.
-const millis = 1e-3
+// secondsPerMs converts the libraries' timings, which are in milliseconds, to seconds.
+const secondsPerMs = 1e-3
 
 // mapping says how a value from Raft, its log store or memberlist becomes one of licet's metrics. For example,
 // raft.replication.heartbeat with peer_id=n2 becomes licet_raft_replication_seconds{rpc="heartbeat",peer="n2"}. The
-// first label comes from the field values, and the second from the field label.
+// first label comes from labelValues, and the second from libraryLabel.
 type mapping struct {
-	family string
-	// values are the fixed values of the family's labels.
-	values []string
-	// label, if set, names the library's label whose value is appended to values.
-	label string
+	family      string
+	labelValues []string
+	// libraryLabel, if set, names the label whose value is appended to labelValues.
+	libraryLabel string
 	// scale converts the reported value to the family's unit. 0 means no conversion.
 	scale float64
-	// slow gives a histogram the buckets for long operations, such as snapshots.
-	slow bool
+	// isSlow gives a histogram the buckets for long operations, such as snapshots.
+	isSlow bool
 }
 
 // mappings are the values that licet exports, by the libraries' names for them. licet drops the libraries' other
 // values, because they would duplicate these or its own metrics.
 var mappings = map[string]mapping{
-	"raft.apply":                           {family: "licet_raft_apply_total"},
-	"raft.barrier":                         {family: "licet_raft_barriers_total"},
-	"raft.verify_leader":                   {family: "licet_raft_verify_leader_total"},
-	"raft.state.follower":                  {family: "licet_raft_state_changes_total", values: []string{"follower"}},
-	"raft.state.candidate":                 {family: "licet_raft_state_changes_total", values: []string{"candidate"}},
-	"raft.state.leader":                    {family: "licet_raft_state_changes_total", values: []string{"leader"}},
-	"raft.transition.heartbeat_timeout":    {family: "licet_raft_timeouts_total", values: []string{"heartbeat"}},
-	"raft.transition.leader_lease_timeout": {family: "licet_raft_timeouts_total", values: []string{"lease"}},
-	"raft.commitTime":                      {family: "licet_raft_commit_seconds", scale: millis},
-	"raft.leader.dispatchLog":              {family: "licet_raft_dispatch_seconds", scale: millis},
-	"raft.fsm.enqueue":                     {family: "licet_raft_fsm_enqueue_seconds", scale: millis},
-	"raft.leader.lastContact":              {family: "licet_raft_leader_contact_seconds", scale: millis},
+	"raft.apply":         {family: "licet_raft_apply_total"},
+	"raft.barrier":       {family: "licet_raft_barriers_total"},
+	"raft.verify_leader": {family: "licet_raft_verify_leader_total"},
+	"raft.state.follower": {
+		family:      "licet_raft_state_changes_total",
+		labelValues: []string{"follower"},
+	},
+	"raft.state.candidate": {
+		family:      "licet_raft_state_changes_total",
+		labelValues: []string{"candidate"},
+	},
+	"raft.state.leader":                    {family: "licet_raft_state_changes_total", labelValues: []string{"leader"}},
+	"raft.transition.heartbeat_timeout":    {family: "licet_raft_timeouts_total", labelValues: []string{"heartbeat"}},
+	"raft.transition.leader_lease_timeout": {family: "licet_raft_timeouts_total", labelValues: []string{"lease"}},
+	"raft.commitTime":                      {family: "licet_raft_commit_seconds", scale: secondsPerMs},
+	"raft.leader.dispatchLog":              {family: "licet_raft_dispatch_seconds", scale: secondsPerMs},
+	"raft.fsm.enqueue":                     {family: "licet_raft_fsm_enqueue_seconds", scale: secondsPerMs},
+	"raft.leader.lastContact":              {family: "licet_raft_leader_contact_seconds", scale: secondsPerMs},
 	"raft.candidate.preElectSelf": {
-		family: "licet_raft_election_seconds",
-		values: []string{"pre_vote"},
-		scale:  millis,
+		family:      "licet_raft_election_seconds",
+		labelValues: []string{"pre_vote"},
+		scale:       secondsPerMs,
 	},
 	"raft.candidate.electSelf": {
-		family: "licet_raft_election_seconds",
-		values: []string{"vote"},
-		scale:  millis,
+		family:      "licet_raft_election_seconds",
+		labelValues: []string{"vote"},
+		scale:       secondsPerMs,
 	},
 	"raft.rpc.appendEntries": {
-		family: "licet_raft_rpc_seconds",
-		values: []string{"append_entries"},
-		scale:  millis,
+		family:      "licet_raft_rpc_seconds",
+		labelValues: []string{"append_entries"},
+		scale:       secondsPerMs,
 	},
 	"raft.rpc.processHeartbeat": {
-		family: "licet_raft_rpc_seconds",
-		values: []string{"heartbeat"},
-		scale:  millis,
+		family:      "licet_raft_rpc_seconds",
+		labelValues: []string{"heartbeat"},
+		scale:       secondsPerMs,
 	},
 	"raft.rpc.requestVote": {
-		family: "licet_raft_rpc_seconds",
-		values: []string{"request_vote"},
-		scale:  millis,
+		family:      "licet_raft_rpc_seconds",
+		labelValues: []string{"request_vote"},
+		scale:       secondsPerMs,
 	},
 	"raft.rpc.installSnapshot": {
-		family: "licet_raft_rpc_seconds",
-		values: []string{"install_snapshot"},
-		scale:  millis,
+		family:      "licet_raft_rpc_seconds",
+		labelValues: []string{"install_snapshot"},
+		scale:       secondsPerMs,
 	},
-	"raft.rpc.appendEntries.storeLogs": {family: "licet_raft_store_seconds", scale: millis},
+	"raft.rpc.appendEntries.storeLogs": {family: "licet_raft_store_seconds", scale: secondsPerMs},
 	"raft.replication.appendEntries.rpc": {
-		family: "licet_raft_replication_seconds",
-		values: []string{"append_entries"},
-		label:  "peer_id",
-		scale:  millis,
+		family:       "licet_raft_replication_seconds",
+		labelValues:  []string{"append_entries"},
+		libraryLabel: "peer_id",
+		scale:        secondsPerMs,
 	},
 	"raft.replication.heartbeat": {
-		family: "licet_raft_replication_seconds",
-		values: []string{"heartbeat"},
-		label:  "peer_id",
-		scale:  millis,
+		family:       "licet_raft_replication_seconds",
+		labelValues:  []string{"heartbeat"},
+		libraryLabel: "peer_id",
+		scale:        secondsPerMs,
 	},
 	"raft.replication.installSnapshot": {
-		family: "licet_raft_replication_seconds",
-		values: []string{"install_snapshot"},
-		label:  "peer_id",
-		scale:  millis,
+		family:       "licet_raft_replication_seconds",
+		labelValues:  []string{"install_snapshot"},
+		libraryLabel: "peer_id",
+		scale:        secondsPerMs,
 	},
-	"raft.replication.appendEntries.logs": {family: "licet_raft_replicated_entries_total", label: "peer_id"},
+	"raft.replication.appendEntries.logs": {family: "licet_raft_replicated_entries_total", libraryLabel: "peer_id"},
 	"raft.snapshot.create": {
-		family: "licet_raft_snapshot_seconds", values: []string{"create"}, scale: millis, slow: true,
+		family: "licet_raft_snapshot_seconds", labelValues: []string{"create"}, scale: secondsPerMs, isSlow: true,
 	},
 	"raft.snapshot.persist": {
-		family: "licet_raft_snapshot_seconds", values: []string{"persist"}, scale: millis, slow: true,
+		family: "licet_raft_snapshot_seconds", labelValues: []string{"persist"}, scale: secondsPerMs, isSlow: true,
 	},
 	"raft.compactLogs": {
-		family: "licet_raft_snapshot_seconds", values: []string{"compact"}, scale: millis, slow: true,
+		family: "licet_raft_snapshot_seconds", labelValues: []string{"compact"}, scale: secondsPerMs, isSlow: true,
 	},
 	"raft.snapshot.takeSnapshot": {
-		family: "licet_raft_snapshot_seconds", values: []string{"take"}, scale: millis, slow: true,
+		family: "licet_raft_snapshot_seconds", labelValues: []string{"take"}, scale: secondsPerMs, isSlow: true,
 	},
-	"raft.fsm.restore":            {family: "licet_raft_restore_seconds", scale: millis, slow: true},
-	"raft.boltdb.getLog":          {family: "licet_boltdb_get_seconds", scale: millis},
-	"raft.boltdb.storeLogs":       {family: "licet_boltdb_store_seconds", scale: millis},
+	"raft.fsm.restore":            {family: "licet_raft_restore_seconds", scale: secondsPerMs, isSlow: true},
+	"raft.boltdb.getLog":          {family: "licet_boltdb_get_seconds", scale: secondsPerMs},
+	"raft.boltdb.storeLogs":       {family: "licet_boltdb_store_seconds", scale: secondsPerMs},
 	"raft.boltdb.logBatchSize":    {family: "licet_boltdb_batch_bytes"},
 	"memberlist.health.score":     {family: "licet_gossip_health_score"},
-	"memberlist.node.instances":   {family: "licet_gossip_nodes", label: "node_state"},
-	"memberlist.probeNode":        {family: "licet_gossip_probe_seconds", scale: millis},
-	"memberlist.gossip":           {family: "licet_gossip_round_seconds", scale: millis},
-	"memberlist.pushPullNode":     {family: "licet_gossip_push_pull_seconds", scale: millis},
-	"memberlist.degraded.probe":   {family: "licet_gossip_degraded_total", values: []string{"probe"}},
-	"memberlist.degraded.timeout": {family: "licet_gossip_degraded_total", values: []string{"timeout"}},
-	"memberlist.msg.alive":        {family: "licet_gossip_messages_total", values: []string{"alive"}},
-	"memberlist.msg.suspect":      {family: "licet_gossip_messages_total", values: []string{"suspect"}},
-	"memberlist.msg.dead":         {family: "licet_gossip_messages_total", values: []string{"dead"}},
-	"memberlist.tcp.accept":       {family: "licet_gossip_connections_total", values: []string{"in"}},
-	"memberlist.tcp.connect":      {family: "licet_gossip_connections_total", values: []string{"out"}},
-	"memberlist.tcp.sent":         {family: "licet_gossip_bytes_total", values: []string{"tcp", "out"}},
-	"memberlist.udp.sent":         {family: "licet_gossip_bytes_total", values: []string{"udp", "out"}},
-	"memberlist.udp.received":     {family: "licet_gossip_bytes_total", values: []string{"udp", "in"}},
+	"memberlist.node.instances":   {family: "licet_gossip_nodes", libraryLabel: "node_state"},
+	"memberlist.probeNode":        {family: "licet_gossip_probe_seconds", scale: secondsPerMs},
+	"memberlist.gossip":           {family: "licet_gossip_round_seconds", scale: secondsPerMs},
+	"memberlist.pushPullNode":     {family: "licet_gossip_push_pull_seconds", scale: secondsPerMs},
+	"memberlist.degraded.probe":   {family: "licet_gossip_degraded_total", labelValues: []string{"probe"}},
+	"memberlist.degraded.timeout": {family: "licet_gossip_degraded_total", labelValues: []string{"timeout"}},
+	"memberlist.msg.alive":        {family: "licet_gossip_messages_total", labelValues: []string{"alive"}},
+	"memberlist.msg.suspect":      {family: "licet_gossip_messages_total", labelValues: []string{"suspect"}},
+	"memberlist.msg.dead":         {family: "licet_gossip_messages_total", labelValues: []string{"dead"}},
+	"memberlist.tcp.accept":       {family: "licet_gossip_connections_total", labelValues: []string{"in"}},
+	"memberlist.tcp.connect":      {family: "licet_gossip_connections_total", labelValues: []string{"out"}},
+	"memberlist.tcp.sent":         {family: "licet_gossip_bytes_total", labelValues: []string{"tcp", "out"}},
+	"memberlist.udp.sent":         {family: "licet_gossip_bytes_total", labelValues: []string{"udp", "out"}},
+	"memberlist.udp.received":     {family: "licet_gossip_bytes_total", labelValues: []string{"udp", "in"}},
 }

@@ -98,11 +98,11 @@ type Requests struct {
 	// requestFamilies explains these counters.
 	SnapshotFaults, Miscounts, LeaderChanges, Extensions prometheus.Counter
 
-	http     *prometheus.HistogramVec
-	inFlight prometheus.Gauge
-	commands *prometheus.CounterVec
-	faults   *prometheus.CounterVec
-	refused  *prometheus.CounterVec
+	httpDurations *prometheus.HistogramVec
+	inFlight      prometheus.Gauge
+	commands      *prometheus.CounterVec
+	faults        *prometheus.CounterVec
+	refused       *prometheus.CounterVec
 }
 
 func newRequests(registry *prometheus.Registry) Requests {
@@ -124,7 +124,7 @@ func newRequests(registry *prometheus.Registry) Requests {
 		LeaderChanges:     create.counter("licet_leader_changes_total"),
 		Extensions:        create.counter("licet_extensions_total"),
 		Miscounts:         create.counter("licet_miscounts_total"),
-		http:              create.histogramVec("licet_http_request_seconds", latencyBuckets),
+		httpDurations:     create.histogramVec("licet_http_request_seconds", latencyBuckets),
 		inFlight:          create.gauge("licet_http_requests_underway"),
 		commands:          create.counterVec("licet_commands_total"),
 		faults:            create.counterVec("licet_command_faults_total"),
@@ -190,5 +190,5 @@ func (r *Requests) Served(route string, status int, took time.Duration) {
 		class = status / 100
 	}
 	r.inFlight.Dec()
-	r.http.WithLabelValues(route, statusClasses[class]).Observe(took.Seconds())
+	r.httpDurations.WithLabelValues(route, statusClasses[class]).Observe(took.Seconds())
 }

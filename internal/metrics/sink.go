@@ -51,8 +51,8 @@ func newSink(registry *prometheus.Registry) *Sink {
 		metric := &libraryMetric{
 			mapping: spec, newRecorder: registered[spec.family], recorders: map[string]recordFunc{},
 		}
-		if spec.label == "" {
-			metric.fixedRecorder = metric.newRecorder(spec.values...)
+		if spec.libraryLabel == "" {
+			metric.fixedRecorder = metric.newRecorder(spec.labelValues...)
 		}
 		s.byName[key] = metric
 	}
@@ -75,9 +75,9 @@ func (m factory) registerFamily(spec mapping) recorderFactory {
 
 // histogramBuckets chooses the buckets for a long operation, for any other duration, or for a size.
 func (spec mapping) histogramBuckets() []float64 {
-	isDuration := spec.scale == millis // the libraries report all durations in milliseconds
+	isDuration := spec.scale == secondsPerMs // the libraries report all durations in milliseconds
 	switch {
-	case spec.slow:
+	case spec.isSlow:
 		return snapshotBuckets
 	case isDuration:
 		return latencyBuckets
@@ -101,7 +101,7 @@ func (s *Sink) record(key []string, value float32, labels []hashicorp.Label) {
 	recorder := metric.fixedRecorder
 	if recorder == nil {
 		for _, l := range labels {
-			if l.Name == metric.label {
+			if l.Name == metric.libraryLabel {
 				recorder = metric.recorderFor(l.Value)
 			}
 		}
@@ -126,7 +126,7 @@ func (metric *libraryMetric) recorderFor(value string) recordFunc {
 		value = otherLabel
 	}
 	if metric.recorders[value] == nil {
-		metric.recorders[value] = metric.newRecorder(append(slices.Clone(metric.values), value)...)
+		metric.recorders[value] = metric.newRecorder(append(slices.Clone(metric.labelValues), value)...)
 	}
 	return metric.recorders[value]
 }

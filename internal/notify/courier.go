@@ -14,19 +14,17 @@ import (
 	"github.com/licet/licet/fsm/notices"
 )
 
-// attemptTimeout bounds one attempt.
 const attemptTimeout = 20 * time.Second
 
 // Options configure how this node sends notifications.
 type Options struct {
 	// Mail is the SMTP server, or nil if none is configured.
 	Mail *Mail
-	// Authorities are the CAs that are trusted for webhooks. Nil means the system's.
+	// WebhookCAs is nil to trust the system's CAs.
 	Authorities *x509.CertPool
 	// Encode returns the JSON that webhooks receive for a notification.
 	Encode func(*notices.Notice) ([]byte, error)
-	// Agent is the value of the User-Agent header.
-	Agent string
+	Agent  string
 }
 
 // Courier delivers notifications. It is safe for concurrent use.
@@ -38,7 +36,7 @@ type Courier struct {
 
 // New returns a Courier. It opens no connections yet.
 func New(o Options) *Courier {
-	return &Courier{options: o, client: newClient(o.Authorities)}
+	return &Courier{options: o, client: newRestrictedHTTPClient(o.Authorities)}
 }
 
 // Deliver makes one attempt, which takes at most 20 s, and returns the result. It signs requests to

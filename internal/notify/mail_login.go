@@ -29,10 +29,9 @@ var passwordMethods = []string{
 
 // loginCache keeps the state of SMTP authentication between e-mails.
 type loginCache struct {
-	mu sync.Mutex
-	// method worked last, and is tried first.
-	method string
-	token  *oauth2.Token
+	mu                sync.Mutex
+	lastWorkingMethod string
+	token             *oauth2.Token
 }
 
 // session is a connection on which mail can be sent.
@@ -95,7 +94,7 @@ func (c *Courier) tryLoginMethods(
 // credentials returns the password or token, and the methods for it.
 func (c *Courier) credentials(ctx context.Context, m *Mail) (secret string, methods []string, err error) {
 	c.logins.mu.Lock()
-	lastMethod := c.logins.method
+	lastMethod := c.logins.lastWorkingMethod
 	token := c.logins.token
 	c.logins.mu.Unlock()
 	if m.OAuth == nil {
@@ -120,7 +119,7 @@ func (c *Courier) credentials(ctx context.Context, m *Mail) (secret string, meth
 func (cache *loginCache) rememberMethod(method string) {
 	cache.mu.Lock()
 	defer cache.mu.Unlock()
-	cache.method = method
+	cache.lastWorkingMethod = method
 }
 
 // dropToken makes the next attempt fetch a new token, which has any permission granted meanwhile.
@@ -135,7 +134,7 @@ func (m *Mail) fetchToken(ctx context.Context) (*oauth2.Token, error) {
 		TokenURL: m.OAuth.TokenURL, ClientID: m.OAuth.ClientID, ClientSecret: m.OAuth.Secret,
 		Scopes: strings.Fields(m.OAuth.Scope), AuthStyle: oauth2.AuthStyleInParams,
 	}
-	token, err := grant.Token(context.WithValue(ctx, oauth2.HTTPClient, newClient(m.Authorities)))
+	token, err := grant.Token(context.WithValue(ctx, oauth2.HTTPClient, newRestrictedHTTPClient(m.Authorities)))
 	// The library's error quotes the whole response body, which could be any web page.
 	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
 		words := strings.Fields(cmp.Or(refused.ErrorCode, refused.Response.Status) + " " + refused.ErrorDescription)

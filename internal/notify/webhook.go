@@ -23,10 +23,10 @@ import (
 // maxResponseBytes is how much of a webhook's response is read and discarded.
 const maxResponseBytes = 64 << 10
 
-// newClient returns an HTTP client for URLs that operators have entered. It follows no redirects, and doesn't connect
-// to link-local, multicast or unspecified addresses. A webhook therefore can't be pointed at a cloud's metadata
-// service, which hands out credentials.
-func newClient(authorities *x509.CertPool) *http.Client {
+// newRestrictedHTTPClient returns an HTTP client for URLs that operators have entered. It follows no redirects, and
+// doesn't connect to link-local, multicast or unspecified addresses. A webhook therefore can't be pointed at a cloud's
+// metadata service, which hands out credentials.
+func newRestrictedHTTPClient(authorities *x509.CertPool) *http.Client {
 	dialer := &net.Dialer{Control: func(_, address string, _ syscall.RawConn) error { return checkAddress(address) }}
 	return &http.Client{
 		Transport: &http.Transport{
@@ -87,7 +87,7 @@ func (c *Courier) callWebhook(ctx context.Context, delivery *notices.Letter, key
 	c.setWebhookHeaders(request, deliveryID(delivery), body, key)
 	response, err := c.client.Do(request)
 	if err != nil {
-		return unreachable(err)
+		return unreachableFailure(err)
 	}
 	defer response.Body.Close()
 	// Read the body, so that the receiver can finish its response. Never show it to anybody, or a webhook could be used
@@ -103,7 +103,7 @@ func (c *Courier) setWebhookHeaders(request *http.Request, id string, body []byt
 	request.Header.Set("User-Agent", c.options.Agent)
 	request.Header.Set("Webhook-Id", id)
 	request.Header.Set("Webhook-Timestamp", timestamp)
-	request.Header.Set("Webhook-Signature", signature(key, id, timestamp, body))
+	request.Header.Set("Webhook-Signature", signWebhook(key, id, timestamp, body))
 }
 
 // attemptFromResponse returns the result of a delivery to which the webhook at url has responded.
@@ -122,12 +122,12 @@ func attemptFromResponse(response *http.Response, url string) notices.Attempt {
 		attempt = temporaryFailure("The webhook responded with HTTP %d. licet does not follow redirects, "+
 			"so set the webhook's URL to the redirect's target.", response.StatusCode)
 	}
-	attempt.PauseMs = retryAfter(response.Header.Get("Retry-After"), time.Now()).Milliseconds()
+	attempt.PauseMs = parseRetryAfter(response.Header.Get("Retry-After"), time.Now()).Milliseconds()
 	return attempt
 }
 
-// unreachable explains why a request got no response.
-func unreachable(err error) notices.Attempt {
+// unreachableFailure explains why a request got no response.
+func unreachableFailure(err error) notices.Attempt {
 	attempt := temporaryFailure("The webhook can't be reached: %v.", err)
 	if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
 		attempt.Reason += " Add its CA to every node's configuration, as `webhooks.ca`."
@@ -137,9 +137,9 @@ func unreachable(err error) notices.Attempt {
 	return attempt
 }
 
-// retryAfter reads how long a receiver wants the sender to wait, given in seconds or as a date (RFC 9110,
+// parseRetryAfter reads how long a receiver wants the sender to wait, given in seconds or as a date (RFC 9110,
 // 10.2.3). It returns 0 if the value is missing or malformed. The state machine limits the delay.
-func retryAfter(text string, now time.Time) time.Duration {
+func parseRetryAfter(text string, now time.Time) time.Duration {
 	if seconds, err := strconv.ParseUint(text, 10, 32); err == nil {
 		return time.Duration(seconds) * time.Second
 	}
@@ -150,7 +150,7 @@ func retryAfter(text string, now time.Time) time.Duration {
 	return max(0, at.Sub(now))
 }
 
-func signature(key ed25519.PrivateKey, id, timestamp string, body []byte) string {
+func signWebhook(key ed25519.PrivateKey, id, timestamp string, body []byte) string {
 	content := append([]byte(id+"."+timestamp+"."), body...)
 	return "v1a," + base64.StdEncoding.EncodeToString(ed25519.Sign(key, content))
 }

@@ -58,12 +58,12 @@ func (a *Attempt) Randomise() {
 }
 
 // optionalScopes returns the scopes that an attempt may omit, beginning with those that providers refuse most often.
-// Dex and Okta send a user's groups only with the scope "groups". c.scopes are the scopes that the provider advertises.
+// Dex and Okta send a user's groups only with the scope "groups".
 func (c *Client) optionalScopes() (list []string) {
-	if c.Offline && slices.Contains(c.scopes, gooidc.ScopeOfflineAccess) {
+	if c.Offline && slices.Contains(c.supportedScopes, gooidc.ScopeOfflineAccess) {
 		list = append(list, gooidc.ScopeOfflineAccess)
 	}
-	if slices.Contains(c.scopes, "groups") {
+	if slices.Contains(c.supportedScopes, "groups") {
 		list = append(list, "groups")
 	}
 	return append(list, "profile", "email")
@@ -83,8 +83,8 @@ func (c *Client) scopesOf(a Attempt) []string {
 // Retry returns an attempt with other scopes, and reports whether it could fix an error with this OAuth code.
 //
 // Keycloak advertises the scopes of the whole realm, and refuses those that the client lacks without saying which. So
-// Retry tries the combinations in turn. Keycloak also refuses offline_access, with not_allowed, to a user who lacks
-// that role.
+// Retry tries the combinations in turn. Keycloak also refuses offline_access, with not_allowed, to a user who
+// lacks that role.
 func (c *Client) Retry(a Attempt, code string) (Attempt, bool) {
 	offlineRefused := code == "not_allowed" && slices.Contains(c.scopesOf(a), gooidc.ScopeOfflineAccess)
 	scopeRefused := offlineRefused || code == "invalid_scope"

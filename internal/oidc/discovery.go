@@ -25,8 +25,8 @@ const (
 // Discovery is what a [Client] needs from a provider's discovery document.
 type Discovery struct {
 	// URLs has only the endpoints that use HTTPS.
-	URLs   map[Endpoint]string
-	scopes []string
+	URLs            map[Endpoint]string
+	supportedScopes []string
 }
 
 // HTTPClient returns a client for requests to a provider. It follows no redirects, and limits the size of
@@ -64,7 +64,7 @@ func (c *Client) Discover(ctx context.Context, issuer string) error {
 func discoveryOf(provider *gooidc.Provider) Discovery {
 	var document map[string]any
 	_ = provider.Claims(&document) // the library has already parsed it
-	d := Discovery{URLs: map[Endpoint]string{}, scopes: claimStrings(document["scopes_supported"])}
+	d := Discovery{URLs: map[Endpoint]string{}, supportedScopes: claimStrings(document["scopes_supported"])}
 	for _, name := range []Endpoint{authEndpoint, TokenEndpoint, DeviceEndpoint, RevocationEndpoint} {
 		if address, _ := document[string(name)].(string); strings.HasPrefix(address, "https://") {
 			d.URLs[name] = address

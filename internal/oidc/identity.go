@@ -32,15 +32,15 @@ func WithIdentity(ctx context.Context, identity *Identity) context.Context {
 
 // Identify verifies a token and returns its identity. Errors are *Error.
 func (i *Issuer) Identify(ctx context.Context, token string) (*Identity, error) {
-	identity, failure := i.identify(ctx, token)
+	identity, failure := i.identifyWithAllClaims(ctx, token)
 	if failure != nil {
 		return nil, failure
 	}
 	return i.trimClaims(identity), nil
 }
 
-// identify verifies a token. The identity has all of its claims.
-func (i *Issuer) identify(ctx context.Context, token string) (*Identity, *Error) {
+// identifyWithAllClaims verifies a token. The identity has all of its claims.
+func (i *Issuer) identifyWithAllClaims(ctx context.Context, token string) (*Identity, *Error) {
 	id, failure := i.verifyToken(ctx, token)
 	if failure != nil {
 		return nil, failure
@@ -63,11 +63,11 @@ func (i *Issuer) callerIdentity(ctx context.Context, token string) (*Identity, *
 	switch {
 	case identity != nil:
 		return i.revalidate(ctx, identity)
-	case len(token) > MaxToken:
+	case len(token) > MaxTokenBytes:
 		return nil, unauthorized(newTokenHint, "The token is too long: %d bytes, and the limit is %d.",
-			len(token), MaxToken)
+			len(token), MaxTokenBytes)
 	case !IsLoginToken(token):
-		return i.identify(ctx, token)
+		return i.identifyWithAllClaims(ctx, token)
 	}
 	identity, failure := i.verifyLoginToken(token)
 	if failure != nil {
@@ -99,13 +99,13 @@ func (i *Issuer) revalidate(ctx context.Context, identity *Identity) (*Identity,
 
 // trimClaims returns a copy of an identity with only the claims that determine the role and the user's name.
 func (i *Issuer) trimClaims(identity *Identity) *Identity {
-	// options.Claim names the claim that lists the person's groups. It keeps only the groups that grant a role.
+	// The claim of groups keeps only the groups that grant a role.
 	var groups []any
 	if findClaim(identity.Claims, i.options.Claim) != nil {
 		// Keep an empty claim distinct from a missing one, because the two get different error messages.
 		groups = []any{}
 	}
-	keptClaims := []string{i.options.UserClaim, verifiedClaim}
+	keptClaims := []string{i.options.UserClaim, emailVerifiedClaim}
 	for _, r := range i.rolesOf(identity.Claims) {
 		groups = append(groups, r.Group)
 		keptClaims = append(keptClaims, r.UserClaim)

@@ -21,17 +21,17 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
-// MaxToken is the size limit, in bytes, of a bearer token that a caller sends. It doesn't apply to the tokens that the
-// provider returns during a sign-in.
-const MaxToken = 12 << 10
+// MaxTokenBytes is the size limit, in bytes, of a bearer token that a caller sends. It doesn't apply to the tokens that
+// the provider returns during a sign-in.
+const MaxTokenBytes = 12 << 10
 
 // Options configure the trusted identity provider, and the roles of its users.
 type Options struct {
-	// Name is the issuer, a URL, exactly as its tokens and its discovery document have it.
+	// IssuerURL must be exactly as the provider's tokens and discovery document have it.
 	Name string
 	// Audience is the client id that tokens must be issued for.
 	Audience string
-	// LoginClient is the client id of `licet login`, if it differs from Audience. Its tokens are accepted too.
+	// LoginClientID is the client id of `licet login`, if it differs from Audience. Its tokens are accepted too.
 	LoginClient string
 	// Secret is the client secret for Audience, with which browsers sign in. It is empty for a public
 	// client.
@@ -59,20 +59,18 @@ type Issuer struct {
 	options Options
 	client  *http.Client
 	// cache has the provider's keys and settings. It is nil until the first successful fetch.
-	cache atomic.Pointer[metadata]
-	// waiting counts the requests that are waiting for a fetch.
-	waiting atomic.Int32
+	cache        atomic.Pointer[metadata]
+	fetchWaiters atomic.Int32
 	// pendingLogins counts the requests of `licet login` that are waiting for the issuer.
 	pendingLogins atomic.Int32
 
 	mu sync.Mutex
 	// fetchDone is closed when the running fetch ends. It is nil if no fetch is running.
 	fetchDone chan struct{}
-	// No fetch starts before nextFetch, which is the end of the last fetch plus pause.
-	pause     time.Duration
-	nextFetch time.Time
-	// fetchErr is the error of the last fetch, or nil.
-	fetchErr error
+	// No fetch starts before nextFetch, which is the end of the last fetch plus fetchPause.
+	fetchPause time.Duration
+	nextFetch  time.Time
+	fetchErr   error
 }
 
 // New returns an Issuer. It doesn't contact the provider yet.
@@ -91,8 +89,8 @@ func New(o Options) (*Issuer, error) {
 
 // Error explains why a token or a sign-in was rejected. Its text only quotes claims that have been verified.
 type Error struct {
-	code, text, next string
-	retry            time.Duration
+	code, text, nextStep string
+	retryAfter           time.Duration
 	// oauthCode is the provider's own code, if it has refused a request.
 	oauthCode string
 	// cause may repeat unverified parts of a token, or name hosts of the node's network.
@@ -115,14 +113,14 @@ func (e *Error) Error() string { return e.text }
 func (e *Error) Code() string { return e.code }
 
 // Next tells the user what to do about the error.
-func (e *Error) Next() string { return e.next }
+func (e *Error) Next() string { return e.nextStep }
 
 // RetryAfter is when trying again may help; 0 if another token is needed.
-func (e *Error) RetryAfter() time.Duration { return e.retry }
+func (e *Error) RetryAfter() time.Duration { return e.retryAfter }
 
 // unauthorized returns the error for an invalid token. next tells the user what to do.
 func unauthorized(next, format string, args ...any) *Error {
-	return &Error{code: "unauthorized", text: fmt.Sprintf(format, args...), next: next}
+	return &Error{code: "unauthorized", text: fmt.Sprintf(format, args...), nextStep: next}
 }
 
 // newTokenHint is the next step for most invalid tokens.
@@ -140,7 +138,7 @@ func (i *Issuer) Principal(ctx context.Context, token string) (roles.Principal, 
 	if failure != nil {
 		return roles.Principal{}, failure
 	}
-	p, failure := i.principal(identity)
+	p, failure := i.principalOfIdentity(identity)
 	if failure != nil {
 		return p, failure
 	}

@@ -15,8 +15,8 @@ import (
 // verified, and that every node accepts until the ID token expires. It is a JSON Web Token with this header.
 var loginHeader = base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"HS256","typ":"licet-login-v1"}`)) + "."
 
-// maxLoginClaims keeps a login token within the 8 KB that nginx allows a header by default.
-const maxLoginClaims = 5000
+// maxLoginClaimsBytes keeps a login token within the 8 KB that nginx allows a header by default.
+const maxLoginClaimsBytes = 5000
 
 type loginClaims struct {
 	Issuer   string   `json:"iss"`
@@ -37,7 +37,7 @@ func IsLoginToken(token string) bool { return strings.HasPrefix(token, loginHead
 func (i *Issuer) LoginToken(
 	ctx context.Context, tokens Tokens, usedByPool func(group string) bool,
 ) (token string, complete bool, err error) {
-	identity, failure := i.identify(ctx, tokens.ID)
+	identity, failure := i.identifyWithAllClaims(ctx, tokens.ID)
 	if failure != nil {
 		return "", false, failure
 	}
@@ -45,7 +45,7 @@ func (i *Issuer) LoginToken(
 	pending := i.pendingLogins.Add(1)
 	defer i.pendingLogins.Add(-1)
 	if pending > maxWaiting {
-		return "", false, i.unavailableError(firstPause)
+		return "", false, i.unavailableError(firstRetryPause)
 	}
 	fromIDToken := i.trimClaims(identity)
 	if i.accessTokenMatches(ctx, tokens) {
@@ -54,7 +54,7 @@ func (i *Issuer) LoginToken(
 	}
 	identity = i.trimClaims(identity)
 	nothingAdded := reflect.DeepEqual(identity, fromIDToken)
-	if nothingAdded && len(tokens.ID) <= MaxToken {
+	if nothingAdded && len(tokens.ID) <= MaxTokenBytes {
 		return tokens.ID, complete, nil
 	}
 	token, failure = i.signLogin(i.loginPayload(identity, usedByPool))
@@ -68,7 +68,7 @@ func (i *Issuer) LoginToken(
 func (i *Issuer) loginPayload(identity *Identity, usedByPool func(group string) bool) string {
 	claims := loginClaims{i.options.Name, identity.Subject, identity.Ends, *identity}
 	text, _ := json.Marshal(claims) // all of it came from JSON
-	if len(text) > maxLoginClaims {
+	if len(text) > maxLoginClaimsBytes {
 		unused := func(group string) bool { return !usedByPool(group) }
 		claims.Identity.Groups = slices.DeleteFunc(identity.Groups, unused)
 		text, _ = json.Marshal(claims)
@@ -96,7 +96,7 @@ func (i *Issuer) signLogin(payload string) (string, *Error) {
 	if err != nil {
 		return "", &Error{
 			code: "not_ready", text: "This node doesn't have the cluster's keys yet.",
-			next: "Try again, or use another node.", retry: firstPause,
+			nextStep: "Try again, or use another node.", retryAfter: firstRetryPause,
 		}
 	}
 	mac := hmac.New(sha256.New, key)

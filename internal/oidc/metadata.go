@@ -65,8 +65,7 @@ type metadata struct {
 // fetchMetadata asks the issuer for its discovery document and its keys.
 func (i *Issuer) fetchMetadata(ctx context.Context) (*metadata, error) {
 	started := i.options.Now()
-	issuerURL := i.options.Name
-	provider, err := gooidc.NewProvider(gooidc.ClientContext(ctx, i.client), issuerURL)
+	provider, err := gooidc.NewProvider(gooidc.ClientContext(ctx, i.client), i.options.Name)
 	if err != nil {
 		return nil, err
 	}

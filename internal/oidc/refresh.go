@@ -18,18 +18,18 @@ const (
 	// refreshAfter is the age at which the next token triggers a refresh of the cache in the background. A key that
 	// the provider has withdrawn stays trusted until then.
 	refreshAfter = 10 * time.Minute
-	// maxAge is the age at which the cache is no longer used, if no refresh has succeeded.
-	maxAge = 24 * time.Hour
-	// firstPause is the pause after a failed fetch. It doubles with each further failure, up to maxPause.
-	firstPause = time.Second
-	maxPause   = time.Minute
+	// maxMetadataAge is the age at which the cache is no longer used, if no refresh has succeeded.
+	maxMetadataAge = 24 * time.Hour
+	// firstRetryPause is the pause after a failed fetch. It doubles with each further failure, up to maxRetryPause.
+	firstRetryPause = time.Second
+	maxRetryPause   = time.Minute
 )
 
 // cachedMetadata returns the issuer's cached keys and settings. It waits only if there are none, or they are too
 // old.
 func (i *Issuer) cachedMetadata(ctx context.Context) (*metadata, *Error) {
 	meta := i.cache.Load()
-	if meta == nil || i.age(meta) > maxAge {
+	if meta == nil || i.age(meta) > maxMetadataAge {
 		return i.awaitFetch(ctx)
 	}
 	if i.age(meta) > refreshAfter {
@@ -42,16 +42,16 @@ func (i *Issuer) age(meta *metadata) time.Duration { return i.options.Now().Sub(
 
 // awaitFetch starts or joins a fetch, and returns its result. During a pause, it returns the last result at once.
 func (i *Issuer) awaitFetch(ctx context.Context) (*metadata, *Error) {
-	waiting := i.waiting.Add(1)
-	defer i.waiting.Add(-1)
+	waiting := i.fetchWaiters.Add(1)
+	defer i.fetchWaiters.Add(-1)
 	if waiting > maxWaiting {
-		return nil, i.unavailableError(firstPause)
+		return nil, i.unavailableError(firstRetryPause)
 	}
 	if done := i.startFetch(); done != nil {
 		select {
 		case <-done:
 		case <-ctx.Done():
-			return nil, i.unavailableError(firstPause)
+			return nil, i.unavailableError(firstRetryPause)
 		}
 	}
 	i.mu.Lock()
@@ -59,7 +59,7 @@ func (i *Issuer) awaitFetch(ctx context.Context) (*metadata, *Error) {
 	retryAfter := i.nextFetch.Sub(i.options.Now())
 	i.mu.Unlock()
 	if fetchErr != nil {
-		failure := i.unavailableError(max(retryAfter, firstPause))
+		failure := i.unavailableError(max(retryAfter, firstRetryPause))
 		failure.cause = fetchErr
 		return nil, failure
 	}
@@ -70,9 +70,9 @@ func (i *Issuer) unavailableError(retry time.Duration) *Error {
 	return &Error{
 		code: "not_ready",
 		text: "This node can't reach the identity provider " + i.options.Name + ", so it can't verify the token.",
-		next: "Try again, or use another node. The node's log has the cause. " +
+		nextStep: "Try again, or use another node. The node's log has the cause. " +
 			"API tokens and certificates are not affected.",
-		retry: retry,
+		retryAfter: retry,
 	}
 }
 
@@ -101,13 +101,13 @@ func (i *Issuer) refresh(done chan<- struct{}) {
 	switch {
 	case err == nil:
 		i.cache.Store(meta)
-		i.pause = minFetchInterval
+		i.fetchPause = minFetchInterval
 	case wasFailing:
-		i.pause = min(2*i.pause, maxPause)
+		i.fetchPause = min(2*i.fetchPause, maxRetryPause)
 	default:
-		i.pause = firstPause
+		i.fetchPause = firstRetryPause
 	}
-	i.nextFetch = i.options.Now().Add(i.pause)
+	i.nextFetch = i.options.Now().Add(i.fetchPause)
 	switch {
 	case err != nil && !wasFailing:
 		i.options.Log.Warn("can't fetch the keys of the OpenID Connect identity provider",

@@ -33,7 +33,7 @@ func (i *Issuer) Relay(ctx context.Context, endpoint Endpoint, submitted url.Val
 	pending := i.pendingLogins.Add(1)
 	defer i.pendingLogins.Add(-1)
 	if pending > maxWaiting {
-		return Reply{}, i.unavailableError(firstPause)
+		return Reply{}, i.unavailableError(firstRetryPause)
 	}
 	meta, failure := i.cachedMetadata(ctx)
 	if failure != nil {
@@ -48,7 +48,7 @@ func (i *Issuer) Relay(ctx context.Context, endpoint Endpoint, submitted url.Val
 	reply, err := i.consoleClient(meta).send(ctx, endpoint, form)
 	if reply.Status == 0 {
 		i.options.Log.Warn("can't relay a login to the identity provider", "reason", err)
-		return reply, i.unavailableError(firstPause)
+		return reply, i.unavailableError(firstRetryPause)
 	}
 	return reply, nil
 }

@@ -19,7 +19,6 @@ import (
 // role as an OAuth client, which has an id and may have a secret. The command line doesn't know the secret, so it can
 // relay its requests through a licet node, which does.
 
-// requestTimeout limits a request to the provider.
 const requestTimeout = 10 * time.Second
 
 // Reply is a provider's HTTP response.
@@ -83,17 +82,16 @@ func (c *Client) senders() []Sender {
 		return []Sender{c.directSender(inHeader), c.directSender(inForm)}
 	case c.Relay == nil: // there is no secret, and no node that could add one
 		return []Sender{c.directSender(inForm)}
-	case c.Relayed: // the relay has worked before
-		return []Sender{c.relay, c.directSender(inForm)}
+	case c.Relayed:
+		return []Sender{c.sendViaRelay, c.directSender(inForm)}
 	}
 	// Try without a secret first. Entra ID has clients that need a secret for the console, and refuse one from the
 	// command line.
-	return []Sender{c.directSender(inForm), c.relay}
+	return []Sender{c.directSender(inForm), c.sendViaRelay}
 }
 
-// relay is the Sender that goes through a licet node, which adds the client's secret. It records a success in
-// c.Relayed.
-func (c *Client) relay(ctx context.Context, endpoint Endpoint, form url.Values) (Reply, error) {
+// sendViaRelay is the Sender that goes through a licet node, which adds the client's secret.
+func (c *Client) sendViaRelay(ctx context.Context, endpoint Endpoint, form url.Values) (Reply, error) {
 	reply, err := c.Relay(ctx, endpoint, form)
 	if reply.Status == http.StatusOK {
 		c.Relayed = true
@@ -167,9 +165,9 @@ func noResponseError(err error) *Error {
 }
 
 // markTemporary notes that the same request may succeed after a pause.
-func (e *Error) markTemporary() { e.retry = firstPause }
+func (e *Error) markTemporary() { e.retryAfter = firstRetryPause }
 
-func (e *Error) isTemporary() bool { return e.retry > 0 }
+func (e *Error) isTemporary() bool { return e.retryAfter > 0 }
 
 // Rejection returns the error for a provider's OAuth error code and description.
 func Rejection(code, description string) *Error {

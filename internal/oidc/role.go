@@ -14,7 +14,7 @@ import (
 
 // Role grants a role in licet to the members of a group at the identity provider.
 type Role struct {
-	// Group is one of the values in the token's claim of groups. Options.Claim is the name of that claim.
+	// Group is one of the values in the token's claim of groups.
 	Group string
 	Role  roles.Role
 	Scope roles.Scope
@@ -23,8 +23,8 @@ type Role struct {
 	UserClaim string
 }
 
-// verifiedClaim says whether the issuer has verified the address in the claim email.
-const verifiedClaim = "email_verified"
+// emailVerifiedClaim says whether the issuer has verified the address in the claim email.
+const emailVerifiedClaim = "email_verified"
 
 // rolesOf returns the first configured role that matches one of the token's groups. If that is a client role, it
 // also returns the other matching client roles for the same user, so that their pools can be combined.
@@ -48,16 +48,17 @@ func (i *Issuer) rolesOf(claims map[string]any) (list []Role) {
 	return list
 }
 
-// principal returns who an identity is in licet, and with which rights. A user without a role gets an error. If their
-// claims name a person, they get a usable principal together with that error, which can access only their own seats.
-func (i *Issuer) principal(identity *Identity) (roles.Principal, *Error) {
+// principalOfIdentity returns who an identity is in licet, and with which rights. A user without a role gets an error.
+// If their claims name a person, they get a usable principal together with that error, which can access only their own
+// seats.
+func (i *Issuer) principalOfIdentity(identity *Identity) (roles.Principal, *Error) {
 	p, failure := i.principalWithRole(identity)
 	if failure == nil {
 		return p, nil
 	}
 	if _, err := userOf(identity.Claims, i.options.UserClaim); err != nil {
 		failure.text += fmt.Sprintf(" It doesn't identify a user either (%v).", err)
-		failure.next += " People without a role can see their own seats if oidc.user_claim names a claim that " +
+		failure.nextStep += " People without a role can see their own seats if oidc.user_claim names a claim that " +
 			"identifies them."
 	}
 	name, err := roles.IssuedID(i.options.Name, identity.Subject)
@@ -76,13 +77,13 @@ func (i *Issuer) explainMissingRole(claims map[string]any) *Error {
 			code: "forbidden",
 			text: "The token grants no role: " +
 				"the user is in more groups than fit into a token, so the identity provider left all groups out.",
-			next: "In Entra ID, set the application's token configuration to emit only \"Groups assigned to the " +
+			nextStep: "In Entra ID, set the application's token configuration to emit only \"Groups assigned to the " +
 				"application\", and assign the groups in oidc.roles to the application. " +
 				"Or use app roles, with oidc.group_claim: roles.",
 		}
 	case findClaim(claims, i.options.Claim) == nil:
 		failure := noRoleError("the identity provider sent no %s claim", i.options.Claim)
-		failure.next = "Configure the identity provider to send groups, " +
+		failure.nextStep = "Configure the identity provider to send groups, " +
 			"or set oidc.group_claim to the claim that contains them."
 		return failure
 	default:
@@ -157,7 +158,7 @@ func noRoleError(format string, args ...any) *Error {
 	return &Error{
 		code: "forbidden",
 		text: "The token grants no role (" + strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", "; ") + ").",
-		next: "Add the user to one of the groups in oidc.roles at the identity provider, " +
+		nextStep: "Add the user to one of the groups in oidc.roles at the identity provider, " +
 			"or ask an operator to add the user's group to oidc.roles.",
 	}
 }
@@ -180,7 +181,7 @@ func userOf(claims map[string]any, name string) (string, error) {
 		return "", fmt.Errorf("its %s claim contains no user name", name)
 	}
 	// Some providers send email_verified as a string instead of a boolean.
-	if name == "email" && fmt.Sprint(claims[verifiedClaim]) != "true" {
+	if name == "email" && fmt.Sprint(claims[emailVerifiedClaim]) != "true" {
 		return "", errors.New("its email claim requires email_verified, " +
 			"and the identity provider has not verified the address")
 	}

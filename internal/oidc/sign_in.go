@@ -21,7 +21,7 @@ func (i *Issuer) SignInURL(ctx context.Context, a Attempt) (string, error) {
 }
 
 // Retry returns a new attempt with other scopes, if that can fix a sign-in that failed with this OAuth error code. See
-// [Client.Retry].
+// [Client.NextAttempt].
 func (i *Issuer) Retry(ctx context.Context, a Attempt, code string) (Attempt, bool) {
 	meta, failure := i.cachedMetadata(ctx)
 	if failure != nil {
@@ -65,7 +65,7 @@ func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn 
 			"The identity provider's response has no ID token.",
 		)
 	}
-	identity, failure := i.identify(ctx, token)
+	identity, failure := i.identifyWithAllClaims(ctx, token)
 	if failure != nil {
 		return SignIn{}, failure.withCause()
 	}
@@ -74,8 +74,9 @@ func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn 
 	}
 	// The token's own claims may be enough, so userInfoErr matters only if the user is rejected below.
 	userInfoErr := i.addMissingClaims(ctx, tokens, identity)
-	// principal fails for a user without a role. If it still names the person, they may sign in to see their own seats.
-	if p, failure := i.principal(identity); failure != nil && p.Person == "" {
+	// principalOfIdentity fails for a user without a role. If it still names the person, they may sign in to see their
+	// own seats.
+	if p, failure := i.principalOfIdentity(identity); failure != nil && p.Person == "" {
 		if userInfoErr != nil {
 			cause := truncateError(userInfoErr)
 			failure.text += " The identity provider's UserInfo endpoint can't be used: " + cause + "."
@@ -110,7 +111,7 @@ func (i *Issuer) addMissingClaims(ctx context.Context, tokens Tokens, identity *
 
 // hasUserAndGroupClaims reports whether an identity's claims say both who the person is and which groups they are in.
 func (i *Issuer) hasUserAndGroupClaims(identity *Identity) bool {
-	p, failure := i.principal(identity)
+	p, failure := i.principalOfIdentity(identity)
 	hasRole := failure == nil
 	hasRoleOrGroups := hasRole || findClaim(identity.Claims, i.options.Claim) != nil
 	return p.Person != "" && hasRoleOrGroups
@@ -135,9 +136,9 @@ func (i *Issuer) addUserInfo(ctx context.Context, meta *metadata, tokens Tokens,
 	// email_verified only applies to the address that came with it.
 	switch tokenEmail, _ := identity.Claims["email"].(string); {
 	case tokenEmail == "":
-		delete(identity.Claims, verifiedClaim) // the address will come from UserInfo, so the flag must too
+		delete(identity.Claims, emailVerifiedClaim) // the address will come from UserInfo, so the flag must too
 	case info.Email != "" && !strings.EqualFold(tokenEmail, info.Email):
-		delete(extraClaims, verifiedClaim) // the token's address stays, and UserInfo's flag is about another one
+		delete(extraClaims, emailVerifiedClaim) // the token's address stays, and UserInfo's flag is about another one
 	}
 	for name, value := range extraClaims {
 		if identity.Claims[name] == nil {

@@ -76,7 +76,7 @@ func TestBadTokens(t *testing.T) {
 		"four parts": good + ".x", "no parts": "..", "empty": "",
 		"JSON":      `{"payload":"` + parts[1] + `","protected":"` + parts[0] + `","signature":"` + parts[2] + `"}`,
 		"no base64": "eyJ!.e!.x!", "no JSON": unsigned("{", "{", "x"),
-		"long": p.token(gooidc.RS256, map[string]any{"padding": strings.Repeat("a", oidc.MaxToken)}),
+		"long": p.token(gooidc.RS256, map[string]any{"padding": strings.Repeat("a", oidc.MaxTokenBytes)}),
 		"deep": unsigned(`{"alg":"RS256","kid":"RS256"}`, strings.Repeat("[", 8000), parts[2]),
 	} {
 		got, err := i.Principal(t.Context(), token)

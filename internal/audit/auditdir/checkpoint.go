@@ -16,12 +16,12 @@ import (
 // A checkpoint is a document in which a node signs the hash chain up to an entry.
 const (
 	// checkpointFile has a directory's checkpoints, one signed document per line. When it is full, it is renamed to
-	// olderCheckpoints.
-	checkpointFile   = "checkpoints"
-	olderCheckpoints = "checkpoints.1"
+	// olderCheckpointFile.
+	checkpointFile      = "checkpoints"
+	olderCheckpointFile = "checkpoints.1"
 	// maxCheckpointBytes bounds each of the two files. It is enough for about 2,500 checkpoints.
 	maxCheckpointBytes = 1 << 20
-	// MaxCheckpointFile bounds a file of checkpoints that was kept elsewhere, in bytes.
+	// MaxExternalCheckpointBytes bounds a file of checkpoints that was kept elsewhere, in bytes.
 	MaxCheckpointFile = 16 << 20
 )
 
@@ -31,7 +31,7 @@ func AppendCheckpoint(dir, document string) error {
 	defer replaceMu.Unlock()
 	path := filepath.Join(dir, checkpointFile)
 	if info, err := os.Stat(path); err == nil && info.Size() >= maxCheckpointBytes {
-		if err := os.Rename(path, filepath.Join(dir, olderCheckpoints)); err != nil {
+		if err := os.Rename(path, filepath.Join(dir, olderCheckpointFile)); err != nil {
 			return err
 		}
 	}
@@ -60,7 +60,7 @@ func writeCheckpointLine(f *os.File, document string) error {
 
 // ReadCheckpoints reads a directory's own checkpoints.
 func ReadCheckpoints(dir string) (list []string, err error) {
-	for _, name := range []string{CutFile, olderCheckpoints, checkpointFile} {
+	for _, name := range []string{DeletionCheckpointFile, olderCheckpointFile, checkpointFile} {
 		text, err := os.ReadFile(filepath.Join(dir, name))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
@@ -75,13 +75,14 @@ func SplitCheckpoints(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
 }
 
-// CutFile holds the signed checkpoint of the last entry that was deleted at the end of its retention period.
-const CutFile = "cut"
+// DeletionCheckpointFile holds the signed checkpoint of the last entry that was deleted at the end of its retention
+// period.
+const DeletionCheckpointFile = "cut"
 
-// ReadCut returns the checkpoint in CutFile. If it can't be read, the result is empty, and verification reports the
-// deleted entries as missing.
-func ReadCut(dir string) signed.Checkpoint {
-	text, _ := os.ReadFile(filepath.Join(dir, CutFile))
+// ReadDeletionCheckpoint returns the checkpoint in DeletionCheckpointFile. If it can't be read, the result is empty,
+// and verification reports the deleted entries as missing.
+func ReadDeletionCheckpoint(dir string) signed.Checkpoint {
+	text, _ := os.ReadFile(filepath.Join(dir, DeletionCheckpointFile))
 	if c, err := signed.ReadCheckpoint(strings.TrimSpace(string(text))); err == nil {
 		return *c
 	}

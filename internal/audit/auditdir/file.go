@@ -32,9 +32,8 @@ func Directory(dataDir string) string { return filepath.Join(dataDir, "audit") }
 // File is one file of an audit trail: either plain JSON lines, or packed, which is the compressed form that replaces a
 // plain file some time after it was closed.
 type File struct {
-	Path string
-	// First is the number of the file's first entry.
-	First uint64
+	Path     string
+	FirstSeq uint64
 	// Exported is set for a standalone file of exported entries.
 	Exported bool
 }
@@ -69,9 +68,9 @@ func (f File) Open() (source *os.File, packed bool, err error) {
 	return source, f.IsPacked(), err
 }
 
-// ReadStart returns the format version of a node's file and the time of its first entry. Each is 0 if it can't be read.
-// cache may be nil.
-func (f File) ReadStart(cache *auditfile.LayoutCache) (version int, ms int64) {
+// ReadVersionAndStartTime returns the format version of a node's file and the time of its first entry. Each is 0 if it
+// can't be read. cache may be nil.
+func (f File) ReadVersionAndStartTime(cache *auditfile.LayoutCache) (version int, ms int64) {
 	source, packed, err := f.Open()
 	if err != nil {
 		return 0, 0
@@ -79,7 +78,7 @@ func (f File) ReadStart(cache *auditfile.LayoutCache) (version int, ms int64) {
 	defer func() { _ = source.Close() }() // it was only read
 	if packed {
 		if p, err := auditfile.NewPackReader(source, cache); err == nil {
-			return p.Version, p.FromMs
+			return p.Version, p.FirstEntryMs
 		}
 		return 0, 0
 	}
@@ -108,7 +107,7 @@ func HasFiles(dir string) (bool, error) {
 func ListFiles(dir string) (list, damaged []File, err error) {
 	if info, err := os.Stat(dir); err == nil && info.Mode().IsRegular() {
 		first, err := readFirstSeq(dir)
-		return []File{{Path: dir, First: first, Exported: true}}, nil, err
+		return []File{{Path: dir, FirstSeq: first, Exported: true}}, nil, err
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -120,7 +119,7 @@ func ListFiles(dir string) (list, damaged []File, err error) {
 		if err != nil || len(digits) != nameDigits {
 			continue
 		}
-		f := File{Path: filepath.Join(dir, e.Name()), First: first}
+		f := File{Path: filepath.Join(dir, e.Name()), FirstSeq: first}
 		switch e.Name()[len(digits):] {
 		case plainSuffix + DamagedSuffix:
 			damaged = append(damaged, f)
@@ -129,7 +128,7 @@ func ListFiles(dir string) (list, damaged []File, err error) {
 		case packedSuffix:
 			// While a file is being packed, both forms exist. ReadDir sorts by name, so the plain form has just been
 			// added to the list, and the packed one replaces it.
-			if n := len(list); n > 0 && list[n-1].First == first {
+			if n := len(list); n > 0 && list[n-1].FirstSeq == first {
 				list = list[:n-1]
 			}
 			list = append(list, f)
@@ -164,7 +163,7 @@ func readFirstSeq(path string) (uint64, error) {
 	if record, err := auditfile.DecodeLine(scanner.Text); err == nil {
 		switch {
 		case record.Header != nil:
-			return record.Header.First, nil
+			return record.Header.FirstSeq, nil
 		case record.Entry != nil:
 			return record.Entry.FirstSeq(), nil
 		}
@@ -178,7 +177,7 @@ func readFirstSeq(path string) (uint64, error) {
 func AllowsFolding(list []File) bool {
 	for _, f := range slices.Backward(list) {
 		// The header of the newest file may not be written yet.
-		if version, _ := f.ReadStart(nil); version != 0 {
+		if version, _ := f.ReadVersionAndStartTime(nil); version != 0 {
 			return version >= auditfile.FoldingVersion
 		}
 	}
@@ -186,7 +185,7 @@ func AllowsFolding(list []File) bool {
 }
 
 // ListExcess is like ListFiles, and also returns how many files must be deleted so that a new one fits within
-// options.TotalBytes. The damaged copies are to be deleted first, and then the oldest files.
+// options.MaxTotalBytes. The damaged copies are to be deleted first, and then the oldest files.
 func ListExcess(options Options) (list, damaged []File, excess int, err error) {
 	replaceMu.Lock() // no file may be replaced while the sizes are added up
 	defer replaceMu.Unlock()

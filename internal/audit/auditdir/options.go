@@ -7,23 +7,23 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// SealFunc signs a packed (compacted) audit file, and returns the signed checkpoint. seq, index and chain are the
+// SignPackFunc signs a packed (compacted) audit file, and returns the signed checkpoint. seq, index and chain are the
 // number, the Raft index and the hash chain of the file's last entry. kept is the hash of the entries that packing did
 // not drop. The document is empty while the node has no key.
-type SealFunc func(seq, index uint64, chain, kept auditfile.Hash) (document string, err error)
+type SignPackFunc func(seq, index uint64, chain, kept auditfile.Hash) (document string, err error)
 
 // Options configure a node's audit directory. All fields except the functions are required.
 type Options struct {
 	Dir string
 	// Node is the node that owns the files.
 	Node string
-	// FileBytes is the size at which a file is followed by the next one; TotalBytes bounds all files together.
+	// MaxFileBytes is the size at which a file is followed by the next one; MaxTotalBytes bounds all files together.
 	FileBytes, TotalBytes int64
 	// Key returns the key that signs entries whose names were erased before they were written.
 	Key func(*fsm.View) ed25519.PrivateKey
 	// Seal signs packed files. If it is nil, nothing is packed.
-	Seal SealFunc
-	// Removed is called with the last entry of the files that were deleted to stay within TotalBytes.
+	Seal SignPackFunc
+	// Removed is called with the last entry of the files that were deleted to stay within MaxTotalBytes.
 	Removed func(upTo uint64)
 	// Broken is called when earlier entries no longer show who holds seats: with the last entry of a gap in the trail,
 	// and with the entry that records the restore of a backup.

@@ -46,11 +46,11 @@ func Walk(dir string, after uint64, visit func(w *trail.Write, hashBefore *audit
 	// Start with the last file that begins at or before the first wanted entry.
 	start := 0
 	for i, f := range list {
-		if f.First <= after+1 {
+		if f.FirstSeq <= after+1 {
 			start = i
 		}
 	}
-	w := walker{after: after, visit: visit}
+	w := walker{afterSeq: after, visit: visit}
 	for _, f := range list[start:] {
 		if err := w.walkFile(f); err != nil && !auditfile.IsUnreadable(err) {
 			return err
@@ -66,7 +66,7 @@ func Walk(dir string, after uint64, visit func(w *trail.Write, hashBefore *audit
 // which saves reading and decoding them. view may be nil.
 func Follow(dir string, view *fsm.View, after uint64, visit func(*trail.Write) bool) error {
 	for view != nil && view.OldestWrite() <= after+1 {
-		entries := view.WritesAfter(after, ViewBatch)
+		entries := view.WritesAfter(after, ViewBatchEntries)
 		if len(entries) == 0 {
 			break
 		}
@@ -82,9 +82,9 @@ func Follow(dir string, view *fsm.View, after uint64, visit func(*trail.Write) b
 
 // walker holds the state of one call of Walk.
 type walker struct {
-	after uint64
-	visit func(*trail.Write, *auditfile.Hash) bool
-	done  bool
+	afterSeq uint64
+	visit    func(*trail.Write, *auditfile.Hash) bool
+	done     bool
 	// previousLine is the line before the current one. previousEntry is its entry, if that was visited.
 	previousLine  []byte
 	previousEntry *trail.Write
@@ -108,10 +108,10 @@ func (w *walker) walkPacked(source *os.File) error {
 		return err
 	}
 	// Start in the block of the preceding entry, which has the hash chain so far.
-	first := reader.FindBlock(w.after)
+	first := reader.FindBlock(w.afterSeq)
 	var hashBefore *auditfile.Hash
 	if first == 0 {
-		hashBefore = (*auditfile.Hash)(&reader.Before)
+		hashBefore = (*auditfile.Hash)(&reader.HashBefore)
 	}
 	for i := first; i < len(reader.Blocks) && !w.done; i++ {
 		records, err := reader.ReadBlock(i)
@@ -122,10 +122,10 @@ func (w *walker) walkPacked(source *os.File) error {
 		}
 		for _, record := range records {
 			if record.Gap != nil { // the record stands for missing entries
-				hashBefore = record.Gap.After
+				hashBefore = record.Gap.HashAfter
 				continue
 			}
-			if record.Entry.Seq > w.after && !w.done {
+			if record.Entry.Seq > w.afterSeq && !w.done {
 				w.visitEntry(record.Entry, hashBefore)
 			}
 			hashBefore = &record.Entry.Chain
@@ -137,10 +137,10 @@ func (w *walker) walkPacked(source *os.File) error {
 // visitEntry visits an entry. If the entry covers folded entries with numbers up to w.after, it first removes those
 // numbers from the entry's range.
 func (w *walker) visitEntry(entry *trail.Write, hashBefore *auditfile.Hash) {
-	if entry.FirstSeq() <= w.after {
+	if entry.FirstSeq() <= w.afterSeq {
 		// Fold.Rows counts the folded entries. The hash chain is stored only after the last of them (Fold.Before), so
 		// it is unknown if the shortened range still includes any.
-		entry.Fold.Rows = entry.Seq - w.after - 1
+		entry.Fold.Rows = entry.Seq - w.afterSeq - 1
 		hashBefore = nil
 		if entry.Fold.Rows == 0 {
 			hashBefore = &entry.Fold.Before
@@ -152,7 +152,7 @@ func (w *walker) visitEntry(entry *trail.Write, hashBefore *auditfile.Hash) {
 func (w *walker) walkPlain(source *os.File, f File) error {
 	// In a node's own file, skip ahead to the wanted entries. An exported file is read from its beginning.
 	if !f.Exported {
-		start, err := findOffset(source, w.after)
+		start, err := findOffset(source, w.afterSeq)
 		if err != nil {
 			return err
 		}
@@ -175,19 +175,19 @@ func (w *walker) walkPlain(source *os.File, f File) error {
 
 // visitLine visits the entry on the scanner's current line, if the line has one that the caller asked for.
 func (w *walker) visitLine(scanner *auditfile.LineScanner, f File) {
-	stillBeingWritten := !scanner.Complete && !f.Exported
-	if auditfile.PeekSeq(scanner.Text) <= w.after || stillBeingWritten {
+	stillBeingWritten := !scanner.HasNewline && !f.Exported
+	if auditfile.PeekSeq(scanner.Text) <= w.afterSeq || stillBeingWritten {
 		return
 	}
 	record, err := auditfile.SkimLine(scanner.Text)
 	if err == nil && record.Entry != nil {
-		w.visitEntry(record.Entry, w.chainBefore(record.Entry))
+		w.visitEntry(record.Entry, w.hashBeforeEntry(record.Entry))
 	}
 	w.previousEntry = record.Entry
 }
 
-// chainBefore returns the hash chain before an entry according to the previous line, or nil if it is unknown.
-func (w *walker) chainBefore(entry *trail.Write) *auditfile.Hash {
+// hashBeforeEntry returns the hash chain before an entry according to the previous line, or nil if it is unknown.
+func (w *walker) hashBeforeEntry(entry *trail.Write) *auditfile.Hash {
 	previous := auditfile.Record{Entry: w.previousEntry}
 	var err error
 	if w.previousEntry == nil {
@@ -198,10 +198,10 @@ func (w *walker) chainBefore(entry *trail.Write) *auditfile.Hash {
 		return new(auditfile.Hash) // the chain starts with zeros
 	case err != nil:
 		return nil
-	case previous.Header != nil && previous.Header.First == entry.FirstSeq():
-		return (*auditfile.Hash)(&previous.Header.Before)
+	case previous.Header != nil && previous.Header.FirstSeq == entry.FirstSeq():
+		return (*auditfile.Hash)(&previous.Header.HashBefore)
 	case previous.Gap != nil && previous.Gap.To+1 == entry.FirstSeq():
-		return previous.Gap.After
+		return previous.Gap.HashAfter
 	case previous.Entry != nil && previous.Entry.Seq+1 == entry.FirstSeq():
 		return &previous.Entry.Chain
 	}
@@ -237,5 +237,5 @@ func findOffset(source *os.File, after uint64) (int64, error) {
 	return low, nil
 }
 
-// ViewBatch is how many entries are read from a view of the state at once.
-const ViewBatch = 512
+// ViewBatchEntries is how many entries are read from a view of the state at once.
+const ViewBatchEntries = 512

@@ -40,9 +40,9 @@ func decodeHeader(text []byte) (*Header, error) {
 		return nil, err
 	}
 	if h.Version > Version {
-		return nil, ErrNewer
+		return nil, ErrNewerVersion
 	}
-	valid := h.Version >= FirstVersion && h.Oldest != 0 && h.Oldest <= h.First
+	valid := h.Version >= FirstVersion && h.OldestRetainedSeq != 0 && h.OldestRetainedSeq <= h.FirstSeq
 	if !valid || !bytes.Equal(AppendHeader(nil, *h), WithNewline(text)) {
 		return nil, errors.New("the header is altered or damaged")
 	}
@@ -54,7 +54,7 @@ func decodeGap(text []byte) (*Gap, error) {
 	if err := json.Unmarshal(text, &l); err != nil {
 		return nil, err
 	}
-	g := &Gap{From: l.Gap.From, To: l.Gap.To, After: (*Hash)(l.Gap.After)}
+	g := &Gap{From: l.Gap.From, To: l.Gap.To, HashAfter: (*Hash)(l.Gap.After)}
 	if g.From == 0 || g.To < g.From || !bytes.Equal(AppendGap(nil, *g), WithNewline(text)) {
 		return nil, errors.New("the gap record is altered or damaged")
 	}
@@ -67,11 +67,11 @@ func decodeEntryLine(text []byte) (*trail.Write, error) {
 	if err := json.Unmarshal(text, &fields); err != nil {
 		return nil, err
 	}
-	entry, err := DecodeEntry(fields.Row)
+	entry, err := DecodeEntry(fields.EncodedEntry)
 	if err != nil {
 		return nil, err
 	}
-	if err := copyCompactionFields(entry, &fields); err != nil {
+	if err := copyFoldFields(entry, &fields); err != nil {
 		return nil, err
 	}
 	encoded, err := reencodeEntryLine(entry, &fields, text)
@@ -87,23 +87,22 @@ func decodeEntryLine(text []byte) (*trail.Write, error) {
 	return entry, nil
 }
 
-// copyCompactionFields checks what a line says about the entries that compaction dropped, and copies it to entry.Fold.
-func copyCompactionFields(entry *trail.Write, fields *entryLine) error {
-	dropped := fields.Folded        // the number of dropped entries directly before this one
-	hasHash := fields.Before != nil // the chain hash of the last of them
+// copyFoldFields checks what a line says about the entries that compaction dropped, and copies it to entry.Fold.
+func copyFoldFields(entry *trail.Write, fields *entryLine) error {
+	hasHash := fields.LastFoldedHash != nil
 	valid := !hasHash
-	if dropped > 0 {
-		valid = hasHash && dropped < entry.Seq
+	if fields.FoldedEntries > 0 {
+		valid = hasHash && fields.FoldedEntries < entry.Seq
 	}
 	if !valid {
 		return fmt.Errorf("the record of compacted entries in entry %d is altered or damaged", fields.Seq)
 	}
-	if dropped == 0 && fields.Repeats == 0 { // Repeats counts the dropped copies of this entry
+	if fields.FoldedEntries == 0 && fields.FoldedRepeats == 0 {
 		return nil
 	}
-	entry.Fold = &trail.Fold{Rows: dropped, Repeats: fields.Repeats}
+	entry.Fold = &trail.Fold{Rows: fields.FoldedEntries, Repeats: fields.FoldedRepeats}
 	if hasHash {
-		entry.Fold.Before = *fields.Before
+		entry.Fold.Before = *fields.LastFoldedHash
 	}
 	return nil
 }
@@ -127,8 +126,8 @@ func reencodeEntryLine(entry *trail.Write, fields *entryLine, original []byte) (
 // entry in base64, and so takes a tenth of the time. For any unusual line, it falls back to DecodeLine.
 func SkimLine(text []byte) (Record, error) {
 	readable, rest, _ := bytes.Cut(text, []byte(`,"row":"`))
-	isCompacted := bytes.Contains(readable, []byte(`,"folded":`)) || bytes.Contains(readable, []byte(`,"repeats":`))
-	if isCompacted {
+	hasFold := bytes.Contains(readable, []byte(`,"folded":`)) || bytes.Contains(readable, []byte(`,"repeats":`))
+	if hasFold {
 		return DecodeLine(text)
 	}
 	decoder := entryDecoders.Get().(*entryDecoder)
@@ -169,7 +168,7 @@ func (d *entryDecoder) decode(encoded []byte) (*trail.Write, error) {
 		return nil, err
 	}
 	if len(p.ProtoReflect().GetUnknown()) > 0 {
-		return nil, ErrNewer
+		return nil, ErrNewerVersion
 	}
 	return trail.WriteFromProto(p)
 }

@@ -19,7 +19,7 @@ func AppendGap(b []byte, g Gap) []byte {
 	var l gapLine
 	l.Gap.From = g.From
 	l.Gap.To = g.To
-	l.Gap.After = (*HexHash)(g.After)
+	l.Gap.After = (*HexHash)(g.HashAfter)
 	return appendJSON(b, l)
 }
 
@@ -35,19 +35,19 @@ func appendJSON(b []byte, v any) []byte {
 // LineEncoder formats entries as the JSON lines of a node's audit files, reusing its buffers. The zero value is ready.
 type LineEncoder struct {
 	encoder trail.RowEncoder
-	// time caches the formatted wallMs, which is the same for all audit entries of one Raft log entry.
-	wallMs int64
-	time   []byte
+	// formattedTime caches the formatted wallMs, which is the same for all audit entries of one Raft log entry.
+	wallMs        int64
+	formattedTime []byte
 }
 
 // Append appends the line of an entry to b. It avoids encoding/json, because every node calls it for every write.
 func (e *LineEncoder) Append(b []byte, entry *trail.Write) []byte {
-	if entry.WallMs != e.wallMs || e.time == nil {
+	if entry.WallMs != e.wallMs || e.formattedTime == nil {
 		e.wallMs = entry.WallMs
-		e.time = time.UnixMilli(entry.WallMs).UTC().AppendFormat(e.time[:0], timeLayout)
+		e.formattedTime = time.UnixMilli(entry.WallMs).UTC().AppendFormat(e.formattedTime[:0], timeLayout)
 	}
 	b = strconv.AppendUint(append(b, `{"seq":`...), entry.Seq, 10)
-	b = append(append(b, `,"time":"`...), e.time...)
+	b = append(append(b, `,"time":"`...), e.formattedTime...)
 	b = strconv.AppendUint(append(b, `","index":`...), entry.Index, 10)
 	b = appendString(append(b, `,"actor":`...), entry.Actor())
 	b = appendString(append(b, `,"request_id":`...), entry.RequestID())

@@ -25,16 +25,18 @@ type ExportEncoder struct {
 
 // AppendHeader appends the first line of a file. It has the first entry's number and the chain before that entry, so
 // that the entry can be verified.
-func (c *ExportEncoder) AppendHeader(b []byte, first uint64, before Hash) []byte {
-	h := Header{Version: FirstVersion, Node: c.Node, First: first, Before: HexHash(before), Oldest: first}
+func (c *ExportEncoder) AppendHeader(b []byte, first uint64, hashBefore Hash) []byte {
+	h := Header{
+		Version: FirstVersion, Node: c.Node, FirstSeq: first, HashBefore: HexHash(hashBefore), OldestRetainedSeq: first,
+	}
 	return AppendHeader(b, h)
 }
 
-// AppendEntry appends the line of an entry, preceded by a gap record if entries are missing. before is the chain before
-// entry.FirstSeq(), or nil if it is not known.
-func (c *ExportEncoder) AppendEntry(b []byte, entry *trail.Write, before *Hash) ([]byte, error) {
+// AppendEntry appends the line of an entry, preceded by a gap record if entries are missing. hashBefore is the chain
+// hash before entry.FirstSeq(), or nil if it is not known.
+func (c *ExportEncoder) AppendEntry(b []byte, entry *trail.Write, hashBefore *Hash) ([]byte, error) {
 	if c.Next != 0 && entry.FirstSeq() > c.Next {
-		b = AppendGap(b, Gap{From: c.Next, To: entry.FirstSeq() - 1, After: before})
+		b = AppendGap(b, Gap{From: c.Next, To: entry.FirstSeq() - 1, HashAfter: hashBefore})
 	}
 	c.Next = entry.Seq + 1
 	return appendExportLine(b, entry, subject.Of, nil)
@@ -50,22 +52,22 @@ func appendExportLine(
 		return nil, err
 	}
 	fields := entryLine{
-		Seq:       entry.Seq,
-		Time:      FormatTime(entry),
-		Index:     entry.Index,
-		Actor:     entry.Actor(),
-		RequestID: entry.RequestID(),
-		Kind:      kindName(entry),
-		Outcome:   OutcomeCode(entry),
-		Facts:     denialFacts(outcome.GetRefusal()),
-		Chain:     hex.EncodeToString(entry.Chain[:]),
-		Row:       new(trail.RowEncoder).Encode(entry),
+		Seq:          entry.Seq,
+		Time:         FormatTime(entry),
+		Index:        entry.Index,
+		Actor:        entry.Actor(),
+		RequestID:    entry.RequestID(),
+		Kind:         kindName(entry),
+		Outcome:      OutcomeCode(entry),
+		DenialFacts:  denialFacts(outcome.GetRefusal()),
+		Chain:        hex.EncodeToString(entry.Chain[:]),
+		EncodedEntry: new(trail.RowEncoder).Encode(entry),
 	}
 	// Compaction may have dropped ("folded") the preceding entries, and earlier repeats of the same denial.
-	fields.Folded = entry.Seq - entry.FirstSeq()
-	fields.Repeats = entry.Occurrences() - 1
-	if fields.Folded > 0 {
-		fields.Before = (*HexHash)(&entry.Fold.Before)
+	fields.FoldedEntries = entry.Seq - entry.FirstSeq()
+	fields.FoldedRepeats = entry.Occurrences() - 1
+	if fields.FoldedEntries > 0 {
+		fields.LastFoldedHash = (*HexHash)(&entry.Fold.Before)
 	}
 	fields.Subject, err = subjectOf(entry)
 	if errors.Is(err, store.ErrUnknown) {
@@ -88,8 +90,17 @@ func FormatTime(entry *trail.Write) string {
 // identifies the entry.
 func ShortExportLine(entry *trail.Write) []byte {
 	text := appendJSON(nil, entryLine{
-		Seq: entry.Seq, Time: FormatTime(entry), Index: entry.Index, Actor: entry.Actor(), RequestID: entry.RequestID(),
-		Kind: kindName(entry), Outcome: OutcomeCode(entry), Chain: hex.EncodeToString(entry.Chain[:]), Row: []byte{},
+		Seq:       entry.Seq,
+		Time:      FormatTime(entry),
+		Index:     entry.Index,
+		Actor:     entry.Actor(),
+		RequestID: entry.RequestID(),
+		Kind: kindName(
+			entry,
+		),
+		Outcome:      OutcomeCode(entry),
+		Chain:        hex.EncodeToString(entry.Chain[:]),
+		EncodedEntry: []byte{},
 	})
 	return text[:len(text)-1]
 }

@@ -44,8 +44,8 @@ func (f Filter) byteOf(bit uint32) *byte {
 	return &f[bit/8%uint32(len(f))] //nolint:gosec // G115: a filter has some megabytes at most
 }
 
-// Lacks reports whether the block certainly lacks at least one of the terms. An empty filter rules nothing out.
-func (f Filter) Lacks(probes []Probe) bool {
+// LacksAny reports whether the block certainly lacks at least one of the terms. An empty filter rules nothing out.
+func (f Filter) LacksAny(probes []Probe) bool {
 	if len(f) == 0 {
 		return false
 	}

@@ -18,10 +18,10 @@ const (
 )
 
 const (
-	// A block ends at blockRecords or blockBytes. A search reads whole blocks, and larger ones would compress only a
-	// little better.
-	blockRecords = 256
-	blockBytes   = 256 << 10
+	// A block ends at maxBlockRecords or maxBlockBytes. A search reads whole blocks, and larger ones would compress
+	// only a little better.
+	maxBlockRecords = 256
+	maxBlockBytes   = 256 << 10
 	// footerBytes is the size of the length and the checksum at the end of the file.
 	footerBytes = 8
 )
@@ -33,24 +33,22 @@ var ErrDamaged = errors.New("it is damaged")
 type Contents struct {
 	// Header is the header of the original plain file.
 	Header
-	// Last is the number of the last entry, and Chain is the value of the hash chain after that entry.
-	Last  uint64  `json:"last"`
-	Chain HexHash `json:"chain"`
-	// KeptBefore and Kept are the hash of kept entries before and after the file; see NextKeptHash.
-	KeptBefore HexHash `json:"kept_before"`
-	Kept       HexHash `json:"kept"`
-	// Seal is a document in which the node signs Last, Chain and Kept.
-	Seal string `json:"seal"`
-	// FromMs is the time of the first entry.
-	FromMs int64 `json:"from_ms"`
-	// Broken is the entry number of the last gap or restored backup, in this file or an earlier one.
-	Broken     uint64      `json:"broken,omitempty"`
-	FiltersCRC uint32      `json:"filters_crc"`
-	Blocks     []blockInfo `json:"blocks"`
+	LastSeq  uint64  `json:"last"`
+	LastHash HexHash `json:"chain"`
+	// KeptHashBefore and KeptHash are the hash of kept entries before and after the file; see NextKeptHash.
+	KeptHashBefore HexHash `json:"kept_before"`
+	KeptHash       HexHash `json:"kept"`
+	// SignedCheckpoint is the node's signature of LastSeq, LastHash and KeptHash.
+	SignedCheckpoint string `json:"seal"`
+	FirstEntryMs     int64  `json:"from_ms"`
+	// LastDiscontinuitySeq is the entry number of the last gap or restored backup, in this file or an earlier one.
+	LastDiscontinuitySeq uint64      `json:"broken,omitempty"`
+	FiltersCRC           uint32      `json:"filters_crc"`
+	Blocks               []blockInfo `json:"blocks"`
 }
 
 type blockInfo struct {
-	Last        uint64 `json:"last"`
+	LastSeq     uint64 `json:"last"`
 	Bytes       uint32 `json:"bytes"`
 	FilterBytes uint32 `json:"filter_bytes"`
 }

@@ -36,13 +36,13 @@ type PackReader struct {
 // layout has the offsets of the parts of a packed file.
 type layout struct {
 	Contents
-	// starts has the offset of each block, followed by the offset of the filters.
-	starts      []int64
-	filterBytes int64
+	// blockOffsets has the offset of each block, followed by the offset of the filters.
+	blockOffsets []int64
+	filterBytes  int64
 }
 
 // filtersStart returns the offset of the Bloom filters, which follow the last block.
-func (l *layout) filtersStart() int64 { return l.starts[len(l.Blocks)] }
+func (l *layout) filtersStart() int64 { return l.blockOffsets[len(l.Blocks)] }
 
 // Unpacker holds the buffers for unpacking blocks. Several files can use it, one after the other.
 type Unpacker struct {
@@ -112,16 +112,16 @@ func (p *PackReader) readLayout(footer []byte, fileSize int64) error {
 		return ErrDamaged
 	}
 	if p.Version > Version {
-		return ErrNewer
+		return ErrNewerVersion
 	}
-	p.starts = []int64{0} // the first block is at the start of the file
+	p.blockOffsets = []int64{0} // the first block is at the start of the file
 	for i, b := range p.Blocks {
-		p.starts = append(p.starts, p.starts[i]+int64(b.Bytes))
+		p.blockOffsets = append(p.blockOffsets, p.blockOffsets[i]+int64(b.Bytes))
 		p.filterBytes += int64(b.FilterBytes)
 	}
 	filtersEnd := p.filtersStart() + p.filterBytes
 	// Entry numbers start at 1, and the table of contents must directly follow the filters.
-	if p.First == 0 || filtersEnd != contentsStart {
+	if p.FirstSeq == 0 || filtersEnd != contentsStart {
 		return ErrDamaged
 	}
 	return nil
@@ -152,15 +152,15 @@ func (p *PackReader) readAt(offset, size int64) ([]byte, error) {
 
 // FindBlock returns the first block that ends at or after an entry, or the number of blocks if none does.
 func (p *PackReader) FindBlock(seq uint64) int {
-	return sort.Search(len(p.Blocks), func(i int) bool { return p.Blocks[i].Last >= seq })
+	return sort.Search(len(p.Blocks), func(i int) bool { return p.Blocks[i].LastSeq >= seq })
 }
 
 // BlockRange returns the range of entry numbers that block i covers. The Gap serves only as a pair of numbers.
 func (p *PackReader) BlockRange(i int) Gap {
 	if i == 0 {
-		return Gap{From: p.First, To: p.Blocks[i].Last}
+		return Gap{From: p.FirstSeq, To: p.Blocks[i].LastSeq}
 	}
-	return Gap{From: p.Blocks[i-1].Last + 1, To: p.Blocks[i].Last}
+	return Gap{From: p.Blocks[i-1].LastSeq + 1, To: p.Blocks[i].LastSeq}
 }
 
 // ReadFilters returns the Bloom filter of each block.
@@ -181,7 +181,7 @@ func (p *PackReader) ReadFilters() (list []Filter, err error) {
 
 // unpackBlock decompresses block i and splits it into records, which are valid until the next call.
 func (p *PackReader) unpackBlock(i int) ([]packedRecord, error) {
-	frame, err := p.readAt(p.starts[i], int64(p.Blocks[i].Bytes))
+	frame, err := p.readAt(p.blockOffsets[i], int64(p.Blocks[i].Bytes))
 	if err != nil {
 		return nil, err
 	}
@@ -196,10 +196,10 @@ func (p *PackReader) unpackBlock(i int) ([]packedRecord, error) {
 	}
 	p.records = p.records[:0]
 	in := recordParser{rest: p.buffer}
-	for len(in.rest) > 0 && len(p.records) < blockRecords {
+	for len(in.rest) > 0 && len(p.records) < maxBlockRecords {
 		p.records = append(p.records, in.next())
 	}
-	if in.truncated || len(in.rest) > 0 { // a block never has more than blockRecords records
+	if in.truncated || len(in.rest) > 0 { // a block never has more than maxBlockRecords records
 		return nil, ErrDamaged
 	}
 	return p.records, nil
@@ -222,7 +222,7 @@ func (p *PackReader) ReadEntries(i int, from, to uint64) (entries []*trail.Write
 // IsUnreadable reports whether an error means that a file is damaged, too new or deleted. Readers skip such files and
 // blocks.
 func IsUnreadable(err error) bool {
-	return errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewer) || errors.Is(err, fs.ErrNotExist)
+	return errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewerVersion) || errors.Is(err, fs.ErrNotExist)
 }
 
 // ReadBlock returns the entries and gaps of a block.
@@ -242,11 +242,11 @@ func (p *PackReader) readRange(i int, from, to uint64) ([]Record, error) {
 		})
 		encoded = encoded[start:]
 	}
-	endsWithinBlock := to < p.Blocks[i].Last
+	endsWithinBlock := to < p.Blocks[i].LastSeq
 	var records []Record
 	for _, raw := range encoded {
 		record, err := raw.decode()
-		if errors.Is(err, ErrNewer) {
+		if errors.Is(err, ErrNewerVersion) {
 			return nil, err
 		} else if err != nil {
 			return nil, ErrDamaged
@@ -257,7 +257,7 @@ func (p *PackReader) readRange(i int, from, to uint64) ([]Record, error) {
 		}
 	}
 	// The block was read to its end, which must be the entry that the table of contents names.
-	if len(records) == 0 || records[len(records)-1].LastSeq() != p.Blocks[i].Last {
+	if len(records) == 0 || records[len(records)-1].LastSeq() != p.Blocks[i].LastSeq {
 		return nil, ErrDamaged
 	}
 	return records, nil

@@ -18,21 +18,21 @@ type PackWriter struct {
 	out          io.Writer
 	compressor   *zstd.Encoder
 	entryEncoder trail.RowEncoder
-	// records, count, terms, lastSeq and hasGap describe the current block.
-	records []byte
-	count   int
-	terms   termSet
-	lastSeq uint64
-	hasGap  bool
+	// These fields describe the block that is being filled.
+	blockData        []byte
+	blockRecordCount int
+	blockTerms       termSet
+	blockLastSeq     uint64
+	blockHasGap      bool
 	// filters has the Bloom filters of the finished blocks.
 	filters []byte
 }
 
 // NewPackWriter starts a packed file. The caller may change the writer's Contents until it calls Close.
 func NewPackWriter(out io.Writer, c Contents) (*PackWriter, error) {
-	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(blockBytes))
+	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(maxBlockBytes))
 	c.Blocks = nil
-	return &PackWriter{Contents: c, out: out, compressor: encoder, terms: termSet{}}, err
+	return &PackWriter{Contents: c, out: out, compressor: encoder, blockTerms: termSet{}}, err
 }
 
 // Add appends an entry or a gap, and writes the current block if it is full.
@@ -41,14 +41,14 @@ func (p *PackWriter) Add(record Record) error {
 		p.appendEntry(record.Entry)
 	} else {
 		text := AppendGap(nil, *record.Gap)
-		p.hasGap = true
+		p.blockHasGap = true
 		withoutNewline := text[:len(text)-1]
-		p.records = append(p.records, tagGap)
-		p.records = protowire.AppendBytes(p.records, withoutNewline)
+		p.blockData = append(p.blockData, tagGap)
+		p.blockData = protowire.AppendBytes(p.blockData, withoutNewline)
 	}
-	p.lastSeq = record.LastSeq()
-	p.count++
-	if p.count < blockRecords && len(p.records) < blockBytes {
+	p.blockLastSeq = record.LastSeq()
+	p.blockRecordCount++
+	if p.blockRecordCount < maxBlockRecords && len(p.blockData) < maxBlockBytes {
 		return nil
 	}
 	return p.endBlock()
@@ -59,34 +59,36 @@ func (p *PackWriter) Add(record Record) error {
 func (p *PackWriter) appendEntry(entry *trail.Write) {
 	droppedBefore := entry.Seq - entry.FirstSeq()
 	repeats := entry.Occurrences() - 1
-	p.records = append(p.records, tagEntry)
-	p.records = protowire.AppendVarint(p.records, droppedBefore)
-	p.records = protowire.AppendVarint(p.records, repeats)
+	p.blockData = append(p.blockData, tagEntry)
+	p.blockData = protowire.AppendVarint(p.blockData, droppedBefore)
+	p.blockData = protowire.AppendVarint(p.blockData, repeats)
 	if entry.FirstSeq() < entry.Seq {
 		// Store the value of the hash chain after the last dropped entry.
-		p.records = append(p.records, entry.Fold.Before[:]...)
+		p.blockData = append(p.blockData, entry.Fold.Before[:]...)
 	}
-	p.records = protowire.AppendBytes(p.records, p.entryEncoder.Encode(entry))
-	p.terms.add(entry)
+	p.blockData = protowire.AppendBytes(p.blockData, p.entryEncoder.Encode(entry))
+	p.blockTerms.add(entry)
 }
 
 // endBlock compresses and writes the current block, and keeps its Bloom filter for Close.
 func (p *PackWriter) endBlock() error {
-	if p.count == 0 {
+	if p.blockRecordCount == 0 {
 		return nil
 	}
-	frame := p.compressor.EncodeAll(p.records, nil)
-	bloom := p.terms.buildFilter()
-	if p.hasGap {
+	frame := p.compressor.EncodeAll(p.blockData, nil)
+	bloom := p.blockTerms.buildFilter()
+	if p.blockHasGap {
 		bloom = nil // a search must read the block to report the missing entries
-		p.hasGap = false
+		p.blockHasGap = false
 	}
 	//nolint:gosec // G115: a block has some megabytes at most
-	p.Blocks = append(p.Blocks, blockInfo{Last: p.lastSeq, Bytes: uint32(len(frame)), FilterBytes: uint32(len(bloom))})
+	p.Blocks = append(p.Blocks, blockInfo{
+		LastSeq: p.blockLastSeq, Bytes: uint32(len(frame)), FilterBytes: uint32(len(bloom)),
+	})
 	p.filters = append(p.filters, bloom...)
-	p.records = p.records[:0]
-	p.count = 0
-	clear(p.terms)
+	p.blockData = p.blockData[:0]
+	p.blockRecordCount = 0
+	clear(p.blockTerms)
 	_, err := p.out.Write(frame)
 	return err
 }

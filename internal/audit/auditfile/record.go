@@ -38,12 +38,12 @@ type Header struct {
 	Version int `json:"licet_audit"`
 	// Node is the node that wrote the file.
 	Node string `json:"node"`
-	// First is the number of the first entry or gap; Before is the chain before it.
-	First  uint64  `json:"first"`
-	Before HexHash `json:"before"`
-	// Oldest is the first entry that the node had in its files when it started this one. It distinguishes a file that
-	// somebody removed from one that the node deleted to make room.
-	Oldest uint64 `json:"oldest"`
+	// HashBefore is the chain hash of the entry before FirstSeq.
+	FirstSeq   uint64  `json:"first"`
+	HashBefore HexHash `json:"before"`
+	// OldestRetainedSeq is the first entry that the node had in its files when it started this one. It distinguishes a
+	// file that somebody removed from one that the node deleted to make room.
+	OldestRetainedSeq uint64 `json:"oldest"`
 }
 
 // Gap is a range of entries that a node never had, because it installed a snapshot that no longer held them.
@@ -51,8 +51,8 @@ type Header struct {
 type Gap struct {
 	From uint64 `json:"from"`
 	To   uint64 `json:"to"`
-	// After is the chain after To, or nil if the writer did not know it.
-	After *Hash `json:"-"`
+	// HashAfter is the chain after To, or nil if the writer did not know it.
+	HashAfter *Hash `json:"-"`
 }
 
 func (g Gap) String() string { return formatRange(g.From, g.To) }
@@ -74,8 +74,8 @@ type gapLine struct {
 	} `json:"gap"`
 }
 
-// entryLine is the JSON form of an entry. Row has the complete encoded entry, and the other fields are for human
-// readers. Only exported lines have Chain, Facts and Subject.
+// entryLine is the JSON form of an entry. EncodedEntry is the complete entry, and the other fields are for human
+// readers. Only exported lines have Chain, DenialFacts and Subject.
 type entryLine struct {
 	Seq       uint64 `json:"seq"`
 	Time      string `json:"time"`
@@ -84,15 +84,15 @@ type entryLine struct {
 	RequestID string `json:"request_id"`
 	Kind      string `json:"kind"`
 	Outcome   string `json:"outcome"`
-	// Facts are the numbers and names behind a denial, and Subject is the request.
-	Facts   map[string]any  `json:"facts,omitempty"`
-	Subject json.RawMessage `json:"subject,omitempty"`
-	Chain   string          `json:"chain,omitempty"`
-	// Folded, Before and Repeats hold the entry's trail.Fold. Only exported lines have them.
-	Folded  uint64   `json:"folded,omitempty"`
-	Before  *HexHash `json:"chain_before,omitempty"`
-	Repeats uint64   `json:"repeats,omitempty"`
-	Row     []byte   `json:"row"`
+	// Subject is the request.
+	DenialFacts map[string]any  `json:"facts,omitempty"`
+	Subject     json.RawMessage `json:"subject,omitempty"`
+	Chain       string          `json:"chain,omitempty"`
+	// The next three fields hold the entry's trail.Fold. Only exported lines have them.
+	FoldedEntries  uint64   `json:"folded,omitempty"`
+	LastFoldedHash *HexHash `json:"chain_before,omitempty"`
+	FoldedRepeats  uint64   `json:"repeats,omitempty"`
+	EncodedEntry   []byte   `json:"row"`
 }
 
 // HexHash is a Hash that is hexadecimal in JSON.
@@ -126,5 +126,5 @@ func (r Record) LastSeq() uint64 {
 	return r.Entry.Seq
 }
 
-// ErrNewer means that a newer version of licet wrote the data.
-var ErrNewer = errors.New("it was written by a newer version of licet; use that version")
+// ErrNewerVersion means that a newer version of licet wrote the data.
+var ErrNewerVersion = errors.New("it was written by a newer version of licet; use that version")

@@ -20,10 +20,10 @@ type LineScanner struct {
 	source *bufio.Reader
 	// Text is the current line without its newline.
 	Text []byte
-	// Number counts the lines from 1.
-	Number int
-	// Complete is false for a last line without a newline, which was truncated or is still being written.
-	Complete bool
+	// LineNumber counts the lines from 1.
+	LineNumber int
+	// HasNewline is false for a last line that was truncated or is still being written.
+	HasNewline bool
 	// NextOffset is where the next line begins.
 	NextOffset int64
 }
@@ -36,7 +36,7 @@ func NewLineScanner(source io.Reader) *LineScanner {
 // Scan advances to the next line. It returns io.EOF if there is none.
 func (s *LineScanner) Scan() error {
 	s.Text = s.Text[:0]
-	s.Number++
+	s.LineNumber++
 	for {
 		part, err := s.source.ReadSlice('\n')
 		s.Text = append(s.Text, part...)
@@ -44,15 +44,15 @@ func (s *LineScanner) Scan() error {
 		switch {
 		case err == nil:
 			s.Text = s.Text[:len(s.Text)-1]
-			s.Complete = true
+			s.HasNewline = true
 			return nil
 		case errors.Is(err, io.EOF) && len(s.Text) > 0:
-			s.Complete = false
+			s.HasNewline = false
 			return nil
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return err
 		case len(s.Text) > MaxLineBytes:
-			return fmt.Errorf("line %d has more than %d bytes", s.Number, MaxLineBytes)
+			return fmt.Errorf("line %d has more than %d bytes", s.LineNumber, MaxLineBytes)
 		}
 		// The line is longer than the buffer, so read its next part.
 	}

@@ -29,65 +29,62 @@ type Index struct {
 
 	mu  sync.RWMutex
 	dir string
-	// blocks has the filter of each complete block, by its number.
-	blocks  map[uint64]auditfile.Filter
-	layouts *auditfile.LayoutCache
+	// filterByBlock has the filter of each complete block, by its number.
+	filterByBlock map[uint64]auditfile.Filter
+	layouts       *auditfile.LayoutCache
 
-	// last is the number of the last entry that was indexed.
-	last uint64
-	// terms and entries describe the block that is being filled: its terms so far, and how many entries it has.
-	terms   hashedTerms
-	entries int
-	// packedBytes estimates what each plain file will take once it is packed, by its first entry.
-	packedBytes map[uint64]int64
-	// repeats recognises the denials that repeat an earlier one.
-	repeats fold.RepeatDetector
-	// requesters remembers who requested seats recently.
-	requesters recentRequesters
+	lastIndexedSeq uint64
+	// The open block is the one that is being filled, and has no filter yet.
+	openBlockTerms   hashedTerms
+	openBlockEntries int
+	// packedSizeEstimates estimates what each plain file will take once it is packed, by its first entry.
+	packedSizeEstimates map[uint64]int64
+	repeats             fold.RepeatDetector
+	requesters          recentRequesters
 }
 
-// Update indexes a directory's entries up to last, and forgets the packed and deleted ones. view may be nil; it saves
-// reading the newest entries from disk. yield is called after each entry, and its error ends the work.
-func (x *Index) Update(dir string, view *fsm.View, last uint64, yield func() error) error {
-	if last <= x.last {
+// Update indexes a directory's entries up to number upTo, and forgets the packed and deleted ones. view may be nil; it
+// saves reading the newest entries from disk. yield is called after each entry, and its error ends the work.
+func (x *Index) Update(dir string, view *fsm.View, upTo uint64, yield func() error) error {
+	if upTo <= x.lastIndexedSeq {
 		return nil
 	}
 	plain, err := x.trimToPlainFiles(dir)
 	if err != nil || len(plain) == 0 {
 		return err
 	}
-	lastPacked := plain[0].First - 1
-	if lastPacked > x.last {
-		// Update reads only plain files. Recall reads the requesters of the skipped entries later.
-		x.requesters.setUnread(lastPacked)
+	lastPacked := plain[0].FirstSeq - 1
+	if lastPacked > x.lastIndexedSeq {
+		// Update reads only plain files. BackfillRequesters reads the requesters of the skipped entries later.
+		x.requesters.setBackfillUpTo(lastPacked)
 	}
 	var owners func(pool string) (customer string)
 	if view != nil {
 		owners = view.OwnerOfName
 	}
-	// The list of requesters needs the pools' current owners before the indexing, and the new x.last afterwards.
-	x.requesters.setProgress(x.last, owners)
-	defer func() { x.requesters.setProgress(x.last, owners) }()
-	return x.indexPlainFiles(dir, view, plain, last, yield)
+	// The list of requesters needs the pools' current owners before the indexing, and the new position afterwards.
+	x.requesters.setProgress(x.lastIndexedSeq, owners)
+	defer func() { x.requesters.setProgress(x.lastIndexedSeq, owners) }()
+	return x.indexPlainFiles(dir, view, plain, upTo, yield)
 }
 
-// indexPlainFiles adds the entries of the plain files that are not indexed yet, up to number last.
+// indexPlainFiles adds the entries of the plain files that are not indexed yet, up to number upTo.
 func (x *Index) indexPlainFiles(
-	dir string, view *fsm.View, plain []auditdir.File, last uint64, yield func() error,
+	dir string, view *fsm.View, plain []auditdir.File, upTo uint64, yield func() error,
 ) error {
 	var yieldErr error
-	after := max(x.last, plain[0].First-1)
+	after := max(x.lastIndexedSeq, plain[0].FirstSeq-1)
 	err := auditdir.Follow(dir, view, after, func(entry *trail.Write) bool {
-		previousSeq := max(after, x.last) // addTerms advances x.last
+		previousSeq := max(after, x.lastIndexedSeq) // addTerms advances x.lastIndexedSeq
 		x.requesters.recordGap(previousSeq, entry)
 		// Keep the file that holds this entry at plain[0].
-		for len(plain) > 1 && plain[1].First <= entry.Seq {
+		for len(plain) > 1 && plain[1].FirstSeq <= entry.Seq {
 			plain = plain[1:]
 		}
 		x.addRequesterAndSize(entry, plain[0])
 		x.addTerms(entry)
 		yieldErr = yield()
-		return yieldErr == nil && entry.Seq < last
+		return yieldErr == nil && entry.Seq < upTo
 	})
 	return errors.Join(err, yieldErr)
 }
@@ -100,28 +97,28 @@ func (x *Index) addRequesterAndSize(entry *trail.Write, file auditdir.File) {
 	}
 	outcome, _ := x.Outcomes.Of(entry) // an entry that can't be read is not a repeat, and names nobody
 	x.requesters.addEntry(entry, outcome)
-	if !x.repeats.IsRepeat(entry, outcome) {
-		x.packedBytes[file.First] += estimatePackedBytes(entry)
+	if !x.repeats.TrackRepeat(entry, outcome) {
+		x.packedSizeEstimates[file.FirstSeq] += estimatePackedBytes(entry)
 	}
 }
 
 // addTerms adds an entry's terms to the current block, and publishes the block's filter once the block is complete.
 func (x *Index) addTerms(entry *trail.Write) {
 	startsBlock := entry.Seq%BlockEntries == 1
-	followsGap := entry.Seq != x.last+1
+	followsGap := entry.Seq != x.lastIndexedSeq+1
 	if startsBlock || followsGap {
 		// A block with a gap never reaches BlockEntries, and so gets no filter.
-		x.terms = hashedTerms{hashes: make([]uint64, 0, len(x.terms.hashes))}
-		x.entries = 0
+		x.openBlockTerms = hashedTerms{hashes: make([]uint64, 0, len(x.openBlockTerms.hashes))}
+		x.openBlockEntries = 0
 	}
-	auditfile.VisitTerms(entry, x.terms.add)
-	x.last = entry.Seq
-	x.entries++
-	if x.entries == BlockEntries {
-		f := x.terms.buildFilter()
+	auditfile.VisitTerms(entry, x.openBlockTerms.add)
+	x.lastIndexedSeq = entry.Seq
+	x.openBlockEntries++
+	if x.openBlockEntries == BlockEntries {
+		f := x.openBlockTerms.buildFilter()
 		x.mu.Lock()
 		defer x.mu.Unlock()
-		x.blocks[(entry.Seq-1)/BlockEntries] = f
+		x.filterByBlock[(entry.Seq-1)/BlockEntries] = f
 	}
 }
 
@@ -146,17 +143,17 @@ func (x *Index) trimToPlainFiles(dir string) (plain []auditdir.File, err error) 
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.dir = dir
-	if x.blocks == nil {
-		x.blocks = map[uint64]auditfile.Filter{}
-		x.packedBytes = map[uint64]int64{}
+	if x.filterByBlock == nil {
+		x.filterByBlock = map[uint64]auditfile.Filter{}
+		x.packedSizeEstimates = map[uint64]int64{}
 		x.layouts = auditfile.NewLayoutCache()
 	}
 	if len(plain) > 0 {
-		maps.DeleteFunc(x.blocks, func(block uint64, _ auditfile.Filter) bool {
+		maps.DeleteFunc(x.filterByBlock, func(block uint64, _ auditfile.Filter) bool {
 			firstOfBlock := block*BlockEntries + 1
-			return firstOfBlock < plain[0].First
+			return firstOfBlock < plain[0].FirstSeq
 		})
-		maps.DeleteFunc(x.packedBytes, func(first uint64, _ int64) bool { return first < plain[0].First })
+		maps.DeleteFunc(x.packedSizeEstimates, func(first uint64, _ int64) bool { return first < plain[0].FirstSeq })
 	}
 	return plain, nil
 }

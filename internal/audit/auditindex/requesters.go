@@ -18,7 +18,8 @@ import (
 )
 
 // This file keeps a list of who has requested seats recently, and in which audit entries. Index.Update adds the new
-// entries as they are written, and Index.Recall fills in older ones. Entries are identified by their number, Seq.
+// entries as they are written, and Index.BackfillRequesters fills in older ones. Entries are identified by their
+// number, Seq.
 
 const (
 	// RecentPeriod is how long the index remembers who requested seats.
@@ -31,8 +32,8 @@ const (
 	maxEntriesPerRequester = 32
 )
 
-// Requester is a user who requested seats from a pool. Client is the user's host. User is spelt as in the request, and
-// Pool is empty if no pool matched the request.
+// Requester is a user who requested seats from a pool. User is spelt as in the request, and Pool is empty if no pool
+// matched the request.
 type Requester struct{ User, Client, Pool string }
 
 // VisitRequesters visits the people whose seats or requests appear in an audit entry and its outcome. The outcome
@@ -77,34 +78,31 @@ func decodeCommands(entry *trail.Write) []*fsmpb.Body {
 // recentRequesters remembers who requested seats recently, so that people can be searched by a part of their name. The
 // index's Bloom filters can only test for a whole name.
 type recentRequesters struct {
-	mu sync.RWMutex
-	// byPool has the requesters of each pool, and size counts them all.
-	byPool map[string]*poolRequesters
-	size   int
-	// last is the number of the newest entry that was read.
-	last uint64
-	// unreadUpTo is the number of the last entry that Recall still has to read, or 0 if there is none.
-	unreadUpTo uint64
+	mu             sync.RWMutex
+	byPool         map[string]*poolRequesters
+	requesterCount int
+	lastReadSeq    uint64
+	// backfillUpTo is the number of the last entry that BackfillRequesters still has to read, or 0 if there is none.
+	backfillUpTo uint64
 	// incompleteUpTo is the entry up to which requesters may be unknown, because the audit trail has a gap or because
 	// they were dropped as too old.
 	incompleteUpTo uint64
 	// evictedUpTo is like incompleteUpTo, for each customer whose requesters were dropped to make room.
 	evictedUpTo map[string]uint64
-	// prunedMs is the wall time at which old requesters were last dropped.
-	prunedMs int64
-	// owners returns the customer who owns a pool. It may be nil.
-	owners func(pool string) string
+	lastPruneMs int64
+	// lookUpOwner returns the customer who owns a pool. It may be nil.
+	lookUpOwner func(pool string) string
 }
 
 func (r *recentRequesters) ownerOf(pool string) string {
-	if r.owners == nil {
+	if r.lookUpOwner == nil {
 		return ""
 	}
-	return r.owners(pool)
+	return r.lookUpOwner(pool)
 }
 
-// makeRoom drops the older half of the requesters of the customer who has the most.
-func (r *recentRequesters) makeRoom() {
+// packAndListExcess drops the older half of the requesters of the customer who has the most.
+func (r *recentRequesters) evictFromLargestCustomer() {
 	customer, pools := r.largestCustomer()
 	var times []int64
 	r.forEach(pools, func(_ Requester, record requesterRecord) { times = append(times, record.lastMs) })
@@ -149,45 +147,45 @@ func (p *poolRequesters) add(record requesterRecord) (index int32) {
 
 // requesterRecord lists the audit entries in which one requester appears.
 type requesterRecord struct {
-	key          uint64
-	user, client string
-	// last and lastMs are the number and the time of the newest entry.
-	last   uint64
-	lastMs int64
-	// earlier has the numbers of older entries, in ascending order.
-	earlier []uint64
+	key        uint64
+	user, host string
+	// blockLastSeq and lastMs are the number and the time of the newest entry.
+	lastSeq uint64
+	lastMs  int64
+	// earlierSeqs has the numbers of older entries, in ascending order.
+	earlierSeqs []uint64
 }
 
 // addEntry records an entry's number, and drops the oldest number if the list is full. Entries may arrive out of order,
-// because Recall reads older ones than Update.
+// because BackfillRequesters reads older ones than Update.
 func (r *requesterRecord) addEntry(entry *trail.Write) {
 	r.lastMs = max(r.lastMs, entry.WallMs)
 	switch {
-	case entry.Seq > r.last:
-		if r.last != 0 { // a new record has no previous entry
-			r.insertEarlier(len(r.earlier), r.last)
+	case entry.Seq > r.lastSeq:
+		if r.lastSeq != 0 { // a new record has no previous entry
+			r.insertEarlier(len(r.earlierSeqs), r.lastSeq)
 		}
-		r.last = entry.Seq
-	case entry.Seq < r.last:
-		if position, known := slices.BinarySearch(r.earlier, entry.Seq); !known {
+		r.lastSeq = entry.Seq
+	case entry.Seq < r.lastSeq:
+		if position, known := slices.BinarySearch(r.earlierSeqs, entry.Seq); !known {
 			r.insertEarlier(position, entry.Seq)
 		}
 	}
 }
 
-// insertEarlier inserts an entry number into r.earlier. If the list is full, the oldest number is dropped.
+// insertEarlier inserts an entry number into r.earlierSeqs. If the list is full, the oldest number is dropped.
 func (r *requesterRecord) insertEarlier(position int, seq uint64) {
-	const maxEarlier = maxEntriesPerRequester - 1 // r.last counts too
-	if len(r.earlier) < maxEarlier {
-		r.earlier = slices.Insert(r.earlier, position, seq)
+	const maxEarlier = maxEntriesPerRequester - 1 // r.blockLastSeq counts too
+	if len(r.earlierSeqs) < maxEarlier {
+		r.earlierSeqs = slices.Insert(r.earlierSeqs, position, seq)
 		return
 	}
 	if position == 0 {
 		return // seq itself is the oldest
 	}
 	// Shift the older numbers to the left, which overwrites the oldest and frees a place for seq.
-	copy(r.earlier, r.earlier[1:position])
-	r.earlier[position-1] = seq
+	copy(r.earlierSeqs, r.earlierSeqs[1:position])
+	r.earlierSeqs[position-1] = seq
 }
 
 // addEntry records the requesters of an entry. Once a day, it drops the requesters who are no longer recent.
@@ -197,16 +195,16 @@ func (r *recentRequesters) addEntry(entry *trail.Write, outcome *fsmpb.Outcome) 
 	if r.byPool == nil { // at the first call, and after ForgetRequesters
 		r.byPool = map[string]*poolRequesters{}
 		r.evictedUpTo = map[string]uint64{}
-		r.size = 0
+		r.requesterCount = 0
 	}
 	VisitRequesters(entry, outcome, func(requester Requester) {
-		if r.size >= maxRequesters {
-			r.makeRoom()
+		if r.requesterCount >= maxRequesters {
+			r.evictFromLargestCustomer()
 		}
 		r.findOrAddRecord(requester).addEntry(entry)
 	})
-	if entry.WallMs-r.prunedMs > (24 * time.Hour).Milliseconds() {
-		r.prunedMs = entry.WallMs
+	if entry.WallMs-r.lastPruneMs > (24 * time.Hour).Milliseconds() {
+		r.lastPruneMs = entry.WallMs
 		lastDropped := r.prune(nil, entry.WallMs-RecentPeriod.Milliseconds())
 		r.incompleteUpTo = max(r.incompleteUpTo, lastDropped)
 	}
@@ -222,8 +220,8 @@ func (r *recentRequesters) findOrAddRecord(requester Requester) *requesterRecord
 	key := requester.key()
 	i, known := requesters.indexByKey[key]
 	if !known {
-		i = requesters.add(requesterRecord{key: key, user: requester.User, client: requester.Client})
-		r.size++
+		i = requesters.add(requesterRecord{key: key, user: requester.User, host: requester.Client})
+		r.requesterCount++
 	}
 	return &requesters.records[i]
 }
@@ -241,7 +239,7 @@ func (r *recentRequesters) forEach(pools []string, visit func(Requester, request
 	for _, pool := range r.poolsOrAll(pools) {
 		if requesters := r.byPool[pool]; requesters != nil {
 			for _, record := range requesters.records {
-				visit(Requester{record.user, record.client, pool}, record)
+				visit(Requester{record.user, record.host, pool}, record)
 			}
 		}
 	}
@@ -260,8 +258,8 @@ func (r *recentRequesters) prune(pools []string, beforeMs int64) (lastDropped ui
 			if record.lastMs >= beforeMs {
 				requesters.add(record)
 			} else {
-				r.size--
-				lastDropped = max(lastDropped, record.last)
+				r.requesterCount--
+				lastDropped = max(lastDropped, record.lastSeq)
 			}
 		}
 		clear(records[len(requesters.records):]) // lets the garbage collector free the dropped names
@@ -281,18 +279,18 @@ func (r *recentRequesters) recordGap(last uint64, next *trail.Write) {
 	}
 }
 
-func (r *recentRequesters) setUnread(upTo uint64) {
+func (r *recentRequesters) setBackfillUpTo(upTo uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.unreadUpTo = upTo
+	r.backfillUpTo = upTo
 }
 
 // setProgress records the newest entry that was read, and who owns the pools now.
 func (r *recentRequesters) setProgress(seq uint64, owners func(string) string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.last = seq
-	r.owners = owners
+	r.lastReadSeq = seq
+	r.lookUpOwner = owners
 }
 
 // IsErasedName reports whether a name is the placeholder for an erased name (rule R4).
@@ -304,22 +302,23 @@ func (x *Index) VisitRequesters(pools []string, visit func(a Requester, wallMs i
 	x.requesters.mu.RLock()
 	defer x.requesters.mu.RUnlock()
 	x.requesters.forEach(pools, func(a Requester, record requesterRecord) { visit(a, record.lastMs) })
-	return x.requesters.last
+	return x.requesters.lastReadSeq
 }
 
-// ForgetRequesters forgets the recent requesters, because names are about to be erased. Recall reads them again.
+// ForgetRequesters forgets the recent requesters, because names are about to be erased. BackfillRequesters reads them
+// again.
 func (x *Index) ForgetRequesters() {
 	x.requesters.mu.Lock()
 	defer x.requesters.mu.Unlock()
 	x.requesters.byPool = nil
-	x.requesters.unreadUpTo = x.last
+	x.requesters.backfillUpTo = x.lastIndexedSeq
 }
 
-// Recall adds the requesters of the recent entries that Update did not read. After a start, these are the entries
-// in compressed files, and after ForgetRequesters, all entries. Only the goroutine that calls Update may call Recall.
-// Recall calls yield after each entry, and stops if yield returns an error.
+// Recall adds the requesters of the recent entries that Update did not read. After a start, these are the
+// entries in compressed files, and after ForgetRequesters, all entries. Only the goroutine that calls Update may call
+// BackfillRequesters. BackfillRequesters calls yield after each entry, and stops if yield returns an error.
 func (x *Index) Recall(dir string, nowMs int64, yield func() error) error {
-	upTo := x.requesters.unreadUpTo
+	upTo := x.requesters.backfillUpTo
 	if upTo == 0 {
 		return nil
 	}
@@ -329,10 +328,10 @@ func (x *Index) Recall(dir string, nowMs int64, yield func() error) error {
 	}
 	var yieldErr error
 	// Start after the files that are too old to have recent entries.
-	last := lastSeqOfFilesBefore(list, nowMs-RecentPeriod.Milliseconds(), nil)
-	err = auditdir.Walk(dir, last, func(entry *trail.Write, _ *auditfile.Hash) bool {
-		x.requesters.recordGap(last, entry)
-		last = entry.Seq
+	lastSeq := lastSeqOfFilesBefore(list, nowMs-RecentPeriod.Milliseconds(), nil)
+	err = auditdir.Walk(dir, lastSeq, func(entry *trail.Write, _ *auditfile.Hash) bool {
+		x.requesters.recordGap(lastSeq, entry)
+		lastSeq = entry.Seq
 		if !fold.IsHeartbeat(entry) {
 			outcome, _ := entry.DecodeOutcome() // an entry that can't be read names nobody
 			x.requesters.addEntry(entry, outcome)
@@ -341,7 +340,7 @@ func (x *Index) Recall(dir string, nowMs int64, yield func() error) error {
 		return yieldErr == nil && entry.Seq < upTo
 	})
 	if err = errors.Join(err, yieldErr); err == nil {
-		x.requesters.setUnread(0)
+		x.requesters.setBackfillUpTo(0)
 	}
 	return err
 }

@@ -29,8 +29,8 @@ func TestShareOfRecentAskers(t *testing.T) {
 	if theirs, hers := x.EntriesOfUser([]string{"theirs"}, "ann"), x.EntriesOfUser(
 		[]string{"hers"},
 		"0",
-	); theirs.after != 0 ||
-		hers.after == 0 {
-		t.Errorf("their rows are known after %d, and hers after %d", theirs.after, hers.after)
+	); theirs.completeAfter != 0 ||
+		hers.completeAfter == 0 {
+		t.Errorf("their rows are known after %d, and hers after %d", theirs.completeAfter, hers.completeAfter)
 	}
 }

@@ -13,20 +13,19 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// rateSpan is the time over which the growth is measured: a whole week, with its weekend.
-	rateSpan = 7 * day
+	// growthWindow is the time over which the growth is measured: a whole week, with its weekend.
+	growthWindow = 7 * day
 	// maxRetention caps the estimate for a trail that hardly grows.
 	maxRetention = 36500 * day
 )
 
 // Retention says how much history an audit directory holds, and how much will fit within its size limit.
 type Retention struct {
-	// Since is the time of the oldest entry; zero if there is none.
+	// OldestEntryTime is zero if there are no entries.
 	Since time.Time
 	// Expected is how much history the directory will hold when it is full, at the growth rate of the last week.
 	Expected time.Duration
-	// Folds reports whether packing drops ("folds") heartbeats from the files. It is false while the cluster follows
-	// the rules of an earlier release.
+	// DropsHeartbeats is false while the cluster follows the rules of an earlier release.
 	Folds bool
 }
 
@@ -45,7 +44,7 @@ func (x *Index) EstimateRetention(options auditdir.Options, nowMs int64) (Retent
 		return Retention{Expected: maxRetention, Folds: true}, err
 	}
 	retention := Retention{Folds: auditdir.AllowsFolding(list)}
-	if _, ms := list[0].ReadStart(nil); ms != 0 {
+	if _, ms := list[0].ReadVersionAndStartTime(nil); ms != 0 {
 		retention.Since = time.UnixMilli(ms).UTC()
 	}
 	finalBytes, unpackedBytes, span := x.measureGrowth(list, retention.Folds, nowMs)
@@ -69,13 +68,13 @@ func (x *Index) measureGrowth(
 	nowMs int64,
 ) (finalBytes, unpackedBytes int64, span time.Duration) {
 	for i, f := range slices.Backward(list) {
-		version, fromMs := f.ReadStart(nil)
+		version, fromMs := f.ReadVersionAndStartTime(nil)
 		if fromMs == 0 {
 			continue // the file has no readable entry
 		}
 		// Files from before folding began grew faster, and would distort the estimate.
 		predatesFolding := folding && version < auditfile.FoldingVersion
-		if predatesFolding || span >= rateSpan {
+		if predatesFolding || span >= growthWindow {
 			break
 		}
 		span = max(span, time.Duration(nowMs-fromMs)*time.Millisecond)
@@ -83,7 +82,7 @@ func (x *Index) measureGrowth(
 			finalBytes += f.Size()
 			continue
 		}
-		finalBytes += x.packedBytes[f.First] // the estimate for the file's entries
+		finalBytes += x.packedSizeEstimates[f.FirstSeq]
 		isClosed := i < len(list)-1
 		if isClosed {
 			unpackedBytes += f.Size()

@@ -19,14 +19,14 @@ type Search struct {
 	index *Index
 	// packProbes and indexProbes are the terms, hashed for the filters of packed files and of the index.
 	packProbes, indexProbes []auditfile.Probe
-	// expected has the sorted numbers of entries that are known to match. Expect sets them.
-	expected []uint64
-	files    []auditdir.File
-	layouts  *auditfile.LayoutCache
-	unpacker auditfile.Unpacker
-	// reader reads files[current]. It is nil if that file is not packed or can't be read.
-	reader  *auditfile.PackReader
-	current int
+	// knownMatches has entry numbers, in ascending order.
+	knownMatches []uint64
+	files        []auditdir.File
+	layouts      *auditfile.LayoutCache
+	unpacker     auditfile.Unpacker
+	// packReader reads files[fileIndex]. It is nil if that file is not packed or can't be read.
+	packReader *auditfile.PackReader
+	fileIndex  int
 	// filters has the filters of the current file, or nil until they are needed.
 	filters []auditfile.Filter
 }
@@ -44,7 +44,7 @@ type Part struct {
 // Search begins a search for entries with all of the terms: request ids, actors, kinds, outcomes,
 // pools, people, or a LeaseTerm. Empty terms don't count.
 func (x *Index) Search(terms ...string) *Search {
-	s := &Search{index: x, current: -1}
+	s := &Search{index: x, fileIndex: -1}
 	for _, term := range terms {
 		// When a person's data is erased, a placeholder replaces their name in the entries. The filters were built
 		// before that and lack the placeholder, so they would wrongly rule those entries out.
@@ -63,7 +63,7 @@ func (x *Index) Search(terms ...string) *Search {
 
 // Part returns the part that holds the entry with the number seq.
 func (s *Search) Part(seq uint64) Part {
-	nextFile := sort.Search(len(s.files), func(i int) bool { return s.files[i].First > seq })
+	nextFile := sort.Search(len(s.files), func(i int) bool { return s.files[i].FirstSeq > seq })
 	s.selectFile(nextFile - 1)
 	if part, found := s.partInPackedFile(seq); found {
 		return part
@@ -73,7 +73,7 @@ func (s *Search) Part(seq uint64) Part {
 
 // partInPackedFile returns the block of the current file that holds an entry, if that file is packed and readable.
 func (s *Search) partInPackedFile(seq uint64) (part Part, found bool) {
-	reader := s.reader
+	reader := s.packReader
 	if reader == nil {
 		return Part{}, false
 	}
@@ -93,44 +93,44 @@ func (s *Search) partInPackedFile(seq uint64) (part Part, found bool) {
 func (s *Search) partInIndex(seq uint64) Part {
 	blockNumber := (seq - 1) / BlockEntries // entries are numbered from 1
 	from := blockNumber*BlockEntries + 1
-	followsPackedFile := s.reader == nil && s.current > 0 && s.files[s.current-1].IsPacked()
+	followsPackedFile := s.packReader == nil && s.fileIndex > 0 && s.files[s.fileIndex-1].IsPacked()
 	if followsPackedFile {
-		from = max(from, s.files[s.current].First) // don't overlap the last block of the packed file
+		from = max(from, s.files[s.fileIndex].FirstSeq) // don't overlap the last block of the packed file
 	}
 	s.index.mu.RLock()
 	defer s.index.mu.RUnlock()
 	return Part{
 		From:    from,
 		To:      (blockNumber + 1) * BlockEntries,
-		CanSkip: s.index.blocks[blockNumber].Lacks(s.indexProbes),
+		CanSkip: s.index.filterByBlock[blockNumber].LacksAny(s.indexProbes),
 	}
 }
 
 // canSkipBlock reports whether a block of the current file lacks one of the terms. seq is the entry that the search has
 // reached.
 func (s *Search) canSkipBlock(block int, seq uint64) bool {
-	_, knownToMatch := slices.BinarySearch(s.expected, seq)
+	_, knownToMatch := slices.BinarySearch(s.knownMatches, seq)
 	hasTerms := len(s.packProbes) > 0
 	if knownToMatch || !hasTerms {
 		return false
 	}
 	if s.filters == nil {
 		var err error
-		if s.filters, err = s.reader.ReadFilters(); err != nil {
-			s.filters = make([]auditfile.Filter, len(s.reader.Blocks)) // without them, every block is read
+		if s.filters, err = s.packReader.ReadFilters(); err != nil {
+			s.filters = make([]auditfile.Filter, len(s.packReader.Blocks)) // without them, every block is read
 		}
 	}
-	return s.filters[block].Lacks(s.packProbes)
+	return s.filters[block].LacksAny(s.packProbes)
 }
 
-// selectFile makes file i the current one, and opens it if it is packed. An i of -1 selects no file. If the file
-// can't be read, s.reader stays nil, and the search falls back on the Index.
+// selectFile makes file i the current one, and opens it if it is packed. An i of -1 selects no file. If the file can't
+// be read, s.packReader stays nil, and the search falls back on the Index.
 func (s *Search) selectFile(i int) {
-	if i == s.current {
+	if i == s.fileIndex {
 		return
 	}
 	s.Close()
-	s.current = i
+	s.fileIndex = i
 	if i < 0 {
 		return
 	}
@@ -139,29 +139,29 @@ func (s *Search) selectFile(i int) {
 		return
 	}
 	if packed {
-		s.reader, _ = auditfile.NewPackReader(source, s.layouts)
+		s.packReader, _ = auditfile.NewPackReader(source, s.layouts)
 	}
-	if s.reader == nil {
+	if s.packReader == nil {
 		_ = source.Close() // it was only read
 	} else {
-		s.reader.Unpacker = &s.unpacker
+		s.packReader.Unpacker = &s.unpacker
 	}
 }
 
 // Close ends the search.
 func (s *Search) Close() {
-	if s.reader != nil {
-		_ = s.reader.Source.Close() // it was only read
+	if s.packReader != nil {
+		_ = s.packReader.Source.Close() // it was only read
 	}
-	s.reader = nil
+	s.packReader = nil
 	s.filters = nil
-	s.current = -1
+	s.fileIndex = -1
 }
 
 // lastSeqOfFilesBefore returns the last entry of the files that were closed before a time, or 0.
 func lastSeqOfFilesBefore(list []auditdir.File, ms int64, cache *auditfile.LayoutCache) uint64 {
 	startedBefore := sort.Search(len(list), func(i int) bool {
-		_, startMs := list[i].ReadStart(cache)
+		_, startMs := list[i].ReadVersionAndStartTime(cache)
 		unreadable := startMs == 0
 		return unreadable || startMs >= ms
 	})
@@ -169,7 +169,7 @@ func lastSeqOfFilesBefore(list []auditdir.File, ms int64, cache *auditfile.Layou
 		return 0
 	}
 	// The last file that started before the time may have later entries too, so stop just before that file.
-	return list[startedBefore-1].First - 1
+	return list[startedBefore-1].FirstSeq - 1
 }
 
 // SeqBefore returns a number up to which all entries are older than a time. Some later entries may be older too,

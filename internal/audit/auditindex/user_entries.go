@@ -9,9 +9,8 @@ import (
 // UserEntries lists the numbers of one user's recent audit entries in some pools, so that a search can skip all others.
 // The Bloom filters can't tell this user from a namesake in other pools. The zero value skips nothing.
 type UserEntries struct {
-	seqs []uint64
-	// The list is complete for the entries from after+1 to last.
-	after, last uint64
+	seqs                        []uint64
+	completeAfter, completeUpTo uint64
 }
 
 // EntriesOfUser returns the recent entries of a user, whose name is a names.Key.
@@ -20,19 +19,21 @@ func (x *Index) EntriesOfUser(pools []string, user string) UserEntries {
 	recent.mu.RLock()
 	defer recent.mu.RUnlock()
 	// The list is complete only after the last entry that the index has not read, has read in part, or has evicted.
-	found := UserEntries{after: max(recent.unreadUpTo, recent.incompleteUpTo), last: recent.last}
+	found := UserEntries{
+		completeAfter: max(recent.backfillUpTo, recent.incompleteUpTo), completeUpTo: recent.lastReadSeq,
+	}
 	for _, pool := range pools {
-		found.after = max(found.after, recent.evictedUpTo[recent.ownerOf(pool)])
+		found.completeAfter = max(found.completeAfter, recent.evictedUpTo[recent.ownerOf(pool)])
 	}
 	recent.forEach(pools, func(requester Requester, record requesterRecord) {
 		if names.Key(requester.User) != user {
 			return
 		}
-		found.seqs = append(found.seqs, record.earlier...)
-		found.seqs = append(found.seqs, record.last)
-		if len(record.earlier) == maxEntriesPerRequester-1 {
+		found.seqs = append(found.seqs, record.earlierSeqs...)
+		found.seqs = append(found.seqs, record.lastSeq)
+		if len(record.earlierSeqs) == maxEntriesPerRequester-1 {
 			// The list is full, so older entries may have been dropped from it.
-			found.after = max(found.after, record.earlier[0]-1)
+			found.completeAfter = max(found.completeAfter, record.earlierSeqs[0]-1)
 		}
 	})
 	slices.Sort(found.seqs)
@@ -40,19 +41,19 @@ func (x *Index) EntriesOfUser(pools []string, user string) UserEntries {
 }
 
 // Expect tells a search which entries are known to match, so that it reads them without loading Bloom filters.
-func (s *Search) Expect(known UserEntries) { s.expected = known.seqs }
+func (s *Search) Expect(known UserEntries) { s.knownMatches = known.seqs }
 
 // Part returns the range of entries that a search, going from newer to older entries, handles next when it has reached
 // seq. partOf returns the range that the search would handle without the list.
 func (u UserEntries) Part(seq uint64, partOf func(uint64) Part) Part {
-	if seq <= u.after {
+	if seq <= u.completeAfter {
 		// The list knows nothing about entries this old.
 		return partOf(seq)
 	}
-	if seq > u.last {
+	if seq > u.completeUpTo {
 		// The entry is newer than the list. Go back only to where the list takes over.
 		part := partOf(seq)
-		part.From = max(part.From, u.last+1)
+		part.From = max(part.From, u.completeUpTo+1)
 		return part
 	}
 	i, belongsToUser := slices.BinarySearch(u.seqs, seq)
@@ -63,7 +64,7 @@ func (u UserEntries) Part(seq uint64, partOf func(uint64) Part) Part {
 		return part
 	}
 	// Skip back to the user's previous entry, as far as the list is complete.
-	part := Part{From: u.after + 1, To: seq, CanSkip: true}
+	part := Part{From: u.completeAfter + 1, To: seq, CanSkip: true}
 	if i > 0 {
 		part.From = max(part.From, u.seqs[i-1]+1)
 	}

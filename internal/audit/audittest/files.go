@@ -105,8 +105,10 @@ func SampleTrail(t testing.TB) string {
 func SampleFile(t testing.TB) []byte {
 	t.Helper()
 	chain := auditfile.Hash{7} // the hash chain, which has an arbitrary value after the gap
-	text := auditfile.AppendHeader(nil, auditfile.Header{Version: auditfile.Version, Node: "lyon", First: 1, Oldest: 1})
-	text = auditfile.AppendGap(text, auditfile.Gap{From: 1, To: 4, After: new(chain)})
+	text := auditfile.AppendHeader(nil, auditfile.Header{
+		Version: auditfile.Version, Node: "lyon", FirstSeq: 1, OldestRetainedSeq: 1,
+	})
+	text = auditfile.AppendGap(text, auditfile.Gap{From: 1, To: 4, HashAfter: new(chain)})
 	for seq := uint64(5); seq < 9; seq++ {
 		record := &fsmpb.WriteRecord{
 			Seq:         seq,

@@ -65,7 +65,7 @@ func ClusterAnchors(kept ...string) *verify.Anchors {
 }
 
 // SealWith returns a function that signs packed files with a key.
-func SealWith(key ed25519.PrivateKey) auditdir.SealFunc {
+func SealWith(key ed25519.PrivateKey) auditdir.SignPackFunc {
 	return func(row, index uint64, chain, kept auditfile.Hash) (string, error) {
 		return (&signed.Checkpoint{
 			Cluster: "c", Node: "lyon", Issued: time.Unix(1e9, 0).UTC(), Index: index, Row: row,

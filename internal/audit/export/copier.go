@@ -27,17 +27,14 @@ const (
 	// maxBatchEntries and maxBatchBytes roughly bound what a copier holds in memory.
 	maxBatchEntries = 256
 	maxBatchBytes   = 1 << 20
-	// pollInterval is how often a copier looks for entries.
-	pollInterval = 250 * time.Millisecond
-	// saveInterval is how often a copier saves its position.
-	saveInterval = 5 * time.Second
+	pollInterval    = 250 * time.Millisecond
+	saveInterval    = 5 * time.Second
 	// writeTimeout bounds one write to a target.
 	writeTimeout = 10 * time.Second
 	// stopTimeout bounds all writes together once the node has stopped.
 	stopTimeout = 2 * time.Second
-	// minBackoff and maxBackoff bound the back-off between attempts.
-	minBackoff = 250 * time.Millisecond
-	maxBackoff = 15 * time.Second
+	minBackoff  = 250 * time.Millisecond
+	maxBackoff  = 15 * time.Second
 )
 
 // Target is where a Copier sends entries, from one goroutine. A target that has failed is closed and opened again.
@@ -55,8 +52,8 @@ type Target interface {
 // Outgoing is an entry on its way to a target.
 type Outgoing struct {
 	*trail.Write
-	// Before is the hash chain before the entry, or nil if it is not known.
-	Before *auditfile.Hash
+	// HashBefore is nil if the chain hash before the entry is not known.
+	HashBefore *auditfile.Hash
 }
 
 // Copier copies the entries of a directory to a target, in order and each at least once. The directory's files are its
@@ -69,8 +66,8 @@ type Copier struct {
 	// Folds makes the copier skip heartbeats and repeated denials, provided that the node's own files are in a format
 	// that allows leaving them out.
 	Folds bool
-	// Failed is called for the first of a series of failures, and Recovered once entries sent since then are durable.
-	// Lost is called for entries that were deleted before they were copied.
+	// Failed is called for the first of a series of failures, and OnRecovery once entries sent since then are durable.
+	// OnLoss is called for entries that were deleted before they were copied.
 	Failed    func(error)
 	Recovered func()
 	Lost      func(from, to uint64)
@@ -78,21 +75,21 @@ type Copier struct {
 	mu       sync.Mutex
 	progress Progress
 
-	opened bool
+	targetIsOpen bool
 	// lastSent is the last entry that the target accepted.
 	lastSent uint64
-	// gapsCountedTo is the entry up to which lost entries have been counted, so that a retry doesn't count them again.
-	gapsCountedTo uint64
-	// lastRead is the last entry that was read from the directory.
-	lastRead uint64
+	// lossCountedUpTo is the entry up to which lost entries have been counted, so that a retry doesn't count them
+	// again.
+	lossCountedUpTo uint64
+	lastRead        uint64
 	// firstSkipped begins the run of skipped entries that ends at lastRead, or is 0 if there is none. The next entry
 	// that is sent records the run in its Fold.
-	firstSkipped uint64
-	repeats      fold.RepeatDetector
-	savedAt      time.Time
+	firstSkipped    uint64
+	repeats         fold.RepeatDetector
+	positionSavedAt time.Time
 	// backoff is the delay before the next attempt, or 0 after a success.
 	backoff time.Duration
-	// failureReported is set between a call of Failed and the next call of Recovered.
+	// failureReported is set between a call of OnFailure and the next call of OnRecovery.
 	failureReported bool
 }
 
@@ -121,8 +118,8 @@ func (c *Copier) Run(ctx context.Context) {
 			"can't read the saved position of the copy, so copying starts again from the oldest entry: %w", err))
 	}
 	c.lastSent = last
-	c.gapsCountedTo = last
-	c.savedAt = time.Now()
+	c.lossCountedUpTo = last
+	c.positionSavedAt = time.Now()
 	for ctx.Err() == nil {
 		more := c.copyBatch(ctx, writeTimeout)
 		wait := pollInterval
@@ -146,7 +143,7 @@ func (c *Copier) drainAndClose(ctx context.Context) {
 	for more := true; more && stopCtx.Err() == nil; {
 		more = c.copyBatch(stopCtx, stopTimeout)
 	}
-	if c.opened {
+	if c.targetIsOpen {
 		// Closing can make more entries durable, so the position is saved both before and after.
 		err := c.savePosition()
 		c.Target.Close(stopTimeout)
@@ -178,14 +175,14 @@ func (c *Copier) sendNextBatch(ctx context.Context, timeout time.Duration) (more
 		return false, err
 	}
 	if len(entries) > 0 {
-		c.countLost(entries[0].FirstSeq())
+		c.reportLostBefore(entries[0].FirstSeq())
 		if err := c.Target.Write(entries, timeout); err != nil {
 			return false, err
 		}
 		c.lastSent = entries[len(entries)-1].Seq
-		c.gapsCountedTo = max(c.gapsCountedTo, c.lastSent)
+		c.lossCountedUpTo = max(c.lossCountedUpTo, c.lastSent)
 	}
-	if time.Since(c.savedAt) >= saveInterval {
+	if time.Since(c.positionSavedAt) >= saveInterval {
 		return more, c.savePosition()
 	}
 	return more, nil
@@ -194,14 +191,14 @@ func (c *Copier) sendNextBatch(ctx context.Context, timeout time.Duration) (more
 // openTarget opens the target unless it is open. Copying then continues after the last entry that the target holds,
 // or after lastSent if the target can't tell.
 func (c *Copier) openTarget(ctx context.Context) error {
-	if c.opened {
+	if c.targetIsOpen {
 		return nil
 	}
 	last, err := c.Target.Open(ctx)
 	if err != nil {
 		return err
 	}
-	c.opened = true
+	c.targetIsOpen = true
 	if last != 0 {
 		c.lastSent = last
 	}
@@ -219,7 +216,7 @@ func (c *Copier) readBatch() (entries []Outgoing, more bool, err error) {
 		folding = auditdir.AllowsFolding(list)
 	}
 	size := 0
-	err = auditdir.Walk(c.Dir, c.lastRead, func(entry *trail.Write, before *auditfile.Hash) bool {
+	err = auditdir.Walk(c.Dir, c.lastRead, func(entry *trail.Write, hashBefore *auditfile.Hash) bool {
 		if entry.FirstSeq() != c.lastRead+1 {
 			c.firstSkipped = 0 // a run of skipped entries can't span a gap
 		}
@@ -228,10 +225,10 @@ func (c *Copier) readBatch() (entries []Outgoing, more bool, err error) {
 		size += len(entry.Body()) + len(entry.Outcome())
 		// An entry that carries the count of dropped repeats must be sent, or that count would be lost.
 		countsRepeats := entry.Occurrences() > 1
-		if folding && !countsRepeats && c.repeats.CanSkip(entry) {
+		if folding && !countsRepeats && c.repeats.TrackRoutine(entry) {
 			c.skipEntry(entry)
 		} else {
-			entries = append(entries, c.prepareOutgoing(entry, before))
+			entries = append(entries, c.prepareOutgoing(entry, hashBefore))
 		}
 		return len(entries) < maxBatchEntries && size < maxBatchBytes
 	})
@@ -246,15 +243,15 @@ func (c *Copier) skipEntry(entry *trail.Write) {
 }
 
 // prepareOutgoing prepares an entry for sending. It ends the current run of skipped entries, and records the run in the
-// entry's Fold. before is the hash chain before entry.FirstSeq(), or nil if it is not known.
-func (c *Copier) prepareOutgoing(entry *trail.Write, before *auditfile.Hash) Outgoing {
+// entry's Fold. hashBefore is the chain hash before entry.FirstSeq(), or nil if it is not known.
+func (c *Copier) prepareOutgoing(entry *trail.Write, hashBefore *auditfile.Hash) Outgoing {
 	first := c.firstSkipped
 	c.firstSkipped = 0
 	if first == 0 {
-		return Outgoing{Write: entry, Before: before}
+		return Outgoing{Write: entry, HashBefore: hashBefore}
 	}
 	// The Fold needs the hash after entry number Seq-1. If that hash is unknown, the run can't be recorded.
-	precedingHash := before
+	precedingHash := hashBefore
 	if entry.FirstSeq() < entry.Seq {
 		// The node has itself dropped the entries directly before this one, and has kept the hash after them.
 		precedingHash = &entry.Fold.Before
@@ -262,14 +259,14 @@ func (c *Copier) prepareOutgoing(entry *trail.Write, before *auditfile.Hash) Out
 	if precedingHash != nil {
 		entry.Fold = &trail.Fold{Rows: entry.Seq - first, Before: *precedingHash, Repeats: entry.Occurrences() - 1}
 	}
-	// Before stays nil, because the copier hasn't kept the hash chain from before the run.
+	// HashBefore stays nil, because the copier hasn't kept the hash chain from before the run.
 	return Outgoing{Write: entry}
 }
 
-// countLost counts the entries before first that were deleted before they were copied. Entries from before the very
-// first copy do not count.
-func (c *Copier) countLost(first uint64) {
-	from := max(c.lastSent, c.gapsCountedTo) + 1
+// reportLostBefore reports and counts the entries before first that were deleted before they were copied. Entries from
+// before the very first copy do not count.
+func (c *Copier) reportLostBefore(first uint64) {
+	from := max(c.lastSent, c.lossCountedUpTo) + 1
 	hasCopiedBefore := c.lastSent != 0
 	if hasCopiedBefore && first > from {
 		c.Lost(from, first-1)
@@ -277,15 +274,15 @@ func (c *Copier) countLost(first uint64) {
 		c.progress.Lost += first - from
 		c.mu.Unlock()
 	}
-	c.gapsCountedTo = max(c.gapsCountedTo, first-1)
+	c.lossCountedUpTo = max(c.lossCountedUpTo, first-1)
 }
 
 // handleFailure closes the target, goes back to the saved position, and increases the back-off.
 func (c *Copier) handleFailure(err error) {
-	if c.opened {
+	if c.targetIsOpen {
 		c.Target.Close(0)
 	}
-	c.opened = false
+	c.targetIsOpen = false
 	// Entries that the target took may not have arrived.
 	if last, loadErr := c.loadPosition(); loadErr == nil {
 		c.lastSent = last
@@ -304,14 +301,14 @@ func (c *Copier) publishProgress() {
 	defer c.mu.Unlock()
 	c.progress.Sent = c.lastSent
 	c.progress.Failing = c.failureReported
-	if c.opened {
+	if c.targetIsOpen {
 		c.progress.Sent = max(c.lastSent, c.lastRead) // skipped entries count as progress too
 	}
 }
 
 // position is the stored form of how far a copy has come.
 type position struct {
-	Row uint64 `json:"row"`
+	LastDurableSeq uint64 `json:"row"`
 }
 
 func (c *Copier) positionPath() string { return filepath.Join(c.Dir, "copied-"+c.Name) }
@@ -328,13 +325,13 @@ func (c *Copier) loadPosition() (uint64, error) {
 	if err := json.Unmarshal(text, &p); err != nil {
 		return 0, err
 	}
-	return p.Row, nil
+	return p.LastDurableSeq, nil
 }
 
-// savePosition stores the last entry that is durable at the target. After a failure, it calls Recovered once all sent
+// savePosition stores the last entry that is durable at the target. After a failure, it calls OnRecovery once all sent
 // entries are durable.
 func (c *Copier) savePosition() error {
-	c.savedAt = time.Now()
+	c.positionSavedAt = time.Now()
 	last, err := c.Target.Durable()
 	if err != nil {
 		return err

@@ -23,10 +23,9 @@ type FileTarget struct {
 	// Node is the node that the entries come from.
 	Node string
 
-	file    *os.File
-	encoder auditfile.ExportEncoder
-	// last is the last entry that was written, durable the last one that is on disk.
-	last, durable uint64
+	file                          *os.File
+	encoder                       auditfile.ExportEncoder
+	lastWrittenSeq, lastSyncedSeq uint64
 }
 
 var _ Target = (*FileTarget)(nil)
@@ -47,7 +46,7 @@ func (f *FileTarget) Open(context.Context) (uint64, error) {
 	f.file = file
 	f.encoder = auditfile.ExportEncoder{Node: f.Node}
 	if last != 0 {
-		f.last = last
+		f.lastWrittenSeq = last
 		f.encoder.Next = last + 1
 	}
 	return last, nil
@@ -75,7 +74,7 @@ func checkIsCopy(file *os.File, size int64) error {
 	if err := scanner.Scan(); err != nil {
 		return err
 	}
-	firstLineInterrupted := !scanner.Complete && startsLikeCopy(scanner.Text)
+	firstLineInterrupted := !scanner.HasNewline && startsLikeCopy(scanner.Text)
 	if _, err := auditfile.DecodeLine(scanner.Text); err != nil && !firstLineInterrupted {
 		return fmt.Errorf("the file is not a copy of the audit trail; move it away, or use another file: %w", err)
 	}
@@ -114,7 +113,7 @@ func lastSeqOfLines(lines []byte) (uint64, error) {
 	case record.Gap != nil:
 		return record.Gap.To, nil
 	}
-	return record.Header.First - 1, nil // the header names the entry that comes next
+	return record.Header.FirstSeq - 1, nil // the header names the entry that comes next
 }
 
 // startsLikeCopy reports whether a text could be the beginning of a line of a copy.
@@ -136,12 +135,12 @@ func (f *FileTarget) Write(entries []Outgoing, _ time.Duration) error {
 	}
 	var text []byte
 	// A new file begins with a header, if the hash chain before its first entry is known.
-	if first := entries[0]; info.Size() == 0 && first.Before != nil {
-		text = f.encoder.AppendHeader(text, first.FirstSeq(), *first.Before)
+	if first := entries[0]; info.Size() == 0 && first.HashBefore != nil {
+		text = f.encoder.AppendHeader(text, first.FirstSeq(), *first.HashBefore)
 		f.encoder.Next = first.FirstSeq()
 	}
 	for _, entry := range entries {
-		if text, err = f.encoder.AppendEntry(text, entry.Write, entry.Before); err != nil {
+		if text, err = f.encoder.AppendEntry(text, entry.Write, entry.HashBefore); err != nil {
 			return err
 		}
 	}
@@ -149,7 +148,7 @@ func (f *FileTarget) Write(entries []Outgoing, _ time.Duration) error {
 		// Remove a partly written line, which would corrupt the next one.
 		return errors.Join(err, f.file.Truncate(info.Size()))
 	}
-	f.last = entries[len(entries)-1].Seq
+	f.lastWrittenSeq = entries[len(entries)-1].Seq
 	return nil
 }
 
@@ -177,7 +176,7 @@ func (f *FileTarget) reopenIfMoved() error {
 	}
 	// Open takes the position from the new file. If that is empty, it must continue where the old one ended.
 	oldNext := f.encoder.Next
-	oldLast := f.last
+	oldLast := f.lastWrittenSeq
 	lastInNewFile, err := f.Open(context.Background())
 	if err != nil {
 		return err
@@ -185,7 +184,7 @@ func (f *FileTarget) reopenIfMoved() error {
 	if lastInNewFile == 0 {
 		f.encoder.Next = oldNext
 	}
-	f.last = max(f.last, oldLast)
+	f.lastWrittenSeq = max(f.lastWrittenSeq, oldLast)
 	return nil
 }
 
@@ -195,9 +194,9 @@ func (f *FileTarget) Durable() (uint64, error) {
 		if err := f.file.Sync(); err != nil {
 			return 0, err
 		}
-		f.durable = f.last
+		f.lastSyncedSeq = f.lastWrittenSeq
 	}
-	return f.durable, nil
+	return f.lastSyncedSeq, nil
 }
 
 // Close implements Target.

@@ -22,9 +22,9 @@ const (
 	// inFlightFor is how long entries count as in flight after they were sent. Syslog acknowledges nothing, but a
 	// broken connection is noticed within this time.
 	inFlightFor = 10 * time.Second
-	// maxDatagram is the longest message that is sent as a datagram, in bytes. A longer one is sent without the
+	// maxDatagramBytes is the longest message that is sent as a datagram, in bytes. A longer one is sent without the
 	// encoded entry and the request.
-	maxDatagram = 32_000
+	maxDatagramBytes = 32_000
 	// Facility "log audit" with the severities notice and informational (RFC 5424, section 6.2.1).
 	deniedPriority = "<109>"
 	okPriority     = "<110>"
@@ -44,15 +44,14 @@ type Syslog struct {
 	// peerClosed is closed once the other side has closed the connection.
 	peerClosed chan struct{}
 	encoder    auditfile.ExportEncoder
-	// durable is the last entry that is no longer in flight. marks has the later ones, in order.
-	durable uint64
-	marks   []sentMark
+	// inFlight has the batches after lastDurableSeq, the oldest first.
+	lastDurableSeq uint64
+	inFlight       []sentBatch
 }
 
-// sentMark records when the entries up to a number were sent.
-type sentMark struct {
-	seq uint64
-	at  time.Time
+type sentBatch struct {
+	lastSeq uint64
+	sentAt  time.Time
 }
 
 var _ Target = (*Syslog)(nil)
@@ -74,7 +73,7 @@ func (s *Syslog) Open(ctx context.Context) (uint64, error) {
 		return 0, err
 	}
 	s.peerClosed = make(chan struct{})
-	s.marks = nil
+	s.inFlight = nil
 	if s.isStream() {
 		go watchForClose(s.conn, s.peerClosed)
 	}
@@ -109,7 +108,7 @@ func (s *Syslog) Write(entries []Outgoing, timeout time.Duration) error {
 	if err != nil {
 		return err
 	}
-	s.marks = append(s.marks, sentMark{seq: entries[len(entries)-1].Seq, at: time.Now()})
+	s.inFlight = append(s.inFlight, sentBatch{lastSeq: entries[len(entries)-1].Seq, sentAt: time.Now()})
 	return nil
 }
 
@@ -159,7 +158,7 @@ func (s *Syslog) formatMessage(entry *trail.Write) ([]byte, error) {
 	// The header is: <priority>version time host application process-id message-id structured-data. "-" means none.
 	head := fmt.Appendf(nil, "%s1 %s %s licet - audit - ", priority, auditfile.FormatTime(entry), s.Node)
 	text = bytes.TrimSuffix(text, []byte("\n"))
-	if !s.isStream() && len(head)+len(text) > maxDatagram {
+	if !s.isStream() && len(head)+len(text) > maxDatagramBytes {
 		text = auditfile.ShortExportLine(entry)
 	}
 	return append(head, text...), nil
@@ -167,16 +166,16 @@ func (s *Syslog) formatMessage(entry *trail.Write) ([]byte, error) {
 
 // Durable implements Target. It returns the last entry that is no longer in flight.
 func (s *Syslog) Durable() (uint64, error) {
-	for len(s.marks) > 0 && time.Since(s.marks[0].at) >= inFlightFor {
-		s.durable = s.marks[0].seq
-		s.marks = s.marks[1:]
+	for len(s.inFlight) > 0 && time.Since(s.inFlight[0].sentAt) >= inFlightFor {
+		s.lastDurableSeq = s.inFlight[0].lastSeq
+		s.inFlight = s.inFlight[1:]
 	}
-	return s.durable, nil
+	return s.lastDurableSeq, nil
 }
 
 // Close implements Target.
 func (s *Syslog) Close(timeout time.Duration) {
-	hasEntriesInFlight := len(s.marks) > 0
+	hasEntriesInFlight := len(s.inFlight) > 0
 	if hasEntriesInFlight && timeout > 0 {
 		s.awaitDelivery(timeout)
 	}
@@ -195,8 +194,8 @@ func (s *Syslog) awaitDelivery(timeout time.Duration) {
 	}
 	select {
 	case <-s.peerClosed:
-		s.durable = s.marks[len(s.marks)-1].seq
-		s.marks = nil
+		s.lastDurableSeq = s.inFlight[len(s.inFlight)-1].lastSeq
+		s.inFlight = nil
 	case <-time.After(timeout):
 	}
 }

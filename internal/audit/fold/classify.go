@@ -46,14 +46,14 @@ func changesSeats(outcome []byte) bool {
 	// Field numbers of fsmpb.Outcome.
 	const (
 		seatChanges = 6
-		followed    = 211 // changes to pools
+		poolChanges = 211
 	)
 	for {
 		number, _, n := protowire.ConsumeField(outcome)
 		if n < 0 { // no more fields
 			return false
 		}
-		if number == seatChanges || number == followed {
+		if number == seatChanges || number == poolChanges {
 			return true
 		}
 		outcome = outcome[n:]

@@ -9,9 +9,9 @@ import (
 type pendingEntry struct {
 	// entry is nil once it was replaced.
 	entry *trail.Write
-	// before is the hash chain before the entry, and repeats counts the earlier denials that the entry replaces.
-	before  auditfile.Hash
-	repeats uint64
+	// repeats counts the earlier denials that the entry replaces.
+	hashBefore auditfile.Hash
+	repeats    uint64
 }
 
 // Folder drops heartbeats and repeated denials from a stream of audit entries. Each entry that it keeps records in a
@@ -19,21 +19,21 @@ type pendingEntry struct {
 type Folder struct {
 	// Emit receives the entries and gaps that are kept.
 	Emit func(auditfile.Record) error
-	// Next is the first entry number that no emitted record covers yet.
-	Next    uint64
+	// NextSeq is the first entry number that no emitted record covers yet.
+	NextSeq uint64
 	repeats RepeatDetector
 	pending []*pendingEntry
 }
 
 // AddEntry adds the next entry, with the hash chain before it. If keep is set, the entry is never dropped.
-func (f *Folder) AddEntry(entry *trail.Write, before auditfile.Hash, keep bool) error {
+func (f *Folder) AddEntry(entry *trail.Write, hashBefore auditfile.Hash, keep bool) error {
 	// The hash chain can't verify an entry whose names were erased, so dropping such an entry could hide a forgery.
 	keep = keep || entry.Erased()
 	isHeartbeat := IsHeartbeat(entry)
 	if isHeartbeat && !keep {
 		return nil
 	}
-	p := &pendingEntry{entry: entry, before: before}
+	p := &pendingEntry{entry: entry, hashBefore: hashBefore}
 	f.pending = append(f.pending, p)
 	if !isHeartbeat {
 		if series := f.repeats.trackEntry(entry); series != nil {
@@ -49,13 +49,13 @@ func (f *Folder) AddEntry(entry *trail.Write, before auditfile.Hash, keep bool) 
 // add makes an entry the newest repeat of a denial, and drops the previous repeat. If keep is set, the next repeat
 // won't drop this entry.
 func (s *denialSeries) add(p *pendingEntry, keep bool) {
-	if s.last != nil {
-		p.repeats = s.last.repeats + 1
-		s.last.entry = nil
+	if s.newestRepeat != nil {
+		p.repeats = s.newestRepeat.repeats + 1
+		s.newestRepeat.entry = nil
 	}
-	s.last = p
+	s.newestRepeat = p
 	if keep {
-		s.last = nil
+		s.newestRepeat = nil
 	}
 }
 
@@ -64,7 +64,7 @@ func (f *Folder) AddGap(g *auditfile.Gap) error {
 	if err := f.Flush(); err != nil {
 		return err
 	}
-	f.Next = g.To + 1
+	f.NextSeq = g.To + 1
 	return f.Emit(auditfile.Record{Gap: g})
 }
 
@@ -74,10 +74,10 @@ func (f *Folder) Flush() error {
 		if p.entry == nil {
 			continue
 		}
-		if p.entry.Seq > f.Next || p.repeats > 0 {
-			p.entry.Fold = &trail.Fold{Rows: p.entry.Seq - f.Next, Before: p.before, Repeats: p.repeats}
+		if p.entry.Seq > f.NextSeq || p.repeats > 0 {
+			p.entry.Fold = &trail.Fold{Rows: p.entry.Seq - f.NextSeq, Before: p.hashBefore, Repeats: p.repeats}
 		}
-		f.Next = p.entry.Seq + 1
+		f.NextSeq = p.entry.Seq + 1
 		if err := f.Emit(auditfile.Record{Entry: p.entry}); err != nil {
 			return err
 		}

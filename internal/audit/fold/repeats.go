@@ -21,8 +21,8 @@ const (
 
 // denialSeries is a request that is denied again and again for the same reason.
 type denialSeries struct {
-	// last is the newest repeat, which the next one may replace.
-	last *pendingEntry
+	// newestRepeat is dropped when another repeat arrives. It is nil if there is no repeat that may be dropped.
+	newestRepeat *pendingEntry
 }
 
 // RepeatDetector recognises repeated denials in consecutive audit entries, such as those of a client that polls for a
@@ -30,9 +30,9 @@ type denialSeries struct {
 type RepeatDetector struct {
 	quarterHour int64
 	series      map[string]*denialSeries
-	// grants counts the grants to each user and product that had a denial. A grant ends the series, because reports
-	// need to know whether somebody got a seat soon after a denial.
-	grants map[userProduct]uint64
+	// grantsSinceDenial counts the grants to each user and product that had a denial. A grant ends the series, because
+	// reports need to know whether somebody got a seat soon after a denial.
+	grantsSinceDenial map[userProduct]uint64
 }
 
 type userProduct struct{ user, product string }
@@ -43,24 +43,24 @@ func (r *RepeatDetector) trackEntry(entry *trail.Write) *denialSeries {
 	return r.trackOutcome(entry, outcome)
 }
 
-// IsRepeat records an entry with its outcome, and reports whether it repeats an earlier denial.
-func (r *RepeatDetector) IsRepeat(entry *trail.Write, outcome *fsmpb.Outcome) bool {
+// TrackRepeat records an entry with its outcome, and reports whether it repeats an earlier denial.
+func (r *RepeatDetector) TrackRepeat(entry *trail.Write, outcome *fsmpb.Outcome) bool {
 	return r.trackOutcome(entry, outcome) != nil
 }
 
-// CanSkip records an entry, and reports whether it is a heartbeat or repeats an earlier denial.
-func (r *RepeatDetector) CanSkip(entry *trail.Write) bool {
+// TrackRoutine records an entry, and reports whether it is a heartbeat or repeats an earlier denial.
+func (r *RepeatDetector) TrackRoutine(entry *trail.Write) bool {
 	return IsHeartbeat(entry) || r.trackEntry(entry) != nil
 }
 
 // trackOutcome is like trackEntry, for an entry whose outcome is already decoded.
 func (r *RepeatDetector) trackOutcome(entry *trail.Write, outcome *fsmpb.Outcome) *denialSeries {
 	quarterHour := entry.WallMs / seriesSpan.Milliseconds()
-	if r.series == nil || quarterHour != r.quarterHour || len(r.series)+len(r.grants) >= maxPending {
+	if r.series == nil || quarterHour != r.quarterHour || len(r.series)+len(r.grantsSinceDenial) >= maxPending {
 		*r = RepeatDetector{
-			quarterHour: quarterHour,
-			series:      map[string]*denialSeries{},
-			grants:      map[userProduct]uint64{},
+			quarterHour:       quarterHour,
+			series:            map[string]*denialSeries{},
+			grantsSinceDenial: map[userProduct]uint64{},
 		}
 	}
 	codes := denialCodes(outcome)
@@ -80,10 +80,10 @@ func (r *RepeatDetector) trackOutcome(entry *trail.Write, outcome *fsmpb.Outcome
 // countGrants counts the leases in an outcome whose user was denied the same product earlier.
 func (r *RepeatDetector) countGrants(outcome *fsmpb.Outcome) {
 	for _, item := range OutcomeItems(outcome) {
-		if lease := item.GetLease().GetLease(); lease != nil && len(r.grants) > 0 {
+		if lease := item.GetLease().GetLease(); lease != nil && len(r.grantsSinceDenial) > 0 {
 			key := userProduct{names.Key(lease.User), lease.Product}
-			if count, wasDenied := r.grants[key]; wasDenied {
-				r.grants[key] = count + 1
+			if count, wasDenied := r.grantsSinceDenial[key]; wasDenied {
+				r.grantsSinceDenial[key] = count + 1
 			}
 		}
 	}
@@ -101,7 +101,7 @@ func (r *RepeatDetector) requestKey(entry *trail.Write) string {
 	for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
 		if checkout := item.GetCheckout(); checkout != nil {
 			checkout.Holder = nil // this secret differs in each attempt
-			grants += r.watchGrants(userProduct{names.Key(checkout.User), checkout.Product})
+			grants += r.startCountingGrants(userProduct{names.Key(checkout.User), checkout.Product})
 		}
 	}
 	text, err := proto.MarshalOptions{Deterministic: true}.Marshal(body)
@@ -111,11 +111,12 @@ func (r *RepeatDetector) requestKey(entry *trail.Write) string {
 	return string(protowire.AppendVarint(text, grants))
 }
 
-// watchGrants makes countGrants count the grants to a user and product from now on, and returns the count so far.
-func (r *RepeatDetector) watchGrants(key userProduct) uint64 {
-	count, watched := r.grants[key]
+// startCountingGrants makes countGrants count the grants to a user and product from now on, and returns the count so
+// far.
+func (r *RepeatDetector) startCountingGrants(key userProduct) uint64 {
+	count, watched := r.grantsSinceDenial[key]
 	if !watched {
-		r.grants[key] = 0
+		r.grantsSinceDenial[key] = 0
 	}
 	return count
 }

@@ -76,10 +76,9 @@ func (r *Report) checkCheckpoint(document string, own bool, keys []ed25519.Publi
 }
 
 // compareWithEntry compares a checkpoint with the entry that it names. It records a mismatch as a fault, and a match in
-// r.Signed if the signature was verified.
+// r.Certification if the signature was verified.
 func (r *Report) compareWithEntry(checkpoint *signed.Checkpoint, signatureVerified bool) error {
-	// A seal is a checkpoint that also signs the entries that remain in a compacted file.
-	if r.contradictsSeal(checkpoint) {
+	if r.contradictsPackedFile(checkpoint) {
 		r.addFault(Fault{Row: checkpoint.Row, Text: fmt.Sprintf(
 			"the compacted entries up to entry %d differ from those that the node signed at %s",
 			checkpoint.Row, checkpoint.Issued.Format(time.RFC3339))})

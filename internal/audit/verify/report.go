@@ -33,12 +33,10 @@ func (f Fault) String() string {
 type Report struct {
 	Dir  string `json:"dir"`
 	Node string `json:"node,omitempty"`
-	// First and Last are the first and last entry; both are 0 if there is none.
+	// FirstSeq and LastSeq are 0 if there are no entries.
 	First uint64 `json:"first"`
 	Last  uint64 `json:"last"`
-	// Rows counts the stored entries. The JSON output calls an entry a row.
-	Rows uint64 `json:"rows"`
-	// Chain is the chain after the last entry, in hexadecimal digits.
+	Rows  uint64 `json:"rows"`
 	Chain string `json:"chain,omitempty"`
 	// Gaps are the entries that the node never had, according to its own records.
 	Gaps []auditfile.Gap `json:"gaps,omitempty"`
@@ -49,9 +47,8 @@ type Report struct {
 	Aside []string `json:"aside,omitempty"`
 	// Signed says how far checkpoints certify the entries. It is nil if no checkpoint's signature was verified.
 	Signed *Signed `json:"signed,omitempty"`
-	// Folded counts the heartbeats and repeated denials that packing dropped; Rows excludes them. In a node's files,
-	// signatures prove that nothing else was dropped. For an exported file, only a comparison with a node's files
-	// proves it.
+	// Folded counts the heartbeats and repeated denials that packing dropped. In a node's files, signatures prove that
+	// nothing else was dropped. For an exported file, only a comparison with a node's files proves it.
 	Folded uint64 `json:"folded,omitempty"`
 	// Erased is how many entries had names taken out. Only the cluster's keys prove what these entries say.
 	Erased uint64 `json:"erased,omitempty"`
@@ -59,14 +56,13 @@ type Report struct {
 	Cut uint64 `json:"cut,omitempty"`
 	// Damage is empty if every entry follows from the one before.
 	Damage []Fault `json:"damage,omitempty"`
-	// MoreDamage counts the faults that Damage has no room for.
+	// OmittedFaults counts the faults beyond maxFaults.
 	MoreDamage int `json:"more_damage,omitempty"`
 
 	// verifiedRanges are the ranges of entries whose hash chain is intact.
 	verifiedRanges []auditfile.Gap
-	// exported is set for an exported file.
-	exported bool
-	packs    []packSummary
+	exported       bool
+	packs          []packSummary
 }
 
 // IsExported reports whether an exported file was verified, rather than a directory.

@@ -16,10 +16,10 @@ import (
 // Summary is the combined result of verifying the audit directories of several nodes of one cluster.
 type Summary struct {
 	Reports []*Report `json:"directories"`
-	// First and Last are the first and last entry that any directory has.
+	// FirstSeq and LastSeq are the first and last entry that any directory has.
 	First uint64 `json:"first"`
 	Last  uint64 `json:"last"`
-	// Gaps are the entries between First and Last that no directory has.
+	// Gaps are the entries between FirstSeq and LastSeq that no directory has.
 	Gaps []auditfile.Gap `json:"gaps,omitempty"`
 	// Conflicts tell where directories hold different entries.
 	Conflicts []Fault `json:"conflicts,omitempty"`
@@ -32,7 +32,7 @@ func (s *Summary) Damaged() bool {
 
 // Incomplete reports whether entries are absent, which need not mean that anything is damaged.
 func (s *Summary) Incomplete() bool {
-	// Unfinished is the number of a partly written last entry. That entry is absent unless another directory has it.
+	// A partly written last entry is absent unless another directory has it.
 	unfinished := func(r *Report) bool { return r.Unfinished != 0 && r.Unfinished > s.Last }
 	return len(s.Gaps) > 0 || slices.ContainsFunc(s.Reports, unfinished)
 }

@@ -29,15 +29,15 @@ func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &verifier{Report: Report{Dir: dir}, keys: keys, deletion: auditdir.ReadCut(dir)}
+	v := &verifier{Report: Report{Dir: dir}, keys: keys, deletion: auditdir.ReadDeletionCheckpoint(dir)}
 	for _, f := range damaged {
-		v.Aside = append(v.Aside, filepath.Base(f.Path)) // the node has set these aside, so they are only listed
+		v.Aside = append(v.Aside, filepath.Base(f.Path))
 	}
 	for i, f := range list {
 		v.exported = f.Exported
 		isNewest := i == len(list)-1
 		err := v.checkFile(f, isNewest)
-		if errors.Is(err, fs.ErrNotExist) && !v.started {
+		if errors.Is(err, fs.ErrNotExist) && !v.hasOpenedFile {
 			v.oldestFileDeleted = true // it was deleted meanwhile to make room
 			continue
 		}
@@ -52,21 +52,18 @@ func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
 // verifier fills in a Report while it reads a directory. It records each fault and continues.
 type verifier struct {
 	Report
-	// ChainChecker has the position in the chain. Next is the number of the expected entry, and Head is the hash of
-	// the entry before it. HeadKnown is false at the start, and after missing or unreadable entries.
+	// ChainChecker's last hash is unknown at the start, and after missing or unreadable entries.
 	auditfile.ChainChecker
-	// started is true once a file has been opened.
-	started bool
+	hasOpenedFile bool
 	// oldestFileDeleted is true if the node deleted its oldest file during the check, which is not a fault.
 	oldestFileDeleted bool
 	keys              []ed25519.PublicKey
 	// deletion certifies the deletion of entries at the end of their retention period. Its Cut is false if there
 	// was none, and its Row is the last deleted entry.
 	deletion signed.Checkpoint
-	// oldest is the entry with which the directory should begin, according to the newest header.
-	oldest uint64
-	// first is the entry with which the directory actually begins.
-	first uint64
+	// expectedStartSeq is the entry with which the directory should begin, according to the newest header.
+	expectedStartSeq uint64
+	actualStartSeq   uint64
 	// missing has the ranges of entries that were skipped without a gap record. They become faults only in finish,
 	// because the entries may still turn up out of order.
 	missing []auditfile.Gap
@@ -88,10 +85,10 @@ func (v *verifier) checkFile(f auditdir.File, newest bool) error {
 	}
 	defer func() { _ = source.Close() }() // it was only read
 	v.fileName = filepath.Base(source.Name())
-	if !v.started {
-		v.started = true
-		v.Next = f.First
-		v.first = f.First
+	if !v.hasOpenedFile {
+		v.hasOpenedFile = true
+		v.Next = f.FirstSeq
+		v.actualStartSeq = f.FirstSeq
 	}
 	if packed {
 		return v.checkPacked(source, f)
@@ -103,7 +100,7 @@ func (v *verifier) checkFile(f auditdir.File, newest bool) error {
 		} else if err != nil {
 			return err
 		}
-		v.line = scanner.Number
+		v.line = scanner.LineNumber
 		if err := v.checkPlainLine(scanner, f, newest); err != nil {
 			return err
 		}
@@ -113,7 +110,7 @@ func (v *verifier) checkFile(f auditdir.File, newest bool) error {
 	case isEmpty && newest:
 		v.Unfinished = v.Next
 	case isEmpty:
-		v.addFaultf(f.First, "the file is empty; it should start with entry %d", f.First)
+		v.addFaultf(f.FirstSeq, "the file is empty; it should start with entry %d", f.FirstSeq)
 	}
 	return nil
 }
@@ -123,10 +120,10 @@ func (v *verifier) checkPlainLine(scanner *auditfile.LineScanner, f auditdir.Fil
 	record, err := auditfile.DecodeLine(scanner.Text)
 	// An editor may have removed an exported file's final newline, so its last line counts if it can be decoded.
 	lacksOnlyNewline := f.Exported && err == nil
-	stillBeingWritten := newest && !scanner.Complete && !lacksOnlyNewline
+	stillBeingWritten := newest && !scanner.HasNewline && !lacksOnlyNewline
 	switch {
-	case errors.Is(err, auditfile.ErrNewer):
-		return fmt.Errorf("line %d: %w", scanner.Number, err)
+	case errors.Is(err, auditfile.ErrNewerVersion):
+		return fmt.Errorf("line %d: %w", scanner.LineNumber, err)
 	case f.Exported && len(bytes.TrimSpace(scanner.Text)) == 0: // ignore a blank line
 	case stillBeingWritten:
 		v.Unfinished = v.Next
@@ -143,7 +140,7 @@ func (v *verifier) checkPlainLine(scanner *auditfile.LineScanner, f auditdir.Fil
 // checkPlainRecord checks an entry or a gap of a file that is not packed.
 func (v *verifier) checkPlainRecord(record auditfile.Record, f auditdir.File) {
 	if v.line == 1 && !f.Exported {
-		v.addFaultf(f.First, "the file has no header; it should start with entry %d", f.First)
+		v.addFaultf(f.FirstSeq, "the file has no header; it should start with entry %d", f.FirstSeq)
 	}
 	switch {
 	case record.Gap != nil:
@@ -162,7 +159,7 @@ func (v *verifier) reportUnreadable(seq uint64, err error) {
 	if seq == v.Next {
 		v.addFaultf(seq, "entry %d is altered: %v", seq, err)
 		v.Next++
-		v.HeadKnown = false
+		v.LastHashKnown = false
 		return
 	}
 	v.addFaultf(seq, "the line can't be read: %v", err)
@@ -170,25 +167,25 @@ func (v *verifier) reportUnreadable(seq uint64, err error) {
 
 // checkHeader checks that a header belongs to its file, and continues the hash chain of the entries before the file.
 func (v *verifier) checkHeader(h *auditfile.Header, f auditdir.File) {
-	if h.First != f.First || v.line > 1 {
-		v.addFaultf(h.First, "the header belongs to a file that starts with entry %d", h.First)
+	if h.FirstSeq != f.FirstSeq || v.line > 1 {
+		v.addFaultf(h.FirstSeq, "the header belongs to a file that starts with entry %d", h.FirstSeq)
 		return
 	}
 	v.Node = h.Node
-	v.oldest = h.Oldest
-	followsDeletion := v.deletion.Cut && v.deletion.Row+1 == h.First
-	if followsDeletion && v.deletion.Chain != hex.EncodeToString(h.Before[:]) {
-		v.addFaultf(h.First, "the file does not continue from the signed record of the deletion of entries up to %d",
+	v.expectedStartSeq = h.OldestRetainedSeq
+	followsDeletion := v.deletion.Cut && v.deletion.Row+1 == h.FirstSeq
+	if followsDeletion && v.deletion.Chain != hex.EncodeToString(h.HashBefore[:]) {
+		v.addFaultf(h.FirstSeq, "the file does not continue from the signed record of the deletion of entries up to %d",
 			v.deletion.Row)
 	}
-	v.skipTo(h.First)
-	hashBeforeFile := auditfile.Hash(h.Before)
-	if !v.HeadKnown {
-		v.Head = hashBeforeFile
-		v.HeadKnown = true
-	} else if v.Head != hashBeforeFile {
-		v.addFaultf(h.First,
-			"the file does not continue where the previous file ends: entry %d or the header is altered", h.First-1)
+	v.skipTo(h.FirstSeq)
+	hashBeforeFile := auditfile.Hash(h.HashBefore)
+	if !v.LastHashKnown {
+		v.LastHash = hashBeforeFile
+		v.LastHashKnown = true
+	} else if v.LastHash != hashBeforeFile {
+		v.addFaultf(h.FirstSeq,
+			"the file does not continue where the previous file ends: entry %d or the header is altered", h.FirstSeq-1)
 	}
 }
 
@@ -197,7 +194,7 @@ func (v *verifier) skipTo(seq uint64) {
 	if seq > v.Next {
 		v.missing = append(v.missing, auditfile.Gap{From: v.Next, To: seq - 1})
 		v.Next = seq
-		v.HeadKnown = false
+		v.LastHashKnown = false
 	}
 }
 
@@ -219,7 +216,7 @@ func (v *verifier) checkEntry(entry *trail.Write) {
 		v.reportOutOfOrder(entry.Seq)
 		return
 	}
-	// Start at v.Next rather than at FirstSeq, because the ranges may overlap in an export that was sent again.
+	// Start at v.NextSeq rather than at FirstSeq, because the ranges may overlap in an export that was sent again.
 	first := v.Next
 	v.addEntryToTotals(entry, first)
 	if entry.Erased() && v.keys != nil && !entry.SealedBy(v.keys) {
@@ -230,7 +227,7 @@ func (v *verifier) checkEntry(entry *trail.Write) {
 	// Verifying needs the preceding hash, which comes from the previous line or is stored with the folded entries.
 	// Without that hash, Advance accepts any entry.
 	followsFoldedEntries := first < entry.Seq
-	verifiable := v.HeadKnown || followsFoldedEntries
+	verifiable := v.LastHashKnown || followsFoldedEntries
 	if !v.Advance(entry) {
 		v.addFaultf(entry.Seq, "entry %d is altered: it does not follow from entry %d", entry.Seq, entry.Seq-1)
 		return
@@ -295,11 +292,11 @@ func (v *verifier) finish() {
 	if v.deletion.Cut {
 		lastDeleted := v.deletion.Row
 		v.Cut = lastDeleted
-		v.oldest = max(v.oldest, lastDeleted+1)
+		v.expectedStartSeq = max(v.expectedStartSeq, lastDeleted+1)
 	}
-	beginsTooLate := v.oldest != 0 && v.oldest < v.first
+	beginsTooLate := v.expectedStartSeq != 0 && v.expectedStartSeq < v.actualStartSeq
 	if beginsTooLate && !v.oldestFileDeleted {
-		v.missing = append(v.missing, auditfile.Gap{From: v.oldest, To: v.first - 1})
+		v.missing = append(v.missing, auditfile.Gap{From: v.expectedStartSeq, To: v.actualStartSeq - 1})
 	}
 	for _, gap := range v.missing {
 		v.addFaultf(gap.From, "%s missing", rangeWithVerb(gap))

@@ -27,7 +27,7 @@ func (c Change) String() string {
 // Changes compares two values of package apiv1 by their JSON. Fields are named by their path, as in
 // products.cad.cap. The entries of a list are matched by name, if they have one.
 func Changes(before, after any) []Change {
-	return compare("", toJSONTree(before), toJSONTree(after))
+	return compareJSON("", toJSONTree(before), toJSONTree(after))
 }
 
 func toJSONTree(value any) (tree any) {
@@ -38,8 +38,8 @@ func toJSONTree(value any) (tree any) {
 	return tree
 }
 
-// compare returns the differences between two decoded JSON values, which are at the given path.
-func compare(path string, before, after any) []Change {
+// compareJSON returns the differences between two decoded JSON values, which are at the given path.
+func compareJSON(path string, before, after any) []Change {
 	oldFields, wasObject := before.(map[string]any)
 	newFields, isObject := after.(map[string]any)
 	if wasObject && isObject {
@@ -51,7 +51,7 @@ func compare(path string, before, after any) []Change {
 	if len(oldList) > 0 || len(newList) > 0 {
 		return compareJSONLists(path, oldList, newList)
 	}
-	return compareTexts(path, formatValue(path, before), formatValue(path, after))
+	return compareTexts(path, formatJSONValue(path, before), formatJSONValue(path, after))
 }
 
 // compareJSONLists compares two lists, at least one of which has entries. It compares objects one by one, and a list
@@ -77,7 +77,7 @@ func compareFields(path string, before, after map[string]any) (changes []Change)
 	both := maps.Clone(before)
 	maps.Copy(both, after)
 	for _, name := range sortedKeys(both) {
-		changes = append(changes, compare(humanize.JoinNonEmpty(".", path, name), before[name], after[name])...)
+		changes = append(changes, compareJSON(humanize.JoinNonEmpty(".", path, name), before[name], after[name])...)
 	}
 	return changes
 }
@@ -127,7 +127,7 @@ func formatList(list, other []any) string {
 	var shown []string
 	for _, entry := range list {
 		if len(list) <= maxShortList || !inOther[FormatValue(entry)] {
-			shown = append(shown, formatValue("", entry))
+			shown = append(shown, formatJSONValue("", entry))
 		}
 	}
 	if kept := len(list) - len(shown); kept > 0 {
@@ -136,9 +136,9 @@ func formatList(list, other []any) string {
 	return "[" + strings.Join(shown, ", ") + "]"
 }
 
-// formatValue writes a value on one line, as YAML would. If path ends in a field that has a unit, such as a number of
-// seconds, the number is shown with that unit. Other plain values are left to the general FormatValue.
-func formatValue(path string, value any) string {
+// formatJSONValue writes a value on one line, as YAML would. If path ends in a field that has a unit, such as a number
+// of seconds, the number is shown with that unit. Other plain values are left to the general FormatValue.
+func formatJSONValue(path string, value any) string {
 	switch x := value.(type) {
 	case map[string]any:
 		if len(x) == 0 {
@@ -146,7 +146,7 @@ func formatValue(path string, value any) string {
 		}
 		var fields []string
 		for _, name := range sortedKeys(x) {
-			fields = append(fields, name+": "+formatValue(name, x[name]))
+			fields = append(fields, name+": "+formatJSONValue(name, x[name]))
 		}
 		return "{" + strings.Join(fields, ", ") + "}"
 	case []any:

@@ -56,7 +56,7 @@ var ContractColumns = Table[contract]{
 		}
 		return x.VendorKey
 	}},
-	{"cluster|valid on cluster", inDetails, "", func(x contract) any { return boundCluster(x) }},
+	{"cluster|valid on cluster", inDetails, "", func(x contract) any { return describeBoundCluster(x) }},
 }
 
 // ContractArea is a part of an application for which a contract grants named users. Accounts is zero
@@ -137,8 +137,8 @@ func DescribeUpdates(product string, until time.Time) string {
 	return fmt.Sprintf("the contract covers releases of %s up to %s", product, humanize.LastDay(until))
 }
 
-// boundCluster says for which cluster the vendor signed a contract.
-func boundCluster(c contract) string {
+// describeBoundCluster says for which cluster the vendor signed a contract.
+func describeBoundCluster(c contract) string {
 	switch {
 	case c.ClusterKey == "":
 		return "any"

@@ -79,7 +79,7 @@ func Excluded(r *apiv1.Restriction) []string {
 // SeatLimit is a limit on the seats that some users may hold in a pool.
 type SeatLimit struct {
 	apiv1.SeatLimit
-	units bool // the pool counts units instead of seats
+	countsUnits bool
 }
 
 // LimitsOf lists the limits of a pool.
@@ -94,7 +94,7 @@ func LimitsOf(x apiv1.Pool) (list []SeatLimit) {
 var SeatLimitColumns = Table[SeatLimit]{
 	{"limit", inList, "Limit", func(x SeatLimit) any { return x.Name }},
 	{"product", inList, "Product", func(x SeatLimit) any { return cmp.Or(x.Product, "all together") }},
-	{"seats|max seats", inList, "Maximum seats", func(x SeatLimit) any { return seatsOrUnits(x.Seats, x.units) }},
+	{"seats|max seats", inList, "Maximum seats", func(x SeatLimit) any { return seatsOrUnits(x.Seats, x.countsUnits) }},
 	{"counted", inList, "Counted", func(x SeatLimit) any { return cmp.Or(labelled("for each", x.Each), "together") }},
 	{"for|applies to", inList, "Applies to", func(x SeatLimit) any {
 		if list := labelMembers(slices.Concat(x.Users, x.Domains), x.Groups, x.Machines, x.Networks); len(list) > 0 {

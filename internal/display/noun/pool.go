@@ -80,7 +80,7 @@ var basePoolColumns = Table[pool]{
 	settingColumn("linger"),
 	settingColumn("ride_out"),
 	{"standby seats", inDetails, "", func(x pool) any { return StandbyState(x) }},
-	{"idle seats", inDetails, "", func(x pool) any { return idleSeats(x.Definition) }},
+	{"idle seats", inDetails, "", func(x pool) any { return describeIdleRelease(x.Definition) }},
 	{"one seat|one seat per", inDetails, "", func(x pool) any { return stricterSeats(x.Definition) }},
 	{"queue", inDetails, "", func(x pool) any {
 		return fmt.Sprintf("%d waiting (limit %d); offers expire after %d s, tickets after %d s",
@@ -111,8 +111,8 @@ func callerGroups(trusted, ignored string) func(pool) any {
 // IsFixed reports whether only operators may change a pool's size and end (rule M5).
 func IsFixed(d apiv1.PoolDefinition) bool { return d.Fixed != nil && *d.Fixed }
 
-// idleSeats says when a pool releases idle seats.
-func idleSeats(definition apiv1.PoolDefinition) string {
+// describeIdleRelease says when a pool releases idle seats.
+func describeIdleRelease(definition apiv1.PoolDefinition) string {
 	var times []string
 	if definition.IdleAfter != 0 {
 		times = append(times, fmt.Sprintf("after %d s", definition.IdleAfter))

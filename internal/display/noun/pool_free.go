@@ -238,10 +238,10 @@ func PoolNoneFreeReason(pool apiv1.Pool) string {
 }
 
 // FormatFreeSeats formats the number of a pool's free seats. It returns "" if the API's response lacks the number.
-func FormatFreeSeats(pool apiv1.Pool) string { return freeSeats(pool.Use.Free, pool.Units != "") }
+func FormatFreeSeats(pool apiv1.Pool) string { return formatFreeCount(pool.Use.Free, pool.Units != "") }
 
-// freeSeats formats a number of free seats. It adds the word "seats" if the numbers beside it count units.
-func freeSeats(n *uint64, amongUnits bool) string {
+// formatFreeCount formats a number of free seats. It adds the word "seats" if the numbers beside it count units.
+func formatFreeCount(n *uint64, amongUnits bool) string {
 	if n != nil && *n > 0 && amongUnits {
 		return humanize.Plural(*n, "seat")
 	}

@@ -52,7 +52,7 @@ var PoolProductColumns = Table[PoolProduct]{
 		if reason := NoneFreeReason(x.ProductUse); reason != "" {
 			return "none: " + reason
 		}
-		return freeSeats(x.Free, x.costsUnits())
+		return formatFreeCount(x.Free, x.costsUnits())
 	}},
 	{"offered", inList, "", func(x PoolProduct) any { return x.Offered }},
 	{"waiting", inList, "Requests waiting", func(x PoolProduct) any { return x.Waiting }},
@@ -72,7 +72,7 @@ var PoolProductColumns = Table[PoolProduct]{
 		borrowers := formatRestriction(x.BorrowRestriction)
 		return humanize.JoinNonEmpty("; ", formatRestriction(x.Restriction), labelled("to borrow:", borrowers))
 	}},
-	{"free", inList, "", func(x PoolProduct) any { return freeSeats(x.Free, x.costsUnits()) }},
+	{"free", inList, "", func(x PoolProduct) any { return formatFreeCount(x.Free, x.costsUnits()) }},
 	{"reserved", inList, "Reserved, unused", func(x PoolProduct) any { return showIf(x.Free != nil, x.Reserved) }},
 	{"why none|why none free", inList, "", func(x PoolProduct) any { return NoneFreeReason(x.ProductUse) }},
 }
@@ -80,8 +80,8 @@ var PoolProductColumns = Table[PoolProduct]{
 // Reservation is a reservation with its product.
 type Reservation struct {
 	apiv1.Reservation
-	Product string
-	units   bool // the pool counts units instead of seats
+	Product     string
+	countsUnits bool
 }
 
 // ReservationsOf lists the reservations of all products of a pool.
@@ -98,7 +98,7 @@ func ReservationsOf(x apiv1.Pool) (list []Reservation) {
 var ReservationColumns = Table[Reservation]{
 	{"product", inList, "Product", func(x Reservation) any { return x.Product }},
 	{"reservation", inList, "Reservation", func(x Reservation) any { return x.Name }},
-	{"seats", inList, "Seats", func(x Reservation) any { return seatsOrUnits(x.Seats, x.units) }},
+	{"seats", inList, "Seats", func(x Reservation) any { return seatsOrUnits(x.Seats, x.countsUnits) }},
 	{"for", inList, "For", func(x Reservation) any {
 		return labelMembers(slices.Concat(x.Users, x.Domains, x.Groups), nil, x.Machines, x.Networks)
 	}},

@@ -13,7 +13,7 @@ import (
 // Findings describes the links, and what the loss of each site would mean. Problems have a next step.
 func (c Cluster) Findings() []noun.Finding {
 	findings := c.BrokenLinks()
-	if running := c.Where(Running); findings == nil && len(running) > 1 {
+	if running := c.Where(IsRunning); findings == nil && len(running) > 1 {
 		findings = append(findings, noun.Finding{Check: "links", What: running.describeLinks()})
 	}
 	return append(findings, c.siteLossFindings()...)
@@ -28,12 +28,12 @@ func (c Cluster) BrokenLinks() (findings []noun.Finding) {
 				"Each node must be able to connect to every other node.", from.Address, to.Address),
 		})
 	}
-	running := c.Where(Running)
+	running := c.Where(IsRunning)
 	for i, a := range running {
 		for j, b := range running {
 			switch {
-			case !Broken(a, b): // nothing to report for this direction
-			case !Broken(b, a):
+			case !IsLinkBroken(a, b): // nothing to report for this direction
+			case !IsLinkBroken(b, a):
 				add("node %s can't connect to node %s", a, b)
 			case i < j: // both directions are broken, so report the pair only once
 				add("nodes %s and %s can't reach each other", a, b)
@@ -61,7 +61,7 @@ func (c Cluster) siteLossFindings() (findings []noun.Finding) {
 		return nil
 	}
 	sitesByFinding := map[noun.Finding][]string{}
-	for _, site := range noun.Sites(c.Where(Running)) {
+	for _, site := range noun.Sites(c.Where(IsRunning)) {
 		finding := noun.Finding{Check: "sites"}
 		finding.What, finding.Next = c.Loss(site)
 		if sitesByFinding[finding] == nil {
@@ -81,9 +81,9 @@ func (c Cluster) Loss(site string) (effect, next string) {
 	const repair = "Bring back the missing nodes or links before you stop any node."
 	voters := c.Voters()
 	remainingVoters := len(voters) - len(voters.At(site))
-	hasQuorum, stranded := c.afterLoss(site)
+	hasQuorum, stranded := c.simulateSiteLoss(site)
 	switch {
-	case remainingVoters < c.quorum():
+	case remainingVoters < c.quorumSize():
 		return noQuorum, "Spread the voters over at least three sites, so that each site has fewer than half of " +
 			"them. If you have only two sites, see docs/high-availability.md."
 	case !hasQuorum:

@@ -13,11 +13,11 @@ import (
 // Cluster is a list of members with their links. A link whose state is unknown is assumed to work.
 type Cluster []apiv1.Member
 
-// Running reports whether a member is known to be running with its data, even if the leader can't reach it.
-func Running(m apiv1.Member) bool { return m.Healthy || m.Links != nil }
+// IsRunning reports whether a member is known to be running with its data, even if the leader can't reach it.
+func IsRunning(m apiv1.Member) bool { return m.Healthy || m.Links != nil }
 
-// Broken reports whether one member is known to be unable to connect to another.
-func Broken(from, to apiv1.Member) bool {
+// IsLinkBroken reports whether one member is known to be unable to connect to another.
+func IsLinkBroken(from, to apiv1.Member) bool {
 	return from.Links != nil && slices.Contains(from.Links.Unreachable, to.ID)
 }
 
@@ -45,11 +45,11 @@ func (c Cluster) IDs() (ids []string) {
 	return ids
 }
 
-func (c Cluster) quorum() int { return len(c.Voters())/2 + 1 }
+func (c Cluster) quorumSize() int { return len(c.Voters())/2 + 1 }
 
 // survivors returns the members that would be running after a loss.
 func (c Cluster) survivors(lost []string) Cluster {
-	return c.Where(func(m apiv1.Member) bool { return Running(m) && !slices.Contains(lost, m.ID) })
+	return c.Where(func(m apiv1.Member) bool { return IsRunning(m) && !slices.Contains(lost, m.ID) })
 }
 
 // possibleLeaders returns the members that could be the leader after a loss. In Raft, a leader needs an up-to-date log
@@ -57,8 +57,8 @@ func (c Cluster) survivors(lost []string) Cluster {
 func (c Cluster) possibleLeaders(lost []string) (possible Cluster) {
 	voters := c.survivors(lost).Voters()
 	for _, candidate := range voters {
-		votes := voters.Where(func(m apiv1.Member) bool { return !Broken(candidate, m) })
-		if !candidate.Healthy || len(votes) < c.quorum() {
+		votes := voters.Where(func(m apiv1.Member) bool { return !IsLinkBroken(candidate, m) })
+		if !candidate.Healthy || len(votes) < c.quorumSize() {
 			continue
 		}
 		if candidate.Leader {
@@ -69,15 +69,15 @@ func (c Cluster) possibleLeaders(lost []string) (possible Cluster) {
 	return possible
 }
 
-// afterLoss reports whether the cluster would have a quorum without a site. stranded lists the other sites that
+// simulateSiteLoss reports whether the cluster would have a quorum without a site. stranded lists the other sites that
 // might then have no node with a link to the leader in both directions, which a node needs to grant seats.
-func (c Cluster) afterLoss(site string) (hasQuorum bool, stranded []string) {
+func (c Cluster) simulateSiteLoss(site string) (hasQuorum bool, stranded []string) {
 	lost := c.At(site).IDs()
 	leaders := c.possibleLeaders(lost)
 	survivors := c.survivors(lost)
 	for _, other := range noun.Sites(c) {
 		isUnreachable := func(leader apiv1.Member) bool {
-			linked := func(m apiv1.Member) bool { return !Broken(leader, m) && !Broken(m, leader) }
+			linked := func(m apiv1.Member) bool { return !IsLinkBroken(leader, m) && !IsLinkBroken(m, leader) }
 			return !slices.ContainsFunc(survivors.At(other), linked)
 		}
 		if other != site && slices.ContainsFunc(leaders, isUnreachable) {
@@ -93,7 +93,7 @@ const maxFailures = 4
 // WeakPoint returns a smallest set of voters whose failure would end the quorum only because links are broken. It
 // returns nil if the cluster tolerates as many failures as its number of healthy voters suggests.
 func (c Cluster) WeakPoint() []string {
-	spare := len(c.Voters().Healthy()) - c.quorum()
+	spare := len(c.Voters().Healthy()) - c.quorumSize()
 	for size := 1; size <= min(spare, maxFailures); size++ {
 		if lost := c.findFatalLoss(nil, c.Voters().IDs(), size); lost != nil {
 			return lost
@@ -124,7 +124,7 @@ func (c Cluster) Link(site, other string) string {
 	state := "working"
 	for _, a := range c.At(site) {
 		for _, b := range c.At(other) {
-			if Broken(a, b) || Broken(b, a) {
+			if IsLinkBroken(a, b) || IsLinkBroken(b, a) {
 				return "broken"
 			}
 			if !reaches(a, b) || !reaches(b, a) {

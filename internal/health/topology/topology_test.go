@@ -120,7 +120,7 @@ func TestAnalysisAgreesWithBruteForce(t *testing.T) {
 		w := randomWorld(rng)
 		c := w.cluster()
 		for _, site := range w.sites {
-			quorum, stranded := c.afterLoss(string(site))
+			quorum, stranded := c.simulateSiteLoss(string(site))
 			wantQuorum, want := w.winners(w.at(site)) != 0, w.stranded(w.at(site))
 			if quorum != wantQuorum || !slices.Equal(stranded, want) {
 				t.Fatalf("%+v without %c: got %t and %v, want %t and %v", w, site, quorum, stranded, wantQuorum, want)

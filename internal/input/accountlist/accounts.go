@@ -91,7 +91,7 @@ func faultf(line int, format string, args ...any) Faults {
 	return Faults{{line, fmt.Sprintf(format, args...)}}
 }
 
-// Read reads a list from a text file. Errors are Faults, or come from Options.Areas.
+// Read reads a list from a text file. Errors are Faults, or come from Options.ListAreas.
 func Read(file []byte, o Options) (*List, error) {
 	if fileType := detectFileType(file); fileType != "" {
 		return nil, faultf(0,
@@ -105,7 +105,7 @@ func Read(file []byte, o Options) (*List, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.windows1252 = windows1252
+	t.isWindows1252 = windows1252
 	return t.readList()
 }
 

@@ -11,21 +11,20 @@ import (
 )
 
 const (
-	// maxUnpacked bounds what one pass through a workbook unpacks, in bytes.
-	maxUnpacked = 256 << 20
-	// A workbook may unpack to maxRatio times its size, plus minUnpacked. Real ones reach about 30.
-	maxRatio    = 200
-	minUnpacked = 4 << 20
-	// maxToken bounds one tag or text of XML. Excel allows a cell 32,767 characters.
-	maxToken = 1 << 20
+	// maxUnpackedBytes bounds what one pass through a workbook unpacks, in bytes.
+	maxUnpackedBytes = 256 << 20
+	// A workbook may unpack to maxCompressionRatio times its size, plus minUnpackedBytes. Real ones reach about 30.
+	maxCompressionRatio = 200
+	minUnpackedBytes    = 4 << 20
+	// maxTokenBytes bounds one tag or text of XML. Excel allows a cell 32,767 characters.
+	maxTokenBytes = 1 << 20
 )
 
 // archive reads the XML files ("parts") of an .xlsx workbook, which is a ZIP archive. It limits how much is unpacked,
 // because a small archive can expand enormously.
 type archive struct {
-	parts map[string]*zip.File
-	// limit is how many bytes one pass may unpack, and remaining is what the current pass has left.
-	limit, remaining int
+	parts                            map[string]*zip.File
+	maxBytesPerPass, bytesLeftInPass int
 }
 
 func openArchive(file []byte) (*archive, error) {
@@ -33,8 +32,8 @@ func openArchive(file []byte) (*archive, error) {
 	if err != nil {
 		return nil, damagedError(err)
 	}
-	limit := int(min(maxUnpacked, minUnpacked+maxRatio*int64(len(file))))
-	a := &archive{parts: map[string]*zip.File{}, limit: limit, remaining: limit}
+	limit := int(min(maxUnpackedBytes, minUnpackedBytes+maxCompressionRatio*int64(len(file))))
+	a := &archive{parts: map[string]*zip.File{}, maxBytesPerPass: limit, bytesLeftInPass: limit}
 	for _, part := range zipped.File {
 		a.parts[normalisePartName(part.Name)] = part
 	}
@@ -113,20 +112,23 @@ func (a *archive) parsePart(name string, handler xmlHandler) error {
 // boundedReader reads a part, and fails if the archive or one XML token exceeds its size limit.
 type boundedReader struct {
 	*archive
-	source io.Reader
-	// tokenBytes is how many bytes were read for the current token.
+	source     io.Reader
 	tokenBytes int
 }
 
 func (r *boundedReader) Read(p []byte) (int, error) {
 	switch {
-	case r.remaining < 0:
-		return 0, faultf(0, "the workbook unpacks to more than %d MiB: save its list as CSV UTF-8", r.limit>>20)
-	case r.tokenBytes > maxToken:
-		return 0, fmt.Errorf("an XML tag or text is larger than %d MiB", maxToken>>20)
+	case r.bytesLeftInPass < 0:
+		return 0, faultf(
+			0,
+			"the workbook unpacks to more than %d MiB: save its list as CSV UTF-8",
+			r.maxBytesPerPass>>20,
+		)
+	case r.tokenBytes > maxTokenBytes:
+		return 0, fmt.Errorf("an XML tag or text is larger than %d MiB", maxTokenBytes>>20)
 	}
 	n, err := r.source.Read(p)
-	r.remaining -= n
+	r.bytesLeftInPass -= n
 	r.tokenBytes += n
 	return n, err
 }

@@ -32,7 +32,7 @@ func TestBounds(t *testing.T) {
 				"</c></row>"), "2048 bytes exceed", 20,
 		},
 		"deep":       {sheet(0, strings.Repeat("<a>", 500_000)), "damaged", 50},
-		"empty rows": {sheet(50_000, strings.Repeat("<row/>", lastRow)), "out of place", 200},
+		"empty rows": {sheet(50_000, strings.Repeat("<row/>", maxRowNumber)), "out of place", 200},
 		"shared texts": {
 			padded(300_000, "xl/sharedStrings.xml",
 				strings.Repeat("<si><t>"+strings.Repeat("a", 2000)+"</t></si>", 34_000)), "64 MiB of text", 90,

@@ -9,8 +9,8 @@ import (
 )
 
 // columnSurvey is the work that remains if a column can't be chosen by its title, but only by its values. Each plan
-// method (planName, planID and so on) either sets its column at once and returns an empty survey, or returns a survey
-// that sets the column later. All surveys then share a single pass over the rows.
+// method (planNameColumn, planIDColumn and so on) either sets its column at once and returns an empty survey, or
+// returns a survey that sets the column later. All surveys then share a single pass over the rows.
 type columnSurvey struct {
 	// observe is called for each row, and decide after the last one. Either may be nil.
 	observe func(row)
@@ -22,12 +22,13 @@ func (c column) wasFound() bool { return c.number > 0 }
 
 // chooseColumns decides which columns hold the name, id, state and area of the accounts.
 func (t *table) chooseColumns() error {
-	t.class = t.findClassColumn()
+	t.classColumn = t.findClassColumn()
 	// Distinguished names suggest an export by Active Directory's csvde, which writes some values in hexadecimal.
 	t.mayHaveHexCells = t.hasColumn(distinguishedNameTitles)
 	var surveys []columnSurvey
 	needsRows := false
-	for _, plan := range []func() (columnSurvey, error){t.planName, t.planID, t.planStates, t.planDates} {
+	plans := []func() (columnSurvey, error){t.planNameColumn, t.planIDColumn, t.planStateColumns, t.planDateOrder}
+	for _, plan := range plans {
 		survey, err := plan()
 		if err != nil {
 			return err
@@ -53,7 +54,7 @@ func (t *table) chooseColumns() error {
 
 // observeRows passes each row that describes a person to the surveys.
 func (t *table) observeRows(surveys []columnSurvey) error {
-	return t.eachRow(func(r row) error {
+	return t.eachDataRow(func(r row) error {
 		for _, survey := range surveys {
 			if survey.observe != nil && !t.isNonPerson(r) {
 				survey.observe(r)
@@ -63,11 +64,11 @@ func (t *table) observeRows(surveys []columnSurvey) error {
 	})
 }
 
-// planName chooses the column of user names.
-func (t *table) planName() (survey columnSurvey, err error) {
+// planNameColumn chooses the column of user names.
+func (t *table) planNameColumn() (survey columnSurvey, err error) {
 	if t.options.Name != "" {
-		t.name, err = t.columnForOption(t.options.Name, t.options.displayName(OptionName))
-		t.nameOptional = true // rows without a name are skipped instead of rejected
+		t.nameColumn, err = t.columnForOption(t.options.Name, t.options.displayName(OptionName))
+		t.skipsNamelessRows = true
 		return survey, err
 	}
 	candidates, err := t.newNameSurvey()
@@ -78,38 +79,38 @@ func (t *table) planName() (survey columnSurvey, err error) {
 		survey.observe = candidates.observe
 	}
 	survey.decide = func() (err error) {
-		t.name, err = candidates.chooseColumn()
+		t.nameColumn, err = candidates.chooseColumn()
 		// Active Directory's built-in and older accounts have no principal name (ann@example.org), so they fall back
 		// to the short login (ann).
-		if principalTitles[t.name.key] {
-			t.fallbackName = t.firstColumn(shortLoginTitles)
+		if principalTitles[t.nameColumn.key] {
+			t.fallbackNameColumn = t.firstColumn(shortLoginTitles)
 		}
 		// If a column of logins was preferred to the column "name", the list may have people without a login.
-		hasColumnCalledName := candidates.name != nil
-		t.nameOptional = hasColumnCalledName && t.name != candidates.name.column
+		hasColumnCalledName := candidates.columnCalledName != nil
+		t.skipsNamelessRows = hasColumnCalledName && t.nameColumn != candidates.columnCalledName.column
 		return err
 	}
 	return survey, nil
 }
 
-// providerID matches a GUID, an Okta id or a Google id.
-var providerID = lazy.Regexp(
+// directoryIDPattern matches a GUID, an Okta id or a Google id.
+var directoryIDPattern = lazy.Regexp(
 	`^(\{?[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\}?|00u[[:alnum:]]{17}|\d{21})$`,
 )
 
-// planID chooses the column of permanent ids. A vague title such as "id" counts only if all values look like a
+// planIDColumn chooses the column of permanent ids. A vague title such as "id" counts only if all values look like a
 // directory's ids.
-func (t *table) planID() (survey columnSurvey, err error) {
+func (t *table) planIDColumn() (survey columnSurvey, err error) {
 	switch {
 	case strings.EqualFold(t.options.ID, noColumn): // the user has turned ids off
 		return survey, nil
 	case t.options.ID != "":
-		t.id, err = t.columnForOption(t.options.ID, t.options.displayName(OptionID))
+		t.idColumn, err = t.columnForOption(t.options.ID, t.options.displayName(OptionID))
 		return survey, err
 	}
 	candidates := t.filterColumns(func(c column) bool { return possibleIDTitles[c.key] })
-	t.id = t.firstColumn(permanentIDTitles)
-	if t.id.wasFound() || len(candidates) == 0 {
+	t.idColumn = t.firstColumn(permanentIDTitles)
+	if t.idColumn.wasFound() || len(candidates) == 0 {
 		return survey, nil
 	}
 	return t.surveyIDCandidates(candidates), nil
@@ -125,7 +126,7 @@ func (t *table) surveyIDCandidates(candidates []column) (survey columnSurvey) {
 			if value == "" || hasOtherValue[i] {
 				continue
 			}
-			if providerID().MatchString(value) {
+			if directoryIDPattern().MatchString(value) {
 				hasID[i] = true
 			} else {
 				hasOtherValue[i] = true
@@ -135,7 +136,7 @@ func (t *table) surveyIDCandidates(candidates []column) (survey columnSurvey) {
 	survey.decide = func() error {
 		for i, c := range candidates {
 			if hasID[i] && !hasOtherValue[i] {
-				t.id = c
+				t.idColumn = c
 				return nil
 			}
 		}
@@ -163,7 +164,7 @@ func (t *table) chooseArea() (err error) {
 		err = faultf(t.line, "two columns of the header are called %v: remove one, or set the area with %s",
 			areas[1], t.options.displayName(OptionArea))
 	default:
-		t.area = areas[0]
+		t.areaColumn = areas[0]
 	}
 	return err
 }
@@ -186,20 +187,20 @@ func (t *table) findClassColumn() column {
 
 // isNonPerson reports whether a row describes a group, a computer or a similar object.
 func (t *table) isNonPerson(r row) bool {
-	classes := r.cell(t.class)
+	classes := r.cell(t.classColumn)
 	// The class is the last word of values such as "top;group" and "#microsoft.graph.group".
 	class := classes[strings.LastIndexAny(classes, ";.")+1:]
-	return class != "" && len(class) <= maxTitle && nonPersonClasses[titleKey(class)]
+	return class != "" && len(class) <= maxTitleBytes && nonPersonClasses[titleKey(class)]
 }
 
 // describeColumns says which columns were read.
 func (t *table) describeColumns() string {
-	name := t.name.String()
-	area := "area from " + t.area.String()
+	name := t.nameColumn.String()
+	area := "area from " + t.areaColumn.String()
 	state := "no states (all active)"
 	id := "no permanent ids"
 	if t.fallbackUsed {
-		name += fmt.Sprintf(" (or %v where that is empty)", t.fallbackName)
+		name += fmt.Sprintf(" (or %v where that is empty)", t.fallbackNameColumn)
 	}
 	if t.options.namesOnly {
 		return "name from " + name
@@ -207,11 +208,11 @@ func (t *table) describeColumns() string {
 	if t.commonArea != "" {
 		area = "all in area " + t.commonArea
 	}
-	if len(t.states) > 0 {
-		state = "state from " + joinWithAnd(t.states)
+	if len(t.stateColumns) > 0 {
+		state = "state from " + joinWithAnd(t.stateColumns)
 	}
-	if t.id.wasFound() {
-		id = "permanent id from " + t.id.String()
+	if t.idColumn.wasFound() {
+		id = "permanent id from " + t.idColumn.String()
 	}
 	return fmt.Sprintf("name from %s, %s, %s, %s", name, area, state, id)
 }

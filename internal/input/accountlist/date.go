@@ -42,9 +42,9 @@ var (
 	}
 )
 
-// parse returns the end times that a cell can mean: none if it is not a date, and two if the order of day and month is
-// unknown.
-func (p *dateParser) parse(cell string) (ends []time.Time) {
+// parseAndLearnOrder returns the end times that a cell can mean: none if it is not a date, and two if the order of day
+// and month is unknown.
+func (p *dateParser) parseAndLearnOrder(cell string) (ends []time.Time) {
 	cell = storedValue(cell) // the raw value, if the cell was marked as unreadable
 	if len(cell) > maxStateBytes {
 		return nil // too long for a date
@@ -144,7 +144,7 @@ func (p *dateParser) endOfDay(day time.Time) time.Time {
 // hasPassed reports whether a date has passed. ok is false if the cell is not a date, or if the date is
 // ambiguous and the answer depends on how it is read.
 func (p *dateParser) hasPassed(cell string) (passed, ok bool) {
-	ends := p.parse(cell)
+	ends := p.parseAndLearnOrder(cell)
 	if len(ends) == 0 {
 		return false, false
 	}

@@ -90,8 +90,8 @@ func asWorkbook(t *testing.T, text string) []byte {
 		separator = '\t'
 	}
 	var rows string
-	for in := newBoundedCSV(text, separator, maxLine); ; {
-		cells, err := in.next()
+	for in := newBoundedCSV(text, separator, maxLineBytes); ; {
+		cells, err := in.readRow()
 		if err != nil {
 			return workbookOf(t, rows, "")
 		}

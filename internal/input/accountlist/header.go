@@ -15,9 +15,8 @@ const (
 	headerSearchLines = 50
 	// maxColumns is how many columns may have something in them. Excel has 16,384, and the widest
 	// export of a directory a few hundred.
-	maxColumns = 1000
-	// maxTitle is the longest name of a column, in bytes.
-	maxTitle = 100
+	maxColumns    = 1000
+	maxTitleBytes = 100
 	// shownColumns is how many columns a message lists.
 	shownColumns = 40
 )
@@ -58,7 +57,7 @@ func parseHeader(r row, o Options) *header {
 		return nil // the row is too wide
 	}
 	h := &header{row: row{r.line, slices.Clone(r.cells)}, columns: titledColumnsOf(r)}
-	hasChosenColumn := len(h.columnsWithTitle(o.Name)) > 0 // o.Name is the title that the user gave, if any
+	hasChosenColumn := len(h.columnsWithTitle(o.Name)) > 0
 	nameColumns := h.filterColumns(column.mayHoldUserNames)
 	switch {
 	case !hasChosenColumn && len(nameColumns) == 0:
@@ -80,7 +79,7 @@ func parseHeader(r row, o Options) *header {
 // titledColumnsOf returns a column for each cell of a row that could be a title.
 func titledColumnsOf(r row) (columns []column) {
 	for i, cell := range r.cells {
-		if title := trim(cell); title != "" && len(title) <= maxTitle && !isUnreadable(title) {
+		if title := trim(cell); title != "" && len(title) <= maxTitleBytes && !isUnreadable(title) {
 			columns = append(columns, column{number: i + 1, title: title, key: titleKey(title)})
 		}
 	}

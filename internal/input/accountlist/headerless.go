@@ -34,10 +34,9 @@ func (t *table) readHeaderless() (*List, error) {
 // headerlessBuilder collects the names of a file without a header.
 type headerlessBuilder struct {
 	listBuilder
-	// multiNameLines counts the lines with more than one name.
 	multiNameLines int
-	// multiNameLogins is set if such a line has a name that is not an address.
-	multiNameLogins bool
+	// hasLoginInMultiNameLine is set if such a line has a name that is not an address.
+	hasLoginInMultiNameLine bool
 	// skippedHeading is set once a line such as "Members" has been skipped.
 	skippedHeading bool
 }
@@ -56,8 +55,8 @@ func (b *headerlessBuilder) addRow(r row) error {
 		return nil
 	case unreadableAt >= 0:
 		return b.addFault(r, checkIntact("name", r.cells[unreadableAt]))
-	case len(line) > maxLine:
-		return faultf(r.line, "the line is longer than %d MiB: write one name on each line", maxLine>>20)
+	case len(line) > maxLineBytes:
+		return faultf(r.line, "the line is longer than %d MiB: write one name on each line", maxLineBytes>>20)
 	}
 	return b.addRecipients(r, line)
 }
@@ -68,11 +67,11 @@ func (b *headerlessBuilder) addRecipients(r row, line string) error {
 	people, parseErr := Recipients(line)
 	if len(people) > 1 {
 		b.multiNameLines++
-		b.multiNameLogins = b.multiNameLogins || !allAddresses(people)
+		b.hasLoginInMultiNameLine = b.hasLoginInMultiNameLine || !allAddresses(people)
 	}
 	lacksRequiredAddress := !b.options.namesOnly && !allAddresses(people)
 	// The cells of a table with an unrecognised header must not be read as logins.
-	looksLikeTable := b.multiNameLines > 1 && b.multiNameLogins
+	looksLikeTable := b.multiNameLines > 1 && b.hasLoginInMultiNameLine
 	switch {
 	case looksLikeTable, lacksRequiredAddress && len(b.accounts) == 0:
 		return b.noHeaderErr

@@ -50,7 +50,7 @@ func newStateColumn(c column, now, epoch time.Time) stateColumn {
 func (t *table) newStateColumn(c column) stateColumn {
 	state := newStateColumn(c, cmp.Or(t.options.now, time.Now()), cmp.Or(t.epoch, excelEpoch))
 	if t.isOneLogin() {
-		state.codes = oneLoginCodes[c.key]
+		state.wordByDigit = oneLoginCodes[c.key]
 	}
 	return state
 }
@@ -73,23 +73,23 @@ func isEndTitle(title string) bool {
 	return endDateTitles[strings.Join(words, " ")] || joinedEndDateTitle().MatchString(titleKey(title))
 }
 
-// planDates returns a survey, a first pass over the rows, that parses all end dates. From a date such as 31/01/2026,
-// a column's parser learns whether the day or the month comes first. The error is always nil; it is there because all
-// plan methods have the same signature.
-func (t *table) planDates() (columnSurvey, error) {
-	userChoseUnclearColumn := t.options.State != "" && len(t.states) == 1 && t.states[0].kind == kindUnclear
-	if !userChoseUnclearColumn && !slices.ContainsFunc(t.states, stateColumn.isEndDate) {
+// planDateOrder returns a survey, a first pass over the rows, that parses all end dates. From a date such as
+// 31/01/2026, a column's parser learns whether the day or the month comes first. The error is always nil; it is there
+// because all plan methods have the same signature.
+func (t *table) planDateOrder() (columnSurvey, error) {
+	userChoseUnclearColumn := t.options.State != "" && len(t.stateColumns) == 1 && t.stateColumns[0].kind == kindUnclear
+	if !userChoseUnclearColumn && !slices.ContainsFunc(t.stateColumns, stateColumn.isEndDate) {
 		return columnSurvey{}, nil
 	}
 	parseDates := func(r row) {
-		for i, c := range t.states {
+		for i, c := range t.stateColumns {
 			switch {
 			case c.isEndDate():
-				c.dates.parse(r.cell(c.column)) // only so that the parser learns the format
+				c.dates.parseAndLearnOrder(r.cell(c.column))
 			case userChoseUnclearColumn:
 				// The title doesn't say what the column holds, but a date in it does.
-				if c.dates.parse(r.cell(c.column)) != nil {
-					t.states[i].kind = kindEndDate
+				if c.dates.parseAndLearnOrder(r.cell(c.column)) != nil {
+					t.stateColumns[i].kind = kindEndDate
 				}
 			}
 		}
@@ -107,7 +107,7 @@ func (t *table) ignoredStateColumns() (ignored []stateColumn) {
 		_, aboutState := classifyTitle(c)
 		clearlyAboutState := aboutState && !doubtfulTitles[c.key]
 		suspect := clearlyAboutState || hintsAtLeaving(c)
-		if suspect && c != t.name && !t.isStateColumn(c.number) {
+		if suspect && c != t.nameColumn && !t.isStateColumn(c.number) {
 			ignored = append(ignored, t.newStateColumn(c))
 		}
 	}
@@ -126,7 +126,7 @@ func hintsAtLeaving(c column) bool {
 }
 
 func (t *table) isStateColumn(number int) bool {
-	return slices.ContainsFunc(t.states, func(c stateColumn) bool { return c.number == number })
+	return slices.ContainsFunc(t.stateColumns, func(c stateColumn) bool { return c.number == number })
 }
 
 // mayMarkLeaver reports whether a cell of an ignored column could mean that the person has left.
@@ -177,20 +177,20 @@ func (b *listBuilder) noteIgnoredColumns(r row) {
 // resolveLocked decides whether locked accounts are inactive. If the list marks people who have left in another way,
 // "locked" only means that somebody mistyped a password.
 func (b *listBuilder) resolveLocked() {
-	if len(b.locked) == 0 {
+	if len(b.lockedIndexes) == 0 {
 		return
 	}
 	meaning := "stay active, because the list marks people who have left in another way"
-	firstLine := b.accounts[b.locked[0]].Line
+	firstLine := b.accounts[b.lockedIndexes[0]].Line
 	isBlocked := func(a Account) bool { return a.Blocked }
 	marksLeaversOtherwise := b.isOneLogin() || slices.ContainsFunc(b.accounts, isBlocked)
 	if !marksLeaversOtherwise {
 		meaning = "count as inactive"
-		for _, i := range b.locked {
+		for _, i := range b.lockedIndexes {
 			b.accounts[i].Blocked = true
 		}
 	}
 	b.addNote("people who are locked %s: %d, the first in line %d. "+
 		"If that is wrong, list the values that mean active with %s",
-		meaning, len(b.locked), firstLine, b.options.displayName(OptionState))
+		meaning, len(b.lockedIndexes), firstLine, b.options.displayName(OptionState))
 }

@@ -25,7 +25,7 @@ func (c *rowCounter) add(r row) {
 }
 
 // listBuilder turns the rows of a table into accounts. It also collects faults, which make the list invalid, and notes,
-// which only inform the user. The embedded table has the chosen columns: name, fallbackName, area and id.
+// which only inform the user.
 type listBuilder struct {
 	*table
 	accounts   []Account
@@ -34,10 +34,10 @@ type listBuilder struct {
 	// These count the skipped rows, for addNotes.
 	nonPeople, nameless, aboveHeader rowCounter
 	// These count the rows that were accepted, but deserve a note. addNotes describes each kind.
-	unlikelyLogins, guests, ended, inactive rowCounter
-	// locked has the indexes in accounts of the people whose state is "locked". That can mean a mistyped password or
-	// somebody who has left; resolveLocked decides once all rows are read.
-	locked []int
+	unlikelyLogins, guests, pastEndDate, includedInactive rowCounter
+	// lockedIndexes has the indexes in accounts of the people whose state is "locked". That can mean a mistyped
+	// password or somebody who has left; resolveLocked decides once all rows are read.
+	lockedIndexes []int
 	// ignoredColumns are columns that are not read, although they might mark people who have left. A column leaves this
 	// list once it has a note.
 	ignoredColumns []stateColumn
@@ -57,7 +57,7 @@ func (t *table) readList() (*List, error) {
 	}
 	if len(builder.faults) == 0 && len(builder.accounts) == 0 {
 		return nil, faultf(0, "no users are listed in the column %v below the header, which is in line %d",
-			t.name, t.line)
+			t.nameColumn, t.line)
 	}
 	return builder.finish(t.describeColumns())
 }
@@ -69,8 +69,8 @@ func (b *listBuilder) finish(columns string) (*List, error) {
 	}
 	b.resolveLocked()
 	b.addNotes()
-	if b.sheet != "" && columns != "" {
-		columns = fmt.Sprintf("sheet %.40q, %s", b.sheet, columns)
+	if b.sheetName != "" && columns != "" {
+		columns = fmt.Sprintf("sheet %.40q, %s", b.sheetName, columns)
 	}
 	return &List{Accounts: b.accounts, Columns: columns, Notes: b.notes}, nil
 }
@@ -88,7 +88,7 @@ func (b *listBuilder) addRow(r row) error {
 		}
 	case b.isNonPerson(r):
 		b.nonPeople.add(r)
-	case b.nameOptional && r.cell(b.name) == "" && r.cell(b.fallbackName) == "":
+	case b.skipsNamelessRows && r.cell(b.nameColumn) == "" && r.cell(b.fallbackNameColumn) == "":
 		b.nameless.add(r)
 	default:
 		a, err := b.parseAccount(r)
@@ -129,7 +129,7 @@ func (b *listBuilder) addAccount(r row, a Account, rowErr error) error {
 }
 
 func (b *listBuilder) addNotes() {
-	dependsOnEncoding := func(a Account) bool { return b.windows1252 && !isASCII(a.Name) }
+	dependsOnEncoding := func(a Account) bool { return b.isWindows1252 && !isASCII(a.Name) }
 	if i := slices.IndexFunc(b.accounts, dependsOnEncoding); i >= 0 {
 		b.addNote("the file is not UTF-8, and was read as Windows-1252: line %d has %q",
 			b.accounts[i].Line, b.accounts[i].Name)
@@ -144,12 +144,12 @@ func (b *listBuilder) addNotes() {
 		}
 	}
 	addCountNote(b.nonPeople, "rows skipped as groups, computers or contacts")
-	addCountNote(b.nameless, fmt.Sprintf("rows skipped because %v is empty", b.name))
+	addCountNote(b.nameless, fmt.Sprintf("rows skipped because %v is empty", b.nameColumn))
 	addCountNote(b.aboveHeader, "lines skipped because they are above the header")
 	addCountNote(b.unlikelyLogins, "names that were read as logins, but look like full names or titles")
 	addCountNote(b.guests, "guests who are listed under the address that they sign in with")
-	addCountNote(b.ended, "people who count as inactive because their end date has passed")
-	addCountNote(b.inactive, "people who were included although the list marks them as inactive")
+	addCountNote(b.pastEndDate, "people who count as inactive because their end date has passed")
+	addCountNote(b.includedInactive, "people who were included although the list marks them as inactive")
 	if b.hiddenRows > 0 {
 		b.addNote("hidden rows were read too: %d", b.hiddenRows)
 	}
@@ -158,12 +158,12 @@ func (b *listBuilder) addNotes() {
 // accountInRow returns the name, area and id in a row's cells, without validating them.
 func (b *listBuilder) accountInRow(r row) Account {
 	account := Account{
-		Name:       r.cell(b.name),
-		Area:       cmp.Or(b.commonArea, r.cell(b.area)),
-		ExternalID: r.cell(b.id),
+		Name:       r.cell(b.nameColumn),
+		Area:       cmp.Or(b.commonArea, r.cell(b.areaColumn)),
+		ExternalID: r.cell(b.idColumn),
 		Line:       r.line,
 	}
-	if fallback := r.cell(b.fallbackName); account.Name == "" && fallback != "" {
+	if fallback := r.cell(b.fallbackNameColumn); account.Name == "" && fallback != "" {
 		account.Name = fallback
 		b.fallbackUsed = true
 	}
@@ -176,7 +176,7 @@ func (b *listBuilder) accountInRow(r row) Account {
 	// Entra ID gives guests a user principal name such as ann_example.com#EXT#@acme.onmicrosoft.com, but they sign in
 	// with their own address. Use that address, unless the user has explicitly chosen this column.
 	userChoseColumn := b.options.Name != ""
-	if isGuest(account.Name) && principalTitles[b.name.key] && !userChoseColumn {
+	if isGuest(account.Name) && principalTitles[b.nameColumn.key] && !userChoseColumn {
 		account.Name = b.guestAddress(r, account.Name)
 		b.guests.add(r)
 	}
@@ -187,10 +187,10 @@ func (b *listBuilder) accountInRow(r row) Account {
 // of locked accounts.
 func (b *listBuilder) parseAccount(r row) (Account, error) {
 	account := b.accountInRow(r)
-	widerThanHeader := b.width > 0 && r.hasValuesFrom(b.width)
+	widerThanHeader := b.headerWidth > 0 && r.hasValuesFrom(b.headerWidth)
 	if widerThanHeader {
 		return account, fmt.Errorf("the row has %d columns, but the header has %d: "+
-			"put quotes around values that contain a separator", len(r.cells), b.width)
+			"put quotes around values that contain a separator", len(r.cells), b.headerWidth)
 	}
 	if err := b.checkName(account); err != nil {
 		return account, err
@@ -206,9 +206,9 @@ func (b *listBuilder) parseAccount(r row) (Account, error) {
 	account.Blocked = state.isBlocked()
 	switch state {
 	case stateEnded:
-		b.ended.add(r)
+		b.pastEndDate.add(r)
 	case stateLocked:
-		b.locked = append(b.locked, len(b.accounts)) // the index that this account is about to get
+		b.lockedIndexes = append(b.lockedIndexes, len(b.accounts)) // the index that this account is about to get
 	case stateActive:
 		b.noteIgnoredColumns(r)
 	}
@@ -219,7 +219,7 @@ func (b *listBuilder) parseAccount(r row) (Account, error) {
 // there.
 func (b *listBuilder) countInactive(r row) {
 	if state, _ := b.rowState(r); state.isBlocked() {
-		b.inactive.add(r)
+		b.includedInactive.add(r)
 	}
 }
 
@@ -227,7 +227,7 @@ func (b *listBuilder) countInactive(r row) {
 func (t *table) checkName(a Account) error {
 	name := names.Person(a.Name)
 	switch {
-	case t.windows1252 && !(isPlausibleWindows1252(a.Name) && isPlausibleWindows1252(a.Area)):
+	case t.isWindows1252 && !(isPlausibleWindows1252(a.Name) && isPlausibleWindows1252(a.Area)):
 		return fmt.Errorf("%.40q: the file is neither UTF-8 nor Windows-1252: %s", a.Name, resaveAdvice)
 	case t.options.namesOnly:
 		return cmp.Or(checkIntact("name", a.Name), checkPerson(name))

@@ -20,23 +20,25 @@ func loginRank(c column) int {
 // candidate is a column that could hold the user names, with statistics about its values.
 type candidate struct {
 	column
-	// filled counts the non-empty values. fullNames and surnames count the values that look like one.
-	filled, fullNames, surnames int
+	// valueCount excludes empty cells. The other two count the values that look like a full name or a surname.
+	valueCount, fullNameCount, surnameCount int
 	// differsFromPrevious is set if any row has a different value here than in the preceding column of
-	// nameSurvey.logins.
+	// nameSurvey.loginColumns.
 	differsFromPrevious bool
 }
 
-func (c *candidate) hasMostlyFullNames() bool { return c.fullNames > 0 && 2*c.fullNames >= c.filled }
+func (c *candidate) hasMostlyFullNames() bool {
+	return c.fullNameCount > 0 && 2*c.fullNameCount >= c.valueCount
+}
 
 // nameSurvey chooses the column of user names. A directory's export has several candidates, such as "name", "mail" and
 // "userPrincipalName", and the survey prefers logins to full names such as "Ann Adler".
 type nameSurvey struct {
 	table *table
-	// name is the column called "name", if there is one. Directories have full names there.
-	name *candidate
-	// logins are the other candidates, the preferred ones first.
-	logins []*candidate
+	// columnCalledName is nil if no column has the title "name". Directories have full names there.
+	columnCalledName *candidate
+	// loginColumns are the other candidates, the preferred ones first.
+	loginColumns []*candidate
 	// shortLogin is the column sAMAccountName, the short login in an export of Active Directory.
 	shortLogin column
 }
@@ -50,12 +52,13 @@ func (t *table) newNameSurvey() (*nameSurvey, error) {
 			return nil, t.duplicateColumnError(duplicates, t.options.displayName(OptionName))
 		}
 		if c.key == "name" {
-			s.name = &candidate{column: c}
+			s.columnCalledName = &candidate{column: c}
 		} else {
-			s.logins = append(s.logins, &candidate{column: c})
+			s.loginColumns = append(s.loginColumns, &candidate{column: c})
 		}
 	}
-	slices.SortStableFunc(s.logins, func(a, b *candidate) int { return loginRank(a.column) - loginRank(b.column) })
+	byRank := func(a, b *candidate) int { return loginRank(a.column) - loginRank(b.column) }
+	slices.SortStableFunc(s.loginColumns, byRank)
 	if t.hasColumn(distinguishedNameTitles) { // only the export of a directory has distinguished names
 		s.shortLogin = t.firstColumn(shortLoginTitles)
 	}
@@ -65,8 +68,8 @@ func (t *table) newNameSurvey() (*nameSurvey, error) {
 // needsRows reports whether the choice depends on the columns' values. It doesn't for a list like licet's own, which
 // has an area column and only one candidate.
 func (s *nameSurvey) needsRows() bool {
-	candidates := len(s.logins)
-	if s.name != nil {
+	candidates := len(s.loginColumns)
+	if s.columnCalledName != nil {
 		candidates++
 	}
 	return !s.table.hasNameAndArea() || candidates > 1
@@ -77,31 +80,31 @@ func (c *candidate) hasLicetTitle() bool { return c.title == Columns[0] }
 
 // observe adds a row to the candidates' statistics.
 func (s *nameSurvey) observe(r row) {
-	for i, c := range s.logins {
+	for i, c := range s.loginColumns {
 		value := extractAddress(r.cell(c.column))
 		isFullName := strings.Contains(value, " ")
-		c.count(value, isFullName)
+		c.countValue(value, isFullName)
 		if i > 0 && !c.differsFromPrevious {
-			c.differsFromPrevious = !strings.EqualFold(value, r.cell(s.logins[i-1].column))
+			c.differsFromPrevious = !strings.EqualFold(value, r.cell(s.loginColumns[i-1].column))
 		}
 	}
-	if s.name != nil {
-		value := extractAddress(r.cell(s.name.column))
+	if s.columnCalledName != nil {
+		value := extractAddress(r.cell(s.columnCalledName.column))
 		shortLogin := r.cell(s.shortLogin)
 		// In Active Directory, a name that is neither the short login nor an address is the person's full name.
 		isADFullName := shortLogin != "" && !strings.EqualFold(value, shortLogin) && !strings.Contains(value, "@")
-		s.name.count(value, isADFullName || strings.ContainsFunc(value, suggestsFullName))
+		s.columnCalledName.countValue(value, isADFullName || strings.ContainsFunc(value, suggestsFullName))
 		if surnamePattern().MatchString(value) {
-			s.name.surnames++
+			s.columnCalledName.surnameCount++
 		}
 	}
 }
 
-func (c *candidate) count(value string, isFullName bool) {
+func (c *candidate) countValue(value string, isFullName bool) {
 	if value != "" {
-		c.filled++
+		c.valueCount++
 		if isFullName {
-			c.fullNames++
+			c.fullNameCount++
 		}
 	}
 }
@@ -120,8 +123,8 @@ func suggestsFullName(r rune) bool {
 
 // chooseColumn returns the best candidate, or an error if the user has to choose between two.
 func (s *nameSurvey) chooseColumn() (column, error) {
-	usable := slices.DeleteFunc(slices.Clone(s.logins),
-		func(c *candidate) bool { return c.filled == 0 || c.hasMostlyFullNames() })
+	usable := slices.DeleteFunc(slices.Clone(s.loginColumns),
+		func(c *candidate) bool { return c.valueCount == 0 || c.hasMostlyFullNames() })
 	if len(usable) == 0 {
 		return s.chooseFallback()
 	}
@@ -131,7 +134,7 @@ func (s *nameSurvey) chooseColumn() (column, error) {
 		return column{}, err
 	}
 	if useNameColumn {
-		return s.name.column, nil
+		return s.columnCalledName.column, nil
 	}
 	// The user must choose between two columns with equally good titles but different values.
 	for _, c := range usable[1:] {
@@ -145,7 +148,7 @@ func (s *nameSurvey) chooseColumn() (column, error) {
 // nameColumnWins reports whether the column "name" is a better choice than the best column of logins. It returns an
 // error if the user has to decide.
 func (s *nameSurvey) nameColumnWins(login *candidate) (bool, error) {
-	if s.name == nil || s.name.filled == 0 {
+	if s.columnCalledName == nil || s.columnCalledName.valueCount == 0 {
 		return false, nil
 	}
 	if !s.nameHasSurnames() {
@@ -157,20 +160,20 @@ func (s *nameSurvey) nameColumnWins(login *candidate) (bool, error) {
 	if s.table.hasColumn(givenNameTitles) || hasClearLoginTitle {
 		return false, nil
 	}
-	return false, s.ambiguityError(s.name, login)
+	return false, s.ambiguityError(s.columnCalledName, login)
 }
 
 // nameHasSurnames reports whether the column "name" looks like the surnames of a German or French staff list.
 func (s *nameSurvey) nameHasSurnames() bool {
-	mostlySurnames := 2*s.name.surnames > s.name.filled
+	mostlySurnames := 2*s.columnCalledName.surnameCount > s.columnCalledName.valueCount
 	if !mostlySurnames {
 		return false
 	}
 	if s.table.hasColumn(givenNameTitles) {
 		return true
 	}
-	writtenForLicet := s.name.hasLicetTitle() || s.table.hasNameAndArea()
-	return !writtenForLicet && !s.name.hasMostlyFullNames()
+	writtenForLicet := s.columnCalledName.hasLicetTitle() || s.table.hasNameAndArea()
+	return !writtenForLicet && !s.columnCalledName.hasMostlyFullNames()
 }
 
 // nameHasLogins reports whether the column "name" has logins rather than full names. login is the column that would be
@@ -179,20 +182,20 @@ func (s *nameSurvey) nameHasSurnames() bool {
 // Titles weigh more than values, because the same list is read again for each sync. If a few odd values could switch
 // the choice to the other column, the sync would replace all accounts.
 func (s *nameSurvey) nameHasLogins(login *candidate) (bool, error) {
-	hasLicetTitle := s.name.hasLicetTitle()
-	mostlyFullNames := s.name.hasMostlyFullNames()
+	hasLicetTitle := s.columnCalledName.hasLicetTitle()
+	mostlyFullNames := s.columnCalledName.hasMostlyFullNames()
 	// A directory's columns of logins have titles such as userPrincipalName and sAMAccountName.
 	isDirectoryLogin := principalTitles[login.key] || shortLoginTitles[login.key]
 	looksLikeExport := !s.table.hasNameAndArea() || s.table.hasColumn(distinguishedNameTitles)
 	if isDirectoryLogin && !hasLicetTitle && looksLikeExport {
 		return false, nil // a directory has full names in "name", even if none has a space yet
 	}
-	if s.name.fullNames == 0 {
+	if s.columnCalledName.fullNameCount == 0 {
 		return true, nil
 	}
 
 	// Some values in "name" look like full names.
-	isActiveDirectoryExport := s.shortLogin.number > 0 // a missing column has the number 0
+	isActiveDirectoryExport := s.shortLogin.wasFound()
 	switch {
 	case isDirectoryLogin && isActiveDirectoryExport:
 		return false, nil // Active Directory has full names there, even under a title in lower case
@@ -204,15 +207,15 @@ func (s *nameSurvey) nameHasLogins(login *candidate) (bool, error) {
 		return false, nil // both the title and the values suggest full names
 	}
 	// The title of "name" suggests one column, and its values suggest the other.
-	return false, s.ambiguityError(s.name, login)
+	return false, s.ambiguityError(s.columnCalledName, login)
 }
 
 // chooseFallback picks a column when there is no usable column of logins. Full names are accepted only in a list that
 // somebody wrote for licet.
 func (s *nameSurvey) chooseFallback() (column, error) {
-	best := s.name
+	best := s.columnCalledName
 	if best == nil {
-		best = slices.MaxFunc(s.logins, func(a, b *candidate) int { return a.filled - b.filled })
+		best = slices.MaxFunc(s.loginColumns, func(a, b *candidate) int { return a.valueCount - b.valueCount })
 	}
 	writtenForLicet := s.table.hasNameAndArea() || best.hasLicetTitle()
 	if best.hasMostlyFullNames() && !writtenForLicet {

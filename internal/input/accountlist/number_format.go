@@ -15,8 +15,8 @@ type numberFormat struct {
 	// sections are the templates for positive numbers, negative numbers, zero and text. The marks below stand for the
 	// value, and all else is fixed text. It is nil for an unsupported format.
 	sections []string
-	// forText is set if the last section has an @, and so applies to text.
-	forText bool
+	// hasTextSection is set if the last section has an @, and so applies to text.
+	hasTextSection bool
 }
 
 // A mark replaces a placeholder of Excel's format code in a section. For example, "E-"00 becomes E- followed by two
@@ -29,8 +29,8 @@ const (
 )
 
 const (
-	// maxFormat is Excel's limit on the length of a format.
-	maxFormat = 255
+	// maxFormatLength is Excel's limit on the length of a format.
+	maxFormatLength = 255
 	// exactBelow is the size from which a spreadsheet drops digits of a whole number.
 	exactBelow = 1e15
 )
@@ -64,11 +64,11 @@ var formatToken = lazy.Regexp(`(?is)"[^"]*"|[\\_*].|\[[^\]]*\]|general|.`)
 
 // parseFormat translates a format code, such as "E-"0000, into sections of marks and fixed text.
 func parseFormat(code string) *numberFormat {
-	if len(code) > maxFormat {
+	if len(code) > maxFormatLength {
 		return unsupportedFormat
 	}
 	var marked strings.Builder
-	forText := false
+	hasTextSection := false
 	for _, token := range formatToken().FindAllString(code, -1) {
 		text, ok := translateToken(token)
 		if !ok {
@@ -77,15 +77,15 @@ func parseFormat(code string) *numberFormat {
 		marked.WriteString(text)
 		switch token {
 		case "@":
-			forText = true
+			hasTextSection = true
 		case ";": // a new section begins
-			forText = false
+			hasTextSection = false
 		}
 	}
 	if marked.Len() == 0 {
 		return generalFormat
 	}
-	return &numberFormat{strings.SplitN(marked.String(), string(markSection), maxSections), forText}
+	return &numberFormat{strings.SplitN(marked.String(), string(markSection), maxSections), hasTextSection}
 }
 
 // formatMarks maps tokens to marks.
@@ -126,7 +126,7 @@ func translateToken(token string) (text string, ok bool) {
 
 // renderText adds the format's fixed text, if any, around a text value.
 func (f *numberFormat) renderText(stored string) string {
-	if !f.forText || stored == "" {
+	if !f.hasTextSection || stored == "" {
 		return stored
 	}
 	return strings.Replace(f.sections[len(f.sections)-1], string(markValue), stored, 1)

@@ -29,14 +29,12 @@ const noColumn = "none"
 type Options struct {
 	// Area is the area of all accounts, whatever the list says.
 	Area string
-	// Name is the column of the accounts' names.
 	Name string
 	// ID is the column of permanent ids, or "none".
 	ID string
 	// State is the column of states, or "none". As COLUMN=VALUE,VALUE it also names the values of
 	// active accounts; all others are then blocked.
 	State string
-	// Sheet is the name of a workbook's sheet.
 	Sheet string
 
 	// Areas returns the instance's areas. It is called only if neither the list nor Area names one.

@@ -9,7 +9,7 @@ import (
 
 // People reads the names for a group, an exclusion or a reservation. It accepts everything that ReadAny does, and also
 // logins without a header. It includes inactive people, because the list may be an exclusion. A text without names is
-// an empty list. Only the options Name, Sheet and DisplayName apply. Errors are Faults.
+// an empty list. Only the options NameColumn, Sheet and DisplayName apply. Errors are Faults.
 func People(file []byte, o Options) (people, notes []string, err error) {
 	return readPeople(ReadAny, file, o)
 }

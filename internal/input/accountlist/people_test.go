@@ -60,7 +60,7 @@ func TestPeople(t *testing.T) {
 		"ann\n#N/A":                                  `line 2: "#N/A" is not a valid…`,
 		"1.23457E+11":                                "line 1: name: a spreadsheet has rounded…",
 		"login,Team\n\"CN=Ann,DC=x\",a":              `line 2: "CN=Ann,DC=x" is not a valid…`,
-		strings.Repeat("a", maxLine+1):               "line 1: the line is longer than 1 MiB…",
+		strings.Repeat("a", maxLineBytes+1):          "line 1: the line is longer than 1 MiB…",
 	} {
 		people, notes, err := People([]byte(text), Options{})
 		got := strings.Join(people, "|")

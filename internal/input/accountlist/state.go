@@ -13,13 +13,12 @@ import (
 // stateColumn is a column that says whether accounts are active.
 type stateColumn struct {
 	column
-	// kind says how to interpret the column's values.
 	kind stateKind
 	// activeValues are the values of active accounts, if the user named them.
 	activeValues map[string]bool
-	// codes translates numeric states: the digit n stands for the word codes[n].
-	codes []string
-	dates *dateParser
+	// wordByDigit translates numeric states.
+	wordByDigit []string
+	dates       *dateParser
 }
 
 func (c stateColumn) isEndDate() bool { return c.kind == kindEndDate }
@@ -133,8 +132,8 @@ func (c stateColumn) cellWord(cell string) string {
 	if !isDigit {
 		return word
 	}
-	if code := int(word[0] - '0'); code < len(c.codes) {
-		return c.codes[code]
+	if code := int(word[0] - '0'); code < len(c.wordByDigit) {
+		return c.wordByDigit[code]
 	}
 	return word
 }
@@ -160,7 +159,7 @@ func (t *table) rowState(r row) (state accountState, err error) {
 	var emptyColumn column // a column that needs a value but has none
 	var hasEmptyColumn bool
 	var hasDecisiveValue, hasDecisiveColumn bool
-	for _, c := range t.states {
+	for _, c := range t.stateColumns {
 		cell := r.cell(c.column)
 		isDecisive := c.kind.isDecisive()
 		hasDecisiveColumn = hasDecisiveColumn || isDecisive
@@ -198,7 +197,7 @@ func (t *table) cellState(c stateColumn, cell string) (accountState, error) {
 	switch {
 	case !ok && c.isEndDate():
 		reason := "is not in a known date format"
-		if c.dates.parse(cell) != nil {
+		if c.dates.parseAndLearnOrder(cell) != nil {
 			reason = "may or may not have passed, depending on whether the day or the month comes first"
 		}
 		return stateActive, fmt.Errorf(
@@ -219,7 +218,7 @@ func (t *table) disabledState(c stateColumn, cell string) accountState {
 	switch {
 	case c.activeValues != nil:
 		return stateInactive
-	case c.isEndDate() && c.dates.parse(cell) != nil:
+	case c.isEndDate() && c.dates.parseAndLearnOrder(cell) != nil:
 		return stateEnded
 	case c.cellWord(cell) == "locked":
 		return stateLocked
@@ -239,7 +238,7 @@ func (t *table) checkOtherColumns(r row) error {
 	for i := range r.cells {
 		c := column{number: i + 1}
 		cell := r.cell(c)
-		nameOrArea := c.number == t.name.number || c.number == t.area.number
+		nameOrArea := c.number == t.nameColumn.number || c.number == t.areaColumn.number
 		if cell == "" || len(cell) > maxStateBytes || nameOrArea || !inactiveWords[strings.ToLower(cell)] {
 			continue
 		}

@@ -41,9 +41,9 @@ func classifyTitle(c column) (kind stateKind, aboutState bool) {
 // isLock reports whether a column only says that an account is locked.
 func (c stateColumn) isLock() bool { return c.key == "locked" || c.key == "islocked" }
 
-// planStates chooses the columns that say whether an account is active. Columns with vague titles are used only if
-// there is no clear one: next to "Enabled", "Mailbox status" is about something else.
-func (t *table) planStates() (survey columnSurvey, err error) {
+// planStateColumns chooses the columns that say whether an account is active. Columns with vague titles are used only
+// if there is no clear one: next to "Enabled", "Mailbox status" is about something else.
+func (t *table) planStateColumns() (survey columnSurvey, err error) {
 	if t.options.State != "" {
 		return survey, t.useStateOption()
 	}
@@ -55,14 +55,14 @@ func (t *table) planStates() (survey columnSurvey, err error) {
 			if duplicates := t.columnsWithKey(c.key); len(duplicates) > 1 && !t.options.namesOnly {
 				return survey, t.duplicateColumnError(duplicates, t.options.displayName(OptionState))
 			}
-			t.states = append(t.states, t.newStateColumn(c))
+			t.stateColumns = append(t.stateColumns, t.newStateColumn(c))
 		}
 	}
-	hasCertain := slices.ContainsFunc(t.states, stateColumn.certainlyHasState)
+	hasCertain := slices.ContainsFunc(t.stateColumns, stateColumn.certainlyHasState)
 	if hasCertain {
-		t.states = slices.DeleteFunc(t.states, stateColumn.yieldsToCertainColumn)
+		t.stateColumns = slices.DeleteFunc(t.stateColumns, stateColumn.yieldsToCertainColumn)
 	}
-	return t.planDoubtful(hasCertain), nil
+	return t.planDoubtfulColumns(hasCertain), nil
 }
 
 // certainlyHasState reports whether the title alone shows that the column says if an account is active.
@@ -77,11 +77,12 @@ func (c stateColumn) yieldsToCertainColumn() bool {
 	return c.isLock() || isVague
 }
 
-// planDoubtful returns a survey that drops each doubtful column from t.states, unless one of its values is an account's
-// state. A column is doubtful if its title has a second meaning: "State" may be part of a postal address. besideCertain
-// is set if another column certainly has the state.
-func (t *table) planDoubtful(besideCertain bool) columnSurvey {
-	doubtful := slices.DeleteFunc(slices.Clone(t.states), func(c stateColumn) bool { return !doubtfulTitles[c.key] })
+// planDoubtfulColumns returns a survey that drops each doubtful column from t.stateColumns, unless one of its values is
+// an account's state. A column is doubtful if its title has a second meaning: "State" may be part of a postal address.
+// besideCertain is set if another column certainly has the state.
+func (t *table) planDoubtfulColumns(besideCertain bool) columnSurvey {
+	hasClearTitle := func(c stateColumn) bool { return !doubtfulTitles[c.key] }
+	doubtful := slices.DeleteFunc(slices.Clone(t.stateColumns), hasClearTitle)
 	// Titles such as userPrincipalName and sAMAccountName indicate a directory's export, which may include addresses.
 	mayHaveAddresses := t.hasColumn(postalTitles) || t.hasColumn(principalTitles) || t.hasColumn(shortLoginTitles)
 	needsEvidence := besideCertain || mayHaveAddresses
@@ -109,14 +110,15 @@ func (t *table) planDoubtful(besideCertain bool) columnSurvey {
 		},
 		decide: func() error {
 			for _, unrelated := range doubtful {
-				t.states = slices.DeleteFunc(t.states, func(c stateColumn) bool { return c.column == unrelated.column })
+				isUnrelated := func(c stateColumn) bool { return c.column == unrelated.column }
+				t.stateColumns = slices.DeleteFunc(t.stateColumns, isUnrelated)
 			}
 			return nil
 		},
 	}
 }
 
-// useStateOption selects the column that Options.State names, and its values for active accounts.
+// useStateOption selects the column that Options.StateColumn names, and its values for active accounts.
 func (t *table) useStateOption() error {
 	if strings.EqualFold(t.options.State, noColumn) {
 		return nil
@@ -137,6 +139,6 @@ func (t *table) useStateOption() error {
 			chosen.activeValues[normaliseState(trim(value))] = true
 		}
 	}
-	t.states = []stateColumn{chosen}
+	t.stateColumns = []stateColumn{chosen}
 	return nil
 }

@@ -51,31 +51,27 @@ type table struct {
 	*header
 	noHeaderErr error
 	options     Options
-	// rows visits all rows but the header, those above it too.
-	rows func(visit func(row) error) error
-	// width is the most columns that a row of a text file may have. A further column means that a cell has
+	// readRows visits all rows but the header, those above it too.
+	readRows func(visit func(row) error) error
+	// headerWidth is the most columns that a row of a text file may have. A further column means that a cell has
 	// an unquoted separator, which shifts the other cells.
-	width int
-	// windows1252 is set if the file was decoded as Windows-1252.
-	windows1252 bool
+	headerWidth   int
+	isWindows1252 bool
 	// mayHaveHexCells is set if the file may come from Active Directory's csvde, which writes some values in
 	// hexadecimal.
 	mayHaveHexCells bool
-	// sheet is the name of a workbook's sheet.
-	sheet string
-	// hiddenRows counts the rows that the sheet hides.
-	hiddenRows int
+	sheetName       string
+	hiddenRows      int
 	// epoch is the day from which a workbook counts its dates, if not the usual one.
 	epoch time.Time
 
-	// These are the chosen columns. class says whether a row is a person, a group or a computer.
-	name, area, id, class column
-	states                []stateColumn
-	// fallbackName is used for rows in which the name column is empty.
-	fallbackName column
-	fallbackUsed bool
-	// nameOptional means that a row without a name is skipped instead of rejected.
-	nameOptional bool
+	// classColumn says whether a row is a person, a group or a computer.
+	nameColumn, areaColumn, idColumn, classColumn column
+	stateColumns                                  []stateColumn
+	// fallbackNameColumn is used for rows in which the name column is empty.
+	fallbackNameColumn column
+	fallbackUsed       bool
+	skipsNamelessRows  bool
 	// commonArea is the area of all accounts, if no column has it.
 	commonArea string
 	notes      []string
@@ -85,8 +81,8 @@ func (t *table) addNote(format string, args ...any) {
 	t.notes = append(t.notes, fmt.Sprintf(format, args...))
 }
 
-// eachRow visits the rows below the header that have something in them.
-func (t *table) eachRow(visit func(row) error) error {
+// eachDataRow visits the rows below the header that have something in them.
+func (t *table) eachDataRow(visit func(row) error) error {
 	return t.eachNonEmptyRow(func(r row) error {
 		if r.line < t.header.line {
 			return nil
@@ -95,10 +91,10 @@ func (t *table) eachRow(visit func(row) error) error {
 	})
 }
 
-// eachNonEmptyRow is like eachRow, but also visits the rows above the header.
+// eachNonEmptyRow is like eachDataRow, but also visits the rows above the header.
 func (t *table) eachNonEmptyRow(visit func(row) error) error {
 	count := 0
-	return t.rows(func(r row) error {
+	return t.readRows(func(r row) error {
 		if !r.hasValuesFrom(0) {
 			return nil
 		}
@@ -123,7 +119,7 @@ func tooManyUsersError() error {
 // isMisplacedAccount reports whether a row above the header could be an account, which happens if the header was
 // sorted along with the list. Titles and remarks don't count.
 func (t *table) isMisplacedAccount(r row) bool {
-	name := r.cell(t.name)
+	name := r.cell(t.nameColumn)
 	switch {
 	case name == "" || strings.HasPrefix(trim(r.cells[0]), "#"):
 		return false
@@ -133,7 +129,7 @@ func (t *table) isMisplacedAccount(r row) bool {
 		return true
 	}
 	// Otherwise, the row looks like an account if one of its state columns has a valid value.
-	return slices.ContainsFunc(t.states, func(c stateColumn) bool {
+	return slices.ContainsFunc(t.stateColumns, func(c stateColumn) bool {
 		_, ok := c.parseCell(r.cell(c.column))
 		return ok && r.cell(c.column) != ""
 	})

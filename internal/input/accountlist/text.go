@@ -15,10 +15,10 @@ const (
 	// separators are the characters that may separate columns. The header decides which one is used. Excel's line
 	// "sep=;" above the header is skipped like a title.
 	separators = ",;\t|"
-	// maxLine bounds a row in bytes. Active Directory's can hold a photo and certificates.
-	maxLine = 1 << 20
-	// maxHeaderLine bounds a row that is tried as the header, since many are tried.
-	maxHeaderLine = 64 << 10
+	// maxLineBytes bounds a row in bytes. Active Directory's can hold a photo and certificates.
+	maxLineBytes = 1 << 20
+	// maxHeaderBytes bounds a row that is tried as the header, since many are tried.
+	maxHeaderBytes = 64 << 10
 	// maxSeparators bounds the separators in a row, each of which costs 40 bytes to read.
 	maxSeparators = 50_000
 )
@@ -36,7 +36,7 @@ func openText(text string, o Options) (*table, error) {
 	}
 	// Until a header is found, each line is a single cell.
 	const noSeparator = '\n' // never occurs within a line
-	t.rows = func(visit func(row) error) error { return eachLine(text, noSeparator, visit) }
+	t.readRows = func(visit func(row) error) error { return eachLine(text, noSeparator, visit) }
 	t.findHeaderInText(text)
 	return t, nil
 }
@@ -78,7 +78,7 @@ func isSingleWordLine(line string) bool {
 // that row, and line is its number. Each separator is tried in turn.
 func (t *table) tryHeader(line int, above, fromLine string, needsSeveralColumns bool) {
 	for _, separator := range separators {
-		cells, err := newBoundedCSV(fromLine, separator, maxHeaderLine).next()
+		cells, err := newBoundedCSV(fromLine, separator, maxHeaderBytes).readRow()
 		if err != nil {
 			continue
 		}
@@ -88,8 +88,8 @@ func (t *table) tryHeader(line int, above, fromLine string, needsSeveralColumns 
 		}
 		if len(h.columns) > 1 || !needsSeveralColumns {
 			t.header = h
-			t.width = len(cells)
-			t.rows = textRows(above, fromLine, separator)
+			t.headerWidth = len(cells)
+			t.readRows = textRows(above, fromLine, separator)
 		}
 	}
 }
@@ -121,18 +121,18 @@ func textRows(above, fromHeader string, separator rune) func(func(row) error) er
 
 // eachRowBelowHeader visits the CSV rows of a text that begins with the header. It adds linesAbove to line numbers.
 func eachRowBelowHeader(fromHeader string, separator rune, linesAbove int, visit func(row) error) error {
-	reader := newBoundedCSV(fromHeader, separator, maxLine)
+	reader := newBoundedCSV(fromHeader, separator, maxLineBytes)
 	for isHeader := true; ; isHeader = false {
 		start := reader.csv.InputOffset()
-		cells, err := reader.next()
+		cells, err := reader.readRow()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
-		if reader.exceeded {
+		if reader.rowTooLong {
 			line := 1 + strings.Count(fromHeader[:start], "\n")
 			return faultf(linesAbove+line,
 				"the row has more than %d MiB or %d separators: look for an unmatched quotation mark",
-				maxLine>>20, maxSeparators)
+				maxLineBytes>>20, maxSeparators)
 		}
 		if syntax, ok := errors.AsType[*csv.ParseError](err); ok {
 			return faultf(linesAbove+syntax.StartLine,
@@ -158,9 +158,9 @@ type boundedCSV struct {
 	text      *strings.Reader
 	separator []byte
 	maxBytes  int
-	// bytes and separators count what was read for the current row, give or take a buffer.
-	bytes, separators int
-	exceeded          bool
+	// These counts can be off by one buffer, because csv.Reader reads ahead.
+	rowBytes, rowSeparators int
+	rowTooLong              bool
 }
 
 func newBoundedCSV(text string, separator rune, maxBytes int) *boundedCSV {
@@ -175,20 +175,20 @@ func newBoundedCSV(text string, separator rune, maxBytes int) *boundedCSV {
 
 var errLongRow = errors.New("the row is too long")
 
-func (r *boundedCSV) next() ([]string, error) {
-	r.bytes = 0
-	r.separators = 0
+func (r *boundedCSV) readRow() ([]string, error) {
+	r.rowBytes = 0
+	r.rowSeparators = 0
 	return r.csv.Read()
 }
 
 // Read feeds the CSV reader.
 func (r *boundedCSV) Read(p []byte) (int, error) {
-	r.exceeded = r.bytes > r.maxBytes || r.separators > maxSeparators
-	if r.exceeded {
+	r.rowTooLong = r.rowBytes > r.maxBytes || r.rowSeparators > maxSeparators
+	if r.rowTooLong {
 		return 0, errLongRow
 	}
 	n, err := r.text.Read(p)
-	r.bytes += n
-	r.separators += bytes.Count(p[:n], r.separator)
+	r.rowBytes += n
+	r.rowSeparators += bytes.Count(p[:n], r.separator)
 	return n, err
 }

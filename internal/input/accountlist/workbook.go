@@ -21,8 +21,8 @@ const (
 	// sharedStringOverhead.
 	maxSharedStringBytes = 64 << 20
 	sharedStringOverhead = 48
-	// maxName bounds the names of sheets and parts, in bytes.
-	maxName = 256
+	// maxNameBytes bounds the names of sheets and parts, in bytes.
+	maxNameBytes = 256
 )
 
 // workbookReader reads an Excel workbook (.xlsx). It holds the strings and styles that cells refer to by index.
@@ -74,9 +74,11 @@ func openWorkbook(file []byte, o Options) (*table, error) {
 
 // tableOfSheet returns a table that reads the sheet's rows, except the header, from the archive whenever it needs them.
 func (book *workbookReader) tableOfSheet(chosen sheet, o Options) *table {
-	t := &table{header: chosen.header, options: o, sheet: chosen.name, epoch: book.epoch, noHeaderErr: noSheetError(o)}
-	t.rows = func(visit func(row) error) (err error) {
-		book.remaining = book.limit // each pass over the rows may unpack the full limit of bytes
+	t := &table{
+		header: chosen.header, options: o, sheetName: chosen.name, epoch: book.epoch, noHeaderErr: noSheetError(o),
+	}
+	t.readRows = func(visit func(row) error) (err error) {
+		book.bytesLeftInPass = book.maxBytesPerPass
 		t.hiddenRows, err = book.eachRow(chosen.part, func(r row) error {
 			if r.line == t.header.line {
 				return nil
@@ -189,7 +191,7 @@ func (book *workbookReader) indexSheetsByID(sheets []sheet) (map[string]*sheet, 
 		id := attribute(e, "Id")
 		target := normalisePartName(attribute(e, "Target"))
 		s := byFile[path.Base(target)]
-		withinLimits := len(id) <= maxName && len(byID) < maxSheets
+		withinLimits := len(id) <= maxNameBytes && len(byID) < maxSheets
 		if s != nil && strings.Contains(target, "worksheets/") && withinLimits {
 			byID[id] = s
 		}
@@ -210,7 +212,7 @@ func (book *workbookReader) readSheetProperties(sheets []sheet) error {
 		}
 		s := byID[attribute(e, "id")]
 		name := attribute(e, "name")
-		if s != nil && e.Name.Local == "sheet" && len(name) <= maxName {
+		if s != nil && e.Name.Local == "sheet" && len(name) <= maxNameBytes {
 			s.name = unescape(name)
 			state := attribute(e, "state")
 			s.hidden = state != "" && state != "visible"
@@ -225,12 +227,12 @@ func (book *workbookReader) readSharedStrings() error {
 	size := 0
 	return book.parsePart("xl/sharedStrings.xml", xmlHandler{
 		start: func(e xml.StartElement) error {
-			text.start(e.Name.Local)
+			text.startElement(e.Name.Local)
 			return nil
 		},
 		text: text.add,
 		end: func(name string) error {
-			text.end(name)
+			text.endElement(name)
 			if name != "si" {
 				return nil
 			}

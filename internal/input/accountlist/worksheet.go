@@ -18,15 +18,14 @@ import (
 // A cell <c> has a reference r, a type t and a style s. It contains a value <v> or text <t>, and perhaps a formula <f>.
 
 const (
-	// lastRow is the last row that a sheet can have.
-	lastRow = 1 << 20
-	// maxCell is how much of a cell is kept, in bytes. It is more than any name or id may have.
-	maxCell = 2 << 10
+	maxRowNumber = 1 << 20
+	// maxCellBytes is how much of a cell is kept, in bytes. It is more than any name or id may have.
+	maxCellBytes = 2 << 10
 )
 
 // cellText collects the text of a cell, which the XML may split into several differently formatted runs.
 type cellText struct {
-	text []byte
+	buffer []byte
 	// inText is set within a text or value element, and inPhonetic within a pronunciation hint, which is skipped.
 	inText, inPhonetic bool
 }
@@ -34,16 +33,14 @@ type cellText struct {
 // phoneticElement is the XML element of a pronunciation hint.
 const phoneticElement = "rPh"
 
-// start notes that an XML element begins.
-func (c *cellText) start(name string) {
+func (c *cellText) startElement(name string) {
 	c.inText = name == "t" || name == "v"
 	if name == phoneticElement {
 		c.inPhonetic = true
 	}
 }
 
-// end notes that an XML element ends.
-func (c *cellText) end(name string) {
+func (c *cellText) endElement(name string) {
 	c.inText = false
 	if name == phoneticElement {
 		c.inPhonetic = false
@@ -52,15 +49,15 @@ func (c *cellText) end(name string) {
 
 func (c *cellText) add(text []byte) {
 	if c.inText && !c.inPhonetic {
-		room := maxCell - len(c.text)
-		c.text = append(c.text, text[:min(len(text), room)]...)
+		room := maxCellBytes - len(c.buffer)
+		c.buffer = append(c.buffer, text[:min(len(text), room)]...)
 	}
 }
 
 // take returns the collected text, and empties the buffer.
 func (c *cellText) take() string {
-	text := string(c.text)
-	c.text = c.text[:0]
+	text := string(c.buffer)
+	c.buffer = c.buffer[:0]
 	return trim(unescape(strings.ToValidUTF8(text, "")))
 }
 
@@ -88,9 +85,9 @@ type sheetReader struct {
 	*workbookReader
 	visit func(row) error
 	row   row
-	// hidden counts the hidden rows that have something in them.
-	hidden    int
-	rowHidden bool
+	// hiddenRows counts the hidden rows that have something in them.
+	hiddenRows int
+	rowHidden  bool
 
 	// The cell that is being read.
 	columnIndex                int
@@ -104,11 +101,11 @@ type sheetReader struct {
 func (book *workbookReader) eachRow(part string, visit func(row) error) (hidden int, err error) {
 	s := &sheetReader{workbookReader: book, visit: visit}
 	err = book.parsePart(part, xmlHandler{s.startElement, s.text.add, s.endElement})
-	return s.hidden, err
+	return s.hiddenRows, err
 }
 
 func (s *sheetReader) startElement(e xml.StartElement) error {
-	s.text.start(e.Name.Local)
+	s.text.startElement(e.Name.Local)
 	switch e.Name.Local {
 	case "row":
 		return s.startRow(e)
@@ -129,7 +126,7 @@ func (s *sheetReader) startRow(e xml.StartElement) error {
 	if reference := attribute(e, "r"); reference != "" {
 		line, err = strconv.Atoi(reference)
 	}
-	if err != nil || line <= previousLine || line > lastRow {
+	if err != nil || line <= previousLine || line > maxRowNumber {
 		return damagedError(fmt.Errorf("the row after row %d is out of place", previousLine))
 	}
 	s.row = row{line, s.row.cells[:0]}
@@ -145,7 +142,7 @@ func (s *sheetReader) startCell(e xml.StartElement) {
 	s.style = attribute(e, "s")
 	s.hasFormula = false
 	s.hasValue = false
-	s.text.text = s.text.text[:0]
+	s.text.buffer = s.text.buffer[:0]
 	if s.reference == "" {
 		s.columnIndex++
 	} else {
@@ -154,13 +151,13 @@ func (s *sheetReader) startCell(e xml.StartElement) {
 }
 
 func (s *sheetReader) endElement(name string) error {
-	s.text.end(name)
+	s.text.endElement(name)
 	switch {
 	case name == "c":
 		return s.finishCell()
 	case name == "row" && len(s.row.cells) > 0:
 		if s.rowHidden {
-			s.hidden++
+			s.hiddenRows++
 		}
 		finished := s.row
 		s.row.cells = s.row.cells[:0]

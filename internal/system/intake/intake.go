@@ -16,7 +16,7 @@ const (
 	Free = 16 << 10
 	// Total bounds all bodies together.
 	Total = 128 << 20
-	// Each bounds the bodies of one sender. The bound shrinks as other senders use up Total.
+	// Each bounds the bodies of one sender. The bound shrinks as other senders use up MaxTotalBytes.
 	Each = 32 << 20
 )
 
@@ -27,59 +27,58 @@ var ErrFull = errors.New("too many large requests are arriving at once")
 // Budget tracks the bytes of request bodies in memory, by sender. The zero value is ready. It is safe for concurrent
 // use.
 type Budget struct {
-	mu    sync.Mutex
-	total int
-	held  map[string]int
+	mu            sync.Mutex
+	totalBytes    int
+	bytesBySender map[string]int
 }
 
 // Count returns a body that counts against the budget until the caller calls release.
 func (b *Budget) Count(sender string, body io.ReadCloser) (counted io.ReadCloser, release func()) {
 	r := &countingReader{ReadCloser: body, budget: b, sender: sender}
 	return r, func() {
-		b.add(sender, -r.held)
-		r.held = 0
+		b.tryCharge(sender, -r.bytesCharged)
+		r.bytesCharged = 0
 	}
 }
 
-// add adds n bytes, which may be negative, to a sender's count. If that would exceed a limit, it changes nothing and
-// returns false.
-func (b *Budget) add(sender string, n int) bool {
+// tryCharge adds n bytes, which may be negative, to a sender's count. If that would exceed a limit, it changes nothing
+// and returns false.
+func (b *Budget) tryCharge(sender string, n int) bool {
 	if n == 0 {
 		return true
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	heldBySender := b.held[sender]
-	heldByOthers := b.total - heldBySender
+	heldBySender := b.bytesBySender[sender]
+	heldByOthers := b.totalBytes - heldBySender
 	if n > 0 && heldBySender+n > contracts.ScaledQuota(Each, Total, heldByOthers) {
 		return false
 	}
-	if b.held == nil {
-		b.held = map[string]int{}
+	if b.bytesBySender == nil {
+		b.bytesBySender = map[string]int{}
 	}
-	b.total += n
-	b.held[sender] += n
-	if b.held[sender] == 0 {
-		delete(b.held, sender)
+	b.totalBytes += n
+	b.bytesBySender[sender] += n
+	if b.bytesBySender[sender] == 0 {
+		delete(b.bytesBySender, sender)
 	}
 	return true
 }
 
 type countingReader struct {
 	io.ReadCloser
-	budget *Budget
-	sender string
-	// read counts all bytes so far, and held counts the ones that are charged to the budget.
-	read, held int
+	budget                  *Budget
+	sender                  string
+	bytesRead, bytesCharged int
 }
 
 func (r *countingReader) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
-	r.read += n
-	more := max(0, r.read-Free) - r.held
-	if !r.budget.add(r.sender, more) {
+	r.bytesRead += n
+	more := max(0, r.bytesRead-Free) - r.bytesCharged
+	if !r.budget.tryCharge(r.sender, more) {
 		return 0, ErrFull
 	}
-	r.held += more
+	r.bytesCharged += more
 	return n, err
 }

@@ -33,7 +33,7 @@ func TestLimits(t *testing.T) {
 	for _, release := range releases {
 		release()
 	}
-	if b.total != 0 || len(b.held) != 0 {
-		t.Errorf("%d bytes are still held: %v", b.total, b.held)
+	if b.totalBytes != 0 || len(b.bytesBySender) != 0 {
+		t.Errorf("%d bytes are still held: %v", b.totalBytes, b.bytesBySender)
 	}
 }

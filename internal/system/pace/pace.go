@@ -18,10 +18,9 @@ const (
 // Pacer limits all background work of a busy node to half a processor in total. The zero value is ready, and a nil
 // Pacer never pauses a job. It is safe for concurrent use.
 type Pacer struct {
-	mu        sync.Mutex
-	busyUntil time.Time
-	// next is when the next slice may begin.
-	next time.Time
+	mu          sync.Mutex
+	busyUntil   time.Time
+	nextSliceAt time.Time
 }
 
 // MarkBusy records that the node has just served a write.
@@ -38,8 +37,8 @@ func (p *Pacer) reserveSlice(now time.Time) time.Duration {
 	if now.After(p.busyUntil) {
 		return 0
 	}
-	wait := max(timeSlice, p.next.Sub(now))
-	p.next = now.Add(wait + 2*timeSlice) // one slice of work, and one of rest
+	wait := max(timeSlice, p.nextSliceAt.Sub(now))
+	p.nextSliceAt = now.Add(wait + 2*timeSlice) // one slice of work, and one of rest
 	return wait
 }
 
