@@ -18,8 +18,8 @@ import (
 
 // This file records sensitive reads, such as backups and exports, in the audit trail.
 
-// accessTimeout is how long a read waits for its audit entry to be written.
-const accessTimeout = 2 * time.Second
+// accessEntryTimeout is how long a read waits for its audit entry to be written.
+const accessEntryTimeout = 2 * time.Second
 
 // recordAccess writes an audit entry about a read (rule R2). If that fails, the read goes ahead anyway,
 // because a backup is needed most when nothing can be written. No entry is written until the upgrade
@@ -28,21 +28,21 @@ func (s *service) recordAccess(c *call, kind, object string) {
 	if s.Node.View().Rules() < rules.Revision3 {
 		return
 	}
-	if err := s.writeAccess(c, kind, object); err != nil {
+	if err := s.proposeAccessEntry(c, kind, object); err != nil {
 		s.Log.Warn("failed to record a read in the audit trail",
 			"what", kind, "of", object, "actor", c.actor, "reason", err)
 	}
 }
 
-// writeAccess proposes the audit entry for a read. Exports come in many pages, so an actor's
+// proposeAccessEntry proposes the audit entry for a read. Exports come in many pages, so an actor's
 // identical reads share one entry per minute. Each backup and each search for a person gets its own
 // entry.
-func (s *service) writeAccess(c *call, kind, object string) error {
+func (s *service) proposeAccessEntry(c *call, kind, object string) error {
 	// The cluster applies each request id only once, so reads with the same id share an entry.
 	minute := s.Node.Wall().Unix() / 60
 	requestID := fmt.Sprintf("read-%d-%.8x", minute, sha256.Sum256([]byte(kind+" "+object)))
 	if kind == trail.AccessBackup || kind == trail.AccessPerson {
-		requestID = c.writer.id
+		requestID = c.exchange.id
 	}
 	note := &fsmpb.NoteAccess{What: kind, Of: object}
 	command, err := fsm.NewCommand(c.actor, requestID, &fsmpb.Body{Kind: &fsmpb.Body_NoteAccess{NoteAccess: note}})
@@ -57,7 +57,7 @@ func (s *service) writeAccess(c *call, kind, object string) error {
 	if s.Node.View().Follows(rules.CustomersAreApart) {
 		command.Customer = c.principal.Scope.Customer
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, request.WithinDeadline(c.ctx, accessTimeout))
+	ctx, cancel := context.WithTimeout(c.ctx, request.ShortenToDeadline(c.ctx, accessEntryTimeout))
 	defer cancel()
 	outcome, err := s.Node.ProposeFor(ctx, c.principal, command)
 	if err == nil && outcome.Refusal != nil {

@@ -28,7 +28,7 @@ func (s *service) listAccounts(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	after := c.query.Text("after", accounts.CheckAccountName)
 	limit := c.query.PageSize()
-	matches := readSearch(c.query)
+	matches := readSearchMatcher(c.query)
 	dormantDays := c.query.Uint32("dormant_days", accounts.MaxDormantDays)
 	waitingArea := c.query.Text("waiting_in", signed.CheckName)
 	if waitingArea != "" && after != "" {
@@ -41,7 +41,7 @@ func (s *service) listAccounts(c *call) (*response, error) {
 	if waitingArea != "" {
 		// dormant_days selects only active accounts, so it matches none of those that wait for a license.
 		wanted := func(x *accounts.Account) bool { return matches(x.Name) && dormantDays == 0 }
-		return s.listWaiting(v, serial, waitingArea, limit, wanted)
+		return s.listWaitingAccounts(v, serial, waitingArea, limit, wanted)
 	}
 	now := s.Node.Wall().UnixMilli()
 	wanted := func(account *accounts.Account) bool {
@@ -74,8 +74,8 @@ func fetchMatchingAccounts(
 	return found, refusal
 }
 
-// listWaiting lists the first accounts that are blocked until a license is free in an area (rule A3).
-func (s *service) listWaiting(
+// listWaitingAccounts lists the first accounts that are blocked until a license is free in an area (rule A3).
+func (s *service) listWaitingAccounts(
 	v *fsm.View, serial uint64, area string, limit int, matches func(*accounts.Account) bool,
 ) (*response, error) {
 	// Requesting no accounts only checks that the instance exists.
@@ -103,7 +103,7 @@ func (s *service) getAccount(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	account, refusal := v.Account(serial, spelling.AccountName(v, serial, name))
+	account, refusal := v.Account(serial, spelling.StoredAccountName(v, serial, name))
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
@@ -131,7 +131,7 @@ func (s *service) createAccount(c *call) (*response, error) {
 		return okResponse(changed), err
 	}
 	instancePath := "/v1/instances/" + strconv.FormatUint(serial, 10)
-	c.header.Set("Location", instancePath+"/accounts/"+url.PathEscape(changed.Account.Name))
+	c.responseHeader.Set("Location", instancePath+"/accounts/"+url.PathEscape(changed.Account.Name))
 	return &response{http.StatusCreated, changed}, nil
 }
 
@@ -157,7 +157,7 @@ func (s *service) changeAccount(c *call) (*response, error) {
 			Serial:  serial,
 			Name:    name,
 			Exempt:  c.form.Bool("exempt"),
-			UntilMs: c.form.EndMillis("exempt_until"),
+			UntilMs: c.form.OptionalEndMillis("exempt_until"),
 		}}
 	case present[0] == "name":
 		body.Kind = &fsmpb.Body_RenameAccount{RenameAccount: &fsmpb.RenameAccount{
@@ -203,7 +203,7 @@ func (s *service) runAccountCommand(c *call, body *fsmpb.Body) (apiv1.AccountCha
 	}
 	result := outcome.GetAccount()
 	return apiv1.AccountChanged{
-		Account: s.accountOf(accounts.AccountFromProto(result.GetAccount())),
+		Account: s.convertAccount(accounts.AccountFromProto(result.GetAccount())),
 		Deleted: result.GetDeleted(),
 		Totals: apiv1.AreaTotals{
 			Maximum: result.GetAllocation(),
@@ -217,16 +217,16 @@ func (s *service) runAccountCommand(c *call, body *fsmpb.Body) (apiv1.AccountCha
 // (rule A8).
 func (s *service) accountConverter(v *fsm.View) func(*accounts.Account) apiv1.Account {
 	return func(a *accounts.Account) apiv1.Account {
-		out := s.accountOf(a)
-		out.Login = s.loginOf(v, a.Serial, a)
+		out := s.convertAccount(a)
+		out.Login = s.loginStatusOf(v, a.Serial, a)
 		out.LastLogin = convert.OptionalTime(a.LoginMs)
 		out.ExternalID = a.Profile.GetExternalId()
 		return out
 	}
 }
 
-// accountOf converts an account for the API, without its login status.
-func (s *service) accountOf(account *accounts.Account) apiv1.Account {
+// convertAccount converts an account for the API, without its login status.
+func (s *service) convertAccount(account *accounts.Account) apiv1.Account {
 	out := apiv1.Account{
 		Serial:  account.Serial,
 		Name:    account.Name,

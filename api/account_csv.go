@@ -25,9 +25,9 @@ import (
 // maxRejectedRows is the maximum number of rejected rows that an error response lists.
 const maxRejectedRows = 1000
 
-// maxColumnOption is the maximum length of a parameter that names a column and its values, in
+// maxColumnOptionBytes is the maximum length of a parameter that names a column and its values, in
 // bytes.
-const maxColumnOption = 1000
+const maxColumnOptionBytes = 1000
 
 // readListOptions reads the query parameters that control how an account list is parsed.
 func (s *service) readListOptions(c *call, serial uint64) (accountlist.Options, error) {
@@ -46,8 +46,8 @@ func (s *service) readListOptions(c *call, serial uint64) (accountlist.Options, 
 }
 
 func checkColumnOptionLength(field, value string) error {
-	if value == "" || len(value) > maxColumnOption {
-		return fmt.Errorf("%s: it has %d bytes, but must have 1 to %d", field, len(value), maxColumnOption)
+	if value == "" || len(value) > maxColumnOptionBytes {
+		return fmt.Errorf("%s: it has %d bytes, but must have 1 to %d", field, len(value), maxColumnOptionBytes)
 	}
 	return nil
 }
@@ -73,7 +73,7 @@ func (s *service) readInstanceAreaNames(c *call, serial uint64) (areas []string,
 func readAccounts(file []byte, options accountlist.Options) ([]*fsmpb.ListedAccount, apiv1.Imported, error) {
 	parsed, err := accountlist.Read(file, options)
 	if err != nil {
-		return nil, apiv1.Imported{}, malformedList(err)
+		return nil, apiv1.Imported{}, malformedListProblem(err)
 	}
 	list := make([]*fsmpb.ListedAccount, len(parsed.Accounts))
 	for i, account := range parsed.Accounts {
@@ -88,9 +88,9 @@ func readAccounts(file []byte, options accountlist.Options) ([]*fsmpb.ListedAcco
 	return list, apiv1.Imported{Columns: parsed.Columns, Note: strings.Join(parsed.Notes, "; ")}, nil
 }
 
-// malformedList turns the faults of an account list into an error response that lists the rejected rows. It returns
-// any other error unchanged.
-func malformedList(err error) error {
+// malformedListProblem turns the faults of an account list into an error response that lists the rejected rows. It
+// returns any other error unchanged.
+func malformedListProblem(err error) error {
 	var listFaults accountlist.Faults
 	if !errors.As(err, &listFaults) {
 		return err

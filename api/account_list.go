@@ -159,16 +159,16 @@ func (s *service) dropUsedLists(c *call, serial uint64, uploaded *fsmpb.StagedLi
 		case apiv1.CodeStagingIncomplete, apiv1.CodeStagingMismatch, apiv1.CodeTooManyMissing,
 			apiv1.CodeChangedMeanwhile, apiv1.CodeIdempotencyMismatch:
 			// The caller can add the missing parts, or confirm or correct the request, so drop only the copy.
-			s.dropLists(c, serial, restagedName(uploaded))
+			s.dropStagedLists(c, serial, restagedName(uploaded))
 			return
 		}
 	}
-	s.dropLists(c, serial, restagedName(uploaded), uploaded.Staging)
+	s.dropStagedLists(c, serial, restagedName(uploaded), uploaded.Staging)
 }
 
-// dropLists drops the named staged lists if they exist. It ignores errors, because staged lists
+// dropStagedLists drops the named staged lists if they exist. It ignores errors, because staged lists
 // expire after an hour anyway.
-func (s *service) dropLists(c *call, serial uint64, lists ...string) {
+func (s *service) dropStagedLists(c *call, serial uint64, lists ...string) {
 	v, _, err := s.Node.Read(c.ctx, Read{})
 	if err != nil {
 		return
@@ -179,8 +179,8 @@ func (s *service) dropLists(c *call, serial uint64, lists ...string) {
 		}
 		// Each drop is a separate write, with its own request id. Its headers don't reach the response.
 		dropCall := *c
-		dropCall.requestKey = ulid.Make().String()
-		dropCall.header = &headerWriter{all: http.Header{}}
+		dropCall.requestID = ulid.Make().String()
+		dropCall.responseHeader = &headerWriter{headers: http.Header{}}
 		body := &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: &fsmpb.DropStaged{Serial: serial, Staging: name}}}
 		if _, err := s.runCommand(&dropCall, body); err != nil {
 			return
@@ -199,7 +199,7 @@ func (s *service) dropStaged(c *call) (*response, error) {
 	v, _, err := s.Node.Read(c.ctx, Read{})
 	if err == nil && isRedundantDrop(c, v, serial, name) {
 		c.setViewHeaders(v)
-		c.header.Set("Idempotency-Key", c.requestKey)
+		c.responseHeader.Set("Idempotency-Key", c.requestID)
 		if err := c.authoriseCommand(v, body); err != nil {
 			return nil, err
 		}
@@ -216,7 +216,7 @@ func isRedundantDrop(c *call, v *fsm.View, serial uint64, name string) bool {
 	if !initialised || c.dryRun {
 		return false
 	}
-	return len(v.StagedAccounts(serial, name)) == 0 && v.WriteForRequest(c.actor, c.requestKey) == nil
+	return len(v.StagedAccounts(serial, name)) == 0 && v.WriteForRequest(c.actor, c.requestID) == nil
 }
 
 // stageAccounts handles PUT /v1/instances/{serial}/stagings/{staging}/{part}. It uploads one part of a list of
@@ -235,7 +235,7 @@ func (s *service) stageAccounts(c *call) (*response, error) {
 	if err != nil {
 		if p := problems.From(err); p.Code == apiv1.CodeStagingLimitReached && !c.dryRun {
 			// The list can't be completed, so free the room that its earlier parts take.
-			s.dropLists(c, serial, name)
+			s.dropStagedLists(c, serial, name)
 		}
 		return nil, err
 	}

@@ -25,7 +25,7 @@ func (s *service) activate(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return s.runReportCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivateInstance{ActivateInstance: command}})
+	return s.runActivationCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivateInstance{ActivateInstance: command}})
 }
 
 // readReportSender reads the Licet-Sender header (rule I13). It returns "" until all nodes can store a sender.
@@ -49,7 +49,7 @@ func (s *service) addReported(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return s.runReportCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_AddReported{AddReported: command}})
+	return s.runActivationCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_AddReported{AddReported: command}})
 }
 
 // forgetReport handles DELETE /v1/instances/{serial}/report. It clears the user counts that an instance has
@@ -57,12 +57,11 @@ func (s *service) addReported(c *call) (*response, error) {
 func (s *service) forgetReport(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	body := &fsmpb.Body{Kind: &fsmpb.Body_ForgetReport{ForgetReport: &fsmpb.ForgetReport{Serial: serial}}}
-	return s.runReportCommand(c, body)
+	return s.runActivationCommand(c, body)
 }
 
-// runReportCommand runs a command about an instance's activation or reported users, and responds with the
-// instance.
-func (s *service) runReportCommand(c *call, body *fsmpb.Body) (*response, error) {
+// runActivationCommand runs a command about an instance's activation or reported users, and responds with the instance.
+func (s *service) runActivationCommand(c *call, body *fsmpb.Body) (*response, error) {
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err

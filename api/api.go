@@ -55,8 +55,8 @@ type Options struct {
 	Node Node
 	// Tokens are the bearer tokens from the node's configuration.
 	Tokens []Token
-	// Certified maps a verified client certificate to a principal. It returns ErrNoRole if the
-	// certificate has no role. If Certified is nil, certificates grant no roles.
+	// Certified maps a verified client certificate to a principal. It returns ErrNoRole if the certificate has no role.
+	// If it is nil, certificates grant no roles.
 	Certified func(*x509.Certificate) (roles.Principal, error)
 	// Issued maps an OpenID Connect token to a principal. It is nil if no issuer is configured. Its
 	// errors are NodeErrors: unauthorized, forbidden, or not_ready while the issuer is unreachable.
@@ -87,8 +87,8 @@ type Options struct {
 	// Rates are the rate limits. A zero value means no limit.
 	Rates Rates
 	// MaxWaits limits the number of long-running requests: ticket waits, event streams and CPU
-	// profiles. MaxWaitsEach is the same limit per principal and per address. 0 means
-	// DefaultMaxWaits and DefaultMaxWaitsEach.
+	// profiles. MaxWaitsPerCaller is the same limit per principal and per address. 0 means
+	// DefaultMaxWaits and DefaultMaxWaitsPerCaller.
 	MaxWaits, MaxWaitsEach int
 	// Profiling lets operators fetch pprof profiles from the node.
 	Profiling bool
@@ -100,35 +100,32 @@ type Options struct {
 type service struct {
 	// Options are read-only after New.
 	Options
-	// waiters has the requests that wait for a change of a ticket, which is a place in a queue.
-	waiters waiters.Set
-	// waits counts the long-running requests, to enforce MaxWaits and MaxWaitsEach.
-	waits     limits.WaitCounter
-	limits    atomic.Pointer[limits.RateLimiter]
-	tokenUses tokenUses
-	poolCache poolCache
-	// backups is a semaphore that limits concurrent backups.
-	backups chan struct{}
+	// stateWaiters has the requests that wait for the state to change.
+	stateWaiters waiters.Set
+	// longRequests enforces MaxWaits and MaxWaitsPerCaller.
+	longRequests limits.WaitCounter
+	rateLimiter  atomic.Pointer[limits.RateLimiter]
+	tokenUses    tokenUses
+	poolCache    poolCache
+	backupSlots  chan struct{}
 	// trailScans limits concurrent reports and searches for a person, and customerRequests limits the running
 	// requests of hosted customers.
 	trailScans, customerRequests limits.QuotaCounter
-	// scrapes is a semaphore that limits concurrent metrics scrapes.
-	scrapes chan struct{}
+	scrapeSlots                  chan struct{}
 	// personSearches has the customers for which a search for a person is running.
 	personSearches sync.Map
-	// profiles is a semaphore that allows one profile at a time.
-	profiles chan struct{}
-	// largeBodies is a semaphore that limits the large bodies being processed to largeBodyBudget bytes.
-	largeBodies *semaphore.Weighted
-	// incomingBodies bounds the bodies that are being received, or wait for largeBodies.
-	incomingBodies intake.Budget
-	// tokens start as Options.Tokens. SetTokens changes them.
-	tokens atomic.Pointer[[]Token]
+	profileSlots   chan struct{}
+	// decodeBudget is a semaphore that limits the large bodies being processed to maxDecodingBytes bytes.
+	decodeBudget *semaphore.Weighted
+	// receiveBudget bounds the bodies that are being received, or wait for decodeBudget.
+	receiveBudget intake.Budget
+	// configuredTokens start as Options.Tokens. SetTokens changes them.
+	configuredTokens atomic.Pointer[[]Token]
 	// maxBody starts as Options.MaxBody. SetMaxBody changes it.
 	maxBody atomic.Int64
-	// drained is closed when the server is about to stop.
-	drained   chan struct{}
-	drainOnce sync.Once
+	// drainStarted is closed when the server is about to stop.
+	drainStarted chan struct{}
+	drainOnce    sync.Once
 }
 
 // Handler serves the whole API. It is safe for concurrent use.
@@ -141,17 +138,17 @@ type Handler struct {
 // requests that wait for a ticket are answered immediately. New requests are refused with
 // shutting_down, so that clients move to another node. Only routes about the node itself, such as
 // status and metrics, keep working.
-func (h *Handler) Drain() { h.service.drainOnce.Do(func() { close(h.service.drained) }) }
+func (h *Handler) Drain() { h.service.drainOnce.Do(func() { close(h.service.drainStarted) }) }
 
 // SetMaxBody changes Options.MaxBody for new requests. n must be positive.
 func (h *Handler) SetMaxBody(n int64) { h.service.maxBody.Store(n) }
 
 // SetTokens changes Options.Tokens.
-func (h *Handler) SetTokens(tokens []Token) { h.service.tokens.Store(&tokens) }
+func (h *Handler) SetTokens(tokens []Token) { h.service.configuredTokens.Store(&tokens) }
 
 func (s *service) isDraining() bool {
 	select {
-	case <-s.drained:
+	case <-s.drainStarted:
 		return true
 	default:
 		return false
@@ -173,19 +170,19 @@ func New(o Options) (*Handler, error) {
 	}
 	o.fillInDefaults()
 	s := &service{
-		Options:     o,
-		waits:       limits.WaitCounter{Max: o.MaxWaits, MaxEach: o.MaxWaitsEach},
-		drained:     make(chan struct{}),
-		largeBodies: semaphore.NewWeighted(largeBodyBudget),
-		poolCache:   newPoolCache(),
-		backups:     make(chan struct{}, maxBackups),
-		scrapes:     make(chan struct{}, maxScrapes),
-		profiles:    make(chan struct{}, 1),
+		Options:      o,
+		longRequests: limits.WaitCounter{MaxTotal: o.MaxWaits, MaxPerCaller: o.MaxWaitsEach},
+		drainStarted: make(chan struct{}),
+		decodeBudget: semaphore.NewWeighted(maxDecodingBytes),
+		poolCache:    newPoolCache(),
+		backupSlots:  make(chan struct{}, maxBackups),
+		scrapeSlots:  make(chan struct{}, maxScrapes),
+		profileSlots: make(chan struct{}, 1),
 	}
-	s.waiters.ReadView = s.viewAt
+	s.stateWaiters.ReadView = s.viewAt
 	s.maxBody.Store(o.MaxBody)
-	s.tokens.Store(&o.Tokens)
-	s.limits.Store(limits.NewRateLimiter(o.Rates))
+	s.configuredTokens.Store(&o.Tokens)
+	s.rateLimiter.Store(limits.NewRateLimiter(o.Rates))
 	handler := s.withObservability(s.withLimits(s.newRouter(routes)))
 	return &Handler{Handler: handler, service: s}, nil
 }

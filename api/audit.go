@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/audit/auditdir"
@@ -28,7 +29,7 @@ func (s *service) listAudit(c *call) (*response, error) {
 		c.query.Reject("before", "before: it can't be combined with after or from")
 	}
 	scan := &auditScan{
-		limit:          c.query.PageSize(),
+		pageSize:       c.query.PageSize(),
 		includeRaw:     c.query.Bool("row"),
 		filter:         readAuditFilter(c.query),
 		includeResults: c.query.Bool("results"),
@@ -48,10 +49,10 @@ func (s *service) listAudit(c *call) (*response, error) {
 	}
 	lastSeq, chainHash, _ := v.Chain()
 	s.beginScan(c, v, scan, s.Node.Pacer().Job(c.ctx))
-	defer scan.search.Close()
+	defer scan.indexSearch.Close()
 	if !from.IsZero() {
 		// Translate the start time into the number of the last entry before that time.
-		earlier, err := auditdir.LastBefore(from.UnixMilli(), lastSeq, v.ClockSetbacks(), scan.read)
+		earlier, err := auditdir.LastBefore(from.UnixMilli(), lastSeq, v.ClockSetbacks(), scan.readEntries)
 		if err != nil {
 			return nil, err
 		}
@@ -79,7 +80,7 @@ func (s *service) getAuditRow(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	lastSeq, _, _ := v.Chain()
+	lastSeq := newestAuditSeq(v)
 	if seq > lastSeq {
 		return nil, problems.Newf(apiv1.CodeAuditRowNotFound,
 			"There is no audit entry %d; the newest is %d.", seq, lastSeq).
@@ -109,6 +110,12 @@ func (s *service) getAuditRow(c *call) (*response, error) {
 		return nil, err
 	}
 	return okResponse(row), nil
+}
+
+// newestAuditSeq returns the number of the last audit entry in a view.
+func newestAuditSeq(v *fsm.View) uint64 {
+	last, _, _ := v.Chain()
+	return last
 }
 
 // entryFact returns the number of an audit entry as a fact for a problem.

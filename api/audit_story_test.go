@@ -231,7 +231,8 @@ func TestForgettingLeavesNoTraces(t *testing.T) {
 	f.token(`"name":"ginster","role":"client","pools":["lab"],"user":"quist"`)
 	f.token(`"name":"ci.quist","role":"auditor"`)
 	f.take("lab", "cad", "bob", `,"cost_centre":"team of Quist"`).want(201)
-	f.send("PATCH", "/v1/instances/1", map[string]string{"note": "pc-quist-second broke, ginster leaked, use the terminal"}).
+	f.send("PATCH", "/v1/instances/1",
+		map[string]string{"note": "pc-quist-second broke, ginster leaked, use the terminal"}).
 		want(200)
 
 	file := string(f.send("POST", "/v1/people/search", apiv1.PersonName{Name: "quist"}).want(200).body)
@@ -273,7 +274,8 @@ func TestForgettingSparesAReusedName(t *testing.T) {
 	for _, list := range []string{
 		`"lee","external_id":"7"}`, `"quist","external_id":"7"},{"area":"primary","name":"lee","external_id":"8"}`,
 	} {
-		f.do(request{method: "POST", path: "/v1/instances/1/syncs", body: `{"accounts":[{"area":"primary","name":` + list + `]}`}).
+		body := `{"accounts":[{"area":"primary","name":` + list + `]}`
+		f.do(request{method: "POST", path: "/v1/instances/1/syncs", body: body}).
 			want(200)
 	}
 	done := into[apiv1.PersonForgotten](f.send("POST", "/v1/people/forget", apiv1.PersonName{Name: "quist"}).want(200))

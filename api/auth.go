@@ -45,6 +45,10 @@ func NewMetricsToken(name, token string) Token {
 	return Token{sha256.Sum256([]byte(token)), roles.Principal{Kind: roles.ByFile, ID: name, Role: roles.Scraper}}
 }
 
+func hasRight(p roles.Principal, right roles.Right) bool { return p.WhyNot(right) == "" }
+
+func isCompanySignIn(p roles.Principal) bool { return p.Kind == roles.ByIssuer }
+
 // maxUnseenTokens is how many API tokens may plausibly have been created while this node lagged behind the cluster.
 // Tokens are numbered consecutively. If a token's id is at most this far ahead of the newest one that the node knows,
 // the node catches up before it rejects the token.
@@ -68,7 +72,7 @@ func (s *service) authenticate(c *call) (roles.Principal, error) {
 	if principal.Person != "" && s.Node.View().BlockedAt(principal.Scope.Customer, names.Person(principal.Person)) {
 		denied := problems.FromRefusal(refusals.New(refusals.PersonBlocked, "user", principal.Person))
 		denied.Code = apiv1.CodeForbidden
-		denied.Challenge = problems.ChallengeScope
+		denied.AuthChallenge = problems.ChallengeScope
 		return roles.Principal{}, denied
 	}
 	return principal, nil
@@ -87,7 +91,7 @@ func (s *service) identifyCaller(c *call) (roles.Principal, error) {
 	}
 	scheme, token, _ := strings.Cut(presented[0], " ")
 	if !strings.EqualFold(scheme, "Bearer") || token == "" {
-		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNoToken,
 			"The Authorization header doesn't contain a bearer token.")
 	}
 	if id, secret, ok := connection.ParseToken(token); ok {
@@ -97,8 +101,7 @@ func (s *service) identifyCaller(c *call) (roles.Principal, error) {
 		return s.verifyLicenseKey(token)
 	}
 	p, err := s.verifyConfiguredToken(token)
-	acceptsOIDC := s.Issued != nil
-	if err != nil && acceptsOIDC && isJWT(token) {
+	if err != nil && s.Issued != nil && isJWT(token) {
 		return s.verifyOIDCToken(c, token)
 	}
 	return p, err
@@ -137,19 +140,19 @@ func (s *service) verifyLicenseKey(text string) (roles.Principal, error) {
 
 // verifyOIDCToken verifies an OpenID Connect token. This may need a request to the issuer.
 func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error) {
-	// If the token is valid but grants no role, Issued returns an error together with a principal that names the
-	// person. The two cases below let such a person in despite the error.
+	// If the token is valid but grants no role, VerifyOIDCToken returns an error together with a principal that names
+	// the person. The two cases below let such a person in despite the error.
 	principal, err := s.Issued(c.ctx, token)
 	if assigned := s.assignedRoleToken(c, principal); assigned != nil {
 		principal.Role = assigned.Role
 		principal.Scope = assigned.Scope
 		principal.ExpiryMs = assigned.ExpiryMs
-		c.roleToken = assigned.ID
+		c.roleTokenID = assigned.ID
 		s.tokenUses.recordUse(s, assigned)
 		return principal, nil
 	}
 	// A person needs no role for the routes about their own data.
-	needsNoRole := c.personal && principal.Person != ""
+	needsNoRole := c.isPersonalRoute && principal.Person != ""
 	if err == nil || needsNoRole {
 		return principal, nil
 	}
@@ -160,7 +163,7 @@ func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error
 // role replaces the one from the issuer's groups. It returns nil if this request is to use the issuer's role.
 func (s *service) assignedRoleToken(c *call, principal roles.Principal) *tokens.Token {
 	token := s.Node.View().TokenOfPerson(names.Person(principal.Person))
-	if token == nil || token.Expired(s.Node.Wall().UnixMilli()) || keepsClientRole(principal, token, c.right) {
+	if token == nil || token.Expired(s.Node.Wall().UnixMilli()) || keepsClientRole(principal, token, c.requiredRight) {
 		return nil
 	}
 	return token
@@ -169,14 +172,13 @@ func (s *service) assignedRoleToken(c *call, principal roles.Principal) *tokens.
 // keepsClientRole reports whether a person exercises a right with the role client from the issuer, although they were
 // assigned another role. For example, a person who was made an auditor can still check out seats.
 func keepsClientRole(fromIssuer roles.Principal, assigned *tokens.Token, right roles.Right) bool {
-	hasRight := func(p roles.Principal) bool { return p.WhyNot(right) == "" }
-	if fromIssuer.Role != roles.Client || !hasRight(fromIssuer) {
+	if fromIssuer.Role != roles.Client || !hasRight(fromIssuer, right) {
 		return false
 	}
 	if right == roles.MayHaveSeats && assigned.Role != roles.Operator {
 		return true // only operators use their assigned role for seats
 	}
-	return !hasRight(assigned.Principal())
+	return !hasRight(assigned.Principal(), right)
 }
 
 // hasUnguessableCredential reports whether the credential is safe from brute force: an API token or a client
@@ -193,7 +195,7 @@ func (c *call) hasUnguessableCredential() bool {
 // constant time, so that timing reveals nothing.
 func (s *service) verifyConfiguredToken(token string) (roles.Principal, error) {
 	hash := sha256.Sum256([]byte(token))
-	tokens := *s.tokens.Load()
+	tokens := *s.configuredTokens.Load()
 	found := -1
 	for i := range tokens {
 		if subtle.ConstantTimeCompare(hash[:], tokens[i].Hash[:]) == 1 {
@@ -264,18 +266,17 @@ var unknownTokenHash [sha256.Size]byte
 // a role.
 func (s *service) verifyCertificate(r *http.Request) (roles.Principal, error) {
 	leaf := clientCertificate(r)
-	acceptsCertificates := s.Certified != nil
-	if leaf == nil || !acceptsCertificates {
-		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
+	if leaf == nil || s.Certified == nil {
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNoToken,
 			"The request has no Authorization header with a bearer token.")
 	}
 	principal, err := s.Certified(leaf)
 	switch {
 	case errors.Is(err, ErrNoRole):
-		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNoToken,
 			"The request has no Authorization header with a bearer token, and the client certificate has no role.")
 	case err != nil:
-		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNoToken,
 			"The client certificate doesn't identify the caller: %s.", err)
 	}
 	return principal, nil
@@ -299,7 +300,7 @@ func (s *service) authorise(c *call, rt *route) error {
 	// A personal route serves a person's own data, for which they need no right. If the route also names a right,
 	// callers who are not people can use it with that right, which is checked below.
 	onlyForPeople := rt.right == ""
-	if rt.personal && (onlyForPeople || c.person() != "") {
+	if rt.personal && (onlyForPeople || c.personName() != "") {
 		return c.requirePerson()
 	}
 	if reason := principal.WhyNot(rt.right); reason != "" {

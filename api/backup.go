@@ -17,8 +17,7 @@ import (
 // This file downloads and restores backups. Both are streamed, because a backup can have gigabytes.
 
 const (
-	// backupType is the media type of a backup.
-	backupType = "application/vnd.licet.backup"
+	backupMediaType = "application/vnd.licet.backup"
 	// maxBackups limits how many backups a node writes at the same time.
 	maxBackups = 2
 	// stallTimeout is how long a streamed body may stall before the transfer is aborted.
@@ -40,12 +39,11 @@ func (s *service) getBackup(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	isAdministrator := c.principal.WhyNot(roles.MayAdminister) == ""
-	if !isAdministrator {
+	if !hasRight(c.principal, roles.MayAdminister) {
 		v = v.WithoutCredentials()
 	}
 	select {
-	case s.backups <- struct{}{}:
+	case s.backupSlots <- struct{}{}:
 	default:
 		p := problems.Newf(apiv1.CodeOverloaded,
 			"This node is already writing %d backups, which is the maximum.", maxBackups)
@@ -54,9 +52,9 @@ func (s *service) getBackup(c *call) (*response, error) {
 		return nil, p
 	}
 	s.recordAccess(c, trail.AccessBackup, s.Node.ID())
-	return okResponse(streamedBody{backupType, func(w io.Writer) error {
-		defer func() { <-s.backups }()
-		return s.Node.Backup(&deadlineStream{writer: w, connection: http.NewResponseController(c.writer)}, v, withKey)
+	return okResponse(streamedBody{backupMediaType, func(w io.Writer) error {
+		defer func() { <-s.backupSlots }()
+		return s.Node.Backup(&deadlineStream{writer: w, connection: http.NewResponseController(c.exchange)}, v, withKey)
 	}}), nil
 }
 
@@ -70,7 +68,7 @@ func (s *service) restoreBackup(c *call) (*response, error) {
 	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
-	requestID := c.writer.id
+	requestID := c.exchange.id
 	if len(c.Header["Idempotency-Key"]) > 0 {
 		var err error
 		if requestID, err = request.IdempotencyKey(c.Header); err != nil {
@@ -78,8 +76,8 @@ func (s *service) restoreBackup(c *call) (*response, error) {
 		}
 	}
 	body := &deadlineStream{
-		reader:     http.MaxBytesReader(c.writer, c.Body, s.MaxBackup),
-		connection: http.NewResponseController(c.writer),
+		reader:     http.MaxBytesReader(c.exchange, c.Body, s.MaxBackup),
+		connection: http.NewResponseController(c.exchange),
 	}
 	restored, err := s.Node.Restore(c.ctx, body, into, from, c.actor, requestID)
 	var tooLarge *http.MaxBytesError
@@ -89,7 +87,8 @@ func (s *service) restoreBackup(c *call) (*response, error) {
 			"The backup is larger than the limit of %d bytes.",
 			s.MaxBackup).WithFact("limit", apiv1.Number(s.MaxBackup))
 	case err != nil && body.readFailed:
-		p := problems.Newf(apiv1.CodeBadRequest, "The upload of the backup was interrupted after %d bytes.", body.bytes)
+		p := problems.Newf(apiv1.CodeBadRequest,
+			"The upload of the backup was interrupted after %d bytes.", body.bytesRead)
 		p.Cause = err
 		return nil, p
 	case err != nil:
@@ -106,7 +105,7 @@ type deadlineStream struct {
 	writer     io.Writer
 	reader     io.Reader
 	connection *http.ResponseController
-	bytes      int64
+	bytesRead  int64
 	// readFailed is set if the connection failed while the body was being read.
 	readFailed bool
 }
@@ -123,13 +122,13 @@ func (s *deadlineStream) Read(b []byte) (int, error) {
 	now := time.Now()
 	readErr := s.connection.SetReadDeadline(now.Add(stallTimeout))
 	// The response is written only after the whole upload and the restore, so it gets a much later deadline.
-	writeErr := s.connection.SetWriteDeadline(now.Add(maxStream))
+	writeErr := s.connection.SetWriteDeadline(now.Add(maxStreamDuration))
 	err := errors.Join(readErr, writeErr)
 	if err != nil && !errors.Is(err, http.ErrNotSupported) {
 		return 0, err
 	}
 	n, err := s.reader.Read(b)
-	s.bytes += int64(n)
+	s.bytesRead += int64(n)
 	if err != nil && !errors.Is(err, io.EOF) {
 		s.readFailed = true
 	}

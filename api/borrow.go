@@ -19,11 +19,11 @@ import (
 // confirmBorrow handles POST /v1/borrows/confirm. It reports the state of a borrowed seat, and counts the seat
 // again if a restore has lost it (rule K15).
 func (s *service) confirmBorrow(c *call) (*response, error) {
-	command := readConfirmation(c.form)
+	command := readBorrowConfirmation(c.form)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	err := s.requireRules(c, rules.BorrowsSurviveRestores, "confirming a borrowed seat", "read the lease instead")
+	err := s.requireSupport(c, rules.BorrowsSurviveRestores, "confirming a borrowed seat", "read the lease instead")
 	if err != nil {
 		return nil, err
 	}
@@ -49,8 +49,8 @@ func (s *service) confirmBorrow(c *call) (*response, error) {
 	return okResponse(apiv1.BorrowStatus{Lease: lease, State: apiv1.BorrowStateCounted}), nil
 }
 
-// readConfirmation reads the borrow token to confirm, and the details of its checkout that the token lacks.
-func readConfirmation(f *request.Form) *fsmpb.ConfirmBorrow {
+// readBorrowConfirmation reads the borrow token to confirm, and the details of its checkout that the token lacks.
+func readBorrowConfirmation(f *request.Form) *fsmpb.ConfirmBorrow {
 	command := &fsmpb.ConfirmBorrow{Token: f.Document("token", signed.BorrowKind), Ask: &fsmpb.Checkout{
 		Holder:      readHandleHash(f),
 		Fingerprint: f.OptionalText("fingerprint", signed.CheckFingerprint),

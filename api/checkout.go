@@ -89,7 +89,7 @@ func (s *service) checkout(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	clusterID, err := s.clusterForBorrows(c, checkout)
+	clusterID, err := s.clusterIDForBorrows(c, checkout)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +110,7 @@ func (s *service) checkout(c *call) (*response, error) {
 		return nil, err
 	}
 	s.describeMove(c, checkout, outcome, result.Lease)
-	if err := s.addSeatValues(c, outcome.Index, result.Lease); err != nil {
+	if err := s.addResourceValues(c, outcome.Index, result.Lease); err != nil {
 		return nil, err
 	}
 	return s.withProof(c, c.checkoutResponse(result), outcome)
@@ -122,10 +122,10 @@ func (c *call) setMayRevoke(checkout *fsmpb.Checkout) {
 	checkout.MayRevoke = checkout.Move && c.principal.MayRevoke()
 }
 
-// addSeatValues adds the values of a lease's shared resources (OwnSeats), such as the address of a test rig (rule
-// V6). The checkout's outcome doesn't include the values, so they come from a view that has reached the checkout's
-// log index. The lease may be nil.
-func (s *service) addSeatValues(c *call, index uint64, lease *apiv1.Lease) error {
+// addResourceValues adds the values of a lease's shared resources (OwnSeats), such as the address of a test rig (rule
+// V6). The checkout's outcome doesn't include the values, so they come from a view that has reached the checkout's log
+// index. The lease may be nil.
+func (s *service) addResourceValues(c *call, index uint64, lease *apiv1.Lease) error {
 	if lease == nil || lease.OwnSeats == nil || c.dryRun {
 		return nil
 	}
@@ -153,17 +153,17 @@ func (c *call) checkoutResponse(result apiv1.CheckoutDone) *response {
 	case c.dryRun:
 		return okResponse(result)
 	case result.Lease != nil:
-		c.header.Set("Location", "/v1/leases/"+strconv.FormatUint(result.Lease.ID, 10))
+		c.responseHeader.Set("Location", "/v1/leases/"+strconv.FormatUint(result.Lease.ID, 10))
 		return &response{http.StatusCreated, result}
 	default:
-		c.header.Set("Location", "/v1/tickets/"+strconv.FormatUint(result.Ticket.ID, 10))
+		c.responseHeader.Set("Location", "/v1/tickets/"+strconv.FormatUint(result.Ticket.ID, 10))
 		return &response{http.StatusAccepted, result}
 	}
 }
 
-// clusterForBorrows returns the cluster id that borrow tokens need, or "" if none of the checkouts
+// clusterIDForBorrows returns the cluster id that borrow tokens need, or "" if none of the checkouts
 // is a borrow.
-func (s *service) clusterForBorrows(c *call, checkouts ...*fsmpb.Checkout) (string, error) {
+func (s *service) clusterIDForBorrows(c *call, checkouts ...*fsmpb.Checkout) (string, error) {
 	for _, checkout := range checkouts {
 		if checkout.GetBorrowDays() > 0 {
 			v, err := s.localView(c)
@@ -184,7 +184,7 @@ func (s *service) checkoutResult(
 	switch x := outcome.GetResult().(type) {
 	case *fsmpb.Outcome_Lease:
 		lease := convert.Lease(x.Lease)
-		lease.Handle = c.visibleHandle(handle)
+		lease.Handle = c.secretUnlessDryRun(handle)
 		lease.Client = sent.HostName(lease.Client)
 		if lease.Borrow && !c.dryRun {
 			if err := s.signBorrow(c, outcome, sent.BorrowToken(clusterID, x.Lease), &lease); err != nil {
@@ -197,8 +197,8 @@ func (s *service) checkoutResult(
 		ticket.Client = sent.HostName(ticket.Client)
 		// The outcome can be a ticket that the user already had on another host. That host keeps the ticket, so this
 		// caller gets no handle.
-		if ticket.Client == sent.Client {
-			ticket.Handle = c.visibleHandle(handle)
+		if ticket.Client == sent.Host {
+			ticket.Handle = c.secretUnlessDryRun(handle)
 		}
 		out.Ticket = &ticket
 	default:
@@ -219,7 +219,7 @@ func unsignedBorrowProblem(outcome *fsmpb.Outcome, lease uint64, err error) erro
 // explainCheckout handles POST /v1/checkouts/explain. It explains whether a checkout would be granted, condition
 // by condition.
 func (s *service) explainCheckout(c *call) (*response, error) {
-	c.query.Text("address", request.CheckAddress) // only validates; addExplainOrigin uses the value
+	c.query.Text("address", request.CheckAddress) // only validates; addSimulatedOrigin uses the value
 	checkout := readCheckout(c.form)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -241,12 +241,12 @@ func (s *service) explainCheckout(c *call) (*response, error) {
 		return nil, err
 	}
 	spelling.NormaliseCheckout(v, checkout)
-	s.addExplainOrigin(c, v, checkout)
+	s.addSimulatedOrigin(c, v, checkout)
 	c.setMayRevoke(checkout)
 	// The holder doesn't affect the decision, so a dummy will do.
 	checkout.Holder = make([]byte, seats.HolderSize)
 	if checkout.Choice != nil {
-		return s.explainChoice(c, v, checkout)
+		return s.explainPoolChoice(c, v, checkout)
 	}
 	conditions, err := v.Explain(checkout, c.actor, s.Node.Wall().UnixMilli())
 	if err != nil {

@@ -45,7 +45,7 @@ func (s *service) bulk(c *call) (*response, error) {
 		batch.sentNames[i] = spelling.SentNamesOf(checkout)
 		c.setMayRevoke(checkout)
 	}
-	clusterID, err := s.clusterForBorrows(c, batch.checkouts...)
+	clusterID, err := s.clusterIDForBorrows(c, batch.checkouts...)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func (s *service) bulk(c *call) (*response, error) {
 		if out.Results[i], err = s.bulkResult(c, clusterID, batch, i, itemOutcome); err != nil {
 			return nil, err
 		}
-		if err := s.addSeatValues(c, outcome.Index, out.Results[i].Lease); err != nil {
+		if err := s.addResourceValues(c, outcome.Index, out.Results[i].Lease); err != nil {
 			return nil, err
 		}
 	}
@@ -124,7 +124,7 @@ func (s *service) bulkResult(
 	c *call, clusterID string, batch *bulkItems, i int, outcome *fsmpb.Outcome,
 ) (result apiv1.BulkResult, err error) {
 	if outcome.Refusal != nil {
-		p := problems.FromRefusal(outcome.Refusal).Body(c.writer.id)
+		p := problems.FromRefusal(outcome.Refusal).Body(c.exchange.id)
 		return apiv1.BulkResult{Problem: &p}, nil
 	}
 	if batch.checkouts[i] != nil {

@@ -124,7 +124,7 @@ func (s *service) putContract(c *call) (*response, error) {
 	out.Dropped = result.Dropped          // the revisions that this one has cancelled
 	out.Losses = s.previewLosses(c, body) // the seats that pools would lose
 	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, status.Contract)
-	if c.dryRun && c.principal.WhyNot(roles.MayList) == "" { // no reason against it: the caller has this right
+	if c.dryRun && hasRight(c.principal, roles.MayList) {
 		out.MustRemove = unlicensedUsers(v, status.Contract) // how many active users would be left without a license
 	}
 	return okResponse(out), nil
@@ -136,7 +136,7 @@ func (s *service) viewAfterContractImport(c *call, v *fsm.View, body *fsmpb.Body
 	if updatedView, err := s.viewAt(c.ctx, index); err == nil {
 		v = updatedView
 	}
-	dryRunCommand, err := fsm.NewCommand(c.actor, c.requestKey, body)
+	dryRunCommand, err := fsm.NewCommand(c.actor, c.requestID, body)
 	if err != nil || !c.dryRun {
 		return v
 	}

@@ -13,10 +13,11 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This file translates between the names by which callers know contracts and the keys under which the state keeps
-// them (rule V2). Two vendors may use the same contract id, so the contract that a caller names "c-17" may have the key
-// "VENDOR:c-17". Names in a request are resolved to keys before a handler sees them, and nameContracts turns the keys
-// in the response back into names. A cluster without vendor records has only one vendor, and needs no prefixes.
+// This file translates between the names by which callers know contracts and the keys under which the state keeps them
+// (rule V2). Two vendors may use the same contract id, so the contract that a caller names "c-17" may have the key
+// "VENDOR:c-17". Names in a request are resolved to keys before a handler sees them, and replaceContractKeysWithNames
+// turns the keys in the response back into names. A cluster without vendor records has only one vendor, and needs no
+// prefixes.
 
 // latestView returns a view of the state that is as up to date as the request demands. If that fails, it returns the
 // node's local view. The handler's own read or write will then report the error.
@@ -40,7 +41,7 @@ func (s *service) contractKey(c *call, name string) (string, error) {
 		v = s.latestView(c)
 	}
 	key, refusal := v.ContractKey(c.principal, name)
-	isWrite := c.requestKey != "" // only writes have a request id
+	isWrite := c.requestID != "" // only writes have a request id
 	hasVendorPrefix := strings.Contains(key, ":")
 	switch {
 	case refusal != nil:
@@ -53,8 +54,8 @@ func (s *service) contractKey(c *call, name string) (string, error) {
 	return key, nil
 }
 
-// resolveRequest replaces the contract's name in the path or the query with its key.
-func (s *service) resolveRequest(c *call, rt *route) error {
+// resolveContractInURL replaces the contract's name in the path or the query with its key.
+func (s *service) resolveContractInURL(c *call, rt *route) error {
 	if strings.HasPrefix(rt.path, "/v1/contracts/{id}") {
 		key, err := s.contractKey(c, c.PathValue("id"))
 		c.SetPathValue("id", key)
@@ -71,8 +72,8 @@ func (s *service) resolveRequest(c *call, rt *route) error {
 	return nil
 }
 
-// resolveCommand replaces the contracts' names in a command with their keys.
-func (s *service) resolveCommand(c *call, body *fsmpb.Body) (err error) {
+// resolveContractsInCommand replaces the contracts' names in a command with their keys.
+func (s *service) resolveContractsInCommand(c *call, body *fsmpb.Body) (err error) {
 	switch k := body.Kind.(type) {
 	case *fsmpb.Body_CreateInstance:
 		k.CreateInstance.Contract, err = s.contractKey(c, k.CreateInstance.Contract)
@@ -81,17 +82,17 @@ func (s *service) resolveCommand(c *call, body *fsmpb.Body) (err error) {
 		k.OpenLicenseRequest.Contract, err = s.contractKey(c, k.OpenLicenseRequest.Contract)
 		return err
 	}
-	for _, put := range request.PoolsPutBy(body) {
-		if err := s.resolvePool(c, put); err != nil {
+	for _, put := range request.PutPoolCommands(body) {
+		if err := s.resolvePoolContracts(c, put); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// resolvePool resolves the contracts of a pool. It looks up an unqualified id among the contracts of
-// the pool's vendor first, so that a pool file keeps working when another vendor uses the same id.
-func (s *service) resolvePool(c *call, command *fsmpb.PutPool) (err error) {
+// resolvePoolContracts resolves the contracts of a pool. It looks up an unqualified id among the contracts of the
+// pool's vendor first, so that a pool file keeps working when another vendor uses the same id.
+func (s *service) resolvePoolContracts(c *call, command *fsmpb.PutPool) (err error) {
 	pool := command.Pool
 	v := s.Node.View()
 	if contracts.IsOwn(pool.Contract) {
@@ -104,20 +105,21 @@ func (s *service) resolvePool(c *call, command *fsmpb.PutPool) (err error) {
 	if current, refusal := v.Pool(pool.Name); refusal == nil && !command.Create {
 		currentContract = current.Contract
 	}
-	if pool.Contract, err = s.siblingKey(c, currentContract, pool.Contract); err != nil {
+	if pool.Contract, err = s.contractKeyOfSameVendor(c, currentContract, pool.Contract); err != nil {
 		return err
 	}
 	for i, name := range pool.MoreContracts {
-		if pool.MoreContracts[i], err = s.siblingKey(c, pool.Contract, name); err != nil {
+		if pool.MoreContracts[i], err = s.contractKeyOfSameVendor(c, pool.Contract, name); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// siblingKey is like contractKey, but prefers the vendor of another contract, whose key is sibling. For example, with
-// the sibling "V:a", the name "b" means "V:b" if that contract exists. An empty sibling prefers no vendor.
-func (s *service) siblingKey(c *call, sibling, name string) (string, error) {
+// contractKeyOfSameVendor is like contractKey, but prefers the vendor of another contract, whose key is sibling. For
+// example, with the sibling "V:a", the name "b" means "V:b" if that contract exists. An empty sibling prefers no
+// vendor.
+func (s *service) contractKeyOfSameVendor(c *call, sibling, name string) (string, error) {
 	if v := s.Node.View(); sibling != "" && !strings.Contains(name, ":") {
 		vendorPrefix := strings.TrimSuffix(sibling, contracts.ContractID(sibling))
 		key := vendorPrefix + name
@@ -128,9 +130,9 @@ func (s *service) siblingKey(c *call, sibling, name string) (string, error) {
 	return s.contractKey(c, name)
 }
 
-// nameContracts replaces the keys in a response with the names by which the caller knows the
+// replaceContractKeysWithNames replaces the keys in a response with the names by which the caller knows the
 // contracts.
-func (s *service) nameContracts(c *call, resp *response) {
+func (s *service) replaceContractKeysWithNames(c *call, resp *response) {
 	v := s.Node.View()
 	if resp == nil || !v.HasVendorRecords() {
 		return

@@ -12,7 +12,7 @@ import (
 // shortfallsOf returns the seats that the customers of the listed contracts have bought, but that no pool can
 // grant. The result is keyed by contract, and leaves out pools that the caller may not see.
 func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractStatus) map[string][]apiv1.Shortfall {
-	mayListAllSites := caller.WhyNot(roles.MayList) == "" && caller.Scope.Site == ""
+	mayListAllSites := hasRight(caller, roles.MayList) && caller.Scope.Site == ""
 	if !mayListAllSites {
 		return nil
 	}

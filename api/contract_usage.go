@@ -117,10 +117,10 @@ func readUsageMonthParameter(c *call, now time.Time) (month int64, isValid bool)
 	return month, isValid
 }
 
-// recordSetback records that the caller has already seen a higher index than this cluster has
+// recordDataSetback records that the caller has already seen a higher index than this cluster has
 // reached. That means the cluster was restarted from an older copy of its data, which usage reports disclose
 // in SetBack.
-func (s *service) recordSetback(c *call, reached uint64) {
+func (s *service) recordDataSetback(c *call, reached uint64) {
 	v := s.Node.View()
 	previous := v.Setback()
 	alreadyRecorded := previous != nil && c.seenIndex <= previous.Seen

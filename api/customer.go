@@ -86,7 +86,7 @@ func (s *service) getCustomer(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.responseWithETag(customer.Revision(), s.customerOf(v, customer)), nil
+	return c.responseWithETag(customer.Revision(), s.convertCustomer(v, customer)), nil
 }
 
 // updateCustomer handles PATCH /v1/customers/{customer}. It changes a hosted customer's name, its contact address, or
@@ -135,7 +135,7 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (*respo
 	}
 	if command.EventMs != 0 {
 		// Older nodes don't know event_time, so it is rejected until the cluster's upgrade is finalised.
-		err := s.requireRules(c, rules.SuspensionsHaveTimes, "event times", "send the request without an event time")
+		err := s.requireSupport(c, rules.SuspensionsHaveTimes, "event times", "send the request without an event time")
 		if err != nil {
 			return nil, err
 		}
@@ -149,9 +149,9 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (*respo
 	v := s.viewAfter(c, outcome)
 	if c.dryRun {
 		// A dry run has changed nothing, so apply the command to a copy of the view to describe its result.
-		v = v.After(&fsmpb.Command{Actor: c.actor, RequestId: c.requestKey}, body, s.Node.Wall().UnixMilli())
+		v = v.After(&fsmpb.Command{Actor: c.actor, RequestId: c.requestID}, body, s.Node.Wall().UnixMilli())
 	}
-	return okResponse(s.customerOf(v, &contracts.Customer{CustomerRecord: outcome.GetCustomer()})), nil
+	return okResponse(s.convertCustomer(v, &contracts.Customer{CustomerRecord: outcome.GetCustomer()})), nil
 }
 
 func changeCustomerCommand(command *fsmpb.ChangeCustomer) *fsmpb.Body {

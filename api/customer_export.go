@@ -28,17 +28,18 @@ func (s *service) exportCustomer(c *call) (*response, error) {
 	return s.streamFromTrail(c, v, "application/json", func(stream *trailStream) {
 		s.recordAccess(c, trail.AccessCustomer, customer.Customer)
 		out := s.buildExport(v, customer)
-		err := s.addUsage(stream, v, &out)
+		err := s.addExportedUsage(stream, v, &out)
 		stream.err = cmp.Or(stream.err, err)
 		stream.writeLine(out)
 	})
 }
 
-// buildExport collects what the customer's view v contains. addUsage adds the usage from the audit trail.
+// buildExport collects what the customer's view v contains. addExportedUsage adds the usage from the audit trail.
 func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.CustomerExport {
 	const noLimit = math.MaxInt
-	const withDocument = true
-	convertContract := func(c accounts.ContractStatus) apiv1.Contract { return convert.Contract(v, c, withDocument) }
+	convertContract := func(c accounts.ContractStatus) apiv1.Contract {
+		return convert.Contract(v, c, withSignedDocument)
+	}
 	convertGroup := func(g *seats.Group) apiv1.Group {
 		out := convert.Group(v, g)
 		out.Members = convert.GroupMembers(g.Members)
@@ -46,26 +47,26 @@ func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.C
 	}
 	convertInstance := func(i accounts.InstanceStatus) apiv1.ExportedInstance {
 		accounts, _ := v.Accounts(i.Serial, "", noLimit) // the view has the instance
-		return apiv1.ExportedInstance{Instance: convert.Instance(i), Accounts: convert.List(accounts, s.accountOf)}
+		return apiv1.ExportedInstance{Instance: convert.Instance(i), Accounts: convert.List(accounts, s.convertAccount)}
 	}
 	return apiv1.CustomerExport{
 		Exported:  s.Node.Wall().UTC(),
-		Customer:  s.customerOf(v, customer),
+		Customer:  s.convertCustomer(v, customer),
 		Contracts: convert.List(v.Contracts("", noLimit), convertContract),
 		Pools:     convert.List(v.Pools("", "", noLimit), convert.PoolStatus),
 		Groups:    convert.List(v.Groups("", noLimit), convertGroup),
 		Instances: convert.List(v.Instances("", 0, noLimit), convertInstance),
-		Tokens:    convert.List(v.Tokens(0, noLimit), s.tokenOf),
+		Tokens:    convert.List(v.Tokens(0, noLimit), s.convertToken),
 		Leases:    convert.List(v.Leases(seats.LeaseFilter{Limit: noLimit}), convert.Lease),
 		Requests:  convert.List(v.LicenseRequests("", 0, noLimit), convert.LicenseRequest),
 	}
 }
 
-// addUsage adds the report that the customer's own administrator would get.
-func (s *service) addUsage(stream *trailStream, v *fsm.View, out *apiv1.CustomerExport) error {
+// addExportedUsage adds the report that the customer's own administrator would get.
+func (s *service) addExportedUsage(stream *trailStream, v *fsm.View, out *apiv1.CustomerExport) error {
 	source := s.reportSource(v)
 	source.Covers = poolHistoryFilter(v, roles.Principal{Scope: roles.Scope{Customer: v.Customer()}})
-	source.Path = stream.dir
+	source.Path = stream.auditDir
 	source.Last = stream.lastSeq
 	// Spaces, which JSON ignores, keep the connection alive while the report is computed.
 	source.Yield = func(int) error { return stream.yield(func() { stream.writeText(" ") }) }

@@ -24,7 +24,7 @@ const recentDenialHours = 30 * 24
 func (s *service) listCustomers(c *call) (*response, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()
-	matches := readSearch(c.query)
+	matches := readSearchMatcher(c.query)
 	includeRemoved := c.query.Bool("removed")
 	only := c.query.Text("only", request.OneOf([]string{"renewals", "trials", "requests", "suspended"}))
 	v, err := s.readView(c)
@@ -50,7 +50,7 @@ func (s *service) listCustomers(c *call) (*response, error) {
 		cursors = cursors[:limit]
 	}
 	for _, cursor := range cursors {
-		page.Customers = append(page.Customers, s.customerOf(v, byCursor[cursor]))
+		page.Customers = append(page.Customers, s.convertCustomer(v, byCursor[cursor]))
 	}
 	return okResponse(page), nil
 }
@@ -71,8 +71,8 @@ func passesCustomerFilter(only string, v *fsm.View, customer *contracts.Customer
 	return true
 }
 
-// customerOf converts a customer for the API, and adds its next renewal and its statistics.
-func (s *service) customerOf(v *fsm.View, customer *contracts.Customer) apiv1.Customer {
+// convertCustomer converts a customer for the API, and adds its next renewal and its statistics.
+func (s *service) convertCustomer(v *fsm.View, customer *contracts.Customer) apiv1.Customer {
 	out := apiv1.Customer{
 		ID:                  customer.Customer,
 		Name:                customer.Name,
@@ -96,7 +96,7 @@ func (s *service) customerOf(v *fsm.View, customer *contracts.Customer) apiv1.Cu
 		out.Trial = renewal.Contract.Doc.TrialDays > 0
 	}
 	v = v.ForCustomer(customer.Customer)
-	countSeats(v, &out)
+	addSeatTotals(v, &out)
 	out.Refusals = countRecentDenials(v, s.Node.Wall().UnixMilli()/hourMs)
 	out.OpenRequests = countOpenRequests(v)
 	return out
@@ -111,8 +111,8 @@ func countOpenRequests(v *fsm.View) (n uint64) {
 	return n
 }
 
-// countSeats adds up the purchased and used seats and named users of the contracts that are in force.
-func countSeats(v *fsm.View, out *apiv1.Customer) {
+// addSeatTotals adds up the purchased and used seats and named users of the contracts that are in force.
+func addSeatTotals(v *fsm.View, out *apiv1.Customer) {
 	for _, contract := range v.Contracts("", math.MaxInt) {
 		if contract.Ended || contract.NotStarted || v.IsSuperseded(contract.Contract) {
 			continue

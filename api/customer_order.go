@@ -36,18 +36,19 @@ import (
 // commands create the tokens. The state shows which steps are still needed, so an order can be repeated even after
 // the cluster has forgotten its request id.
 type order struct {
-	// plan collects the commands as steps. It tries each step on o.state, a copy of the state, and commits them last.
+	// plan collects the commands as steps. It tries each step on o.plannedState, a copy of the state, and commits them
+	// last.
 	*plan
 	loadCommand *fsmpb.PutContract
 	// poolOptions has the name, size and expiry that the request asks of the pool, and whether it is fixed.
 	poolOptions *fsmpb.Order
-	// person names the administrator if they sign in with OpenID Connect instead of a secret.
-	person string
+	// adminSignInName is set if the administrator signs in with OpenID Connect instead of a secret.
+	adminSignInName string
 	// forExistingCustomer is set if the shop says that the customer has ordered before.
 	forExistingCustomer bool
 
-	// contract is the order's revision. previous is the revision that was in force before this request, or nil.
-	contract, previous *contracts.Contract
+	// contract is the order's revision. previousRevision was in force before this request, and may be nil.
+	contract, previousRevision *contracts.Contract
 	// customer is the customer's id.
 	customer string
 	// alreadyLoaded is set if the cluster had the document's revision, or a later one, before this request.
@@ -74,24 +75,24 @@ func (s *service) newCustomerOrder(c *call) (*order, error) {
 		poolOptions: &fsmpb.Order{
 			Pool:         form.OptionalText("pool", signed.CheckName),
 			Size:         form.Number("size", 1, signed.MaxQuantity),
-			ValidUntilMs: form.EndMillis("valid_until"),
+			ValidUntilMs: form.OptionalEndMillis("valid_until"),
 			Fixed:        form.Bool("fixed"),
 		},
-		person:              names.Person(form.OptionalText("person", request.Normalised(plain.CheckLine))),
+		adminSignInName:     names.Person(form.OptionalText("person", request.Normalised(plain.CheckLine))),
 		forExistingCustomer: form.Bool("existing"),
 	}
 	err := form.Finish()
 	if err != nil {
 		return nil, err
 	}
-	const unfinished = "The customer may be only partly set up; " +
+	const ifInterrupted = "The customer may be only partly set up; " +
 		"sending the request again with this contract completes the setup."
-	if o.plan, err = s.newPlan(c, unfinished); err != nil {
+	if o.plan, err = s.newPlan(c, ifInterrupted); err != nil {
 		return nil, err
 	}
-	o.initialState = o.state
+	o.initialState = o.plannedState
 	o.loadCommand.Rules = max(o.loadCommand.Rules, contracts.RulesForContract(o.loadCommand.Document))
-	rulesAfterLoad := max(o.loadCommand.Rules, o.state.Rules())
+	rulesAfterLoad := max(o.loadCommand.Rules, o.plannedState.Rules())
 	if rules.PoolsFollowContracts.In(rulesAfterLoad) {
 		// The cluster is new enough to create the pools in the command that loads the contract.
 		o.loadCommand.Order = o.poolOptions
@@ -115,7 +116,7 @@ func (s *service) addCustomer(c *call) (*response, error) {
 	}
 	for _, stage := range []func() error{
 		o.checkPoolOptions,
-		o.claimName,
+		o.claimCustomerName,
 		o.reactivateCustomer,
 		o.loadContractAndPools,
 		o.activatePools,
@@ -131,7 +132,7 @@ func (s *service) addCustomer(c *call) (*response, error) {
 
 // customerRecord returns the customer's record, or nil for a new customer.
 func (o *order) customerRecord() *fsmpb.CustomerRecord {
-	if x := o.state.HostedCustomer(o.customer); x != nil {
+	if x := o.plannedState.HostedCustomer(o.customer); x != nil {
 		return x.CustomerRecord
 	}
 	return nil
@@ -139,7 +140,7 @@ func (o *order) customerRecord() *fsmpb.CustomerRecord {
 
 // reactivateCustomer makes a removed customer active again, unless the order is a refund.
 func (o *order) reactivateCustomer() error {
-	if o.customerRecord().GetState() != contracts.Removed || o.hasEnded() {
+	if o.customerRecord().GetState() != contracts.Removed || o.revisionHasEnded() {
 		return nil
 	}
 	command := &fsmpb.ChangeCustomer{Customer: o.customer, State: uint32(contracts.Active), Returns: true}
@@ -158,18 +159,18 @@ func (o *order) putContractCommand() *fsmpb.Body {
 
 // loadContract adds the step that loads the contract. A repeated request has this step too, so that the audit
 // trail shows who got the secrets again.
-func (o *order) loadContract() error { return o.loadContractWithID(o.call.requestKey) }
+func (o *order) loadContract() error { return o.loadContractWithID(o.call.requestID) }
 
 // loadContractWithID adds the step that loads the contract, with the given request id. It normally fails if a later
 // revision is already loaded.
-func (o *order) loadContractWithID(requestKey string) error {
-	err := o.addStep(requestKey, o.putContractCommand())
+func (o *order) loadContractWithID(requestID string) error {
+	err := o.addStep(requestID, o.putContractCommand())
 	if err == nil || problems.From(err).Code != apiv1.CodeRevisionStale {
 		return err
 	}
 	// A first purchase that arrives after its own refund must still set the customer up, because their further orders
 	// depend on the setup.
-	isOvertakenFirstOrder := o.customerRecord() == nil && cameWithOrder(o.currentRevision()) && !o.hasEnded()
+	isOvertakenFirstOrder := o.customerRecord() == nil && cameWithOrder(o.currentRevision()) && !o.revisionHasEnded()
 	if isOvertakenFirstOrder {
 		return nil
 	}
@@ -192,18 +193,19 @@ func (o *order) loadContractAndPools() error {
 	return o.loadContract()
 }
 
-// hasEnded reports whether the order's revision has already ended, as a refund has.
-func (o *order) hasEnded() bool { return o.contract.EndsMs() <= o.Node.Wall().UnixMilli() }
+// revisionHasEnded reports whether the order's revision has already ended, as a refund has.
+func (o *order) revisionHasEnded() bool { return o.contract.EndsMs() <= o.Node.Wall().UnixMilli() }
 
 // readContract verifies the order's document, and finds its customer and the revision that it replaces.
 func (o *order) readContract() (err error) {
 	now := o.Node.Wall().UnixMilli()
-	if o.contract, err = o.state.PreviewContract(o.loadCommand.Document, o.loadCommand.Binding, now); err != nil {
+	o.contract, err = o.plannedState.PreviewContract(o.loadCommand.Document, o.loadCommand.Binding, now)
+	if err != nil {
 		// Try the command, so that the error is the refusal that the state machine would give.
 		return cmp.Or(o.loadContract(), err)
 	}
-	o.customer = o.state.CustomerFor(o.contract)
-	o.previous = o.currentRevision()
+	o.customer = o.plannedState.CustomerFor(o.contract)
+	o.previousRevision = o.currentRevision()
 	if o.customer == contracts.OwnVendor {
 		return invalidFieldProblem("document",
 			"Sign the contract with a different customer name.",
@@ -216,7 +218,7 @@ func (o *order) readContract() (err error) {
 		return err
 	}
 	// Next leads to the revisions that are loaded, but wait for their start date.
-	for revision := o.previous; revision != nil; revision = revision.Next {
+	for revision := o.previousRevision; revision != nil; revision = revision.Next {
 		if revision.Doc.Revision >= o.contract.Doc.Revision {
 			o.alreadyLoaded = true
 		}
@@ -226,7 +228,7 @@ func (o *order) readContract() (err error) {
 
 // checkSameCustomer rejects a revision that would give an existing contract to another customer.
 func (o *order) checkSameCustomer() error {
-	if revision := o.previous; revision != nil && revision.Customer() != o.customer {
+	if revision := o.previousRevision; revision != nil && revision.Customer() != o.customer {
 		p := problems.Newf(apiv1.CodeCustomerDiffers,
 			"Contract %s belongs to customer %q, but the new document is for %q.",
 			revision.Key(), revision.Customer(), o.customer)
@@ -239,7 +241,7 @@ func (o *order) checkSameCustomer() error {
 
 // currentRevision returns the revision of the contract that is in force, or nil.
 func (o *order) currentRevision() *contracts.Contract {
-	x, _ := o.state.Contract(o.contract.Key())
+	x, _ := o.plannedState.Contract(o.contract.Key())
 	return x.Contract
 }
 
@@ -249,10 +251,10 @@ func invalidFieldProblem(field, next, format string, args ...any) error {
 	return p
 }
 
-// claimName rejects the order if its customer name already belongs to another buyer. Only the customer's name says
-// who owns a contract (rule M1), so two buyers called "Acme" would see each other's data.
-func (o *order) claimName() error {
-	customerView := o.state.ForCustomer(o.customer)
+// claimCustomerName rejects the order if its customer name already belongs to another buyer. Only the customer's name
+// says who owns a contract (rule M1), so two buyers called "Acme" would see each other's data.
+func (o *order) claimCustomerName() error {
+	customerView := o.plannedState.ForCustomer(o.customer)
 	// Any token with this customer name reserves the name, because it would give access to the new customer's pools.
 	hasRecordOrToken := o.customerRecord() != nil || len(customerView.Tokens(0, 1)) > 0
 	contractCount := len(slices.DeleteFunc(customerView.Contracts("", math.MaxInt), isEarlyRefund))
@@ -283,13 +285,13 @@ func isEarlyRefund(c accounts.ContractStatus) bool {
 	return c.Ended && cameWithOrder(c.Contract) && !c.Pooled
 }
 
-// claimFreeName is claimName for a name that nobody uses yet.
+// claimFreeName is claimCustomerName for a name that nobody uses yet.
 func (o *order) claimFreeName() error {
 	switch {
-	case o.hasEnded() && o.contract.Doc.Revision == 1:
+	case o.revisionHasEnded() && o.contract.Doc.Revision == 1:
 		// A first revision can't be a refund, so the contract has simply expired.
 		return problems.FromRefusal(o.contract.EndedRefusal())
-	case o.hasEnded():
+	case o.revisionHasEnded():
 		return nil // an early refund leaves the name free for its purchase
 	case o.forExistingCustomer:
 		return invalidFieldProblem("existing", "If the customer's first order is still on its way, send this one again afterwards. "+
@@ -306,8 +308,8 @@ func (o *order) claimFreeName() error {
 // customer now has no contract. That happens after an older backup is restored, because tokens survive a restore.
 func (o *order) hasCreatedCustomer() bool {
 	administrator, _ := o.tokenCommands()
-	token, err := o.createdToken(administrator)
-	return err == nil && token != nil && len(o.state.ForCustomer(o.customer).Contracts("", 1)) == 0
+	token, err := o.findCreatedToken(administrator)
+	return err == nil && token != nil && len(o.plannedState.ForCustomer(o.customer).Contracts("", 1)) == 0
 }
 
 func (o *order) nameTakenProblem() error {
@@ -325,7 +327,7 @@ func (o *order) tokenCommands() (administrator, desktops *fsmpb.CreateToken) {
 		Role:     string(roles.SiteOperator),
 		Scope:    &fsmpb.TokenScope{Customer: o.customer, Names: true},
 		ExpiryMs: expiryMs,
-		Person:   o.person,
+		Person:   o.adminSignInName,
 	}
 	desktops = &fsmpb.CreateToken{
 		Name:       "desktops",
@@ -341,7 +343,7 @@ func (o *order) tokenCommands() (administrator, desktops *fsmpb.CreateToken) {
 // createTokens ensures that the customer has an administrator's token, and a token for desktops if the contract
 // has seats.
 func (o *order) createTokens() error {
-	if o.hasEnded() {
+	if o.revisionHasEnded() {
 		return nil
 	}
 	administrator, desktops := o.tokenCommands()
@@ -356,7 +358,7 @@ func (o *order) createTokens() error {
 
 // ensureToken creates a token unless the customer has one of its kind.
 func (o *order) ensureToken(command *fsmpb.CreateToken) error {
-	customerView := o.state.ForCustomer(o.customer)
+	customerView := o.plannedState.ForCustomer(o.customer)
 	now := o.Node.Wall().UnixMilli()
 	isEquivalent := func(token *tokens.Token) bool {
 		isRestricted := token.Scope.Site != "" || token.Scope.Only != ""
@@ -398,14 +400,14 @@ func (o *order) deriveSecret(command *fsmpb.CreateToken, ms int64) ([]byte, erro
 	return o.Node.TokenSecret(o.call.actor, "order "+o.stepID(command.Name, ms/hourMs))
 }
 
-// createdToken returns the token that this caller has created with this document, now or earlier, or nil. It
+// findCreatedToken returns the token that this caller has created with this document, now or earlier, or nil. It
 // recognises the token by deriving its secret again. A person's token has no secret, and is found by their name.
-func (o *order) createdToken(command *fsmpb.CreateToken) (out *apiv1.Token, err error) {
-	personal := o.state.TokenOfPerson(command.Person)
+func (o *order) findCreatedToken(command *fsmpb.CreateToken) (out *apiv1.Token, err error) {
+	personal := o.plannedState.TokenOfPerson(command.Person)
 	if personal != nil && personal.Scope.Customer == o.customer && personal.Name == command.Name {
-		return new(o.tokenOf(personal)), nil
+		return new(o.convertToken(personal)), nil
 	}
-	for _, token := range o.state.ForCustomer(o.customer).Tokens(0, math.MaxInt) {
+	for _, token := range o.plannedState.ForCustomer(o.customer).Tokens(0, math.MaxInt) {
 		if token.Name != command.Name {
 			continue
 		}
@@ -417,8 +419,8 @@ func (o *order) createdToken(command *fsmpb.CreateToken) (out *apiv1.Token, err 
 				return nil, err
 			}
 			if sha256.Sum256(secret) == token.Hash {
-				out = new(o.tokenOf(token))
-				out.Token = o.call.visibleHandle(connection.TokenText(token.ID, secret))
+				out = new(o.convertToken(token))
+				out.Token = o.call.secretUnlessDryRun(connection.TokenText(token.ID, secret))
 			}
 		}
 	}
@@ -432,7 +434,7 @@ func (o *order) commitOrder() error {
 		return nil
 	}
 	code := problems.From(err).Code
-	claimedName := len(o.steps) > 0 && o.steps[0].requestKey == hashRequestID(o.customer)
+	claimedName := len(o.steps) > 0 && o.steps[0].requestID == hashRequestID(o.customer)
 	if claimedName && code == apiv1.CodeIdempotencyMismatch {
 		// Another buyer was the first to use the request id from claimFreeName.
 		return o.nameTakenProblem()
@@ -440,7 +442,7 @@ func (o *order) commitOrder() error {
 	if !o.initialState.IsHosted(o.customer) && code == apiv1.CodeRevisionStale {
 		// A shop treats revision_stale as success, but the customer is not set up until the order is repeated.
 		p := problems.Newf(apiv1.CodeOutcomeUnknown,
-			"A later revision has interrupted the order. %s", o.unfinishedMessage)
+			"A later revision has interrupted the order. %s", o.interruptedMessage)
 		p.Next = "Send the request again to any node."
 		return p
 	}
@@ -453,10 +455,10 @@ func (o *order) isRepeat() bool {
 		return true
 	}
 	// Even a repeated order has one step, which loads the contract again.
-	if len(o.steps) > 1 || !o.previous.HasRevision(o.contract.Doc.Revision) {
+	if len(o.steps) > 1 || !o.previousRevision.HasRevision(o.contract.Doc.Revision) {
 		return false
 	}
-	gotFirstPool := o.previous.Pooled != o.currentRevision().Pooled
+	gotFirstPool := o.previousRevision.Pooled != o.currentRevision().Pooled
 	return !gotFirstPool
 }
 
@@ -475,19 +477,18 @@ func (o *order) buildResponse() (resp *response, err error) {
 		return okResponse(out), nil
 	}
 	for _, p := range o.pools() {
-		mayReadPool := o.call.principal.WhyNot(roles.MayReadPool) == ""
-		if !mayReadPool {
-			p = hideUsers(p)
+		if !hasRight(o.call.principal, roles.MayReadPool) {
+			p = withoutAccessRules(p)
 		}
 		out.Pools = append(out.Pools, convert.PoolStatus(p))
 	}
 	out.WithoutPool = o.unpooledProducts()
 	out.Warnings = o.warnings()
 	administrator, desktops := o.tokenCommands()
-	if out.Administrator, err = o.createdToken(administrator); err != nil {
+	if out.Administrator, err = o.findCreatedToken(administrator); err != nil {
 		return nil, err
 	}
-	out.Desktops, err = o.createdToken(desktops)
+	out.Desktops, err = o.findCreatedToken(desktops)
 	if out.Desktops != nil && out.Desktops.Token != "" {
 		out.ConnectionString = o.connectionFor(o.call, out.Desktops.Token).Line()
 	}

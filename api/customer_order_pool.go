@@ -12,7 +12,9 @@ import (
 // This file checks and shows the pools of an order, the request that sets up a hosted customer.
 
 // pools returns the pools of the order's contract.
-func (o *order) pools() []seats.PoolStatus { return o.state.Pools(o.contract.Key(), "", math.MaxInt) }
+func (o *order) pools() []seats.PoolStatus {
+	return o.plannedState.Pools(o.contract.Key(), "", math.MaxInt)
+}
 
 // checkPoolOptions checks that the requested size and expiry of the pool suit the contract.
 func (o *order) checkPoolOptions() error {
@@ -41,8 +43,8 @@ func (o *order) checkPoolOptions() error {
 	return nil
 }
 
-// hideUsers takes the access rules, which name people, out of a pool.
-func hideUsers(status seats.PoolStatus) seats.PoolStatus {
+// withoutAccessRules takes the access rules, which name people, out of a pool.
+func withoutAccessRules(status seats.PoolStatus) seats.PoolStatus {
 	pool := *status.Pool
 	pool.Pool = proto.CloneOf(pool.Pool)
 	pool.Restriction = nil

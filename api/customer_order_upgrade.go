@@ -16,8 +16,8 @@ import (
 // nodes can't load a contract and create its pools in one command. So this node simulates that command on
 // a copy of the state, and then creates the resulting pools with ordinary commands.
 
-// unfinishedNote distinguishes a pool that such an order has yet to activate from one that somebody has deactivated.
-const unfinishedNote = "This pool is being set up. If this note stays, add the customer again."
+// poolSetupNote distinguishes a pool that such an order has yet to activate from one that somebody has deactivated.
+const poolSetupNote = "This pool is being set up. If this note stays, add the customer again."
 
 // loadInSteps loads the contract, and defines its pools.
 func (o *order) loadInSteps() error {
@@ -26,7 +26,7 @@ func (o *order) loadInSteps() error {
 		return err
 	}
 	for _, p := range pools {
-		if err := o.enlargeFirst(p); err != nil {
+		if err := o.enlargePoolBeforeLoad(p); err != nil {
 			return err
 		}
 	}
@@ -53,17 +53,17 @@ func (o *order) simulateOrderedPools() ([]*fsmpb.Pool, error) {
 		return nil, err
 	}
 	// An order is a repeat if the cluster already has this revision of the contract, and the contract has had a pool.
-	if o.alreadyLoaded && o.previous.Pooled {
+	if o.alreadyLoaded && o.previousRevision.Pooled {
 		return nil, nil
 	}
-	return convert.List(simulation.state.ContractPools(o.contract.Key()), func(p *seats.Pool) *fsmpb.Pool {
-		return withoutFollowing(simulation.state, p)
+	return convert.List(simulation.plannedState.ContractPools(o.contract.Key()), func(p *seats.Pool) *fsmpb.Pool {
+		return fixedSizeDefinition(simulation.plannedState, p)
 	}), nil
 }
 
-// withoutFollowing returns a pool's definition without the setting Follow, which older nodes don't know. The
-// setting lets a pool grow with its contracts, so a shared pool gets the largest size that it will need instead.
-func withoutFollowing(v *fsm.View, pool *seats.Pool) *fsmpb.Pool {
+// fixedSizeDefinition returns a pool's definition without the setting Follow, which older nodes don't know. The setting
+// lets a pool grow with its contracts, so a shared pool gets the largest size that it will need instead.
+func fixedSizeDefinition(v *fsm.View, pool *seats.Pool) *fsmpb.Pool {
 	definition := proto.CloneOf(pool.Pool)
 	definition.Follow = nil
 	if pool.GetFollow() && pool.Shared {
@@ -72,11 +72,11 @@ func withoutFollowing(v *fsm.View, pool *seats.Pool) *fsmpb.Pool {
 	return definition
 }
 
-// enlargeFirst enlarges a shared pool of the contract before the contract's new revision is loaded. In the opposite
-// sequence, an order that is interrupted between the two steps would never enlarge the pool, because its retry would
-// count as a repeat.
-func (o *order) enlargeFirst(wanted *fsmpb.Pool) error {
-	current := o.state.PoolDefinition(wanted.Name)
+// enlargePoolBeforeLoad enlarges a shared pool of the contract before the contract's new revision is loaded. In the
+// opposite sequence, an order that is interrupted between the two steps would never enlarge the pool, because its retry
+// would count as a repeat.
+func (o *order) enlargePoolBeforeLoad(wanted *fsmpb.Pool) error {
+	current := o.plannedState.PoolDefinition(wanted.Name)
 	if current == nil || !current.Shared || !current.DrawsOn(o.contract.Key()) {
 		return nil
 	}
@@ -89,9 +89,9 @@ func (o *order) enlargeFirst(wanted *fsmpb.Pool) error {
 // definePool creates or changes a pool. If the older nodes' rules can't allocate enough seats to an existing pool, the
 // pool becomes shared, because a shared pool needs no allocation.
 func (o *order) definePool(wanted *fsmpb.Pool) error {
-	current := o.state.PoolDefinition(wanted.Name)
+	current := o.plannedState.PoolDefinition(wanted.Name)
 	if current == nil {
-		wanted.Note = unfinishedNote
+		wanted.Note = poolSetupNote
 		return o.putPool(o.stepID("make", wanted.Name), &fsmpb.PutPool{Pool: wanted, Create: true})
 	}
 	err := o.changePool("join", current, wanted)
@@ -102,9 +102,9 @@ func (o *order) definePool(wanted *fsmpb.Pool) error {
 	return err
 }
 
-func (o *order) putPool(requestKey string, command *fsmpb.PutPool) error {
+func (o *order) putPool(requestID string, command *fsmpb.PutPool) error {
 	command.Rules = o.loadCommand.Rules
-	return o.addStep(requestKey, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
+	return o.addStep(requestID, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
 }
 
 // changePool adds a step that replaces a pool, unless nothing would change.
@@ -119,7 +119,7 @@ func (o *order) changePool(step string, current *seats.Pool, wanted *fsmpb.Pool)
 // activatePools activates the pools that were created in steps, also by an interrupted request.
 func (o *order) activatePools() error {
 	for _, pool := range o.pools() {
-		if pool.Note != unfinishedNote {
+		if pool.Note != poolSetupNote {
 			continue
 		}
 		activate := &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: pool.Name, Active: true}}

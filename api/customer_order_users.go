@@ -20,20 +20,20 @@ import (
 // userWarnings warns if the order's named users may not be available to the instance that they were bought for
 // (rule I8).
 func (o *order) userWarnings() (warnings []string) {
-	contract := o.state.ContractNamed(o.contract.Key())
+	contract := o.plannedState.ContractNamed(o.contract.Key())
 	if contract == nil || len(contract.Users) == 0 {
 		return nil
 	}
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
-	if separate := o.state.SeparateFrom(contract.Key()); len(separate) > 0 {
+	if separate := o.plannedState.SeparateFrom(contract.Key()); len(separate) > 0 {
 		advice := "sign revisions of these contracts that name the same application"
-		if !o.state.Follows(rules.InstancesFollowContracts) {
+		if !o.plannedState.Follows(rules.InstancesFollowContracts) {
 			advice = "finalise the cluster's upgrade. A purchase then takes over from a trial; otherwise " + advice
 		}
 		warn("The instances of %s can't use the named users of %s. If they should, %s.",
 			humanize.AbbreviateList(separate), contract.Key(), advice)
 	}
-	group := o.state.GroupOf(contract.Key())
+	group := o.plannedState.GroupOf(contract.Key())
 	others := slices.DeleteFunc(group.Keys(), func(key string) bool { return key == contract.Key() })
 	if len(others) > 0 && contract.Doc.Application == "" {
 		warn("The named users of %s add up with those of %s. If they are for different applications, "+
@@ -61,7 +61,7 @@ func (o *order) userWarnings() (warnings []string) {
 
 func (o *order) contractHasInstance(c *contracts.Contract) bool {
 	const after, limit = 0, 1
-	return len(o.state.Instances(c.Key(), after, limit)) > 0
+	return len(o.plannedState.Instances(c.Key(), after, limit)) > 0
 }
 
 // bindingEnd returns until when a contract's binding is valid. A trial's binding has the signed expiry, which can be
@@ -73,15 +73,15 @@ func bindingEnd(c *contracts.Contract) time.Time {
 	return c.Ends()
 }
 
-// waitingWarnings names the instances in which users from a directory sync wait although licenses are free. licet
+// waitingUserWarnings names the instances in which users from a directory sync wait although licenses are free. licet
 // can't know whether the directory still lists those users, so an order doesn't activate them (rule A3).
-func (o *order) waitingWarnings() (warnings []string) {
-	for _, instance := range o.state.InstancesOf(o.state.GroupOf(o.contract.Key()), math.MaxInt) {
-		status, _ := o.state.Instance(instance.Serial)
-		for _, free := range o.state.Limits(instance).Above(status.Active) {
-			licensable := min(free.N, o.state.Shortage(instance.Serial, free.Name).Waiting)
+func (o *order) waitingUserWarnings() (warnings []string) {
+	for _, instance := range o.plannedState.InstancesOf(o.plannedState.GroupOf(o.contract.Key()), math.MaxInt) {
+		status, _ := o.plannedState.Instance(instance.Serial)
+		for _, free := range o.plannedState.Limits(instance).Above(status.Active) {
+			licensable := min(free.N, o.plannedState.Shortage(instance.Serial, free.Name).Waiting)
 			// Queued accounts get their licenses without a sync (rule A11), so they need no warning.
-			queued := o.state.CountAccounts(instance.Serial, accounts.QueuedIn, free.Name)
+			queued := o.plannedState.CountAccounts(instance.Serial, accounts.QueuedIn, free.Name)
 			if needSync := contracts.Excess(licensable, queued); needSync > 0 {
 				warnings = append(warnings, fmt.Sprintf("In area %s of instance %s, %s can now get a license, "+
 					"with the next sync or with \"Activate waiting users\" in the console.",

@@ -18,12 +18,12 @@ import (
 // warnings says why the customer may not get all that the order's contract grants. For example, an order doesn't
 // activate a pool that an administrator has deactivated.
 func (o *order) warnings() []string {
-	if c := o.currentRevision(); c.HasEnded(o.state.Now) && c.Next == nil {
+	if c := o.currentRevision(); c.HasEnded(o.plannedState.Now) && c.Next == nil {
 		ended := fmt.Sprintf("Contract %s has ended, so it grants nothing.", c.Key())
 		return append(o.revisionWarnings(), ended)
 	}
 	return slices.Concat(
-		o.revisionWarnings(), o.poolWarnings(), o.seatWarnings(), o.userWarnings(), o.waitingWarnings(),
+		o.revisionWarnings(), o.poolWarnings(), o.seatWarnings(), o.userWarnings(), o.waitingUserWarnings(),
 	)
 }
 
@@ -31,7 +31,7 @@ func (o *order) warnings() []string {
 // same start as the order's is only amended, and gets no warning (rule C3).
 func (o *order) revisionWarnings() (list []string) {
 	var amended uint64
-	for earlier := o.previous; earlier != nil; earlier = earlier.Next {
+	for earlier := o.previousRevision; earlier != nil; earlier = earlier.Next {
 		if earlier.StartMs() == o.contract.StartMs() {
 			amended = earlier.Doc.Revision
 		}
@@ -66,7 +66,7 @@ func (o *order) poolWarnings() (list []string) {
 			warn("Pool %s expires on %s, before the contract does.",
 				p.Name, humanize.LastDay(time.UnixMilli(p.ValidUntilMs)))
 		}
-		if other := o.earlierPoolLike(p.Pool); other != nil && o.poolOptions.Pool == "" {
+		if other := o.olderPoolWithSameProduct(p.Pool); other != nil && o.poolOptions.Pool == "" {
 			warn("The seats don't fit into pool %s, so they are in the new pool %s. "+
 				"Its access rules are a copy, so make later changes in both pools.", other.Name, p.Name)
 		}
@@ -74,9 +74,9 @@ func (o *order) poolWarnings() (list []string) {
 	return list
 }
 
-// earlierPoolLike returns an older pool of the customer that shares a product with the new pool p. It returns nil
-// if there is none, or if p is not new.
-func (o *order) earlierPoolLike(p *seats.Pool) *seats.Pool {
+// olderPoolWithSameProduct returns an older pool of the customer that shares a product with the new pool p. It returns
+// nil if there is none, or if p is not new.
+func (o *order) olderPoolWithSameProduct(p *seats.Pool) *seats.Pool {
 	if o.initialState.PoolDefinition(p.Name) != nil {
 		return nil
 	}
@@ -95,8 +95,8 @@ func (o *order) seatWarnings() (list []string) {
 		const text = "Nobody can use %s until you or the customer add it to a pool."
 		list = append(list, fmt.Sprintf(text, humanize.AbbreviateList(missing)))
 	}
-	start := max(o.contract.StartMs(), o.state.Now.WallMs)
-	for _, shortfall := range pooling.ShortfallsAt(&o.state.Tables, o.customer, start) {
+	start := max(o.contract.StartMs(), o.plannedState.Now.WallMs)
+	for _, shortfall := range pooling.ShortfallsAt(&o.plannedState.Tables, o.customer, start) {
 		// If nothing is usable, another warning has the reason. If the order sets a size, the limit is intended.
 		unexplained := shortfall.Usable > 0 && o.poolOptions.Size == 0
 		if unexplained && slices.Contains(shortfall.Contracts, o.contract.Key()) {
@@ -112,12 +112,12 @@ func (o *order) seatWarnings() (list []string) {
 func (o *order) unpooledProducts() []string {
 	current := o.currentRevision()
 	switch {
-	case current.HasEnded(o.state.Now):
+	case current.HasEnded(o.plannedState.Now):
 		return nil
 	case o.loadCommand.Order == nil:
 		// The upgrade is not finalised, so even the products of a future revision need their pools now.
-		return pooling.Unpooled(&o.state.Tables, o.contract)
+		return pooling.Unpooled(&o.plannedState.Tables, o.contract)
 	default:
-		return pooling.Unpooled(&o.state.Tables, current)
+		return pooling.Unpooled(&o.plannedState.Tables, current)
 	}
 }

@@ -43,7 +43,7 @@ func (s *service) acquireRequestSlot(c *call) error {
 		return nil
 	}
 	s.Meter.Refused(limits.KindConnections)
-	c.header.Set("Connection", "close")
+	c.responseHeader.Set("Connection", "close")
 	p := problems.Newf(apiv1.CodeOverloaded,
 		"Node %s is already serving %d requests for %s, which is all that its quota of limits.connections currently "+
 			"allows. Nothing was changed.", s.Node.ID(), running, c.quotaOwner())
@@ -56,7 +56,7 @@ func (s *service) acquireRequestSlot(c *call) error {
 // of the audit trail and of the remembered request ids. The cost of a write depends on its outcome, so
 // it is charged afterwards.
 func (s *service) proposeWithinQuota(c *call, command *fsmpb.Command, body *fsmpb.Body) (*fsmpb.Outcome, error) {
-	limiter := s.limits.Load()
+	limiter := s.rateLimiter.Load()
 	if c.quotaCustomer == "" || c.dryRun || limiter.WritesPerSeat == 0 {
 		return s.proposeCommand(c, command)
 	}
@@ -82,10 +82,10 @@ func (s *service) proposeWithinQuota(c *call, command *fsmpb.Command, body *fsmp
 	}
 	switch {
 	case writes.TokensAt(now) < float64(minTokens):
-		return nil, s.writeQuotaProblem(c, "writes", daily, burst, limits.TimeUntilTokens(writes, minTokens, now))
+		return nil, s.quotaExceededProblem(c, "writes", daily, burst, limits.TimeUntilTokens(writes, minTokens, now))
 	case isRenewal && renewals.TokensAt(now) < 1:
 		wait := limits.TimeUntilTokens(renewals, 1, now)
-		return nil, s.writeQuotaProblem(c, "renewals", daily*renewalsPerWrite, burst, wait)
+		return nil, s.quotaExceededProblem(c, "renewals", daily*renewalsPerWrite, burst, wait)
 	}
 	outcome, err := s.proposeCommand(c, command)
 	chargedBucket := writes
@@ -124,8 +124,8 @@ func classifyWrite(body *fsmpb.Body) (isRenewal, isCheckIn bool) {
 	return renewals == len(items), checkIns == len(items)
 }
 
-// writeQuotaProblem counts a write that exceeds the customer's quota, and returns its problem.
-func (s *service) writeQuotaProblem(
+// quotaExceededProblem counts a write that exceeds the customer's quota, and returns its problem.
+func (s *service) quotaExceededProblem(
 	c *call, what string, daily float64, burst int, wait time.Duration,
 ) *problems.Problem {
 	s.Meter.Refused(limits.KindPrincipalRate)

@@ -21,8 +21,8 @@ import (
 // removal is one request to remove a customer whose licenses a vendor hosts on this cluster. It deletes the customer's
 // tokens, pools, instances and groups (rule M9). A repeated request deletes whatever is left.
 //
-// The removal is first planned: addStep tries each command on r.state, a copy of the state, and returns the error if
-// the command would be rejected. Nothing changes in the cluster until commit sends the accepted commands.
+// The removal is first planned: addStep tries each command on r.plannedState, a copy of the state, and returns the
+// error if the command would be rejected. Nothing changes in the cluster until commit sends the accepted commands.
 type removal struct {
 	*plan
 	// initialState has only the customer's objects, as they were before the first step.
@@ -40,11 +40,11 @@ func (s *service) removeCustomer(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	customer, refusal := p.state.FindCustomer(c.customer)
+	customer, refusal := p.plannedState.FindCustomer(c.customer)
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
-	r := &removal{plan: p, initialState: p.state.ForCustomer(customer.Customer)}
+	r := &removal{plan: p, initialState: p.plannedState.ForCustomer(customer.Customer)}
 	r.result = apiv1.CustomerRemoval{Customer: customer.Customer, Name: customer.Name, Pools: []string{}}
 	stages := []func() error{r.markRemoved, r.revokeTokens, r.deletePools, r.deleteInstances, r.deleteGroups, r.commit}
 	for _, stage := range stages {
@@ -59,7 +59,7 @@ func (s *service) removeCustomer(c *call) (*response, error) {
 
 // stepID derives the request id of a step from the request's own id, so that a retry applies no step twice.
 func (r *removal) stepID(step ...any) string {
-	return hashRequestID(fmt.Sprintln(r.call.requestKey, step))
+	return hashRequestID(fmt.Sprintln(r.call.requestID, step))
 }
 
 // addRemainder tells the caller about something that the removal can't delete.
@@ -70,11 +70,11 @@ func (r *removal) addRemainder(kind, what, why string) {
 // markRemoved comes first, so that nobody gets a seat if the removal is interrupted.
 func (r *removal) markRemoved() error {
 	command := &fsmpb.ChangeCustomer{Customer: r.result.Customer, State: uint32(contracts.Removed)}
-	return r.addStep(r.call.requestKey, changeCustomerCommand(command))
+	return r.addStep(r.call.requestID, changeCustomerCommand(command))
 }
 
 func (r *removal) revokeTokens() error {
-	for _, token := range r.state.TokensForCustomer(r.result.Customer) {
+	for _, token := range r.plannedState.TokensForCustomer(r.result.Customer) {
 		body := &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: token.ID}}}
 		if err := r.addStep(r.stepID("token", token.ID), body); err != nil {
 			return err
@@ -158,7 +158,7 @@ func (r *removal) reportBorrows() {
 
 // reportKeptRecords tells the caller that the contracts and the history stay.
 func (r *removal) reportKeptRecords() {
-	nameForCaller := r.state.ContractNames(r.call.principal)
+	nameForCaller := r.plannedState.ContractNames(r.call.principal)
 	allContracts := r.initialState.Contracts("", math.MaxInt)
 	names := convert.List(allContracts, func(c accounts.ContractStatus) string { return nameForCaller(c.Key()) })
 	if len(names) > 0 {
@@ -166,7 +166,7 @@ func (r *removal) reportKeptRecords() {
 			"They keep a repeated order from bringing the customer back, and a new buyer from getting its history.")
 	}
 	retention := "It is kept for ever, unless you set a retention period."
-	if days := r.state.Settings().RetentionDays; days != base.ForEver {
+	if days := r.plannedState.Settings().RetentionDays; days != base.ForEver {
 		retention = "It is deleted after the retention period of " + humanize.Plural(days, "day") + "."
 	}
 	r.addRemainder("history", "The history in the audit trail and in backups, with the users' names",

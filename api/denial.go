@@ -48,7 +48,7 @@ func (s *service) listDenials(c *call) (*response, error) {
 		}
 		out.Total++
 		if len(out.Denials) < limit {
-			out.Denials = append(out.Denials, viewer.denialOf(denial))
+			out.Denials = append(out.Denials, viewer.convertDenial(denial))
 		}
 	}
 	out.PeopleUnserved = uint64(len(people.unserved))
@@ -106,8 +106,8 @@ func (v *visibility) seesDenial(d *seats.Denial) bool {
 	return v.coversPool(d.Pool) && !v.predatesPool(d.Pool, d.LastMs)
 }
 
-// denialOf converts a denial for the API. It leaves out the person if the caller may not see names.
-func (v *visibility) denialOf(denial *seats.Denial) apiv1.Denial {
+// convertDenial converts a denial for the API. It leaves out the person if the caller may not see names.
+func (v *visibility) convertDenial(denial *seats.Denial) apiv1.Denial {
 	out := apiv1.Denial{
 		Product: denial.Product,
 		Pool:    denial.Pool,
@@ -120,7 +120,7 @@ func (v *visibility) denialOf(denial *seats.Denial) apiv1.Denial {
 	}
 	// Names are hidden once they are PseudonymDays old. The list covers only one day, so only the value 0
 	// hides any (rule R5).
-	if v.view.Settings().PseudonymDays == 0 && !v.hasRight(roles.MayRead) && !v.isSelf(denial.User) {
+	if v.view.Settings().PseudonymDays == 0 && !v.hasRight(roles.MayRead) && !v.isCallerName(denial.User) {
 		return out
 	}
 	out.User, out.Client = denial.User, denial.Client

@@ -12,9 +12,9 @@ import (
 
 // This file lets clients follow changes of the cluster's members, through headers on ordinary requests.
 
-// knownCluster returns the header in which the caller says what it knows of the cluster, in the form
+// readClusterHeader returns the header in which the caller says what it knows of the cluster, in the form
 // "CLUSTER-ID/DIGEST-OF-MEMBERS". It returns "" if the caller doesn't track the members.
-func knownCluster(c *call) string {
+func readClusterHeader(c *call) string {
 	// Header.Get would check the name's spelling for each request.
 	values := c.Header[connection.ClusterHeader]
 	if len(values) == 0 {
@@ -23,9 +23,9 @@ func knownCluster(c *call) string {
 	return values[0]
 }
 
-// checkCluster rejects a request that is meant for another cluster, whose node once had this
+// checkIntendedCluster rejects a request that is meant for another cluster, whose node once had this
 // address. It comes before authentication, because two clusters can accept the same token.
-func (s *service) checkCluster(clusterHeader string) error {
+func (s *service) checkIntendedCluster(clusterHeader string) error {
 	if clusterHeader == "" {
 		return nil
 	}
@@ -65,6 +65,6 @@ func (s *service) setEndpointHeaders(c *call, clusterHeader string) {
 	for i, url := range urls {
 		listed[i] = cmp.Or(url, connection.Unknown)
 	}
-	c.header.Set(connection.ClusterHeader, cluster+"/"+digest)
-	c.header.Set(connection.EndpointsHeader, strings.Join(listed, ", "))
+	c.responseHeader.Set(connection.ClusterHeader, cluster+"/"+digest)
+	c.responseHeader.Set(connection.EndpointsHeader, strings.Join(listed, ", "))
 }

@@ -63,8 +63,8 @@ type seatID struct{ lease, ticket uint64 }
 // consults the entries seen so far, and the views from before and after those entries. A resumed stream
 // has no view from before.
 type seatOwners struct {
-	before, after *fsm.View
-	remembered    map[seatID]subject.Reference
+	viewBeforeBatch, viewAfterBatch *fsm.View
+	remembered                      map[seatID]subject.Reference
 }
 
 // remember stores the pool and user of a lease or ticket, if the reference has them.
@@ -96,7 +96,7 @@ func (o *seatOwners) addOwner(ref subject.Reference) subject.Reference {
 		ref.Pool, ref.User = known.Pool, known.User
 		return ref
 	}
-	for _, v := range []*fsm.View{o.before, o.after} {
+	for _, v := range []*fsm.View{o.viewBeforeBatch, o.viewAfterBatch} {
 		if v == nil {
 			continue
 		}

@@ -25,16 +25,15 @@ import (
 // This file streams the audit trail as server-sent events.
 
 const (
-	// eventType is the media type of server-sent events.
-	eventType = "text/event-stream"
+	eventMediaType = "text/event-stream"
 	// eventBatchSize is the number of audit entries read at a time.
 	eventBatchSize = 100
 	// eventWriteTimeout is how long a client may take to read one event.
 	eventWriteTimeout = 10 * time.Second
-	// heartbeatInterval is the interval between heartbeats. Each heartbeat carries the stream's position.
+	// Each heartbeat carries the stream's position.
 	heartbeatInterval = 15 * time.Second
-	// eventRetry is how long a client should wait before it reconnects.
-	eventRetry = time.Second
+	// reconnectDelay is how long a client should wait before it reconnects.
+	reconnectDelay = time.Second
 )
 
 // errStreamEnded ends a stream cleanly. The client can resume on any node with the last event id.
@@ -47,13 +46,11 @@ type eventStream struct {
 	call    *call
 	filter  eventFilter
 	// owners serves the filters by pool and user. Some entries have only the id of a lease or ticket, whose owner must
-	// be looked up in a view of the state. A lease that the current batch of entries ends is only in owners.before, the
-	// view from before the batch. A lease that the batch creates is only in owners.after.
-	owners seatOwners
-	// position is the number of the last entry examined.
-	position uint64
-	// lastHeartbeat is the time of the last heartbeat. caughtUpAt is when the stream last caught up with the
-	// state.
+	// be looked up in a view of the state. A lease that the current batch of entries ends is only in
+	// owners.viewBeforeBatch, and a lease that the batch creates is only in owners.viewAfterBatch.
+	owners          seatOwners
+	lastExaminedSeq uint64
+	// caughtUpAt is when the stream last caught up with the state.
 	lastHeartbeat, caughtUpAt time.Time
 }
 
@@ -65,18 +62,18 @@ func (s *service) followEvents(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, err := stream.setStart(after, resumes)
+	v, err := stream.setStartPosition(after, resumes)
 	if err != nil {
 		return nil, err
 	}
 	stream.rememberView(v)
-	release, err := s.beginWait(c) // the number of long-running requests is limited
+	release, err := s.beginLongRequest(c)
 	if err != nil {
 		return nil, err
 	}
 	const isExport = false
 	s.recordTrailAccess(c, isExport)
-	return okResponse(streamedBody{eventType, func(w io.Writer) error {
+	return okResponse(streamedBody{eventMediaType, func(w io.Writer) error {
 		defer release()
 		if err := stream.run(w); !errors.Is(err, errStreamEnded) {
 			return err
@@ -106,33 +103,27 @@ func (e *eventStream) parseRequest() (after uint64, resumes bool, err error) {
 	return after, resumes, query.Err()
 }
 
-// setStart sets the stream's starting position. It uses a linearizable read, so that it sees every
+// setStartPosition sets the stream's starting position. It uses a linearizable read, so that it sees every
 // write from before the request.
-func (e *eventStream) setStart(after uint64, resumes bool) (*fsm.View, error) {
+func (e *eventStream) setStartPosition(after uint64, resumes bool) (*fsm.View, error) {
 	v, err := e.service.readView(e.call)
 	if err != nil {
 		return nil, err
 	}
 	if !resumes {
-		e.position = newestEventSeq(v)
+		e.lastExaminedSeq = newestAuditSeq(v)
 		return v, nil
 	}
-	e.position = after
+	e.lastExaminedSeq = after
 	if err := e.checkCanResume(v, after); err != nil {
 		return nil, err
 	}
 	return v, nil
 }
 
-// newestEventSeq returns the number of the last audit entry in a view.
-func newestEventSeq(v *fsm.View) uint64 {
-	last, _, _ := v.Chain()
-	return last
-}
-
 // checkCanResume checks that this node can continue after an entry without leaving any out.
 func (e *eventStream) checkCanResume(v *fsm.View, after uint64) error {
-	last := newestEventSeq(v)
+	last := newestAuditSeq(v)
 	if after == last {
 		return nil
 	}
@@ -162,7 +153,7 @@ func (e *eventStream) checkCanResume(v *fsm.View, after uint64) error {
 // run sends events until the stream ends, or the client disconnects or reads too slowly.
 func (e *eventStream) run(w io.Writer) error {
 	e.lastHeartbeat = time.Now()
-	if err := e.printf(w, "retry: %d\nid: %d\n\n", eventRetry.Milliseconds(), e.position); err != nil {
+	if err := e.printf(w, "retry: %d\nid: %d\n\n", reconnectDelay.Milliseconds(), e.lastExaminedSeq); err != nil {
 		return err
 	}
 	for {
@@ -177,7 +168,7 @@ func (e *eventStream) run(w io.Writer) error {
 		if more {
 			continue
 		}
-		if err := http.NewResponseController(e.call.writer).Flush(); err != nil {
+		if err := http.NewResponseController(e.call.exchange).Flush(); err != nil {
 			return err
 		}
 		if err := e.waitForEntries(); err != nil {
@@ -188,18 +179,18 @@ func (e *eventStream) run(w io.Writer) error {
 
 // sendBatch sends the next batch of entries from a view, and reports whether more may follow.
 func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error) {
-	if e.position >= newestEventSeq(v) {
+	if e.lastExaminedSeq >= newestAuditSeq(v) {
 		e.rememberView(v)
 		return false, nil
 	}
-	entries, err := e.service.Node.Trail(e.call.ctx, v, e.position, eventBatchSize)
+	entries, err := e.service.Node.Trail(e.call.ctx, v, e.lastExaminedSeq, eventBatchSize)
 	if err != nil {
 		return false, err
 	}
-	e.owners.after = v
+	e.owners.viewAfterBatch = v
 
 	for _, entry := range entries {
-		skipsEntries := entry.FirstSeq() > e.position+1
+		skipsEntries := entry.FirstSeq() > e.lastExaminedSeq+1
 		if skipsEntries || e.mustEnd() {
 			// If an entry is missing, the client gets an error about it when it reconnects.
 			return false, errStreamEnded
@@ -207,7 +198,7 @@ func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error)
 		if err := e.sendEvent(w, entry, v); err != nil {
 			return false, err
 		}
-		e.position = entry.Seq
+		e.lastExaminedSeq = entry.Seq
 	}
 	if len(entries) == 0 {
 		// The view has newer entries, but this node's audit trail lacks them.
@@ -217,20 +208,20 @@ func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error)
 	return true, nil
 }
 
-// rememberView runs between batches. Once the stream has caught up with a view, it keeps that view as owners.before for
-// the next batch. If the stream stays behind, it drops the old view after a while, so that a slow client can't pin it
-// in memory.
+// rememberView runs between batches. Once the stream has caught up with a view, it keeps that view as
+// owners.viewBeforeBatch for the next batch. If the stream stays behind, it drops the old view after a while, so that a
+// slow client can't pin it in memory.
 func (e *eventStream) rememberView(v *fsm.View) {
-	e.owners.after = nil
+	e.owners.viewAfterBatch = nil
 	if !e.filter.needsOwners() {
 		return
 	}
 	switch {
-	case e.position >= newestEventSeq(v):
-		e.owners = seatOwners{before: v}
+	case e.lastExaminedSeq >= newestAuditSeq(v):
+		e.owners = seatOwners{viewBeforeBatch: v}
 		e.caughtUpAt = time.Now()
 	case time.Since(e.caughtUpAt) > eventWriteTimeout:
-		e.owners.before = nil
+		e.owners.viewBeforeBatch = nil
 	}
 }
 
@@ -270,7 +261,7 @@ func (e *eventStream) sendHeartbeat(w io.Writer) error {
 	if p, err := e.service.authenticate(e.call); err != nil || !p.Role.Has(roles.MayRead) {
 		return errStreamEnded
 	}
-	return e.printf(w, ": alive\nid: %d\n\n", e.position)
+	return e.printf(w, ": alive\nid: %d\n\n", e.lastExaminedSeq)
 }
 
 // mustEnd reports whether the stream must stop: the client is gone, the time is up, the node is
@@ -301,15 +292,15 @@ func (e *eventStream) waitForEntries() error {
 	}
 	// Pause briefly, so that a burst of entries goes out in one flush.
 	pace.Sleep(e.call.ctx, waiters.CheckInterval)
-	hasNewEntries := func(v *fsm.View) bool { return newestEventSeq(v) > e.position }
-	changed, unsubscribe := e.service.waiters.Subscribe(hasNewEntries)
+	hasNewEntries := func(v *fsm.View) bool { return newestAuditSeq(v) > e.lastExaminedSeq }
+	changed, unsubscribe := e.service.stateWaiters.Subscribe(hasNewEntries)
 	defer unsubscribe()
 	if !hasNewEntries(e.service.Node.View()) {
 		select {
 		case <-changed:
 		case <-time.After(time.Until(e.lastHeartbeat.Add(heartbeatInterval))):
 		case <-e.call.ctx.Done():
-		case <-e.service.drained:
+		case <-e.service.drainStarted:
 		case <-e.tokenExpiry():
 		}
 	}

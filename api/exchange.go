@@ -25,14 +25,14 @@ import (
 // exchange records one request and its response for the log, the metrics and the trace.
 type exchange struct {
 	http.ResponseWriter
-	header headerWriter
-	id     string // the request id
-	actor  string // who sent the request, once they are authenticated
-	route  string
-	status int        // 0 until the response has begun
-	bytes  int64      // the size of the body written so far
-	code   apiv1.Code // the error code, if the request has failed
-	began  time.Time
+	header    headerWriter
+	id        string // unique to this attempt; sent as Licet-Request-Id
+	actor     string // who sent the request, once they are authenticated
+	routeName string
+	status    int // 0 until the response has begun
+	bodyBytes int64
+	errorCode apiv1.Code
+	startTime time.Time
 	// span is nil unless the exchange is traced.
 	span trace.Span
 }
@@ -55,7 +55,7 @@ func (e *exchange) Write(p []byte) (int, error) {
 		e.status = http.StatusOK
 	}
 	n, err := e.ResponseWriter.Write(p) //nolint:gosec // G705: it is never HTML, and nosniff is set
-	e.bytes += int64(n)
+	e.bodyBytes += int64(n)
 	return n, err
 }
 
@@ -63,12 +63,12 @@ func (e *exchange) Write(p []byte) (int, error) {
 // from panics, and logs and measures the request.
 func (s *service) withObservability(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		began := time.Now()
+		startTime := time.Now()
 		ex := &exchange{
 			ResponseWriter: w,
-			header:         headerWriter{all: w.Header()},
+			header:         headerWriter{headers: w.Header()},
 			id:             ulid.Make().String(),
-			began:          began,
+			startTime:      startTime,
 		}
 		header := &ex.header
 		header.Set("Licet-Request-Id", ex.id)
@@ -78,22 +78,22 @@ func (s *service) withObservability(next http.Handler) http.Handler {
 		header.Set("X-Content-Type-Options", "nosniff")
 		s.Meter.Began()
 		// gofail: var requestReceived struct{}
-		defer s.finishExchange(ex, r, began)
+		defer s.finishExchange(ex, r, startTime)
 		defer s.recoverPanic(ex, r)
 		next.ServeHTTP(ex, r)
 	})
 }
 
 // finishExchange records a completed request in the trace, the metrics and the debug log.
-func (s *service) finishExchange(ex *exchange, r *http.Request, began time.Time) {
+func (s *service) finishExchange(ex *exchange, r *http.Request, startTime time.Time) {
 	ex.endSpan()
-	s.Meter.Served(ex.route, ex.status, time.Since(began))
+	s.Meter.Served(ex.routeName, ex.status, time.Since(startTime))
 	if !s.Log.IsDebug() {
 		return
 	}
 	s.Log.Debug("request", "request_id", ex.id, "method", r.Method, "path", loggedPath(r), "status", ex.status,
-		"code", ex.code, "bytes", ex.bytes, "actor", ex.actor, "remote", r.RemoteAddr,
-		"took", time.Since(began))
+		"code", ex.errorCode, "bytes", ex.bodyBytes, "actor", ex.actor, "remote", r.RemoteAddr,
+		"took", time.Since(startTime))
 }
 
 // recoverPanic turns a handler's panic into an error response. It must be deferred.
@@ -136,7 +136,7 @@ func (s *service) writeResponse(w *exchange, r *http.Request, resp *response) {
 		return
 	}
 	w.header.Set("Content-Type", "application/json")
-	if scim.Owns(r.URL.Path) {
+	if scim.IsSCIMPath(r.URL.Path) {
 		w.header.Set("Content-Type", scim.MediaType)
 	}
 	if err := writeJSON(bodyWriter{w, resp.status}, resp.body); err != nil {
@@ -173,13 +173,13 @@ type streamedBody struct {
 func (s *service) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	problem := problems.From(err)
 	ex := exchangeOf(w)
-	ex.code = problem.Code
+	ex.errorCode = problem.Code
 	header := w.Header()
 	status := problem.Status()
 	switch status {
 	case http.StatusUnauthorized, http.StatusForbidden:
-		if problem.Challenge != "" {
-			header.Set("WWW-Authenticate", problem.Challenge)
+		if problem.AuthChallenge != "" {
+			header.Set("WWW-Authenticate", problem.AuthChallenge)
 		}
 	case http.StatusServiceUnavailable, http.StatusTooManyRequests:
 		header.Set("Retry-After", strconv.FormatInt(ceilSeconds(problem.RetryAfter), 10))
@@ -189,7 +189,7 @@ func (s *service) writeProblem(w http.ResponseWriter, r *http.Request, err error
 	}
 	header.Set("Content-Type", "application/problem+json")
 	body := any(problem.Body(ex.id))
-	if scim.Owns(r.URL.Path) {
+	if scim.IsSCIMPath(r.URL.Path) {
 		header.Set("Content-Type", scim.MediaType)
 		body = scim.ErrorBody(problem.Body(ex.id), problem.SCIMType)
 	}

@@ -28,11 +28,11 @@ func FillWaiters(h http.Handler, n int, who func(i int) (actor, remote string)) 
 	var all []func()
 	for i := range n {
 		actor, remote := who(i)
-		release, err := s.beginWait(&call{Request: &http.Request{RemoteAddr: remote}, actor: actor})
+		release, err := s.beginLongRequest(&call{Request: &http.Request{RemoteAddr: remote}, actor: actor})
 		if err != nil {
 			panic(err)
 		}
-		_, unsubscribe := s.waiters.Subscribe(func(*fsm.View) bool { return false })
+		_, unsubscribe := s.stateWaiters.Subscribe(func(*fsm.View) bool { return false })
 		all = append(all, unsubscribe, release)
 	}
 	return func() {
@@ -64,7 +64,7 @@ func Routes() map[string]Takes {
 // KnownCodes returns all codes that have a status, sorted.
 func KnownCodes() []string {
 	all := map[string]bool{}
-	for code := range problems.Statuses {
+	for code := range problems.StatusByCode {
 		all[string(code)] = true
 	}
 	for code := range refusals.Codes() {
@@ -80,11 +80,11 @@ func StatusOf(code apiv1.Code) int { return problems.StatusOf(code) }
 const MaxRated = limits.MaxBuckets
 
 // Rated returns how many addresses the rate limiter tracks now.
-func Rated(h http.Handler) int { return h.(*Handler).service.limits.Load().ByAddress.Len() }
+func Rated(h http.Handler) int { return h.(*Handler).service.rateLimiter.Load().ByAddress.Len() }
 
 // Overdraw uses up a sender's rate for longer than any test takes.
 func Overdraw(h http.Handler, sender string) {
-	bucket := h.(*Handler).service.limits.Load().ByPrincipal.Get(sender)
+	bucket := h.(*Handler).service.rateLimiter.Load().ByPrincipal.Get(sender)
 	for range 10_000 {
 		bucket.Reserve()
 	}
@@ -96,9 +96,9 @@ func AllocationsOfLimits(remote, actor string) float64 {
 	many := Rate{PerSecond: 1_000_000, Burst: 1_000_000}
 	l := limits.NewRateLimiter(Rates{Principal: many, Address: many, Unknown: many})
 	return testing.AllocsPerRun(100, func() {
-		from, now := limits.PrefixOf(remote), time.Now()
+		from, now := limits.ClientPrefix(remote), time.Now()
 		l.ByAddress.Take(from, 1, now)
-		l.Unauthenticated.EmptyFor(from, now)
+		l.AuthFailures.TimeUntilRefill(from, now)
 		l.ByPrincipal.Take(actor, 1, now)
 	})
 }
@@ -112,7 +112,7 @@ func WaitProfile(ctx context.Context, h http.Handler) {
 
 // Waiting returns the number of waiting requests.
 func Waiting(h http.Handler) int {
-	return h.(*Handler).service.waits.Total()
+	return h.(*Handler).service.longRequests.Total()
 }
 
 // Noted returns how many leases a stream remembers after it has seen n.
@@ -125,16 +125,16 @@ func Noted(n uint64) int {
 }
 
 // ShortBody and BodyRoom are the limits on the bodies that a node processes at once.
-const ShortBody, BodyRoom = maxSmallBody, largeBodyBudget
+const ShortBody, BodyRoom = maxSmallBodyBytes, maxDecodingBytes
 
 // DecodeBody reads a body of JSON.
 func DecodeBody(body []byte) (map[string]any, error) { return request.DecodeBody(body) }
 
 // Bodies returns a handler's semaphore for large bodies.
-func Bodies(h http.Handler) *semaphore.Weighted { return h.(*Handler).service.largeBodies }
+func Bodies(h http.Handler) *semaphore.Weighted { return h.(*Handler).service.decodeBudget }
 
 // Arriving is a handler's budget for bodies that are being received.
-func Arriving(h http.Handler) *intake.Budget { return &h.(*Handler).service.incomingBodies }
+func Arriving(h http.Handler) *intake.Budget { return &h.(*Handler).service.receiveBudget }
 
 // AddressOf is request.ClientAddress.
 var AddressOf = request.ClientAddress

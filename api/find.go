@@ -66,7 +66,7 @@ func (t *topMatches[T]) names() []string {
 
 // nameSearch is one search for people, hosts, pools and products, with the best matches so far.
 type nameSearch struct {
-	// visibility says what the caller may see. Its field self is the caller's name, or "" if they are not a person.
+	// visibility says what the caller may see.
 	*visibility
 	pattern         names.Pattern
 	people          topMatches[apiv1.FoundPerson]
@@ -124,7 +124,7 @@ func (s *nameSearch) matchPerson(name, otherText string) *apiv1.FoundPerson {
 func (s *nameSearch) matchRequester(user, host, pool string) *apiv1.FoundPerson {
 	rank, hostMatches := s.pattern.Rank(host)
 	matches := hostMatches || s.pattern.Matches(user)
-	if !matches || !s.seesSeats(s.isSelf(user), pool) {
+	if !matches || !s.seesSeats(s.isCallerName(user), pool) {
 		return nil
 	}
 	if hostMatches && !auditindex.IsErasedName(user) {
@@ -148,26 +148,26 @@ func (s *nameSearch) searchSeats() {
 			person.Leases++
 		}
 	}
-	if s.self != "" {
-		s.matchPerson(s.self, "") // callers can find themselves even if they have no seat
+	if s.callerName != "" {
+		s.matchPerson(s.callerName, "") // callers can find themselves even if they have no seat
 	}
-	if s.seesOthers {
+	if s.seesOtherPeople {
 		s.view.SeatUsers(visit)
-	} else if s.self != "" {
-		owns := func(pool string) bool { return s.call.ownsSeatsIn(s.view, pool) }
-		leases, tickets := s.view.SeatsOf(names.Spellings(s.self), owns, maxPerPerson)
+	} else if s.callerName != "" {
+		owns := func(pool string) bool { return s.call.mayManageOwnSeatsIn(s.view, pool) }
+		leases, tickets := s.view.SeatsOf(names.Spellings(s.callerName), owns, maxItemsPerPerson)
 		for _, x := range leases {
-			visit(seats.SeatUser{User: s.self, Client: x.Lease.Client, Pool: x.Lease.Pool})
+			visit(seats.SeatUser{User: s.callerName, Client: x.Lease.Client, Pool: x.Lease.Pool})
 		}
 		for _, x := range tickets {
-			visit(seats.SeatUser{User: s.self, Client: x.Ticket.Ask.Client, Pool: x.Ticket.Ask.Pool, Waits: true})
+			visit(seats.SeatUser{User: s.callerName, Client: x.Ticket.Ask.Client, Pool: x.Ticket.Ask.Pool, Waits: true})
 		}
 	}
 }
 
 // searchHistory searches the node's index of recent users, and the audit entries that are not indexed yet.
 func (s *nameSearch) searchHistory() {
-	if !s.seesOthers && s.self == "" {
+	if !s.seesOtherPeople && s.callerName == "" {
 		return
 	}
 	// Callers see their own history at least as far back as that of others, so nothing before ownSinceMs is visible.
@@ -178,7 +178,7 @@ func (s *nameSearch) searchHistory() {
 		if ms < ownSinceMs {
 			return
 		}
-		tooOldToSee := ms < othersSinceMs && !s.isSelf(requester.User)
+		tooOldToSee := ms < othersSinceMs && !s.isCallerName(requester.User)
 		if tooOldToSee || s.predatesPool(requester.Pool, ms) {
 			return
 		}
@@ -192,11 +192,11 @@ func (s *nameSearch) searchHistory() {
 }
 
 // visitUnindexedRequesters visits the users and hosts in the audit entries after number indexedSeq, with the time of
-// each entry. It reads only the newest maxScannedEntries.
+// each entry. It reads only the newest maxExaminedEntries.
 func (s *nameSearch) visitUnindexedRequesters(indexedSeq uint64, visit func(auditindex.Requester, int64)) {
-	lastSeq, _, _ := s.view.Chain()
-	scanLimitSeq := lastSeq - min(lastSeq, maxScannedEntries)
-	for _, entry := range s.view.WritesAfter(max(indexedSeq, scanLimitSeq), maxScannedEntries) {
+	lastSeq := newestAuditSeq(s.view)
+	scanLimitSeq := lastSeq - min(lastSeq, maxExaminedEntries)
+	for _, entry := range s.view.WritesAfter(max(indexedSeq, scanLimitSeq), maxExaminedEntries) {
 		if !fold.IsHeartbeat(entry) {
 			outcome, _ := entry.DecodeOutcome() // an entry that can't be read names nobody
 			auditindex.VisitRequesters(entry, outcome, func(requester auditindex.Requester) {
@@ -268,7 +268,7 @@ func (s *nameSearch) searchPools() {
 			s.matchListedUsers(pool.People())
 		}
 		// Callers find a pool if they may see who uses it, may read the pool itself, or may check out its product.
-		seesAllUse := inScope && (s.seesOthers || s.hasRight(roles.MayReport))
+		seesAllUse := inScope && (s.seesOtherPeople || s.hasRight(roles.MayReport))
 		target := fsm.ReadTarget{Right: roles.MayReadPool, Pool: pool.Name}
 		seesPool := seesAllUse || s.view.MayRead(s.call.principal, target)
 		for _, product := range pool.Products {
@@ -286,7 +286,7 @@ func (s *nameSearch) searchPools() {
 // mayUse reports whether the caller may use a product of a pool. Only an exclusion of the user counts, and not
 // other denials such as a full pool. listMyPools has the same test.
 func (s *nameSearch) mayUse(p *seats.Pool, product string) bool {
-	if s.self == "" || !p.Active || !s.call.ownsSeatsIn(s.view, p.Name) {
+	if s.callerName == "" || !p.Active || !s.call.mayManageOwnSeatsIn(s.view, p.Name) {
 		return false
 	}
 	return s.simulateOwnCheckout(s.call, s.view, p.Name, product) != apiv1.CodeUserBarred

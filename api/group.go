@@ -49,14 +49,14 @@ func (s *service) getGroup(c *call) (*response, error) {
 // putGroup handles PUT /v1/groups/{group}. It creates a group, or replaces its members (rule W2).
 func (s *service) putGroup(c *call) (*response, error) {
 	command := &fsmpb.ChangeGroup{Add: new(fsmpb.Members), Replace: true}
-	c.form.Fill(noun.GroupMembersFields, command.Add)
+	c.form.FillMessage(noun.GroupMembersFields, command.Add)
 	return s.changeGroup(c, command)
 }
 
 // editGroup handles PATCH /v1/groups/{group}. It removes members from a group, and then adds others.
 func (s *service) editGroup(c *call) (*response, error) {
 	command := new(fsmpb.ChangeGroup)
-	c.form.Fill(noun.GroupEditFields, command)
+	c.form.FillMessage(noun.GroupEditFields, command)
 	return s.changeGroup(c, command)
 }
 

@@ -15,8 +15,7 @@ import (
 // This file creates and checks handles. A handle is the secret with which a caller proves that a lease or ticket
 // is theirs.
 
-// maxHandle is the maximum length of a handle in a request, in bytes. Real handles are shorter.
-const maxHandle = 128
+const maxHandleBytes = 128
 
 // hashHandle returns the hash that the state stores in place of a secret handle (rule K6).
 func hashHandle(handle string) []byte {
@@ -31,33 +30,33 @@ func hashHandle(handle string) []byte {
 
 // newHandle derives the handle for the lease or ticket that one item of the request creates.
 func (s *service) newHandle(c *call, item int) (string, error) {
-	handle, err := s.Node.Handle(c.actor, c.requestKey, item)
-	if err != nil || c.principal.Kind != roles.ByIssuer {
+	handle, err := s.Node.Handle(c.actor, c.requestID, item)
+	if err != nil || !isCompanySignIn(c.principal) {
 		return handle, err
 	}
 	// A caller with a company sign-in gets a longer handle, but only once the upgrade is finalised. Until
 	// then, a retry through a node of an earlier release must get the same handle.
-	finalised, err := s.followsRules(c, rules.HandlesOutlastSignIns)
+	finalised, err := s.clusterSupports(c, rules.HandlesOutlastSignIns)
 	if !finalised {
 		return handle, err
 	}
 	return s.newSignInHandle(c, signInPrefix, handle)
 }
 
-// visibleHandle hides the handle in a dry run, because the real request would get the same one.
-func (c *call) visibleHandle(handle string) string {
+// secretUnlessDryRun hides a handle or token in a dry run, because the real request would get the same one.
+func (c *call) secretUnlessDryRun(secret string) string {
 	if c.dryRun {
 		return ""
 	}
-	return handle
+	return secret
 }
 
 const handleHeader = "Licet-Handle"
 
 var handlePattern = lazy.Regexp(`^[A-Za-z0-9_-]{1,128}$`)
 
-// checkHandle rejects a malformed Licet-Handle header, together with the faults of the query.
-func (c *call) checkHandle() {
+// recordHandleFault adds a fault to c.query if the Licet-Handle header is malformed.
+func (c *call) recordHandleFault() {
 	values := c.Header.Values(handleHeader)
 	if len(values) == 0 {
 		return
@@ -65,7 +64,7 @@ func (c *call) checkHandle() {
 	if len(values) > 1 || !handlePattern().MatchString(values[0]) {
 		c.query.Reject(handleHeader, fmt.Sprintf(
 			"%s: it must be a single handle of 1 to %d letters, digits, hyphens and underscores",
-			handleHeader, maxHandle))
+			handleHeader, maxHandleBytes))
 	}
 }
 

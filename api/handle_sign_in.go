@@ -53,8 +53,8 @@ const (
 // The lengths of two parts of signInHandlePattern.
 const handlePseudonymLength, handleMACLength = 12, 22
 
-// maxPeekedBody is how many bytes of a body are searched for a handle before the caller is known.
-const maxPeekedBody = 1 << 10
+// maxPeekedBytes is how many bytes of a body are searched for a handle before the caller is known.
+const maxPeekedBytes = 1 << 10
 
 // newSignInHandle turns an ordinary handle into one that matches signInHandlePattern.
 func (s *service) newSignInHandle(c *call, prefix, handle string) (string, error) {
@@ -62,7 +62,7 @@ func (s *service) newSignInHandle(c *call, prefix, handle string) (string, error
 	if err != nil {
 		return "", err
 	}
-	content := fmt.Sprintf("%s%d_%.*s%s", prefix, c.roleToken, handlePseudonymLength, pseudonym, handle)
+	content := fmt.Sprintf("%s%d_%.*s%s", prefix, c.roleTokenID, handlePseudonymLength, pseudonym, handle)
 	mac, err := s.handleMAC(content)
 	return content + mac, err
 }
@@ -113,7 +113,7 @@ func (s *service) authenticateCallerOrHandle(c *call, rt *route) (roles.Principa
 	}
 	// Prefer the person's own identity while their sign-in is valid, so that the audit trail names them.
 	p, err := s.authenticateWithoutWaiting(*c)
-	if err == nil && p.Kind == roles.ByIssuer && s.Node.View().MayRead(p, seat) {
+	if err == nil && isCompanySignIn(p) && s.Node.View().MayRead(p, seat) {
 		return p, nil
 	}
 	return anonymous, nil
@@ -128,12 +128,12 @@ func (s *service) authenticateWithoutWaiting(c call) (roles.Principal, error) {
 	return s.authenticate(&c)
 }
 
-// peekHandle returns the request's handle, or "". It leaves the body for checkBody, which reports its faults.
+// peekHandle returns the request's handle, or "". It leaves the body for readRequestBody, which reports its faults.
 func (c *call) peekHandle(rt *route) string {
 	if rt.body == noBody {
 		return c.Header.Get(handleHeader)
 	}
-	start, _ := io.ReadAll(io.LimitReader(c.Body, maxPeekedBody))
+	start, _ := io.ReadAll(io.LimitReader(c.Body, maxPeekedBytes))
 	// Put the bytes back in front of the rest of the body.
 	c.Body = struct {
 		io.Reader

@@ -230,7 +230,7 @@ func (f *fixture) do(r request) *reply {
 	return a
 }
 
-// checkRequest finds the request's operation, and validates the request unless it is marked faulty.
+// admitRequest finds the request's operation, and validates the request unless it is marked faulty.
 func (f *fixture) checkRequest(r request) (*routers.Route, map[string]string) {
 	f.t.Helper()
 	route, params := findRoute(r)

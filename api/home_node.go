@@ -22,9 +22,9 @@ import (
 // extend the lease while its site is isolated. A revoked lease therefore keeps its seats until that node confirms.
 // Identifiers say "ride out" for working through a partition, and "dark" for a site that is marked as down.
 
-// confirmTimeout is how long a response waits for the home nodes of a lease to confirm that it has
+// homeNodeConfirmTimeout is how long a response waits for the home nodes of a lease to confirm that it has
 // ended. Unless there is a network partition, the caller then finds the seat free.
-const confirmTimeout = time.Second
+const homeNodeConfirmTimeout = time.Second
 
 // setHomeNode makes this node the home node of a command's leases, if the caller can keep working through a
 // network partition (rules S1, S6). Older versions can't read these fields, so each is set only once the whole
@@ -82,8 +82,8 @@ func (c *call) localOutcome(outcome *fsmpb.Outcome, cause error) (*fsmpb.Outcome
 	}
 	// The decision has no log index. If the node sent its own, which may be behind, the client would conclude
 	// that the cluster had lost entries.
-	c.header.Set("Licet-Index", "0")
-	c.header.Set("Licet-Term", "0")
+	c.responseHeader.Set("Licet-Index", "0")
+	c.responseHeader.Set("Licet-Term", "0")
 	if outcome.Refusal != nil {
 		return nil, problems.FromRefusal(outcome.Refusal)
 	}
@@ -97,7 +97,8 @@ func (s *service) awaitHomeNodes(c *call, outcome *fsmpb.Outcome, isPending func
 		return false
 	}
 	deadline, _ := c.ctx.Deadline()
-	ctx, cancel := context.WithTimeout(c.ctx, min(confirmTimeout, time.Until(deadline)/2)) // leave time to respond
+	// Leave time to respond.
+	ctx, cancel := context.WithTimeout(c.ctx, min(homeNodeConfirmTimeout, time.Until(deadline)/2))
 	defer cancel()
 	for index := outcome.Index; ; {
 		v, err := s.viewAt(ctx, index)
@@ -124,7 +125,7 @@ func (s *service) addAwaitedSite(c *call, outcome *fsmpb.Outcome, out *apiv1.Lea
 		return
 	}
 	// A dry run gets no confirmation. Assume that the home node would confirm, unless its site is isolated.
-	if c.dryRun && !s.isIsolated(c, convert.HomeSite(home)) {
+	if c.dryRun && !s.isSiteIsolated(c, convert.HomeSite(home)) {
 		return
 	}
 	if current := s.Node.View().AwaitedHomeNode(out.Lease); current != nil {
@@ -146,8 +147,8 @@ func withAwaitedSite(p *problems.Problem, lease uint64, home *fsmpb.AnchorStatus
 	return p.WithFact("waits_for", apiv1.Text(convert.HomeSite(home))).WithFact("ends_by", apiv1.Text(until))
 }
 
-// isIsolated reports whether this node's status lists a site as isolated.
-func (s *service) isIsolated(c *call, site string) bool {
+// isSiteIsolated reports whether this node's status lists a site as isolated.
+func (s *service) isSiteIsolated(c *call, site string) bool {
 	sites := s.Node.Status(c.ctx).Riding
 	return sites != nil && slices.ContainsFunc(*sites, func(x apiv1.RidingSite) bool { return x.Site == site })
 }

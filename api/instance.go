@@ -99,7 +99,7 @@ func (s *service) getInstanceKey(c *call) (*response, error) {
 // users.
 func (s *service) createInstance(c *call) (*response, error) {
 	command := new(fsmpb.CreateInstance)
-	c.form.Fill(noun.InstanceCreationFields, command)
+	c.form.FillMessage(noun.InstanceCreationFields, command)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
@@ -110,7 +110,7 @@ func (s *service) createInstance(c *call) (*response, error) {
 	if c.dryRun {
 		return okResponse(instance), nil
 	}
-	c.header.Set("Location", "/v1/instances/"+strconv.FormatUint(instance.Serial, 10))
+	c.responseHeader.Set("Location", "/v1/instances/"+strconv.FormatUint(instance.Serial, 10))
 	return &response{http.StatusCreated, instance}, nil
 }
 
@@ -118,7 +118,7 @@ func (s *service) createInstance(c *call) (*response, error) {
 func (s *service) resizeInstance(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	command := &fsmpb.ResizeInstance{Serial: serial}
-	c.form.Fill(noun.InstanceChangeFields, command)
+	c.form.FillMessage(noun.InstanceChangeFields, command)
 	if !c.form.HasReadFields() { // the request changes nothing
 		c.form.Rejectf("allocation", "allocation: the value is missing")
 	}

@@ -28,7 +28,7 @@ func (s *service) listLeases(c *call) (*response, error) {
 		Pool:    c.query.Text("pool", signed.CheckName),
 		Project: c.query.Text("project", plain.CheckLine),
 		After:   c.query.Number("after", 0, request.MaxID, 0),
-		Named:   readSearch(c.query),
+		Named:   readSearchMatcher(c.query),
 	}
 	if user := c.query.Text("user", request.Normalised(plain.CheckLine)); user != "" {
 		filter.Users = names.Spellings(user)
@@ -57,8 +57,8 @@ func (s *service) listLeases(c *call) (*response, error) {
 
 // getLease handles GET /v1/leases/{lease}. It returns a lease.
 func (s *service) getLease(c *call) (*response, error) {
-	c.checkHandle() // records a malformed handle among the errors of c.query
-	id, err := pathID(c, "lease")
+	c.recordHandleFault()
+	id, err := parsePathID(c, "lease")
 	if err != nil {
 		return nil, err
 	}
@@ -71,8 +71,7 @@ func (s *service) getLease(c *call) (*response, error) {
 		// A revoked lease may still be in use at an isolated site. The error then names that site.
 		return nil, withAwaitedSite(problems.FromRefusal(refusal), id, v.AwaitedHomeNode(id))
 	}
-	const noTicket = 0
-	if !c.maySeeOwner(v.HandleHash(id, noTicket)) {
+	if !c.maySeeOwner(v.HandleHash(id, noTicketID)) {
 		p := problems.Forbidden(c.principal,
 			"a token that isn't limited to one user needs the lease's handle to read it")
 		p.Next = "Send the handle in the header Licet-Handle, or use --handle-file."
@@ -83,7 +82,7 @@ func (s *service) getLease(c *call) (*response, error) {
 
 // readHandleHash reads the field "handle" and returns its hash.
 func readHandleHash(f *request.Form) []byte {
-	return hashHandle(strings.TrimSpace(f.TextUpTo("handle", maxHandle)))
+	return hashHandle(strings.TrimSpace(f.TextUpTo("handle", maxHandleBytes)))
 }
 
 // readRenewal reads the handle, TTL and idle time of a renewal. The caller sets the lease id.
@@ -97,7 +96,7 @@ func readRenewal(f *request.Form) *fsmpb.Renew {
 
 // renewLease handles POST /v1/leases/{lease}/renew. It renews a lease, so that it doesn't expire (rule K2).
 func (s *service) renewLease(c *call) (*response, error) {
-	id, err := pathID(c, "lease")
+	id, err := parsePathID(c, "lease")
 	if err != nil {
 		return nil, err
 	}
@@ -106,8 +105,7 @@ func (s *service) renewLease(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	// With this header, the client lets its renewal wait briefly, to be committed together with others.
-	if c.mayWait, err = request.BoolHeader(c.Header, "Licet-May-Wait"); err != nil {
+	if c.allowsBatchDelay, err = request.BoolHeader(c.Header, "Licet-May-Wait"); err != nil {
 		return nil, err
 	}
 	// Normally the cluster commits the renewal. In a network partition, this node may extend the lease by itself.
@@ -121,7 +119,7 @@ func (s *service) renewLease(c *call) (*response, error) {
 
 // returnLease handles POST /v1/leases/{lease}/return. It checks in a lease, which releases its seats (rule K3).
 func (s *service) returnLease(c *call) (*response, error) {
-	id, err := pathID(c, "lease")
+	id, err := parsePathID(c, "lease")
 	if err != nil {
 		return nil, err
 	}
@@ -140,14 +138,14 @@ func (s *service) revokeLease(c *call) (*response, error) {
 		return nil, err
 	}
 	var err error
-	if command.Lease, err = pathID(c, "lease"); err != nil {
+	if command.Lease, err = parsePathID(c, "lease"); err != nil {
 		return nil, err
 	}
 	if force {
 		// A revoked shared resource, such as a test rig, normally stays taken until its job has stopped. Force skips
 		// that wait. A cluster that hasn't been upgraded to this rule never waits, and its older nodes can't read
 		// the field, so Force must stay false there.
-		clusterSupportsForce, err := s.followsRules(c, rules.ResourcesAwaitHolders)
+		clusterSupportsForce, err := s.clusterSupports(c, rules.ResourcesAwaitHolders)
 		if err != nil {
 			return nil, err
 		}

@@ -81,11 +81,12 @@ func (s *service) openRequest(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	r, err := s.runRequestCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: command}})
+	body := &fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: command}}
+	r, err := s.runLicenseRequestCommand(c, body)
 	if err != nil || c.dryRun {
 		return okResponse(r), err
 	}
-	c.header.Set("Location", "/v1/requests/"+strconv.FormatUint(r.ID, 10))
+	c.responseHeader.Set("Location", "/v1/requests/"+strconv.FormatUint(r.ID, 10))
 	return &response{http.StatusCreated, r}, nil
 }
 
@@ -128,7 +129,8 @@ func (s *service) closeRequest(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	r, err := s.runRequestCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_CloseLicenseRequest{CloseLicenseRequest: command}})
+	body := &fsmpb.Body{Kind: &fsmpb.Body_CloseLicenseRequest{CloseLicenseRequest: command}}
+	r, err := s.runLicenseRequestCommand(c, body)
 	return okResponse(r), err
 }
 
@@ -140,7 +142,7 @@ func readNote(f *request.Form) string {
 	return f.Note("note", plain.CheckNote)
 }
 
-func (s *service) runRequestCommand(c *call, body *fsmpb.Body) (apiv1.LicenseRequest, error) {
+func (s *service) runLicenseRequestCommand(c *call, body *fsmpb.Body) (apiv1.LicenseRequest, error) {
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return apiv1.LicenseRequest{}, err

@@ -49,9 +49,9 @@ func fetchMatching[K, T any](
 	}
 }
 
-// readSearch reads the "search" parameter. It returns a function that reports whether a text contains
-// it, ignoring case.
-func readSearch(q *request.Query) func(text string) bool {
+// readSearchMatcher reads the "search" parameter. It returns a function that reports whether a text contains it,
+// ignoring case.
+func readSearchMatcher(q *request.Query) func(text string) bool {
 	part := strings.ToLower(names.Person(q.Text("search", request.Normalised(plain.CheckLine))))
 	return func(text string) bool { return part == "" || strings.Contains(strings.ToLower(text), part) }
 }

@@ -21,8 +21,8 @@ import (
 // This file decides whether a named user may log in to an application, and signs the permits for logging in
 // offline. An account is a named user of one instance of the application, and a serial number identifies the instance.
 
-// noteLoginTimeout is how long a login waits for its date to be recorded.
-const noteLoginTimeout = time.Second
+// recordLoginTimeout is how long a login waits for its date to be recorded.
+const recordLoginTimeout = time.Second
 
 // logIn answers whether a user may log in (rule A8). A denial is a normal response, not an error.
 func (s *service) logIn(c *call) (*response, error) {
@@ -30,7 +30,7 @@ func (s *service) logIn(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	serial, err := pathID(c, "serial")
+	serial, err := parsePathID(c, "serial")
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (s *service) logIn(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	account, refusal := v.Account(serial, spelling.AccountName(v, serial, name))
+	account, refusal := v.Account(serial, spelling.StoredAccountName(v, serial, name))
 	code := refusals.Code(refusal.GetCode())
 	// An unknown user or a removed instance leads to a denied login, not to an error.
 	isDenial := code == refusals.AccountNotFound || code == refusals.InstanceRemoved
@@ -52,12 +52,12 @@ func (s *service) logIn(c *call) (*response, error) {
 		}
 		account, _ = v.Account(serial, account.Name)
 	}
-	login := s.loginOf(v, serial, account)
+	login := s.loginStatusOf(v, serial, account)
 	if !login.Allowed {
 		return okResponse(login), nil
 	}
 	instance, _ := v.Instance(serial) // the login is allowed, so the instance exists
-	permit, _ := s.permitFor(c, v, instance, []string{account.Name})
+	permit, _ := s.buildPermit(c, v, instance, []string{account.Name})
 	if login.Permit, err = s.signPermit(c, v, permit); err != nil {
 		return nil, err
 	}
@@ -66,8 +66,8 @@ func (s *service) logIn(c *call) (*response, error) {
 	return okResponse(login), nil
 }
 
-// loginOf returns whether an account may log in now, and if not, why. The account may be nil.
-func (s *service) loginOf(v *fsm.View, serial uint64, a *accounts.Account) *apiv1.Login {
+// loginStatusOf returns whether an account may log in now, and if not, why. The account may be nil.
+func (s *service) loginStatusOf(v *fsm.View, serial uint64, a *accounts.Account) *apiv1.Login {
 	if denial := v.LoginDenial(serial, a, s.Node.Wall().UnixMilli()); denial != "" {
 		message := denial.Error()
 		if denial == signed.DeniedSuspended {
@@ -81,7 +81,7 @@ func (s *service) loginOf(v *fsm.View, serial uint64, a *accounts.Account) *apiv
 // reactivateDormant requests a license for a dormant account (rule A9), and returns the state afterwards. Unlike
 // other logins, this one fails if it can't be committed. Otherwise two people could get the last license.
 func (s *service) reactivateDormant(c *call, a *accounts.Account) (*fsm.View, error) {
-	if err := s.Node.ProposeBody(c.ctx, noteLoginCommand(a)); err != nil {
+	if err := s.Node.ProposeBody(c.ctx, recordLoginCommand(a)); err != nil {
 		p := problems.Newf(apiv1.CodeNotReady,
 			"The user is dormant, and the cluster can't reactivate them at the moment.")
 		p.Cause = err
@@ -91,8 +91,8 @@ func (s *service) reactivateDormant(c *call, a *accounts.Account) (*fsm.View, er
 	return s.readView(c)
 }
 
-// noteLoginCommand returns the command that records a login's date. It also reactivates a dormant account.
-func noteLoginCommand(a *accounts.Account) *fsmpb.Body {
+// recordLoginCommand returns the command that records a login's date. It also reactivates a dormant account.
+func recordLoginCommand(a *accounts.Account) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_NoteLogin{NoteLogin: &fsmpb.NoteLogin{Serial: a.Serial, Name: a.Name}}}
 }
 
@@ -102,9 +102,9 @@ func (s *service) recordLogin(ctx context.Context, a *accounts.Account) {
 	if a.LoginNoted(s.Node.Wall().UnixMilli()) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, noteLoginTimeout)
+	ctx, cancel := context.WithTimeout(ctx, recordLoginTimeout)
 	defer cancel()
-	if err := s.Node.ProposeBody(ctx, noteLoginCommand(a)); err != nil {
+	if err := s.Node.ProposeBody(ctx, recordLoginCommand(a)); err != nil {
 		s.Log.Debug("failed to record the date of a login", "instance", a.Serial, "error", err)
 	}
 }
@@ -120,7 +120,7 @@ func (s *service) getPermit(c *call) (*response, error) {
 	if c.principal.Role.Has(roles.MayReadInstance) {
 		names = v.ActiveAccountNames(instance.Serial)
 	}
-	permit, orderedNames := s.permitFor(c, v, instance, names)
+	permit, orderedNames := s.buildPermit(c, v, instance, names)
 	out.Accounts = orderedNames
 	out.Messages = permit.Messages(permit.Issued)
 	document, err := s.signPermit(c, v, permit)
@@ -131,15 +131,15 @@ func (s *service) getPermit(c *call) (*response, error) {
 	return okResponse(out), nil
 }
 
-// permitFor builds a permit for the named accounts. If the caller understands the newer format, the permit also has
-// terms, which say what was bought. The terms need the names grouped by area, so permitFor also returns the names in
+// buildPermit builds a permit for the named accounts. If the caller understands the newer format, the permit also has
+// terms, which say what was bought. The terms need the names grouped by area, so buildPermit also returns the names in
 // the order that the permit uses.
-func (s *service) permitFor(
+func (s *service) buildPermit(
 	c *call, v *fsm.View, instance accounts.InstanceStatus, names []string,
 ) (*signed.Permit, []string) {
 	now := s.Node.Wall().UnixMilli()
 	var terms *signed.PermitTerms
-	if c.readsNewPermits() {
+	if c.acceptsProofVersion3() {
 		terms, names = v.PermitTerms(instance, names, now)
 	}
 	permit := v.Permit(instance, names, now)
@@ -160,7 +160,7 @@ func (s *service) signPermit(c *call, v *fsm.View, permit *signed.Permit) (*apiv
 		return nil, problems.FromRefusal(refusal)
 	}
 	contract := instance.Contract
-	if c.readsNewPermits() {
+	if c.acceptsProofVersion3() {
 		// Several contracts can license an instance together. Use the longest-lasting one that is bound to this
 		// cluster (rule C6).
 		contract = v.InstanceProofContract(contract)

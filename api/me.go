@@ -21,11 +21,11 @@ import (
 
 // This file serves the routes with which a person sees and releases their own seats.
 
-// maxPerPerson limits the listed leases of one person, and also their listed tickets.
-const maxPerPerson = 1000
+// maxItemsPerPerson limits the listed leases of one person, and also their listed tickets.
+const maxItemsPerPerson = 1000
 
-// madeUpProject is the project of a simulated checkout, which finds out whether a new project would get a seat.
-const madeUpProject = "a project that is not open"
+// simulatedProject is the project of a simulated checkout, which finds out whether a new project would get a seat.
+const simulatedProject = "a project that is not open"
 
 // HandleHash and actAsOwner take a lease id and a ticket id, of which only one is set. These stand for the unset one.
 const (
@@ -33,11 +33,11 @@ const (
 	noTicketID = 0
 )
 
-// person returns the caller's user name, or "" if the caller is not a person.
-func (c *call) person() string { return cmp.Or(c.principal.Person, c.principal.Scope.User) }
+// personName returns the caller's user name, or "" if the caller is not a person.
+func (c *call) personName() string { return cmp.Or(c.principal.Person, c.principal.Scope.User) }
 
 func (c *call) requirePerson() error {
-	if c.person() != "" {
+	if c.personName() != "" {
 		return nil
 	}
 	p := problems.Forbidden(c.principal, "it needs a personal sign-in or token, and this token belongs to no user")
@@ -46,9 +46,9 @@ func (c *call) requirePerson() error {
 	return p
 }
 
-// ownsSeatsIn reports whether the caller may manage their own seats in a pool. An API token covers only the pools
-// in its scope. An OpenID Connect token covers every pool that its person is allowed to see (rule M7).
-func (c *call) ownsSeatsIn(v *fsm.View, pool string) bool {
+// mayManageOwnSeatsIn reports whether the caller may manage their own seats in a pool. An API token covers only the
+// pools in its scope. An OpenID Connect token covers every pool that its person is allowed to see (rule M7).
+func (c *call) mayManageOwnSeatsIn(v *fsm.View, pool string) bool {
 	switch p := c.principal; {
 	case v.ScopeCoversPool(p.Scope, pool):
 		return true
@@ -62,10 +62,10 @@ func (c *call) ownsSeatsIn(v *fsm.View, pool string) bool {
 	}
 }
 
-// ownsNameEverywhere reports whether the caller's user name means the caller throughout the cluster. It may not if
-// the cluster hosts several customers, because each of them can have a different user called "ann".
-func (c *call) ownsNameEverywhere(v *fsm.View) bool {
-	return c.customer == "" && v.IsOnePerson(c.person())
+// hasClusterWideName reports whether the caller's user name means the caller throughout the cluster. It may not if the
+// cluster hosts several customers, because each of them can have a different user called "ann".
+func (c *call) hasClusterWideName(v *fsm.View) bool {
+	return c.customer == "" && v.IsOnePerson(c.personName())
 }
 
 // getMySeats handles GET /v1/me/seats. It lists the caller's own leases and tickets.
@@ -74,11 +74,11 @@ func (s *service) getMySeats(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	owns := func(pool string) bool { return c.ownsSeatsIn(v, pool) }
-	leases, tickets := v.SeatsOf(names.Spellings(c.person()), owns, maxPerPerson+1)
-	mine := apiv1.MySeats{User: c.person(), More: max(len(leases), len(tickets)) > maxPerPerson}
-	mine.Leases, _ = buildPage(leases, maxPerPerson, convert.Lease, func(x apiv1.Lease) uint64 { return x.ID })
-	mine.Tickets, _ = buildPage(tickets, maxPerPerson, convert.Ticket, func(x apiv1.Ticket) uint64 { return x.ID })
+	owns := func(pool string) bool { return c.mayManageOwnSeatsIn(v, pool) }
+	leases, tickets := v.SeatsOf(names.Spellings(c.personName()), owns, maxItemsPerPerson+1)
+	mine := apiv1.MySeats{User: c.personName(), More: max(len(leases), len(tickets)) > maxItemsPerPerson}
+	mine.Leases, _ = buildPage(leases, maxItemsPerPerson, convert.Lease, func(x apiv1.Lease) uint64 { return x.ID })
+	mine.Tickets, _ = buildPage(tickets, maxItemsPerPerson, convert.Ticket, func(x apiv1.Ticket) uint64 { return x.ID })
 	return okResponse(mine), nil
 }
 
@@ -92,7 +92,7 @@ func (s *service) listMyPools(c *call) (*response, error) {
 	}
 	fetch := func(after string, n int) (list []apiv1.MyPool) {
 		for _, x := range v.Pools("", after, n) {
-			list = append(list, s.poolFor(c, v, convert.PoolStatus(x)))
+			list = append(list, s.usableProductsOfPool(c, v, convert.PoolStatus(x)))
 		}
 		return list
 	}
@@ -105,11 +105,11 @@ func (s *service) listMyPools(c *call) (*response, error) {
 	return okResponse(page), nil
 }
 
-// poolFor lists the products of a pool that the caller may use.
-func (s *service) poolFor(c *call, v *fsm.View, pool apiv1.Pool) apiv1.MyPool {
+// usableProductsOfPool lists the products of a pool that the caller may use.
+func (s *service) usableProductsOfPool(c *call, v *fsm.View, pool apiv1.Pool) apiv1.MyPool {
 	definition := pool.Definition
 	out := apiv1.MyPool{Name: definition.Name}
-	if pool.State != apiv1.PoolStateActive || !c.ownsSeatsIn(v, definition.Name) {
+	if pool.State != apiv1.PoolStateActive || !c.mayManageOwnSeatsIn(v, definition.Name) {
 		return out
 	}
 	for _, product := range slices.Sorted(maps.Keys(definition.Products)) {
@@ -128,27 +128,29 @@ func (s *service) poolFor(c *call, v *fsm.View, pool apiv1.Pool) apiv1.MyPool {
 	return out
 }
 
-// simulateOwnCheckout returns the code with which the caller would be denied a seat, or "" if they would get one. It only
-// simulates a checkout, with placeholders for the host and for the hash of the handle.
+// simulateOwnCheckout returns the code with which the caller would be denied a seat, or "" if they would get one. It
+// uses placeholders for the host and for the hash of the handle.
 func (s *service) simulateOwnCheckout(c *call, v *fsm.View, pool, product string) apiv1.Code {
 	checkout := &fsmpb.Checkout{
 		Pool:    pool,
 		Product: product,
-		User:    c.person(),
+		User:    c.personName(),
 		Client:  "any",
 		Count:   1,
 		Holder:  make([]byte, seats.HolderSize),
 	}
 	spelling.NormaliseCheckout(v, checkout)
-	s.addExplainOrigin(c, v, checkout) // the caller's address and groups, which access rules may check
+	s.addSimulatedOrigin(c, v, checkout) // the caller's address and groups, which access rules may check
 	const anyProject = true
-	return s.firstFailure(v, checkout, c.actor, anyProject).Code
+	return s.firstFailedCondition(v, checkout, c.actor, anyProject).Code
 }
 
-// firstFailure simulates a checkout, and returns the first condition that would deny it. The result has no code if
-// the checkout would succeed. With anyProject, a missing project is no failure: firstFailure sets checkout.Project to
-// madeUpProject, and simulates the checkout once more.
-func (s *service) firstFailure(v *fsm.View, checkout *fsmpb.Checkout, actor string, anyProject bool) apiv1.Condition {
+// firstFailedCondition simulates a checkout, and returns the first condition that would deny it. The result has no code
+// if the checkout would succeed. With anyProject, a missing project is no failure: firstFailedCondition sets
+// checkout.Project to simulatedProject, and simulates the checkout once more.
+func (s *service) firstFailedCondition(
+	v *fsm.View, checkout *fsmpb.Checkout, actor string, anyProject bool,
+) apiv1.Condition {
 	conditions, err := v.Explain(checkout, actor, s.Node.Wall().UnixMilli())
 	if err != nil {
 		return apiv1.Condition{Code: apiv1.CodeInvalid, Detail: problems.Sentence(err.Error())}
@@ -156,9 +158,9 @@ func (s *service) firstFailure(v *fsm.View, checkout *fsmpb.Checkout, actor stri
 	for _, condition := range conditions {
 		switch failure := convert.Condition(condition); {
 		case failure.Code == apiv1.CodeProjectRequired && anyProject:
-			checkout.Project = madeUpProject
+			checkout.Project = simulatedProject
 			const onlyThisProject = false
-			return s.firstFailure(v, checkout, actor, onlyThisProject)
+			return s.firstFailedCondition(v, checkout, actor, onlyThisProject)
 		case failure.Code != "":
 			return failure
 		}
@@ -169,7 +171,7 @@ func (s *service) firstFailure(v *fsm.View, checkout *fsmpb.Checkout, actor stri
 // returnMyLease handles DELETE /v1/me/leases/{lease}. It checks in one of the caller's own leases without its
 // handle.
 func (s *service) returnMyLease(c *call) (*response, error) {
-	id, err := pathID(c, "lease")
+	id, err := parsePathID(c, "lease")
 	if err != nil {
 		return nil, err
 	}
@@ -179,7 +181,7 @@ func (s *service) returnMyLease(c *call) (*response, error) {
 	}
 	switch _, refusal := v.Lease(id); {
 	case refusal.GetCode() == string(refusals.LeaseEnded):
-		c.header.Set("Idempotency-Key", c.requestKey) // as in the response to a command that has run
+		c.responseHeader.Set("Idempotency-Key", c.requestID) // as in the response to a command that has run
 		return okResponse(apiv1.LeaseEnded{Lease: id, Already: true}), nil
 	case refusal != nil:
 		return nil, problems.FromRefusal(refusal)
@@ -201,7 +203,7 @@ func (s *service) returnMyLease(c *call) (*response, error) {
 // leaveMyTicket handles DELETE /v1/me/tickets/{ticket}. It cancels one of the caller's own queued requests without
 // its handle.
 func (s *service) leaveMyTicket(c *call) (*response, error) {
-	id, err := pathID(c, "ticket")
+	id, err := parsePathID(c, "ticket")
 	if err != nil {
 		return nil, err
 	}
@@ -211,7 +213,7 @@ func (s *service) leaveMyTicket(c *call) (*response, error) {
 	}
 	switch _, refusal := v.Ticket(id); {
 	case refusal.GetCode() == string(refusals.TicketGone):
-		c.header.Set("Idempotency-Key", c.requestKey) // as in the response to a command that has run
+		c.responseHeader.Set("Idempotency-Key", c.requestID) // as in the response to a command that has run
 		return okResponse(apiv1.TicketLeft{Ticket: id, Already: true}), nil
 	case refusal != nil:
 		return nil, problems.FromRefusal(refusal)
@@ -234,10 +236,10 @@ func (s *service) leaveMyTicket(c *call) (*response, error) {
 // basis.
 func (c *call) actAsOwner(v *fsm.View, lease, ticket uint64) error {
 	pool, user, _ := v.LeaseOrTicketOwner(lease, ticket)
-	if !c.ownsSeatsIn(v, pool) || names.Key(user) != names.Key(c.person()) {
-		p := problems.Newf(apiv1.CodeForbidden, "This lease or ticket is not yours: you are %s.", c.person())
+	if !c.mayManageOwnSeatsIn(v, pool) || names.Key(user) != names.Key(c.personName()) {
+		p := problems.Newf(apiv1.CodeForbidden, "This lease or ticket is not yours: you are %s.", c.personName())
 		p.Next = "Run `licet lease mine` to list your leases and tickets."
-		p.Challenge = problems.ChallengeScope
+		p.AuthChallenge = problems.ChallengeScope
 		return p
 	}
 	c.principal.Role = roles.Client

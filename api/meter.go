@@ -35,8 +35,8 @@ func (noopMeter) Text() ([]byte, error)             { return nil, nil }
 // getMetrics serves a scrape. Only a few may run at once, because each one reads all pools.
 func (s *service) getMetrics(*call) (*response, error) {
 	select {
-	case s.scrapes <- struct{}{}:
-		defer func() { <-s.scrapes }()
+	case s.scrapeSlots <- struct{}{}:
+		defer func() { <-s.scrapeSlots }()
 	default:
 		p := problems.Newf(apiv1.CodeOverloaded,
 			"The node is already serving %d scrapes, which is the maximum.", maxScrapes)

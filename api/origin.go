@@ -16,10 +16,10 @@ import (
 // This file adds to a checkout where it came from: the caller's address and verified groups, which a pool's rules
 // can test.
 
-// vouchedGroups returns the caller's verified groups (rule W2). They come from the identity provider at which the
+// verifiedGroups returns the caller's verified groups (rule W2). They come from the identity provider at which the
 // caller signed in (Groups), or else from the caller's API token (Scope.Groups). A person's groups count only if all
 // checkouts are for that person.
-func (c *call) vouchedGroups(v *fsm.View, checkouts ...*fsmpb.Checkout) []string {
+func (c *call) verifiedGroups(v *fsm.View, checkouts ...*fsmpb.Checkout) []string {
 	caller := c.principal
 	if len(caller.Groups) == 0 {
 		return caller.Scope.Groups
@@ -51,11 +51,11 @@ func (s *service) addOrigin(c *call, command *fsmpb.Command, body *fsmpb.Body) {
 		return
 	}
 	command.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
-	command.Groups = c.vouchedGroups(v, checkouts...)
+	command.Groups = c.verifiedGroups(v, checkouts...)
 	if v.Follows(rules.ProofsGetBoundSeats) {
 		// A program may want a proof that its seat is genuine, which limits the contracts that can serve it.
 		command.Proof = c.wantsProof
-		command.TrustedKeys = c.trustedKeys
+		command.TrustedKeys = c.trustedVendorKeys
 	}
 }
 
@@ -71,12 +71,12 @@ func checkoutsInBody(body *fsmpb.Body) (checkouts []*fsmpb.Checkout) {
 	return checkouts
 }
 
-// addExplainOrigin is like addOrigin, for a request that is only explained. The query may name another
+// addSimulatedOrigin is like addOrigin, for a request that is only explained. The query may name another
 // address.
-func (s *service) addExplainOrigin(c *call, v *fsm.View, checkout *fsmpb.Checkout) {
+func (s *service) addSimulatedOrigin(c *call, v *fsm.View, checkout *fsmpb.Checkout) {
 	checkout.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
-	checkout.VouchedGroups = c.vouchedGroups(v, checkout)
-	checkout.TrustedKeys = c.trustedKeys
+	checkout.VouchedGroups = c.verifiedGroups(v, checkout)
+	checkout.TrustedKeys = c.trustedVendorKeys
 	if ip := request.ParseAddress(c.URL.Query().Get("address")); ip.IsValid() {
 		checkout.Ip = ip.String()
 	}

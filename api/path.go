@@ -15,7 +15,7 @@ import (
 // before its handler, so the handler can use the values as they are.
 //
 // Handlers check the remaining parameters themselves. They report some of them together with the
-// faults of the query or the body. The ids of leases and tickets are on the hot path, where pathID
+// faults of the query or the body. The ids of leases and tickets are on the hot path, where parsePathID
 // parses them only once.
 var pathChecks = map[string]request.Check{
 	"/v1/audit/{seq}":                                  request.NumberUpTo(request.MaxID),
@@ -40,13 +40,13 @@ var pathChecks = map[string]request.Check{
 // checkAccountName validates the name of an account as it was typed.
 var checkAccountName = request.Normalised(accounts.CheckAccountName)
 
-// checksOwnPath lists the routes that skip pathChecks, because they report other faults first.
-var checksOwnPath = []string{"DELETE /v1/pools/{pool}", "POST /v1/instances/{serial}/logins"}
+// routesWithOwnPathChecks lists the routes that skip pathChecks, because they report other faults first.
+var routesWithOwnPathChecks = []string{"DELETE /v1/pools/{pool}", "POST /v1/instances/{serial}/logins"}
 
 // withPathChecks returns a route's handler, preceded by the checks of its path from left to right.
 func withPathChecks(rt *route) func(*service, *call) (*response, error) {
 	handle := rt.handle
-	if slices.Contains(checksOwnPath, rt.name) {
+	if slices.Contains(routesWithOwnPathChecks, rt.name) {
 		return handle
 	}
 	// Each check wraps the handler so far. Wrapping from right to left makes the leftmost check run first.
@@ -59,7 +59,7 @@ func withPathChecks(rt *route) func(*service, *call) (*response, error) {
 		name := strings.Trim(segment, "{}")
 		next := handle
 		handle = func(s *service, c *call) (*response, error) {
-			if err := c.checkPath(name, check); err != nil {
+			if err := c.checkPathParam(name, check); err != nil {
 				return nil, err
 			}
 			return next(s, c)
@@ -68,8 +68,8 @@ func withPathChecks(rt *route) func(*service, *call) (*response, error) {
 	return handle
 }
 
-// checkPath returns a bad_request problem if a path parameter fails its check.
-func (c *call) checkPath(name string, check request.Check) error {
+// checkPathParam returns a bad_request problem if a path parameter fails its check.
+func (c *call) checkPathParam(name string, check request.Check) error {
 	if err := check(name, c.PathValue(name)); err != nil {
 		return request.MalformedField(name, err.Error())
 	}
@@ -82,8 +82,8 @@ func (c *call) pathNumber(name string) uint64 {
 	return n
 }
 
-// pathID checks and returns a numeric path parameter that the route has not checked.
-func pathID(c *call, name string) (uint64, error) {
+// parsePathID checks and returns a numeric path parameter that the route has not checked.
+func parsePathID(c *call, name string) (uint64, error) {
 	n, err := request.ParseUint(c.PathValue(name), 1, request.MaxID)
 	if err != nil {
 		return 0, request.MalformedField(name, name+": "+err.Error())

@@ -46,7 +46,7 @@ func (s *service) forgetPerson(c *call) (*response, error) {
 	}
 	// If this request is a retry, reuse the command of the first attempt. A new search would build a different
 	// command, because the first attempt has already erased the traces.
-	cmd := v.EarlierForgetCommand(c.actor, c.requestKey)
+	cmd := v.EarlierForgetCommand(c.actor, c.requestID)
 	if !erasesSamePerson(cmd, c.customer, spellings) {
 		if cmd, err = s.buildErasure(c, v, spellings, &out); err != nil {
 			return nil, err
@@ -58,7 +58,7 @@ func (s *service) forgetPerson(c *call) (*response, error) {
 	}
 	out.Records = outcome.GetForgotten().GetRecords()
 	// Earlier backups still have the name. List them, unless the caller lacks the right to read.
-	out.BackupsWithheld = c.principal.WhyNot(roles.MayRead) != ""
+	out.BackupsWithheld = !hasRight(c.principal, roles.MayRead)
 	if out.BackupsWithheld {
 		return okResponse(out), nil
 	}
@@ -111,10 +111,10 @@ func (s *service) searchPerson(
 		// Here the owners only serve to list the customers. Ignore an error in reading the former owners: the state
 		// knows most owners, and the name must be erased anyway.
 		_ = s.readOwnerHistory(c, v, owners, yield)
-		// The observer adds to customers whenever it is shown a record with the name. RecordsAbout shows it the state,
+		// The tracker adds to customers whenever it is shown a record with the name. RecordsAbout shows it the state,
 		// and search.Run the audit trail.
-		search.Observer = owners.TrackingEraser(spellings, customers)
-		v.RecordsAbout(search.Observer)
+		search.CustomerTracker = owners.TrackingEraser(spellings, customers)
+		v.RecordsAbout(search.CustomerTracker)
 	}
 	keepGoing := func() bool { return yield() == nil && searchCtx.Err() == nil }
 	if err := search.Run(dir, spellings, keepGoing); err != nil {
@@ -153,7 +153,7 @@ func (s *service) buildErasure(
 	}
 	cmd := &fsmpb.ForgetPerson{Marks: trail.NameMarks(search.Spellings), Within: search.Belongings}
 	if canEraseTraces(v) {
-		cmd.Words = trail.WordMarks(search.Words()) // the texts to erase wherever they appear
+		cmd.Words = trail.WordMarks(search.TextsToErase())
 	}
 	describeErasedTraces(v, search, spellings, out)
 	return cmd, nil
@@ -165,9 +165,8 @@ func canEraseTraces(v *fsm.View) bool { return v.Follows(rules.ForgettingErasesW
 
 // describeErasedTraces says in the response what is erased besides the requested name, and what remains.
 func describeErasedTraces(v *fsm.View, search *traces.Search, spellings []string, out *apiv1.PersonForgotten) {
-	if lastEntry, _, _ := v.Chain(); search.LastSeq < lastEntry {
-		// The search stopped before the end of the audit trail.
-		out.UnsearchedFrom = search.LastSeq + 1
+	if search.LastSearchedSeq < newestAuditSeq(v) {
+		out.UnsearchedFrom = search.LastSearchedSeq + 1
 	}
 	hostsAndTokens := slices.Concat(search.Hosts(), search.TokenNames())
 	if canEraseTraces(v) {
@@ -180,7 +179,7 @@ func describeErasedTraces(v *fsm.View, search *traces.Search, spellings []string
 	noteKeptHosts(v, search.Hosts(), out)
 	out.Warnings = warnings.AfterErasure(v, search.Spellings)
 	// OtherNames may be the person's too, but are not erased. An example is a former name that is in use again.
-	otherNames := convert.SortedSet(slices.Concat(out.OtherNames, search.ReusedNames))
+	otherNames := convert.SortedSet(slices.Concat(out.OtherNames, search.SkippedNames))
 	out.OtherNames = slices.DeleteFunc(otherNames, search.IsPerson)
 }
 

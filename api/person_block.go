@@ -20,7 +20,7 @@ import (
 
 // This file blocks and unblocks a person in all pools and instances, for example when they leave the company.
 
-var errNoPerson = errors.New("name: a block is for one person; to exclude a domain, use a pool's access rules")
+var errDomainBlock = errors.New("name: a block is for one person; to exclude a domain, use a pool's access rules")
 
 // blockPerson handles POST /v1/people/block. It blocks a person in all pools and instances, or in those of one
 // customer (rule R7).
@@ -30,8 +30,8 @@ func (s *service) blockPerson(c *call) (*response, error) { return s.changeBlock
 // reservations or named-user licenses.
 func (s *service) unblockPerson(c *call) (*response, error) { return s.changeBlock(c, true) }
 
-// changeBlock blocks the person named in the body, or unblocks them if lift is set.
-func (s *service) changeBlock(c *call, lift bool) (*response, error) {
+// changeBlock blocks the person named in the body, or unblocks them if unblock is set.
+func (s *service) changeBlock(c *call, unblock bool) (*response, error) {
 	name := names.Key(c.form.Text("name", request.Normalised(plain.CheckLine)))
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -40,20 +40,20 @@ func (s *service) changeBlock(c *call, lift bool) (*response, error) {
 		return nil, err
 	}
 	if strings.HasPrefix(name, "@") || strings.HasPrefix(name, "*") {
-		return nil, request.Malformed(request.FaultsOf("name", errNoPerson))
+		return nil, request.Malformed(request.FaultsOf("name", errDomainBlock))
 	}
 	// Look for other people with this login first, because the block ends the leases that reveal them.
 	namesakes := warnings.Namesakes(s.Node.View().ForCustomer(c.customer), name)
 	// Older versions stored names without normalising them. The first spelling is name itself.
 	otherSpellings := names.Spellings(name)[1:]
-	cmd := &fsmpb.BlockPerson{User: name, Users: otherSpellings, Customer: c.customer, Lift: lift}
+	cmd := &fsmpb.BlockPerson{User: name, Users: otherSpellings, Customer: c.customer, Lift: unblock}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: cmd}})
 	if err != nil {
 		return nil, err
 	}
 	v := s.viewAfter(c, outcome).ForCustomer(c.customer)
-	out := blockChangeOf(v, name, outcome.GetBlock())
-	if lift {
+	out := convertBlockChange(v, name, outcome.GetBlock())
+	if unblock {
 		out.Warnings = warnings.AfterUnblock(outcome.GetBlock(), out)
 	} else {
 		out.Warnings = slices.Concat(namesakes, warnings.OfflineAccess(v, outcome.GetBlock(), out, s.Node.Wall()),
@@ -62,9 +62,9 @@ func (s *service) changeBlock(c *call, lift bool) (*response, error) {
 	return okResponse(out), nil
 }
 
-// blockChangeOf converts the result of a block for the API, with names in place of the ids of instances and
+// convertBlockChange converts the result of a block for the API, with names in place of the ids of instances and
 // tokens.
-func blockChangeOf(v *fsm.View, name string, change *fsmpb.BlockChanged) apiv1.BlockChange {
+func convertBlockChange(v *fsm.View, name string, change *fsmpb.BlockChanged) apiv1.BlockChange {
 	out := apiv1.BlockChange{
 		Name:     name,
 		Customer: v.Customer(),

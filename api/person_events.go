@@ -23,25 +23,24 @@ const (
 	// maxEntriesPerSummary limits the audit entries that a summary decodes. Repeated denials merge into one event, so
 	// maxEvents alone would not stop at a script that is denied every second.
 	maxEntriesPerSummary = 2000
-	// seriesGap is the longest pause between two denials that still count as one event.
-	seriesGap = time.Hour
+	// maxDenialSeriesGap is the longest pause between two denials that still count as one event.
+	maxDenialSeriesGap = time.Hour
 )
 
 // eventCollector turns a person's audit entries into events, the newest first.
 type eventCollector struct {
 	*summary
-	// traces tells cheaply whether an entry may have the person's name. entryCount counts the entries that may.
-	traces     traces.Search
-	entryCount int
-	// A vendor's cluster can host several customers. If the caller belongs to one, pools are that customer's pools.
-	// Otherwise pools is nil.
-	pools []string
-	// reachedOldest is set once an entry predates the period that the summary covers.
-	reachedOldest bool
-	// seriesStart is the index in Events at which the current series of denials begins. Any other event ends a series.
-	seriesStart int
-	// earliest[i] is the time of the oldest occurrence that was merged into Events[i].
-	earliest []time.Time
+	// mentionFilter tells cheaply whether an entry may have the person's name, and so must be decoded.
+	mentionFilter  traces.Search
+	decodedEntries int
+	// customerPools is nil unless the caller belongs to one of the customers that a vendor's cluster hosts.
+	customerPools      []string
+	reachedPeriodStart bool
+	// denialSeriesStart is the index in Events at which the current series of denials begins. Any other event ends a
+	// series.
+	denialSeriesStart int
+	// firstOccurrences[i] is the time of the oldest occurrence that was merged into Events[i].
+	firstOccurrences []time.Time
 }
 
 // addEvents adds the person's events. It scans the audit trail backwards from the entry with the number before. The
@@ -49,50 +48,49 @@ type eventCollector struct {
 func (s *summary) addEvents(before uint64) error {
 	s.Events = []apiv1.PersonEvent{}
 	collector := &eventCollector{
-		summary: s,
-		traces:  traces.Search{Spellings: s.spellings},
-		pools:   s.view.VisiblePoolNames(),
+		summary:       s,
+		mentionFilter: traces.Search{Spellings: s.spellings},
+		customerPools: s.view.VisiblePoolNames(),
 	}
 	scan := &auditScan{collector: collector, subject: subjectFilter{user: s.Name}}
-	if collector.pools != nil {
+	if collector.customerPools != nil {
 		// Let the scan skip the entries of other customers.
-		scan.userEntries = s.Node.TrailIndex().EntriesOfUser(collector.pools, s.Name)
+		scan.userEntries = s.Node.TrailIndex().EntriesOfUser(collector.customerPools, s.Name)
 	}
 	// Other scans pause now and then for other requests. This one reads only the blocks of the trail that have the
 	// person's name, so it merely checks for cancellation.
 	checkCancelled := s.call.ctx.Err
 	s.beginScan(s.call, s.view, scan, checkCancelled)
-	defer scan.search.Close()
-	scan.search.Expect(scan.userEntries)
+	defer scan.indexSearch.Close()
+	scan.indexSearch.Expect(scan.userEntries)
 	// The scan goes back in time, and stops at the last entry before the summary's period.
-	scan.floor = scan.search.SeqBefore(s.Since.UnixMilli())
+	scan.stopSeq = scan.indexSearch.SeqBefore(s.Since.UnixMilli())
 	if err := scan.scanBackward(before); err != nil {
 		return err
 	}
-	oldestWanted := scan.floor + 1
-	oldestScanned := scan.begin
-	if !collector.reachedOldest && oldestScanned > oldestWanted {
+	oldestWanted := scan.stopSeq + 1
+	if !collector.reachedPeriodStart && scan.coveredFrom > oldestWanted {
 		// The scan has stopped early, so tell the caller where to continue.
-		s.Previous = oldestScanned
+		s.Previous = scan.coveredFrom
 	}
 	// Only a gap in the middle of the period makes the summary incomplete. Entries that are missing at its start may
 	// just have been deleted because of their age.
-	s.Incomplete = slices.ContainsFunc(scan.missing, func(r apiv1.AuditRange) bool { return r.From > oldestWanted })
+	s.Incomplete = slices.ContainsFunc(scan.gaps, func(r apiv1.AuditRange) bool { return r.From > oldestWanted })
 	return nil
 }
 
 func (c *eventCollector) isFull() bool {
-	return c.reachedOldest || len(c.Events) >= maxEvents || c.entryCount >= maxEntriesPerSummary
+	return c.reachedPeriodStart || len(c.Events) >= maxEvents || c.decodedEntries >= maxEntriesPerSummary
 }
 
 // examineEntry adds the events of an audit entry that concern the person.
 func (c *eventCollector) examineEntry(entry *trail.Write) {
 	at := time.UnixMilli(c.view.ClockSetbacks().CorrectedMs(entry.Seq, entry.WallMs)).UTC()
-	c.reachedOldest = at.Before(c.Since)
-	if c.reachedOldest || c.isOutsideCustomer(entry) || !c.traces.MayMention(entry) {
+	c.reachedPeriodStart = at.Before(c.Since)
+	if c.reachedPeriodStart || c.isOutsideCustomer(entry) || !c.mentionFilter.MayMention(entry) {
 		return
 	}
-	c.entryCount++
+	c.decodedEntries++
 	// A decision is one request with its outcome. A bulk command has several.
 	decisions, _ := subject.Decisions(entry) // an entry that can't be read tells nothing
 	for _, decision := range slices.Backward(decisions) {
@@ -121,7 +119,7 @@ func (c *eventCollector) rememberCheckoutIn(entry *trail.Write, decision subject
 
 // isOutsideCustomer reports, without decoding an entry, that it names no pool of the caller's customer.
 func (c *eventCollector) isOutsideCustomer(entry *trail.Write) bool {
-	return c.pools != nil && !slices.ContainsFunc(c.pools, func(pool string) bool {
+	return c.customerPools != nil && !slices.ContainsFunc(c.customerPools, func(pool string) bool {
 		return bytes.Contains(entry.Body(), []byte(pool)) || bytes.Contains(entry.Outcome(), []byte(pool))
 	})
 }
@@ -180,26 +178,27 @@ func (c *eventCollector) mergeOrAppend(event apiv1.PersonEvent) {
 	isDenial := event.Seat.Event == "refused"
 	for i := len(c.Events) - 1; i >= 0; i-- {
 		sameEntry := c.Events[i].Row == event.Row
-		sameSeries := isDenial && i >= c.seriesStart
+		sameSeries := isDenial && i >= c.denialSeriesStart
 		if !sameEntry && !sameSeries {
 			break
 		}
 		listed, added := c.Events[i].Seat, event.Seat
 		sameEvent := listed.Event == added.Event && listed.Cause == added.Cause
 		sameSeat := listed.Pool == added.Pool && listed.Product == added.Product && listed.Client == added.Client
-		pause := c.earliest[i].Sub(event.Time)
-		if sameEvent && sameSeat && pause <= seriesGap {
+		pause := c.firstOccurrences[i].Sub(event.Time)
+		if sameEvent && sameSeat && pause <= maxDenialSeriesGap {
 			c.Events[i].Times += event.Times
-			c.earliest[i] = event.Time
+			c.firstOccurrences[i] = event.Time
 			return
 		}
 	}
-	// maxEvents is checked only between entries, and one entry can have many events. maxPerPerson is the hard limit.
-	if len(c.Events) < maxPerPerson {
+	// maxEvents is checked only between entries, and one entry can have many events. maxItemsPerPerson is the hard
+	// limit.
+	if len(c.Events) < maxItemsPerPerson {
 		c.Events = append(c.Events, event)
-		c.earliest = append(c.earliest, event.Time)
+		c.firstOccurrences = append(c.firstOccurrences, event.Time)
 	}
 	if !isDenial {
-		c.seriesStart = len(c.Events)
+		c.denialSeriesStart = len(c.Events)
 	}
 }

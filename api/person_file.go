@@ -52,8 +52,8 @@ func (s *service) showPerson(c *call) (*response, error) {
 		file.writeText(fmt.Sprintf(`{"node":%q,"made":%q,"name":`, s.Node.ID(), now))
 		file.writeLine(names.Person(name))
 		file.beginList(`,"stored":[`)
-		for _, m := range v.RecordsAbout(file.eraser) {
-			file.writeStored(m)
+		for _, m := range v.RecordsAbout(file.redactor) {
+			file.writeStateRecord(m)
 		}
 		file.beginList(`],"history":[`)
 		missing := file.writeHistory()
@@ -77,7 +77,7 @@ func (s *service) preparePersonFile(c *call, v *fsm.View, stream *trailStream, n
 	}
 	allNames := slices.Concat(spellings, v.OtherNames(spellings))
 	keepSearching := func() bool { return yield() == nil }
-	err := search.Run(stream.dir, allNames, keepSearching)
+	err := search.Run(stream.auditDir, allNames, keepSearching)
 	stream.err = cmp.Or(stream.err, err)
 	file := &personFile{
 		trailStream: stream,
@@ -85,7 +85,7 @@ func (s *service) preparePersonFile(c *call, v *fsm.View, stream *trailStream, n
 		spellings:   search.Spellings,
 		ownSeats:    map[subject.Reference]bool{},
 	}
-	file.eraser = trail.EraserWithin(file.belongings, search.Spellings, search.Words())
+	file.redactor = trail.EraserWithin(file.belongings, search.Spellings, search.TextsToErase())
 	return file
 }
 
@@ -98,15 +98,15 @@ func (s *trailStream) yieldWithSpaces() error {
 // personFile writes the JSON of an apiv1.PersonFile piece by piece, because a history can be long.
 type personFile struct {
 	*trailStream
-	// eraser recognises the person's data. The export uses it to find and redact records, and erases nothing stored.
-	eraser *trail.Eraser
+	// redactor finds the person's records, and hides other people in them. It changes nothing that is stored.
+	redactor *trail.Eraser
 	// belongings says which parts of the audit trail are the calling customer's. It is nil for other callers.
 	belongings *fsmpb.Belongings
 	spellings  []string
 	// ownSeats holds the person's leases and tickets, because later entries refer to them by id only.
 	ownSeats map[subject.Reference]bool
-	// actors has the names under which the person's tokens appear in the audit trail.
-	actors []string
+	// tokenActors has the names under which the person's tokens appear in the audit trail.
+	tokenActors []string
 	// separator precedes the next record of the current list.
 	separator string
 }
@@ -124,7 +124,7 @@ func (f *personFile) writeRecord(x apiv1.PersonRecord) {
 
 // encodeRedacted encodes a record as JSON, without the data of other people and customers.
 func (f *personFile) encodeRedacted(m proto.Message) json.RawMessage {
-	f.eraser.HideOthers(m)
+	f.redactor.HideOthers(m)
 	if f.belongings != nil {
 		// If a checkout used a token of the vendor, its candidate pools may include those of other customers.
 		clearCandidatePools(m)
@@ -147,10 +147,10 @@ func clearCandidatePools(m proto.Message) {
 	})
 }
 
-// writeStored writes a record of the state, and remembers the actor names of the person's tokens.
-func (f *personFile) writeStored(record proto.Message) {
+// writeStateRecord writes a record of the state, and remembers the actor names of the person's tokens.
+func (f *personFile) writeStateRecord(record proto.Message) {
 	if token, ok := record.(*fsmpb.TokenRecord); ok && (f.isPerson(token.Name) || f.isPerson(token.Scope.GetUser())) {
-		f.actors = append(f.actors, tokens.TokenFromProto(token).Principal().Actor())
+		f.tokenActors = append(f.tokenActors, tokens.TokenFromProto(token).Principal().Actor())
 	}
 	kind := strings.TrimSuffix(string(proto.MessageName(record).Name()), "Record")
 	f.writeRecord(apiv1.PersonRecord{Kind: strings.ToLower(kind), Data: f.encodeRedacted(record)})
@@ -165,7 +165,7 @@ func (f *personFile) isPerson(name string) bool {
 func (f *personFile) writeHistory() []apiv1.AuditRange {
 	missing := []apiv1.AuditRange{}
 	last := uint64(0)
-	err := auditdir.Walk(f.dir, 0, func(entry *trail.Write, _ *auditfile.Hash) bool {
+	err := auditdir.Walk(f.auditDir, 0, func(entry *trail.Write, _ *auditfile.Hash) bool {
 		if entry.FirstSeq() > last+1 {
 			missing = append(missing, apiv1.AuditRange{From: last + 1, To: entry.FirstSeq() - 1})
 		}
@@ -196,7 +196,7 @@ func (f *personFile) customerPart(entry *trail.Write) *trail.Write {
 
 // writeIfAboutPerson writes an entry if the person sent it, owns one of its leases or tickets, or is named in it.
 func (f *personFile) writeIfAboutPerson(entry *trail.Write) {
-	sentByPerson := slices.Contains(f.actors, entry.Actor())
+	sentByPerson := slices.Contains(f.tokenActors, entry.Actor())
 	hasOwnSeat := f.trackOwnSeats(entry)
 	if sentByPerson || hasOwnSeat || f.namesPerson(entry) {
 		f.writeEntry(entry)
@@ -206,7 +206,7 @@ func (f *personFile) writeIfAboutPerson(entry *trail.Write) {
 // namesPerson reports whether the person's name is in an entry. EraseRow returns a changed copy if it is, and otherwise
 // the entry itself.
 func (f *personFile) namesPerson(entry *trail.Write) bool {
-	return f.eraser.EraseRow(entry) != entry
+	return f.redactor.EraseRow(entry) != entry
 }
 
 // trackOwnSeats adds the person's leases and tickets in an entry to ownSeats. It reports whether the entry refers to

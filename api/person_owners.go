@@ -35,7 +35,7 @@ func (s *service) readOwnerHistory(c *call, v *fsm.View, history *ownerHistory, 
 			search.Close()
 		}
 	}()
-	newestSeq, _, _ := v.Chain()
+	newestSeq := newestAuditSeq(v)
 	for history.lastSeq < newestSeq {
 		// Skip the next range of entries if the index shows that it has none of the relevant kinds.
 		rangeEnd := newestSeq

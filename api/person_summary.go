@@ -35,15 +35,15 @@ type summary struct {
 	spellings []string
 	// isCaller is true if the person is the caller.
 	isCaller bool
-	// checkouts has the person's last request for each product, the newest first.
-	checkouts []pastCheckout
+	// recentCheckouts has the person's last request for each product, the newest first.
+	recentCheckouts []pastCheckout
 }
 
 // pastCheckout is an earlier request of the person, which a prediction tries again without granting a seat.
 type pastCheckout struct {
 	*fsmpb.Checkout
-	// choice has the criteria by which the cluster chooses a pool. It is set only if the request named no pool.
-	choice *fsmpb.Choice
+	// poolChoice has the criteria by which the cluster chooses a pool. It is set only if the request named no pool.
+	poolChoice *fsmpb.Choice
 	// actor identifies the credentials that sent the request, if they are known.
 	actor string
 }
@@ -59,10 +59,10 @@ func (s *service) getPerson(c *call) (*response, error) {
 		return nil, err
 	}
 	person := &summary{visibility: s.visibilityOf(c, v), spellings: names.Spellings(name)}
-	person.isCaller = person.isSelf(name)
-	if !person.isCaller && !person.seesOthers {
+	person.isCaller = person.isCallerName(name)
+	if !person.isCaller && !person.seesOtherPeople {
 		p := problems.Forbidden(c.principal, "the caller may look up only themselves")
-		p.Detail = "You can look up only yourself: you are " + c.person() + "."
+		p.Detail = "You can look up only yourself: you are " + c.personName() + "."
 		p.Next = "Use your own name, or ask the help desk."
 		return nil, p
 	}
@@ -80,7 +80,7 @@ func (s *service) getPerson(c *call) (*response, error) {
 	person.addSeats()
 	person.addAccounts()
 	person.addPredictions(product)
-	if person.seesOthers {
+	if person.seesOtherPeople {
 		person.addProductNames()
 	}
 	return okResponse(person.PersonSummary), nil
@@ -103,18 +103,18 @@ func (s *summary) seesPool(pool string) bool { return s.seesSeats(s.isCaller, po
 // rememberCheckout keeps a request, unless it already has one for the same product. Pass the newest first.
 func (s *summary) rememberCheckout(checkout pastCheckout) {
 	sameProduct := func(a pastCheckout) bool { return a.Product == checkout.Product }
-	if len(s.checkouts) < maxPerPerson && !slices.ContainsFunc(s.checkouts, sameProduct) {
-		s.checkouts = append(s.checkouts, checkout)
+	if len(s.recentCheckouts) < maxItemsPerPerson && !slices.ContainsFunc(s.recentCheckouts, sameProduct) {
+		s.recentCheckouts = append(s.recentCheckouts, checkout)
 	}
 }
 
 // addSeats adds the person's leases and tickets, and remembers the checkouts behind them.
 func (s *summary) addSeats() {
 	// Ask for one more than the limit, to find out whether there are more.
-	leases, tickets := s.view.SeatsOf(s.spellings, s.seesPool, maxPerPerson+1)
-	s.More = max(len(leases), len(tickets)) > maxPerPerson
-	s.Leases, _ = buildPage(leases, maxPerPerson, convert.Lease, func(lease apiv1.Lease) uint64 { return lease.ID })
-	s.Tickets, _ = buildPage(tickets, maxPerPerson, convert.Ticket, func(t apiv1.Ticket) uint64 { return t.ID })
+	leases, tickets := s.view.SeatsOf(s.spellings, s.seesPool, maxItemsPerPerson+1)
+	s.More = max(len(leases), len(tickets)) > maxItemsPerPerson
+	s.Leases, _ = buildPage(leases, maxItemsPerPerson, convert.Lease, func(l apiv1.Lease) uint64 { return l.ID })
+	s.Tickets, _ = buildPage(tickets, maxItemsPerPerson, convert.Ticket, func(t apiv1.Ticket) uint64 { return t.ID })
 	for _, t := range tickets {
 		s.rememberCheckout(pastCheckout{Checkout: t.Ticket.Ask})
 	}
@@ -139,7 +139,7 @@ func (s *summary) addAccounts() {
 	seesOwnData := false
 	if isOwnSignIn {
 		// People at different customers can have the same name, and must not see each other's data.
-		seesOwnData = s.call.customer != "" || s.call.ownsNameEverywhere(s.view)
+		seesOwnData = s.call.customer != "" || s.call.hasClusterWideName(s.view)
 	}
 	if seesOwnData || s.hasRight(roles.MayReadGroups) {
 		s.Groups = s.view.GroupsOf(s.spellings)
@@ -152,7 +152,7 @@ func (s *summary) addAccounts() {
 		if !seesOwnData && !s.seesInstance(stored.Serial) {
 			continue
 		}
-		account := s.accountOf(stored)
+		account := s.convertAccount(stored)
 		account.LastLogin = convert.OptionalTime(stored.LoginMs)
 		s.Accounts = append(s.Accounts, apiv1.PersonAccount{Instance: instance.Name, Account: account})
 		s.DisplayName = cmp.Or(s.DisplayName, fullName(stored))
@@ -164,13 +164,13 @@ func (s *summary) addAccounts() {
 func (s *summary) addPredictions(product string) {
 	s.Chances = []apiv1.PersonChance{}
 	if product != "" {
-		checkout := pastCheckout{Checkout: &fsmpb.Checkout{Product: product}, choice: new(fsmpb.Choice)}
-		if i := slices.IndexFunc(s.checkouts, func(a pastCheckout) bool { return a.Product == product }); i >= 0 {
-			checkout = s.checkouts[i]
+		checkout := pastCheckout{Checkout: &fsmpb.Checkout{Product: product}, poolChoice: new(fsmpb.Choice)}
+		if i := slices.IndexFunc(s.recentCheckouts, func(a pastCheckout) bool { return a.Product == product }); i >= 0 {
+			checkout = s.recentCheckouts[i]
 		}
 		s.Chances = append(s.Chances, s.predictCheckout(checkout))
 	}
-	for _, checkout := range s.checkouts[:min(len(s.checkouts), maxPredictions)] {
+	for _, checkout := range s.recentCheckouts[:min(len(s.recentCheckouts), maxPredictions)] {
 		if checkout.Product != product {
 			s.Chances = append(s.Chances, s.predictCheckout(checkout))
 		}
@@ -201,7 +201,7 @@ func (s *summary) predictCheckout(past pastCheckout) apiv1.PersonChance {
 		Count:      past.Count,
 		BorrowDays: past.BorrowDays,
 	}
-	namesPool := past.choice == nil && past.Pool != ""
+	namesPool := past.poolChoice == nil && past.Pool != ""
 	for _, pool := range s.poolsToTry(past) {
 		failure := s.explainInPool(pool, past)
 		granted := failure.Code == ""
@@ -232,7 +232,7 @@ func (s *summary) predictCheckout(past pastCheckout) apiv1.PersonChance {
 
 // poolsToTry returns the pools that the caller sees and that could serve a past checkout, its original pool first.
 func (s *summary) poolsToTry(past pastCheckout) []string {
-	choice := proto.CloneOf(cmp.Or(past.choice, new(fsmpb.Choice)))
+	choice := proto.CloneOf(cmp.Or(past.poolChoice, new(fsmpb.Choice)))
 	choice.Customer = cmp.Or(s.call.customer, choice.Customer)
 	pools := s.view.CandidatePoolNames(&fsmpb.Checkout{Product: past.Product, Choice: choice})
 	if past.Pool != "" {
@@ -256,7 +256,7 @@ func (s *summary) explainInPool(pool string, past pastCheckout) apiv1.Condition 
 	// For a product that the person has never requested, addPredictions makes up a request without a host. That request
 	// may use any project, whereas a real one keeps its own.
 	anyProject := past.Client == ""
-	return s.firstFailure(s.view, checkout, cmp.Or(past.actor, s.call.actor), anyProject)
+	return s.firstFailedCondition(s.view, checkout, cmp.Or(past.actor, s.call.actor), anyProject)
 }
 
 // setPredictedOrigin fills in what a node normally learns from the sender of a checkout: the IP address, and the groups
@@ -264,7 +264,7 @@ func (s *summary) explainInPool(pool string, past pastCheckout) apiv1.Condition 
 // person is the caller.
 func (s *summary) setPredictedOrigin(checkout *fsmpb.Checkout, pool string, past pastCheckout) {
 	if s.isCaller {
-		s.addExplainOrigin(s.call, s.view, checkout)
+		s.addSimulatedOrigin(s.call, s.view, checkout)
 	} else {
 		checkout.VouchedGroups = nil
 	}

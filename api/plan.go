@@ -18,50 +18,50 @@ import (
 type plan struct {
 	*service
 	call *call
-	// state is a copy of the state with the steps so far applied.
-	state *fsm.View
-	steps []planStep
-	// unfinishedMessage is the sentence for a request that stops after its first step.
-	unfinishedMessage string
+	// plannedState is a copy of the state with the steps so far applied.
+	plannedState *fsm.View
+	steps        []planStep
+	// interruptedMessage is added to the error if the request stops after its first step.
+	interruptedMessage string
 }
 
 type planStep struct {
-	requestKey string
-	body       *fsmpb.Body
+	requestID string
+	body      *fsmpb.Body
 	// outcome is the predicted outcome at first, and the real one once the step is committed.
 	outcome *fsmpb.Outcome
 }
 
-// newPlan starts a plan from the current state. unfinished is added to the error if the request stops halfway.
-func (s *service) newPlan(c *call, unfinished string) (*plan, error) {
+// newPlan starts a plan from the current state.
+func (s *service) newPlan(c *call, ifInterrupted string) (*plan, error) {
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	c.header.Set("Idempotency-Key", c.requestKey)
+	c.responseHeader.Set("Idempotency-Key", c.requestID)
 	if c.dryRun {
-		c.header.Set("Licet-Dry-Run", "true")
+		c.responseHeader.Set("Licet-Dry-Run", "true")
 	}
 	const allCustomers = ""
-	return &plan{service: s, call: c, state: v.ForCustomer(allCustomers), unfinishedMessage: unfinished}, nil
+	return &plan{service: s, call: c, plannedState: v.ForCustomer(allCustomers), interruptedMessage: ifInterrupted}, nil
 }
 
 // addStep tries a command on the plan's copy of the state, and adds it to the plan unless it is refused.
-func (p *plan) addStep(requestKey string, body *fsmpb.Body) error {
-	command, err := fsm.NewCommand(p.call.actor, requestKey, body)
+func (p *plan) addStep(requestID string, body *fsmpb.Body) error {
+	command, err := fsm.NewCommand(p.call.actor, requestID, body)
 	if err != nil {
 		return err
 	}
 	now := p.Node.Wall().UnixMilli()
-	outcome, err := p.state.DryRun(command, now)
+	outcome, err := p.plannedState.DryRun(command, now)
 	if err != nil {
 		return err
 	}
 	if outcome.Refusal != nil {
 		return p.withUnknownKeyAdvice(problems.FromRefusal(outcome.Refusal))
 	}
-	p.state = p.state.After(command, body, now)
-	p.steps = append(p.steps, planStep{requestKey, body, outcome})
+	p.plannedState = p.plannedState.After(command, body, now)
+	p.steps = append(p.steps, planStep{requestID, body, outcome})
 	return nil
 }
 
@@ -77,14 +77,14 @@ func (p *plan) commit() (err error) {
 	if c.dryRun {
 		return nil
 	}
-	index := p.state.Index()
+	index := p.plannedState.Index()
 	// The header Licet-Repeated says that the cluster had already applied the request. It must describe all steps
 	// together, so the header of each single step is removed.
 	allRepeated := true
 	revisions := map[string]uint64{}
 	for i, step := range p.steps {
-		outcome, err := p.runExtraCommand(c, step.requestKey, p.prepareCommand(step.body, revisions))
-		c.header.Del("Licet-Repeated")
+		outcome, err := p.runExtraCommand(c, step.requestID, p.adjustPoolStep(step.body, revisions))
+		c.responseHeader.Del("Licet-Repeated")
 		// If the first step fails, nothing is left half done, so its error needs no rewriting. The exception is a pool
 		// that has changed since the plan was made: interruptedProblem then tells the client to try again.
 		if err != nil && i == 0 && problems.From(err).Code != apiv1.CodePoolChanged {
@@ -100,19 +100,19 @@ func (p *plan) commit() (err error) {
 			revisions[pool.GetPool().GetName()] = pool.Revision
 		}
 	}
-	if p.state, err = p.viewAt(c.ctx, index); err != nil {
+	if p.plannedState, err = p.viewAt(c.ctx, index); err != nil {
 		return p.interruptedProblem(err)
 	}
-	c.setViewHeaders(p.state)
+	c.setViewHeaders(p.plannedState)
 	if allRepeated {
-		c.header.Set("Licet-Repeated", "true")
+		c.responseHeader.Set("Licet-Repeated", "true")
 	}
 	return nil
 }
 
-// prepareCommand prepares a step's command for runCommand. revisions has the pool revisions that earlier steps
-// produced. They differ from the planned ones if other requests came in between.
-func (p *plan) prepareCommand(body *fsmpb.Body, revisions map[string]uint64) *fsmpb.Body {
+// adjustPoolStep adapts a PutPool command for runCommand, and returns other commands unchanged. revisions has the pool
+// revisions that earlier steps produced. They differ from the planned ones if other requests came in between.
+func (p *plan) adjustPoolStep(body *fsmpb.Body, revisions map[string]uint64) *fsmpb.Body {
 	if body.GetPutPool() == nil {
 		return body
 	}
@@ -122,7 +122,7 @@ func (p *plan) prepareCommand(body *fsmpb.Body, revisions map[string]uint64) *fs
 		command.Expected = revision
 	}
 	// runCommand expects contract names instead of keys, and another vendor may use the same id (rule V2).
-	nameOf := p.state.ContractNames(p.call.principal)
+	nameOf := p.plannedState.ContractNames(p.call.principal)
 	command.Pool.Contract = nameOf(command.Pool.Contract)
 	editEach(command.Pool.MoreContracts, func(key *string) { *key = nameOf(*key) })
 	return body
@@ -138,6 +138,6 @@ func (p *plan) interruptedProblem(err error) error {
 		out.Next = "Send the request again to any node."
 		out.Cause = err
 	}
-	out.Detail += " " + p.unfinishedMessage
+	out.Detail += " " + p.interruptedMessage
 	return out
 }

@@ -24,7 +24,7 @@ func (s *service) listPools(c *call) (*response, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
 	after := c.query.Text("after", signed.CheckName)
 	limit := c.query.PageSize()
-	matches := readSearch(c.query)
+	matches := readSearchMatcher(c.query)
 	onlyFull := c.query.Bool("full")
 	v, err := s.readView(c)
 	if err != nil {
@@ -77,7 +77,7 @@ func (s *service) getPool(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.header.Set("Etag", encoded.etag)
+	c.responseHeader.Set("Etag", encoded.etag)
 	return okResponse(encoded.body), nil
 }
 
@@ -92,12 +92,11 @@ func (s *service) encodePool(c *call, v *fsm.View, name string, granted []uint64
 	if c.customer == "" { // a hosted customer sees nothing about the cluster's nodes
 		pool.Use.Standby = convert.StandbySeats(v, status.Pool, granted)
 	}
-	mayReadUse := c.principal.WhyNot(roles.MayReadUse) == ""
-	if !mayReadUse {
+	if !hasRight(c.principal, roles.MayReadUse) {
 		hidePeople(&pool.Definition)
 	}
 	resp := okResponse(pool)
-	s.nameContracts(c, resp)
+	s.replaceContractKeysWithNames(c, resp)
 	text, err := encodeJSON(resp.body)
 	return &cachedPool{etag: etag(status.Revision), body: encodedBody{"application/json", text}}, err
 }
@@ -127,7 +126,7 @@ func hidePeople(definition *apiv1.PoolDefinition) {
 // createPool handles POST /v1/pools. It creates a pool.
 func (s *service) createPool(c *call) (*response, error) {
 	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Create: true}
-	c.form.Fill(noun.PoolDefinitionFields, command.Pool)
+	c.form.FillMessage(noun.PoolDefinitionFields, command.Pool)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
@@ -138,7 +137,7 @@ func (s *service) createPool(c *call) (*response, error) {
 	if c.dryRun {
 		return resp, nil
 	}
-	c.header.Set("Location", "/v1/pools/"+command.Pool.Name)
+	c.responseHeader.Set("Location", "/v1/pools/"+command.Pool.Name)
 	resp.status = http.StatusCreated
 	return resp, nil
 }
@@ -161,7 +160,7 @@ func (s *service) explainTakenPoolName(c *call, name string, err error) error {
 func (s *service) replacePool(c *call) (*response, error) {
 	name := c.PathValue("pool")
 	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Expected: c.expectedRevision}
-	c.form.Fill(noun.PoolDefinitionFields, command.Pool)
+	c.form.FillMessage(noun.PoolDefinitionFields, command.Pool)
 	if len(c.form.Faults) == 0 && command.Pool.Name != name {
 		c.form.Rejectf("name", "name: %s doesn't match the pool %s in the path", command.Pool.Name, name)
 	}
@@ -194,7 +193,7 @@ func (s *service) deletePool(c *call) (*response, error) {
 	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
-	if err := c.checkPath("pool", signed.CheckName); err != nil {
+	if err := c.checkPathParam("pool", signed.CheckName); err != nil {
 		return nil, err
 	}
 	command := &fsmpb.DeletePool{Pool: c.PathValue("pool"), Force: force}
@@ -215,13 +214,13 @@ func (s *service) changePool(c *call, body *fsmpb.Body) (*response, error) {
 		// may do so (the leases' home nodes) have confirmed the deletion.
 		s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool { return v.PoolIsDeleting(pool.Name) })
 	}
-	change := s.poolChangeOf(c, outcome, body.GetPutPool())
+	change := s.convertPoolChange(c, outcome, body.GetPutPool())
 	change.Losses = s.previewLosses(c, body)
 	return okResponse(change), nil
 }
 
-// poolChangeOf converts the result of a command about a pool. put is nil unless the command has defined the pool.
-func (s *service) poolChangeOf(c *call, outcome *fsmpb.Outcome, put *fsmpb.PutPool) apiv1.PoolChange {
+// convertPoolChange converts the result of a command about a pool. put is nil unless the command has defined the pool.
+func (s *service) convertPoolChange(c *call, outcome *fsmpb.Outcome, put *fsmpb.PutPool) apiv1.PoolChange {
 	result := outcome.GetPool()
 	return apiv1.PoolChange{
 		Pool:         convert.Pool(result.GetPool(), result.GetUse()),

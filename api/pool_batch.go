@@ -19,7 +19,7 @@ func (s *service) applyPools(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	err := s.requireRules(c, rules.PoolsChangeTogether, "changing several pools at once", "change them one by one")
+	err := s.requireSupport(c, rules.PoolsChangeTogether, "changing several pools at once", "change them one by one")
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +34,7 @@ func (s *service) applyPools(c *call) (*response, error) {
 	}
 	var result apiv1.PoolBatchResult
 	for _, put := range puts {
-		result.Pools = append(result.Pools, s.poolChangeOf(c, changed[put.Pool.Name], put))
+		result.Pools = append(result.Pools, s.convertPoolChange(c, changed[put.Pool.Name], put))
 	}
 	for _, loss := range s.previewLosses(c, body) {
 		if i := slices.IndexFunc(puts, func(put *fsmpb.PutPool) bool { return put.Pool.Name == loss.Pool }); i >= 0 {
@@ -58,7 +58,7 @@ func readPoolBatch(f *request.Form) (puts []*fsmpb.PutPool) {
 			if !item.Has("definition") {
 				item.Rejectf("definition", "definition: the value is missing")
 			}
-			item.Object("definition", func(d *request.Form) { d.Fill(noun.PoolDefinitionFields, put.Pool) })
+			item.Object("definition", func(d *request.Form) { d.FillMessage(noun.PoolDefinitionFields, put.Pool) })
 			puts = append(puts, put)
 		})
 	})

@@ -33,15 +33,15 @@ type cachedPool struct {
 }
 
 func newPoolCache() poolCache {
-	all, _ := lru.New[poolCacheKey, *cachedPool](maxCachedPools) // it fails only for a size below 1
-	return poolCache{all}
+	entries, _ := lru.New[poolCacheKey, *cachedPool](maxCachedPools) // it fails only for a size below 1
+	return poolCache{entries}
 }
 
 // getOrEncode returns the response about a pool for the caller. It calls encode unless the response is cached.
 func (p poolCache) getOrEncode(
-	c *call, v *fsm.View, pool string, encode func() (*cachedPool, error),
+	c *call, v *fsm.View, poolName string, encode func() (*cachedPool, error),
 ) (*cachedPool, error) {
-	key := poolCacheKey{pool, c.actor}
+	key := poolCacheKey{poolName, c.actor}
 	fullView := v.ForCustomer("") // the view of all customers, whose address identifies this version of the state
 	// The same actor can come with other rights, for example with another token of an issuer.
 	cached, ok := p.entries.Get(key)

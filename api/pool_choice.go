@@ -44,11 +44,11 @@ func (s *service) preparePoolChoice(c *call, checkouts ...*fsmpb.Checkout) error
 			// The vendor keys still say which contracts can prove the seats to the program (rule C6). A call has only
 			// one list of trusted keys, so they are ignored in a batch of several checkouts.
 			if len(checkouts) == 1 {
-				c.trustedKeys = requested.GetVendorKeys()
+				c.trustedVendorKeys = requested.GetVendorKeys()
 			}
 			continue
 		}
-		v, err := s.viewForChoice(c, requested.GetVendor())
+		v, err := s.viewForPoolChoice(c, requested.GetVendor())
 		if err != nil {
 			return err
 		}
@@ -63,9 +63,9 @@ func (s *service) preparePoolChoice(c *call, checkouts ...*fsmpb.Checkout) error
 	return nil
 }
 
-// viewForChoice returns a view that is recent enough to look up the vendor. It fails until the upgrade that added
+// viewForPoolChoice returns a view that is recent enough to look up the vendor. It fails until the upgrade that added
 // pool selection is finalised, because finalising it here would let any client prevent a rollback.
-func (s *service) viewForChoice(c *call, vendor string) (*fsm.View, error) {
+func (s *service) viewForPoolChoice(c *call, vendor string) (*fsm.View, error) {
 	v := s.Node.View()
 	if v.Follows(rules.LicetChoosesPools) && vendor == "" {
 		return v, nil
@@ -85,8 +85,8 @@ func (s *service) viewForChoice(c *call, vendor string) (*fsm.View, error) {
 	return nil, p
 }
 
-// explainChoice shows the response of each pool that licet would try.
-func (s *service) explainChoice(c *call, v *fsm.View, checkout *fsmpb.Checkout) (*response, error) {
+// explainPoolChoice shows the response of each pool that licet would try.
+func (s *service) explainPoolChoice(c *call, v *fsm.View, checkout *fsmpb.Checkout) (*response, error) {
 	list, refusal := v.ExplainChoice(checkout, c.actor, s.Node.Wall().UnixMilli())
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)

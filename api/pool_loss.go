@@ -13,11 +13,11 @@ import (
 // only the pools that the caller may list. Call it after a successful dry run, which has brought this
 // node up to date.
 func (s *service) previewLosses(c *call, body *fsmpb.Body) (list []apiv1.PoolLoss) {
-	changesSupply := body.GetPutContract() != nil || request.PoolsPutBy(body) != nil
-	if !c.dryRun || !changesSupply || c.principal.WhyNot(roles.MayList) != "" {
+	changesSupply := body.GetPutContract() != nil || request.PutPoolCommands(body) != nil
+	if !c.dryRun || !changesSupply || !hasRight(c.principal, roles.MayList) {
 		return nil
 	}
-	command, err := fsm.NewCommand(c.actor, c.requestKey, body)
+	command, err := fsm.NewCommand(c.actor, c.requestID, body)
 	if err != nil {
 		return nil
 	}

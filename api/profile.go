@@ -16,14 +16,13 @@ import (
 
 const (
 	// cpuProfile is pprof's name for the CPU profile, the only one that has a duration.
-	cpuProfile = "profile"
-	// defaultProfileSeconds is the default duration of a CPU profile, in seconds.
+	cpuProfile            = "profile"
 	defaultProfileSeconds = 30
 )
 
-// profiles lists the available profiles. Mutex and block profiles are left out because recording
+// profileNames lists the available profiles. Mutex and block profiles are left out because recording
 // them has a permanent cost. The command line is left out because it reveals file paths.
-var profiles = []string{cpuProfile, "allocs", "goroutine", "heap"}
+var profileNames = []string{cpuProfile, "allocs", "goroutine", "heap"}
 
 // getProfile returns a profile of the process in pprof format.
 func (s *service) getProfile(c *call) (*response, error) {
@@ -32,9 +31,9 @@ func (s *service) getProfile(c *call) (*response, error) {
 		return nil, p
 	}
 	name := c.PathValue("profile")
-	if !slices.Contains(profiles, name) {
+	if !slices.Contains(profileNames, name) {
 		quoted := strconv.QuoteToASCII(request.ClipInput(name))
-		c.query.Reject("profile", "profile: "+quoted+" is not one of "+strings.Join(profiles, ", "))
+		c.query.Reject("profile", "profile: "+quoted+" is not one of "+strings.Join(profileNames, ", "))
 	}
 	if name != cpuProfile && c.query.Values.Has("seconds") {
 		c.query.Reject("seconds", "seconds: only the CPU profile ("+cpuProfile+") has a duration")
@@ -44,10 +43,10 @@ func (s *service) getProfile(c *call) (*response, error) {
 		return nil, err
 	}
 	select {
-	case s.profiles <- struct{}{}:
-		defer func() { <-s.profiles }()
+	case s.profileSlots <- struct{}{}:
+		defer func() { <-s.profileSlots }()
 	default:
-		return nil, s.profileBusy()
+		return nil, s.profileBusyProblem()
 	}
 	var text bytes.Buffer
 	if name == cpuProfile {
@@ -60,9 +59,9 @@ func (s *service) getProfile(c *call) (*response, error) {
 	return okResponse(encodedBody{"application/octet-stream", text.Bytes()}), nil
 }
 
-// profileBusy returns the problem for a second concurrent profile. A process can take only one at a
+// profileBusyProblem returns the problem for a second concurrent profile. A process can take only one at a
 // time.
-func (s *service) profileBusy() *problems.Problem {
+func (s *service) profileBusyProblem() *problems.Problem {
 	p := problems.Newf(apiv1.CodeOverloaded,
 		"Node %s is already recording a profile, and can record only one at a time.", s.Node.ID())
 	p.Next = "Try again when that profile has finished."
@@ -73,22 +72,22 @@ func (s *service) profileBusy() *problems.Problem {
 // profileCPU records a CPU profile of the given length. It stops early if the request is about to
 // time out or the node is draining. It counts towards MaxWaits.
 func (s *service) profileCPU(c *call, text *bytes.Buffer, length time.Duration) error {
-	release, err := s.beginWait(c)
+	release, err := s.beginLongRequest(c)
 	if err != nil {
 		return err
 	}
 	defer release()
-	ctx, cancel := context.WithTimeout(c.ctx, request.WithinDeadline(c.ctx, length))
+	ctx, cancel := context.WithTimeout(c.ctx, request.ShortenToDeadline(c.ctx, length))
 	defer cancel()
 	if err := c.extendWriteDeadline(length + s.RequestTimeout); err != nil {
 		return err
 	}
 	if err := pprof.StartCPUProfile(text); err != nil {
-		return s.profileBusy()
+		return s.profileBusyProblem()
 	}
 	select {
 	case <-ctx.Done():
-	case <-s.drained:
+	case <-s.drainStarted:
 	}
 	pprof.StopCPUProfile()
 	// If the context has ended, nobody is waiting for the profile.

@@ -40,7 +40,7 @@ func (s *service) convertProject(c *call) (*response, error) {
 		Product: c.form.Text("product", signed.CheckName),
 	}
 	// Only a pool manager may leave out the lease and its handle.
-	needsHandle := c.form.Has("lease") || c.form.Has("handle") || c.principal.WhyNot(roles.MayManagePools) != ""
+	needsHandle := c.form.Has("lease") || c.form.Has("handle") || !hasRight(c.principal, roles.MayManagePools)
 	if needsHandle {
 		command.Lease = c.form.RequiredNumber("lease", request.MaxID)
 		command.Holder = readHandleHash(c.form)
@@ -76,7 +76,6 @@ func (s *service) useOldestConnection(c *call, command *fsmpb.ConvertProject) er
 		return p
 	}
 	command.Lease = found[0].Lease.Id
-	const noTicket = 0
-	command.Holder = v.HandleHash(command.Lease, noTicket)
+	command.Holder = v.HandleHash(command.Lease, noTicketID)
 	return nil
 }

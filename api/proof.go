@@ -37,7 +37,7 @@ func (s *service) withProof(c *call, resp *response, outcome *fsmpb.Outcome) (*r
 	if c.dryRun {
 		return resp, nil
 	}
-	resp.body = withValuesAndHash(c, v, resp.body, outcome.GetLease())
+	resp.body = withVendorValuesAndHash(c, v, resp.body, outcome.GetLease())
 	if !c.wantsProof {
 		return resp, nil
 	}
@@ -50,19 +50,19 @@ func (s *service) encodeWithProof(c *call, v *fsm.View, resp *response, outcome 
 	if err != nil {
 		return nil, err
 	}
-	proof, err := s.signProof(c, v, v.ProvingContract(outcome), c.requestKey, text)
+	proof, err := s.signProof(c, v, v.ProvingContract(outcome), c.requestID, text)
 	if err != nil {
 		return nil, missingProofProblem(outcome, err)
 	}
 	if proof != "" {
-		c.header.Set("Licet-Proof", proof)
+		c.responseHeader.Set("Licet-Proof", proof)
 	}
 	return &response{resp.status, encodedBody{"application/json", text}}, nil
 }
 
-// withValuesAndHash adds the vendor's values to a body. It also sets Asked to the hash of the request, so that the
-// proof covers the request too. lease is nil if the response is not about a lease.
-func withValuesAndHash(c *call, v *fsm.View, body any, lease *fsmpb.LeaseStatus) any {
+// withVendorValuesAndHash adds the vendor's values to a body. It also sets Asked to the hash of the request, so that
+// the proof covers the request too. lease is nil if the response is not about a lease.
+func withVendorValuesAndHash(c *call, v *fsm.View, body any, lease *fsmpb.LeaseStatus) any {
 	switch body := body.(type) {
 	case apiv1.CheckoutDone:
 		if lease.GetHasValues() {
@@ -73,7 +73,7 @@ func withValuesAndHash(c *call, v *fsm.View, body any, lease *fsmpb.LeaseStatus)
 		body.Asked = c.requestHash
 		return body
 	case apiv1.Renewed:
-		body.Values = valuesAfterMove(v, lease)
+		body.Values = vendorValuesAfterMove(v, lease)
 		body.Asked = c.requestHash
 		return body
 	case apiv1.Project:
@@ -101,9 +101,9 @@ func withValidity(v *fsm.View, body any, lease *fsmpb.LeaseRecord) any {
 	return body
 }
 
-// valuesAfterMove returns the vendor's values for a renewed lease whose seats have moved to another contract, or nil
-// for any other lease. An empty map says that the new contract has no values.
-func valuesAfterMove(v *fsm.View, renewed *fsmpb.LeaseStatus) *map[string]string {
+// vendorValuesAfterMove returns the vendor's values for a renewed lease whose seats have moved to another contract, or
+// nil for any other lease. An empty map says that the new contract has no values.
+func vendorValuesAfterMove(v *fsm.View, renewed *fsmpb.LeaseStatus) *map[string]string {
 	// In the outcome of a renewal, HasValues is set only after a move.
 	if !renewed.GetHasValues() {
 		return nil
@@ -130,7 +130,7 @@ func (s *service) signProof(c *call, v *fsm.View, contract, requestID string, co
 func (s *service) signProofUntil(
 	c *call, v *fsm.View, contract, requestID string, content []byte, untilMs int64,
 ) (string, error) {
-	binding, chain := v.OriginUntil(contract, untilMs, c.readsNewProofs())
+	binding, chain := v.OriginUntil(contract, untilMs, c.acceptsProofVersion2())
 	if chain == nil {
 		return "", nil
 	}
@@ -139,15 +139,14 @@ func (s *service) signProofUntil(
 	return strings.Join(append(chain, document), " "), err
 }
 
-// readsNewProofs reports whether the caller accepts the documents that version 2 of proofs added: key rotation
-// records, and a borrow's grant and validity. Clients that know only version 1 reject key rotation records and
-// grants.
-func (c *call) readsNewProofs() bool { return c.proofVersion >= 2 }
+// acceptsProofVersion2 reports whether the caller accepts the documents that version 2 of proofs added: key rotation
+// records, and a borrow's grant and validity. Clients that know only version 1 reject key rotation records and grants.
+func (c *call) acceptsProofVersion2() bool { return c.proofVersion >= 2 }
 
-// readsNewPermits reports whether the caller accepts what version 3 added to offline permits, with which applications
-// check logins: the contract's terms (rule I11), and a proof from any of the instance's contracts (rule I8). Clients up
-// to release 0.5.0 don't.
-func (c *call) readsNewPermits() bool { return c.proofVersion >= 3 }
+// acceptsProofVersion3 reports whether the caller accepts what version 3 added to offline permits, with which
+// applications check logins: the contract's terms (rule I11), and a proof from any of the instance's contracts (rule
+// I8). Clients up to release 0.5.0 don't.
+func (c *call) acceptsProofVersion3() bool { return c.proofVersion >= 3 }
 
 // readProofHeaders reads the request headers about proofs, and about keeping a lease through a network partition.
 // Signed documents always come with a proof, so every route reads the proof version.
@@ -198,7 +197,7 @@ func (s *service) signBorrow(c *call, outcome *fsmpb.Outcome, borrow *signed.Bor
 		return err
 	}
 	// Each of the other documents is tied to the token by the token's hash.
-	if validity := v.Validity(record); validity != nil && c.readsNewProofs() {
+	if validity := v.Validity(record); validity != nil && c.acceptsProofVersion2() {
 		validity.SHA256 = signed.Sum([]byte(lease.Token))
 		if lease.SignedValidity, err = s.Node.Sign(v, validity.Sign); err != nil {
 			return err
@@ -214,7 +213,7 @@ func (s *service) signBorrow(c *call, outcome *fsmpb.Outcome, borrow *signed.Bor
 	if err != nil {
 		return err
 	}
-	if lease.Proof == "" || !c.readsNewProofs() {
+	if lease.Proof == "" || !c.acceptsProofVersion2() {
 		return nil
 	}
 	return s.addSignedGrant(v, grant, lease)

@@ -37,12 +37,12 @@ func (s *service) listTickets(c *call) (*response, error) {
 
 // getTicket handles GET /v1/tickets/{ticket}. It returns a ticket, or waits until it changes (rule Q3).
 func (s *service) getTicket(c *call) (*response, error) {
-	c.checkHandle() // c.query.Err reports a malformed handle
+	c.recordHandleFault()
 	wait := c.query.Seconds("wait", 0, 0)
 	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
-	id, err := pathID(c, "ticket")
+	id, err := parsePathID(c, "ticket")
 	if err != nil {
 		return nil, err
 	}
@@ -62,8 +62,7 @@ func (s *service) getTicket(c *call) (*response, error) {
 		return nil, problems.FromRefusal(refusal)
 	}
 	ticket := convert.Ticket(status)
-	const noLease = 0 // HandleHash takes the id of either a lease or a ticket
-	if !c.maySeeOwner(v.HandleHash(noLease, id)) {
+	if !c.maySeeOwner(v.HandleHash(noLeaseID, id)) {
 		// Older clients poll without the handle, so hide the owner but still return the position.
 		ticket.User = "withheld"
 		ticket.Client = "withheld"
@@ -82,7 +81,7 @@ const minPositionWait = time.Second
 // node's view. A move only counts after minPositionWait. It also returns when the time is up or the
 // node is draining.
 func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.Duration) (*fsm.View, error) {
-	ctx, cancel := context.WithTimeout(c.ctx, request.WithinDeadline(c.ctx, wait))
+	ctx, cancel := context.WithTimeout(c.ctx, request.ShortenToDeadline(c.ctx, wait))
 	defer cancel()
 	if err := c.extendWriteDeadline(request.MaxWait + s.RequestTimeout); err != nil {
 		return nil, err
@@ -96,7 +95,7 @@ func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.D
 		movedUp := current.Ahead != ticket.Ahead && !time.Now().Before(movesCountFrom)
 		return current.Ticket.Offered || movedUp
 	}
-	release, err := s.beginWait(c)
+	release, err := s.beginLongRequest(c)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +108,7 @@ func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.D
 func (s *service) awaitTicketChange(
 	waitCtx context.Context, c *call, hasChanged func(*fsm.View) bool,
 ) (*fsm.View, error) {
-	changed, unsubscribe := s.waiters.Subscribe(hasChanged)
+	changed, unsubscribe := s.stateWaiters.Subscribe(hasChanged)
 	defer unsubscribe()
 	localRead := Read{Stale: true, MinIndex: c.consistency.MinIndex}
 	recheck := time.NewTimer(minPositionWait)
@@ -126,7 +125,7 @@ func (s *service) awaitTicketChange(
 			continue
 		case <-changed:
 		case <-waitCtx.Done():
-		case <-s.drained:
+		case <-s.drainStarted:
 		}
 		v, _, err = s.Node.Read(c.ctx, localRead)
 		return v, err
@@ -157,8 +156,8 @@ func (s *service) claimOffer(c *call) (*response, error) {
 	lease := convert.Lease(outcome.GetLease())
 	// The lease keeps the ticket's handle, which the caller has just presented.
 	handle, _ := c.form.Fields["handle"].(string)
-	lease.Handle = c.visibleHandle(handle)
-	if err := s.addSeatValues(c, outcome.Index, &lease); err != nil {
+	lease.Handle = c.secretUnlessDryRun(handle)
+	if err := s.addResourceValues(c, outcome.Index, &lease); err != nil {
 		return nil, err
 	}
 	return s.withProof(c, c.checkoutResponse(apiv1.CheckoutDone{Lease: &lease}), outcome)
@@ -182,7 +181,7 @@ func (s *service) leaveQueue(c *call) (*response, error) {
 func (s *service) runTicketCommand(
 	c *call, command func(id uint64, holder []byte) *fsmpb.Body,
 ) (*fsmpb.Outcome, error) {
-	id, err := pathID(c, "ticket")
+	id, err := parsePathID(c, "ticket")
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ func (s *service) withLimits(next http.Handler) http.Handler {
 		if conn != nil && conn.ShouldClose() {
 			w.Header().Set("Connection", "close")
 		}
-		if problem := s.checkAddressLimits(r, conn); problem != nil {
+		if problem := s.enforceAddressLimits(r, conn); problem != nil {
 			s.writeProblem(w, r, problem)
 			return
 		}
@@ -41,10 +41,10 @@ func (s *service) withLimits(next http.Handler) http.Handler {
 	})
 }
 
-// checkAddressLimits returns a problem if the request's connection or address is over its limit. conn may be nil.
-func (s *service) checkAddressLimits(r *http.Request, conn *limits.Conn) *problems.Problem {
-	limiter := s.limits.Load()
-	address := limits.PrefixOf(r.RemoteAddr)
+// enforceAddressLimits returns a problem if the request's connection or address is over its limit. conn may be nil.
+func (s *service) enforceAddressLimits(r *http.Request, conn *limits.Conn) *problems.Problem {
+	limiter := s.rateLimiter.Load()
+	address := limits.ClientPrefix(r.RemoteAddr)
 	switch {
 	case r.URL.Path == "/healthz" || r.URL.Path == "/readyz":
 		return nil
@@ -52,7 +52,7 @@ func (s *service) checkAddressLimits(r *http.Request, conn *limits.Conn) *proble
 		if !s.isFromOperator(r) {
 			return conn.LimitProblem()
 		}
-		conn.Release() // an operator's connection is exempt from the limits
+		conn.StopCounting() // an operator's connection is exempt from the limits
 	case !address.Addr().IsLoopback():
 		wait, ok := limiter.ByAddress.Take(address, 1, time.Now())
 		if !ok && !s.isFromOperator(r) {
@@ -66,25 +66,25 @@ func (s *service) isFromOperator(r *http.Request) bool {
 	ctx, cancel := context.WithTimeout(r.Context(), catchUpTimeout)
 	defer cancel()
 	p, err := s.authenticateWithLimit(&call{Request: r, ctx: ctx})
-	return err == nil && p.WhyNot(roles.MayAdminister) == ""
+	return err == nil && hasRight(p, roles.MayAdminister)
 }
 
 // authenticateWithLimit authenticates the caller, and limits the failed attempts of each address to prevent guessing.
 // An address over the limit can still use a valid API token, whose 256 random bits can't be guessed. That way, one
 // bad client can't lock out all others behind the same address.
 func (s *service) authenticateWithLimit(c *call) (roles.Principal, error) {
-	limiter := s.limits.Load()
-	failureRate := limiter.Unknown  // the limit for requests without a valid token
+	limiter := s.rateLimiter.Load()
+	failureRate := limiter.Unknown
 	if failureRate.PerSecond == 0 { // unlimited
 		return s.authenticate(c)
 	}
-	address := limits.PrefixOf(c.RemoteAddr)
+	address := limits.ClientPrefix(c.RemoteAddr)
 	now := time.Now()
-	// Each failed attempt is taken from the address's bucket. wait is how long the bucket will stay empty.
-	wait := limiter.Unauthenticated.EmptyFor(address, now)
+	// Each failed attempt is taken from the address's bucket.
+	wait := limiter.AuthFailures.TimeUntilRefill(address, now)
 	isOverLimit := wait > 0
 	overLimitError := func() error {
-		return s.rateLimitProblem(limits.KindUnknownRate, "Address "+address.String(), failureRate, wait)
+		return s.rateLimitProblem(limits.KindAuthFailureRate, "Address "+address.String(), failureRate, wait)
 	}
 	if isOverLimit && !c.hasUnguessableCredential() {
 		return roles.Principal{}, overLimitError()
@@ -99,7 +99,7 @@ func (s *service) authenticateWithLimit(c *call) (roles.Principal, error) {
 	if isOverLimit {
 		return roles.Principal{}, overLimitError()
 	}
-	limiter.Unauthenticated.Take(address, 1, now)
+	limiter.AuthFailures.Take(address, 1, now)
 	return p, err
 }
 
@@ -108,7 +108,7 @@ func (s *service) authenticateWithLimit(c *call) (roles.Principal, error) {
 // Every request is charged with items set to 1 before its body is read. If the body turns out to be a bulk request with
 // several items, a second call charges the rest. The total cost is at most the burst size.
 func (s *service) chargeRateLimit(c *call, items int) error {
-	limiter := s.limits.Load()
+	limiter := s.rateLimiter.Load()
 	if limiter.Principal.PerSecond == 0 || c.principal.Role == roles.Root {
 		return nil
 	}
@@ -123,30 +123,30 @@ func (s *service) chargeRateLimit(c *call, items int) error {
 	return nil
 }
 
-// sender returns the name under which a request counts in the node's limits. That is normally the caller's own name,
-// c.actor, but all callers of a hosted customer share "customer NAME" (rule M6). The two can't collide, because an
-// actor contains no spaces.
-func (c *call) sender() string {
+// senderForLimits returns the name under which a request counts in the node's limits. That is normally the caller's own
+// name, c.actor, but all callers of a hosted customer share "customer NAME" (rule M6). The two can't collide, because
+// an actor contains no spaces.
+func (c *call) senderForLimits() string {
 	if c.quotaCustomer == "" {
 		return c.actor
 	}
 	return "customer " + c.quotaCustomer
 }
 
-// quotaOwner is like sender, but counts a customer's administrators separately. They must be able to
-// revoke the token of a program that uses up the customer's quota.
+// quotaOwner is like senderForLimits, but counts a customer's administrators separately. They must be able to revoke
+// the token of a program that uses up the customer's quota.
 func (c *call) quotaOwner() string {
 	if c.quotaCustomer != "" && c.principal.Role == roles.SiteOperator {
-		return "the administration of " + c.sender()
+		return "the administration of " + c.senderForLimits()
 	}
-	return c.sender()
+	return c.senderForLimits()
 }
 
 // rateLimitProblem counts a rate-limited request and returns its problem.
 func (s *service) rateLimitProblem(kind, sender string, r Rate, wait time.Duration) *problems.Problem {
 	s.Meter.Refused(kind)
 	what := "requests"
-	if kind == limits.KindUnknownRate {
+	if kind == limits.KindAuthFailureRate {
 		what = "requests without a valid token"
 	}
 	p := problems.Newf(apiv1.CodeRateLimited,
@@ -154,7 +154,7 @@ func (s *service) rateLimitProblem(kind, sender string, r Rate, wait time.Durati
 		sender, r.PerSecond, what, r.Burst, s.Node.ID())
 	p.Next = fmt.Sprintf("Send the same request again in %d s, or use another node. To stay within the limit, renew "+
 		"less often and combine items in bulk requests.", ceilSeconds(wait))
-	if kind == limits.KindUnknownRate {
+	if kind == limits.KindAuthFailureRate {
 		p.Next = fmt.Sprintf("Try again in %d s with a valid token.", ceilSeconds(wait))
 	}
 	p.RetryAfter = wait
@@ -167,18 +167,18 @@ func ceilSeconds(d time.Duration) int64 { return max(1, int64((d+time.Second-1)/
 // SetRates changes Options.Rates for new requests. If the rates differ, all buckets start full
 // again.
 func (h *Handler) SetRates(r Rates) {
-	if h.service.limits.Load().Rates != r {
-		h.service.limits.Store(limits.NewRateLimiter(r))
+	if h.service.rateLimiter.Load().Rates != r {
+		h.service.rateLimiter.Store(limits.NewRateLimiter(r))
 	}
 }
 
-// beginWait counts a long-running request until release is called. It fails if too many are waiting.
-func (s *service) beginWait(c *call) (release func(), err error) {
-	release, overloaded := s.waits.Acquire(limits.WaitRequest{
-		Node:    s.Node.ID(),
-		Sender:  c.sender(),
-		Hosted:  c.quotaCustomer != "",
-		Address: limits.PrefixOf(c.RemoteAddr),
+// beginLongRequest counts a long-running request until release is called. It fails if too many are waiting.
+func (s *service) beginLongRequest(c *call) (release func(), err error) {
+	release, overloaded := s.longRequests.Acquire(limits.WaitRequest{
+		NodeID:           s.Node.ID(),
+		Sender:           c.senderForLimits(),
+		IsHostedCustomer: c.quotaCustomer != "",
+		Address:          limits.ClientPrefix(c.RemoteAddr),
 	})
 	if overloaded != nil {
 		s.Meter.Refused(limits.KindWaits)

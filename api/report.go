@@ -45,7 +45,7 @@ func (s *service) getReport(c *call) (*response, error) {
 	}
 	// A caller who is limited to a site doesn't see the seats outside pools. Customers and vendors don't see prices.
 	if c.principal.Scope.Site == "" {
-		source.Unpooled = unpooledSeats(v)
+		source.Unpooled = unpooledSeatCounter(v)
 	}
 	if c.principal.Scope.Customer == "" && c.principal.Scope.Vendor == "" {
 		source.Prices = v.Prices()
@@ -54,7 +54,7 @@ func (s *service) getReport(c *call) (*response, error) {
 		return nil, err
 	}
 	return s.streamFromTrail(c, v, "application/x-ndjson", func(stream *trailStream) {
-		source.Path = stream.dir
+		source.Path = stream.auditDir
 		source.Last = stream.lastSeq
 		// The calculation calls Yield regularly, so that the stream can report progress.
 		source.Yield = func(percent int) error {
@@ -175,9 +175,9 @@ func poolHistoryFilter(v *fsm.View, p roles.Principal) func(*fsmpb.Pool, time.Ti
 	}
 }
 
-// unpooledSeats returns a function that counts the seats of a contract's product that are not
+// unpooledSeatCounter returns a function that counts the seats of a contract's product that are not
 // allocated to any pool (rule P1).
-func unpooledSeats(v *fsm.View) func(contract, product string) uint64 {
+func unpooledSeatCounter(v *fsm.View) func(contract, product string) uint64 {
 	return func(contract, product string) uint64 {
 		c, found := v.Contract(contract)
 		if !found || c.Ended {
@@ -200,7 +200,7 @@ func unpooledSeats(v *fsm.View) func(contract, product string) uint64 {
 func (s *service) newReportNamer(
 	c *call, v *fsm.View, question report.Question,
 ) (func(what, name string, at time.Time) string, error) {
-	maySeeNames := c.principal.WhyNot(roles.MaySeeNames) == "" // WhyNot is empty if the caller has the right
+	maySeeNames := hasRight(c.principal, roles.MaySeeNames)
 	days := v.Settings().PseudonymDays
 	seesRecentNames := maySeeNames && days > 0
 	if question.Names && !maySeeNames {
@@ -215,7 +215,7 @@ func (s *service) newReportNamer(
 	if err != nil {
 		return nil, err
 	}
-	scope := pseudonymScope(c.principal, question, s.Node.Wall())
+	salt := pseudonymSalt(c.principal, question, s.Node.Wall())
 	realNamesSince := s.Node.Wall().AddDate(0, 0, -int(min(days, base.ForEver)))
 	return func(what, name string, at time.Time) string {
 		isRecentEnough := seesRecentNames && at.After(realNamesSince)
@@ -223,7 +223,7 @@ func (s *service) newReportNamer(
 			return name
 		}
 		mac := hmac.New(sha256.New, key)
-		mac.Write([]byte(scope + what + " " + names.Key(name)))
+		mac.Write([]byte(salt + what + " " + names.Key(name)))
 		return fmt.Sprintf("%s-%.6x", what, mac.Sum(nil))
 	}, nil
 }
@@ -235,7 +235,7 @@ func (s *service) auditNamesInReport(c *call, question report.Question, seesRece
 		// The report has no names, so there is no access to record.
 	case question.Names && !namesNeverHidden:
 		// The caller asks for names that are normally hidden, so the report fails unless the access is recorded.
-		if err := s.writeAccess(c, trail.AccessNames, question.Kind+", at any age"); err != nil {
+		if err := s.proposeAccessEntry(c, trail.AccessNames, question.Kind+", at any age"); err != nil {
 			p := problems.Newf(apiv1.CodeNotReady,
 				"Access to real names must be recorded in the audit trail, but the audit entry could not be written.")
 			p.Cause = err
@@ -247,14 +247,14 @@ func (s *service) auditNamesInReport(c *call, question report.Question, seesRece
 	return nil
 }
 
-// pseudonymScope returns a text that is hashed into a report's pseudonyms. It is normally empty, so that a person has
+// pseudonymSalt returns a text that is hashed into a report's pseudonyms. It is normally empty, so that a person has
 // the same pseudonym in all reports.
 //
 // But a caller could compare a report with the list of current seats, which has real names, and so learn who is behind
 // a pseudonym. To keep that knowledge from unmasking other reports, the text describes the report in two cases: for the
 // report on the current holders, and for a caller who may list the current seats but may not see names in reports.
-func pseudonymScope(p roles.Principal, q report.Question, now time.Time) string {
-	seesOnlyCurrentNames := p.WhyNot(roles.MaySeeNames) != "" && p.WhyNot(roles.MayReadSeats) == ""
+func pseudonymSalt(p roles.Principal, q report.Question, now time.Time) string {
+	seesOnlyCurrentNames := !hasRight(p, roles.MaySeeNames) && hasRight(p, roles.MayReadSeats)
 	if q.Kind != "holders" && !seesOnlyCurrentNames {
 		return ""
 	}

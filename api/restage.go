@@ -77,9 +77,9 @@ func (s *service) restageIfRespelled(c *call, serial uint64, uploaded *fsmpb.Sta
 // changed. It replaces entries with copies, because the originals belong to the state.
 func respellListedAccounts(v *fsm.View, serial uint64, list []*fsmpb.ListedAccount) bool {
 	changed := false
-	matchArea := spelling.AreaMatcher(v, "", serial)
+	matchArea := spelling.AreaSpeller(v, "", serial)
 	for i, account := range list {
-		name := spelling.AccountName(v, serial, account.Name)
+		name := spelling.StoredAccountName(v, serial, account.Name)
 		area := matchArea(account.Area)
 		if name != account.Name || area != account.Area {
 			list[i] = proto.CloneOf(account)
@@ -91,15 +91,15 @@ func respellListedAccounts(v *fsm.View, serial uint64, list []*fsmpb.ListedAccou
 	return changed
 }
 
-// recordedBody returns the command recorded for this request id if it is the same request as body
+// bodyOfFirstAttempt returns the command recorded for this request id if it is the same request as body
 // (rule E1), or else nil. The two may differ in the spelling of names, and in fields that the API
 // derives from the state.
-func (s *service) recordedBody(c *call, index uint64, body *fsmpb.Body) []byte {
+func (s *service) bodyOfFirstAttempt(c *call, index uint64, body *fsmpb.Body) []byte {
 	v, err := s.viewAt(c.ctx, index)
 	if err != nil {
 		return nil
 	}
-	entry := v.WriteForRequest(c.actor, c.requestKey)
+	entry := v.WriteForRequest(c.actor, c.requestID)
 	if entry == nil || len(entry.Body()) == 0 {
 		return nil
 	}
@@ -110,7 +110,7 @@ func (s *service) recordedBody(c *call, index uint64, body *fsmpb.Body) []byte {
 	current := proto.CloneOf(body)
 	for _, command := range []*fsmpb.Body{recorded, current} {
 		spelling.Canonicalise(command)
-		for _, put := range request.PoolsPutBy(command) {
+		for _, put := range request.PutPoolCommands(command) {
 			put.Rules = 0 // the revision of the rules comes from the API, not from the request
 		}
 	}

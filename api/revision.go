@@ -43,7 +43,7 @@ func (c *call) compareRevisionLocally(v *fsm.View, body *fsmpb.Body) error {
 	}
 	// A retry finds the revision changed by its own first attempt. Let the retry through, so that it gets the
 	// outcome of that attempt (rule E1).
-	isRetry := v.WriteForRequest(c.actor, c.requestKey) != nil
+	isRetry := v.WriteForRequest(c.actor, c.requestID) != nil
 	if isRetry {
 		return nil
 	}
@@ -57,7 +57,7 @@ func (c *call) compareRevisionLocally(v *fsm.View, body *fsmpb.Body) error {
 
 // responseWithETag answers a read, with the revision as its entity tag.
 func (c *call) responseWithETag(revision uint64, body any) *response {
-	c.header.Set("Etag", etag(revision))
+	c.responseHeader.Set("Etag", etag(revision))
 	return okResponse(body)
 }
 

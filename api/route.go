@@ -21,8 +21,7 @@ import (
 
 // This file matches a request to its route, runs the checks that all routes share, and calls the handler.
 
-// maxStream limits the duration of a streaming request.
-const maxStream = time.Hour
+const maxStreamDuration = time.Hour
 
 // routeKind says whether a route is a read or a write, which determines its standard parameters. A route
 // that is neither calls the node directly, and has none.
@@ -77,7 +76,7 @@ type route struct {
 	proves bool
 	// waits extends the route's timeout by request.MaxWait.
 	waits bool
-	// streams lets the request run for up to maxStream, as long as data keeps moving.
+	// streams lets the request run for up to maxStreamDuration, as long as data keeps moving.
 	streams bool
 	// whileDraining means that the route is still served when the node is about to stop.
 	whileDraining bool
@@ -131,7 +130,7 @@ func (s *service) dispatchByMethod(pattern string, byMethod map[string]*route) h
 // requireCleanPath passes on only requests whose path is in its canonical form. SCIM paths are cleaned first.
 func (s *service) requireCleanPath(mux *http.ServeMux) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if scim.Owns(r.URL.Path) {
+		if scim.IsSCIMPath(r.URL.Path) {
 			r.URL.Path = scim.CleanPath(r.URL.Path)
 			r.URL.RawPath = scim.CleanPath(r.URL.RawPath)
 		}
@@ -161,8 +160,8 @@ type call struct {
 	// principal is the caller, and actor is the caller's name in the audit trail.
 	principal roles.Principal
 	actor     string
-	// roleToken is the id of the API token that gives a role to a caller from the company's identity provider, or 0.
-	roleToken uint64
+	// roleTokenID is the id of the API token that gives a role to a caller from the company's identity provider, or 0.
+	roleTokenID uint64
 	// customer matters if a vendor hosts several customers in one cluster. It is the one that the request is about:
 	// the caller's own, or the one that the query names. The request sees nothing of other customers.
 	customer string
@@ -171,23 +170,21 @@ type call struct {
 	// holdsRequestSlot is set while the request counts towards that customer's quota of connections.
 	holdsRequestSlot bool
 	// skipCatchUp rejects an unknown token at once, without catching up with the leader first.
-	skipCatchUp bool
-	// personal means that the route also serves people who have no role.
-	personal bool
-	// right is what the route needs.
-	right roles.Right
+	skipCatchUp     bool
+	isPersonalRoute bool
+	requiredRight   roles.Right
 	// scopeTarget is the object to check against the caller's scope, or nil if no check is needed.
 	scopeTarget *fsm.ReadTarget
 	query       *request.Query
 	form        *request.Form
 	// rawBody is the body if it is not JSON.
 	rawBody []byte
-	// bodyBudget is how many bytes this request holds of the node's memory for decoding bodies (largeBodyBudget).
-	bodyBudget int64
-	// releaseBody frees the request's share of the node's memory for receiving bodies. It is nil if no body was read.
-	releaseBody func()
-	// requestKey is the request id of a write.
-	requestKey string
+	// decodeBudgetBytes is this request's part of service.decodeBudget.
+	decodeBudgetBytes int64
+	// releaseReceiveBudget is nil if no body was read.
+	releaseReceiveBudget func()
+	// requestID identifies a write across its retries. It comes from the Idempotency-Key header.
+	requestID string
 	// expectedRevision is the revision from If-Match, or 0 for any.
 	expectedRevision uint64
 	dryRun           bool
@@ -200,20 +197,19 @@ type call struct {
 	acceptsExtension bool
 	// resumes is the lease that a checkout offers to resume, or nil (rule S7).
 	resumes *resumption
-	// mayWait is set if the caller's renewal may wait to be committed with others (rule K2).
-	mayWait bool
+	// allowsBatchDelay is set if the caller's renewal may wait to be committed with others (rule K2).
+	allowsBatchDelay bool
 	// proofVersion is the newest form of proof that the caller can read.
 	proofVersion uint64
 	// requestHash is the hash of the request if wantsProof is set (rule C6).
 	requestHash string
 	// seenIndex is the highest log index that the caller has seen, or 0 if it didn't say.
-	seenIndex   uint64
-	consistency Read
-	// header holds the response headers. writer gives access to the connection.
-	header *headerWriter
-	writer *exchange
-	// trustedKeys are the vendor keys that a checkout names beside its pool.
-	trustedKeys []string
+	seenIndex      uint64
+	consistency    Read
+	responseHeader *headerWriter
+	exchange       *exchange
+	// trustedVendorKeys are the vendor keys that a checkout names beside its pool.
+	trustedVendorKeys []string
 }
 
 // response is a successful response. A nil body means status 204.
@@ -226,7 +222,7 @@ func okResponse(body any) *response { return &response{http.StatusOK, body} }
 
 // serveRoute checks a request, calls its handler and writes the response.
 func (s *service) serveRoute(w *exchange, r *http.Request, rt *route) {
-	w.route = rt.name
+	w.routeName = rt.name
 	if s.isDraining() && !rt.whileDraining {
 		w.Header().Set("Connection", "close")
 		p := problems.Newf(apiv1.CodeShuttingDown, "Node %s is shutting down.", s.Node.ID())
@@ -240,22 +236,29 @@ func (s *service) serveRoute(w *exchange, r *http.Request, rt *route) {
 		maxTimeout += request.MaxWait
 	}
 	if rt.streams {
-		maxTimeout = maxStream
+		maxTimeout = maxStreamDuration
 	}
 	limit, err := request.Timeout(r.Header, maxTimeout)
 	if err != nil {
 		s.writeProblem(w, r, err)
 		return
 	}
-	ctx := request.WithDeadline(r.Context(), w.began.Add(limit))
+	ctx := request.WithDeadline(r.Context(), w.startTime.Add(limit))
 	defer ctx.Stop()
-	c := &call{Request: r, ctx: ctx, header: &w.header, writer: w, personal: rt.personal, right: rt.right}
+	c := &call{
+		Request:         r,
+		ctx:             ctx,
+		responseHeader:  &w.header,
+		exchange:        w,
+		isPersonalRoute: rt.personal,
+		requiredRight:   rt.right,
+	}
 	defer func() {
-		if c.holdsRequestSlot { // set by checkLimitsAndRights
+		if c.holdsRequestSlot { // set by enforceLimitsAndRights
 			s.customerRequests.Release(c.quotaOwner())
 		}
 	}()
-	resp, err := s.checkAndHandle(c, rt)
+	resp, err := s.admitAndHandle(c, rt)
 	if err != nil {
 		s.writeProblem(w, r, err)
 		return
@@ -263,35 +266,34 @@ func (s *service) serveRoute(w *exchange, r *http.Request, rt *route) {
 	s.writeResponse(w, r, resp)
 }
 
-// checkAndHandle checks a request and calls its handler. It releases the body's memory budget before the response
-// is sent, because a slow reader can delay the sending.
-func (s *service) checkAndHandle(c *call, rt *route) (*response, error) {
-	defer s.releaseBodyBudget(c)
-	if err := s.checkRequest(c, rt); err != nil {
+// admitAndHandle calls the handler if the request passes its checks. It releases the body's memory budget before the
+// response is sent, because a slow reader can delay the sending.
+func (s *service) admitAndHandle(c *call, rt *route) (*response, error) {
+	defer s.releaseBodyBudgets(c)
+	if err := s.admitRequest(c, rt); err != nil {
 		return nil, err
 	}
 	if err := s.selectCustomerFromQuery(c); err != nil {
 		return nil, err
 	}
-	// Callers know contracts by name, and handlers by an internal key. resolveRequest translates the name in the
-	// request, and nameContracts translates the keys in the response back.
-	if err := s.resolveRequest(c, rt); err != nil {
+	// Callers know contracts by name, and handlers by an internal key.
+	if err := s.resolveContractInURL(c, rt); err != nil {
 		return nil, err
 	}
 	resp, err := rt.handle(s, c)
-	s.nameContracts(c, resp)
+	s.replaceContractKeysWithNames(c, resp)
 	return resp, err
 }
 
-// checkRequest authenticates and validates a request for its route, and fills in c. The cheapest checks
+// admitRequest authenticates and validates a request for its route, and fills in c. The cheapest checks
 // come first.
-func (s *service) checkRequest(c *call, rt *route) (err error) {
+func (s *service) admitRequest(c *call, rt *route) (err error) {
 	if !rt.open {
-		if err := s.checkCaller(c, rt); err != nil {
+		if err := s.admitCaller(c, rt); err != nil {
 			return err
 		}
 	}
-	if c.query, err = request.ParseQuery(c.URL.RawQuery, rt.params, scim.Owns(rt.path)); err != nil {
+	if c.query, err = request.ParseQuery(c.URL.RawQuery, rt.params, scim.IsSCIMPath(rt.path)); err != nil {
 		return err
 	}
 	if c.expectedRevision, err = request.IfMatch(c.Header, rt.takesIfMatch); err != nil {
@@ -305,21 +307,21 @@ func (s *service) checkRequest(c *call, rt *route) (err error) {
 		c.consistency = readConsistency(c.query)
 	case write:
 		c.dryRun = c.query.Bool("dry_run")
-		if c.requestKey, err = request.IdempotencyKey(c.Header); err != nil {
+		if c.requestID, err = request.IdempotencyKey(c.Header); err != nil {
 			return err
 		}
 	}
 	if err := c.query.Err(); err != nil {
 		return err
 	}
-	return s.checkBody(c, rt.body)
+	return s.readRequestBody(c, rt.body)
 }
 
-// checkCaller finds out who the caller is, and whether they may use the route.
-func (s *service) checkCaller(c *call, rt *route) (err error) {
+// admitCaller finds out who the caller is, and whether they may use the route.
+func (s *service) admitCaller(c *call, rt *route) (err error) {
 	// A client may say which cluster and members it knows. The response then tells it of changed endpoints.
-	clusterHeader := knownCluster(c)
-	if err := s.checkCluster(clusterHeader); err != nil {
+	clusterHeader := readClusterHeader(c)
+	if err := s.checkIntendedCluster(clusterHeader); err != nil {
 		return err
 	}
 	if c.principal, err = s.authenticateForRoute(c, rt); err != nil {
@@ -327,14 +329,14 @@ func (s *service) checkCaller(c *call, rt *route) (err error) {
 	}
 	c.actor = c.principal.Actor()
 	c.quotaCustomer = s.Node.View().CallerQuotaCustomer(c.principal.Scope)
-	c.writer.actor = c.actor
+	c.exchange.actor = c.actor
 	s.setEndpointHeaders(c, clusterHeader)
 	s.beginSpan(c, rt)
-	return s.checkLimitsAndRights(c, rt)
+	return s.enforceLimitsAndRights(c, rt)
 }
 
-// checkLimitsAndRights checks an authenticated caller's rate limit, quota of connections and rights.
-func (s *service) checkLimitsAndRights(c *call, rt *route) error {
+// enforceLimitsAndRights checks an authenticated caller's rate limit, quota of connections and rights.
+func (s *service) enforceLimitsAndRights(c *call, rt *route) error {
 	if err := s.chargeRateLimit(c, 1); err != nil {
 		return err
 	}
@@ -346,8 +348,8 @@ func (s *service) checkLimitsAndRights(c *call, rt *route) error {
 	return s.authorise(c, rt)
 }
 
-// checkBody reads and decodes the kind of body that the route takes, and sets c.form.
-func (s *service) checkBody(c *call, want bodyKind) error {
+// readRequestBody reads and decodes the kind of body that the route takes, and sets c.form.
+func (s *service) readRequestBody(c *call, want bodyKind) error {
 	// ContentLength is -1 if the length is unknown, which counts as a body.
 	present := c.ContentLength != 0
 	switch {
@@ -358,7 +360,7 @@ func (s *service) checkBody(c *call, want bodyKind) error {
 		return nil
 	case want == backupBody:
 		c.form = request.NewForm(nil)
-		return request.CheckMediaType(c.Request, backupType)
+		return request.CheckMediaType(c.Request, backupMediaType)
 	}
 	body, err := s.readWholeBody(c, want)
 	if err != nil {
@@ -381,7 +383,7 @@ func (s *service) checkBody(c *call, want bodyKind) error {
 }
 
 // readWholeBody checks the body's media type and reads the body into memory. Its bytes count against the node's memory
-// budgets until checkAndHandle releases them.
+// budgets until admitAndHandle releases them.
 func (s *service) readWholeBody(c *call, want bodyKind) ([]byte, error) {
 	mediaTypes := []string{"application/json"}
 	switch want {
@@ -393,19 +395,19 @@ func (s *service) readWholeBody(c *call, want bodyKind) ([]byte, error) {
 	if err := request.CheckMediaType(c.Request, mediaTypes...); err != nil {
 		return nil, err
 	}
-	reader, release := s.incomingBodies.Count(c.sender(), c.Body)
-	c.releaseBody = release
-	body, err := request.ReadBody(c.writer, reader, s.maxBody.Load())
+	reader, release := s.receiveBudget.Count(c.senderForLimits(), c.Body)
+	c.releaseReceiveBudget = release
+	body, err := request.ReadBody(c.exchange, reader, s.maxBody.Load())
 	if err != nil {
 		return nil, err
 	}
-	return body, s.acquireBodyBudget(c, len(body))
+	return body, s.acquireDecodeBudget(c, len(body))
 }
 
 // extendWriteDeadline sets the write deadline to d from now. The server's own timeout only suits requests that
 // don't wait.
 func (c *call) extendWriteDeadline(d time.Duration) error {
-	err := http.NewResponseController(c.writer).SetWriteDeadline(time.Now().Add(d))
+	err := http.NewResponseController(c.exchange).SetWriteDeadline(time.Now().Add(d))
 	if errors.Is(err, http.ErrNotSupported) {
 		return nil
 	}

@@ -29,14 +29,14 @@ func scimHandler(handle func(*scim.Request) (*scim.Response, error)) func(*servi
 			PathValue: c.PathValue,
 			Query:     c.query.Values,
 			Body:      c.form.Fields,
-			ID:        c.requestKey,
+			ID:        c.requestID,
 			DryRun:    c.dryRun,
 		})
 		if err != nil {
 			return nil, scimProblem(err)
 		}
 		if result.Location != "" {
-			c.header.Set("Location", result.Location)
+			c.responseHeader.Set("Location", result.Location)
 		}
 		return &response{result.Status, result.Body}, nil
 	}
@@ -65,11 +65,11 @@ type scimCluster struct {
 	call    *call
 }
 
-func (s scimCluster) Area() (v *fsm.View, instance uint64, area string, err error) {
-	if instance, err = pathID(s.call, "serial"); err != nil {
+func (s scimCluster) LookUpArea() (v *fsm.View, instance uint64, area string, err error) {
+	if instance, err = parsePathID(s.call, "serial"); err != nil {
 		return nil, 0, "", err
 	}
-	if err := s.call.checkPath("area", request.WithClippedError(signed.CheckName)); err != nil {
+	if err := s.call.checkPathParam("area", request.WithClippedError(signed.CheckName)); err != nil {
 		return nil, 0, "", err
 	}
 	if v, err = s.service.readView(s.call); err != nil {
@@ -85,24 +85,24 @@ func (s scimCluster) ViewAt(index uint64) (*fsm.View, error) {
 	return s.service.viewAt(s.call.ctx, index)
 }
 
-func (s scimCluster) Decide(body *fsmpb.Body) (*fsmpb.Outcome, error) {
+func (s scimCluster) RunCommand(body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	return s.service.runCommand(s.call, body)
 }
 
-func (s scimCluster) DecideExtra(requestID string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+func (s scimCluster) RunExtraCommand(requestID string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	return s.service.runExtraCommand(s.call, requestID, body)
 }
 
-func (s scimCluster) Prepare(requestID string, body *fsmpb.Body) error {
+func (s scimCluster) RunPrerequisite(requestID string, body *fsmpb.Body) error {
 	return s.service.runPrerequisite(s.call, requestID, body)
 }
 
 func (s scimCluster) StoredName(v *fsm.View, instance uint64, typed string) string {
-	return spelling.AccountName(v, instance, typed)
+	return spelling.StoredAccountName(v, instance, typed)
 }
 
-func (s scimCluster) Login(v *fsm.View, a *accounts.Account) *apiv1.Login {
-	return s.service.loginOf(v, a.Serial, a)
+func (s scimCluster) LoginStatus(v *fsm.View, a *accounts.Account) *apiv1.Login {
+	return s.service.loginStatusOf(v, a.Serial, a)
 }
 
 func (s scimCluster) Now() time.Time { return s.service.Node.Wall() }

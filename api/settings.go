@@ -19,7 +19,7 @@ func (s *service) getSettings(c *call) (*response, error) {
 // updateSettings handles PATCH /v1/settings. It changes one or more cluster-wide settings.
 func (s *service) updateSettings(c *call) (*response, error) {
 	changes := new(fsmpb.Settings)
-	c.form.Fill(noun.SettingsChangeFields, changes)
+	c.form.FillMessage(noun.SettingsChangeFields, changes)
 	if len(c.form.Fields) == 0 {
 		c.form.Rejectf("body", "at least one setting is required")
 	}

@@ -23,11 +23,11 @@ type SignIns interface {
 	LoginToken(context.Context, oidc.Tokens, func(group string) bool) (token string, complete bool, err error)
 }
 
-// maxProviderText is the maximum length of a provider's token, or of a form with one, in bytes.
-const maxProviderText = 256 << 10
+// maxProviderTextBytes is the maximum length of a provider's token, or of a form with one, in bytes.
+const maxProviderTextBytes = 256 << 10
 
 func readProviderText(f *request.Form, name string) string {
-	text := f.TextUpTo(name, maxProviderText)
+	text := f.TextUpTo(name, maxProviderTextBytes)
 	if strings.ContainsFunc(text, unicode.IsControl) {
 		f.Rejectf(name, "it must not contain control characters")
 	}
@@ -38,15 +38,15 @@ func readProviderText(f *request.Form, name string) string {
 // in with.
 func (s *service) getLoginProvider(*call) (*response, error) { return okResponse(s.LoginProvider), nil }
 
-// checkSignIn fails if the body is malformed or the node has no identity provider.
-func (s *service) checkSignIn(c *call) error {
+// finishSignInForm fails if the body is malformed or the node has no identity provider.
+func (s *service) finishSignInForm(c *call) error {
 	if err := c.form.Finish(); err != nil {
 		return err
 	}
 	if s.SignIns != nil {
 		return nil
 	}
-	p := problems.Unauthorized(problems.ChallengeNone, "This node has no identity provider.")
+	p := problems.Unauthorized(problems.ChallengeNoToken, "This node has no identity provider.")
 	p.Next = "Log in with an API token, or ask an operator to set oidc.issuer on every node."
 	return p
 }
@@ -59,7 +59,7 @@ func (s *service) relayLogin(c *call) (*response, error) {
 	if err != nil {
 		c.form.Rejectf("form", "it must be URL-encoded")
 	}
-	if err := s.checkSignIn(c); err != nil {
+	if err := s.finishSignInForm(c); err != nil {
 		return nil, err
 	}
 	reply, err := s.SignIns.Relay(c.ctx, endpoint, form)
@@ -73,7 +73,7 @@ func (s *service) relayLogin(c *call) (*response, error) {
 // the same role as in the console.
 func (s *service) completeLogin(c *call) (*response, error) {
 	tokens := oidc.Tokens{ID: readProviderText(c.form, "id_token"), Access: readProviderText(c.form, "access_token")}
-	if err := s.checkSignIn(c); err != nil {
+	if err := s.finishSignInForm(c); err != nil {
 		return nil, err
 	}
 	v := s.Node.View()

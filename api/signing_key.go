@@ -23,7 +23,7 @@ func (s *service) listSigningKeys(c *call) (*response, error) {
 
 // rotateSigningKey handles POST /v1/cluster/signing-key/rotate. It rotates the cluster's signing key.
 func (s *service) rotateSigningKey(c *call) (*response, error) {
-	rotated, err := s.Node.RotateSigningKey(c.ctx, c.principal, c.writer.id)
+	rotated, err := s.Node.RotateSigningKey(c.ctx, c.principal, c.exchange.id)
 	if err != nil {
 		return nil, problems.AsUnknownOutcome(err,
 			"Run `licet cluster signing-key show` to see which key is current, "+
@@ -56,10 +56,10 @@ func (s *service) retireSigningKey(c *call) (*response, error) {
 // the key is sent.
 func (s *service) recordKeyExport(c *call) error {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_ExportSigningKey{ExportSigningKey: &fsmpb.ExportSigningKey{}}}
-	// This audit entry needs its own request id, because the entry about the backup uses c.writer.id.
-	c.requestKey = c.writer.id + "-key"
+	// This audit entry needs its own request id, because the entry about the backup uses c.exchange.id.
+	c.requestID = c.exchange.id + "-key"
 	_, err := s.runCommand(c, body)
 	// runCommand has put that internal id in the response's headers, but it doesn't identify the caller's request.
-	c.header.Del("Idempotency-Key")
+	c.responseHeader.Del("Idempotency-Key")
 	return err
 }

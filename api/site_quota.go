@@ -36,16 +36,16 @@ func (s *service) putShare(c *call) (*response, error) {
 		Areas:    c.form.Quantities("areas", minEntries),
 		Products: c.form.Quantities("products", minEntries),
 	}
-	return s.runQuotaCommand(c, &fsmpb.PutShare{Share: share})
+	return s.runSiteQuotaCommand(c, &fsmpb.PutShare{Share: share})
 }
 
 // removeShare handles DELETE /v1/contracts/{id}/shares/{site}. It removes a site's quota.
 func (s *service) removeShare(c *call) (*response, error) {
-	return s.runQuotaCommand(c, &fsmpb.PutShare{Share: new(fsmpb.ShareRecord), Remove: true})
+	return s.runSiteQuotaCommand(c, &fsmpb.PutShare{Share: new(fsmpb.ShareRecord), Remove: true})
 }
 
-// runQuotaCommand sets or removes the quota of the contract and site in the path.
-func (s *service) runQuotaCommand(c *call, command *fsmpb.PutShare) (*response, error) {
+// runSiteQuotaCommand sets or removes the quota of the contract and site in the path.
+func (s *service) runSiteQuotaCommand(c *call, command *fsmpb.PutShare) (*response, error) {
 	command.Share.Contract = c.PathValue("id")
 	command.Share.Site = c.PathValue("site")
 	if err := signed.CheckName("site", command.Share.Site); err != nil {

@@ -12,7 +12,6 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
@@ -63,7 +62,7 @@ func (s *service) grantStandby(
 		return nil, "", cause
 	}
 	origin := s.localStart(c, checkout).Origin
-	origin.Actor, origin.RequestId = c.actor, c.requestKey
+	origin.Actor, origin.RequestId = c.actor, c.requestID
 	outcome, handle := s.Node.GrantStandby(origin, checkout)
 	if refusals.Code(outcome.GetRefusal().GetCode()) == seats.SiteIsolated {
 		p := problems.From(cause)
@@ -75,8 +74,7 @@ func (s *service) grantStandby(
 		return nil, "", p
 	}
 	outcome, err := c.localOutcome(outcome, cause)
-	usesCompanySignIn := c.principal.Kind == roles.ByIssuer
-	if err == nil && usesCompanySignIn {
+	if err == nil && isCompanySignIn(c.principal) {
 		handle, err = s.newSignInHandle(c, standbyPrefix, handle)
 	}
 	return outcome, handle, err

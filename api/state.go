@@ -29,7 +29,7 @@ func (s *service) readView(c *call) (*fsm.View, error) {
 	}
 	ctx := c.ctx
 	deadline, _ := ctx.Deadline()
-	timeAllowed := deadline.Sub(c.writer.began)
+	timeAllowed := deadline.Sub(c.exchange.startTime)
 	if timeAllowed > s.RequestTimeout {
 		// A stream may run for long, but its first read gets only the normal timeout.
 		var cancel context.CancelFunc
@@ -42,7 +42,7 @@ func (s *service) readView(c *call) (*fsm.View, error) {
 	}
 	c.setViewHeaders(v)
 	if c.consistency.Stale {
-		c.header.Set("Licet-Age-Ms", strconv.FormatInt(max(0, age.Milliseconds()), 10))
+		c.responseHeader.Set("Licet-Age-Ms", strconv.FormatInt(max(0, age.Milliseconds()), 10))
 	}
 	if v.ClusterID() == "" {
 		return nil, problems.NotInitialised()
@@ -52,8 +52,8 @@ func (s *service) readView(c *call) (*fsm.View, error) {
 
 // setViewHeaders puts the view's index and term into the response headers.
 func (c *call) setViewHeaders(v *fsm.View) {
-	c.header.Set("Licet-Index", strconv.FormatUint(v.Index(), 10))
-	c.header.Set("Licet-Term", strconv.FormatUint(v.Term(), 10))
+	c.responseHeader.Set("Licet-Index", strconv.FormatUint(v.Index(), 10))
+	c.responseHeader.Set("Licet-Term", strconv.FormatUint(v.Term(), 10))
 }
 
 // localView returns a view without contacting the leader. Use it for data that never changes, such
@@ -76,17 +76,17 @@ func (s *service) runCommand(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) 
 	if err != nil {
 		return nil, err
 	}
-	outcome, err := s.proposeOrRepeatRecorded(c, command, body)
+	outcome, err := s.proposeOrRepeatFirstAttempt(c, command, body)
 	if err != nil {
 		return nil, err
 	}
-	c.header.Set("Licet-Index", strconv.FormatUint(outcome.Index, 10))
-	c.header.Set("Licet-Term", strconv.FormatUint(outcome.Term, 10))
+	c.responseHeader.Set("Licet-Index", strconv.FormatUint(outcome.Index, 10))
+	c.responseHeader.Set("Licet-Term", strconv.FormatUint(outcome.Term, 10))
 	if outcome.Repeated {
-		c.header.Set("Licet-Repeated", "true")
+		c.responseHeader.Set("Licet-Repeated", "true")
 	} else if c.seenIndex > outcome.Index && !c.dryRun {
 		// The caller has seen a later entry than this new one, so the cluster runs on an older copy of its data.
-		s.recordSetback(c, outcome.Index)
+		s.recordDataSetback(c, outcome.Index)
 	}
 	if outcome.Refusal != nil {
 		p := problems.FromRefusal(outcome.Refusal)
@@ -96,16 +96,18 @@ func (s *service) runCommand(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) 
 	return outcome, nil
 }
 
-// proposeOrRepeatRecorded proposes a command. The state machine rejects a command whose request id was already used
+// proposeOrRepeatFirstAttempt proposes a command. The state machine rejects a command whose request id was already used
 // with another body. But a genuine retry can have another body too, for example if the state now spells a user's name
 // differently. Such a retry is proposed again with the body of its first attempt, and so gets that attempt's outcome.
-func (s *service) proposeOrRepeatRecorded(c *call, command *fsmpb.Command, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+func (s *service) proposeOrRepeatFirstAttempt(
+	c *call, command *fsmpb.Command, body *fsmpb.Body,
+) (*fsmpb.Outcome, error) {
 	// If the command needs seats that a node keeps on standby, this waits until the node has released them.
 	outcome, err := s.proposeAfterRecall(c, command, body)
 	if err != nil || outcome.GetRefusal().GetCode() != string(refusals.IdempotencyMismatch) {
 		return outcome, err
 	}
-	firstBody := s.recordedBody(c, outcome.Index, body)
+	firstBody := s.bodyOfFirstAttempt(c, outcome.Index, body)
 	if firstBody == nil {
 		return outcome, nil // it really is a different request
 	}
@@ -115,14 +117,14 @@ func (s *service) proposeOrRepeatRecorded(c *call, command *fsmpb.Command, body 
 
 // prepareCommand normalises body in place, checks its size and the caller's rights, and wraps it in a command.
 func (s *service) prepareCommand(c *call, body *fsmpb.Body) (*fsmpb.Command, error) {
-	if err := s.resolveCommand(c, body); err != nil {
+	if err := s.resolveContractsInCommand(c, body); err != nil {
 		return nil, err
 	}
-	if err := spelling.ParsePeopleLists(s.Node.View(), body); err != nil {
+	if err := spelling.ExpandPastedRecipients(s.Node.View(), body); err != nil {
 		return nil, err
 	}
 	spelling.NormaliseCommand(s.Node.View(), body)
-	command, err := fsm.NewCommand(c.actor, c.requestKey, body)
+	command, err := fsm.NewCommand(c.actor, c.requestID, body)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +139,7 @@ func (s *service) prepareCommand(c *call, body *fsmpb.Body) (*fsmpb.Command, err
 	}
 	s.addOrigin(c, command, body)
 	s.setHomeNode(c, command)
-	c.header.Set("Idempotency-Key", c.requestKey)
+	c.responseHeader.Set("Idempotency-Key", c.requestID)
 	if err := s.applyIfMatch(c, command, body); err != nil {
 		return nil, err
 	}
@@ -145,24 +147,24 @@ func (s *service) prepareCommand(c *call, body *fsmpb.Body) (*fsmpb.Command, err
 }
 
 // runExtraCommand proposes an additional command for a request, under a separate request id.
-func (s *service) runExtraCommand(c *call, requestKey string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+func (s *service) runExtraCommand(c *call, requestID string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	extra := *c
-	extra.requestKey = requestKey
+	extra.requestID = requestID
 	extra.expectedRevision = 0 // If-Match applies only to the request's own command
 	outcome, err := s.runCommand(&extra, body)
 	// Both calls share their headers, so put the request's own key back.
-	c.header.Set("Idempotency-Key", c.requestKey)
+	c.responseHeader.Set("Idempotency-Key", c.requestID)
 	return outcome, err
 }
 
 // runPrerequisite runs a command that the request's own command depends on. A dry run applies it to a
 // private copy of the state, and tries the later commands on that copy (rule K7).
-func (s *service) runPrerequisite(c *call, requestKey string, body *fsmpb.Body) error {
+func (s *service) runPrerequisite(c *call, requestID string, body *fsmpb.Body) error {
 	if !c.dryRun {
-		_, err := s.runExtraCommand(c, requestKey, body)
+		_, err := s.runExtraCommand(c, requestID, body)
 		return err
 	}
-	command, err := fsm.NewCommand(c.actor, requestKey, body)
+	command, err := fsm.NewCommand(c.actor, requestID, body)
 	if err != nil {
 		return err
 	}
@@ -183,7 +185,7 @@ func (s *service) runPrerequisite(c *call, requestKey string, body *fsmpb.Body) 
 // actorName returns the name of a caller who signed in with a company account, for the audit trail.
 // It is empty while the cluster may still have nodes that can't read it.
 func (s *service) actorName(c *call) string {
-	if c.principal.Kind != roles.ByIssuer || !s.Node.View().Follows(rules.OutcomesTellMore) {
+	if !isCompanySignIn(c.principal) || !s.Node.View().Follows(rules.OutcomesTellMore) {
 		return ""
 	}
 	return names.Person(c.principal.Person)
@@ -195,7 +197,7 @@ func (s *service) addSender(c *call, command *fsmpb.Command) {
 	command.ActorName = s.actorName(c)
 	scope := c.principal.Scope
 	unscoped := scope.Customer == "" && scope.Site == ""
-	isAboutSeats := c.right == roles.MayHaveSeats
+	isAboutSeats := c.requiredRight == roles.MayHaveSeats
 	if unscoped || isAboutSeats {
 		return
 	}
@@ -210,7 +212,7 @@ func (s *service) addSender(c *call, command *fsmpb.Command) {
 func (s *service) proposeCommand(c *call, command *fsmpb.Command) (*fsmpb.Outcome, error) {
 	s.addSender(c, command)
 	if c.dryRun {
-		c.header.Set("Licet-Dry-Run", "true")
+		c.responseHeader.Set("Licet-Dry-Run", "true")
 		if c.dryRunState != nil {
 			return c.dryRunState.View().DryRun(command, s.Node.Wall().UnixMilli())
 		}
@@ -218,7 +220,7 @@ func (s *service) proposeCommand(c *call, command *fsmpb.Command) (*fsmpb.Outcom
 	}
 	var outcome *fsmpb.Outcome
 	var err error
-	if c.mayWait {
+	if c.allowsBatchDelay {
 		// The client allows a short delay, so that several renewals can share one log entry.
 		outcome, err = s.Node.ProposePatiently(c.ctx, c.principal, command)
 	} else {

@@ -82,14 +82,14 @@ func (s *service) getPrincipal(c *call) (*response, error) {
 		Instance: caller.Scope.Instance,
 		Pools:    v.PoolsListed(caller.Scope.Pools),
 		User:     caller.Scope.User,
-		Person:   c.person(),
+		Person:   c.personName(),
 		Customer: caller.Scope.Customer,
 		Only:     caller.Scope.Only,
 		Names:    caller.Scope.Names,
 		Vendor:   convert.VendorNameOfRole(v, caller.Role, caller.Scope),
 	}
 	out.Suspension = v.Suspension(caller.Scope)
-	if caller.Kind == roles.ByIssuer { // a company sign-in, whose ID is ISSUER#SUBJECT
+	if isCompanySignIn(caller) { // the ID is ISSUER#SUBJECT
 		out.Issuer, out.Subject, _ = strings.Cut(caller.ID, "#")
 	}
 	if caller.Kind == roles.ByToken {
@@ -132,7 +132,7 @@ func readNewToken(form *request.Form) *fsmpb.CreateToken {
 	command := &fsmpb.CreateToken{
 		Name:     form.Text("name", signed.CheckName),
 		Role:     form.Text("role", checkRole),
-		ExpiryMs: form.EndMillis("expires"),
+		ExpiryMs: form.OptionalEndMillis("expires"),
 		Person:   names.Person(form.OptionalText("person", request.Normalised(plain.CheckLine))),
 		Scope: &fsmpb.TokenScope{
 			Site:     form.OptionalText("site", signed.CheckName),
@@ -199,7 +199,7 @@ func (s *service) bootstrapTokens(c *call) (*response, error) {
 // state keeps its hash. The secret is derived from the caller and the request id, so that a retry through any node
 // returns the same one (rule E1).
 func (s *service) commitNewToken(c *call, command *fsmpb.CreateToken) (*response, error) {
-	secret, err := s.Node.TokenSecret(c.actor, c.requestKey)
+	secret, err := s.Node.TokenSecret(c.actor, c.requestID)
 	if err != nil {
 		return nil, err
 	}
@@ -212,14 +212,14 @@ func (s *service) commitNewToken(c *call, command *fsmpb.CreateToken) (*response
 	if err != nil {
 		return nil, err
 	}
-	token := s.tokenOf(tokens.TokenFromProto(outcome.GetToken()))
+	token := s.convertToken(tokens.TokenFromProto(outcome.GetToken()))
 	if c.dryRun {
 		return okResponse(token), nil
 	}
 	if token.Person == "" {
 		token.Token = connection.TokenText(token.ID, secret)
 	}
-	c.header.Set("Location", "/v1/tokens/"+strconv.FormatUint(token.ID, 10))
+	c.responseHeader.Set("Location", "/v1/tokens/"+strconv.FormatUint(token.ID, 10))
 	return &response{http.StatusCreated, token}, nil
 }
 
@@ -232,7 +232,7 @@ func (s *service) revokeToken(c *call) (*response, error) {
 		return nil, err
 	}
 	revoked := tokens.TokenFromProto(outcome.GetToken())
-	out := s.tokenOf(revoked)
+	out := s.convertToken(revoked)
 	// List the tokens that were created with the revoked one, so that the caller can review them too.
 	for _, created := range s.viewAfter(c, outcome).TokensCreatedBy(revoked) {
 		out.Made = append(out.Made, apiv1.MadeToken{ID: created.ID, Name: created.Name, Role: string(created.Role)})
@@ -293,8 +293,8 @@ func checkRole(field, role string) error {
 	return errors.New(field + ": it is not one of the roles in /v1/openapi.yaml")
 }
 
-// tokenOf converts a token for the API, without its secret or hash.
-func (s *service) tokenOf(token *tokens.Token) apiv1.Token {
+// convertToken converts a token for the API, without its secret or hash.
+func (s *service) convertToken(token *tokens.Token) apiv1.Token {
 	out := apiv1.Token{
 		ID:           token.ID,
 		Name:         token.Name,
@@ -330,9 +330,9 @@ func (s *service) tokenOf(token *tokens.Token) apiv1.Token {
 	return out
 }
 
-// tokenWithCounts is like tokenOf, and adds how many leases and tickets the token holds.
+// tokenWithCounts is like convertToken, and adds how many leases and tickets the token holds.
 func (s *service) tokenWithCounts(v *fsm.View, x *tokens.Token) apiv1.Token {
-	out := s.tokenOf(x)
+	out := s.convertToken(x)
 	out.Leases, out.Tickets = v.HeldBy(x.ID)
 	return out
 }

@@ -12,19 +12,18 @@ import (
 const (
 	// maxUsesPerCommand is the maximum number of tokens in one NoteTokenUses command.
 	maxUsesPerCommand = 500
-	// retryUseMs is the minimum time between two attempts to record a token's use, in milliseconds.
-	retryUseMs = 60_000
+	// tokenUseRetryMs is the minimum time between two attempts to record a token's use, in milliseconds.
+	tokenUseRetryMs = 60_000
 )
 
 // tokenUses records in the state when each token was last used. It records a token at most once an hour,
 // batches many tokens into one command, and writes nothing while the node is idle (rule D4).
 // Requests never wait for it. It is safe for concurrent use.
 type tokenUses struct {
-	mu sync.Mutex
-	// lastAttempts maps a token id to the wall time of the last attempt.
-	lastAttempts map[uint64]int64
-	pending      []uint64
-	running      bool
+	mu                sync.Mutex
+	lastAttemptMsByID map[uint64]int64
+	pendingIDs        []uint64
+	isFlushing        bool
 }
 
 // recordUse is called on every use of a token. It only takes the lock if the recorded time is out of
@@ -36,19 +35,19 @@ func (u *tokenUses) recordUse(s *service, token *tokens.Token) {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	lastAttempt, tried := u.lastAttempts[token.ID]
-	triedRecently := tried && now-lastAttempt < retryUseMs
-	if triedRecently || len(u.pending) >= maxUsesPerCommand || s.isDraining() {
+	lastAttempt, tried := u.lastAttemptMsByID[token.ID]
+	triedRecently := tried && now-lastAttempt < tokenUseRetryMs
+	if triedRecently || len(u.pendingIDs) >= maxUsesPerCommand || s.isDraining() {
 		return
 	}
-	if u.lastAttempts == nil || len(u.lastAttempts) >= tokens.MaxTokens {
+	if u.lastAttemptMsByID == nil || len(u.lastAttemptMsByID) >= tokens.MaxTokens {
 		// Starting afresh bounds the map. At worst, a token is tried again a little early.
-		u.lastAttempts = make(map[uint64]int64)
+		u.lastAttemptMsByID = make(map[uint64]int64)
 	}
-	u.lastAttempts[token.ID] = now
-	u.pending = append(u.pending, token.ID)
-	if !u.running {
-		u.running = true
+	u.lastAttemptMsByID[token.ID] = now
+	u.pendingIDs = append(u.pendingIDs, token.ID)
+	if !u.isFlushing {
+		u.isFlushing = true
 		go u.flush(s)
 	}
 }
@@ -58,9 +57,9 @@ func (u *tokenUses) recordUse(s *service, token *tokens.Token) {
 func (u *tokenUses) flush(s *service) {
 	for {
 		u.mu.Lock()
-		batch := u.pending
-		u.pending = nil
-		u.running = len(batch) > 0
+		batch := u.pendingIDs
+		u.pendingIDs = nil
+		u.isFlushing = len(batch) > 0
 		u.mu.Unlock()
 		if len(batch) == 0 {
 			return

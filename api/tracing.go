@@ -25,7 +25,7 @@ func (s *service) beginSpan(c *call, rt *route) {
 	if s.Tracer == nil || rt.path == metricsPath {
 		return
 	}
-	ex := c.writer
+	ex := c.exchange
 	parent := propagation.TraceContext{}.Extract(c.ctx, propagation.HeaderCarrier(c.Header))
 	scheme := "http"
 	if c.TLS != nil {
@@ -35,27 +35,28 @@ func (s *service) beginSpan(c *call, rt *route) {
 		attribute.String("http.request.method", rt.method),
 		attribute.String("http.route", rt.path),
 		attribute.String("licet.request_id", ex.id),
-		attribute.String("url.path", publicPath(c.Request, rt)),
+		attribute.String("url.path", redactedPath(c.Request, rt)),
 		attribute.String("url.scheme", scheme),
 	}
-	if query := publicQuery(c.URL.Query(), rt); query != "" {
+	if query := redactedQuery(c.URL.Query(), rt); query != "" {
 		attributes = append(attributes, attribute.String("url.query", query))
 	}
 	attributes = append(attributes, serverAttributes(c.Host)...)
 	c.ctx, ex.span = s.Tracer.Start(parent, rt.name,
-		trace.WithSpanKind(trace.SpanKindServer), trace.WithTimestamp(ex.began), trace.WithAttributes(attributes...))
+		trace.WithSpanKind(trace.SpanKindServer), trace.WithTimestamp(ex.startTime),
+		trace.WithAttributes(attributes...))
 }
 
 // redacted replaces values that must not appear in a trace.
 const redacted = "REDACTED"
 
-// publicParts are the path parameters that are safe to trace. Numeric values are safe too, unless
+// traceableParams are the path parameters that are safe to trace. Numeric values are safe too, unless
 // they could be a person's name.
-var publicParts = map[string]bool{"{id}": true, "{pool}": true, "{profile}": true, "{webhook}": true}
+var traceableParams = map[string]bool{"{id}": true, "{pool}": true, "{profile}": true, "{webhook}": true}
 
-// publicPath returns the request path for a trace. It redacts personal names, and anything that
+// redactedPath returns the request path for a trace. It redacts personal names, and anything that
 // could be a misplaced secret.
-func publicPath(r *http.Request, rt *route) string {
+func redactedPath(r *http.Request, rt *route) string {
 	parts := strings.Split(rt.path, "/")
 	for i, part := range parts {
 		if !strings.HasPrefix(part, "{") {
@@ -64,7 +65,7 @@ func publicPath(r *http.Request, rt *route) string {
 		value := r.PathValue(strings.Trim(part, "{}"))
 		const maxUint64Digits = 20
 		isNumber := value != "" && len(value) <= maxUint64Digits && strings.Trim(value, "0123456789") == ""
-		safeName := publicParts[part] && signed.CheckName("", value) == nil
+		safeName := traceableParams[part] && signed.CheckName("", value) == nil
 		safeNumber := isNumber && part != "{account}" && part != "{user}"
 		parts[i] = redacted
 		if safeName || safeNumber {
@@ -74,9 +75,9 @@ func publicPath(r *http.Request, rt *route) string {
 	return strings.Join(parts, "/")
 }
 
-// publicQuery returns the query for a trace: only the route's own parameters, with their values
+// redactedQuery returns the query for a trace: only the route's own parameters, with their values
 // redacted.
-func publicQuery(query url.Values, rt *route) string {
+func redactedQuery(query url.Values, rt *route) string {
 	public := url.Values{}
 	for _, name := range rt.params {
 		if query.Has(name) {
@@ -106,11 +107,11 @@ func (e *exchange) endSpan() {
 		return
 	}
 	e.span.SetAttributes(attribute.Int("http.response.status_code", e.status))
-	if e.code != "" {
-		e.span.SetAttributes(attribute.String("error.type", string(e.code)))
+	if e.errorCode != "" {
+		e.span.SetAttributes(attribute.String("error.type", string(e.errorCode)))
 	}
 	if e.status >= http.StatusInternalServerError {
-		e.span.SetStatus(codes.Error, string(e.code))
+		e.span.SetStatus(codes.Error, string(e.errorCode))
 	}
 	e.span.End()
 }

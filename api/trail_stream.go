@@ -25,8 +25,8 @@ type trailStream struct {
 	out *deadlineStream
 	// pause waits when the scan must give way to the node's writes.
 	pause func() error
-	// dir is the directory of the audit files. lastSeq is the last entry to read.
-	dir           string
+	// auditDir is the directory of the audit files. lastSeq is the last entry to read.
+	auditDir      string
 	lastSeq       uint64
 	lastKeepAlive time.Time
 	err           error
@@ -54,12 +54,12 @@ func (s *service) streamFromTrail(c *call, v *fsm.View, mediaType string, write 
 	return okResponse(streamedBody{mediaType, func(w io.Writer) error {
 		defer s.trailScans.Release(c.quotaCustomer)
 		stream := &trailStream{
-			out:           &deadlineStream{writer: w, connection: http.NewResponseController(c.writer)},
+			out:           &deadlineStream{writer: w, connection: http.NewResponseController(c.exchange)},
 			pause:         s.Node.Pacer().Job(c.ctx),
-			dir:           dir,
+			auditDir:      dir,
 			lastKeepAlive: time.Now(),
 		}
-		stream.lastSeq, _, _ = v.Chain()
+		stream.lastSeq = newestAuditSeq(v)
 		write(stream)
 		return stream.err
 	}}), nil

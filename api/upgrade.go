@@ -54,16 +54,16 @@ func (s *service) checkFieldsSupported(c *call, checkouts ...*fsmpb.Checkout) er
 		if !slices.ContainsFunc(checkouts, newer.isUsedBy) {
 			continue
 		}
-		if err := s.requireRules(c, newer.since, newer.feature, "send the request without "+newer.field); err != nil {
+		if err := s.requireSupport(c, newer.since, newer.feature, "send the request without "+newer.field); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// requireRules rejects a feature until the upgrade is finalised, because using it would prevent a rollback.
-func (s *service) requireRules(c *call, change rules.Change, feature, workaround string) error {
-	if adopted, err := s.followsRules(c, change); adopted || err != nil {
+// requireSupport rejects a feature until the upgrade is finalised, because using it would prevent a rollback.
+func (s *service) requireSupport(c *call, change rules.Change, feature, workaround string) error {
+	if adopted, err := s.clusterSupports(c, change); adopted || err != nil {
 		return err
 	}
 	if s.Node.View().ClusterID() == "" {
@@ -76,8 +76,8 @@ func (s *service) requireRules(c *call, change rules.Change, feature, workaround
 	return p
 }
 
-// followsRules reports whether the cluster follows a change of the rules.
-func (s *service) followsRules(c *call, change rules.Change) (bool, error) {
+// clusterSupports reports whether the cluster follows a change of the rules.
+func (s *service) clusterSupports(c *call, change rules.Change) (bool, error) {
 	if s.Node.View().Follows(change) {
 		return true, nil
 	}

@@ -22,8 +22,7 @@ const (
 	// maxUsageHours and defaultUsageHours are the maximum and default number of hours in one response.
 	maxUsageHours, defaultUsageHours = 1000, 24
 	hourMs                           = 3_600_000
-	// endOfTime is an hour that is later than any recorded usage.
-	endOfTime = 1 << 40
+	farFutureHour                    = 1 << 40
 	// poolTotalsName takes the place of a product's name in the usage rows that count a whole pool.
 	poolTotalsName = ""
 )
@@ -77,10 +76,10 @@ func (s *service) readHourRange(q *request.Query) (from, to int64) {
 
 // hasOrHadProduct reports whether a product is in a pool, or has recorded usage there.
 func hasOrHadProduct(v *fsm.View, pool seats.PoolStatus, product string) bool {
-	return productOf(pool, product) != nil || slices.Contains(v.ProductsWithUsage(pool.Name), product)
+	return findPoolProduct(pool, product) != nil || slices.Contains(v.ProductsWithUsage(pool.Name), product)
 }
 
-func productOf(p seats.PoolStatus, name string) *fsmpb.PoolProduct {
+func findPoolProduct(p seats.PoolStatus, name string) *fsmpb.PoolProduct {
 	for _, x := range p.Products {
 		if x.Name == name {
 			return x
@@ -104,7 +103,7 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 	totalAtStart := make([]uint64, len(hours))
 	for _, name := range products {
 		// Read beyond the range, because usedAtStartOfHour may need a later row.
-		remainingRows := v.Usage(pool.Name, name, from, endOfTime, maxUsageHours+1)
+		remainingRows := v.Usage(pool.Name, name, from, farFutureHour, maxUsageHours+1)
 		currentUse := usedNow(pool, name)
 		for i := range hours {
 			if name != poolTotalsName {
@@ -112,7 +111,7 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 			}
 			hourHasRow := len(remainingRows) > 0 && remainingRows[0].Hour == from+int64(i)
 			if hourHasRow {
-				addUsage(&hours[i], remainingRows[0])
+				addUsageRow(&hours[i], remainingRows[0])
 				remainingRows = remainingRows[1:]
 			}
 		}
@@ -144,7 +143,7 @@ func pastAndPresentProducts(v *fsm.View, pool seats.PoolStatus) []string {
 	return slices.Compact(slices.Sorted(slices.Values(products)))
 }
 
-func addUsage(hour *apiv1.UsageHour, row *seats.Usage) {
+func addUsageRow(hour *apiv1.UsageHour, row *seats.Usage) {
 	hour.HighWater = max(hour.HighWater, row.HighWater)
 	for _, denials := range row.Denials {
 		hour.Denials[denials.Name] += denials.N

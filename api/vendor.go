@@ -15,8 +15,7 @@ import (
 
 // This file manages the vendors whose contracts the cluster accepts.
 
-// maxKeyText is the length of the longest text with a vendor's keys, in bytes.
-const maxKeyText = 16 << 10
+const maxKeyTextBytes = 16 << 10
 
 // listVendors handles GET /v1/vendors. It lists the vendors, including removed ones.
 func (s *service) listVendors(c *call) (*response, error) {
@@ -34,7 +33,7 @@ func (s *service) listVendors(c *call) (*response, error) {
 // admitVendor handles POST /v1/vendors. It adds a vendor with its public keys (rule V1).
 func (s *service) admitVendor(c *call) (*response, error) {
 	command := &fsmpb.AdmitVendor{Name: c.form.Text("name", signed.CheckName)}
-	if text := c.form.TextUpTo("keys", maxKeyText); len(c.form.Faults) == 0 {
+	if text := c.form.TextUpTo("keys", maxKeyTextBytes); len(c.form.Faults) == 0 {
 		keys, err := keyfile.Parse([]byte(text))
 		if err != nil {
 			c.form.Rejectf("keys", "keys: %s", request.ClipError(err))

@@ -16,21 +16,22 @@ type visibility struct {
 	*service
 	call *call
 	view *fsm.View
-	// self is the caller's own name, if the caller is a person. seesOthers is true if the caller may
-	// list the seats of others.
-	self       string
-	seesOthers bool
+	// callerName is empty unless the caller is a person.
+	callerName      string
+	seesOtherPeople bool
 }
 
 func (s *service) visibilityOf(c *call, v *fsm.View) *visibility {
-	viewer := &visibility{service: s, call: c, view: v, self: names.Key(c.person())}
-	viewer.seesOthers = viewer.hasRight(roles.MayListSeats)
+	viewer := &visibility{service: s, call: c, view: v, callerName: names.Key(c.personName())}
+	viewer.seesOtherPeople = viewer.hasRight(roles.MayListSeats)
 	return viewer
 }
 
-func (v *visibility) hasRight(right roles.Right) bool { return v.call.principal.WhyNot(right) == "" }
+func (v *visibility) hasRight(right roles.Right) bool { return hasRight(v.call.principal, right) }
 
-func (v *visibility) isSelf(user string) bool { return v.self != "" && names.Key(user) == v.self }
+func (v *visibility) isCallerName(user string) bool {
+	return v.callerName != "" && names.Key(user) == v.callerName
+}
 
 // coversPool reports whether a pool belongs to the caller's site and customer. A pool that doesn't exist is
 // covered only for callers who are limited to neither.
@@ -44,14 +45,14 @@ func (v *visibility) coversPool(pool string) bool {
 // people's. The pool is empty for a checkout that found none.
 func (v *visibility) seesSeats(own bool, pool string) bool {
 	switch {
-	case v.seesOthers && v.coversPool(pool):
+	case v.seesOtherPeople && v.coversPool(pool):
 		return true
 	case !own:
 		return false
 	case pool == "":
-		return v.call.ownsNameEverywhere(v.view)
+		return v.call.hasClusterWideName(v.view)
 	}
-	return v.call.ownsSeatsIn(v.view, pool)
+	return v.call.mayManageOwnSeatsIn(v.view, pool)
 }
 
 // predatesPool reports whether something happened in an earlier pool of the same name. That pool may have had

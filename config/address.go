@@ -80,8 +80,8 @@ func parseReachable(text string) (HostPort, bool) {
 	return h, isName || isDialableIP
 }
 
-// onlyIP wraps a parser so that it rejects host names.
-func onlyIP(parse func(string) (HostPort, bool)) func(string) (HostPort, bool) {
+// rejectHostNames wraps a parser so that it rejects host names.
+func rejectHostNames(parse func(string) (HostPort, bool)) func(string) (HostPort, bool) {
 	return func(text string) (HostPort, bool) {
 		h, ok := parse(text)
 		if !ok {

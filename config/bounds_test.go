@@ -66,13 +66,13 @@ func TestBounds(t *testing.T) {
 		} {
 			checkValue(t, r.key, strconv.FormatInt(value, 10)+r.unit, allowed)
 		}
-		if k := keyNamed(r.key); !strings.HasSuffix(k.allowed, r.text) {
-			t.Errorf("%s says %q, not %q", r.key, k.allowed, r.text)
+		if k := keyNamed(r.key); !strings.HasSuffix(k.allowedText, r.text) {
+			t.Errorf("%s says %q, not %q", r.key, k.allowedText, r.text)
 		}
 	}
-	for i := range keys {
-		k := &keys[i]
-		allowed := strings.ReplaceAll(k.allowed, nameAllowed, "") // its "from" lists characters
+	for i := range allKeys {
+		k := &allKeys[i]
+		allowed := strings.ReplaceAll(k.allowedText, nodeNameAllowed, "") // its "from" lists characters
 		if strings.Contains(allowed, " from ") && strings.Contains(allowed, " to ") &&
 			!strings.Contains(allowed, "port") && !tested[k.name] {
 			t.Errorf("%s has bounds and no row", k.name)

@@ -13,16 +13,16 @@ import (
 // with the key.
 func (c Config) CheckFiles() error {
 	var errs []error
-	for i := range keys {
-		k := &keys[i]
-		if k.file == notAFile {
+	for i := range allKeys {
+		k := &allKeys[i]
+		if k.fileKind == notAFile {
 			continue
 		}
-		for _, name := range k.get(&c) {
+		for _, name := range k.getTexts(&c) {
 			if name == "" && !k.isRequired(&c) {
 				continue
 			}
-			if err := checkFile(k.file, name); err != nil {
+			if err := checkFile(k.fileKind, name); err != nil {
 				errs = append(errs, fmt.Errorf("%s: %w", k.name, err))
 			}
 		}

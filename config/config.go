@@ -262,10 +262,9 @@ type Tracing struct {
 // those derived from others (the three advertise keys and node.site) are empty.
 func Defaults() Config {
 	var c Config
-	for i := range keys {
-		if k := &keys[i]; !k.mandatory {
-			defaultValues := k.split(k.def) // a single value, or the items of a list
-			k.set(&c, defaultValues)
+	for i := range allKeys {
+		if k := &allKeys[i]; !k.mandatory {
+			k.setTexts(&c, k.splitItems(k.defaultText))
 		}
 	}
 	return c
@@ -274,12 +273,12 @@ func Defaults() Config {
 // Changed returns the keys whose values differ, split by whether a running node can apply them. Files are compared
 // by name, not by content.
 func Changed(from, to Config) (reloadable, needRestart []string) {
-	for i := range keys {
-		k := &keys[i]
-		if slices.Equal(k.get(&from), k.get(&to)) {
+	for i := range allKeys {
+		k := &allKeys[i]
+		if slices.Equal(k.getTexts(&from), k.getTexts(&to)) {
 			continue
 		}
-		if k.reload {
+		if k.reloadable {
 			reloadable = append(reloadable, k.name)
 		} else {
 			needRestart = append(needRestart, k.name)
@@ -295,6 +294,6 @@ var ClientEnvironment = []string{
 	"LICET_SEAT_NAME", "LICET_HELD",
 }
 
-// jobPrefixes are the prefixes of the variables in which `licet run` describes a job's seats. [Load] ignores
+// jobVariablePrefixes are the prefixes of the variables in which `licet run` describes a job's seats. [Load] ignores
 // them too.
-var jobPrefixes = []string{"LICET_VALUE_", "LICET_SEAT_VALUE_", "LICET_OF_"}
+var jobVariablePrefixes = []string{"LICET_VALUE_", "LICET_SEAT_VALUE_", "LICET_OF_"}

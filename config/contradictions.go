@@ -58,7 +58,7 @@ func (l *loader) checkBackupCopyDir() {
 // invalid. The error points at the first key that was set explicitly, because defaults never contradict each
 // other.
 func (l *loader) rejectIf(contradicts bool, keys []string, reason string) {
-	isInvalid := func(k string) bool { return l.invalid[k] }
+	isInvalid := func(k string) bool { return l.invalidKeys[k] }
 	if !contradicts || slices.ContainsFunc(keys, isInvalid) {
 		return
 	}
@@ -66,7 +66,7 @@ func (l *loader) rejectIf(contradicts bool, keys []string, reason string) {
 	firstSetKey := ""
 	if i := slices.IndexFunc(keys, l.isSet); i >= 0 {
 		firstSetKey = keys[i]
-		place = l.origins[firstSetKey].place(firstSetKey)
+		place = l.originByKey[firstSetKey].placeOf(firstSetKey)
 	}
 	settings := make([]string, 0, len(keys))
 	for _, k := range keys {
@@ -78,9 +78,9 @@ func (l *loader) rejectIf(contradicts bool, keys []string, reason string) {
 // addContradiction records a problem without marking its key as invalid, so that later checks still cover the
 // key.
 func (l *loader) addContradiction(place, key, text string) {
-	wasInvalid := l.invalid[key]
+	wasInvalid := l.invalidKeys[key]
 	l.addProblem(place, key, "%s", text)
-	l.invalid[key] = wasInvalid // addProblem has marked the key as invalid
+	l.invalidKeys[key] = wasInvalid // addProblem has marked the key as invalid
 }
 
 // describeSetting formats a key with its value and the value's source, as in "limits.queue (4096, the default)".
@@ -88,13 +88,13 @@ func (l *loader) describeSetting(name string) string {
 	k := keyNamed(name)
 	source := "the default"
 	if l.isSet(name) {
-		source = l.origins[name].source
-	} else if k.derived != "" {
+		source = l.originByKey[name].source
+	} else if k.derivedFrom != "" {
 		source = "derived"
 	}
-	texts := k.get(&l.config)
+	texts := k.getTexts(&l.config)
 	value := strings.Join(texts, ", ")
-	namesFile := k.file != notAFile && value != ""
+	namesFile := k.fileKind != notAFile && value != ""
 	if namesFile || k.displayValue(value) == hiddenValue {
 		// Never print a secret. A file's name is hidden too, in case somebody has pasted the file's contents instead.
 		value = "given"
@@ -208,7 +208,7 @@ func (l *loader) checkAdvertised() {
 // addresses don't count, because all nodes may share the same lists.
 func (l *loader) checkClusterSize() {
 	c := &l.config
-	if l.invalid["node.advertise"] || l.invalid["gossip.advertise"] {
+	if l.invalidKeys["node.advertise"] || l.invalidKeys["gossip.advertise"] {
 		return // which addresses are this node's own is not known
 	}
 	hasOther := func(list []HostPort, own HostPort) bool {

@@ -43,9 +43,9 @@ func (e *Error) Error() string {
 
 // addProblem records a problem and marks key as invalid. key may be empty.
 func (l *loader) addProblem(place, key, format string, args ...any) {
-	l.invalid[key] = true
+	l.invalidKeys[key] = true
 	if len(l.problems) == maxProblems {
-		l.omitted++
+		l.omittedProblems++
 		return
 	}
 	l.problems = append(l.problems, Problem{Place: place, Key: key, Text: fmt.Sprintf(format, args...)})
@@ -60,7 +60,7 @@ func (k *key) displayValue(text string) string {
 	if text == "" {
 		return `""`
 	}
-	if k.file == secretFile || strings.Contains(text, "@") || strings.Contains(text, "-----BEGIN") {
+	if k.fileKind == secretFile || strings.Contains(text, "@") || strings.Contains(text, "-----BEGIN") {
 		return hiddenValue
 	}
 	return quoteTruncated(text)

@@ -332,14 +332,14 @@ func TestNoSecretInErrors(t *testing.T) {
 	const secret = "s3cret"
 	pem := "-----BEGIN PRIVATE KEY-----\n" + secret + "\n-----END PRIVATE KEY-----\n"
 	values := []string{pem, " " + secret, secret + "\x01", "~" + secret, "http://admin:" + secret + "@lyon:7001", secret + "@lyon:7101"}
-	for i := range keys {
-		k := &keys[i]
+	for i := range allKeys {
+		k := &allKeys[i]
 		for _, value := range values {
-			if k.file != secretFile && !strings.Contains(value, "@") && value != pem {
+			if k.fileKind != secretFile && !strings.Contains(value, "@") && value != pem {
 				continue
 			}
 			text := k.formatYAML([]string{value})
-			if k.list {
+			if k.isList {
 				text = k.formatYAML([]string{value, value})
 			}
 			doc := k.section() + ":\n  " + k.shortName() + ": " + text + "\n"

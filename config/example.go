@@ -24,9 +24,9 @@ func Example() string {
 	b.WriteString(exampleHead)
 	writeYAML(&b, true, func(k *key) []string {
 		if k.example != "" {
-			return k.split(k.example)
+			return k.splitItems(k.example)
 		}
-		return k.split(k.def)
+		return k.splitItems(k.defaultText)
 	})
 	return b.String()
 }
@@ -35,7 +35,7 @@ func Example() string {
 // absolute or the file is put into the working directory.
 func (c Config) YAML() string {
 	var b strings.Builder
-	writeYAML(&b, false, func(k *key) []string { return k.get(&c) })
+	writeYAML(&b, false, func(k *key) []string { return k.getTexts(&c) })
 	return strings.TrimPrefix(b.String(), "\n")
 }
 
@@ -48,8 +48,8 @@ func writeYAML(b *strings.Builder, comments bool, value func(*key) []string) {
 		}
 		fmt.Fprintf(b, "%s:\n", s.name)
 		gap := ""
-		for i := range keys {
-			k := &keys[i]
+		for i := range allKeys {
+			k := &allKeys[i]
 			if k.section() != s.name {
 				continue
 			}
@@ -57,7 +57,7 @@ func writeYAML(b *strings.Builder, comments bool, value func(*key) []string) {
 				b.WriteString(gap)
 				gap = "\n"
 				writeComment(b, "  ", k.doc)
-				writeComment(b, "  ", k.describeDefault()+" Allowed: "+k.allowed+"."+k.describeReload())
+				writeComment(b, "  ", k.describeDefault()+" Allowed: "+k.allowedText+"."+k.describeReload())
 			}
 			fmt.Fprintf(b, "  %s: %s\n", k.shortName(), k.formatYAML(value(k)))
 		}
@@ -67,21 +67,21 @@ func writeYAML(b *strings.Builder, comments bool, value func(*key) []string) {
 // describeDefault returns a sentence with the key's default, or says that the key is mandatory.
 func (k *key) describeDefault() string {
 	switch {
-	case k.unless != "":
-		return "Mandatory unless " + k.unless + " is set."
+	case k.alternativeKey != "":
+		return "Mandatory unless " + k.alternativeKey + " is set."
 	case k.mandatory:
 		return "Mandatory."
-	case k.derived != "":
-		return "Default: " + k.derived + "."
-	case k.def == "":
+	case k.derivedFrom != "":
+		return "Default: " + k.derivedFrom + "."
+	case k.defaultText == "":
 		return "Default: empty."
 	}
-	return "Default: " + k.def + "."
+	return "Default: " + k.defaultText + "."
 }
 
 // describeReload returns a sentence for a key that a running node can reload, and "" for other keys.
 func (k *key) describeReload() string {
-	if k.reload {
+	if k.reloadable {
 		return " Reloaded on SIGHUP, without a restart."
 	}
 	return ""
@@ -102,20 +102,20 @@ func writeComment(b *strings.Builder, indent, text string) {
 	b.WriteString(line + "\n")
 }
 
-// safePlain matches the values that every YAML parser reads correctly without quotes.
-var safePlain = lazy.Regexp(`^[A-Za-z0-9/][A-Za-z0-9/._-]*(:[0-9]+)?( [KMG]?i?B)?$`)
+// needsNoQuotes matches the values that every YAML parser reads correctly without quotes.
+var needsNoQuotes = lazy.Regexp(`^[A-Za-z0-9/][A-Za-z0-9/._-]*(:[0-9]+)?( [KMG]?i?B)?$`)
 
 // formatYAML formats a key's value. It quotes with JSON, because a JSON string is also a valid YAML string.
 func (k *key) formatYAML(texts []string) string {
 	written := make([]string, len(texts))
 	for i, text := range texts {
 		written[i] = text
-		if !safePlain().MatchString(text) || strings.EqualFold(text, "null") {
+		if !needsNoQuotes().MatchString(text) || strings.EqualFold(text, "null") {
 			quoted, _ := json.Marshal(text)
 			written[i] = string(quoted)
 		}
 	}
-	if k.list {
+	if k.isList {
 		return "[" + strings.Join(written, ", ") + "]"
 	}
 	return written[0]

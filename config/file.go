@@ -58,8 +58,8 @@ func (l *loader) eachPair(
 			name = section + "." + name
 		}
 		if pair.FirstLine != 0 {
-			place := from.place(quoteIfNeeded(name))
-			l.addProblem(place, knownOrNone(name), "duplicate key, first set on line %d", pair.FirstLine)
+			place := from.placeOf(quoteIfNeeded(name))
+			l.addProblem(place, knownKeyOrEmpty(name), "duplicate key, first set on line %d", pair.FirstLine)
 			// A duplicate section is still read, so that its keys are not also reported as missing.
 			if section != "" {
 				continue
@@ -71,7 +71,7 @@ func (l *loader) eachPair(
 
 func (l *loader) loadSection(section string, from origin, value *yamlfile.Node) {
 	if keyNamesIn(section) == "" {
-		l.addProblem(from.place(quoteIfNeeded(section)), "", "unknown section; allowed: %s", sectionNames())
+		l.addProblem(from.placeOf(quoteIfNeeded(section)), "", "unknown section; allowed: %s", sectionNames())
 		return
 	}
 	// A section whose keys are all commented out is an empty one.
@@ -79,14 +79,14 @@ func (l *loader) loadSection(section string, from origin, value *yamlfile.Node) 
 		return
 	}
 	if value.Kind != yamlfile.Mapping {
-		l.addProblem(from.place(section), "",
+		l.addProblem(from.placeOf(section), "",
 			"found %s; allowed: the keys %s", describeNode(value), keyNamesIn(section))
 		return
 	}
 	l.eachPair(value, section, func(name string, from origin, value *yamlfile.Node) {
 		k := keyNamed(name)
 		if k == nil {
-			l.addProblem(from.place(quoteIfNeeded(name)), "", "%s", unknownKeyMessage(section))
+			l.addProblem(from.placeOf(quoteIfNeeded(name)), "", "%s", unknownKeyMessage(section))
 			return
 		}
 		l.loadValue(k, from, value)
@@ -96,22 +96,22 @@ func (l *loader) loadSection(section string, from origin, value *yamlfile.Node) 
 // loadValue applies one key's value: a scalar, or a sequence of scalars for a list.
 func (l *loader) loadValue(k *key, from origin, value *yamlfile.Node) {
 	nodes := []*yamlfile.Node{value}
-	if k.list {
+	if k.isList {
 		// A list whose items are all commented out is an empty one.
 		if value.Kind != yamlfile.List && value.Kind != yamlfile.Nothing {
-			l.addProblem(from.place(k.name), k.name, "found %s; allowed: %s", describeNode(value), k.allowed)
+			l.addProblem(from.placeOf(k.name), k.name, "found %s; allowed: %s", describeNode(value), k.allowedText)
 			return
 		}
 		nodes = value.Items
 	}
-	var items []item
+	var items []rawValue
 	for _, node := range nodes {
 		if !node.Kind.Scalar() {
-			place := l.originAt(node.Line).place(k.name)
-			l.addProblem(place, k.name, "found %s; allowed: %s", describeNode(node), k.allowed)
+			place := l.originAt(node.Line).placeOf(k.name)
+			l.addProblem(place, k.name, "found %s; allowed: %s", describeNode(node), k.allowedText)
 			continue
 		}
-		items = append(items, item{text: node.Text, from: l.originAt(node.Line)})
+		items = append(items, rawValue{text: node.Text, origin: l.originAt(node.Line)})
 	}
 	l.assign(k, items, from)
 }

@@ -19,8 +19,8 @@ func FuzzConfig(f *testing.F) {
 			checkError(t, err)
 			return
 		}
-		for i := range keys {
-			if k := &keys[i]; k.mandatory && len(strings.Join(k.get(&c), "")) == 0 {
+		for i := range allKeys {
+			if k := &allKeys[i]; k.mandatory && len(strings.Join(k.getTexts(&c), "")) == 0 {
 				t.Errorf("%s is empty", k.name)
 			}
 		}

@@ -9,16 +9,16 @@ import (
 
 // key describes one configuration setting. Parsing, defaults and documentation are all derived from it.
 type key struct {
-	name      string // section.key
-	doc       string // description for the example file and the manual
-	def       string // default as text, with commas between a list's items; empty for a mandatory key
-	derived   string // describes the default if it is derived from other keys
-	mandatory bool
-	unless    string // another key that makes this mandatory key optional when it is set
-	perNode   bool   // the value differs between nodes; see Shared
-	reload    bool   // a running node takes a new value at SIGHUP
-	example   string // value for the example file, if the default isn't suitable there
-	kind             // how to read, check, write and describe the value
+	name           string // section.key
+	doc            string // description for the example file and the manual
+	defaultText    string // with commas between a list's items; empty for a mandatory key
+	derivedFrom    string // describes the default if it is derived from other keys
+	mandatory      bool
+	alternativeKey string // another key that makes this mandatory key optional when it is set
+	perNode        bool   // the value differs between nodes; see Shared
+	reloadable     bool   // a running node takes a new value at SIGHUP
+	example        string // value for the example file, if the default isn't suitable there
+	kind                  // how to read, check, write and describe the value
 }
 
 // sections gives the order and meaning of the sections. Names hold no underscore, so that LICET_<SECTION>_<KEY>
@@ -74,21 +74,21 @@ var sections = []struct{ name, doc string }{
 	},
 }
 
-// keys lists all settings, in the order in which Example prints them.
-var keys = slices.Concat(nodeKeys, serviceKeys, outputKeys)
+// allKeys lists all settings, in the order in which Example prints them.
+var allKeys = slices.Concat(nodeKeys, serviceKeys, outputKeys)
 
 // keyNamed returns the key with this name, or nil.
 func keyNamed(name string) *key {
-	for i := range keys {
-		if keys[i].name == name {
-			return &keys[i]
+	for i := range allKeys {
+		if allKeys[i].name == name {
+			return &allKeys[i]
 		}
 	}
 	return nil
 }
 
-// knownOrNone returns name if such a key exists, and "" otherwise.
-func knownOrNone(name string) string {
+// knownKeyOrEmpty returns name if such a key exists, and "" otherwise.
+func knownKeyOrEmpty(name string) string {
 	if keyNamed(name) == nil {
 		return ""
 	}
@@ -100,10 +100,10 @@ func (k *key) isRequired(c *Config) bool {
 	if !k.mandatory {
 		return false
 	}
-	if k.unless == "" {
+	if k.alternativeKey == "" {
 		return true
 	}
-	alternativeValue := keyNamed(k.unless).get(c)[0] // a value that is not a list has exactly one item
+	alternativeValue := keyNamed(k.alternativeKey).getTexts(c)[0] // a value that is not a list has exactly one item
 	return alternativeValue == ""
 }
 
@@ -122,9 +122,9 @@ func (k *key) envName() string {
 	return envPrefix + strings.ToUpper(strings.ReplaceAll(k.name, ".", "_"))
 }
 
-// split splits a value from the environment or an override into its items. An empty list has none.
-func (k *key) split(text string) []string {
-	if !k.list {
+// splitItems splits a value from the environment or an override into its items. An empty list has none.
+func (k *key) splitItems(text string) []string {
+	if !k.isList {
 		return []string{text}
 	}
 	if strings.TrimSpace(text) == "" {
@@ -140,9 +140,9 @@ func (k *key) split(text string) []string {
 // keyNamesIn lists a section's keys, for errors.
 func keyNamesIn(section string) string {
 	var names []string
-	for i := range keys {
-		if keys[i].section() == section {
-			names = append(names, keys[i].shortName())
+	for i := range allKeys {
+		if allKeys[i].section() == section {
+			names = append(names, allKeys[i].shortName())
 		}
 	}
 	return strings.Join(names, ", ")

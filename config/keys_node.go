@@ -19,12 +19,7 @@ const (
 	maxPreferredSites = 16
 )
 
-// nodeKeys are the settings for a node's addresses, certificates and membership. In each key:
-//   - perNode marks a value that differs between nodes.
-//   - reload marks a value that a running node reads again at SIGHUP.
-//   - def is the default, and derived describes a default that comes from other keys.
-//   - unless names another key that makes a mandatory key optional.
-//   - kind parses the value into its field of Config, and describes the allowed values.
+// nodeKeys are the settings for a node's addresses, certificates and membership.
 var nodeKeys = []key{
 	{
 		name: "node.id", perNode: true, mandatory: true, example: "bordeaux",
@@ -32,12 +27,12 @@ var nodeKeys = []key{
 		kind: nodeName(func(c *Config) *string { return &c.Node.ID }, emptyRejected),
 	},
 	{
-		name: "node.site", perNode: true, derived: "node.id",
+		name: "node.site", perNode: true, derivedFrom: "node.id",
 		doc:  "Name of the site, such as an office or a data centre, where the node runs.",
 		kind: nodeName(func(c *Config) *string { return &c.Node.Site }, emptyAllowed),
 	},
 	{
-		name: "node.voter", perNode: true, def: "true",
+		name: "node.voter", perNode: true, defaultText: "true",
 		doc: "Whether the node is a voter. If false, it is a read replica: it joins the cluster, serves reads and " +
 			"forwards writes, but doesn't count towards the quorum (the majority of voters that must confirm each " +
 			"write). Changing false to true makes the node a voter. To turn a voter into a replica, run " +
@@ -51,27 +46,27 @@ var nodeKeys = []key{
 		kind: fileName(func(c *Config) *string { return &c.Node.DataDir }, directory, emptyRejected),
 	},
 	{
-		name: "node.listen", perNode: true, def: "127.0.0.1:7101",
+		name: "node.listen", perNode: true, defaultText: "127.0.0.1:7101",
 		doc:  "Address on which the node listens for other nodes.",
 		kind: address(func(c *Config) *HostPort { return &c.Node.Listen }, parseListen, listenAllowed),
 	},
 	{
-		name: "node.advertise", perNode: true, derived: "node.listen",
+		name: "node.advertise", perNode: true, derivedFrom: "node.listen",
 		doc: "Address at which other nodes reach this node.",
 		kind: address(func(c *Config) *HostPort { return &c.Node.Advertise },
-			optional(parseReachable), reachableAllowed),
+			orEmpty(parseReachable), reachableAllowed),
 	},
 
 	{
-		name: "http.listen", perNode: true, def: "127.0.0.1:7001",
+		name: "http.listen", perNode: true, defaultText: "127.0.0.1:7001",
 		doc:  "Address on which the API listens for clients.",
 		kind: address(func(c *Config) *HostPort { return &c.HTTP.Listen }, parseListen, listenAllowed),
 	},
 	{
 		name: "http.advertise", perNode: true,
-		derived: "http.listen, with https if the API has a certificate and http otherwise",
-		doc:     "URL at which clients reach this node. Other nodes pass this URL on to clients.",
-		kind:    baseURL(func(c *Config) *string { return &c.HTTP.Advertise }),
+		derivedFrom: "http.listen, with https if the API has a certificate and http otherwise",
+		doc:         "URL at which clients reach this node. Other nodes pass this URL on to clients.",
+		kind:        baseURL(func(c *Config) *string { return &c.HTTP.Advertise }),
 	},
 	{
 		name: "http.public_url",
@@ -111,18 +106,18 @@ var nodeKeys = []key{
 		kind: fileName(func(c *Config) *string { return &c.HTTP.ClientCA }, publicFile, emptyAllowed),
 	},
 	{
-		name: "http.insecure", def: "false",
+		name: "http.insecure", defaultText: "false",
 		doc: "Whether to allow plain HTTP on an address that other machines can reach. " +
 			"Anyone on the network can then read tokens and license keys, and use them.",
 		kind: boolean(func(c *Config) *bool { return &c.HTTP.Insecure }),
 	},
 	{
-		name: "http.console", def: "true",
+		name: "http.console", defaultText: "true",
 		doc:  "Whether to serve the web console at /, where people manage licenses and release their own seats.",
 		kind: boolean(func(c *Config) *bool { return &c.HTTP.Console }),
 	},
 	{
-		name: "http.profiling", def: "false",
+		name: "http.profiling", defaultText: "false",
 		doc: "Whether to serve Go profiles at /debug/pprof/ to operators. " +
 			"Profiles show functions and memory use, but no user data.",
 		kind: boolean(func(c *Config) *bool { return &c.HTTP.Profiling }),
@@ -136,15 +131,16 @@ var nodeKeys = []key{
 	},
 
 	{
-		name: "gossip.listen", perNode: true, def: "127.0.0.1:7201",
+		name: "gossip.listen", perNode: true, defaultText: "127.0.0.1:7201",
 		doc: "Address on which the node listens for gossip.",
-		kind: address(func(c *Config) *HostPort { return &c.Gossip.Listen }, onlyIP(parseListen),
+		kind: address(func(c *Config) *HostPort { return &c.Gossip.Listen }, rejectHostNames(parseListen),
 			"ip:port with a port from 1 to 65535; gossip doesn't accept host names"),
 	},
 	{
-		name: "gossip.advertise", perNode: true, derived: "gossip.listen",
+		name: "gossip.advertise", perNode: true, derivedFrom: "gossip.listen",
 		doc: "Address at which other nodes reach this node's gossip port.",
-		kind: address(func(c *Config) *HostPort { return &c.Gossip.Advertise }, optional(onlyIP(parseReachable)),
+		kind: address(func(c *Config) *HostPort { return &c.Gossip.Advertise },
+			orEmpty(rejectHostNames(parseReachable)),
 			"ip:port with a port from 1 to 65535 and a specific address, not 0.0.0.0 or ::; "+
 				"gossip doesn't accept host names"),
 	},
@@ -158,7 +154,7 @@ var nodeKeys = []key{
 		kind: fileName(func(c *Config) *string { return &c.Gossip.KeyFile }, secretFile, emptyAllowed),
 	},
 	{
-		name: "gossip.insecure", def: "false",
+		name: "gossip.insecure", defaultText: "false",
 		doc: "Whether to allow unencrypted gossip on an address that other machines can reach. " +
 			"Anyone on the network can then make a node appear alive or down, but can't join the cluster.",
 		kind: boolean(func(c *Config) *bool { return &c.Gossip.Insecure }),
@@ -183,16 +179,16 @@ var nodeKeys = []key{
 			"issues with tls.ca_key. The certificate always includes localhost and the hosts of node.advertise, " +
 			"http.advertise and http.public_url.",
 		kind: listOf(func(c *Config) *[]string { return &c.TLS.Hosts },
-			parseHost, formatString, "a host name, which may begin with *., or an IP address", maxTLSHosts),
+			parseCertificateHost, formatString, "a host name, which may begin with *., or an IP address", maxTLSHosts),
 	},
 	{
-		name: "tls.cert", perNode: true, mandatory: true, unless: "tls.ca_key", example: "bordeaux.pem",
+		name: "tls.cert", perNode: true, mandatory: true, alternativeKey: "tls.ca_key", example: "bordeaux.pem",
 		doc: "PEM file with this node's certificate. It must contain the URI licet:node:<node.id>, and can contain " +
 			"licet-site:<node.site> to restrict it to that site. Check it with `licet cluster tls check`.",
 		kind: fileName(func(c *Config) *string { return &c.TLS.Cert }, publicFile, emptyAllowed),
 	},
 	{
-		name: "tls.key", perNode: true, mandatory: true, unless: "tls.ca_key", example: "bordeaux-key.pem",
+		name: "tls.key", perNode: true, mandatory: true, alternativeKey: "tls.ca_key", example: "bordeaux-key.pem",
 		doc:  "PEM file with the private key of tls.cert. It must be readable only by its owner.",
 		kind: fileName(func(c *Config) *string { return &c.TLS.Key }, secretFile, emptyAllowed),
 	},
@@ -230,13 +226,13 @@ var nodeKeys = []key{
 		kind: fileName(func(c *Config) *string { return &c.Cluster.JoinTokenFile }, secretFile, emptyAllowed),
 	},
 	{
-		name: "cluster.require_join_token", def: "false", reload: true,
+		name: "cluster.require_join_token", defaultText: "false", reloadable: true,
 		doc: "Whether a new node needs a join token in addition to its certificate. " +
 			"Use the same value on all nodes, because the leader's value applies.",
 		kind: boolean(func(c *Config) *bool { return &c.Cluster.RequireJoinToken }),
 	},
 	{
-		name: "cluster.rejoin", def: "false",
+		name: "cluster.rejoin", defaultText: "false",
 		doc: "Whether nodes rejoin the cluster automatically. If this node's data directory is a copy or belongs to " +
 			"a removed member, the node joins as a new member and keeps only its audit trail. " +
 			"If a quorum of the voters have copied directories, they continue with their data instead. " +
@@ -245,36 +241,36 @@ var nodeKeys = []key{
 		kind: boolean(func(c *Config) *bool { return &c.Cluster.Rejoin }),
 	},
 	{
-		name: "cluster.preferred_sites", reload: true,
+		name: "cluster.preferred_sites", reloadable: true,
 		doc: "Sites where the leader should be, in order of preference. " +
 			"If the list is empty, the leader can be at any site. Use the same list on all nodes, because leadership " +
 			"only moves to a node that has the same list.",
 		kind: listOf(func(c *Config) *[]string { return &c.Cluster.PreferredSites },
-			parseName, formatString, nameAllowed, maxPreferredSites),
+			parseNodeName, formatString, nodeNameAllowed, maxPreferredSites),
 	},
 
 	{
-		name: "autopilot.stabilisation", def: "3s", reload: true,
+		name: "autopilot.stabilisation", defaultText: "3s", reloadable: true,
 		doc: "How long a new node must be healthy before it becomes a voter.",
 		kind: duration(func(c *Config) *time.Duration { return &c.Autopilot.Stabilisation },
 			100*time.Millisecond, time.Hour),
 	},
 	{
-		name: "autopilot.preferred_after", def: "30s", reload: true,
+		name: "autopilot.preferred_after", defaultText: "30s", reloadable: true,
 		doc: "How long a voter at a more preferred site (cluster.preferred_sites) must be healthy, and the current " +
 			"leader must have been the leader, before leadership moves to that voter.",
 		kind: duration(func(c *Config) *time.Duration { return &c.Autopilot.PreferredAfter },
 			time.Second, 24*time.Hour),
 	},
 	{
-		name: "autopilot.remove_dead_after", def: "0s", reload: true,
+		name: "autopilot.remove_dead_after", defaultText: "0s", reloadable: true,
 		doc: "How long a member must be unreachable before the leader removes it permanently; 0s means never. " +
 			"Removal reduces the number of voters, so leave this off unless replacement nodes start automatically.",
 		kind: durationOrNever(func(c *Config) *time.Duration { return &c.Autopilot.RemoveDeadAfter },
 			time.Minute, 30*24*time.Hour),
 	},
 	{
-		name: "autopilot.min_voters", def: "3", reload: true,
+		name: "autopilot.min_voters", defaultText: "3", reloadable: true,
 		doc: "Minimum number of voters. The leader doesn't remove an unreachable voter " +
 			"(autopilot.remove_dead_after) if fewer than this would remain.",
 		kind: number(func(c *Config) *int { return &c.Autopilot.MinVoters }, 1, 9, "voters"),

@@ -14,12 +14,12 @@ const (
 // new value at SIGHUP. kind names the field of Config and the allowed values, such as a minimum and a maximum.
 var outputKeys = []key{
 	{
-		name: "audit.file_bytes", def: "64 MiB",
+		name: "audit.file_bytes", defaultText: "64 MiB",
 		doc:  "Size at which the node starts a new audit trail file.",
 		kind: size(func(c *Config) *ByteSize { return &c.Audit.FileBytes }, 64<<10, 1<<30),
 	},
 	{
-		name: "audit.total_bytes", def: "4 GiB",
+		name: "audit.total_bytes", defaultText: "4 GiB",
 		doc: "Maximum total size of the audit trail files. Beyond that, the node deletes the oldest file. " +
 			"An audit entry takes about 250 bytes once its file is compressed, and renewals are dropped then. " +
 			"It must be at least twice audit.file_bytes. To keep more history, copy the files elsewhere; " +
@@ -45,7 +45,7 @@ var outputKeys = []key{
 		kind: fileName(func(c *Config) *string { return &c.Audit.CopySyslogCA }, publicFile, valueMayBeEmpty),
 	},
 	{
-		name: "audit.copy_syslog_heartbeats", def: "false",
+		name: "audit.copy_syslog_heartbeats", defaultText: "false",
 		doc: "Whether the syslog server also gets the entries for lease renewals, ticket keep-alives and every " +
 			"repeat of a denied request.",
 		kind: boolean(func(c *Config) *bool { return &c.Audit.CopySyslogHeartbeats }),
@@ -58,20 +58,20 @@ var outputKeys = []key{
 		kind: fileName(func(c *Config) *string { return &c.Backup.Dir }, directory, valueMayBeEmpty),
 	},
 	{
-		name: "backup.every", def: "24h",
+		name: "backup.every", defaultText: "24h",
 		doc:  "Time between backups; 0s turns automatic backups off.",
 		kind: durationOrNever(func(c *Config) *time.Duration { return &c.Backup.Every }, time.Minute, 7*24*time.Hour),
 	},
 	{
-		name: "backup.copy_dir", reload: true,
+		name: "backup.copy_dir", reloadable: true,
 		doc: "Directory on a network share that gets a copy of each backup, and keeps as many as backup.dir does. " +
 			"licet doesn't create it: use a subdirectory of the share, so that the copy fails if the share is not " +
 			"mounted. The Linux service can write to directories under /mnt.",
-		kind: scalar(func(c *Config) *string { return &c.Backup.CopyDir }, optional(parseAbsolute), formatString,
+		kind: scalar(func(c *Config) *string { return &c.Backup.CopyDir }, orEmpty(parseAbsolutePath), formatString,
 			"an absolute path, starting with /"),
 	},
 	{
-		name: "backup.copy_command", reload: true,
+		name: "backup.copy_command", reloadable: true,
 		doc: "Shell command that copies a backup off the machine. /bin/sh runs it as the node's user, with the " +
 			"backup's file name in $1. It must exit with status 0 within an hour.",
 		kind: shortText(func(c *Config) *string { return &c.Backup.CopyCommand }, valueMayBeEmpty),
@@ -80,10 +80,10 @@ var outputKeys = []key{
 	{
 		name: "mail.server",
 		doc:  "Host and port of the SMTP server. The port is usually 587 with starttls, and 465 with tls.",
-		kind: address(func(c *Config) *HostPort { return &c.Mail.Server }, optional(parseReachable), reachableAllowed),
+		kind: address(func(c *Config) *HostPort { return &c.Mail.Server }, orEmpty(parseReachable), reachableAllowed),
 	},
 	{
-		name: "mail.security", def: "starttls",
+		name: "mail.security", defaultText: "starttls",
 		doc: "How the connection to the mail server is encrypted. With starttls, licet sends nothing if the server " +
 			"doesn't offer encryption. With tls, the connection is encrypted from the start. " +
 			"Use none only for a server on the same machine.",
@@ -116,7 +116,7 @@ var outputKeys = []key{
 		kind: fileName(func(c *Config) *string { return &c.Mail.OAuthSecretFile }, secretFile, valueMayBeEmpty),
 	},
 	{
-		name: "mail.oauth_scope", def: "https://outlook.office365.com/.default",
+		name: "mail.oauth_scope", defaultText: "https://outlook.office365.com/.default",
 		doc:  "Scope of the tokens requested from mail.oauth_token_url. The default is for Microsoft 365.",
 		kind: shortText(func(c *Config) *string { return &c.Mail.OAuthScope }, valueRequired),
 	},
@@ -145,12 +145,12 @@ var outputKeys = []key{
 	},
 
 	{
-		name: "log.level", def: "info", reload: true,
+		name: "log.level", defaultText: "info", reloadable: true,
 		doc:  "Lowest level of the messages that the node logs.",
 		kind: choice(func(c *Config) *string { return &c.Log.Level }, "trace", "debug", "info", "warn", "error"),
 	},
 	{
-		name: "log.format", def: "text",
+		name: "log.format", defaultText: "text",
 		doc:  "Format of the log: text is for people to read, and json writes one object per line.",
 		kind: choice(func(c *Config) *string { return &c.Log.Format }, "text", "json"),
 	},
@@ -163,7 +163,7 @@ var outputKeys = []key{
 		kind: collectorURL(func(c *Config) *string { return &c.Tracing.Endpoint }),
 	},
 	{
-		name: "tracing.ratio", def: "1",
+		name: "tracing.ratio", defaultText: "1",
 		doc: "Fraction of requests that licet traces. If a request has a traceparent header, the header decides " +
 			"instead.",
 		kind: ratio(func(c *Config) *float64 { return &c.Tracing.Ratio }),

@@ -43,10 +43,10 @@ func snake(name string) string {
 // The table has each field once, under its name, and each row writes and reads its own field.
 func TestTableIsTheStruct(t *testing.T) {
 	var names []string
-	for i := range keys {
-		k := &keys[i]
+	for i := range allKeys {
+		k := &allKeys[i]
 		names = append(names, k.name)
-		text := k.def + k.example
+		text := k.defaultText + k.example
 		switch text {
 		case "false": // what changes nothing shows nothing
 			text = "true"
@@ -63,7 +63,7 @@ func TestTableIsTheStruct(t *testing.T) {
 		}
 		if text == "" {
 			text = "x:1"
-			if _, ok := k.canonical(text); !ok {
+			if _, ok := k.normalise(text); !ok {
 				text = "x"
 			}
 		}
@@ -71,8 +71,8 @@ func TestTableIsTheStruct(t *testing.T) {
 			text = "true"
 		}
 		var c Config
-		k.set(&c, k.split(text))
-		if got := strings.Join(k.get(&c), ", "); got != text {
+		k.setTexts(&c, k.splitItems(text))
+		if got := strings.Join(k.getTexts(&c), ", "); got != text {
 			t.Errorf("%s: set %q, got %q", k.name, text, got)
 		}
 		if changed := nonZero(c); !slices.Equal(changed, []string{k.name}) {
@@ -101,15 +101,15 @@ func nonZero(c Config) []string {
 }
 
 func TestTableRows(t *testing.T) {
-	for i := range keys {
-		k := &keys[i]
-		if k.doc == "" || k.allowed == "" {
+	for i := range allKeys {
+		k := &allKeys[i]
+		if k.doc == "" || k.allowedText == "" {
 			t.Errorf("%s: no doc or no bounds", k.name)
 		}
-		if k.mandatory && (k.def != "" || k.derived != "" || k.example == "") {
+		if k.mandatory && (k.defaultText != "" || k.derivedFrom != "" || k.example == "") {
 			t.Errorf("%s: mandatory keys have an example and no default", k.name)
 		}
-		if k.derived != "" && k.def != "" {
+		if k.derivedFrom != "" && k.defaultText != "" {
 			t.Errorf("%s: default and derived", k.name)
 		}
 		if len(keyNamesIn(k.section())) == 0 ||
@@ -119,9 +119,9 @@ func TestTableRows(t *testing.T) {
 		if strings.Contains(k.section(), "_") || slices.Contains(ClientEnvironment, k.envName()) {
 			t.Errorf("%s: ambiguous variable %s", k.name, k.envName())
 		}
-		for _, text := range append(k.split(k.def), k.split(k.example)...) {
-			canonical, ok := k.canonical(text)
-			if (text != "" || !k.mandatory && k.def == "" && k.example == "") && (!ok || canonical != text) {
+		for _, text := range append(k.splitItems(k.defaultText), k.splitItems(k.example)...) {
+			canonical, ok := k.normalise(text)
+			if (text != "" || !k.mandatory && k.defaultText == "" && k.example == "") && (!ok || canonical != text) {
 				t.Errorf("%s: default or example %q is not allowed or not canonical", k.name, text)
 			}
 		}
@@ -150,21 +150,21 @@ func TestExampleLoadsToTheDefaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	defaults := Defaults()
-	for i := range keys {
-		k := &keys[i]
-		want := k.get(&defaults)
+	for i := range allKeys {
+		k := &allKeys[i]
+		want := k.getTexts(&defaults)
 		switch {
-		case k.file != notAFile && k.example != "":
-			want = k.split("/etc/licet/" + strings.TrimPrefix(k.example, "/etc/licet/"))
+		case k.fileKind != notAFile && k.example != "":
+			want = k.splitItems("/etc/licet/" + strings.TrimPrefix(k.example, "/etc/licet/"))
 			if k.example[0] == '/' {
-				want = k.split(k.example)
+				want = k.splitItems(k.example)
 			}
 		case k.example != "":
-			want = k.split(k.example)
-		case k.derived != "":
+			want = k.splitItems(k.example)
+		case k.derivedFrom != "":
 			continue // below
 		}
-		if diff := cmp.Diff(want, k.get(&c)); diff != "" {
+		if diff := cmp.Diff(want, k.getTexts(&c)); diff != "" {
 			t.Errorf("%s: -want +got:\n%s", k.name, diff)
 		}
 	}
@@ -220,10 +220,10 @@ func TestDefaults(t *testing.T) {
 
 // Every key can be set from each source, and to the same effect.
 func TestEveryKeyFromEverySource(t *testing.T) {
-	for i := range keys {
-		k := &keys[i]
-		value := k.example + k.def
-		doc := k.section() + ":\n  " + k.shortName() + ": " + k.formatYAML(k.split(value)) + "\n"
+	for i := range allKeys {
+		k := &allKeys[i]
+		value := k.example + k.defaultText
+		doc := k.section() + ":\n  " + k.shortName() + ": " + k.formatYAML(k.splitItems(value)) + "\n"
 		sources := map[string]error{
 			"file":        loadError([]byte(doc), nil, nil),
 			"environment": loadError(nil, []string{k.envName() + "=" + value}, nil),

@@ -19,13 +19,13 @@ import (
 //
 // The constructors in this file take a function, field, that returns a pointer to the key's field in a Config.
 type kind struct {
-	allowed   string // describes the valid values, for errors and the manual
-	list      bool
-	maxItems  int // for a list
-	file      fileKind
-	canonical func(text string) (string, bool)     // validates and normalises one value or list item
-	set       func(c *Config, canonical []string)  // stores one value, or a list's items
-	get       func(c *Config) (canonical []string) // the inverse of set
+	allowedText string // describes the valid values, for errors and the manual
+	isList      bool
+	maxItems    int // for a list
+	fileKind    fileKind
+	normalise   func(text string) (string, bool)     // validates and normalises one value or list item
+	setTexts    func(c *Config, canonical []string)  // stores one value, or a list's items
+	getTexts    func(c *Config) (canonical []string) // the inverse of setTexts
 }
 
 // fileKind says what sort of file a value names, and so how CheckFiles checks it.
@@ -59,14 +59,14 @@ const (
 // consistsOf reports whether text has only characters from the set.
 func consistsOf(text, set string) bool { return strings.Trim(text, set) == "" }
 
-// scalar returns the kind of a single value of type T. parse also reports whether a text is valid. set can ignore that,
-// because it only gets texts that canonical has accepted.
+// scalar returns the kind of a single value of type T. parse also reports whether a text is valid. setTexts can ignore
+// that, because it only gets texts that normalise has accepted.
 func scalar[T any](field func(*Config) *T, parse func(string) (T, bool), format func(T) string, allowed string) kind {
 	return kind{
-		allowed:   allowed,
-		canonical: canonicaliser(parse, format),
-		set:       func(c *Config, texts []string) { *field(c), _ = parse(texts[0]) },
-		get:       func(c *Config) []string { return []string{format(*field(c))} },
+		allowedText: allowed,
+		normalise:   normaliser(parse, format),
+		setTexts:    func(c *Config, texts []string) { *field(c), _ = parse(texts[0]) },
+		getTexts:    func(c *Config) []string { return []string{format(*field(c))} },
 	}
 }
 
@@ -75,18 +75,18 @@ func listOf[T any](
 	field func(*Config) *[]T, parse func(string) (T, bool), format func(T) string, allowed string, maxItems int,
 ) kind {
 	return kind{
-		allowed:   fmt.Sprintf("a list of up to %d items, each %s", maxItems, allowed),
-		list:      true,
-		maxItems:  maxItems,
-		canonical: canonicaliser(parse, format),
-		set: func(c *Config, texts []string) {
+		allowedText: fmt.Sprintf("a list of up to %d items, each %s", maxItems, allowed),
+		isList:      true,
+		maxItems:    maxItems,
+		normalise:   normaliser(parse, format),
+		setTexts: func(c *Config, texts []string) {
 			*field(c) = nil
 			for _, text := range texts {
 				v, _ := parse(text)
 				*field(c) = append(*field(c), v)
 			}
 		},
-		get: func(c *Config) []string {
+		getTexts: func(c *Config) []string {
 			var texts []string
 			for _, v := range *field(c) {
 				texts = append(texts, format(v))
@@ -96,8 +96,8 @@ func listOf[T any](
 	}
 }
 
-// canonicaliser returns a function that normalises a text by parsing and formatting it.
-func canonicaliser[T any](parse func(string) (T, bool), format func(T) string) func(string) (string, bool) {
+// normaliser returns a function that normalises a text by parsing and formatting it.
+func normaliser[T any](parse func(string) (T, bool), format func(T) string) func(string) (string, bool) {
 	return func(text string) (string, bool) {
 		v, ok := parse(text)
 		if !ok {
@@ -109,8 +109,8 @@ func canonicaliser[T any](parse func(string) (T, bool), format func(T) string) f
 
 func formatString(s string) string { return s }
 
-// optional lets a value be empty.
-func optional[T any](parse func(string) (T, bool)) func(string) (T, bool) {
+// orEmpty lets a value be empty.
+func orEmpty[T any](parse func(string) (T, bool)) func(string) (T, bool) {
 	return func(text string) (T, bool) {
 		if text == "" {
 			var none T
@@ -238,19 +238,19 @@ func boolean(field func(*Config) *bool) kind {
 	return scalar(field, parse, strconv.FormatBool, "true or false")
 }
 
-const nameAllowed = "1 to 63 characters from a-z, 0-9 and -, not starting with -"
+const nodeNameAllowed = "1 to 63 characters from a-z, 0-9 and -, not starting with -"
 
-func parseName(text string) (string, bool) {
+func parseNodeName(text string) (string, bool) {
 	validLength := text != "" && len(text) <= maxLabelBytes
 	return text, validLength && text[0] != '-' && consistsOf(text, lowerCaseLetters+decimalDigits+"-")
 }
 
 func nodeName(field func(*Config) *string, allowEmpty bool) kind {
-	parse := parseName
+	parse := parseNodeName
 	if allowEmpty {
-		parse = optional(parse)
+		parse = orEmpty(parse)
 	}
-	return scalar(field, parse, formatString, nameAllowed)
+	return scalar(field, parse, formatString, nodeNameAllowed)
 }
 
 const fileAllowed = "a path of 1 to 4096 bytes, without control characters, leading or trailing spaces, or a leading ~"
@@ -265,7 +265,7 @@ func parsePath(text string) (string, bool) {
 	return name, ok
 }
 
-func parseAbsolute(text string) (string, bool) {
+func parseAbsolutePath(text string) (string, bool) {
 	name, ok := parsePath(text)
 	return name, ok && filepath.IsAbs(name)
 }
@@ -273,16 +273,16 @@ func parseAbsolute(text string) (string, bool) {
 func fileName(field func(*Config) *string, file fileKind, allowEmpty bool) kind {
 	parse := parsePath
 	if allowEmpty {
-		parse = optional(parse)
+		parse = orEmpty(parse)
 	}
 	k := scalar(field, parse, formatString, fileAllowed)
-	k.file = file
+	k.fileKind = file
 	return k
 }
 
 func fileNames(field func(*Config) *[]string, maxItems int) kind {
 	k := listOf(field, parsePath, formatString, fileAllowed, maxItems)
-	k.file = publicFile
+	k.fileKind = publicFile
 	return k
 }
 
@@ -294,7 +294,7 @@ func baseURL(field func(*Config) *string) kind {
 		}
 		return u.Scheme + "://" + u.Host, true
 	}
-	return scalar(field, optional(parse), formatString,
+	return scalar(field, orEmpty(parse), formatString,
 		"an http:// or https:// URL with a host (not 0.0.0.0 or ::), an optional port and no path")
 }
 
@@ -326,7 +326,7 @@ func collectorURL(field func(*Config) *string) kind {
 		}
 		return u.Scheme + "://" + u.Host + path, true
 	}
-	return scalar(field, optional(parse), formatString,
+	return scalar(field, orEmpty(parse), formatString,
 		"an http:// or https:// URL with a host (not 0.0.0.0 or ::), and an optional port and path")
 }
 
@@ -341,7 +341,7 @@ func syslogURL(field func(*Config) *string) kind {
 		h, ok := parseReachable(host)
 		return scheme + "://" + h.String(), found && ok && slices.Contains([]string{"tls", "tcp", "udp"}, scheme)
 	}
-	return scalar(field, optional(parse), formatString,
+	return scalar(field, orEmpty(parse), formatString,
 		"tls://host:port, tcp://host:port, udp://host:port or unix:///path/of/socket")
 }
 
@@ -363,14 +363,14 @@ func httpsURL(field func(*Config) *string) kind {
 		_, ok := parseWebURL(text)
 		return text, ok && strings.HasPrefix(text, "https://") && len(text) <= maxIssuerURLBytes
 	}
-	return scalar(field, optional(parse), formatString,
+	return scalar(field, orEmpty(parse), formatString,
 		"an https:// URL of up to 256 bytes with a host, and an optional port and path")
 }
 
 // shortText accepts one line of text, such as the name of a claim or of a user.
 func shortText(field func(*Config) *string, allowEmpty bool) kind {
 	if allowEmpty {
-		return scalar(field, optional(parseShortText), formatString, shortTextAllowed)
+		return scalar(field, orEmpty(parseShortText), formatString, shortTextAllowed)
 	}
 	return scalar(field, parseShortText, formatString, shortTextAllowed)
 }
@@ -391,7 +391,7 @@ func mailAddress(field func(*Config) *string) kind {
 		validChars := !strings.ContainsFunc(local+domain, isForbidden)
 		return text, hasBothParts && validChars && len(text) <= maxMailAddressBytes
 	}
-	return scalar(field, optional(parse), formatString,
+	return scalar(field, orEmpty(parse), formatString,
 		"an e-mail address without a display name, such as licet@example.com")
 }
 
@@ -408,12 +408,12 @@ func mailHello(field func(*Config) *string) kind {
 		labels := strings.Split(text, ".")
 		return text, len(labels) > 1 && len(text) <= maxHostNameBytes && !slices.ContainsFunc(labels, isInvalidLabel)
 	}
-	return scalar(field, optional(parse), formatString,
+	return scalar(field, orEmpty(parse), formatString,
 		"a fully qualified domain name, such as node1.example.com, or an address in brackets, such as [192.0.2.1]")
 }
 
-// parseHost accepts a host for a certificate: an IP address, or a name that may begin with a wildcard.
-func parseHost(text string) (string, bool) {
+// parseCertificateHost accepts a host for a certificate: an IP address, or a name that may begin with a wildcard.
+func parseCertificateHost(text string) (string, bool) {
 	if ip, err := netip.ParseAddr(text); err == nil {
 		return ip.String(), ip.Zone() == ""
 	}

@@ -31,14 +31,14 @@ func Load(path string, environ, overrides []string) (Config, error) {
 	var data []byte
 	if path != "" {
 		var err error
-		if data, err = readBounded(path); err != nil {
+		if data, err = readConfigFile(path); err != nil {
 			return Config{}, err
 		}
 	}
 	return load(path, data, environ, overrides)
 }
 
-func readBounded(path string) ([]byte, error) {
+func readConfigFile(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("configuration: %w", err)
@@ -56,7 +56,7 @@ func readBounded(path string) ([]byte, error) {
 
 // load is like Load, but takes the file's contents.
 func load(path string, data []byte, environ, overrides []string) (Config, error) {
-	l := &loader{path: path, config: Defaults(), origins: map[string]origin{}, invalid: map[string]bool{}}
+	l := &loader{path: path, config: Defaults(), originByKey: map[string]origin{}, invalidKeys: map[string]bool{}}
 	parsed := l.loadFile(data)
 	l.loadEnvironment(environ)
 	l.loadOverrides(overrides)
@@ -67,19 +67,19 @@ func load(path string, data []byte, environ, overrides []string) (Config, error)
 		l.checkContradictions()
 	}
 	if len(l.problems) > 0 {
-		return Config{}, &Error{Problems: l.problems, Omitted: l.omitted}
+		return Config{}, &Error{Problems: l.problems, Omitted: l.omittedProblems}
 	}
 	return l.config, nil
 }
 
 // loader is the state of one Load.
 type loader struct {
-	path     string
-	config   Config
-	origins  map[string]origin // by key: where its value comes from; no entry for a default
-	invalid  map[string]bool   // keys with a problem; checks that depend on them are skipped
-	problems []Problem
-	omitted  int // the number of further problems, once the list is full
+	path            string
+	config          Config
+	originByKey     map[string]origin // no entry for a default
+	invalidKeys     map[string]bool   // checks that depend on these keys are skipped
+	problems        []Problem
+	omittedProblems int
 }
 
 // origin is where a value comes from: a line of the file, a variable or an override.
@@ -88,8 +88,8 @@ type origin struct {
 	inFile bool
 }
 
-// place returns the text that tells the user where a key was set, such as "licet.yaml:12: node.id".
-func (o origin) place(key string) string {
+// placeOf returns the text that tells the user where a key was set, such as "licet.yaml:12: node.id".
+func (o origin) placeOf(key string) string {
 	switch {
 	case o.inFile:
 		return o.source + ": " + key
@@ -99,60 +99,59 @@ func (o origin) place(key string) string {
 	return o.source // the name of an environment variable already includes the key
 }
 
-// item is one value as it was written.
-type item struct {
-	text string
-	from origin
+// rawValue is one value as it was written.
+type rawValue struct {
+	text   string
+	origin origin
 }
 
 // assign checks the items and sets the key to them.
-func (l *loader) assign(k *key, items []item, from origin) {
-	l.origins[k.name] = from
-	if k.list && len(items) > k.maxItems {
-		l.addProblem(from.place(k.name), k.name, "found %d items; allowed: %s", len(items), k.allowed)
+func (l *loader) assign(k *key, items []rawValue, from origin) {
+	l.originByKey[k.name] = from
+	if k.isList && len(items) > k.maxItems {
+		l.addProblem(from.placeOf(k.name), k.name, "found %d items; allowed: %s", len(items), k.allowedText)
 		return
 	}
 	texts := make([]string, 0, len(items))
 	for _, value := range items {
-		canonical, ok := k.canonical(value.text)
+		canonical, ok := k.normalise(value.text)
 		switch {
 		case !ok:
 			shown := k.displayValue(value.text)
-			l.addProblem(value.from.place(k.name), k.name, "found %s; allowed: %s", shown, k.allowed)
+			l.addProblem(value.origin.placeOf(k.name), k.name, "found %s; allowed: %s", shown, k.allowedText)
 		case slices.Contains(texts, canonical):
-			l.addProblem(value.from.place(k.name), k.name, "found %s twice", k.displayValue(value.text))
+			l.addProblem(value.origin.placeOf(k.name), k.name, "found %s twice", k.displayValue(value.text))
 		default:
 			texts = append(texts, canonical)
 		}
 	}
-	if !l.invalid[k.name] {
-		k.set(&l.config, texts)
+	if !l.invalidKeys[k.name] {
+		k.setTexts(&l.config, texts)
 	}
 }
 
 // checkMandatory reports the mandatory keys that nobody set.
 func (l *loader) checkMandatory() {
-	for i := range keys {
-		k := &keys[i]
-		empty := strings.Join(k.get(&l.config), "") == ""
+	for i := range allKeys {
+		k := &allKeys[i]
+		empty := strings.Join(k.getTexts(&l.config), "") == ""
 		hasValue := l.isSet(k.name) && !empty
-		// k.unless names another key that can be set instead of this one.
-		alternativeInvalid := k.unless != "" && l.invalid[k.unless]
-		alreadyReported := l.invalid[k.name] || alternativeInvalid
+		alternativeInvalid := k.alternativeKey != "" && l.invalidKeys[k.alternativeKey]
+		alreadyReported := l.invalidKeys[k.name] || alternativeInvalid
 		if !k.isRequired(&l.config) || alreadyReported || hasValue {
 			continue
 		}
 		place := l.fileLabel() + ": " + k.name
 		if l.isSet(k.name) {
-			place = l.origins[k.name].place(k.name)
+			place = l.originByKey[k.name].placeOf(k.name)
 		}
 		l.addProblem(place, k.name, "missing; set it in the file, as %s or with --set %s=...; allowed: %s",
-			k.envName(), k.name, k.allowed)
+			k.envName(), k.name, k.allowedText)
 	}
 }
 
 func (l *loader) isSet(key string) bool {
-	_, ok := l.origins[key]
+	_, ok := l.originByKey[key]
 	return ok
 }
 
@@ -187,18 +186,18 @@ func (l *loader) deriveValues() {
 // resolvePaths resolves relative file names against dir.
 func (l *loader) resolvePaths(dir string) {
 	c := &l.config
-	for i := range keys {
-		k := &keys[i]
-		if k.file == notAFile || l.invalid[k.name] {
+	for i := range allKeys {
+		k := &allKeys[i]
+		if k.fileKind == notAFile || l.invalidKeys[k.name] {
 			continue
 		}
-		texts := k.get(c)
+		texts := k.getTexts(c)
 		for j, name := range texts {
 			if name != "" && !filepath.IsAbs(name) {
 				texts[j] = filepath.Join(dir, name)
 			}
 		}
-		k.set(c, texts)
+		k.setTexts(c, texts)
 	}
 }
 
@@ -207,15 +206,15 @@ func (l *loader) resolvePaths(dir string) {
 func (l *loader) deriveAdvertise(section string, listen HostPort, advertise *HostPort) {
 	listenKey := section + ".listen"
 	key := section + ".advertise"
-	if l.invalid[listenKey] {
+	if l.invalidKeys[listenKey] {
 		// There is nothing to derive the address from, so skip the checks that need it.
-		l.invalid[key] = true
+		l.invalidKeys[key] = true
 	}
-	if *advertise != "" || l.invalid[key] {
+	if *advertise != "" || l.invalidKeys[key] {
 		return
 	}
 	if listen.isUnspecified() {
-		l.addProblem(l.origins[listenKey].place(listenKey), key,
+		l.addProblem(l.originByKey[listenKey].placeOf(listenKey), key,
 			"listens on all addresses (%s), so set %s to the address at which others reach this node", listen, key)
 		return
 	}

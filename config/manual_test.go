@@ -10,10 +10,10 @@ func TestManualConfiguration(t *testing.T) {
 	page := ""
 	for _, s := range sections {
 		page += "## " + s.name + "\n\n" + s.doc + "\n\n" + manual.Table("Key", "Description", "Values")
-		for _, k := range keys {
+		for _, k := range allKeys {
 			if k.section() == s.name {
 				page += manual.Row("`"+k.name+"`", k.doc+k.describeReload(),
-					k.describeDefault()+" Allowed: "+k.allowed+".")
+					k.describeDefault()+" Allowed: "+k.allowedText+".")
 			}
 		}
 		page += "\n"

@@ -22,7 +22,7 @@ func (s Settings) Set(override string) error {
 	case k == nil:
 		return fmt.Errorf("%.80q: %s", name, unknownKeyMessage(section))
 	}
-	s[name] = k.split(text)
+	s[name] = k.splitItems(text)
 	return nil
 }
 
@@ -33,8 +33,8 @@ func (s Settings) Get(name string) string { return strings.Join(s[name], "") }
 func (s Settings) YAML() string {
 	var b strings.Builder
 	section := ""
-	for i := range keys {
-		k := &keys[i]
+	for i := range allKeys {
+		k := &allKeys[i]
 		if texts := s[k.name]; len(texts) > 0 {
 			if k.section() != section {
 				section = k.section()
@@ -52,9 +52,9 @@ func (c Config) NodeSettings() Settings { return c.nonDefaultSettings(true) }
 func (c Config) nonDefaultSettings(perNode bool) Settings {
 	s := Settings{}
 	defaults := Defaults()
-	for i := range keys {
-		if k := &keys[i]; k.perNode == perNode && !slices.Equal(k.get(&c), k.get(&defaults)) {
-			s[k.name] = k.get(&c)
+	for i := range allKeys {
+		if k := &allKeys[i]; k.perNode == perNode && !slices.Equal(k.getTexts(&c), k.getTexts(&defaults)) {
+			s[k.name] = k.getTexts(&c)
 		}
 	}
 	return s
@@ -73,7 +73,7 @@ type Shared struct {
 func (c Config) Shared() (Shared, error) {
 	s := Shared{Settings: c.nonDefaultSettings(false), Files: map[string][]byte{}}
 	for name, texts := range s.Settings {
-		if keyNamed(name).file == notAFile {
+		if keyNamed(name).fileKind == notAFile {
 			continue
 		}
 		contents, err := os.ReadFile(texts[0])

@@ -18,7 +18,7 @@ func (l *loader) loadEnvironment(environ []string) {
 	for _, entry := range sorted {
 		variable, value, _ := strings.Cut(entry, "=")
 		hasPrefix := func(prefix string) bool { return strings.HasPrefix(variable, prefix) }
-		isJobVariable := slices.ContainsFunc(jobPrefixes, hasPrefix)
+		isJobVariable := slices.ContainsFunc(jobVariablePrefixes, hasPrefix)
 		if !strings.HasPrefix(variable, envPrefix) || slices.Contains(ClientEnvironment, variable) || isJobVariable {
 			continue
 		}
@@ -37,9 +37,9 @@ func (l *loader) loadEnvironment(environ []string) {
 }
 
 func keyOfVariable(variable string) *key {
-	for i := range keys {
-		if keys[i].envName() == variable {
-			return &keys[i]
+	for i := range allKeys {
+		if allKeys[i].envName() == variable {
+			return &allKeys[i]
 		}
 	}
 	return nil
@@ -72,7 +72,7 @@ func (l *loader) loadOverrides(overrides []string) {
 	for _, override := range overrides {
 		name, value, found := strings.Cut(override, "=")
 		from := origin{source: overrideSource}
-		place := from.place(quoteIfNeeded(name))
+		place := from.placeOf(quoteIfNeeded(name))
 		k := keyNamed(name)
 		section, _, _ := strings.Cut(name, ".")
 		switch {
@@ -94,9 +94,9 @@ func (l *loader) loadOverrides(overrides []string) {
 
 // assignText assigns a value that is given as one string, with commas between the items of a list.
 func (l *loader) assignText(k *key, text string, from origin) {
-	var items []item
-	for _, t := range k.split(text) {
-		items = append(items, item{text: t, from: from})
+	var items []rawValue
+	for _, t := range k.splitItems(text) {
+		items = append(items, rawValue{text: t, origin: from})
 	}
 	l.assign(k, items, from)
 }

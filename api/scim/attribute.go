@@ -38,8 +38,8 @@ func (x attributeName) inUserSchema() bool {
 type valueType int
 
 const (
-	anyCase valueType = iota
-	exact
+	caseInsensitiveText valueType = iota
+	caseSensitiveText
 	boolean
 	dateTime
 )
@@ -48,34 +48,42 @@ const (
 // sorts in the same order as the value.
 var userAttributes = map[string]struct {
 	kind   valueType
-	values func(person) []string
+	values func(candidate) []string
 }{
-	"id":                {exact, func(x person) []string { return []string{x.DirectoryID()} }},
-	"username":          {anyCase, func(x person) []string { return []string{names.LowerASCII(names.Person(x.Name))} }},
-	"active":            {boolean, func(x person) []string { return []string{strconv.FormatBool(x.enabled)} }},
-	"schemas":           {anyCase, func(person) []string { return []string{names.LowerASCII(userSchema)} }},
-	"meta.resourcetype": {anyCase, func(person) []string { return []string{"user"} }},
-	"meta.created":      {dateTime, func(x person) []string { return []string{sortableTime(time.UnixMilli(x.CreatedMs))} }},
-	"meta.lastmodified": {dateTime, func(x person) []string { return []string{sortableTime(time.UnixMilli(x.ChangedMs))} }},
+	"id": {caseSensitiveText, func(x candidate) []string { return []string{x.DirectoryID()} }},
+	"username": {caseInsensitiveText, func(x candidate) []string {
+		return []string{names.LowerASCII(names.Person(x.Name))}
+	}},
+	"active": {boolean, func(x candidate) []string { return []string{strconv.FormatBool(x.enabled)} }},
+	"schemas": {caseInsensitiveText, func(candidate) []string {
+		return []string{names.LowerASCII(userSchema)}
+	}},
+	"meta.resourcetype": {caseInsensitiveText, func(candidate) []string { return []string{"user"} }},
+	"meta.created": {dateTime, func(x candidate) []string {
+		return []string{sortableTime(time.UnixMilli(x.CreatedMs))}
+	}},
+	"meta.lastmodified": {dateTime, func(x candidate) []string {
+		return []string{sortableTime(time.UnixMilli(x.ChangedMs))}
+	}},
 
-	"externalid":      {exact, profileText("externalid")},
-	"displayname":     {anyCase, profileText("displayname")},
-	"name.formatted":  {anyCase, profileText("name.formatted")},
-	"name.familyname": {anyCase, profileText("name.familyname")},
-	"name.givenname":  {anyCase, profileText("name.givenname")},
-	"emails":          {anyCase, emailText((*fsmpb.Email).GetValue)},
-	"emails.value":    {anyCase, emailText((*fsmpb.Email).GetValue)},
-	"emails.type":     {anyCase, emailText((*fsmpb.Email).GetType)},
-	"emails.primary":  {boolean, emailText(func(e *fsmpb.Email) string { return strconv.FormatBool(e.Primary) })},
+	"externalid":      {caseSensitiveText, profileTextReader("externalid")},
+	"displayname":     {caseInsensitiveText, profileTextReader("displayname")},
+	"name.formatted":  {caseInsensitiveText, profileTextReader("name.formatted")},
+	"name.familyname": {caseInsensitiveText, profileTextReader("name.familyname")},
+	"name.givenname":  {caseInsensitiveText, profileTextReader("name.givenname")},
+	"emails":          {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetValue)},
+	"emails.value":    {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetValue)},
+	"emails.type":     {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetType)},
+	"emails.primary":  {boolean, emailTextReader(func(e *fsmpb.Email) string { return strconv.FormatBool(e.Primary) })},
 }
 
-// profileText reads an attribute of a profile in the form that filters compare.
-func profileText(name string) func(person) []string {
-	return func(x person) []string {
+// profileTextReader reads an attribute of a profile in the form that filters compare.
+func profileTextReader(name string) func(candidate) []string {
+	return func(x candidate) []string {
 		if x.Account == nil || x.Profile == nil {
 			return nil
 		}
-		text := *profileTexts[name](x.Profile)
+		text := *profileTextFields[name](x.Profile)
 		switch {
 		case text == "":
 			return nil
@@ -86,9 +94,9 @@ func profileText(name string) func(person) []string {
 	}
 }
 
-// emailText reads a sub-attribute of the e-mail addresses in the form that filters compare.
-func emailText(getText func(*fsmpb.Email) string) func(person) []string {
-	return func(x person) (values []string) {
+// emailTextReader reads a sub-attribute of the e-mail addresses in the form that filters compare.
+func emailTextReader(getText func(*fsmpb.Email) string) func(candidate) []string {
+	return func(x candidate) (values []string) {
 		for _, e := range x.emails {
 			if text := getText(e); text != "" {
 				values = append(values, names.LowerASCII(text))

@@ -21,33 +21,33 @@ import (
 // maxOperations is how many operations a PATCH can have.
 const maxOperations = 100
 
-// change holds the changes that a request makes to a user.
-type change struct {
+// userChange holds the changes that a request makes to a user.
+type userChange struct {
 	// name is empty if the request has none.
 	name string
 	// active is nil if the request doesn't set it.
 	active *bool
 	// profile is the whole profile after the change.
 	profile *fsmpb.Profile
-	// err is the error for the first rejected attribute.
-	err error
+	// attributeErr is the error for the first rejected attribute.
+	attributeErr error
 }
 
 // deactivates reports whether the user is to lose their seat.
-func (c *change) deactivates() bool { return c.active != nil && !*c.active }
+func (c *userChange) deactivates() bool { return c.active != nil && !*c.active }
 
 // recordError keeps the first error.
-func (c *change) recordError(err error) {
-	if c.err == nil {
-		c.err = err
+func (c *userChange) recordError(err error) {
+	if c.attributeErr == nil {
+		c.attributeErr = err
 	}
 }
 
 // result returns the change or its error. A deactivation succeeds despite an error, because some identity providers
 // make the user's name invalid in the same request that deactivates the user.
-func (c *change) result() (*change, error) {
-	if c.err != nil && !c.deactivates() {
-		return nil, c.err
+func (c *userChange) result() (*userChange, error) {
+	if c.attributeErr != nil && !c.deactivates() {
+		return nil, c.attributeErr
 	}
 	return c, nil
 }
@@ -55,8 +55,8 @@ func (c *change) result() (*change, error) {
 // readUser reads a whole user. It ignores attributes that licet does not store. SCIM allows this,
 // because the response shows what was stored (RFC 7644, sections 3.3 and 3.5.1). The unused parameter gives
 // it the signature of readPatch.
-func readUser(body object, _ *fsmpb.Profile) (*change, error) {
-	user := &change{profile: new(fsmpb.Profile)}
+func readUser(body object, _ *fsmpb.Profile) (*userChange, error) {
+	user := &userChange{profile: new(fsmpb.Profile)}
 	if err := user.setAttributes("replace", body); err != nil {
 		return nil, err
 	}
@@ -67,8 +67,8 @@ func readUser(body object, _ *fsmpb.Profile) (*change, error) {
 }
 
 // readPatch applies the operations of a PATCH in order (RFC 7644, section 3.5.2).
-func readPatch(body object, before *fsmpb.Profile) (*change, error) {
-	patch := &change{profile: new(fsmpb.Profile)}
+func readPatch(body object, before *fsmpb.Profile) (*userChange, error) {
+	patch := &userChange{profile: new(fsmpb.Profile)}
 	if before != nil {
 		patch.profile = proto.CloneOf(before)
 	}
@@ -97,7 +97,7 @@ func readPatch(body object, before *fsmpb.Profile) (*change, error) {
 }
 
 // applyOperation applies one operation of a PATCH, whose keys are in lower case.
-func (c *change) applyOperation(operation object) error {
+func (c *userChange) applyOperation(operation object) error {
 	op, _ := operation["op"].(string)
 	op = names.LowerASCII(op)
 	if op != "add" && op != "replace" && op != "remove" {
@@ -126,7 +126,7 @@ func (c *change) applyOperation(operation object) error {
 }
 
 // setAttributes sets each attribute of an object. A key may be a name or a path.
-func (c *change) setAttributes(op string, attributes object) error {
+func (c *userChange) setAttributes(op string, attributes object) error {
 	attributes, err := lowerKeys(attributes)
 	if err != nil {
 		return err
@@ -143,7 +143,7 @@ func (c *change) setAttributes(op string, attributes object) error {
 // setAttribute assigns a value to an attribute, or removes it if the value is nil. It ignores attributes that licet
 // does not store. isOperationPath is true if path is the "path" of a PATCH operation, and false if it is a key in a
 // value. Only in the first case is a read-only attribute or a malformed path an error.
-func (c *change) setAttribute(path, op string, value any, isOperationPath bool) error {
+func (c *userChange) setAttribute(path, op string, value any, isOperationPath bool) error {
 	// For example, emails[type eq "work"].value has the root "emails", a value filter, and the sub-attribute "value".
 	attribute, valueFilter, err := parsePath(path)
 	if err != nil {
@@ -176,7 +176,7 @@ func (c *change) setAttribute(path, op string, value any, isOperationPath bool) 
 }
 
 // setName validates and sets userName.
-func (c *change) setName(value any, isOperationPath bool) {
+func (c *userChange) setName(value any, isOperationPath bool) {
 	name, isText := value.(string)
 	if value == nil && isOperationPath {
 		c.recordError(malformedError("mutability", "path: userName can't be removed"))
@@ -198,7 +198,7 @@ func (c *change) setName(value any, isOperationPath bool) {
 }
 
 // setActive treats null like an absent attribute (RFC 7643, section 2.5).
-func (c *change) setActive(value any) error {
+func (c *userChange) setActive(value any) error {
 	if value == nil {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-func refused(t *testing.T, read func(object, *fsmpb.Profile) (*change, error), body, want string) {
+func refused(t *testing.T, read func(object, *fsmpb.Profile) (*userChange, error), body, want string) {
 	t.Helper()
 	o, err := decode(body)
 	if err != nil {

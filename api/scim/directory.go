@@ -21,7 +21,7 @@ type directory struct {
 
 // lookUpDirectory looks up the area named in the path. Writes call it too, before they propose anything.
 func (r *Request) lookUpDirectory() (*directory, error) {
-	v, serial, area, err := r.Cluster.Area()
+	v, serial, area, err := r.Cluster.LookUpArea()
 	if err != nil {
 		return nil, err
 	}
@@ -46,9 +46,9 @@ func (r *Request) directoryIn(v *fsm.View, serial uint64, area string) (*directo
 	return nil, newRefusal(refusals.AreaNotFound, serial, "area", area)
 }
 
-// scimArea returns the value for a command's field ScimArea, which records the area whose identity provider sent
+// providerArea returns the value for a command's field ScimArea, which records the area whose identity provider sent
 // the command. It returns "" until all nodes can read the field (rule A10).
-func (d *directory) scimArea() string {
+func (d *directory) providerArea() string {
 	if !d.view.Follows(rules.ProvidersAssignAreas) {
 		return ""
 	}
@@ -86,7 +86,7 @@ func (d *directory) findPage(f filter, skip, count int) (found []*accounts.Accou
 		return found, int(listed), nil //nolint:gosec // G115: a count is far below 2^63
 	}
 	err = d.visitCandidates(f, func(account *accounts.Account) {
-		if !f.match(personOf(account, d.area)) {
+		if !f.match(candidateOf(account, d.area)) {
 			return
 		}
 		total++
@@ -99,14 +99,14 @@ func (d *directory) findPage(f filter, skip, count int) (found []*accounts.Accou
 
 // visitCandidates visits the accounts of the area that may match a filter, in the order of their names.
 func (d *directory) visitCandidates(f filter, visit func(*accounts.Account)) error {
-	// f.equal has the attributes for which the filter requires an exact value. An id or a name leaves one candidate.
-	if id := f.equal["id"]; id != "" {
+	// An id or a name leaves one candidate.
+	if id := f.requiredValues["id"]; id != "" {
 		if account, refusal := d.view.AccountByID(d.serial, id); refusal == nil && account.ListedAt(d.area) {
 			visit(account)
 		}
 		return nil
 	}
-	if name := f.equal["username"]; name != "" {
+	if name := f.requiredValues["username"]; name != "" {
 		storedName := d.Cluster.StoredName(d.view, d.serial, name)
 		if account, refusal := d.view.Account(d.serial, storedName); refusal == nil && account.ListedAt(d.area) {
 			visit(account)
@@ -132,10 +132,10 @@ func (d *directory) visitIndexedCandidates(f filter, visit func(*accounts.Accoun
 
 // bestIndex chooses the index of accounts that leaves the fewest candidates for a filter.
 func bestIndex(f filter, area string) (accounts.Term, string) {
-	if id := f.equal["externalid"]; id != "" {
+	if id := f.requiredValues["externalid"]; id != "" {
 		return accounts.WithExternalID, id
 	}
-	if email := cmp.Or(f.equal["emails.value"], f.equal["emails"]); email != "" {
+	if email := cmp.Or(f.requiredValues["emails.value"], f.requiredValues["emails"]); email != "" {
 		return accounts.WithEmail, email
 	}
 	return accounts.ListedIn, area

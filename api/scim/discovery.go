@@ -18,7 +18,7 @@ func GetConfig(r *Request) (*Response, error) {
 		"schemas":        []string{coreSchemas + "ServiceProviderConfig"},
 		"patch":          object{"supported": true},
 		"bulk":           object{"supported": false, "maxOperations": 0, "maxPayloadSize": 0},
-		"filter":         object{"supported": true, "maxResults": maxCount},
+		"filter":         object{"supported": true, "maxResults": maxPageSize},
 		"changePassword": unsupported, // licet stores no passwords
 		"sort":           unsupported,
 		"etag":           unsupported,

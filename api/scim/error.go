@@ -34,15 +34,15 @@ func (e *Error) Error() string {
 	return string(e.Code) + ": " + e.Detail
 }
 
-// Coded is an error from [Cluster] that carries a problem code.
-type Coded interface {
+// CodedError is an error from [Cluster] that carries a problem code.
+type CodedError interface {
 	error
 	ProblemCode() apiv1.Code
 }
 
 // hasCode reports whether a command was refused with this code.
 func hasCode(err error, code apiv1.Code) bool {
-	var coded Coded
+	var coded CodedError
 	return errors.As(err, &coded) && coded.ProblemCode() == code
 }
 
@@ -62,8 +62,8 @@ func newRefusal(code refusals.Code, serial uint64, fact, name string) error {
 	}}}
 }
 
-// typeOfCode gives the SCIM keyword for problems from package api or the state machine.
-var typeOfCode = map[apiv1.Code]string{apiv1.CodeBadRequest: "invalidSyntax", apiv1.CodeAccountExists: "uniqueness"}
+// scimTypeByCode gives the SCIM keyword for problems from package api or the state machine.
+var scimTypeByCode = map[apiv1.Code]string{apiv1.CodeBadRequest: "invalidSyntax", apiv1.CodeAccountExists: "uniqueness"}
 
 // ErrorBody wraps a problem in SCIM's format for errors. scimType is the Type of its [Error], or
 // empty.
@@ -71,7 +71,7 @@ func ErrorBody(p apiv1.Problem, scimType string) apiv1.ScimError {
 	return apiv1.ScimError{
 		Schemas:  []string{errorSchema},
 		Status:   strconv.Itoa(p.Status),
-		ScimType: cmp.Or(scimType, typeOfCode[p.Code]),
+		ScimType: cmp.Or(scimType, scimTypeByCode[p.Code]),
 		Detail:   strings.TrimSpace(p.Detail + " " + p.Next),
 		Problem:  p,
 	}

@@ -16,46 +16,46 @@ import (
 )
 
 const (
-	// maxFilter is the maximum length of a filter or attribute path, in bytes. It limits the cost,
+	// maxFilterBytes is the maximum length of a filter or attribute path, in bytes. It limits the cost,
 	// because a filter may run on every account.
-	maxFilter = 2048
+	maxFilterBytes = 2048
 	// maxFilterDepth bounds how deep parentheses nest.
 	maxFilterDepth = 16
 )
 
 // filter selects the accounts that a query returns (RFC 7644, section 3.4.2.2).
 type filter struct {
-	match func(person) bool
-	// equal has the values that every match must have, by attribute. For `userName eq "ann"`, it maps "username" to
-	// "ann". A search can then use an index, instead of calling match for every account.
-	equal map[string]string
+	match func(candidate) bool
+	// requiredValues has the values that every match must have, by attribute. For `userName eq "ann"`, it maps
+	// "username" to "ann". A search can then use an index, instead of calling match for every account.
+	requiredValues map[string]string
 }
 
-// person is an account, together with the e-mail addresses that a filter should consider.
-type person struct {
+// candidate is an account that a filter tests, with the e-mail addresses to consider.
+type candidate struct {
 	*accounts.Account
 	enabled bool
 	emails  []*fsmpb.Email
 }
 
-func personOf(a *accounts.Account, area string) person {
-	return person{a, a.EnabledAt(area), a.Profile.GetEmails()}
+func candidateOf(a *accounts.Account, area string) candidate {
+	return candidate{a, a.EnabledAt(area), a.Profile.GetEmails()}
 }
 
-// anyEmail returns a filter that matches if one e-mail address passes both f and valueFilter. valueFilter is the
-// part in square brackets, as in emails[type eq "work"].value eq "ann@example.com". It is nil if there is none.
-func (f filter) anyEmail(valueFilter *filter) filter {
+// forAnyEmailMatching returns a filter that matches if one e-mail address passes both f and valueFilter. valueFilter is
+// the part in square brackets, as in emails[type eq "work"].value eq "ann@example.com". It is nil if there is none.
+func (f filter) forAnyEmailMatching(valueFilter *filter) filter {
 	if valueFilter == nil {
 		return f
 	}
 	// Both filters must match, so the required values of either one can be used for the index.
-	equal := f.equal
+	equal := f.requiredValues
 	if equal == nil {
-		equal = valueFilter.equal
+		equal = valueFilter.requiredValues
 	}
-	return filter{equal: equal, match: func(x person) bool {
+	return filter{requiredValues: equal, match: func(x candidate) bool {
 		return slices.ContainsFunc(x.emails, func(e *fsmpb.Email) bool {
-			withOneEmail := person{x.Account, x.enabled, []*fsmpb.Email{e}}
+			withOneEmail := candidate{x.Account, x.enabled, []*fsmpb.Email{e}}
 			return valueFilter.match(withOneEmail) && f.match(withOneEmail)
 		})
 	}}
@@ -65,15 +65,14 @@ func (f filter) anyEmail(valueFilter *filter) filter {
 type filterParser struct {
 	tokens []string
 	depth  int
-	// scimType is the keyword for the parser's errors. field is the name of the input in their
-	// messages.
-	scimType, field string
+	// errorType (a SCIM keyword) and inputName appear in the parser's errors.
+	errorType, inputName string
 	// attributePrefix is the prefix for attribute names inside square brackets, such as "emails.".
 	attributePrefix string
 }
 
 func (p *filterParser) errorf(format string, args ...any) error {
-	return malformedError(p.scimType, p.field+": "+format, args...)
+	return malformedError(p.errorType, p.inputName+": "+format, args...)
 }
 
 // parsePath parses the path of a PATCH operation. It returns the attribute, and the filter in
@@ -85,7 +84,7 @@ func parsePath(text string) (attribute attributeName, valueFilter *filter, err e
 	}
 	attribute, valueFilter, err = p.parseAttributePath()
 	if err == nil && len(p.tokens) > 0 {
-		err = p.unexpected("the end")
+		err = p.unexpectedToken("the end")
 	}
 	return attribute, valueFilter, err
 }
@@ -98,16 +97,16 @@ func parseFilter(text string) (filter, error) {
 	}
 	f, err := p.parseOr()
 	if err == nil && len(p.tokens) > 0 {
-		err = p.unexpected("the end")
+		err = p.unexpectedToken("the end")
 	}
 	return f, err
 }
 
 // newFilterParser splits text into tokens: words, quoted strings and brackets.
 func newFilterParser(scimType, field, text string) (*filterParser, error) {
-	p := &filterParser{scimType: scimType, field: field}
-	if len(text) > maxFilter {
-		return nil, p.errorf("%d bytes exceed the limit of %d", len(text), maxFilter)
+	p := &filterParser{errorType: scimType, inputName: field}
+	if len(text) > maxFilterBytes {
+		return nil, p.errorf("%d bytes exceed the limit of %d", len(text), maxFilterBytes)
 	}
 	for text = strings.TrimLeft(text, " "); text != ""; text = strings.TrimLeft(text, " ") {
 		tokenLength := firstTokenLength(text)
@@ -164,7 +163,7 @@ func (p *filterParser) accept(token string) bool {
 	return true
 }
 
-func (p *filterParser) unexpected(wanted string) error {
+func (p *filterParser) unexpectedToken(wanted string) error {
 	if len(p.tokens) == 0 {
 		return p.errorf("it ends where %s is expected", wanted)
 	}
@@ -179,7 +178,7 @@ func (p *filterParser) parseOr() (filter, error) {
 		next, err = p.parseAnd()
 		left, right := result.match, next.match
 		// Either side may match, so the result requires no particular values.
-		result = filter{match: func(x person) bool { return left(x) || right(x) }}
+		result = filter{match: func(x candidate) bool { return left(x) || right(x) }}
 	}
 	return result, err
 }
@@ -190,11 +189,11 @@ func (p *filterParser) parseAnd() (filter, error) {
 		var next filter
 		next, err = p.parseTerm()
 		left, right := result.match, next.match
-		result.match = func(x person) bool { return left(x) && right(x) }
+		result.match = func(x candidate) bool { return left(x) && right(x) }
 		equal := map[string]string{}
-		maps.Copy(equal, next.equal)
-		maps.Copy(equal, result.equal)
-		result.equal = equal
+		maps.Copy(equal, next.requiredValues)
+		maps.Copy(equal, result.requiredValues)
+		result.requiredValues = equal
 	}
 	return result, err
 }
@@ -209,17 +208,17 @@ func (p *filterParser) parseTerm() (filter, error) {
 	negated := p.accept("not")
 	if !p.accept("(") {
 		if negated {
-			return filter{}, p.unexpected("(")
+			return filter{}, p.unexpectedToken("(")
 		}
 		return p.parseComparison()
 	}
 	f, err := p.parseOr()
 	if err == nil && !p.accept(")") {
-		err = p.unexpected(")")
+		err = p.unexpectedToken(")")
 	}
 	if negated {
 		match := f.match
-		f = filter{match: func(x person) bool { return !match(x) }}
+		f = filter{match: func(x candidate) bool { return !match(x) }}
 	}
 	return f, err
 }
@@ -229,7 +228,7 @@ func (p *filterParser) parseTerm() (filter, error) {
 func (p *filterParser) parseAttributePath() (attribute attributeName, valueFilter *filter, err error) {
 	attribute, ok := parseAttribute(p.peek())
 	if !ok {
-		return attribute, nil, p.unexpected("an attribute")
+		return attribute, nil, p.unexpectedToken("an attribute")
 	}
 	p.tokens = p.tokens[1:]
 	attribute.name = p.attributePrefix + attribute.name
@@ -244,12 +243,12 @@ func (p *filterParser) parseAttributePath() (attribute attributeName, valueFilte
 		return attribute, nil, err
 	}
 	if !p.accept("]") {
-		return attribute, nil, p.unexpected("]")
+		return attribute, nil, p.unexpectedToken("]")
 	}
 	if part, dotted := strings.CutPrefix(p.peek(), "."); dotted {
 		sub, ok := parseAttribute(part)
 		if !ok || sub.schema != "" {
-			return attribute, nil, p.unexpected("a sub-attribute")
+			return attribute, nil, p.unexpectedToken("a sub-attribute")
 		}
 		attribute.name += "." + sub.name
 		p.tokens = p.tokens[1:]
@@ -274,7 +273,7 @@ func (p *filterParser) parseComparison() (filter, error) {
 		if valueFilter != nil && endsTerm {
 			return presenceFilter(path, valueFilter), nil
 		}
-		return matchNobody(), p.unexpected("an operator")
+		return matchNobody(), p.unexpectedToken("an operator")
 	}
 	p.tokens = p.tokens[1:]
 	value, err := p.parseValue()
@@ -282,10 +281,10 @@ func (p *filterParser) parseComparison() (filter, error) {
 		return matchNobody(), err
 	}
 	f, err := p.compare(path.name, operator, value)
-	return f.anyEmail(valueFilter), err
+	return f.forAnyEmailMatching(valueFilter), err
 }
 
-func matchNobody() filter { return filter{match: func(person) bool { return false }} }
+func matchNobody() filter { return filter{match: func(candidate) bool { return false }} }
 
 // isStoredPath reports whether a path refers to something that licet stores about a user.
 func isStoredPath(path attributeName, valueFilter *filter) bool {
@@ -301,8 +300,8 @@ func presenceFilter(path attributeName, valueFilter *filter) filter {
 		return matchNobody()
 	}
 	attribute := userAttributes[path.name]
-	hasValue := filter{match: func(user person) bool { return len(attribute.values(user)) > 0 }}
-	return hasValue.anyEmail(valueFilter)
+	hasValue := filter{match: func(user candidate) bool { return len(attribute.values(user)) > 0 }}
+	return hasValue.forAnyEmailMatching(valueFilter)
 }
 
 // compare returns the filter that compares a stored attribute with a value.
@@ -312,17 +311,17 @@ func (p *filterParser) compare(name, operator string, value any) (filter, error)
 	want, hasType, err := p.normalise(attribute.kind, operator, value)
 	if err != nil || !hasType {
 		// A value of another type is never equal, so "ne" matches everybody, and the other operators match nobody.
-		return filter{match: func(person) bool { return operator == "ne" }}, err
+		return filter{match: func(candidate) bool { return operator == "ne" }}, err
 	}
 	if name == "username" && (operator == "eq" || operator == "ne") {
 		// The value is a whole user name, so bring it into the form in which names are stored.
 		want = names.LowerASCII(names.Person(want))
 	}
-	f := filter{match: func(x person) bool {
+	f := filter{match: func(x candidate) bool {
 		return slices.ContainsFunc(attribute.values(x), func(got string) bool { return comparison(got, want) })
 	}}
 	if operator == "eq" {
-		f.equal = map[string]string{name: fmt.Sprint(value)}
+		f.requiredValues = map[string]string{name: fmt.Sprint(value)}
 	}
 	return f, nil
 }
@@ -339,7 +338,7 @@ func (p *filterParser) parseValue() (any, error) {
 	var value any
 	if err := json.Unmarshal([]byte(text), &value); err != nil {
 		if !bareWord().MatchString(p.peek()) {
-			return nil, p.unexpected("a value")
+			return nil, p.unexpectedToken("a value")
 		}
 		value = p.peek()
 	}
@@ -353,9 +352,9 @@ func (p *filterParser) normalise(kind valueType, operator string, value any) (wa
 	text, isText := value.(string)
 	equality := operator == "eq" || operator == "ne"
 	switch kind {
-	case anyCase:
+	case caseInsensitiveText:
 		return names.LowerASCII(text), isText, nil
-	case exact:
+	case caseSensitiveText:
 		return text, isText, nil
 	case boolean:
 		result, ok := parseBool(value)

@@ -59,11 +59,11 @@ func FuzzFilter(f *testing.F) {
 		}
 		not, err := parseFilter("not (" + text + ")")
 		for _, a := range sampleAccounts {
-			matches := parsed.match(personOf(a, a.Area))
-			if err == nil && not.match(personOf(a, a.Area)) == matches {
+			matches := parsed.match(candidateOf(a, a.Area))
+			if err == nil && not.match(candidateOf(a, a.Area)) == matches {
 				t.Errorf("%s: the filter and its opposite are both %t", a.Name, matches)
 			}
-			name, id := parsed.equal["username"], parsed.equal["id"]
+			name, id := parsed.requiredValues["username"], parsed.requiredValues["id"]
 			if matches &&
 				(name != "" && names.LowerASCII(names.Person(name)) != names.LowerASCII(a.Name) ||
 					id != "" && id != a.DirectoryID()) {
@@ -89,7 +89,7 @@ func FuzzBodies(f *testing.F) {
 		if err != nil {
 			return
 		}
-		for _, read := range []func(object, *fsmpb.Profile) (*change, error){readUser, readPatch} {
+		for _, read := range []func(object, *fsmpb.Profile) (*userChange, error){readUser, readPatch} {
 			asked, err := read(o, sampleAccounts[0].Profile)
 			switch {
 			case err != nil:

@@ -15,8 +15,7 @@ import (
 // An instance's licenses are divided into areas, and each area has its own SCIM base URL. The type directory is the
 // area that a request was sent to. The external id is the provider's permanent id for a person, and survives a rename.
 
-// The default and the largest number of users on a page.
-const defaultCount, maxCount = 100, 1000
+const defaultPageSize, maxPageSize = 100, 1000
 
 // ListUsers answers GET /Users.
 func ListUsers(r *Request) (*Response, error) {
@@ -31,7 +30,7 @@ func ListUsers(r *Request) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	count, err := r.queryInt("count", defaultCount)
+	count, err := r.queryInt("count", defaultPageSize)
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +41,7 @@ func ListUsers(r *Request) (*Response, error) {
 	// Out-of-range values are clamped, not rejected (RFC 7644, section 3.4.2.4).
 	start = max(start, 1)
 	count = max(count, 0)
-	count = min(count, maxCount)
+	count = min(count, maxPageSize)
 	found, total, err := dir.findPage(userFilter, start-1, count)
 	if err != nil {
 		return nil, err
@@ -95,9 +94,9 @@ func CreateUser(r *Request) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	if requested.err != nil {
+	if requested.attributeErr != nil {
 		// readUser tolerates invalid attributes in a deactivation, but a new user must be valid even if inactive.
-		return nil, requested.err
+		return nil, requested.attributeErr
 	}
 	dir, err := r.lookUpDirectory()
 	if err != nil {
@@ -120,7 +119,7 @@ func CreateUser(r *Request) (*Response, error) {
 
 // addOrReuseAccount adds a user. If their external id belongs to an account with another name, it renames and reuses
 // that account where it can.
-func (d *directory) addOrReuseAccount(requested *change) (*accounts.Account, error) {
+func (d *directory) addOrReuseAccount(requested *userChange) (*accounts.Account, error) {
 	existing := d.findByExternalID(requested)
 	hasOtherName := existing != nil && existing != d.findByName(requested.name)
 	if !hasOtherName {
@@ -132,7 +131,7 @@ func (d *directory) addOrReuseAccount(requested *change) (*accounts.Account, err
 	}
 	// The person changes both their name and their area. Rename the account first, so that addUser finds it under the
 	// new name and moves it here. That needs an active user, and a cluster whose nodes have all been upgraded.
-	clusterSupportsMoves := d.scimArea() != ""
+	clusterSupportsMoves := d.providerArea() != ""
 	if !clusterSupportsMoves || !*requested.active {
 		return nil, duplicateIDError(existing)
 	}
@@ -145,9 +144,9 @@ func (d *directory) addOrReuseAccount(requested *change) (*accounts.Account, err
 }
 
 // addUser creates the account of a new user, or takes it over from another area (rule A10).
-func (d *directory) addUser(requested *change) (*accounts.Account, error) {
+func (d *directory) addUser(requested *userChange) (*accounts.Account, error) {
 	// If a previous holder of the name has left a blocked account, delete it.
-	if err := d.freeName(requested, nil); err != nil {
+	if err := d.deletePreviousNameHolder(requested, nil); err != nil {
 		return nil, err
 	}
 	if *requested.active {
@@ -170,7 +169,7 @@ func ReplaceUser(r *Request) (*Response, error) { return r.updateUser(readUser) 
 func PatchUser(r *Request) (*Response, error) { return r.updateUser(readPatch) }
 
 // updateUser changes what the body asks for, and nothing else.
-func (r *Request) updateUser(read func(object, *fsmpb.Profile) (*change, error)) (*Response, error) {
+func (r *Request) updateUser(read func(object, *fsmpb.Profile) (*userChange, error)) (*Response, error) {
 	// The body is read twice. This first pass rejects a malformed body before the state is read. The second one applies
 	// the body to the account's current profile.
 	if _, err := read(r.Body, nil); err != nil {
@@ -200,11 +199,11 @@ func (r *Request) updateUser(read func(object, *fsmpb.Profile) (*change, error))
 }
 
 // applyChange makes the requested changes to an account.
-func (d *directory) applyChange(account *accounts.Account, requested *change) (_ *accounts.Account, err error) {
+func (d *directory) applyChange(account *accounts.Account, requested *userChange) (_ *accounts.Account, err error) {
 	if requested.deactivates() {
 		return d.applyDeactivation(account, requested)
 	}
-	if err := d.freeName(requested, account); err != nil {
+	if err := d.deletePreviousNameHolder(requested, account); err != nil {
 		return nil, err
 	}
 	if account, err = d.renameAccount(account, requested.name); err != nil {
@@ -226,7 +225,7 @@ func (d *directory) applyChange(account *accounts.Account, requested *change) (_
 
 // applyDeactivation makes a change that deactivates a user. It deactivates them before renaming them, so that a name
 // clash can't leave them with a seat.
-func (d *directory) applyDeactivation(account *accounts.Account, requested *change) (*accounts.Account, error) {
+func (d *directory) applyDeactivation(account *accounts.Account, requested *userChange) (*accounts.Account, error) {
 	account, err := d.setActive(account, requested.active)
 	if err != nil {
 		return nil, err
@@ -240,7 +239,7 @@ func (d *directory) applyDeactivation(account *accounts.Account, requested *chan
 }
 
 // finishChange stores the requested profile, and returns the account as the response should show it.
-func (d *directory) finishChange(account *accounts.Account, requested *change) *accounts.Account {
+func (d *directory) finishChange(account *accounts.Account, requested *userChange) *accounts.Account {
 	account = d.putProfile(account, requested.profile)
 	if d.DryRun && requested.name != "" {
 		// A dry run has renamed nothing, so show the name that the account would get.
@@ -255,7 +254,7 @@ func DeleteUser(r *Request) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	outcome, err := r.Cluster.Decide(d.deleteCommand(a.Name, d.scimArea()))
+	outcome, err := r.Cluster.RunCommand(d.deleteCommand(a.Name, d.providerArea()))
 	if err != nil {
 		return nil, err
 	}

@@ -11,11 +11,11 @@ import (
 // This file matches a SCIM user to an account. A name can pass to another person, but externalId is permanent.
 
 // externalID returns the person's permanent id after the change, or "".
-func (c *change) externalID() string { return c.profile.GetExternalId() }
+func (c *userChange) externalID() string { return c.profile.GetExternalId() }
 
 // findByExternalID returns the account that has the request's permanent id, or nil (rule A3). Older versions
 // allowed several such accounts. In that case it prefers the one with the request's name.
-func (d *directory) findByExternalID(requested *change) (found *accounts.Account) {
+func (d *directory) findByExternalID(requested *userChange) (found *accounts.Account) {
 	named := d.findByName(requested.name)
 	for a := range d.view.FindAccounts(d.serial, accounts.WithExternalID, requested.externalID(), 0) {
 		if found == nil || a == named {
@@ -42,10 +42,10 @@ func duplicateIDError(existing *accounts.Account) error {
 	}
 }
 
-// freeName deletes the blocked account of a previous holder of the requested name, so that the new person inherits
-// nothing (rule A3). It fails if the previous holder is active or waits for a license. target is the account that
-// the request changes, or nil.
-func (d *directory) freeName(requested *change, target *accounts.Account) error {
+// deletePreviousNameHolder deletes the blocked account of a previous holder of the requested name, so that the new
+// person inherits nothing (rule A3). It fails if the previous holder is active or waits for a license. target is the
+// account that the request changes, or nil.
+func (d *directory) deletePreviousNameHolder(requested *userChange, target *accounts.Account) error {
 	earlier := d.findByName(requested.name)
 	if earlier == nil || earlier == target || !earlier.BelongsToAnother(requested.externalID()) {
 		return nil
@@ -58,5 +58,5 @@ func (d *directory) freeName(requested *change, target *accounts.Account) error 
 		// An ended instance accepts no new user, so deleting the old account would achieve nothing.
 		return nil
 	}
-	return d.Cluster.Prepare(d.stepID("vacate"), d.deleteCommand(earlier.Name, ""))
+	return d.Cluster.RunPrerequisite(d.stepID("vacate"), d.deleteCommand(earlier.Name, ""))
 }

@@ -16,13 +16,13 @@ import (
 // provider.
 
 const (
-	// maxEmails limits the stored e-mail addresses of a user. maxProfileText limits the length of a
+	// maxEmails limits the stored e-mail addresses of a user. maxProfileTextBytes limits the length of a
 	// string, in bytes. Further addresses and longer strings are ignored.
-	maxEmails, maxProfileText = 16, 254
+	maxEmails, maxProfileTextBytes = 16, 254
 )
 
-// profileTexts maps the lower-case names of a profile's string attributes to their fields.
-var profileTexts = map[string]func(*fsmpb.Profile) *string{
+// profileTextFields maps the lower-case names of a profile's string attributes to their fields.
+var profileTextFields = map[string]func(*fsmpb.Profile) *string{
 	"externalid":           func(p *fsmpb.Profile) *string { return &p.ExternalId },
 	"displayname":          func(p *fsmpb.Profile) *string { return &p.DisplayName },
 	"name.formatted":       func(p *fsmpb.Profile) *string { return &p.FormattedName },
@@ -33,10 +33,10 @@ var profileTexts = map[string]func(*fsmpb.Profile) *string{
 	"name.honorificsuffix": func(p *fsmpb.Profile) *string { return &p.HonorificSuffix },
 }
 
-// setProfileText sets one of profileTexts, or several parts of the name from an object. It ignores
+// setProfileText sets one of profileTextFields, or several parts of the name from an object. It ignores
 // other attributes.
 func setProfileText(p *fsmpb.Profile, attribute string, value any) {
-	if fieldOf := profileTexts[attribute]; fieldOf != nil {
+	if fieldOf := profileTextFields[attribute]; fieldOf != nil {
 		*fieldOf(p) = storableText(singleValue(value))
 		return
 	}
@@ -49,7 +49,7 @@ func setProfileText(p *fsmpb.Profile, attribute string, value any) {
 func setNameParts(p *fsmpb.Profile, value any) {
 	given, _ := value.(object)
 	given, _ = lowerKeys(given) // if a key is repeated, the whole object is ignored
-	for name, fieldOf := range profileTexts {
+	for name, fieldOf := range profileTextFields {
 		part, isNamePart := strings.CutPrefix(name, "name.")
 		if !isNamePart {
 			continue
@@ -68,7 +68,7 @@ func storableText(value any) string {
 	if number, isNumber := value.(json.Number); isNumber {
 		text = number.String()
 	}
-	if len(text) > maxProfileText {
+	if len(text) > maxProfileTextBytes {
 		return ""
 	}
 	return text
@@ -80,7 +80,7 @@ func storableText(value any) string {
 func changedEmails(emails []*fsmpb.Email, part string, valueFilter *filter, op string, value any) []*fsmpb.Email {
 	var unmatched, matched []*fsmpb.Email
 	for _, email := range emails {
-		if valueFilter == nil || valueFilter.match(person{emails: []*fsmpb.Email{email}}) {
+		if valueFilter == nil || valueFilter.match(candidate{emails: []*fsmpb.Email{email}}) {
 			matched = append(matched, email)
 		} else {
 			unmatched = append(unmatched, email)
@@ -113,8 +113,8 @@ func changedEmails(emails []*fsmpb.Email, part string, valueFilter *filter, op s
 func newEmailMatching(valueFilter *filter) *fsmpb.Email {
 	email := new(fsmpb.Email)
 	if valueFilter != nil {
-		email.Type = valueFilter.equal["emails.type"]
-		email.Primary = names.LowerASCII(valueFilter.equal["emails.primary"]) == "true"
+		email.Type = valueFilter.requiredValues["emails.type"]
+		email.Primary = names.LowerASCII(valueFilter.requiredValues["emails.primary"]) == "true"
 	}
 	return email
 }

@@ -18,14 +18,11 @@ import (
 // takes a license while active. It belongs to an installation of an application (an instance, identified by its
 // serial), and there to an area, which has a limited number of licenses.
 //
-// A command's ScimArea records the area whose identity provider sent it. d.scimArea() is empty during an upgrade,
+// A command's ScimArea records the area whose identity provider sent it. d.providerArea() is empty during an upgrade,
 // until all nodes can read that field.
-//
-// Cluster.Decide runs the request's main command and returns its outcome. Further commands need request ids of their
-// own, and go through DecideExtra.
 
-// maxActivated is how many waiting accounts one request activates. They must fit into one command.
-const maxActivated = 1000
+// maxActivationsPerRequest is how many waiting accounts one request activates. They must fit into one command.
+const maxActivationsPerRequest = 1000
 
 // createAccount creates an account. If no license is free, the account is created blocked, and waits (rule A3).
 func (d *directory) createAccount(name string, active bool) (*accounts.Account, error) {
@@ -34,14 +31,14 @@ func (d *directory) createAccount(name string, active bool) (*accounts.Account, 
 		Name:     name,
 		Area:     d.area,
 		Blocked:  !active,
-		ScimArea: d.scimArea(),
+		ScimArea: d.providerArea(),
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: command}}
-	outcome, err := d.Cluster.Decide(body)
+	outcome, err := d.Cluster.RunCommand(body)
 	if hasCode(err, apiv1.CodePersonBlocked) {
 		// An administrator has blocked the person, who can therefore only have a blocked account (rule R7).
 		command.Blocked = true
-		outcome, err = d.decideStep("blocked", body)
+		outcome, err = d.runStep("blocked", body)
 	}
 	if hasCode(err, apiv1.CodeSeatLimitReached) {
 		// This happens only during an upgrade. With ScimArea, the state machine itself would have let the account wait.
@@ -56,7 +53,7 @@ func (d *directory) createAccount(name string, active bool) (*accounts.Account, 
 // createWaitingAccount creates an account in a full area. It uses SyncAccounts, the command that imports a list of
 // users, because that command makes an account wait instead of failing for lack of licenses.
 func (d *directory) createWaitingAccount(name string) (*accounts.Account, error) {
-	outcome, err := d.decideStep("sync", d.syncCommand([]*fsmpb.ListedAccount{{Name: name, Area: d.area}}))
+	outcome, err := d.runStep("sync", d.syncCommand([]*fsmpb.ListedAccount{{Name: name, Area: d.area}}))
 	switch {
 	case err != nil:
 		return nil, err
@@ -94,11 +91,11 @@ func (d *directory) renameAccount(a *accounts.Account, name string) (*accounts.A
 		return a, nil
 	}
 	command := &fsmpb.RenameAccount{Serial: a.Serial, Name: a.Name, NewName: name, KeepId: true}
-	outcome, err := d.decideStep("name", &fsmpb.Body{Kind: &fsmpb.Body_RenameAccount{RenameAccount: command}})
+	outcome, err := d.runStep("name", &fsmpb.Body{Kind: &fsmpb.Body_RenameAccount{RenameAccount: command}})
 	if err != nil || d.DryRun {
 		return a, err
 	}
-	return accountOf(outcome, a.Profile), nil
+	return accountInOutcome(outcome, a.Profile), nil
 }
 
 // putProfile stores the profile as the last step of a change. The earlier steps are already
@@ -111,7 +108,7 @@ func (d *directory) putProfile(account *accounts.Account, profile *fsmpb.Profile
 	if d.DryRun {
 		return editedCopy(account, func(account *accounts.Account) { account.Profile = profile })
 	}
-	outcome, err := d.decideStep("profile", &fsmpb.Body{Kind: &fsmpb.Body_PutProfile{PutProfile: &fsmpb.PutProfile{
+	outcome, err := d.runStep("profile", &fsmpb.Body{Kind: &fsmpb.Body_PutProfile{PutProfile: &fsmpb.PutProfile{
 		Serial:  account.Serial,
 		Name:    account.Name,
 		Profile: profile,
@@ -121,27 +118,27 @@ func (d *directory) putProfile(account *accounts.Account, profile *fsmpb.Profile
 			"instance", account.Serial, "area", account.Area, "error", err)
 		return account
 	}
-	return accountOf(outcome, profile)
+	return accountInOutcome(outcome, profile)
 }
 
 // setActive blocks or unblocks an account. If active is nil, the account stays as it is. In every case, the request is
 // also an occasion to activate other accounts that wait for a license.
 func (d *directory) setActive(a *accounts.Account, active *bool) (*accounts.Account, error) {
-	if active == nil || d.hasActiveState(a, *active) {
+	if active == nil || d.activeIsUnchanged(a, *active) {
 		d.activateWaitingNow()
 		return a, nil
 	}
 	if *active {
-		return d.unblockAccount(a, d.scimArea())
+		return d.unblockAccount(a, d.providerArea())
 	}
 	return d.blockAccount(a)
 }
 
-// hasActiveState reports whether setting "active" would change nothing. Besides blocking or unblocking the account, the
-// attribute records whether the identity provider has assigned the user to this area (rule A10).
-func (d *directory) hasActiveState(a *accounts.Account, active bool) bool {
+// activeIsUnchanged reports whether setting "active" would change nothing. Besides blocking or unblocking the account,
+// the attribute records whether the identity provider has assigned the user to this area (rule A10).
+func (d *directory) activeIsUnchanged(a *accounts.Account, active bool) bool {
 	if active {
-		wouldAssignArea := !a.AssignedTo(d.area) && d.scimArea() != ""
+		wouldAssignArea := !a.AssignedTo(d.area) && d.providerArea() != ""
 		return a.Enabled() && !wouldAssignArea
 	}
 	return a.Blocked == accounts.BlockedByAdmin && !a.AssignedTo(d.area)
@@ -152,32 +149,33 @@ func (d *directory) hasActiveState(a *accounts.Account, active bool) bool {
 // a blocked person's account just stays blocked (rule R7).
 func (d *directory) unblockAccount(account *accounts.Account, scimArea string) (*accounts.Account, error) {
 	d.activateWaitingNow() // those who already wait go first
-	outcome, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{
+	body := &fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{
 		Serial: account.Serial,
 		Name:   account.Name,
 		// Older nodes can't read Wait, so it is set only once the upgrade is finalised. Without Wait, an account
 		// that finds no free license stays blocked.
 		Wait:     d.view.Follows(rules.ReturningPeopleWait),
 		ScimArea: scimArea,
-	}}})
+	}}}
+	outcome, err := d.Cluster.RunCommand(body)
 	switch {
 	case hasCode(err, apiv1.CodeSeatLimitReached), hasCode(err, apiv1.CodePersonBlocked):
 		return account, nil
 	case err != nil:
 		return nil, err
 	}
-	return accountOf(outcome, account.Profile), nil
+	return accountInOutcome(outcome, account.Profile), nil
 }
 
 // blockAccount blocks an account. An account that was waiting for a license stops waiting.
 func (d *directory) blockAccount(a *accounts.Account) (*accounts.Account, error) {
-	command := &fsmpb.BlockAccount{Serial: a.Serial, Name: a.Name, ScimArea: d.scimArea()}
-	outcome, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_BlockAccount{BlockAccount: command}})
+	command := &fsmpb.BlockAccount{Serial: a.Serial, Name: a.Name, ScimArea: d.providerArea()}
+	outcome, err := d.Cluster.RunCommand(&fsmpb.Body{Kind: &fsmpb.Body_BlockAccount{BlockAccount: command}})
 	if err != nil {
 		return nil, err
 	}
 	d.activateWaitingAfter(outcome.Index)
-	return accountOf(outcome, a.Profile), nil
+	return accountInOutcome(outcome, a.Profile), nil
 }
 
 // activateWaiting gives free licenses to the accounts that have waited longest. The state machine activates accounts
@@ -191,14 +189,14 @@ func (d *directory) activateWaiting() error {
 	var list []*fsmpb.ListedAccount
 	for a := range d.view.FindAccounts(d.serial, accounts.WaitingIn, d.area, 0) {
 		list = append(list, &fsmpb.ListedAccount{Name: a.Name, Area: a.Area})
-		if uint64(len(list)) == min(free, maxActivated) {
+		if uint64(len(list)) == min(free, maxActivationsPerRequest) {
 			break
 		}
 	}
 	if len(list) == 0 {
 		return nil
 	}
-	outcome, err := d.Cluster.DecideExtra(ulid.Make().String(), d.syncCommand(list))
+	outcome, err := d.Cluster.RunExtraCommand(ulid.Make().String(), d.syncCommand(list))
 	if err != nil {
 		return err
 	}
@@ -214,7 +212,7 @@ func (d *directory) deleteRecreatedAccounts(list []*fsmpb.ListedAccount, syncRes
 			continue
 		}
 		command := d.deleteCommand(list[i].Name, noScimArea)
-		if _, err := d.Cluster.DecideExtra(ulid.Make().String(), command); err != nil {
+		if _, err := d.Cluster.RunExtraCommand(ulid.Make().String(), command); err != nil {
 			return err
 		}
 	}
@@ -251,10 +249,10 @@ func (d *directory) reloadAndActivateWaiting(index uint64) error {
 	return reloaded.activateWaiting()
 }
 
-// decideStep proposes an additional command for the request. Its request id is derived from the
+// runStep proposes an additional command for the request. Its request id is derived from the
 // request's own, so that a retry uses the same id (rule E1).
-func (d *directory) decideStep(step string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
-	return d.Cluster.DecideExtra(d.stepID(step), body)
+func (d *directory) runStep(step string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+	return d.Cluster.RunExtraCommand(d.stepID(step), body)
 }
 
 func (d *directory) stepID(step string) string {
@@ -278,8 +276,8 @@ func wasCreated(result byte) bool {
 	return r == fsmpb.SyncResult_SYNC_RESULT_CREATED_ACTIVE || r == fsmpb.SyncResult_SYNC_RESULT_CREATED_BLOCKED
 }
 
-// accountOf returns the account in an outcome and attaches p, because outcomes carry no profile.
-func accountOf(outcome *fsmpb.Outcome, p *fsmpb.Profile) *accounts.Account {
+// accountInOutcome returns the account in an outcome and attaches p, because outcomes carry no profile.
+func accountInOutcome(outcome *fsmpb.Outcome, p *fsmpb.Profile) *accounts.Account {
 	stored := accounts.AccountFromProto(outcome.GetAccount().GetAccount())
 	return editedCopy(stored, func(account *accounts.Account) { account.Profile = p })
 }

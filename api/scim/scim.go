@@ -29,9 +29,9 @@ const (
 	// MediaType is the media type of SCIM requests, responses and errors (RFC 7644, section 8.1).
 	MediaType = "application/scim+json"
 	// AreaPattern is a directory's base URL, as an http.ServeMux pattern.
-	AreaPattern = prefix + "instances/{serial}/{area}"
+	AreaPattern = pathPrefix + "instances/{serial}/{area}"
 
-	prefix = "/scim/v2/"
+	pathPrefix = "/scim/v2/"
 )
 
 // The URNs of RFC 7643 and RFC 7644.
@@ -47,23 +47,23 @@ const loginSchema = "urn:licet:scim:Login"
 
 // Cluster gives one request access to the node, with the caller's rights.
 type Cluster interface {
-	// Area returns a view, and the instance and area named in the path. It fails if the caller may
+	// LookUpArea returns a view, and the instance and area named in the path. It fails if the caller may
 	// not read the instance.
-	Area() (v *fsm.View, serial uint64, area string, err error)
+	LookUpArea() (v *fsm.View, serial uint64, area string, err error)
 	// ViewAt returns this node's state once it has reached an index.
 	ViewAt(index uint64) (*fsm.View, error)
-	// Decide proposes the request's own command, or tries it in a dry run. A refusal is an error
+	// RunCommand proposes the request's own command, or tries it in a dry run. A refusal is an error
 	// that implements [Coded].
-	Decide(body *fsmpb.Body) (*fsmpb.Outcome, error)
-	// DecideExtra is like Decide for an additional command, which needs its own request id.
-	DecideExtra(requestID string, body *fsmpb.Body) (*fsmpb.Outcome, error)
-	// Prepare is like DecideExtra, for a command that later ones depend on. In a dry run, the later
+	RunCommand(body *fsmpb.Body) (*fsmpb.Outcome, error)
+	// RunExtraCommand is like RunCommand for an additional command, which needs its own request id.
+	RunExtraCommand(requestID string, body *fsmpb.Body) (*fsmpb.Outcome, error)
+	// RunPrerequisite is like RunExtraCommand, for a command that later ones depend on. In a dry run, the later
 	// ones see its effect.
-	Prepare(requestID string, body *fsmpb.Body) error
+	RunPrerequisite(requestID string, body *fsmpb.Body) error
 	// StoredName returns the spelling under which the instance stores an account's name.
 	StoredName(v *fsm.View, serial uint64, typed string) string
-	// Login reports whether an account may log in now (rule A8).
-	Login(v *fsm.View, a *accounts.Account) *apiv1.Login
+	// LoginStatus reports whether an account may log in now (rule A8).
+	LoginStatus(v *fsm.View, a *accounts.Account) *apiv1.Login
 	// Now returns the node's time.
 	Now() time.Time
 }
@@ -93,8 +93,8 @@ type Response struct {
 
 func okResponse(body any) *Response { return &Response{Status: http.StatusOK, Body: body} }
 
-// Owns reports whether a path belongs to SCIM, and so uses SCIM's formats.
-func Owns(path string) bool { return strings.HasPrefix(path, prefix) }
+// IsSCIMPath reports whether a path belongs to SCIM, and so uses SCIM's formats.
+func IsSCIMPath(path string) bool { return strings.HasPrefix(path, pathPrefix) }
 
 // CleanPath removes the extra slashes that providers send if their base URL was entered with a
 // trailing slash.
@@ -103,4 +103,4 @@ func CleanPath(path string) string {
 }
 
 // baseURL returns the base path of an area's SCIM endpoints.
-func baseURL(serial, area string) string { return prefix + "instances/" + serial + "/" + area }
+func baseURL(serial, area string) string { return pathPrefix + "instances/" + serial + "/" + area }

@@ -17,14 +17,14 @@ func userLocation(a *accounts.Account, area string) string {
 	return baseURL(strconv.FormatUint(a.Serial, 10), area) + "/Users/" + a.DirectoryID()
 }
 
-// selection says which attributes a response has besides schemas and id (RFC 7644, section 3.9). It
+// attributeSelection says which attributes a response has besides schemas and id (RFC 7644, section 3.9). It
 // selects the named ones, or all others if exclude is set.
-type selection struct {
+type attributeSelection struct {
 	named   map[string]bool
 	exclude bool
 }
 
-func (s selection) has(name string) bool {
+func (s attributeSelection) has(name string) bool {
 	if s.exclude {
 		return !s.named[name]
 	}
@@ -32,9 +32,9 @@ func (s selection) has(name string) bool {
 }
 
 // selectionOf reads the parameters attributes and excludedAttributes.
-func selectionOf(query url.Values) selection {
+func selectionOf(query url.Values) attributeSelection {
 	list := query.Get("attributes")
-	result := selection{named: map[string]bool{}, exclude: list == ""}
+	result := attributeSelection{named: map[string]bool{}, exclude: list == ""}
 	if result.exclude {
 		list = query.Get("excludedAttributes")
 	}
@@ -56,7 +56,7 @@ func (d *directory) convertUsers(accounts ...*accounts.Account) []apiv1.ScimUser
 	selected := selectionOf(d.Query)
 	users := make([]apiv1.ScimUser, len(accounts))
 	for i, a := range accounts {
-		users[i] = selected.buildUser(a, d.area, d.Cluster.Login(d.view, a))
+		users[i] = selected.buildUser(a, d.area, d.Cluster.LoginStatus(d.view, a))
 	}
 	return users
 }
@@ -64,7 +64,7 @@ func (d *directory) convertUsers(accounts ...*accounts.Account) []apiv1.ScimUser
 func (d *directory) convertUser(a *accounts.Account) apiv1.ScimUser { return d.convertUsers(a)[0] }
 
 // buildUser converts an account to a SCIM user with the selected attributes.
-func (s selection) buildUser(account *accounts.Account, area string, login *apiv1.Login) apiv1.ScimUser {
+func (s attributeSelection) buildUser(account *accounts.Account, area string, login *apiv1.Login) apiv1.ScimUser {
 	user := apiv1.ScimUser{Schemas: []string{userSchema}, ID: account.DirectoryID()}
 	if s.has("username") {
 		user.UserName = account.Name
@@ -93,7 +93,7 @@ func (s selection) buildUser(account *accounts.Account, area string, login *apiv
 }
 
 // addProfile adds the selected attributes of a profile to a user.
-func (s selection) addProfile(user *apiv1.ScimUser, profile *fsmpb.Profile) {
+func (s attributeSelection) addProfile(user *apiv1.ScimUser, profile *fsmpb.Profile) {
 	if s.has("externalid") {
 		user.ExternalID = profile.GetExternalId()
 	}

@@ -15,16 +15,17 @@ func (s *source) generateClient() ([]byte, error) {
 	for _, r := range s.Routes {
 		// The client has no SCIM routes. They are for identity providers, and programs use the account routes
 		// instead.
-		if strings.Contains(r.Route, " /scim/") {
+		if strings.Contains(r.MethodAndPath, " /scim/") {
 			continue
 		}
-		constants += fmt.Sprintf("route%s route = %q\n", mapFirstLetter(strings.ToUpper, r.OperationID), r.Route)
-		if r.Client == "" {
+		constants += fmt.Sprintf("route%s route = %q\n",
+			mapFirstLetter(strings.ToUpper, r.OperationID), r.MethodAndPath)
+		if r.ClientSignature == "" {
 			continue
 		}
 		method, err := s.generateMethod(r)
 		if err != nil {
-			return nil, fmt.Errorf("%s.yaml: %s: client: %w", r.tag, r.Route, err)
+			return nil, fmt.Errorf("%s.yaml: %s: client: %w", r.tag, r.MethodAndPath, err)
 		}
 		methods += method
 	}
@@ -40,30 +41,30 @@ const (
 ` + constants + ")\n" + methods))
 }
 
-// generateMethod generates the method that r.Client describes.
+// generateMethod generates the method that r.ClientSignature describes.
 func (s *source) generateMethod(r route) (string, error) {
 	name, declared, comment := parseClientSignature(r)
-	pathParams := strings.Count(r.Route, "{")
+	pathParams := strings.Count(r.MethodAndPath, "{")
 	declaresBody := len(declared) > pathParams
 	takesBody := r.Body != nil
 	if len(declared) < pathParams || declaresBody != takesBody || len(r.Responses) == 0 {
 		return "", errors.New("the parameters must be those of the path and then the body, and the route needs a response")
 	}
 	// A kind is a set of properties that routes share. buildPaths has already reported any error in the kinds.
-	routeKind, _ := s.resolveKinds(r.Own)
+	routeKind, _ := s.resolveKinds(r.OwnKind)
 	parameters := append([]string{"ctx context.Context"}, declared...)
 	// The generated method builds its request with the route's method read, write or change, as in
 	// routeGetPool.read(options, name).
 	builder := "change"
 	firstArgument := "ctx"
 	switch {
-	case slices.Contains(routeKind.Serve, "kind: read"):
+	case slices.Contains(routeKind.TableFields, "kind: read"):
 		parameters = append(parameters, "options ...ReadOption")
 		builder = "read"
 		firstArgument = "options"
-	case slices.Contains(routeKind.Serve, "kind: write"):
+	case slices.Contains(routeKind.TableFields, "kind: write"):
 		builder = "write"
-	case strings.HasPrefix(r.Route, "GET "):
+	case strings.HasPrefix(r.MethodAndPath, "GET "):
 		builder = "read"
 		firstArgument = "nil" // the route takes no read options
 	}
@@ -81,9 +82,10 @@ func (s *source) generateMethod(r route) (string, error) {
 		strings.Join(comment, "\n"), name, strings.Join(parameters, ","), resultType, request), nil
 }
 
-// parseClientSignature splits r.Client into the method's name, its declared parameters and the lines of its comment.
+// parseClientSignature splits r.ClientSignature into the method's name, its declared parameters and the lines of its
+// comment.
 func parseClientSignature(r route) (name string, declared, comment []string) {
-	lines := strings.Split(strings.TrimSpace(r.Client), "\n")
+	lines := strings.Split(strings.TrimSpace(r.ClientSignature), "\n")
 	// The last line is a signature such as "GetPool(name string)". Any earlier lines are its comment.
 	signature := lines[len(lines)-1]
 	name, parameterList, _ := strings.Cut(strings.TrimSuffix(signature, ")"), "(")

@@ -14,9 +14,9 @@ import (
 // An object is a YAML mapping that keeps its order. as[T] is a type assertion that gives the zero value if it fails.
 // removeKey returns the value that it has removed.
 
-// refusal is an error response that many routes share. It normally stands for all error codes with one HTTP status. If
-// Status is 0, it applies only to the kinds of routes (source.Kinds) that name it.
-type refusal struct {
+// errorResponse is an error response that many routes share. It normally stands for all error codes with one HTTP
+// status. If Status is 0, it applies only to the kinds of routes (source.Kinds) that name it.
+type errorResponse struct {
 	Name   string `yaml:"name"`
 	Status int    `yaml:"status"`
 	// Codes lists the codes with this status that don't come from package fsm.
@@ -24,13 +24,13 @@ type refusal struct {
 	Response response `yaml:",inline"`
 }
 
-// statuses returns the HTTP status of every error code.
-func (s *source) statuses() map[string]int {
+// statusByCode returns the HTTP status of every error code.
+func (s *source) statusByCode() map[string]int {
 	all := make(map[string]int)
 	for code := range refusals.Codes() {
 		all[string(code)] = refusals.Status(code)
 	}
-	for _, r := range s.Refusals {
+	for _, r := range s.ErrorResponses {
 		for _, code := range r.Codes {
 			all[code] = r.Status
 		}
@@ -50,7 +50,7 @@ func (s *source) buildComponents() object {
 
 func (s *source) buildErrorResponses() object {
 	var responses object
-	for _, r := range s.Refusals {
+	for _, r := range s.ErrorResponses {
 		r.Response.Content.Schema = cmp.Or(r.Response.Content.Schema, "Problem")
 		commonHeaders := s.Kinds["any"].Headers
 		expanded := s.expandResponse(r.Response, commonHeaders, "application/problem+json")
@@ -60,7 +60,7 @@ func (s *source) buildErrorResponses() object {
 }
 
 func expandHeaderComponent(_ string, shorthand any) any {
-	header := withSchema(as[object](shorthand))
+	header := withExpandedSchema(as[object](shorthand))
 	removeKey(&header, "name") // OpenAPI doesn't allow a name in a header object
 	return header
 }
@@ -69,7 +69,7 @@ func expandHeaderComponent(_ string, shorthand any) any {
 func (s *source) expandSchemaComponent(name string, shorthand any) any {
 	schema := as[object](shorthand)
 	if name == "Code" {
-		codes := slices.Sorted(maps.Keys(s.statuses()))
+		codes := slices.Sorted(maps.Keys(s.statusByCode()))
 		return append(schema, entry("enum", codes))
 	}
 	return expandSchema(s.applyExtends(schema))
@@ -104,11 +104,11 @@ func expandParameter(shorthand any) any {
 	if name, ok := shorthand.(string); ok {
 		return reference("parameters", name)
 	}
-	return withSchema(as[object](shorthand))
+	return withExpandedSchema(as[object](shorthand))
 }
 
-// withSchema expands the schema of a parameter or header.
-func withSchema(o object) object {
+// withExpandedSchema expands the schema of a parameter or header.
+func withExpandedSchema(o object) object {
 	return mapValues(o, func(key string, value any) any {
 		if key == "schema" {
 			return expandSchema(value)

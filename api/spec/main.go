@@ -41,14 +41,14 @@ const (
 )
 
 // source is the content of one YAML file, or of all files once they are merged. A name must be unique across all files.
-// Kinds are sets of properties that routes share, and Refusals are the error responses.
+// Kinds are sets of properties that routes share.
 type source struct {
-	Kinds      map[string]kind `yaml:"kinds"`
-	Routes     []route         `yaml:"routes"`
-	Refusals   []refusal       `yaml:"refusals"`
-	Parameters object          `yaml:"parameters"`
-	Headers    object          `yaml:"headers"`
-	Schemas    object          `yaml:"schemas"`
+	Kinds          map[string]kind `yaml:"kinds"`
+	Routes         []route         `yaml:"routes"`
+	ErrorResponses []errorResponse `yaml:"refusals"`
+	Parameters     object          `yaml:"parameters"`
+	Headers        object          `yaml:"headers"`
+	Schemas        object          `yaml:"schemas"`
 }
 
 func main() {
@@ -126,7 +126,8 @@ func generate(files fs.FS) (map[string][]byte, error) {
 	outputs["api/route.gen.go"] = table
 	outputs["client/route.gen.go"] = client
 	for name, content := range map[string]any{"api/openapi.yaml": public, "api/apiv1/overlay.gen.yaml": overlay} {
-		text, err := yaml.MarshalWithOptions(compact(content), yaml.IndentSequence(true), yaml.UseLiteralStyleIfMultiline(true))
+		text, err := yaml.MarshalWithOptions(withFlowStyle(content),
+			yaml.IndentSequence(true), yaml.UseLiteralStyleIfMultiline(true))
 		if err != nil {
 			return nil, err
 		}
@@ -151,7 +152,7 @@ func (s *source) mergeFile(files fs.FS, name string) error {
 		}
 		s.Kinds[key] = k
 	}
-	s.Refusals = append(s.Refusals, file.Refusals...)
+	s.ErrorResponses = append(s.ErrorResponses, file.ErrorResponses...)
 	if err := mergeDefinitions(&s.Parameters, file.Parameters, name); err != nil {
 		return err
 	}

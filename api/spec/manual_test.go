@@ -60,7 +60,7 @@ func TestManualSettings(t *testing.T) {
 // The page describes the errors that don't come from package fsm by hand, because their messages are not in a table.
 func TestEveryErrorCodeIsDocumented(t *testing.T) {
 	page := manual.Read(t, "reference/errors.md")
-	for code, status := range mustLoad(t).statuses() {
+	for code, status := range mustLoad(t).statusByCode() {
 		if !strings.Contains(page, fmt.Sprintf("\n| `%s` | %d |", code, status)) {
 			t.Errorf("the page lacks the code %s with status %d", code, status)
 		}

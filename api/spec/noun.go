@@ -20,13 +20,12 @@ import (
 // [github.com/licet/licet/internal/display/noun.Field] explains them, except for these two:
 //
 //   - `words` names the field in the console's audit trail.
-//   - `unit` makes a number a duration, which people read and type as 90s or 4h. It is one of the [timeUnits].
+//   - `unit` makes a number a duration, which people read and type as 90s or 4h. It is a key of [secondsPerUnit].
 //
 // Both apply to all fields of the same name, in any schema.
 var nounKeys = []string{"flag", "label", "hint", "heading", "about", "kind", "words", "unit"}
 
-// timeUnits has the number of seconds in each unit.
-var timeUnits = map[string]int{"seconds": 1, "minutes": 60, "hours": 3600, "days": 86400}
+var secondsPerUnit = map[string]int{"seconds": 1, "minutes": 60, "hours": 3600, "days": 86400}
 
 // propertiesOfSchema returns the properties of a schema, or nil.
 func propertiesOfSchema(schema any) object { return as[object](get(as[object](schema), "properties")) }
@@ -77,20 +76,20 @@ func (s *source) generateNouns() ([]byte, error) {
 		}
 		text += "}\n"
 	}
-	tables, err := s.wordsAndUnits()
+	tables, err := s.generateWordsAndUnits()
 	if err != nil {
 		return nil, err
 	}
 	return format.Source([]byte(text + tables))
 }
 
-// wordsAndUnits generates the tables of the keys `words` and `unit`.
-func (s *source) wordsAndUnits() (string, error) {
-	words, err := s.byFieldName("words")
+// generateWordsAndUnits generates the tables of the keys `words` and `unit`.
+func (s *source) generateWordsAndUnits() (string, error) {
+	words, err := s.valuesByFieldName("words")
 	if err != nil {
 		return "", err
 	}
-	units, err := s.byFieldName("unit")
+	units, err := s.valuesByFieldName("unit")
 	if err != nil {
 		return "", err
 	}
@@ -101,7 +100,7 @@ func (s *source) wordsAndUnits() (string, error) {
 	}
 	text += "}\n\n// fieldScales has the fields that are durations, by name.\nvar fieldScales = map[string]Scale{\n"
 	for _, e := range units {
-		seconds, known := timeUnits[as[string](e.Value)]
+		seconds, known := secondsPerUnit[as[string](e.Value)]
 		if !known {
 			return "", fmt.Errorf("%s: the unit must be seconds, minutes, hours or days", e.Key)
 		}
@@ -110,9 +109,9 @@ func (s *source) wordsAndUnits() (string, error) {
 	return text + "}\n", nil
 }
 
-// byFieldName maps the name of each property that has a key, such as `unit`, to the value of that key. Properties of
-// the same name must agree in all schemas.
-func (s *source) byFieldName(key string) (object, error) {
+// valuesByFieldName maps the name of each property that has a key, such as `unit`, to the value of that key. Properties
+// of the same name must agree in all schemas.
+func (s *source) valuesByFieldName(key string) (object, error) {
 	var values object
 	for _, schema := range s.Schemas {
 		for _, property := range propertiesOfSchema(schema.Value) {

@@ -44,25 +44,25 @@ func mapValues(o object, f func(key string, value any) any) object {
 	return mapped
 }
 
-// compact marks each list or mapping of simple values to be written on one line.
-func compact(value any) any {
+// withFlowStyle marks each list or mapping of simple values to be written on one line.
+func withFlowStyle(value any) any {
 	var allSimple bool
 	switch v := value.(type) {
 	case object:
 		allSimple = !slices.ContainsFunc(v, func(e yaml.MapItem) bool { return needsOwnLine(e.Value) })
-		value = mapValues(v, func(_ string, child any) any { return compact(child) })
+		value = mapValues(v, func(_ string, child any) any { return withFlowStyle(child) })
 	case []any:
 		allSimple = !slices.ContainsFunc(v, needsOwnLine)
 		list := make([]any, len(v))
 		for i, child := range v {
-			list[i] = compact(child)
+			list[i] = withFlowStyle(child)
 		}
 		value = list
 	default:
 		return value
 	}
 	if allSimple {
-		return oneLine{value}
+		return flowStyle{value}
 	}
 	return value
 }
@@ -78,9 +78,9 @@ func needsOwnLine(value any) bool {
 	return false
 }
 
-// oneLine is a list or mapping that is written in YAML's flow style, such as [a, b].
-type oneLine struct{ value any }
+// flowStyle is a list or mapping that is written in YAML's flow style, such as [a, b].
+type flowStyle struct{ value any }
 
-func (o oneLine) MarshalYAML() ([]byte, error) {
+func (o flowStyle) MarshalYAML() ([]byte, error) {
 	return yaml.MarshalWithOptions(o.value, yaml.Flow(true))
 }

@@ -5,8 +5,8 @@ import (
 	"regexp"
 )
 
-// ownType matches a Go type that only package apiv1 has, such as Code or map[string]Fact.
-var ownType = regexp.MustCompile(`(^|[\]*])[A-Z]`)
+// apiv1TypePattern matches a Go type that only package apiv1 has, such as Code or map[string]Fact.
+var apiv1TypePattern = regexp.MustCompile(`(^|[\]*])[A-Z]`)
 
 // extractGoTypes returns value without the x-go-type hints that name types of package apiv1, because clients that
 // other people generate would not compile with them. For each hint, it appends to actions an OpenAPI overlay action
@@ -14,7 +14,7 @@ var ownType = regexp.MustCompile(`(^|[\]*])[A-Z]`)
 func extractGoTypes(value any, path string, actions *[]any) any {
 	switch v := value.(type) {
 	case object:
-		if ownType.MatchString(as[string](get(v, "x-go-type"))) {
+		if apiv1TypePattern.MatchString(as[string](get(v, "x-go-type"))) {
 			hint := entry("x-go-type", removeKey(&v, "x-go-type"))
 			*actions = append(*actions, object{entry("target", path), entry("update", object{hint})})
 		}

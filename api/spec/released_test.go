@@ -13,7 +13,7 @@ import (
 
 // releasedLine is what a file in testdata/released says about a setting.
 func releasedLine(x setting) string {
-	return fmt.Sprintf("%s: %d to %d, since %d", x.name, x.minimum, x.maximum, *x.Since)
+	return fmt.Sprintf("%s: %d to %d, since %d", x.name, x.minimum, x.maximum, *x.SinceRevision)
 }
 
 // releasedText is the file that a release with these settings gets.
@@ -39,7 +39,7 @@ func incompatibilities(settings []setting, file string) (found []string) {
 		switch {
 		case isReleased:
 			kept = append(kept, releasedLine(x))
-		case *x.Since <= rules:
+		case *x.SinceRevision <= rules:
 			found = append(found, fmt.Sprintf("%s is new, so its `since` must be above %d", x.name, rules))
 		case x.minimum != 0:
 			found = append(found, x.name+" is new, so its minimum must be 0, which is its value in existing pools")
@@ -95,7 +95,7 @@ func TestReleasedPoolSettings(t *testing.T) {
 func TestIncompatibleSettingsAreFound(t *testing.T) {
 	const file = "rules 5\na: 1 to 9, since 0\nb: 0 to 1, since 4\n"
 	row := func(name string, least, most uint64, since uint32) setting {
-		return setting{name: name, minimum: least, maximum: most, Since: &since}
+		return setting{name: name, minimum: least, maximum: most, SinceRevision: &since}
 	}
 	a, b := row("a", 1, 9, 0), row("b", 0, 1, 4)
 	for name, c := range map[string]struct {

@@ -15,45 +15,43 @@ import (
 // kind is a set of route properties that works like a mixin. The YAML files define named kinds for what several routes
 // share. A route lists them under `kinds`, and adds properties of its own.
 type kind struct {
-	// Kinds names the kinds that this one includes.
-	Kinds []string `yaml:"kinds"`
+	// Includes names the kinds that this one includes.
+	Includes []string `yaml:"kinds"`
 	// Each of Parameters is a definition, or the name of a shared one. They come before those of the included kinds.
 	// Naming an included parameter here moves it to this position.
 	Parameters []any `yaml:"parameters"`
 	// Headers are added to every successful response.
 	Headers []string `yaml:"headers"`
-	// Problems lists the error codes that the route can return. They determine its error statuses and responses.
-	Problems []string `yaml:"problems"`
-	// Open routes need no token.
-	Open bool `yaml:"open"`
+	// ErrorCodes lists the error codes that the route can return. They determine its error statuses and responses.
+	ErrorCodes   []string `yaml:"problems"`
+	NeedsNoToken bool     `yaml:"open"`
 	// MediaType is the default media type of bodies.
 	MediaType string `yaml:"mediaType"`
-	// Refusal names an error response to use for all problems, instead of the usual response of each status.
-	Refusal string `yaml:"refusal"`
-	// Serve has Go source for fields of the route's entry in the route table, such as "scopeParam: FIRST". FIRST is
-	// replaced with the name of the path's first parameter: "pool" for /v1/pools/{pool}.
-	Serve []string `yaml:"serve"`
+	// ErrorResponse names an error response to use for all problems, instead of the usual response of each status.
+	ErrorResponse string `yaml:"refusal"`
+	// TableFields has Go source for fields of the route's entry in the route table, such as "scopeParam: FIRST". FIRST
+	// is replaced with the name of the path's first parameter: "pool" for /v1/pools/{pool}.
+	TableFields []string `yaml:"serve"`
 }
 
 // route describes one API operation.
 type route struct {
-	// Route is the method and the path.
-	Route       string `yaml:"route"`
-	OperationID string `yaml:"operationId"`
-	Summary     string `yaml:"summary"`
-	Description string `yaml:"description"`
-	// Own has the properties that are written in the route itself, before resolveKinds adds the included ones.
-	Own  kind  `yaml:",inline"`
-	Body *body `yaml:"body"`
+	MethodAndPath string `yaml:"route"`
+	OperationID   string `yaml:"operationId"`
+	Summary       string `yaml:"summary"`
+	Description   string `yaml:"description"`
+	// OwnKind has the properties that are written in the route itself, before resolveKinds adds the included ones.
+	OwnKind kind  `yaml:",inline"`
+	Body    *body `yaml:"body"`
 	// Responses holds the successful responses, by status.
 	Responses map[int]response `yaml:"responses"`
 	// Handler is the route's handler, as Go source. The default is the service's method named by OperationID.
 	Handler string `yaml:"handler"`
-	// Client is the signature of a method to generate in package client. It is empty for a hand-written
+	// ClientSignature is the signature of a method to generate in package client. It is empty for a hand-written
 	// method. The form is `Name(parameters)` as in Go, without the context and the read options. The first
 	// parameters fill the path, and the others are the body or its fields. Comment lines may come first;
 	// without them, Summary is the comment.
-	Client string `yaml:"client"`
+	ClientSignature string `yaml:"client"`
 	// tag is the name of the route's YAML file without the extension, and its OpenAPI tag.
 	tag string
 }
@@ -81,9 +79,9 @@ func (s *source) buildPaths() (object, error) {
 	for _, r := range s.Routes {
 		operation, err := s.buildOperation(r)
 		if err != nil {
-			return nil, fmt.Errorf("%s.yaml: %s: %w", r.tag, r.Route, err)
+			return nil, fmt.Errorf("%s.yaml: %s: %w", r.tag, r.MethodAndPath, err)
 		}
-		method, path, _ := strings.Cut(r.Route, " ")
+		method, path, _ := strings.Cut(r.MethodAndPath, " ")
 		// Replace the path's entry with one that also has this method.
 		methods := as[object](removeKey(&paths, path))
 		methods = append(methods, entry(strings.ToLower(method), operation))
@@ -105,12 +103,13 @@ var routes = []route{
 `
 	for _, r := range s.Routes {
 		// buildPaths has already reported any error in the kinds.
-		k, _ := s.resolveKinds(r.Own)
+		k, _ := s.resolveKinds(r.OwnKind)
 		row := strings.Join(s.routeFields(r, k), ", ")
 		// Don't let a route go unprotected by mistake. It must require a right, or be marked as personal or open.
 		checksAccess := strings.Contains(row, "right: ") || strings.Contains(row, "personal: ")
-		if !k.Open && !checksAccess {
-			return nil, fmt.Errorf("%s.yaml: %s: its kinds name no right, and it is neither open nor personal", r.tag, r.Route)
+		if !k.NeedsNoToken && !checksAccess {
+			return nil, fmt.Errorf("%s.yaml: %s: its kinds name no right, and it is neither open nor personal",
+				r.tag, r.MethodAndPath)
 		}
 		text += "{" + row + "},\n"
 	}
@@ -119,14 +118,14 @@ var routes = []route{
 
 // routeFields returns the fields of a route's entry in the table, as Go source.
 func (s *source) routeFields(r route, k kind) []string {
-	method, path, _ := strings.Cut(r.Route, " ")
+	method, path, _ := strings.Cut(r.MethodAndPath, " ")
 	_, afterBrace, _ := strings.Cut(path, "{")
 	firstParameter, _, _ := strings.Cut(afterBrace, "}")
 	fields := []string{fmt.Sprintf("method: %q, path: %q", method, path)}
-	for _, field := range k.Serve {
+	for _, field := range k.TableFields {
 		fields = append(fields, strings.Replace(field, "FIRST", strconv.Quote(firstParameter), 1))
 	}
-	if k.Open {
+	if k.NeedsNoToken {
 		fields = append(fields, "open: true")
 	}
 	if r.Body != nil {
@@ -178,10 +177,10 @@ func (s *source) appendParameterFields(fields []string, parameters []any) []stri
 	return fields
 }
 
-// resolveKinds merges the included kinds into k. For MediaType and Refusal, k's own value wins, and then that of the
-// last kind in the list. The loop therefore runs backwards, and keeps the first value that it finds.
+// resolveKinds merges the included kinds into k. For MediaType and ErrorResponse, k's own value wins, and then that of
+// the last kind in the list. The loop therefore runs backwards, and keeps the first value that it finds.
 func (s *source) resolveKinds(k kind) (kind, error) {
-	for _, name := range slices.Backward(k.Kinds) {
+	for _, name := range slices.Backward(k.Includes) {
 		included, err := s.resolveNamedKind(name)
 		if err != nil {
 			return k, err
@@ -195,11 +194,11 @@ func (s *source) resolveKinds(k kind) (kind, error) {
 			}
 		}
 		k.Headers = slices.Concat(included.Headers, k.Headers)
-		k.Problems = slices.Concat(included.Problems, k.Problems)
-		k.Serve = slices.Concat(included.Serve, k.Serve)
-		k.Open = k.Open || included.Open
+		k.ErrorCodes = slices.Concat(included.ErrorCodes, k.ErrorCodes)
+		k.TableFields = slices.Concat(included.TableFields, k.TableFields)
+		k.NeedsNoToken = k.NeedsNoToken || included.NeedsNoToken
 		k.MediaType = cmp.Or(k.MediaType, included.MediaType)
-		k.Refusal = cmp.Or(k.Refusal, included.Refusal)
+		k.ErrorResponse = cmp.Or(k.ErrorResponse, included.ErrorResponse)
 	}
 	return k, nil
 }
@@ -209,7 +208,7 @@ func (s *source) resolveNamedKind(name string) (kind, error) {
 	k, defined := s.Kinds[name]
 	if strings.HasPrefix(name, "May") {
 		// A name such as MayRead is not defined in YAML. It stands for that right of package roles.
-		k.Serve = []string{"right: roles." + name}
+		k.TableFields = []string{"right: roles." + name}
 	} else if !defined {
 		return kind{}, fmt.Errorf("there is no kind %s", name)
 	}
@@ -220,9 +219,9 @@ func (s *source) resolveNamedKind(name string) (kind, error) {
 func (s *source) buildOperation(r route) (object, error) {
 	if r.Body != nil {
 		// The kind "body" adds the errors that any request body can cause, such as body_too_large.
-		r.Own.Kinds = append([]string{"body"}, r.Own.Kinds...)
+		r.OwnKind.Includes = append([]string{"body"}, r.OwnKind.Includes...)
 	}
-	routeKind, err := s.resolveKinds(r.Own)
+	routeKind, err := s.resolveKinds(r.OwnKind)
 	if err != nil {
 		return nil, err
 	}
@@ -234,7 +233,7 @@ func (s *source) buildOperation(r route) (object, error) {
 	if r.Description != "" {
 		o = append(o, entry("description", r.Description))
 	}
-	if routeKind.Open {
+	if routeKind.NeedsNoToken {
 		o = append(o, entry("security", []any{})) // in OpenAPI, an empty list turns authentication off
 	}
 	o = append(o, entry("x-problems", problems))
@@ -260,9 +259,9 @@ func (s *source) buildOperation(r route) (object, error) {
 
 // buildProblems returns a route's problem codes and error responses, both keyed by status.
 func (s *source) buildProblems(k kind) (codes, responses object, err error) {
-	statuses := s.statuses()
+	statuses := s.statusByCode()
 	byStatus := make(map[int][]any)
-	for _, code := range slices.Compact(slices.Sorted(slices.Values(k.Problems))) {
+	for _, code := range slices.Compact(slices.Sorted(slices.Values(k.ErrorCodes))) {
 		status, ok := statuses[code]
 		if !ok {
 			return nil, nil, fmt.Errorf("neither fsm/refusals/codes.go nor problems.yaml has the code %s", code)
@@ -270,12 +269,12 @@ func (s *source) buildProblems(k kind) (codes, responses object, err error) {
 		byStatus[status] = append(byStatus[status], code)
 	}
 	for _, status := range slices.Sorted(maps.Keys(byStatus)) {
-		i := slices.IndexFunc(s.Refusals, func(r refusal) bool { return r.Status == status })
+		i := slices.IndexFunc(s.ErrorResponses, func(r errorResponse) bool { return r.Status == status })
 		if i < 0 {
 			return nil, nil, fmt.Errorf("problems.yaml has no refusal with the status %d", status)
 		}
 		codes = append(codes, entry(strconv.Itoa(status), byStatus[status]))
-		responseName := cmp.Or(k.Refusal, s.Refusals[i].Name)
+		responseName := cmp.Or(k.ErrorResponse, s.ErrorResponses[i].Name)
 		responses = append(responses, entry(strconv.Itoa(status), reference("responses", responseName)))
 	}
 	return codes, responses, nil

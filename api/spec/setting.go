@@ -23,18 +23,18 @@ import (
 //
 // A number or boolean that isn't plain says `setting: custom`, and hand-written code takes care of it.
 type setting struct {
-	// Since is the revision of the rules that a cluster needs for a value other than 0 or false.
-	Since *uint32 `yaml:"since"`
+	// SinceRevision is the revision of the rules that a cluster needs for a value other than 0 or false.
+	SinceRevision *uint32 `yaml:"since"`
 	// Show is the line in `licet pool show`. With `show: none`, no line is generated.
 	Show *showLine `yaml:"show"`
 	// Example is the line in the file that `licet pool example` prints.
 	Example exampleLine `yaml:"example"`
-	// Draw lists the values from which randomised tests choose, the most ordinary one first. A value that is listed
-	// twice is chosen more often. With `draw: none`, no such choice is generated.
-	Draw []any `yaml:"draw"`
-	// Replay says how reports treat the setting when they replay recorded requests with another number of seats.
+	// TestValues lists the values from which randomised tests choose, the most ordinary one first. A value that is
+	// listed twice is chosen more often. With `draw: none`, no such choice is generated.
+	TestValues []any `yaml:"draw"`
+	// ReplayMode says how reports treat the setting when they replay recorded requests with another number of seats.
 	// Without it, the state machine applies the pool's own value. The constants below are the alternatives.
-	Replay string `yaml:"replay"`
+	ReplayMode string `yaml:"replay"`
 
 	name string
 	// minimum and maximum are the property's bounds. A boolean counts as 0 or 1.
@@ -117,7 +117,7 @@ func readSetting(name string, property object) (setting, error) {
 	if err := yaml.UnmarshalWithOptions(text, &result, yaml.Strict()); err != nil {
 		return result, err
 	}
-	return result, cmp.Or(result.check(), result.checkShow(), result.checkDraw())
+	return result, cmp.Or(result.check(), result.checkShow(), result.checkTestValues())
 }
 
 func requireKeys(o object, keys ...string) error {
@@ -148,11 +148,11 @@ func (s *setting) resolveGoName() error {
 
 func (s *setting) check() error {
 	switch {
-	case s.Since == nil || *s.Since > rules.Newest:
+	case s.SinceRevision == nil || *s.SinceRevision > rules.Newest:
 		return fmt.Errorf("`since` must be a revision of the rules, and the newest is %d", rules.Newest)
 	case s.Example.Value == nil || s.Example.Comment == "":
 		return errors.New("`example` needs a value and a comment")
-	case !slices.Contains([]string{"", replayNeutral, replayZero, replayMaximum}, s.Replay):
+	case !slices.Contains([]string{"", replayNeutral, replayZero, replayMaximum}, s.ReplayMode):
 		return errors.New("`replay` must be neutral, zero or maximum, or be left out")
 	}
 	return nil
@@ -173,15 +173,15 @@ func (s *setting) checkShow() error {
 	return nil
 }
 
-func (s *setting) checkDraw() error {
+func (s *setting) checkTestValues() error {
 	turnsOn := false
-	for _, value := range s.Draw {
+	for _, value := range s.TestValues {
 		if !s.allowsValue(value) {
 			return fmt.Errorf("`draw` has %v, which is not a value of the setting", value)
 		}
 		turnsOn = turnsOn || as[uint64](value) != 0 || as[bool](value)
 	}
-	if s.Draw != nil && !turnsOn {
+	if s.TestValues != nil && !turnsOn {
 		return errors.New("`draw` needs a value that turns the setting on")
 	}
 	return nil

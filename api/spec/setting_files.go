@@ -73,7 +73,8 @@ func stateMachineTable(settings []setting) string {
 	text.WriteString("// poolFields are the plain settings of a pool, in the order in which they are checked.\n")
 	text.WriteString("var poolFields = []poolField{\n")
 	for _, x := range inCheckOrder(settings) {
-		fmt.Fprintf(&text, "{name: %q, least: %d, most: %d, since: %d},\n", x.name, x.minimum, x.maximum, *x.Since)
+		fmt.Fprintf(&text, "{name: %q, least: %d, most: %d, since: %d},\n",
+			x.name, x.minimum, x.maximum, *x.SinceRevision)
 	}
 	return text.String() + "}\n"
 }
@@ -121,16 +122,16 @@ func (s setting) exampleLine() string {
 
 const fsmpbImport = "import \"github.com/licet/licet/fsm/fsmpb\"\n\n"
 
-// isSet returns a Go expression that is true if the pool p has the setting.
-func (s setting) isSet() string {
+// isSetExpression returns a Go expression that is true if the pool p has the setting.
+func (s setting) isSetExpression() string {
 	if s.goType == "bool" {
 		return "p." + s.goName
 	}
 	return "p." + s.goName + " != 0"
 }
 
-// literal returns a value of the setting as Go source.
-func (s setting) literal(n uint64) string {
+// goLiteral returns a value of the setting as Go source.
+func (s setting) goLiteral(n uint64) string {
 	if s.goType == "bool" {
 		return strconv.FormatBool(n != 0)
 	}
@@ -142,15 +143,15 @@ func (s setting) literal(n uint64) string {
 func replayFunctions(settings []setting) string {
 	var overrides, conditions []string
 	for _, item := range settings {
-		switch item.Replay {
+		switch item.ReplayMode {
 		case "":
 			// By default, a replay keeps the setting. A pool that uses it must then be replayed with the real state
 			// machine, because the simpler simulation doesn't know the setting.
-			conditions = append(conditions, item.isSet())
+			conditions = append(conditions, item.isSetExpression())
 		case replayZero:
-			overrides = append(overrides, "p."+item.goName+" = "+item.literal(0))
+			overrides = append(overrides, "p."+item.goName+" = "+item.goLiteral(0))
 		case replayMaximum:
-			overrides = append(overrides, "p."+item.goName+" = "+item.literal(item.maximum))
+			overrides = append(overrides, "p."+item.goName+" = "+item.goLiteral(item.maximum))
 		}
 	}
 	return "package replay\n\n" + fsmpbImport +
@@ -167,7 +168,7 @@ func workloadSettings(settings []setting) string {
 	text.WriteString("// plainSettings are the settings that are drawn from a list of values.\n")
 	text.WriteString("var plainSettings = []Setting{\n")
 	for _, item := range settings {
-		if item.Draw != nil {
+		if item.TestValues != nil {
 			text.WriteString(item.workloadRow())
 		}
 	}
@@ -175,15 +176,15 @@ func workloadSettings(settings []setting) string {
 }
 
 // workloadRow returns the setting's row in that table. A row has the setting's name, a function that gives a pool one
-// of the values in s.Draw at random, and a function that says whether a pool has the setting.
+// of the values in s.TestValues at random, and a function that says whether a pool has the setting.
 func (s setting) workloadRow() string {
 	var values []string
-	for _, value := range s.Draw {
+	for _, value := range s.TestValues {
 		values = append(values, fmt.Sprint(value))
 	}
 	name := strings.ReplaceAll(s.name, "_", " ")
 	assignment := fmt.Sprintf("p.%s = Pick[%s](w.Dice, %q, %s)", s.goName, s.goType, name, strings.Join(values, ", "))
 	drawFunc := "func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {\n" + assignment + "\n}"
-	isSetFunc := "func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return " + s.isSet() + " }"
+	isSetFunc := "func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return " + s.isSetExpression() + " }"
 	return fmt.Sprintf("{%q, %s, %s},\n", name, drawFunc, isSetFunc)
 }

@@ -19,21 +19,21 @@ import (
 const (
 	// refusalLogInterval is the minimum time between two log lines about refused connections.
 	refusalLogInterval = time.Minute
-	// An excess connection is one over the limits. At most maxExcess are open at once, each for at most
+	// An excess connection is one over the limits. At most maxExcessConns are open at once, each for at most
 	// excessTimeout.
-	maxExcess, excessTimeout = 1024, 2 * time.Second
+	maxExcessConns, excessTimeout = 1024, 2 * time.Second
 )
 
 // Connections limits the number of open connections on a listener.
 type Connections struct {
-	// MaxTotal is the total limit. MaxPerAddress is the limit per address (see PrefixOf).
+	// For MaxPerAddress, an IPv6 /64 counts as one address.
 	MaxTotal, MaxPerAddress int
 	// Meter counts refused connections.
 	Meter interface{ Refused(kind string) }
 	Log   hclog.Logger
 }
 
-// Listen wraps l to enforce the limits. Use the result only with a server from api.Server.
+// Listen wraps l to enforce the limits. Use the result only with a server from api.NewServer.
 //
 // Once a limit is half used, connections are closed after each response, so idle connections never
 // use it up. A connection over a limit has a moment to send one request. An
@@ -54,10 +54,10 @@ type limitedListener struct {
 	logLimiter rate.Sometimes
 
 	mu            sync.Mutex
-	open          int
+	openTotal     int
 	openByAddress map[netip.Prefix]int
-	// excess holds the connections over the limits, oldest first.
-	excess list.List
+	// excessConns holds the connections over the limits, oldest first.
+	excessConns list.List
 }
 
 // Accept returns the next connection.
@@ -66,7 +66,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Conn{Conn: conn, listener: l, address: PrefixOf(conn.RemoteAddr().String())}
+	c := &Conn{Conn: conn, listener: l, address: ClientPrefix(conn.RemoteAddr().String())}
 	oldest := l.addConn(c)
 	if oldest != nil {
 		_ = oldest.Close()
@@ -87,23 +87,23 @@ func (l *limitedListener) addConn(c *Conn) *Conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
-	case l.open >= l.limits.MaxTotal:
+	case l.openTotal >= l.limits.MaxTotal:
 		c.ExceededLimit = KindConnections
 	case l.openByAddress[c.address] >= l.limits.MaxPerAddress:
 		c.ExceededLimit = KindAddressConnections
 	default:
-		l.open++
+		l.openTotal++
 		l.openByAddress[c.address]++
 		c.counted = true
 		return nil
 	}
 	// The connection is over a limit. It stays open just long enough for one request.
-	c.excessElement = l.excess.PushBack(c)
-	c.timer = time.AfterFunc(excessTimeout, func() { _ = c.Close() })
-	if l.excess.Len() <= min(maxExcess, l.limits.MaxTotal) {
+	c.excessElement = l.excessConns.PushBack(c)
+	c.closeTimer = time.AfterFunc(excessTimeout, func() { _ = c.Close() })
+	if l.excessConns.Len() <= min(maxExcessConns, l.limits.MaxTotal) {
 		return nil
 	}
-	return l.excess.Front().Value.(*Conn)
+	return l.excessConns.Front().Value.(*Conn)
 }
 
 // Conn is a connection that counts towards the limits until it is closed.
@@ -115,30 +115,30 @@ type Conn struct {
 	ExceededLimit string
 
 	// The listener's mutex guards these fields.
-	counted       bool          // the connection is included in the listener's open and openByAddress
+	counted       bool          // the connection is included in the listener's openTotal and openByAddress
 	excessElement *list.Element // an excess connection's place in the listener's list
-	timer         *time.Timer   // closes an excess connection after excessTimeout
+	closeTimer    *time.Timer   // closes an excess connection after excessTimeout
 }
 
 // Close may be called more than once.
 func (c *Conn) Close() error {
-	c.Release()
+	c.StopCounting()
 	return c.Conn.Close()
 }
 
-// Release stops counting the connection, both towards the limits and as an excess connection.
-func (c *Conn) Release() {
+// StopCounting removes the connection from the listener's counts and from its excess connections.
+func (c *Conn) StopCounting() {
 	l := c.listener
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if c.counted {
 		c.counted = false
-		l.open--
+		l.openTotal--
 		decrement(l.openByAddress, c.address)
 	}
 	if c.excessElement != nil {
-		l.excess.Remove(c.excessElement)
-		c.timer.Stop()
+		l.excessConns.Remove(c.excessElement)
+		c.closeTimer.Stop()
 	}
 }
 
@@ -151,7 +151,7 @@ func (c *Conn) ShouldClose() bool {
 		return true
 	}
 	// Idle connections may use only half of each limit.
-	return l.open > l.limits.MaxTotal/2 || l.openByAddress[c.address] > l.limits.MaxPerAddress/2
+	return l.openTotal > l.limits.MaxTotal/2 || l.openByAddress[c.address] > l.limits.MaxPerAddress/2
 }
 
 // LimitProblem returns the problem that tells an excess connection which limit it exceeded.

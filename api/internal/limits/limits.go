@@ -8,7 +8,7 @@ import "net/netip"
 const (
 	KindPrincipalRate      = "rate_principal"
 	KindAddressRate        = "rate_address"
-	KindUnknownRate        = "rate_unknown"
+	KindAuthFailureRate    = "rate_unknown"
 	KindWaits              = "waits"
 	KindConnections        = "connections"
 	KindAddressConnections = "connections_of_address"
@@ -22,11 +22,11 @@ func decrement[K comparable](counts map[K]int, key K) {
 	}
 }
 
-// PrefixOf returns the prefix under which a remote address ("host:port") is limited. This is the
+// ClientPrefix returns the prefix under which a remote address ("host:port") is limited. This is the
 // address itself for IPv4. For IPv6 it is the /64, because one client can own all of it. All
 // unparsable addresses share the zero Prefix. Headers such as X-Forwarded-For are ignored, because
 // anyone can send them.
-func PrefixOf(remote string) netip.Prefix {
+func ClientPrefix(remote string) netip.Prefix {
 	at, err := netip.ParseAddrPort(remote)
 	if err != nil {
 		return netip.Prefix{}

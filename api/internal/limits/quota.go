@@ -26,7 +26,7 @@ func (q *QuotaCounter) Acquire(customer string, quota, maximum int) (running int
 	if q.total >= maximum {
 		return running, false
 	}
-	// A customer's quota shrinks as other callers use up the maximum.
+	// A customer's quota shrinks as other callers use up the maximum, so that some room stays for further customers.
 	usedByOthers := q.total - running
 	if customer != "" && running >= contracts.ScaledQuota(quota, maximum, usedByOthers) {
 		return running, false

@@ -40,9 +40,9 @@ type Rates struct {
 // RateLimiter holds the token buckets for one set of Rates. It is replaced when the Rates change.
 type RateLimiter struct {
 	Rates
-	ByPrincipal     Buckets[string]
-	ByAddress       Buckets[netip.Prefix]
-	Unauthenticated Buckets[netip.Prefix]
+	ByPrincipal  Buckets[string]
+	ByAddress    Buckets[netip.Prefix]
+	AuthFailures Buckets[netip.Prefix]
 	// CustomerWrites holds the customers' quotas of writes. Package api sets a bucket's rate and burst on each use.
 	// The initial Rate is a placeholder, whose huge burst makes a new bucket start full.
 	CustomerWrites Buckets[string]
@@ -51,11 +51,11 @@ type RateLimiter struct {
 // NewRateLimiter returns a limiter whose buckets are all full.
 func NewRateLimiter(r Rates) *RateLimiter {
 	return &RateLimiter{
-		Rates:           r,
-		ByPrincipal:     Buckets[string]{rate: r.Principal},
-		ByAddress:       Buckets[netip.Prefix]{rate: r.Address},
-		Unauthenticated: Buckets[netip.Prefix]{rate: r.Unknown},
-		CustomerWrites:  Buckets[string]{rate: Rate{PerSecond: 1, Burst: math.MaxInt32}},
+		Rates:          r,
+		ByPrincipal:    Buckets[string]{rate: r.Principal},
+		ByAddress:      Buckets[netip.Prefix]{rate: r.Address},
+		AuthFailures:   Buckets[netip.Prefix]{rate: r.Unknown},
+		CustomerWrites: Buckets[string]{rate: Rate{PerSecond: 1, Burst: math.MaxInt32}},
 	}
 }
 
@@ -99,8 +99,8 @@ func (b *Buckets[K]) Take(key K, n int, now time.Time) (wait time.Duration, ok b
 	return TimeUntilTokens(l, n, now), false
 }
 
-// EmptyFor returns how long a key's bucket will stay empty, or 0 if it has a token.
-func (b *Buckets[K]) EmptyFor(key K, now time.Time) time.Duration {
+// TimeUntilRefill returns how long a key's bucket will stay empty, or 0 if it has a token.
+func (b *Buckets[K]) TimeUntilRefill(key K, now time.Time) time.Duration {
 	if l := b.Get(key); l != nil && l.TokensAt(now) < 1 {
 		return TimeUntilTokens(l, 1, now)
 	}

@@ -13,24 +13,22 @@ import (
 // WaitCounter limits the long-running requests on a node: ticket waits, event streams and CPU profiles. It is safe for
 // concurrent use.
 type WaitCounter struct {
-	// Max is the total limit. MaxEach is the limit per principal and per address.
-	Max, MaxEach int
+	// MaxPerCaller applies to each sender and to each address.
+	MaxTotal, MaxPerCaller int
 
-	mu sync.Mutex
-	// total counts all waiting requests. principals and addresses count them per caller.
-	total      int
-	principals map[string]int
-	addresses  map[netip.Prefix]int
+	mu        sync.Mutex
+	total     int
+	bySender  map[string]int
+	byAddress map[netip.Prefix]int
 }
 
 // WaitRequest describes a request that is about to wait.
 type WaitRequest struct {
-	// Node is the id of this node, for error messages.
-	Node string
-	// Sender names the principal, or the hosted customer if Hosted is set.
-	Sender  string
-	Hosted  bool
-	Address netip.Prefix
+	NodeID string
+	// Sender names the principal, or the hosted customer if IsHostedCustomer is set.
+	Sender           string
+	IsHostedCustomer bool
+	Address          netip.Prefix
 }
 
 // Acquire counts a long-running request until release is called. It returns a problem if there are
@@ -41,19 +39,19 @@ func (w *WaitCounter) Acquire(r WaitRequest) (release func(), p *problems.Proble
 	if p := w.checkLimits(r); p != nil {
 		return nil, p
 	}
-	if w.principals == nil {
-		w.principals = make(map[string]int)
-		w.addresses = make(map[netip.Prefix]int)
+	if w.bySender == nil {
+		w.bySender = make(map[string]int)
+		w.byAddress = make(map[netip.Prefix]int)
 	}
 	w.total++
-	w.principals[r.Sender]++
-	w.addresses[r.Address]++
+	w.bySender[r.Sender]++
+	w.byAddress[r.Address]++
 	return func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.total--
-		decrement(w.principals, r.Sender)
-		decrement(w.addresses, r.Address)
+		decrement(w.bySender, r.Sender)
+		decrement(w.byAddress, r.Address)
 	}, nil
 }
 
@@ -61,24 +59,24 @@ func (w *WaitCounter) Acquire(r WaitRequest) (release func(), p *problems.Proble
 // for the address.
 func (w *WaitCounter) checkLimits(r WaitRequest) *problems.Problem {
 	var p *problems.Problem
-	senderLimit := w.MaxEach
-	if r.Hosted {
+	senderLimit := w.MaxPerCaller
+	if r.IsHostedCustomer {
 		// A customer's quota shrinks as other callers use up the total limit.
-		usedByOthers := w.total - w.principals[r.Sender]
-		senderLimit = contracts.ScaledQuota(senderLimit, w.Max, usedByOthers)
+		usedByOthers := w.total - w.bySender[r.Sender]
+		senderLimit = contracts.ScaledQuota(senderLimit, w.MaxTotal, usedByOthers)
 	}
 	switch {
-	case w.total >= w.Max:
+	case w.total >= w.MaxTotal:
 		p = problems.Newf(apiv1.CodeOverloaded,
-			"%d requests are already waiting on node %s, which is the maximum.", w.Max, r.Node)
-	case w.principals[r.Sender] >= senderLimit:
+			"%d requests are already waiting on node %s, which is the maximum.", w.MaxTotal, r.NodeID)
+	case w.bySender[r.Sender] >= senderLimit:
 		p = problems.Newf(apiv1.CodeOverloaded,
 			"%d requests from %s are already waiting on node %s, which is the maximum.",
-			w.principals[r.Sender], r.Sender, r.Node)
-	case w.addresses[r.Address] >= w.MaxEach:
+			w.bySender[r.Sender], r.Sender, r.NodeID)
+	case w.byAddress[r.Address] >= w.MaxPerCaller:
 		p = problems.Newf(apiv1.CodeOverloaded,
 			"%d requests from address %s are already waiting on node %s, which is the maximum.",
-			w.MaxEach, r.Address, r.Node)
+			w.MaxPerCaller, r.Address, r.NodeID)
 	default:
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 
 // Values of the WWW-Authenticate header (RFC 6750, section 3).
 const (
-	ChallengeNone    = `Bearer realm="licet"`
+	ChallengeNoToken = `Bearer realm="licet"`
 	ChallengeInvalid = `Bearer realm="licet", error="invalid_token"`
 	ChallengeScope   = `Bearer realm="licet", error="insufficient_scope"`
 )
@@ -16,14 +16,14 @@ const (
 // not quote the token.
 func Unauthorized(challenge, format string, args ...any) *Problem {
 	p := Newf(apiv1.CodeUnauthorized, format, args...)
-	p.Challenge = challenge
+	p.AuthChallenge = challenge
 	return p
 }
 
 // Forbidden returns the problem for an authenticated caller who may not do what they asked for.
 func Forbidden(p roles.Principal, reason string) *Problem {
 	out := FromRefusal(roles.Forbid(p, reason))
-	out.Challenge = ChallengeScope
+	out.AuthChallenge = ChallengeScope
 	if p.Scope.Customer != "" {
 		out.Next = "Check the name or number: you get the same error whether the object doesn't exist or belongs to " +
 			"another customer. Run `licet token self` to see what this token may do."
@@ -36,9 +36,9 @@ func WithChallenge(err error) *Problem {
 	p := From(err)
 	switch p.Code {
 	case apiv1.CodeUnauthorized:
-		p.Challenge = ChallengeInvalid
+		p.AuthChallenge = ChallengeInvalid
 	case apiv1.CodeForbidden:
-		p.Challenge = ChallengeScope
+		p.AuthChallenge = ChallengeScope
 	}
 	return p
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// Statuses maps the API's and the node's problem codes to HTTP statuses. refusals.Status covers the
+// StatusByCode maps the API's and the node's problem codes to HTTP statuses. refusals.Status covers the
 // codes of the rules.
-var Statuses = map[apiv1.Code]int{
+var StatusByCode = map[apiv1.Code]int{
 	apiv1.CodeBadRequest:           http.StatusBadRequest,
 	apiv1.CodeUnauthorized:         http.StatusUnauthorized,
 	apiv1.CodeRouteNotFound:        http.StatusNotFound,
@@ -73,5 +73,5 @@ var DefaultAdvice = map[apiv1.Code]string{
 
 // StatusOf returns a code's HTTP status, or 0 if this version doesn't know the code.
 func StatusOf(code apiv1.Code) int {
-	return cmp.Or(Statuses[code], refusals.Status(refusals.Code(code)))
+	return cmp.Or(StatusByCode[code], refusals.Status(refusals.Code(code)))
 }

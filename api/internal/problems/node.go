@@ -65,9 +65,9 @@ func withIsolation(p *Problem, err error) *Problem {
 }
 
 // isolationOf returns for how long the node has been isolated, or 0 if the error has another reason.
-func isolationOf(err error) (site string, since time.Duration) {
+func isolationOf(err error) (site string, duration time.Duration) {
 	var isolated interface {
-		Alone() (site string, since time.Duration)
+		Alone() (site string, duration time.Duration)
 	}
 	if errors.As(err, &isolated) {
 		return isolated.Alone()

@@ -27,8 +27,8 @@ type Problem struct {
 	Facts      map[string]apiv1.Fact
 	Rows       []apiv1.RejectedRow
 	RetryAfter time.Duration
-	// Challenge is the value of the WWW-Authenticate header.
-	Challenge string
+	// AuthChallenge is the value of the WWW-Authenticate header.
+	AuthChallenge string
 	// SCIMType is the Type of a scim.Error.
 	SCIMType string
 	// Cause is for the log only.

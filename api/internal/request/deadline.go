@@ -50,8 +50,8 @@ func (d *DeadlineContext) Err() error { return d.startTimer().Err() }
 // Value implements context.Context.
 func (d *DeadlineContext) Value(key any) any { return d.startTimer().Value(key) }
 
-// WithinDeadline shortens wait so that there is time to respond before the context's deadline.
-func WithinDeadline(ctx context.Context, wait time.Duration) time.Duration {
+// ShortenToDeadline shortens wait so that there is time to respond before the context's deadline.
+func ShortenToDeadline(ctx context.Context, wait time.Duration) time.Duration {
 	if deadline, ok := ctx.Deadline(); ok {
 		remaining := time.Until(deadline)
 		timeToRespond := min(remaining/4, time.Second)

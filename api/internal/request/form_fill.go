@@ -23,8 +23,8 @@ func ProtoFieldName(field *noun.Field) string {
 	return field.Name
 }
 
-// Fill reads a noun's fields from the body into a command. Absent fields stay unset.
-func (f *Form) Fill(fields noun.Fields, into proto.Message) {
+// FillMessage reads a noun's fields from the body into a command. Absent fields stay unset.
+func (f *Form) FillMessage(fields noun.Fields, into proto.Message) {
 	for i := range fields {
 		field := &fields[i]
 		switch {
@@ -62,10 +62,10 @@ func (f *Form) fillField(field *noun.Field, message protoreflect.Message) {
 		}
 		message.Set(descriptor, protoreflect.ValueOfUint64(n))
 	case noun.KindTime:
-		message.Set(descriptor, protoreflect.ValueOfInt64(f.EndMillis(field.Name)))
+		message.Set(descriptor, protoreflect.ValueOfInt64(f.OptionalEndMillis(field.Name)))
 	case noun.KindObject:
 		f.Object(field.Name, func(inner *Form) {
-			inner.Fill(field.Fields, message.Mutable(descriptor).Message().Interface())
+			inner.FillMessage(field.Fields, message.Mutable(descriptor).Message().Interface())
 		})
 	case noun.KindList, noun.KindMap:
 		f.fillList(field, message.Mutable(descriptor).List())
@@ -108,13 +108,13 @@ func (f *Form) fillList(field *noun.Field, list protoreflect.List) {
 		f.readObjectMap(field.Name, maximum, func(name string, inner *Form) {
 			item := list.AppendMutable().Message()
 			item.Set(item.Descriptor().Fields().ByName("name"), protoreflect.ValueOfString(name))
-			inner.Fill(field.Of.Fields, item.Interface())
+			inner.FillMessage(field.Of.Fields, item.Interface())
 		})
 	case field.Of.Kind == noun.KindObject:
 		f.Array(field.Name, maximum, func(path string, value any) {
 			f.ParseObject(field.Name, path, value, func(inner *Form) {
 				item := list.AppendMutable().Message()
-				inner.Fill(field.Of.Fields, item.Interface())
+				inner.FillMessage(field.Of.Fields, item.Interface())
 			})
 		})
 	default:

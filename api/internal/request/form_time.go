@@ -24,12 +24,12 @@ func (f *Form) Time(name string) (at time.Time) {
 	return at
 }
 
-// never is the expiry of a contract without an end. The command line sends it for 9999-12-31.
-var never = signed.Never.Format(time.RFC3339)
+// neverText is the expiry of a contract without an end. The command line sends it for 9999-12-31.
+var neverText = signed.Never.Format(time.RFC3339)
 
-// EndMillis is like OptionalMillis for an end time. It treats the time `never` like an absent field.
-func (f *Form) EndMillis(name string) int64 {
-	if f.Has(name) && f.Fields[name] == never {
+// OptionalEndMillis is like OptionalMillis for an end time. It treats neverText like an absent field.
+func (f *Form) OptionalEndMillis(name string) int64 {
+	if f.Has(name) && f.Fields[name] == neverText {
 		return 0
 	}
 	return f.OptionalMillis(name)

@@ -92,11 +92,11 @@ func (q *Query) RequiredText(name string, check func(field, text string) error) 
 }
 
 // Time reads an RFC 3339 time. It returns fallback if the parameter is absent, or if it is "to", the end of a period,
-// and has the value never, which the command line sends for 9999-12-31.
+// and has the value neverText, which the command line sends for 9999-12-31.
 func (q *Query) Time(name string, fallback time.Time) time.Time {
 	at := fallback
 	q.Text(name, func(field, text string) (err error) {
-		isOpenEnd := name == "to" && text == never
+		isOpenEnd := name == "to" && text == neverText
 		if !isOpenEnd {
 			at, err = parseTime(field, text)
 		}

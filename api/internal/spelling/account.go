@@ -9,9 +9,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// AccountName returns the name under which an account is stored. This is the normalised name, unless an
-// existing account has another spelling of it. serial identifies the account's instance.
-func AccountName(v *fsm.View, serial uint64, name string) string {
+// StoredAccountName returns the name under which an account is stored. This is the normalised name, unless an existing
+// account has another spelling of it. serial identifies the account's instance.
+func StoredAccountName(v *fsm.View, serial uint64, name string) string {
 	if spellings := names.Spellings(name); len(spellings) > 1 {
 		for _, spelled := range spellings {
 			if a, refusal := v.Account(serial, spelled); refusal == nil {
@@ -22,9 +22,9 @@ func AccountName(v *fsm.View, serial uint64, name string) string {
 	return names.Person(name)
 }
 
-// AreaMatcher returns a function that maps a typed area name to the contract's spelling. If contract is
+// AreaSpeller returns a function that maps a typed area name to the contract's spelling. If contract is
 // empty, it uses the instance's contract. Case is ignored, unless two areas differ only in case.
-func AreaMatcher(v *fsm.View, contract string, serial uint64) func(typed string) string {
+func AreaSpeller(v *fsm.View, contract string, serial uint64) func(typed string) string {
 	if instance, refusal := v.Instance(serial); contract == "" && refusal == nil {
 		contract = instance.Contract
 	}

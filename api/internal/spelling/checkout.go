@@ -68,7 +68,7 @@ func listedSpelling(v *fsm.View, checkout *fsmpb.Checkout, spellings []string) s
 
 // SentNames holds a checkout's user and client exactly as they were sent. Programs compare the
 // response with these names.
-type SentNames struct{ user, Client string }
+type SentNames struct{ user, Host string }
 
 // SentNamesOf saves a checkout's names. Call it before they are normalised.
 func SentNamesOf(checkout *fsmpb.Checkout) SentNames {
@@ -78,8 +78,8 @@ func SentNamesOf(checkout *fsmpb.Checkout) SentNames {
 // HostName returns the client name as it was sent if client is the same machine (rule N1). Otherwise
 // it returns client.
 func (n SentNames) HostName(client string) string {
-	if client != n.Client && names.Machine(client) == names.Machine(n.Client) {
-		return n.Client
+	if client != n.Host && names.Machine(client) == names.Machine(n.Host) {
+		return n.Host
 	}
 	return client
 }

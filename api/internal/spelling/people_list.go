@@ -11,12 +11,12 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// ParsePeopleLists replaces e-mail recipients that were pasted into a command's lists of people with their
-// addresses, and rejects entries that can't be a person's name (rule N1). It accepts any name that the
-// pool or group already has, so that lists from earlier versions can still be edited.
-func ParsePeopleLists(v *fsm.View, body *fsmpb.Body) error {
+// ExpandPastedRecipients replaces e-mail recipients that were pasted into a command's lists of people with their
+// addresses, and rejects entries that can't be a person's name (rule N1). It accepts any name that the pool or group
+// already has, so that lists from earlier versions can still be edited.
+func ExpandPastedRecipients(v *fsm.View, body *fsmpb.Body) error {
 	var faults []request.Fault
-	for _, put := range request.PoolsPutBy(body) {
+	for _, put := range request.PutPoolCommands(body) {
 		var before proto.Message
 		if old, refusal := v.Pool(put.Pool.GetName()); refusal == nil {
 			before = old.Pool.Pool
@@ -38,8 +38,8 @@ func ParsePeopleLists(v *fsm.View, body *fsmpb.Body) error {
 	return request.Malformed(faults)
 }
 
-// rewritePeopleLists does the work of ParsePeopleLists for one pool or group, and changes given in place. before is
-// the stored pool or group, or nil for a new one.
+// rewritePeopleLists does the work of ExpandPastedRecipients for one pool or group, and changes given in place. before
+// is the stored pool or group, or nil for a new one.
 func rewritePeopleLists(given, before proto.Message) []request.Fault {
 	known := map[string]bool{}
 	eachPeopleList(before, func(_ string, list protoreflect.List) {

@@ -13,28 +13,28 @@ import (
 // speller rewrites the names in a command, with one function for each kind of name. To "spell" a name is to turn it
 // from what somebody typed into the form in which the state stores it. A serial identifies an instance.
 type speller struct {
-	person  func(name string) string
-	account func(serial uint64, name string) string
-	// areas returns the function that spells the areas of a contract, or of an instance if contract is empty.
-	areas    func(contract string, serial uint64) func(name string) string
-	checkout func(*fsmpb.Checkout)
+	spellPerson  func(name string) string
+	spellAccount func(serial uint64, name string) string
+	// areaSpeller returns the function that spells the areas of a contract, or of an instance if contract is empty.
+	areaSpeller     func(contract string, serial uint64) func(name string) string
+	rewriteCheckout func(*fsmpb.Checkout)
 }
 
-// areasOfInstance returns the function that spells the areas of an instance.
-func (s speller) areasOfInstance(serial uint64) func(name string) string {
+// instanceAreaSpeller returns the function that spells the areas of an instance.
+func (s speller) instanceAreaSpeller(serial uint64) func(name string) string {
 	const noContract = ""
-	return s.areas(noContract, serial)
+	return s.areaSpeller(noContract, serial)
 }
 
-// areasOfContract returns the function that spells the areas of a contract.
-func (s speller) areasOfContract(contract string) func(name string) string {
+// contractAreaSpeller returns the function that spells the areas of a contract.
+func (s speller) contractAreaSpeller(contract string) func(name string) string {
 	const noInstance = 0
-	return s.areas(contract, noInstance)
+	return s.areaSpeller(contract, noInstance)
 }
 
-// instanceArea spells one area of an instance.
-func (s speller) instanceArea(serial uint64, area string) string {
-	spellArea := s.areasOfInstance(serial)
+// spellInstanceArea spells one area of an instance.
+func (s speller) spellInstanceArea(serial uint64, area string) string {
+	spellArea := s.instanceAreaSpeller(serial)
 	return spellArea(area)
 }
 
@@ -42,32 +42,32 @@ func (s speller) instanceArea(serial uint64, area string) string {
 func (s speller) rewriteCommand(body *fsmpb.Body) {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_Checkout:
-		s.checkout(k.Checkout)
+		s.rewriteCheckout(k.Checkout)
 	case *fsmpb.Body_Bulk:
 		for _, item := range k.Bulk.Items {
 			s.rewriteCommand(item)
 		}
 	case *fsmpb.Body_CreateInstance:
-		rewriteAllocation(k.CreateInstance.Allocation, s.areasOfContract(k.CreateInstance.Contract))
+		rewriteAllocation(k.CreateInstance.Allocation, s.contractAreaSpeller(k.CreateInstance.Contract))
 	case *fsmpb.Body_ResizeInstance:
-		rewriteAllocation(k.ResizeInstance.Allocation, s.areasOfInstance(k.ResizeInstance.Serial))
+		rewriteAllocation(k.ResizeInstance.Allocation, s.instanceAreaSpeller(k.ResizeInstance.Serial))
 	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools:
-		s.rewritePools(request.PoolsPutBy(body))
+		s.rewritePools(request.PutPoolCommands(body))
 	case *fsmpb.Body_ChangeGroup:
 		s.rewriteMembers(k.ChangeGroup.Add)
 		s.rewriteMembers(k.ChangeGroup.Remove)
 	case *fsmpb.Body_CreateToken:
 		spellGroups(k.CreateToken.Scope.GetGroups())
 		if scope := k.CreateToken.Scope; scope.GetUser() != "" {
-			scope.User = s.person(scope.User)
+			scope.User = s.spellPerson(scope.User)
 		}
 	case *fsmpb.Body_SetResponsible:
-		k.SetResponsible.Address = s.person(k.SetResponsible.Address)
+		k.SetResponsible.Address = s.spellPerson(k.SetResponsible.Address)
 	case *fsmpb.Body_TestNotice:
-		k.TestNotice.Address = s.person(k.TestNotice.Address)
+		k.TestNotice.Address = s.spellPerson(k.TestNotice.Address)
 	case *fsmpb.Body_PutSettings:
 		if address := k.PutSettings.GetSettings().GetOperatorAddress(); address != "" {
-			k.PutSettings.Settings.OperatorAddress = proto.String(s.person(address))
+			k.PutSettings.Settings.OperatorAddress = proto.String(s.spellPerson(address))
 		}
 	default:
 		s.rewriteAccountCommand(body)
@@ -79,29 +79,29 @@ func (s speller) rewriteCommand(body *fsmpb.Body) {
 func (s speller) rewriteAccountCommand(body *fsmpb.Body) {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_CreateAccount:
-		k.CreateAccount.Name = s.account(k.CreateAccount.Serial, k.CreateAccount.Name)
-		k.CreateAccount.Area = s.instanceArea(k.CreateAccount.Serial, k.CreateAccount.Area)
+		k.CreateAccount.Name = s.spellAccount(k.CreateAccount.Serial, k.CreateAccount.Name)
+		k.CreateAccount.Area = s.spellInstanceArea(k.CreateAccount.Serial, k.CreateAccount.Area)
 	case *fsmpb.Body_AddReported:
-		k.AddReported.Area = s.instanceArea(k.AddReported.Serial, k.AddReported.Area)
+		k.AddReported.Area = s.spellInstanceArea(k.AddReported.Serial, k.AddReported.Area)
 	case *fsmpb.Body_BlockAccount:
-		k.BlockAccount.Name = s.account(k.BlockAccount.Serial, k.BlockAccount.Name)
+		k.BlockAccount.Name = s.spellAccount(k.BlockAccount.Serial, k.BlockAccount.Name)
 	case *fsmpb.Body_UnblockAccount:
-		k.UnblockAccount.Name = s.account(k.UnblockAccount.Serial, k.UnblockAccount.Name)
+		k.UnblockAccount.Name = s.spellAccount(k.UnblockAccount.Serial, k.UnblockAccount.Name)
 	case *fsmpb.Body_MoveAccount:
-		k.MoveAccount.Name = s.account(k.MoveAccount.Serial, k.MoveAccount.Name)
-		k.MoveAccount.Area = s.instanceArea(k.MoveAccount.Serial, k.MoveAccount.Area)
+		k.MoveAccount.Name = s.spellAccount(k.MoveAccount.Serial, k.MoveAccount.Name)
+		k.MoveAccount.Area = s.spellInstanceArea(k.MoveAccount.Serial, k.MoveAccount.Area)
 	case *fsmpb.Body_ExemptAccount:
-		k.ExemptAccount.Name = s.account(k.ExemptAccount.Serial, k.ExemptAccount.Name)
+		k.ExemptAccount.Name = s.spellAccount(k.ExemptAccount.Serial, k.ExemptAccount.Name)
 	case *fsmpb.Body_DeleteAccount:
-		k.DeleteAccount.Name = s.account(k.DeleteAccount.Serial, k.DeleteAccount.Name)
+		k.DeleteAccount.Name = s.spellAccount(k.DeleteAccount.Serial, k.DeleteAccount.Name)
 	case *fsmpb.Body_RenameAccount:
-		k.RenameAccount.Name = s.account(k.RenameAccount.Serial, k.RenameAccount.Name)
-		k.RenameAccount.NewName = s.account(k.RenameAccount.Serial, k.RenameAccount.NewName)
+		k.RenameAccount.Name = s.spellAccount(k.RenameAccount.Serial, k.RenameAccount.Name)
+		k.RenameAccount.NewName = s.spellAccount(k.RenameAccount.Serial, k.RenameAccount.NewName)
 	case *fsmpb.Body_ImportAccounts:
 		s.rewriteAccountList(k.ImportAccounts.Serial, k.ImportAccounts.Accounts)
 	case *fsmpb.Body_SyncAccounts:
 		s.rewriteAccountList(k.SyncAccounts.Serial, k.SyncAccounts.Accounts)
-		spellArea := s.areasOfInstance(k.SyncAccounts.Serial)
+		spellArea := s.instanceAreaSpeller(k.SyncAccounts.Serial)
 		for i, area := range k.SyncAccounts.Areas {
 			k.SyncAccounts.Areas[i] = spellArea(area)
 		}
@@ -109,9 +109,9 @@ func (s speller) rewriteAccountCommand(body *fsmpb.Body) {
 }
 
 func (s speller) rewriteAccountList(serial uint64, list []*fsmpb.ListedAccount) {
-	spellArea := s.areasOfInstance(serial)
+	spellArea := s.instanceAreaSpeller(serial)
 	for _, a := range list {
-		a.Name = s.account(serial, a.Name)
+		a.Name = s.spellAccount(serial, a.Name)
 		a.Area = spellArea(a.Area)
 	}
 }
@@ -132,13 +132,13 @@ func (s speller) rewritePool(p *fsmpb.Pool) {
 		for _, r := range product.Reservations {
 			s.rewritePeople(r.Users, r.Domains)
 			spellGroups(r.Groups)
-			spellMachines(r.Machines)
+			spellHosts(r.Machines)
 		}
 	}
 	for _, limit := range p.GetLimits() {
 		s.rewritePeople(limit.Users, limit.Domains)
 		spellGroups(limit.Groups)
-		spellMachines(limit.Machines)
+		spellHosts(limit.Machines)
 	}
 }
 
@@ -147,7 +147,7 @@ func (s speller) rewriteRestriction(r *fsmpb.Restriction) {
 	s.rewritePeople(r.GetIncludeDomains(), r.GetExcludeDomains())
 	s.rewritePeople(r.GetIncludeUsers(), r.GetExcludeUsers())
 	spellGroups(r.GetIncludeGroups(), r.GetExcludeGroups())
-	spellMachines(r.GetIncludeMachines(), r.GetExcludeMachines())
+	spellHosts(r.GetIncludeMachines(), r.GetExcludeMachines())
 }
 
 // spellGroups normalises group names in the same way as the names of people. The state machine can't normalise
@@ -160,8 +160,8 @@ func spellGroups(lists ...[]string) {
 	}
 }
 
-// spellMachines normalises host names, which drops a suffix such as ".local". A pattern such as "*.local" keeps it.
-func spellMachines(lists ...[]string) {
+// spellHosts normalises host names, which drops a suffix such as ".local". A pattern such as "*.local" keeps it.
+func spellHosts(lists ...[]string) {
 	for _, list := range lists {
 		for i, name := range list {
 			if strings.Contains(name, "*") {
@@ -177,7 +177,7 @@ func spellMachines(lists ...[]string) {
 func (s speller) rewritePeople(lists ...[]string) {
 	for _, list := range lists {
 		for i := range list {
-			list[i] = s.person(list[i])
+			list[i] = s.spellPerson(list[i])
 		}
 	}
 }
@@ -190,5 +190,5 @@ func (s speller) rewritePools(puts []*fsmpb.PutPool) {
 
 func (s speller) rewriteMembers(m *fsmpb.Members) {
 	s.rewritePeople(m.GetUsers())
-	spellMachines(m.GetMachines())
+	spellHosts(m.GetMachines())
 }

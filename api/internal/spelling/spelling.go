@@ -62,12 +62,12 @@ func dropFieldsDuringUpgrade(v *fsm.View, body *fsmpb.Body) {
 // newStateSpeller returns a speller that spells names as the state stores them.
 func newStateSpeller(v *fsm.View) speller {
 	return speller{
-		person:  names.Person,
-		account: func(serial uint64, name string) string { return AccountName(v, serial, name) },
-		areas: func(contract string, serial uint64) func(string) string {
-			return AreaMatcher(v, contract, serial)
+		spellPerson:  names.Person,
+		spellAccount: func(serial uint64, name string) string { return StoredAccountName(v, serial, name) },
+		areaSpeller: func(contract string, serial uint64) func(string) string {
+			return AreaSpeller(v, contract, serial)
 		},
-		checkout: func(checkout *fsmpb.Checkout) { NormaliseCheckout(v, checkout) },
+		rewriteCheckout: func(checkout *fsmpb.Checkout) { NormaliseCheckout(v, checkout) },
 	}
 }
 
@@ -77,10 +77,10 @@ func Canonicalise(body *fsmpb.Body) { canonicalSpeller.rewriteCommand(body) }
 // canonicalSpeller maps all spellings of a person's or machine's name to one key, so that commands can be
 // compared.
 var canonicalSpeller = speller{
-	person:  names.Key,
-	account: func(_ uint64, name string) string { return names.Key(name) },
-	areas:   func(string, uint64) func(string) string { return strings.ToLower },
-	checkout: func(checkout *fsmpb.Checkout) {
+	spellPerson:  names.Key,
+	spellAccount: func(_ uint64, name string) string { return names.Key(name) },
+	areaSpeller:  func(string, uint64) func(string) string { return strings.ToLower },
+	rewriteCheckout: func(checkout *fsmpb.Checkout) {
 		checkout.User = names.Key(checkout.User)
 		checkout.Client = names.Machine(checkout.Client)
 		checkout.ReleasedMs = 0

@@ -34,24 +34,25 @@ type Search struct {
 	Spellings []string
 	// FormerNames are the former names that Spellings includes.
 	FormerNames []string
-	// ReusedNames are the former names that the search leaves out. Usually an account has such a name today, so it may
+	// SkippedNames are the former names that the search leaves out. Usually an account has such a name today, so it may
 	// be somebody else's. A name is also left out if the erase command has no room for it.
-	ReusedNames []string
-	// hostBalances has a number for each host that the person has used: the person's requests from that host, minus
-	// the requests that other people have sent from it since the person's first one.
+	SkippedNames []string
+	// hostBalances has a number for each host that the person has used: the person's requests from that host, minus the
+	// requests that other people have sent from it since the person's first one. For example, 3 requests by the person
+	// and then 50 by others give -47, so the host doesn't count as theirs.
 	hostBalances map[string]int
 	// actors are the identities, such as sign-ins and certificates, under which the person has sent requests.
 	actors []string
 	// Belongings limits the search to the data of one customer, in a cluster that hosts several. Nil means no limit.
 	Belongings *fsmpb.Belongings
-	// leases are the leases that were revoked with a reason, which is free text and may name the person.
-	leases []uint64
-	// Observer is optional. It gets each entry that may have the name, and records at which customers the name occurs.
-	Observer *trail.Eraser
-	// LastSeq is the number of the last audit entry that was searched.
-	LastSeq uint64
-	// buffer is scratch space for MayMention.
-	buffer []byte
+	// revokedLeases were revoked with a reason, which is free text and may name the person.
+	revokedLeases []uint64
+	// CustomerTracker is optional. It gets each entry that may have the name, and records at which customers the name
+	// occurs.
+	CustomerTracker *trail.Eraser
+	// LastSearchedSeq is the number of the last audit entry that was searched.
+	LastSearchedSeq uint64
+	scratch         []byte
 }
 
 // Run searches the state, and the audit files in dir up to the view's last entry. If keepGoing
@@ -80,12 +81,12 @@ func (s *Search) Run(dir string, spellings []string, keepGoing func() bool) erro
 func (s *Search) searchAuditFiles(dir string, newestSeq uint64, keepGoing func() bool) (stopped bool, err error) {
 	err = auditdir.Walk(dir, 0, func(entry *trail.Write, _ *auditfile.Hash) bool {
 		s.examineEntry(entry)
-		s.LastSeq = entry.Seq
+		s.LastSearchedSeq = entry.Seq
 		stopped = !keepGoing()
 		return !stopped && entry.Seq < newestSeq
 	})
 	if !stopped {
-		s.LastSeq = newestSeq
+		s.LastSearchedSeq = newestSeq
 	}
 	return stopped, err
 }
@@ -100,10 +101,10 @@ func (s *Search) IsPerson(name string) bool {
 func (s *Search) addFormerName(name string) {
 	name = names.LowerASCII(name)
 	switch {
-	case s.IsPerson(name), slices.Contains(s.ReusedNames, name), base.IsErased(name):
+	case s.IsPerson(name), slices.Contains(s.SkippedNames, name), base.IsErased(name):
 		// The name is already known, or has been erased.
 	case s.View.HasAccount(name) || !s.hasRoomFor(name):
-		s.ReusedNames = append(s.ReusedNames, name)
+		s.SkippedNames = append(s.SkippedNames, name)
 	default:
 		s.Spellings = append(s.Spellings, names.Spellings(name)...)
 		s.FormerNames = append(s.FormerNames, name)
@@ -120,13 +121,13 @@ func (s *Search) hasRoomFor(name string) bool {
 // MayMention reports whether an entry has one of the person's names or hosts in its bytes. That is much faster than
 // decoding the entry.
 func (s *Search) MayMention(entry *trail.Write) bool {
-	s.buffer = append(append(s.buffer[:0], entry.Body()...), entry.Outcome()...)
-	for i, c := range s.buffer {
+	s.scratch = append(append(s.scratch[:0], entry.Body()...), entry.Outcome()...)
+	for i, c := range s.scratch {
 		if 'A' <= c && c <= 'Z' {
-			s.buffer[i] = c + 'a' - 'A'
+			s.scratch[i] = c + 'a' - 'A'
 		}
 	}
-	contains := func(text string) bool { return bytes.Contains(s.buffer, []byte(text)) }
+	contains := func(text string) bool { return bytes.Contains(s.scratch, []byte(text)) }
 	for host := range s.hostBalances {
 		if contains(host) {
 			return true
@@ -140,9 +141,9 @@ func (s *Search) examineEntry(entry *trail.Write) {
 	if !s.MayMention(entry) {
 		return
 	}
-	if s.Observer != nil {
-		// EraseRow leaves the entry unchanged. Only what the observer records matters, so the erased copy is discarded.
-		s.Observer.EraseRow(entry)
+	if s.CustomerTracker != nil {
+		// EraseRow leaves the entry unchanged. Only what the tracker records matters, so the erased copy is discarded.
+		s.CustomerTracker.EraseRow(entry)
 	}
 	entry = entry.Within(s.Belongings)
 	if entry == nil {
@@ -157,7 +158,7 @@ func (s *Search) examineEntry(entry *trail.Write) {
 			s.actors = addTrace(s.actors, entry.Actor(), maxTraces)
 		}
 		if r := decision.Body.GetRevoke(); r.GetReason() != "" {
-			s.leases = addTrace(s.leases, r.Lease, seats.MaxEndings)
+			s.revokedLeases = addTrace(s.revokedLeases, r.Lease, seats.MaxEndings)
 		}
 		for _, r := range subject.Renames(decision) {
 			if s.IsPerson(r.NewName) {
@@ -165,7 +166,7 @@ func (s *Search) examineEntry(entry *trail.Write) {
 			}
 		}
 		if checkout := seats.AskOf(decision.Body, decision.Outcome); checkout.GetClient() != "" {
-			s.countHost(names.LowerASCII(checkout.Client), s.IsPerson(checkout.User))
+			s.countHostRequest(names.LowerASCII(checkout.Client), s.IsPerson(checkout.User))
 		}
 	}
 }
@@ -184,9 +185,9 @@ func (s *Search) CompleteBelongings(belongings *fsmpb.Belongings) *fsmpb.Belongi
 	if belongings == nil {
 		return nil
 	}
-	belongings.Leases = s.leases
+	belongings.Leases = s.revokedLeases
 	belongings.Actors = trail.WordMarks(s.actors)
-	matcher := trail.EraserWithin(belongings, s.Spellings, s.Words())
+	matcher := trail.EraserWithin(belongings, s.Spellings, s.TextsToErase())
 	for _, record := range s.View.RecordsAbout(matcher) {
 		if delivery, ok := record.(*fsmpb.DeliveryRecord); ok {
 			belongings.Deliveries = append(belongings.Deliveries, delivery.Id)
@@ -195,8 +196,8 @@ func (s *Search) CompleteBelongings(belongings *fsmpb.Belongings) *fsmpb.Belongi
 	return belongings
 }
 
-// countHost counts a request from a host: plus one if the person sent it, and minus one if somebody else did.
-func (s *Search) countHost(host string, byPerson bool) {
+// countHostRequest counts a request from a host: plus one if the person sent it, and minus one if somebody else did.
+func (s *Search) countHostRequest(host string, byPerson bool) {
 	_, known := s.hostBalances[host]
 	hasRoom := known || len(s.hostBalances) < maxTraces
 	switch {
@@ -247,9 +248,9 @@ func (s *Search) TokenNames() (list []string) {
 	return slices.DeleteFunc(list, func(name string) bool { return usedByOthers[name] })
 }
 
-// Words returns the texts to erase wherever they appear. They include the names, because a group may be named
+// TextsToErase returns the texts to erase wherever they appear. They include the names, because a group may be named
 // after the person.
-func (s *Search) Words() []string {
+func (s *Search) TextsToErase() []string {
 	list := slices.Concat(s.Spellings, s.actors, s.Hosts(), s.TokenNames())
 	seen := map[string]bool{}
 	list = slices.DeleteFunc(list, func(text string) bool {

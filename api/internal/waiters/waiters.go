@@ -27,8 +27,8 @@ type Set struct {
 
 	mu      sync.Mutex
 	waiters map[*waiter]struct{}
-	// stop ends the goroutine. It is nil while there are no waiters.
-	stop context.CancelFunc
+	// stopWatching ends the goroutine. It is nil while there are no waiters.
+	stopWatching context.CancelFunc
 }
 
 type waiter struct {
@@ -36,9 +36,9 @@ type waiter struct {
 	done      chan struct{}
 }
 
-// Subscribe registers a waiter. done is closed when a later view satisfies the condition. The caller must check
-// the current view itself, and must call leave.
-func (w *Set) Subscribe(condition func(*fsm.View) bool) (done <-chan struct{}, leave func()) {
+// Subscribe registers a waiter. done is closed when a later view satisfies the condition. The caller must check the
+// current view itself, and must call unsubscribe.
+func (w *Set) Subscribe(condition func(*fsm.View) bool) (done <-chan struct{}, unsubscribe func()) {
 	entry := &waiter{condition: condition, done: make(chan struct{})}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -46,9 +46,9 @@ func (w *Set) Subscribe(condition func(*fsm.View) bool) (done <-chan struct{}, l
 		w.waiters = make(map[*waiter]struct{})
 	}
 	w.waiters[entry] = struct{}{}
-	if w.stop == nil {
+	if w.stopWatching == nil {
 		ctx, cancel := context.WithCancel(context.Background())
-		w.stop = cancel
+		w.stopWatching = cancel
 		go w.watchViews(ctx)
 	}
 	return entry.done, func() { w.remove(entry) }
@@ -58,9 +58,9 @@ func (w *Set) remove(entry *waiter) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.waiters, entry)
-	if len(w.waiters) == 0 && w.stop != nil {
-		w.stop()
-		w.stop = nil
+	if len(w.waiters) == 0 && w.stopWatching != nil {
+		w.stopWatching()
+		w.stopWatching = nil
 	}
 }
 

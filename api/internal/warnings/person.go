@@ -20,7 +20,7 @@ import (
 )
 
 // This file has the warnings about blocking, unblocking and erasing a person. A person's spellings are the forms in
-// which their name may be stored. list.addList adds its sentence only if there are items, which take the place of %s.
+// which their name may be stored. In the sentences of addIfAny, %s stands for the items.
 
 // poolsWhere returns the names of the view's pools that pass a test.
 func poolsWhere(v *fsm.View, passes func(*seats.Pool) bool) (list []string) {
@@ -49,12 +49,12 @@ func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChang
 	permitsEnd := now.Add(offline + time.Hour).Truncate(time.Hour)
 	list.addIf(len(out.Instances) > 0, "An application accepts their login until it renews its offline permit: "+
 		"normally within five minutes, and by %s if it can't reach licet.", permitsEnd.UTC().Format(timeLayout))
-	list.addList(placesOutsideBlock(v), "licet doesn't decide who can use %s. Block the person there too.")
+	list.addIfAny(unmanagedSystems(v), "licet doesn't decide who can use %s. Block the person there too.")
 	return list
 }
 
-// placesOutsideBlock names the monitored servers and the instances that decide for themselves who may use them.
-func placesOutsideBlock(v *fsm.View) (unmanaged []string) {
+// unmanagedSystems names the monitored servers and the instances that decide for themselves who may use them.
+func unmanagedSystems(v *fsm.View) (unmanaged []string) {
 	for _, p := range v.PoolDefinitions() {
 		if p.Monitoring != nil {
 			unmanaged = append(unmanaged, "monitored server "+p.Monitoring.Server)
@@ -85,9 +85,9 @@ func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list Sent
 		coveredByThisBlock := other == seats.LoginOf(name) || seats.LoginOf(other) == name
 		return coveredByThisBlock || v.BlockedAt(v.Customer(), other)
 	}
-	list.addList(slices.DeleteFunc(v.OtherNames(spellings), isAlsoBlocked),
+	list.addIfAny(slices.DeleteFunc(v.OtherNames(spellings), isAlsoBlocked),
 		"Their user records also have these names, which you may want to block too: %s.")
-	list.addList(related, "These tokens keep working, but are named after the person or "+
+	list.addIfAny(related, "These tokens keep working, but are named after the person or "+
 		"were created by them: %s. Revoke any whose secret they know.")
 	return append(list, groupWarnings(v, spellings)...)
 }
@@ -134,7 +134,7 @@ func relatedTokens(v *fsm.View, revoked []uint64, name string) (list []string) {
 func AfterUnblock(change *fsmpb.BlockChanged, out apiv1.BlockChange) (list Sentences) {
 	list.addIf(change.GetStillBlocked(), "Another block still applies to %s: an operator's, or that of their login or address.",
 		out.Name)
-	list.addList(out.Instances, "They stay blocked as a named user on %s until you unblock them there. "+
+	list.addIfAny(out.Instances, "They stay blocked as a named user on %s until you unblock them there. "+
 		"Use `licet account unblock`.")
 	return append(list, "Any tokens and reservations that the block has ended don't come back.")
 }
@@ -143,7 +143,7 @@ func AfterUnblock(change *fsmpb.BlockChanged, out apiv1.BlockChange) (list Sente
 func BlockedReservations(v *fsm.View, pool *fsmpb.Pool) (list Sentences) {
 	isNotBlocked := func(user string) bool { return !v.BlockedIn(pool, user) }
 	blocked := slices.DeleteFunc(seats.Reserved(pool).Users, isNotBlocked)
-	list.addList(blocked, "No seats are reserved for blocked people, so licet leaves out the reservation for %s.")
+	list.addIfAny(blocked, "No seats are reserved for blocked people, so licet leaves out the reservation for %s.")
 	return list
 }
 
@@ -171,7 +171,7 @@ func poolExcludesPerson(v *fsm.View, p *seats.Pool, spellings []string) bool {
 // groupWarnings names the pools that reserve seats for a group of somebody who leaves.
 func groupWarnings(v *fsm.View, spellings []string) (list Sentences) {
 	reserves := func(p *seats.Pool) bool { return groupsIncludePerson(v, p, seats.Reserved(p.Pool).Groups, spellings) }
-	list.addList(poolsWhere(v, reserves),
+	list.addIfAny(poolsWhere(v, reserves),
 		"Seats stay reserved for their group in pool %s. Check that it still needs them.")
 	return list
 }
@@ -184,15 +184,15 @@ func AfterErasure(v *fsm.View, spellings []string) (list Sentences) {
 	endsExclusion := func(p *seats.Pool) bool {
 		return !v.BlockedIn(p.Pool, name) && poolExcludesPerson(v, p, spellings)
 	}
-	list.addList(poolsWhere(v, endsExclusion), "Erasing the name ends their exclusion from pool %s."+blockFirst)
+	list.addIfAny(poolsWhere(v, endsExclusion), "Erasing the name ends their exclusion from pool %s."+blockFirst)
 	instances := instancesUnblockedByErasure(v, name)
-	list.addList(instances, "Erasing the name ends their block on %s, so a sync can add them again."+blockFirst)
+	list.addIfAny(instances, "Erasing the name ends their block on %s, so a sync can add them again."+blockFirst)
 	reserves := func(p *seats.Pool) bool { return usersIncludePerson(seats.Reserved(p.Pool).Users, spellings) }
 	effect := "Erasing the name ends their reservation in pool %s."
 	if !v.Follows(rules.LeaversLoseReservations) {
 		effect = "The upgrade is not finalised yet, so their seats stay reserved in pool %s. Remove the reservation there."
 	}
-	list.addList(poolsWhere(v, reserves), effect)
+	list.addIfAny(poolsWhere(v, reserves), effect)
 	return append(list, groupWarnings(v, spellings)...)
 }
 

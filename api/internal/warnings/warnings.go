@@ -18,7 +18,7 @@ func (s *Sentences) addIf(applies bool, format string, args ...any) {
 	}
 }
 
-// addList adds a sentence about the items of a list, if there are any.
-func (s *Sentences) addList(items []string, format string) {
+// addIfAny adds a sentence about the items of a list, if there are any.
+func (s *Sentences) addIfAny(items []string, format string) {
 	s.addIf(len(items) > 0, format, strings.Join(convert.SortedSet(items), ", "))
 }
