@@ -37,11 +37,11 @@ func New(options Options) http.Handler {
 		}
 	}
 	sessionRoutes := map[string]func(*web.Request) (*ui.Page, error){
-		"GET /sign-in":          web.SignIn,
-		"POST /sign-in":         web.SignIn,
-		"GET /sign-in/issuer":   web.StartIssuerSignIn,
-		"GET " + web.ReturnPath: web.FinishIssuerSignIn,
-		"POST /sign-out":        web.SignOut,
+		"GET /sign-in":                web.SignIn,
+		"POST /sign-in":               web.SignIn,
+		"GET /sign-in/issuer":         web.StartIssuerSignIn,
+		"GET " + web.SignInReturnPath: web.FinishIssuerSignIn,
+		"POST /sign-out":              web.SignOut,
 	}
 	for pattern, serve := range sessionRoutes {
 		handlers.mux.Handle(pattern, handlers.server.Handle(serve))

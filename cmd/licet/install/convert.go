@@ -26,7 +26,7 @@ func Convert() *cli.Command {
 			},
 			&cli.StringFlag{
 				Name:  "dir",
-				Usage: "`DIRECTORY` with the node's " + configFile + " (default: " + systemDir + ")",
+				Usage: "`DIRECTORY` with the node's " + configFile + " (default: " + systemConfigDir + ")",
 			},
 			&cli.StringSliceFlag{
 				Name: "set",
@@ -38,7 +38,7 @@ func Convert() *cli.Command {
 			"`licet cluster tls init` created; - reads it from standard input.\n" +
 			"The node can then renew its own certificate, invite machines and revoke nodes, and root needs no\n" +
 			"flags to run commands on it. With the Linux package, the command restarts the node, and backups\n" +
-			"are then written to " + systemBackups + ".\n" +
+			"are then written to " + systemBackupDir + ".\n" +
 			"The node keeps its data and settings, and clients need no changes. The previous configuration is\n" +
 			"saved next to the new one.",
 	}.Command()
@@ -50,7 +50,7 @@ func runConvert(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	inst.isMember = true // the node has its data, which the installer must leave alone
+	inst.isConverting = true
 	// Load without environment variables, which must not end up in the new file.
 	oldConfig, err := loadAndCheckConfig(inst.configPath())
 	if err != nil {
@@ -109,13 +109,13 @@ func (inst *installer) addCAKey(oldConfig config.Config, shared config.Shared) e
 	if err != nil {
 		return err
 	}
-	if !transport.HasKey(shared.Files[server.AuthorityFile], key) {
+	if !transport.HasKey(shared.Files[server.CASetting], key) {
 		return command.Usagef("Use the ca-key.pem that belongs to the nodes' ca.pem. "+
 			"If it is lost, first switch to a new CA, as described in docs/tls.md.",
 			"convert: CA-KEY is not the private key of the CA in %s. Nothing was changed.", oldConfig.TLS.CA)
 	}
 	if oldConfig.TLS.CaKey == "" {
-		shared.Files[server.AuthorityKeyFile] = key
+		shared.Files[server.CAKeySetting] = key
 	}
 	return nil
 }

@@ -24,10 +24,10 @@ func (inst *installer) install(shared config.Shared, prepare func(config.Config)
 	if err != nil {
 		return c, err
 	}
-	if err := errors.Join(os.MkdirAll(inst.dir, 0o700), os.MkdirAll(inst.dataDir(), 0o700)); err != nil {
+	if err := errors.Join(os.MkdirAll(inst.configDir, 0o700), os.MkdirAll(inst.dataDir(), 0o700)); err != nil {
 		return c, inst.explainFileError(err)
 	}
-	stagingDir, err := os.MkdirTemp(inst.dir, ".new-")
+	stagingDir, err := os.MkdirTemp(inst.configDir, ".new-")
 	if err != nil {
 		return c, inst.explainFileError(err)
 	}
@@ -38,7 +38,7 @@ func (inst *installer) install(shared config.Shared, prepare func(config.Config)
 		}
 	}
 	if c, err = loadAndCheckConfig(filepath.Join(stagingDir, configFile)); err != nil {
-		return c, inst.Usagef("%s", strings.ReplaceAll(err.Error(), stagingDir, inst.dir))
+		return c, inst.Usagef("%s", strings.ReplaceAll(err.Error(), stagingDir, inst.configDir))
 	}
 	if _, err := server.LoadCertificates(c, nil); err != nil {
 		return c, err
@@ -47,12 +47,12 @@ func (inst *installer) install(shared config.Shared, prepare func(config.Config)
 		return c, err
 	}
 	moveErr := inst.moveIntoPlace(stagingDir, files)
-	chownErr := inst.chownToServiceUser(inst.dir)
+	chownErr := inst.chownToServiceUser(inst.configDir)
 	if err := errors.Join(moveErr, chownErr); err != nil {
 		return c, inst.explainFileError(err)
 	}
 	// An existing member already has its data directory, and may be using it.
-	if !inst.isMember {
+	if !inst.isConverting {
 		if err := inst.chownToServiceUser(inst.dataDir()); err != nil {
 			return c, inst.explainFileError(err)
 		}
@@ -71,8 +71,8 @@ func loadAndCheckConfig(path string) (config.Config, error) {
 	return c, err
 }
 
-// initDataDir runs prepare. If that fails, it removes what was added to the data directory.
-func (inst *installer) initDataDir(prepare func() error) error {
+// withDataDirRollback runs prepare. If that fails, it removes what was added to the data directory.
+func (inst *installer) withDataDirRollback(prepare func() error) error {
 	before, err := os.ReadDir(inst.dataDir())
 	if err != nil {
 		return inst.explainFileError(err)
@@ -95,7 +95,7 @@ func (inst *installer) initDataDir(prepare func() error) error {
 func (inst *installer) moveIntoPlace(stagingDir string, files map[string][]byte) error {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(files)), func(name string) bool { return name == configFile })
 	for _, name := range append(names, configFile) {
-		path := filepath.Join(inst.dir, name)
+		path := filepath.Join(inst.configDir, name)
 		old, err := os.ReadFile(path)
 		differs := err == nil && !bytes.Equal(old, files[name])
 		if differs && name != joinTokenFile {
@@ -114,4 +114,4 @@ func (inst *installer) moveIntoPlace(stagingDir string, files map[string][]byte)
 
 // chownToServiceUser gives files that root has written to the user who runs the node. That user owns the
 // configuration's directory.
-func (inst *installer) chownToServiceUser(path string) error { return chownLike(inst.dir, path) }
+func (inst *installer) chownToServiceUser(path string) error { return chownLike(inst.configDir, path) }

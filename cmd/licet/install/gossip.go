@@ -10,10 +10,10 @@ import (
 
 const gossipPort = "7201"
 
-// chooseGossip sets the addresses for gossip, the protocol with which nodes discover each other. If gossip is
+// chooseGossipAddresses sets the addresses for gossip, the protocol with which nodes discover each other. If gossip is
 // encrypted, it listens on the same interfaces as the node port. Otherwise it stays on the loopback address, which is
 // the default.
-func (inst *installer) chooseGossip(shared config.Shared) {
+func (inst *installer) chooseGossipAddresses(shared config.Shared) {
 	nodeListen := config.HostPort(inst.settings.Get("node.listen")).Host()
 	listen := config.HostPort(inst.settings.Get("gossip.listen"))
 	if listen == "" {

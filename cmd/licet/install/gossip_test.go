@@ -48,7 +48,7 @@ func TestChooseGossip(t *testing.T) {
 		if c.noKey {
 			clear(shared.Files)
 		}
-		m.chooseGossip(shared)
+		m.chooseGossipAddresses(shared)
 		listen, advertise := m.settings.Get("gossip.listen"), m.settings.Get("gossip.advertise")
 		if listen != c.listen || advertise != c.advertise {
 			t.Errorf("%s: gossip listens on %q, and advertises %q", name, listen, advertise)

@@ -61,7 +61,7 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	inst.chooseGossip(shared)
+	inst.chooseGossipAddresses(shared)
 	if err := inst.stopService(); err != nil {
 		return err
 	}
@@ -82,12 +82,12 @@ func runInit(s *command.Session) error {
 }
 
 // installFirstNode writes the node's configuration and secrets, and creates the cluster. If creating the cluster fails,
-// initDataDir and install each undo their own changes.
+// withDataDirRollback and install each undo their own changes.
 func (inst *installer) installFirstNode(
 	s *command.Session, shared config.Shared, recovered *recovery.Contents,
 ) (installed config.Config, clusterID string, err error) {
 	installed, err = inst.install(shared, func(c config.Config) error {
-		return inst.initDataDir(func() (err error) {
+		return inst.withDataDirRollback(func() (err error) {
 			clusterID, err = createCluster(s, c, recovered)
 			return err
 		})
@@ -139,7 +139,7 @@ func printBackupHint(p *command.Page, c config.Config) {
 	}
 }
 
-func authorityValidity() transport.Validity {
+func caValidity() transport.Validity {
 	return transport.Validity{From: time.Now().Add(-transport.Leeway), For: caLifetime}
 }
 
@@ -163,8 +163,8 @@ func initialSecrets(s *command.Session, recovered *recovery.Contents) (config.Sh
 		shared = recovered.Shared
 	}
 	// A new cluster still needs a metrics token and a CA, and a recovery file may lack them too.
-	if shared.Files[server.MetricsTokenFile] == nil {
-		shared.Files[server.MetricsTokenFile] = newToken()
+	if shared.Files[server.MetricsTokenSetting] == nil {
+		shared.Files[server.MetricsTokenSetting] = newToken()
 	}
 	if shared.Files["tls.ca_key"] != nil {
 		return shared, nil
@@ -172,7 +172,7 @@ func initialSecrets(s *command.Session, recovered *recovery.Contents) (config.Sh
 	if recovered != nil {
 		s.Note("the lost nodes did not have the CA key, so this cluster gets a new CA; give clients the new ca.pem")
 	}
-	authority, err := transport.NewAuthority("licet "+humanize.FormatTime(time.Now()), authorityValidity())
+	authority, err := transport.NewAuthority("licet "+humanize.FormatTime(time.Now()), caValidity())
 	if err != nil {
 		return shared, err
 	}

@@ -24,10 +24,10 @@ import (
 
 // The paths that the Linux package and the container image use.
 const (
-	systemDir     = "/etc/licet"
-	systemData    = "/var/lib/licet"
-	systemBackups = "/var/backups/licet"
-	configFile    = "licet.yaml"
+	systemConfigDir = "/etc/licet"
+	systemDataDir   = "/var/lib/licet"
+	systemBackupDir = "/var/backups/licet"
+	configFile      = "licet.yaml"
 )
 
 const (
@@ -39,16 +39,16 @@ const (
 // the node's settings, writes its files and starts its service.
 type installer struct {
 	*command.Session
-	// dir is the directory for the configuration and the secrets.
-	dir string
+	// configDir is the directory for the configuration and the secrets.
+	configDir string
 	// settings are specific to this node: its name, addresses and directories, and the values of --set.
 	settings config.Settings
-	// hasConfig is true if dir already has a configuration, as when a node has lost its data.
+	// hasConfig is true if configDir already has a configuration, as when a node has lost its data.
 	hasConfig bool
-	// neverReached is true if the cluster has added the node, but the other nodes never reached it.
-	neverReached bool
-	// isMember is set by `licet cluster convert`, which works on a node that has its data and may be running.
-	isMember bool
+	// joinedButUnreached is true if the cluster has added the node, but the other nodes never reached it.
+	joinedButUnreached bool
+	// isConverting is set by `licet cluster convert`, which works on a node that has its data and may be running.
+	isConverting bool
 }
 
 func installFlags(more ...cli.Flag) []cli.Flag {
@@ -62,7 +62,7 @@ func installFlags(more ...cli.Flag) []cli.Flag {
 		&cli.StringFlag{
 			Name: "dir",
 			Usage: "`DIRECTORY` for the configuration, with the data below it " +
-				"(default: " + systemDir + ", and " + systemData + " for the data)",
+				"(default: " + systemConfigDir + ", and " + systemDataDir + " for the data)",
 		},
 		&cli.StringSliceFlag{
 			Name:  "set",
@@ -82,7 +82,7 @@ func newInstaller(s *command.Session, joining bool) (*installer, error) {
 		return nil, err
 	}
 	inst.makeDataDirAbsolute()
-	if err := inst.checkDataDir(joining); err != nil {
+	if err := inst.inspectDataDir(joining); err != nil {
 		return nil, err
 	}
 	return inst, inst.chooseAddresses()
@@ -90,24 +90,24 @@ func newInstaller(s *command.Session, joining bool) (*installer, error) {
 
 // loadInstaller starts from the machine's existing configuration, or from the defaults, and applies --set.
 func loadInstaller(s *command.Session) (*installer, error) {
-	dir, err := filepath.Abs(cmp.Or(s.String("dir"), systemDir))
+	dir, err := filepath.Abs(cmp.Or(s.String("dir"), systemConfigDir))
 	if err != nil {
 		return nil, err
 	}
-	inst := &installer{Session: s, dir: dir, settings: config.Settings{
+	inst := &installer{Session: s, configDir: dir, settings: config.Settings{
 		"node.data_dir": {filepath.Join(dir, "data")},
 		"node.listen":   {":" + defaultNodeListenPort},
 		"http.listen":   {":" + defaultHTTPListenPort},
 	}}
-	if dir == systemDir {
-		inst.settings["node.data_dir"] = []string{systemData}
+	if dir == systemConfigDir {
+		inst.settings["node.data_dir"] = []string{systemDataDir}
 	}
 	if err := inst.keepFormerSettings(); err != nil {
 		return nil, err
 	}
-	if dir == systemDir && inst.settings.Get("backup.dir") == "" {
-		if _, err := os.Stat(systemBackups); err == nil {
-			inst.settings["backup.dir"] = []string{systemBackups}
+	if dir == systemConfigDir && inst.settings.Get("backup.dir") == "" {
+		if _, err := os.Stat(systemBackupDir); err == nil {
+			inst.settings["backup.dir"] = []string{systemBackupDir}
 		}
 	}
 	for _, override := range s.StringSlice("set") {
@@ -148,7 +148,7 @@ func (inst *installer) keepFormerSettings() error {
 	return nil
 }
 
-func (inst *installer) configPath() string { return filepath.Join(inst.dir, configFile) }
+func (inst *installer) configPath() string { return filepath.Join(inst.configDir, configFile) }
 
 func (inst *installer) nodeID() string { return inst.settings.Get("node.id") }
 
@@ -169,13 +169,13 @@ func (inst *installer) chooseName() error {
 
 func (inst *installer) makeDataDirAbsolute() {
 	if !filepath.IsAbs(inst.dataDir()) {
-		inst.settings["node.data_dir"] = []string{filepath.Join(inst.dir, inst.dataDir())}
+		inst.settings["node.data_dir"] = []string{filepath.Join(inst.configDir, inst.dataDir())}
 	}
 }
 
-// checkDataDir fails if the data directory belongs to another node, or to a current or former member. The exception
-// is a repeated join of a node that was never reached, for which it sets inst.neverReached.
-func (inst *installer) checkDataDir(joining bool) error {
+// inspectDataDir fails if the data directory belongs to another node, or to a current or former member. The exception
+// is a repeated join of a node that was never reached, for which it sets inst.joinedButUnreached.
+func (inst *installer) inspectDataDir(joining bool) error {
 	existing, err := cluster.DirectoryOf(inst.dataDir())
 	resetHint := "To start over, stop the node and empty " + inst.dataDir() + "."
 	switch {
@@ -186,7 +186,7 @@ func (inst *installer) checkDataDir(joining bool) error {
 			"%s has the data of node %s, which is not a member of its cluster any more. Nothing was changed.",
 			inst.dataDir(), existing.Node)
 	case joining && existing.Unreached && existing.Node == inst.nodeID():
-		inst.neverReached = true
+		inst.joinedButUnreached = true
 	case existing.Cluster != "":
 		return command.Failf(command.ExitRefused,
 			"`licet cluster invite` prints a join command for additional machines. "+resetHint,
@@ -305,9 +305,9 @@ func (inst *installer) renderFiles(shared config.Shared) (map[string][]byte, err
 			delete(inst.settings, key)
 		}
 	}
-	if inst.settings.Get(server.MetricsTokenFile) != "" {
+	if inst.settings.Get(server.MetricsTokenSetting) != "" {
 		// This node has its own metrics token. Don't write the cluster's token, which could overwrite that file.
-		delete(shared.Files, server.MetricsTokenFile)
+		delete(shared.Files, server.MetricsTokenSetting)
 	}
 	settings, files, err := shared.Unpack()
 	if err != nil {

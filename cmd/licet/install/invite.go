@@ -40,7 +40,7 @@ func configFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name:  "config",
 		Usage: "`FILE` with the configuration of this machine's node",
-		Value: filepath.Join(systemDir, configFile),
+		Value: filepath.Join(systemConfigDir, configFile),
 	}
 }
 
@@ -106,7 +106,7 @@ func withdrawInvitations(s *command.Session, c config.Config) error {
 	if s.IsSet("ttl") || s.IsSet("machines") {
 		return s.Usagef("--withdraw creates no join command, so it can't be combined with --ttl or --machines")
 	}
-	n, err := server.InvitationsOf(c).Withdraw(0) // of any age
+	n, err := server.InvitationDirOf(c).WithdrawOlderThan(0) // of any age
 	if err != nil {
 		return command.Failf(command.ExitInternal, "Run the command as root.",
 			"invite: %v", command.ShortenPathError(err))
@@ -136,7 +136,7 @@ func createJoinCommand(c config.Config, ttl time.Duration, machines uint64) (joi
 	if err != nil {
 		return joinCommand{}, err
 	}
-	dir := server.InvitationsOf(c)
+	dir := server.InvitationDirOf(c)
 	addErr := dir.Add(issued.ID(), machines)
 	// This command runs as root, but the node's user must be able to update the files.
 	chownErr := chownLike(c.Node.DataDir, string(dir))

@@ -82,8 +82,8 @@ func runJoin(s *command.Session) error {
 	// The node presents this second token when it starts and asks to become a member. welcome.Files is part of
 	// welcome.Shared, so install writes the file.
 	welcome.Files["cluster.join_token_file"] = []byte(welcome.JoinToken + "\n")
-	inst.chooseGossip(welcome.Shared)
-	c, err := inst.install(welcome.Shared, inst.forgetAdmission)
+	inst.chooseGossipAddresses(welcome.Shared)
+	c, err := inst.install(welcome.Shared, inst.undoUnreachedJoin)
 	if err != nil {
 		return err
 	}
@@ -119,11 +119,11 @@ func runJoin(s *command.Session) error {
 	})
 }
 
-// forgetAdmission runs just before the new files are moved into place. It normally does nothing. But an earlier
-// `licet join` may have added this node under an address that the other nodes never reached. forgetAdmission undoes
+// undoUnreachedJoin runs just before the new files are moved into place. It normally does nothing. But an earlier
+// `licet join` may have added this node under an address that the other nodes never reached. undoUnreachedJoin undoes
 // that join, so that the node can join again with the correct address.
-func (inst *installer) forgetAdmission(config.Config) error {
-	if !inst.neverReached {
+func (inst *installer) undoUnreachedJoin(config.Config) error {
+	if !inst.joinedButUnreached {
 		return nil
 	}
 	if err := inst.stopService(); err != nil {

@@ -39,7 +39,7 @@ func runRecoveryFile(s *command.Session) error {
 		return command.Failf(command.ExitRefused, "Run the command as root on a node that is a member of the cluster.",
 			"recovery-file: %v", command.ShortenPathError(err))
 	}
-	password, err := newPassword(s)
+	password, err := readNewPassword(s)
 	if err != nil {
 		return err
 	}
@@ -74,9 +74,9 @@ func printRecoveryFileHint(p *command.Page, name, cluster string) {
 		"Store the file and its password somewhere other than the nodes.", command.Sanitise(name), cluster)
 }
 
-// newPassword gets the password for a new recovery file. If the file goes to a pipe, the password can come from
+// readNewPassword gets the password for a new recovery file. If the file goes to a pipe, the password can come from
 // standard input, because `kubectl exec` passes no environment variables.
-func newPassword(s *command.Session) (string, error) {
+func readNewPassword(s *command.Session) (string, error) {
 	toStdout := s.Args[0] == "-"
 	if !toStdout || s.Getenv(command.PasswordVariable) != "" || s.Terminal(s.Out) != nil {
 		return s.AskNewPassword()

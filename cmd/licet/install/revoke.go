@@ -91,10 +91,10 @@ func runRevokeNode(s *command.Session) error {
 	case s.Bool("force") && s.Bool("no-member"):
 		return s.Usagef("--force requires NODE or --finish")
 	case hasNode:
-		r.node = s.Args[0]
-		if !command.IsNodeID(r.node) {
+		r.revokedNode = s.Args[0]
+		if !command.IsNodeID(r.revokedNode) {
 			return s.Usagef("NODE: %.80q is not a valid node id: "+
-				"use a-z, 0-9 and hyphens, and don't start with a hyphen", r.node)
+				"use a-z, 0-9 and hyphens, and don't start with a hyphen", r.revokedNode)
 		}
 	}
 	defer r.disconnect()
@@ -112,20 +112,20 @@ func runRevokeNode(s *command.Session) error {
 func (r *revocation) begin() error {
 	// A node's name is normally revoked only once. But if a later run has removed the node and was then interrupted,
 	// that run must be completed.
-	interruptedAfterRemoval := r.lastMarker.Name == health.RevocationBegun && !r.isMember
+	interruptedAfterRemoval := r.lastMarker.Name == health.RevocationBegun && !r.isStillMember
 	mayRevokeAgain := interruptedAfterRemoval || r.Bool("force")
 	if revokedAt := r.revokedAt(); !revokedAt.IsZero() && !mayRevokeAgain {
 		return r.reportAlreadyRevoked(revokedAt)
 	}
 	// The order matters. Until the CA is replaced, an attacker can pose as a member and fetch keys. Until the tokens
 	// are replaced, they can export the signing key. So the signing key is rotated last.
-	markBegun := func() error { return r.markAndRevoke(health.RevocationBegun, isStaffToken) }
-	markDone := func() error { return r.markAndRevoke(health.RevocationDone(r.node), isStaffToken) }
+	markBegun := func() error { return r.markAndRevokeTokens(health.RevocationBegun, isStaffToken) }
+	markDone := func() error { return r.markAndRevokeTokens(health.RevocationDone(r.revokedNode), isStaffToken) }
 	return r.runSteps(
 		r.planToBegin(r.tokens, r.signingKeys),
 		markBegun,
 		r.removeNode,
-		r.replaceAuthority,
+		r.switchToNewCA,
 		r.replaceTokenFiles,
 		markBegun, // again, to revoke any tokens that an attacker has created meanwhile
 		r.rotateKeys,
@@ -136,7 +136,7 @@ func (r *revocation) begin() error {
 // revokedAt returns when a node of this name was last revoked, or zero.
 func (r *revocation) revokedAt() time.Time {
 	for _, mark := range slices.Backward(r.markers) {
-		if r.node != "" && mark.Name == health.RevocationDone(r.node) {
+		if r.revokedNode != "" && mark.Name == health.RevocationDone(r.revokedNode) {
 			return mark.Created
 		}
 	}
@@ -147,18 +147,18 @@ func (r *revocation) revokedAt() time.Time {
 // invalidate the files and keys that have been distributed since.
 func (r *revocation) reportAlreadyRevoked(at time.Time) error {
 	const forceHint = "If a new machine with this name was stolen too, add --force."
-	if r.isMember {
+	if r.isStillMember {
 		return command.Failf(command.ExitRefused,
 			"`licet cluster revoke-node --finish --dry-run` shows what is left to do. "+forceHint,
 			"node %s was already revoked at %s. The current member %[1]s joined later. Nothing was changed.",
-			r.node, humanize.FormatTime(at))
+			r.revokedNode, humanize.FormatTime(at))
 	}
-	var p plan // what the operator still has to do
+	var p revocationPlan // what the operator still has to do
 	if r.lastMarker.Name != health.RevocationFinished {
 		p = r.planToBegin(filter(r.tokens, r.isCompromised), r.oldSigningKeys())
 	}
 	message := fmt.Sprintf("Node %s was already revoked at %s, so nothing was changed. %s",
-		r.node, humanize.FormatTime(at), forceHint)
+		r.revokedNode, humanize.FormatTime(at), forceHint)
 	forJSON := p
 	forJSON.Changes = sentences{message}
 	p.Changes = nil // the planned changes were made by the earlier run
@@ -169,7 +169,7 @@ func (r *revocation) reportAlreadyRevoked(at time.Time) error {
 }
 
 // runSteps runs the steps in order, unless this is a dry run, and then prints the plan.
-func (r *revocation) runSteps(p plan, steps ...func() error) error {
+func (r *revocation) runSteps(p revocationPlan, steps ...func() error) error {
 	p.DryRun = r.Bool("dry-run")
 	if !p.DryRun {
 		for _, step := range steps {
@@ -199,7 +199,7 @@ func (r *revocation) retryChange(change func() error) error {
 }
 
 func (r *revocation) removeNode() error {
-	if !r.isMember {
+	if !r.isStillMember {
 		return nil
 	}
 	return r.retryChange(func() error {
@@ -217,21 +217,21 @@ func (r *revocation) handOverAndRemoveMember() error {
 	if err != nil {
 		return err
 	}
-	if status.Value.Leader == r.node {
+	if status.Value.Leader == r.revokedNode {
 		const anyVoter = ""
 		if _, err := r.api.TransferLeadership(r.Ctx(), anyVoter); err != nil {
 			return err
 		}
 	}
-	_, err = r.api.RemoveMember(r.Ctx(), r.node)
+	_, err = r.api.RemoveMember(r.Ctx(), r.revokedNode)
 	return err
 }
 
-// replaceAuthority switches to a new CA in three steps: trust both CAs, use the new key, and trust only the new CA.
+// switchToNewCA switches to a new CA in three steps: trust both CAs, use the new key, and trust only the new CA.
 // Each step completes on all members before the next, so they can still connect after an interruption. Another run
 // starts over with another CA.
-func (r *revocation) replaceAuthority() error {
-	if !r.replacesAuthority() {
+func (r *revocation) switchToNewCA() error {
+	if !r.replacesCA() {
 		return nil
 	}
 	certificates, err := server.LoadCertificates(r.config, nil)
@@ -240,20 +240,20 @@ func (r *revocation) replaceAuthority() error {
 	}
 	// Clients look up a CA by its name, so the name must be unique.
 	name := "licet " + humanize.FormatTime(time.Now()) + " " + rand.Text()[:6]
-	newCA, err := certificates.Successor(name, authorityValidity())
+	newCA, err := certificates.Successor(name, caValidity())
 	if err != nil {
 		return err
 	}
-	for _, m := range r.members {
-		trusted := slices.Concat(r.authorities[m.ID], []byte("\n"), newCA.Certificate)
-		if _, err := r.sendSecrets(m, fileRequest(server.AuthorityFile, trusted)); err != nil {
+	for _, m := range r.remainingMembers {
+		trusted := slices.Concat(r.trustedCAsByNode[m.ID], []byte("\n"), newCA.Certificate)
+		if _, err := r.sendSecrets(m, fileRequest(server.CASetting, trusted)); err != nil {
 			return err
 		}
 	}
-	if err := r.broadcastSecrets(fileRequest(server.AuthorityKeyFile, newCA.Key)); err != nil {
+	if err := r.broadcastSecrets(fileRequest(server.CAKeySetting, newCA.Key)); err != nil {
 		return err
 	}
-	return r.broadcastSecrets(fileRequest(server.AuthorityFile, newCA.Certificate))
+	return r.broadcastSecrets(fileRequest(server.CASetting, newCA.Certificate))
 }
 
 func fileRequest(setting string, content []byte) *clusterpb.PutSecretsRequest {
@@ -265,7 +265,9 @@ func fileRequest(setting string, content []byte) *clusterpb.PutSecretsRequest {
 func (r *revocation) replaceTokenFiles() error {
 	secrets := &clusterpb.PutSecretsRequest{TokenKey: newKey()}
 	if !r.Bool("keep-files") {
-		secrets.Files = map[string][]byte{server.OperatorTokenFile: newToken(), server.MetricsTokenFile: newToken()}
+		secrets.Files = map[string][]byte{
+			server.OperatorTokenSetting: newToken(), server.MetricsTokenSetting: newToken(),
+		}
 	}
 	if err := r.broadcastSecrets(secrets); err != nil {
 		return err
@@ -294,8 +296,8 @@ func isProgramToken(t apiv1.Token) bool {
 // with a Person has no secret, because that person signs in with OpenID Connect.
 func isStaffToken(t apiv1.Token) bool { return t.Person == "" && !isProgramToken(t) }
 
-// markAndRevoke creates a marker with the given name, and then revokes all other tokens that match.
-func (r *revocation) markAndRevoke(name string, matches func(apiv1.Token) bool) error {
+// markAndRevokeTokens creates a marker with the given name, and then revokes all other tokens that match.
+func (r *revocation) markAndRevokeTokens(name string, matches func(apiv1.Token) bool) error {
 	marker, err := r.api.CreateToken(r.Ctx(), apiv1.TokenCreation{Name: name, Role: apiv1.AccessRole(roles.Operator)})
 	if err != nil {
 		return err
@@ -326,7 +328,7 @@ func (r *revocation) revokeTokens(matches func(apiv1.Token) bool) error {
 }
 
 func (r *revocation) broadcastSecrets(secrets *clusterpb.PutSecretsRequest) error {
-	for _, m := range r.members {
+	for _, m := range r.remainingMembers {
 		if _, err := r.sendSecrets(m, secrets); err != nil {
 			return err
 		}
@@ -371,7 +373,7 @@ func (r *revocation) finish() error {
 		return command.Failf(command.ExitRefused, "Begin with `licet cluster revoke-node NODE --dry-run`.",
 			"no node was revoked, so there is nothing to finish")
 	case health.RevocationFinished:
-		return r.PrintValue(plan{}, func(p *command.Page) {
+		return r.PrintValue(revocationPlan{}, func(p *command.Page) {
 			p.Line("The revocation was already finished at %s. Nothing is left to do.",
 				humanize.FormatTime(last.Created))
 		})
@@ -385,8 +387,8 @@ func (r *revocation) finish() error {
 	}
 	revokeOldTokens := func() error { return r.revokeTokens(r.isCompromised) }
 	// The last marker replaces all earlier ones.
-	markFinished := func() error { return r.markAndRevoke(health.RevocationFinished, health.IsRevocationMarker) }
-	return r.runSteps(p, revokeOldTokens, r.retireKeys, r.dropFormerAuthorities, markFinished)
+	markFinished := func() error { return r.markAndRevokeTokens(health.RevocationFinished, health.IsRevocationMarker) }
+	return r.runSteps(p, revokeOldTokens, r.retireKeys, r.dropOldCAs, markFinished)
 }
 
 func (r *revocation) retireKeys() error {
@@ -398,20 +400,20 @@ func (r *revocation) retireKeys() error {
 	return nil
 }
 
-// dropFormerAuthorities stops serving clients of the old CA, and replaces the key for lease handles.
+// dropOldCAs stops serving clients of the old CA, and replaces the key for lease handles.
 //
 // That key is not replaced in the first phase, because nodes drop their connections then, so clients retry their
 // checkouts. A retry fails if the key has changed since the first attempt. The delay adds no risk, because the
 // programs' stolen tokens have worked until now anyway.
-func (r *revocation) dropFormerAuthorities() error {
+func (r *revocation) dropOldCAs() error {
 	certificates, err := server.LoadCertificates(r.config, nil)
 	if err != nil {
 		return err
 	}
 	secrets := &clusterpb.PutSecretsRequest{HandleKey: newKey()}
-	if r.replacesAuthority() {
+	if r.replacesCA() {
 		// The key file also holds the former CAs. Overwrite it with only the current CA's key.
-		secrets.Files = map[string][]byte{server.AuthorityKeyFile: certificates.AuthorityKey()}
+		secrets.Files = map[string][]byte{server.CAKeySetting: certificates.AuthorityKey()}
 	}
 	return r.broadcastSecrets(secrets)
 }

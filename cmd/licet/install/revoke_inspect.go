@@ -20,21 +20,19 @@ type revocation struct {
 	*command.Session
 	config config.Config
 	api    *client.Client
-	// node is the id of the node to revoke. It is empty with --no-member and --finish.
-	node string
-	// isMember is true if that node has not been removed from the cluster yet.
-	isMember bool
-	// members are the remaining members. authorities has the CA certificates that each one trusts, by node id.
-	members     []apiv1.Member
-	authorities map[string][]byte
+	// revokedNode is the id of the node to revoke. It is empty with --no-member and --finish.
+	revokedNode string
+	// isStillMember is true if that node has not been removed from the cluster yet.
+	isStillMember    bool
+	remainingMembers []apiv1.Member
+	trustedCAsByNode map[string][]byte
 
 	// A revocation records its progress in the cluster by creating special API tokens, called markers. markers are
 	// those of earlier runs, and lastMarker is the newest.
 	markers    []apiv1.Token
 	lastMarker apiv1.Token
-	// tokens and contracts are the cluster's API tokens and contracts.
-	tokens    []apiv1.Token
-	contracts []apiv1.Contract
+	tokens     []apiv1.Token
+	contracts  []apiv1.Contract
 	// signingKeys are the signing keys that are not retired, the current one first.
 	signingKeys               []string
 	hasInstances, hasWebhooks bool
@@ -43,9 +41,9 @@ type revocation struct {
 // oldSigningKeys returns the signing keys that were replaced, but are not retired yet.
 func (r *revocation) oldSigningKeys() []string { return r.signingKeys[1:] }
 
-// replacesAuthority reports whether this run replaces the cluster's CA. It does if the node has the CA's key, unless
+// replacesCA reports whether this run replaces the cluster's CA. It does if the node has the CA's key, unless
 // the operator replaces the files themselves (--keep-files).
-func (r *revocation) replacesAuthority() bool {
+func (r *revocation) replacesCA() bool {
 	return r.config.TLS.CaKey != "" && !r.Bool("keep-files")
 }
 
@@ -70,11 +68,11 @@ func (r *revocation) inspectCluster() (err error) {
 	if r.config, err = server.LoadConfig(r.Session, r.String("config")); err != nil {
 		return err
 	}
-	if r.node == r.config.Node.ID {
+	if r.revokedNode == r.config.Node.ID {
 		return command.Failf(command.ExitRefused, "Run the command on another node.",
-			"this machine is node %s itself. Nothing was changed.", r.node)
+			"this machine is node %s itself. Nothing was changed.", r.revokedNode)
 	}
-	for _, step := range []func() error{r.connect, r.findMembers, r.checkMembers, r.readCluster} {
+	for _, step := range []func() error{r.connect, r.findMembers, r.probeMembers, r.loadAffectedObjects} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -89,27 +87,27 @@ func (r *revocation) findMembers() error {
 	if err != nil {
 		return err
 	}
-	r.members = filter(answer.Value.Members, func(m apiv1.Member) bool { return m.ID != r.node })
-	r.isMember = len(r.members) < len(answer.Value.Members)
+	r.remainingMembers = filter(answer.Value.Members, func(m apiv1.Member) bool { return m.ID != r.revokedNode })
+	r.isStillMember = len(r.remainingMembers) < len(answer.Value.Members)
 	// The local data directory remembers the former members, so a node that was already removed is known too.
 	identity, err := cluster.DirectoryOf(r.config.Node.DataDir)
 	if err != nil {
 		return err
 	}
-	if r.node == "" || r.isMember || slices.Contains(identity.Former, r.node) {
+	if r.revokedNode == "" || r.isStillMember || slices.Contains(identity.Former, r.revokedNode) {
 		return nil
 	}
 	return command.Failf(command.ExitRefused,
 		"Correct the name. If the machine is not one of these members, use --no-member instead of a name.",
 		"node %s knows of no current or former member %s; the members are %s. Nothing was changed.", r.config.Node.ID,
-		r.node, r.memberList())
+		r.revokedNode, r.formatMembers())
 }
 
-// checkMembers verifies that each member can accept new secrets. A member that is down could not get them later,
+// probeMembers verifies that each member can accept new secrets. A member that is down could not get them later,
 // because it would be indistinguishable from the stolen machine.
-func (r *revocation) checkMembers() error {
-	r.authorities = map[string][]byte{}
-	for _, m := range r.members {
+func (r *revocation) probeMembers() error {
+	r.trustedCAsByNode = map[string][]byte{}
+	for _, m := range r.remainingMembers {
 		// An empty request changes nothing, and only asks whether the member could replace its files.
 		reply, err := r.sendSecrets(m, new(clusterpb.PutSecretsRequest))
 		switch {
@@ -124,20 +122,20 @@ func (r *revocation) checkMembers() error {
 			return command.Failf(command.ExitRefused,
 				"Fix this, or replace the files yourself and add --keep-files, as described in docs/stolen-node.md.",
 				"member %s can't accept new secrets: %s. Nothing was changed.", m.ID, reply.Obstacle)
-		case reply.HasAuthority != r.replacesAuthority():
+		case reply.HasAuthority != r.replacesCA():
 			// The member has the CA key and this node lacks it, or the other way round.
 			return command.Failf(command.ExitRefused,
 				"Run `licet cluster convert` on the nodes that don't have the CA key.",
 				"only one of %s and %s has the CA key. Nothing was changed.", r.config.Node.ID, m.ID)
 		default:
-			r.authorities[m.ID] = reply.Authorities
+			r.trustedCAsByNode[m.ID] = reply.Authorities
 		}
 	}
 	return nil
 }
 
-// readCluster reads what the revocation affects: tokens, contracts, signing keys, instances and webhooks.
-func (r *revocation) readCluster() (err error) {
+// loadAffectedObjects reads what the revocation affects: tokens, contracts, signing keys, instances and webhooks.
+func (r *revocation) loadAffectedObjects() (err error) {
 	ctx := r.Ctx()
 	if r.tokens, err = health.AllTokens(ctx, r.api.Tokens); err != nil {
 		return err

@@ -20,8 +20,9 @@ import (
 // over a long weekend.
 const recentUsePeriod = 7 * 24 * time.Hour
 
-// plan is the output of `licet cluster revoke-node`: its changes, their consequences, and the operator's next steps.
-type plan struct {
+// revocationPlan is the output of `licet cluster revoke-node`: its changes, their consequences, and the operator's next
+// steps.
+type revocationPlan struct {
 	DryRun     bool      `json:"dry_run"`
 	Changes    sentences `json:"changes,omitempty"`
 	StillValid sentences `json:"goes_on,omitempty"`
@@ -41,7 +42,7 @@ func (list *sentences) addIf(applies bool, format string, args ...any) {
 	}
 }
 
-func (p plan) show(page *command.Page) {
+func (p revocationPlan) show(page *command.Page) {
 	changesTitle := "These changes were made:"
 	if p.DryRun {
 		changesTitle = "This is a dry run, and nothing was changed. Without --dry-run:"
@@ -66,20 +67,20 @@ func (p plan) show(page *command.Page) {
 
 // planToBegin describes the first phase of a revocation, given the tokens and signing keys that the stolen machine
 // knew.
-func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
+func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p revocationPlan) {
 	c := r.config
 	replacesFiles := !r.Bool("keep-files")
 	// Markers are tokens that only record a revocation's progress. A token with a Person has no secret to steal.
 	isStaffSecret := func(t apiv1.Token) bool { return isStaffToken(t) && !health.IsRevocationMarker(t) }
 	isProgramSecret := func(t apiv1.Token) bool { return t.Person == "" && isProgramToken(t) }
-	staffTokens := tokenList(filter(tokens, isStaffSecret))
-	programTokens := tokenList(filter(tokens, isProgramSecret))
+	staffTokens := formatTokens(filter(tokens, isStaffSecret))
+	programTokens := formatTokens(filter(tokens, isProgramSecret))
 	contracts := r.contractsBoundTo(keys)
-	clientsTrustCA := r.replacesAuthority() && c.APIUsesOwnCertificate()
+	clientsTrustCA := r.replacesCA() && c.APIUsesOwnCertificate()
 
-	p.Changes.addIf(r.isMember, "Member %s is removed.", r.node)
-	p.Changes.addf("These members have new signing, gossip and token keys: %s.", r.memberList())
-	p.Changes.addIf(r.replacesAuthority(),
+	p.Changes.addIf(r.isStillMember, "Member %s is removed.", r.revokedNode)
+	p.Changes.addf("These members have new signing, gossip and token keys: %s.", r.formatMembers())
+	p.Changes.addIf(r.replacesCA(),
 		"The members have a new CA, in %s. They reject certificates and join commands from the old CA.", c.TLS.CA)
 	p.Changes.addIf(replacesFiles, "The members have a new operator token, in %s.", c.Auth.OperatorTokenFile)
 	p.Changes.addIf(staffTokens != "",
@@ -94,10 +95,10 @@ func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 
 	p.ToDo.addf("Check `licet audit list` for unauthorised changes since the loss.")
 	p.ToDo.addf("Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
-	leavesEvenNodeCount := r.node != "" && len(r.members)%2 == 0 // a cluster should have an odd number
+	leavesEvenNodeCount := r.revokedNode != "" && len(r.remainingMembers)%2 == 0 // a cluster should have an odd number
 	p.ToDo.addIf(leavesEvenNodeCount,
 		"Install another node, because the cluster now has only %d. "+
-			"Do this first, so that new connection files include it.", len(r.members))
+			"Do this first, so that new connection files include it.", len(r.remainingMembers))
 	p.ToDo.addIf(staffTokens != "", "Give the owners of the revoked tokens new ones: `licet token create`.")
 	p.ToDo.addIf(programTokens != "", "Give the programs new tokens, and desktops a new connection file: "+
 		"`licet token create NAME --role client --pools LIST --connection FILE`, on a node.")
@@ -119,26 +120,26 @@ func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 	p.ToDo.addIf(hasExternalCA,
 		"The machine's own certificate is blocked only by its node name. "+
 			"Don't reuse that name until you have switched to a new CA.")
-	p.ToDo.addIf(r.node != "",
+	p.ToDo.addIf(r.revokedNode != "",
 		"If `licet status` shows seats that are kept for the node, and no program is running at its site, free them: "+
-			"`licet cluster mark-down %s`.", r.node)
+			"`licet cluster mark-down %s`.", r.revokedNode)
 	p.ToDo.addf("Then run `licet cluster revoke-node --finish`.")
 	return p
 }
 
 // planToFinish describes the effects of --finish.
-func (r *revocation) planToFinish(stolen []apiv1.Token) (p plan) {
-	used := joinNames(r.stillInUse(stolen), func(t apiv1.Token) string {
+func (r *revocation) planToFinish(stolen []apiv1.Token) (p revocationPlan) {
+	used := joinNames(r.tokensStillInUse(stolen), func(t apiv1.Token) string {
 		return fmt.Sprintf("%s (id %d, last used at about %s)", t.Name, t.ID, humanize.FormatTime(*t.Used))
 	})
 	contracts := r.contractsBoundTo(r.oldSigningKeys())
-	p.Changes.addIf(len(stolen) > 0, "These tokens are revoked: %s.", tokenList(stolen))
+	p.Changes.addIf(len(stolen) > 0, "These tokens are revoked: %s.", formatTokens(stolen))
 	p.Changes.addIf(len(r.signingKeys) > 1,
 		"The previous signing keys are retired: %s. "+
 			"The cluster rejects license keys and backups signed with them, and seats "+
 			"borrowed under them can't be returned early.",
 		strings.Join(r.oldSigningKeys(), ", "))
-	p.Changes.addIf(r.replacesAuthority() && r.config.APIUsesOwnCertificate(),
+	p.Changes.addIf(r.replacesCA() && r.config.APIUsesOwnCertificate(),
 		"Clients that trust only the old CA can no longer connect.")
 	p.Risks.addIf(used != "", "These old tokens may still be in use: %s.", used)
 	p.Risks.addIf(contracts != "",
@@ -150,9 +151,9 @@ func (r *revocation) planToFinish(stolen []apiv1.Token) (p plan) {
 	return p
 }
 
-// stillInUse returns the old tokens that programs may depend on. As long as no program has used a new token, an old
-// one counts however long ago it was used, because the company may be closed for the holidays.
-func (r *revocation) stillInUse(stolen []apiv1.Token) []apiv1.Token {
+// tokensStillInUse returns the old tokens that programs may depend on. As long as no program has used a new token, an
+// old one counts however long ago it was used, because the company may be closed for the holidays.
+func (r *revocation) tokensStillInUse(stolen []apiv1.Token) []apiv1.Token {
 	// Token ids ascend, so the tokens after the revocation's last marker are the new ones.
 	newTokenWasUsed := slices.ContainsFunc(r.tokens, func(t apiv1.Token) bool {
 		return t.ID > r.lastMarker.ID && isProgramToken(t) && t.Used != nil
@@ -184,11 +185,11 @@ func (r *revocation) externalSecrets() string {
 	return strings.Join(list, ", ")
 }
 
-func (r *revocation) memberList() string {
-	return joinNames(r.members, func(m apiv1.Member) string { return m.ID + " at " + m.Address })
+func (r *revocation) formatMembers() string {
+	return joinNames(r.remainingMembers, func(m apiv1.Member) string { return m.ID + " at " + m.Address })
 }
 
-func tokenList(tokens []apiv1.Token) string {
+func formatTokens(tokens []apiv1.Token) string {
 	return joinNames(tokens, func(t apiv1.Token) string { return t.Name + " (id " + humanize.FormatUint(t.ID) + ")" })
 }
 

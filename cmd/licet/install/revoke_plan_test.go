@@ -30,7 +30,7 @@ func TestOldTokensThatMayStillBeInUse(t *testing.T) {
 		"nobody has ever used any": {neverUsed(token(1, 0)), neverUsed(token(3, 0)), false},
 	} {
 		x := &revocation{lastMarker: apiv1.Token{ID: 2}, tokens: []apiv1.Token{c.old, c.replacement}}
-		if got := len(x.stillInUse(x.tokens[:1])) > 0; got != c.inUse {
+		if got := len(x.tokensStillInUse(x.tokens[:1])) > 0; got != c.inUse {
 			t.Errorf("%s: in use is %t", name, got)
 		}
 	}

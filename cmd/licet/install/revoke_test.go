@@ -266,10 +266,10 @@ func TestShutOutIsInterrupted(t *testing.T) {
 		next, err := first.as(first.name).Successor(fmt.Sprint("run ", stopsIn), transport.Validity{For: 365 * day})
 		check(t, err)
 		for step, files := range []map[string][]byte{
-			{server.AuthorityFile: slices.Concat(first.read("ca.pem"), next.Certificate)},
-			{server.AuthorityKeyFile: next.Key},
-			{server.AuthorityFile: next.Certificate},
-			{server.OperatorTokenFile: []byte("only-bordeaux-has-this-token")},
+			{server.CASetting: slices.Concat(first.read("ca.pem"), next.Certificate)},
+			{server.CAKeySetting: next.Key},
+			{server.CASetting: next.Certificate},
+			{server.OperatorTokenSetting: []byte("only-bordeaux-has-this-token")},
 		}[:stopsIn+1] {
 			for _, s := range []*site{first, lyon} {
 				if s == first || step < stopsIn {
@@ -290,7 +290,7 @@ func TestShutOutIsInterrupted(t *testing.T) {
 		trusted = append(trusted, lyon.read("ca.pem"))
 	}
 	_, err := cluster.PutSecrets(t.Context(), lyon.as(lyon.name), first.name, first.address(),
-		&clusterpb.PutSecretsRequest{Files: map[string][]byte{server.AuthorityFile: trusted[0]}})
+		&clusterpb.PutSecretsRequest{Files: map[string][]byte{server.CASetting: trusted[0]}})
 	if err == nil || !bytes.Equal(first.read("ca.pem"), lyon.read("ca.pem")) {
 		t.Errorf("the node has kept an authority with which it can't start: %v", err)
 	}

@@ -42,7 +42,7 @@ func (inst *installer) hasService() bool {
 		return false // systemd is not running
 	}
 	// `systemctl cat` succeeds only if the service is installed.
-	return inst.dir == systemDir && inst.systemctl("cat") == nil
+	return inst.configDir == systemConfigDir && inst.systemctl("cat") == nil
 }
 
 // stopService stops a previously configured node that is waiting without data, to free its data directory.
@@ -143,7 +143,7 @@ func (inst *installer) writeConnectionFile(c config.Config) (connection.File, er
 	if err != nil {
 		return file, err
 	}
-	path := filepath.Join(inst.dir, connection.DefaultName)
+	path := filepath.Join(inst.configDir, connection.DefaultName)
 	if err := inst.Save(path, file.Text(), command.SecretMode); err != nil {
 		return file, err
 	}
@@ -153,7 +153,7 @@ func (inst *installer) writeConnectionFile(c config.Config) (connection.File, er
 // printStartHint explains how to start the node on a machine without the systemd service.
 func (inst *installer) printStartHint(p *command.Page) {
 	p.Line("Start it with:\n\n  licet server --config %s", inst.configPath())
-	if inst.dir != systemDir {
-		p.Line("\nTo point licet commands at this node, run:\n\n  export %s=%s", connection.Variable, inst.dir)
+	if inst.configDir != systemConfigDir {
+		p.Line("\nTo point licet commands at this node, run:\n\n  export %s=%s", connection.Variable, inst.configDir)
 	}
 }

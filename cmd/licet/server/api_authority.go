@@ -8,9 +8,9 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// apiAuthority returns the CA certificates, as PEM, that a client must trust to reach this node's API. They go into
+// apiCAPEM returns the CA certificates, as PEM, that a client must trust to reach this node's API. They go into
 // connection files. If the result is nil, clients use their system's trust store.
-func apiAuthority(c config.Config) []byte {
+func apiCAPEM(c config.Config) []byte {
 	if c.APIUsesOwnCertificate() {
 		// The API uses the node's certificate, which the cluster's CA has issued.
 		bundle, _ := text.ReadPEM(c.TLS.CA) // the node has already read this file when it started

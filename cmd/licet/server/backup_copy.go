@@ -23,8 +23,8 @@ import (
 )
 
 const (
-	copyRetry   = time.Minute
-	copyTimeout = time.Hour
+	copyRetryDelay = time.Minute
+	copyTimeout    = time.Hour
 	// maxCommandOutput is how many bytes from the end of a failed command's output are reported.
 	maxCommandOutput = 300
 )
@@ -41,12 +41,12 @@ type backupCopier struct {
 
 // lastCopy is the last copy that succeeded, and the failure since, if any.
 type lastCopy struct {
-	At time.Time `json:"at"`
-	// Job is a hash of the backup's identity and its destinations.
-	Job string `json:"job"`
-	// failure is the error of the last attempt, or "". failedJob is that attempt's hash.
-	failure, failedJob string
-	failedAt           time.Time
+	CopiedAt time.Time `json:"at"`
+	// JobHash is a hash of the backup's identity and its destinations.
+	JobHash string `json:"job"`
+	// failure is the error of the last attempt, or "". failedJobHash is that attempt's hash.
+	failure, failedJobHash string
+	failedAt               time.Time
 }
 
 func newBackupCopier(c config.Config, log hclog.Logger) *backupCopier {
@@ -66,7 +66,7 @@ func (c *backupCopier) isEnabled() bool {
 }
 
 // copyIfDue copies a backup unless it is already at the current destinations. A failed copy is retried after
-// copyRetry.
+// copyRetryDelay.
 func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now func() time.Time) {
 	settings := c.settings.Load()
 	last := *c.last.Load()
@@ -77,8 +77,8 @@ func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now 
 	// A job is one backup with its destinations, so a new backup or a changed setting calls for a new copy.
 	identity := fmt.Appendln(nil, stored.Path, stored.Index, settings.CopyDir, settings.CopyCommand)
 	job := fmt.Sprintf("%x", sha256.Sum256(identity))
-	alreadyCopied := job == last.Job && last.failure == ""
-	failedRecently := job == last.failedJob && now().Sub(last.failedAt).Abs() < copyRetry
+	alreadyCopied := job == last.JobHash && last.failure == ""
+	failedRecently := job == last.failedJobHash && now().Sub(last.failedAt).Abs() < copyRetryDelay
 	if alreadyCopied || failedRecently {
 		return
 	}
@@ -103,14 +103,14 @@ func (c *backupCopier) recordFailure(last lastCopy, job string, err error, now t
 		c.log.Error("the backup was not copied off this machine", "reason", reason)
 	}
 	last.failure = reason
-	last.failedJob = job
+	last.failedJobHash = job
 	last.failedAt = now
 	c.last.Store(&last)
 }
 
 // recordSuccess remembers a successful copy, in memory and in the state file.
 func (c *backupCopier) recordSuccess(job, backupPath string, now time.Time) {
-	last := lastCopy{At: now.UTC(), Job: job}
+	last := lastCopy{CopiedAt: now.UTC(), JobHash: job}
 	c.log.Info("backup copied", "file", backupPath)
 	text, _ := json.Marshal(last) // encoding a time and a string can't fail
 	if err := atomicfile.WriteDurably(c.stateFile, text); err != nil {

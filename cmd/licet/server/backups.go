@@ -29,8 +29,8 @@ const (
 	firstBackupDelay = time.Minute
 	// backupPollInterval is how often the node checks whether a backup or a copy is due.
 	backupPollInterval = time.Second
-	// backupRetry is the pause after a backup has failed.
-	backupRetry = time.Hour
+	// backupRetryDelay is the pause after a backup has failed.
+	backupRetryDelay = time.Hour
 	// minFreeBytes is the space that a backup must leave free, because the Raft log may be on the same disk.
 	minFreeBytes = 256 << 20
 )
@@ -101,16 +101,16 @@ type stateGeneration struct {
 	// rebuiltAtIndex is the log index at which the node last rebuilt the state's derived counts. Loading a backup or a
 	// snapshot always does that, so a new value is the sign of a possible restore.
 	rebuiltAtIndex uint64
-	// keys has the public signing keys, concatenated.
-	keys string
+	// signingKeys has the public signing keys, concatenated.
+	signingKeys string
 }
 
 // ignoreStartupChanges updates the backed-up generation g where it differs from the current one only because the node
 // has restarted. Such differences need no backup.
 func (g *stateGeneration) ignoreStartupChanges(current stateGeneration, lastBackupIndex uint64) {
-	if g.keys == "" {
+	if g.signingKeys == "" {
 		// These are the first keys that the node has seen since its start.
-		g.keys = current.keys
+		g.signingKeys = current.signingKeys
 	}
 	if current.rebuiltAtIndex <= lastBackupIndex {
 		// The node has replayed a part of its log that the last backup already includes.
@@ -130,7 +130,8 @@ func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDe
 		view := node.View()
 		now := node.Wall()
 		last := *b.last.Load()
-		current := stateGeneration{rebuiltAtIndex: view.CountedAt(), keys: string(slices.Concat(view.SigningKeys()...))}
+		keys := string(slices.Concat(view.SigningKeys()...))
+		current := stateGeneration{rebuiltAtIndex: view.CountedAt(), signingKeys: keys}
 		backedUp.ignoreStartupChanges(current, last.Index)
 		initialDelayOver := time.Since(started) >= initialDelay
 		needed := b.isBackupDue(last, now, initialDelayOver) || current != backedUp
@@ -146,7 +147,7 @@ func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDe
 // absolute differences, because a time in the future comes from a clock that was wrong and must not stop the backups.
 func (b *backupScheduler) isBackupDue(last lastBackup, now time.Time, initialDelayOver bool) bool {
 	if last.failure != nil {
-		return now.Sub(last.failedAt).Abs() >= min(backupRetry, b.config.Backup.Every)
+		return now.Sub(last.failedAt).Abs() >= min(backupRetryDelay, b.config.Backup.Every)
 	}
 	return initialDelayOver && now.Sub(last.Created).Abs() >= b.config.Backup.Every
 }
@@ -236,7 +237,7 @@ func (b *backupScheduler) safeguards() cluster.Safeguards {
 	}
 	if copied := b.copier.last.Load(); b.copier.isEnabled() {
 		s.Copies = true
-		s.Copy = copied.At
+		s.Copy = copied.CopiedAt
 		s.CopyFault = copied.failure
 	}
 	s.RecoveryFile, s.RecoveryFileOutdated = recovery.LastWritten(b.config)

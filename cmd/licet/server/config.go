@@ -89,10 +89,10 @@ func checkFileContents(c config.Config) error {
 	_, keysErr := nodeOptions(c, hclog.NewNullLogger())
 	_, tokensErr := readTokens(c.Auth)
 	const anyVersion = ""
-	_, mailErr := newCourier(c, anyVersion) // the sender of notifications
+	_, mailErr := newNotificationSender(c, anyVersion)
 	var certErr error
 	if c.HTTP.Cert != "" {
-		_, _, certErr = (&apiTLS{files: c.HTTP}).loadConfig()
+		_, _, certErr = (&apiTLS{settings: c.HTTP}).loadConfig()
 	} else {
 		_, certErr = readCertPool("http.client_ca", c.HTTP.ClientCA)
 	}

@@ -23,17 +23,19 @@ func withConsole(
 		return handler
 	}
 	return console.New(console.Options{
-		Basis:     func(customer string) uint64 { return node.View().ForCustomer(customer).RecommendationInputs() },
-		API:       handler,
-		Key:       node.SessionKey,
-		Issuer:    issuer,
-		Stopping:  ctx.Done(),
-		Log:       log,
-		IsNamed:   func(group string) bool { return node.View().GroupIsNamed(group) },
-		Authority: func() []byte { return apiAuthority(c) },
+		Basis: func(customer string) uint64 {
+			return node.View().ForCustomer(customer).RecommendationInputs()
+		},
+		API:                  handler,
+		Key:                  node.SessionKey,
+		Issuer:               issuer,
+		Stopping:             ctx.Done(),
+		Log:                  log,
+		IsGroupInAccessRules: func(group string) bool { return node.View().GroupIsNamed(group) },
+		CAPEM:                func() []byte { return apiCAPEM(c) },
 		// Desktops don't trust the console's certificate, so a host name that uses it is only for browsers.
-		OnlyBrowsers: func(host string) bool {
-			consoleCert, _ := consoleCertificate(c.HTTP) // reloading the certificate logs any error
+		IsBrowserOnlyHost: func(host string) bool {
+			consoleCert, _ := readConsoleCertificate(c.HTTP) // reloading the certificate logs any error
 			return usesConsoleCertificate(host, consoleCert, certificates.APICertificate())
 		},
 	})

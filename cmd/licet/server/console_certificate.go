@@ -9,8 +9,8 @@ import (
 	"github.com/licet/licet/config"
 )
 
-// consoleCertificate reads the company's certificate for browsers. It returns nil if there is none.
-func consoleCertificate(c config.HTTP) (*tls.Certificate, error) {
+// readConsoleCertificate reads the company's certificate for browsers. It returns nil if there is none.
+func readConsoleCertificate(c config.HTTP) (*tls.Certificate, error) {
 	if c.ConsoleCert == "" {
 		return nil, nil //nolint:nilnil // the setting is optional
 	}
@@ -29,7 +29,7 @@ func usesConsoleCertificate(host string, console, own *tls.Certificate) bool {
 
 // ConsoleURL returns where people open the console. It fails if the console's certificate would never be shown.
 func ConsoleURL(c config.Config) (string, error) {
-	console, err := consoleCertificate(c.HTTP)
+	console, err := readConsoleCertificate(c.HTTP)
 	if err != nil || console == nil {
 		return c.HTTP.Advertise + "/", err
 	}

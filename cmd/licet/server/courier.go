@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/internal/notify"
 )
 
-// newCourier creates the sender of this node's notifications. It doesn't connect to anything yet.
-func newCourier(c config.Config, version string) (*notify.Courier, error) {
+// newNotificationSender creates the sender of this node's notifications. It doesn't connect to anything yet.
+func newNotificationSender(c config.Config, version string) (*notify.Courier, error) {
 	options := notify.Options{Encode: api.EncodeNotice, Agent: "licet/" + version}
 	var err error
 	if options.Authorities, err = readCertPool("webhooks.ca", c.Webhooks.CA); err != nil {

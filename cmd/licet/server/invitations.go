@@ -19,29 +19,29 @@ import (
 // MaxInvitationTTL is the maximum lifetime of an invitation.
 const MaxInvitationTTL = 24 * time.Hour
 
-// Invitations is the directory in which a node tracks its invitations, which are the tokens of join commands. Each
+// InvitationDir is the directory in which a node tracks its invitations, which are the tokens of join commands. Each
 // invitation is a file named after its id. The first line has the number of machines that may join, and each further
 // line has the name of a machine that did.
-type Invitations string
+type InvitationDir string
 
-// InvitationsOf returns the directory of a node's invitations.
-func InvitationsOf(c config.Config) Invitations {
-	return Invitations(filepath.Join(c.Node.DataDir, "invitations"))
+// InvitationDirOf returns the directory of a node's invitations.
+func InvitationDirOf(c config.Config) InvitationDir {
+	return InvitationDir(filepath.Join(c.Node.DataDir, "invitations"))
 }
 
 // Add records a new invitation, and deletes the ones that are too old to be valid.
-func (dir Invitations) Add(id string, machines uint64) error {
+func (dir InvitationDir) Add(id string, machines uint64) error {
 	if err := os.MkdirAll(string(dir), 0o700); err != nil {
 		return err
 	}
-	if _, err := dir.Withdraw(MaxInvitationTTL); err != nil {
+	if _, err := dir.WithdrawOlderThan(MaxInvitationTTL); err != nil {
 		return err
 	}
 	return transport.WriteSecret(filepath.Join(string(dir), id), fmt.Appendln(nil, machines))
 }
 
-// Withdraw deletes the invitations whose files have not changed for minAge, and returns their number.
-func (dir Invitations) Withdraw(minAge time.Duration) (n int, _ error) {
+// WithdrawOlderThan deletes the invitations whose files have not changed for minAge, and returns their number.
+func (dir InvitationDir) WithdrawOlderThan(minAge time.Duration) (n int, _ error) {
 	entries, err := os.ReadDir(string(dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
@@ -57,7 +57,7 @@ func (dir Invitations) Withdraw(minAge time.Duration) (n int, _ error) {
 
 // redeem calls welcome unless the invitation is used up, and then records the machine's name. A machine that retries
 // under the same name counts once. Calls must not overlap.
-func (dir Invitations) redeem(id, name string, welcome func() error) error {
+func (dir InvitationDir) redeem(id, name string, welcome func() error) error {
 	if id == "" {
 		// An invitation from an older release has no id and no file. Package transport has verified its MAC instead.
 		return welcome()

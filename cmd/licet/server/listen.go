@@ -35,7 +35,7 @@ func listenHTTP(
 		return nil, nil, fmt.Errorf("http.listen: %w", err)
 	}
 	listener = limits.Listen(listener)
-	httpTLS := &apiTLS{files: c, nodeCerts: nodeCerts}
+	httpTLS := &apiTLS{settings: c, nodeCerts: nodeCerts}
 	if httpTLS.isPlainHTTP() {
 		if c.Insecure {
 			log.Warn("the API uses plain HTTP: others on the network can read tokens and license keys", "listen",
@@ -60,7 +60,7 @@ func listenHTTP(
 // apiTLS holds the API's reloadable TLS configuration: its certificate, and the CAs for client certificates. A reload
 // affects only new connections. It is safe for concurrent use.
 type apiTLS struct {
-	files     config.HTTP
+	settings  config.HTTP
 	nodeCerts *transport.Certificates
 	current   atomic.Pointer[loadedTLS]
 }
@@ -71,7 +71,7 @@ type loadedTLS struct {
 	notAfter time.Time
 }
 
-func (s *apiTLS) isPlainHTTP() bool { return s.files.Cert == "" && s.nodeCerts == nil }
+func (s *apiTLS) isPlainHTTP() bool { return s.settings.Cert == "" && s.nodeCerts == nil }
 
 // Reload reads the files again. After an error, the previous configuration stays in use.
 func (s *apiTLS) Reload() error {
@@ -134,7 +134,7 @@ func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	if c.ClientCAs, err = readCertPool("http.client_ca", s.files.ClientCA); err != nil {
+	if c.ClientCAs, err = readCertPool("http.client_ca", s.settings.ClientCA); err != nil {
 		return nil, time.Time{}, err
 	}
 	if c.ClientCAs != nil {
@@ -149,7 +149,7 @@ func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 // a console certificate for browsers, which is then presented for its own host names. notAfter is the expiry of the
 // console certificate, or zero if there is none.
 func (s *apiTLS) presentNodeCertificate(c *tls.Config) (notAfter time.Time, err error) {
-	console, err := consoleCertificate(s.files)
+	console, err := readConsoleCertificate(s.settings)
 	if err != nil {
 		return time.Time{}, err
 	}
@@ -168,7 +168,7 @@ func (s *apiTLS) presentNodeCertificate(c *tls.Config) (notAfter time.Time, err 
 
 // presentConfiguredCertificate makes c present the certificate in http.cert, and returns its expiry.
 func (s *apiTLS) presentConfiguredCertificate(c *tls.Config) (notAfter time.Time, err error) {
-	pair, err := readKeyPair(s.files)
+	pair, err := readKeyPair(s.settings)
 	if err != nil {
 		return time.Time{}, fmt.Errorf("http.cert, http.key: %w", err)
 	}

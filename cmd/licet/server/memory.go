@@ -14,21 +14,21 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// Growth is what GOGC sets: how much the heap may grow between two collections, in percent of the live heap.
+// A GC percent is what GOGC sets: how much the heap may grow between two collections, in percent of the live heap.
 const (
-	defaultGrowth = 100 // Go's own default
-	bigHeapGrowth = 50
-	// maxGrowth limits the damage if the live heap jumps, because a setting stays in force until the next sample.
-	maxGrowth = 400
-	// growthStep keeps changes rare, because each one briefly stops the process.
-	growthStep = 50
+	defaultGCPercent = 100 // Go's own default
+	bigHeapGCPercent = 50
+	// maxGCPercent limits the damage if the live heap jumps, because a setting stays in force until the next sample.
+	maxGCPercent = 400
+	// gcPercentStep keeps changes rare, because each one briefly stops the process.
+	gcPercentStep = 50
 )
 
 const (
-	// bigHeap is the size of the live heap, in bytes, from which bigHeapGrowth applies.
-	bigHeap = 256 << 20
-	// smallHeapTarget is the size, in bytes, that a small heap may reach before it is collected.
-	smallHeapTarget = 128 << 20
+	// bigHeapBytes is the size of the live heap, in bytes, from which bigHeapGCPercent applies.
+	bigHeapBytes = 256 << 20
+	// smallHeapTargetBytes is the size, in bytes, that a small heap may reach before it is collected.
+	smallHeapTargetBytes = 128 << 20
 	// A busy node's heap may grow by what it allocates in busySamples intervals, up to maxBusyHeadroom bytes.
 	busySamples     = 4
 	maxBusyHeadroom = 256 << 20
@@ -62,32 +62,32 @@ func tuneGarbageCollector(ctx context.Context) {
 		return
 	}
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
-	growth := defaultGrowth
+	percent := defaultGCPercent
 	var allocatedBefore uint64
 	for pace.Beat(ctx, heapSampleInterval) {
 		metrics.Read(samples)
 		live := samples[0].Value.Uint64()
 		allocated := samples[1].Value.Uint64()
-		if next := heapGrowth(live, allocated-allocatedBefore); next != growth {
-			growth = next
-			debug.SetGCPercent(growth)
+		if next := gcPercentFor(live, allocated-allocatedBefore); next != percent {
+			percent = next
+			debug.SetGCPercent(percent)
 		}
 		allocatedBefore = allocated
 	}
 }
 
-// heapGrowth returns the growth for a live heap, given the bytes that were allocated since the last sample.
-func heapGrowth(live, allocated uint64) int {
-	minGrowth := uint64(defaultGrowth)
-	if live >= bigHeap {
-		minGrowth = bigHeapGrowth
+// gcPercentFor returns the GC percent for a live heap, given the bytes that were allocated since the last sample.
+func gcPercentFor(live, allocated uint64) int {
+	minPercent := uint64(defaultGCPercent)
+	if live >= bigHeapBytes {
+		minPercent = bigHeapGCPercent
 	}
-	smallHeadroom := smallHeapTarget - min(live, smallHeapTarget)
+	smallHeadroom := smallHeapTargetBytes - min(live, smallHeapTargetBytes)
 	busyHeadroom := min(busySamples*allocated, maxBusyHeadroom)
 	headroom := max(smallHeadroom, busyHeadroom)
 
-	growth := 100 * headroom / max(live, 1)
-	growth -= growth % growthStep
-	growth = max(growth, minGrowth)
-	return int(min(growth, maxGrowth))
+	percent := 100 * headroom / max(live, 1)
+	percent -= percent % gcPercentStep
+	percent = max(percent, minPercent)
+	return int(min(percent, maxGCPercent))
 }

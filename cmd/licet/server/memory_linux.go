@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	// hugeHeap is how many bytes of the heap get huge pages, up to a quarter of the machine's memory.
-	hugeHeap = 1 << 30
-	// hugeBlock is the size of each allocation in adviseHeap. It is small, because Go zeroes a whole allocation that
-	// begins in previously used memory, which would make the kernel commit all of its pages.
-	hugeBlock = 4 << 20
+	// hugePageHeapBytes is how many bytes of the heap get huge pages, up to a quarter of the machine's memory.
+	hugePageHeapBytes = 1 << 30
+	// adviseBlockBytes is the size of each allocation in adviseHeap. It is small, because Go zeroes a whole allocation
+	// that begins in previously used memory, which would make the kernel commit all of its pages.
+	adviseBlockBytes = 4 << 20
 )
 
 // askForHugePages requests transparent huge pages for the heap if the kernel grants them only through madvise, which
@@ -31,7 +31,7 @@ var askForHugePages = sync.OnceFunc(func() {
 	disabled := strings.Contains(os.Getenv("GODEBUG"), "disablethp=1")
 	if onRequest && !strict && !disabled && unix.Sysinfo(&machine) == nil {
 		memory := uint64(machine.Totalram) * uint64(machine.Unit) //nolint:unconvert // it has 32 bits on some systems
-		adviseHeap(min(hugeHeap, memory/4))
+		adviseHeap(min(hugePageHeapBytes, memory/4))
 	}
 })
 
@@ -40,9 +40,9 @@ var askForHugePages = sync.OnceFunc(func() {
 func adviseHeap(size uint64) {
 	previous := debug.SetGCPercent(-1)
 	defer debug.SetGCPercent(previous)
-	blocks := make([][]byte, size/hugeBlock)
+	blocks := make([][]byte, size/adviseBlockBytes)
 	for i := range blocks {
-		blocks[i] = make([]byte, hugeBlock)
+		blocks[i] = make([]byte, adviseBlockBytes)
 		_ = unix.Madvise(blocks[i], unix.MADV_HUGEPAGE) // the node works without them
 	}
 	clear(blocks)

@@ -22,11 +22,11 @@ type Node struct {
 	*cluster.Node
 	// OnLeave is called once the node has left its cluster.
 	OnLeave func()
-	// APICertificate returns the expiry of the API's certificate, or zero for plain HTTP.
-	APICertificate func() time.Time
-	// Copies has the exporters of the audit trail, by target name.
-	Copies  map[string]*export.Copier
-	backups *backupScheduler
+	// APICertificateNotAfter returns the expiry of the API's certificate, or zero for plain HTTP.
+	APICertificateNotAfter func() time.Time
+	// AuditCopiers has the exporters of the audit trail, by target name.
+	AuditCopiers map[string]*export.Copier
+	backups      *backupScheduler
 }
 
 var _ api.Node = Node{}

@@ -234,10 +234,10 @@ func (n Node) Sample() metrics.Sample {
 	if b := n.backups; b != nil {
 		sample.Backup = b.last.Load().Created
 		sample.BackupEvery = b.config.Backup.Every
-		sample.BackupCopy = b.copier.last.Load().At
+		sample.BackupCopy = b.copier.last.Load().CopiedAt
 		sample.CopiesBackups = b.copier.isEnabled()
 	}
-	for target, auditExporter := range n.Copies {
+	for target, auditExporter := range n.AuditCopiers {
 		if sample.Copies == nil {
 			sample.Copies = make(map[string]metrics.Copy)
 		}
@@ -251,8 +251,8 @@ func (n Node) Sample() metrics.Sample {
 
 // apiCertificateExpiry returns zero if the API has no certificate.
 func (n Node) apiCertificateExpiry() time.Time {
-	if n.APICertificate == nil {
+	if n.APICertificateNotAfter == nil {
 		return time.Time{}
 	}
-	return n.APICertificate()
+	return n.APICertificateNotAfter()
 }

@@ -116,7 +116,8 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 
 	// Build the API on top of the member.
 	apiNode := Node{
-		Node: node, OnLeave: cancel, APICertificate: httpTLS.NotAfter, Copies: auditExports, backups: backups,
+		Node: node, OnLeave: cancel, APICertificateNotAfter: httpTLS.NotAfter,
+		AuditCopiers: auditExports, backups: backups,
 	}
 	meter.RegisterNode(apiNode.Sample)
 	options := apiOptions(c, apiNode, tokens, meter, traces.tracer(), log)
@@ -128,11 +129,11 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 
 	// Start the background work. Tokens and certificates reload when their files change, the configuration on SIGHUP.
 	go tuneGarbageCollector(ctx)
-	go checkVendorKeys(ctx, apiNode, c.Cluster.VendorKeys, log)
+	go warnOfUnknownVendorKeys(ctx, apiNode, c.Cluster.VendorKeys, log)
 	stopBackups := backups.start(ctx, node, cmp.Or(p.FirstBackupDelay, firstBackupDelay))
 	defer stopBackups()
 	reloader := &configReloader{
-		read: p.ReadConfig, current: c, loggers: loggers,
+		readConfig: p.ReadConfig, current: c, loggers: loggers,
 		node: node, handler: handler, copier: backups.copier, log: log,
 	}
 	watched := append([]reloadable{{"tokens", secrets}}, allCertificates...)
@@ -208,7 +209,7 @@ func (p Process) startNode(
 	if err != nil {
 		return nil, err
 	}
-	courier, err := newCourier(c, p.Version) // delivers notifications
+	courier, err := newNotificationSender(c, p.Version)
 	if err != nil {
 		return nil, err
 	}
@@ -310,7 +311,7 @@ func apiOptions(
 		Meter:     meter,
 		Tracer:    tracer,
 		PublicURL: c.HTTP.PublicURL,
-		Authority: func() []byte { return apiAuthority(c) },
+		Authority: func() []byte { return apiCAPEM(c) },
 		LoginProvider: apiv1.LoginProvider{
 			Issuer:   c.OIDC.Issuer,
 			ClientID: cmp.Or(c.OIDC.LoginClientID, c.OIDC.Audience),

@@ -14,20 +14,20 @@ import (
 
 // configReloader applies a changed configuration file to a running node, on SIGHUP.
 type configReloader struct {
-	// read reads the configuration from the same sources as at the start.
-	read    func() (config.Config, error)
-	current config.Config
-	loggers *loggerSet
-	node    *cluster.Node
-	handler *api.Handler
-	copier  *backupCopier
-	log     hclog.Logger
+	// readConfig reads the configuration from the same sources as at the start.
+	readConfig func() (config.Config, error)
+	current    config.Config
+	loggers    *loggerSet
+	node       *cluster.Node
+	handler    *api.Handler
+	copier     *backupCopier
+	log        hclog.Logger
 }
 
 // Reload applies the reloadable settings, or none if the configuration is invalid. A change that needs a restart is
 // only logged, and is logged again by each later reload.
 func (r *configReloader) Reload() error {
-	next, err := r.read()
+	next, err := r.readConfig()
 	if err != nil {
 		return err
 	}

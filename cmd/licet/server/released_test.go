@@ -25,7 +25,7 @@ func releasedNode(t *testing.T, release string) config.Config {
 // The invitation is for two machines, and rennes has used it. After an upgrade it has room for exactly one more.
 func TestInvitationsOfReleases(t *testing.T) {
 	const id = "65abb9c083565288e7d94f094f3940e432e61afe9872017b9176940d7c965eba"
-	list := InvitationsOf(releasedNode(t, "a773668"))
+	list := InvitationDirOf(releasedNode(t, "a773668"))
 	welcome := func() error { return nil }
 	for _, name := range []string{"brest", "rennes"} {
 		if err := list.redeem(id, name, welcome); err != nil {
@@ -46,7 +46,7 @@ func TestBackupCopyOfReleases(t *testing.T) {
 	stored := backup.Stored{Path: "/var/lib/licet/backups/lyon.backup"}
 	stored.Index = 42
 	copier.copyIfDue(t.Context(), stored, func() time.Time { return copied.Add(time.Hour) })
-	if last := copier.last.Load(); !last.At.Equal(copied) || last.failure != "" {
+	if last := copier.last.Load(); !last.CopiedAt.Equal(copied) || last.failure != "" {
 		t.Errorf("the last copy is %+v", last)
 	}
 }

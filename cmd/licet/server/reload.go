@@ -56,9 +56,9 @@ func startReloading(
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	done := make(chan struct{})
-	loadedHash := fingerprint(files)
+	loadedHash := hashFiles(files)
 	load := func(sources []reloadable) {
-		loadedHash = fingerprint(files)
+		loadedHash = hashFiles(files)
 		for _, r := range sources {
 			r.reloadAndLog(log)
 		}
@@ -72,7 +72,7 @@ func startReloading(
 			case <-time.After(filePollInterval):
 				// A certificate and its key are replaced one after the other, so wait until two polls agree.
 				previousHash := currentHash
-				currentHash = fingerprint(files)
+				currentHash = hashFiles(files)
 				if currentHash == previousHash && currentHash != loadedHash {
 					load(credentials)
 				}
@@ -87,8 +87,8 @@ func startReloading(
 	}
 }
 
-// fingerprint hashes the contents of files. Modification times are unreliable for mounted secrets.
-func fingerprint(files []string) string {
+// hashFiles hashes the contents of files. Modification times are unreliable for mounted secrets.
+func hashFiles(files []string) string {
 	hash := sha256.New()
 	for _, file := range files {
 		content, _ := text.ReadFile(file) // the reload reports an unreadable file

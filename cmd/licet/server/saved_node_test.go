@@ -50,14 +50,14 @@ func readNode(t *testing.T, c config.Config) string {
 		}
 		add(nil, err)
 	}
-	served, until, err := (&apiTLS{files: c.HTTP}).loadConfig()
+	served, until, err := (&apiTLS{settings: c.HTTP}).loadConfig()
 	if err == nil {
 		add(served.ClientCAs.Subjects(), nil) //nolint:staticcheck // SA1019: this pool is not the system's
 	}
 	add(until, err)
-	_, err = consoleCertificate(c.HTTP)
+	_, err = readConsoleCertificate(c.HTTP)
 	add(nil, err)
-	_, err = newCourier(c, "")
+	_, err = newNotificationSender(c, "")
 	add(nil, err)
 	add(readPassword("mail.password_file", c.Mail.PasswordFile))
 	add(ReadSecret("mail.oauth_secret_file", c.Mail.OAuthSecretFile, 1))

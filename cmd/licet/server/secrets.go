@@ -27,10 +27,10 @@ import (
 
 // The settings whose files `licet cluster revoke-node` replaces.
 const (
-	AuthorityFile     = "tls.ca"
-	AuthorityKeyFile  = "tls.ca_key"
-	OperatorTokenFile = "auth.operator_token_file"
-	MetricsTokenFile  = "auth.metrics_token_file" //nolint:gosec // G101: it is the name of a setting
+	CASetting            = "tls.ca"
+	CAKeySetting         = "tls.ca_key"
+	OperatorTokenSetting = "auth.operator_token_file"
+	MetricsTokenSetting  = "auth.metrics_token_file" //nolint:gosec // G101: it is the name of a setting
 )
 
 // secretFiles manages the files with the secrets that all nodes share: the CA, the operator token and the metrics
@@ -51,17 +51,17 @@ func (s *secretFiles) attachHandler(handler *api.Handler) {
 	reloadable{"tokens", s}.reloadAndLog(s.log)
 }
 
-// paths returns the replaceable files by setting. The CA is included only if the node has the CA key, which it needs
-// to issue itself a new certificate.
-func (s *secretFiles) paths() map[string]string {
+// pathsBySetting returns the replaceable files by setting. The CA is included only if the node has the CA key, which it
+// needs to issue itself a new certificate.
+func (s *secretFiles) pathsBySetting() map[string]string {
 	c := s.config
-	paths := map[string]string{OperatorTokenFile: c.Auth.OperatorTokenFile}
+	paths := map[string]string{OperatorTokenSetting: c.Auth.OperatorTokenFile}
 	if c.Auth.MetricsTokenFile != "" {
-		paths[MetricsTokenFile] = c.Auth.MetricsTokenFile
+		paths[MetricsTokenSetting] = c.Auth.MetricsTokenFile
 	}
 	if c.TLS.CaKey != "" {
-		paths[AuthorityFile] = c.TLS.CA
-		paths[AuthorityKeyFile] = c.TLS.CaKey
+		paths[CASetting] = c.TLS.CA
+		paths[CAKeySetting] = c.TLS.CaKey
 	}
 	return paths
 }
@@ -71,7 +71,7 @@ func (s *secretFiles) paths() map[string]string {
 func (s *secretFiles) Replace(files map[string][]byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for setting, path := range s.paths() {
+	for setting, path := range s.pathsBySetting() {
 		if files[setting] == nil {
 			continue
 		}
@@ -105,7 +105,7 @@ func (s *secretFiles) replaceFile(setting, path string, content []byte) error {
 // Describe tells `licet cluster revoke-node` whether this node is ready for Replace. If so, it returns the current CA
 // certificates. Otherwise it returns the obstacle, worded as a statement about the node: "it can't write ...".
 func (s *secretFiles) Describe() (authorities []byte, obstacle error) {
-	for setting, path := range s.paths() {
+	for setting, path := range s.pathsBySetting() {
 		dir := filepath.Dir(path)
 		if err := tryCreatingFileIn(dir); err != nil {
 			return nil, fmt.Errorf("it can't write the file for %s in %s: %w", setting, dir, errors.Unwrap(err))
@@ -159,16 +159,16 @@ func (s *secretFiles) reloadTokens() error {
 		return err
 	}
 	handler.SetTokens(tokens)
-	if err := refreshConnection(s.config); err != nil {
+	if err := updateConnectionFile(s.config); err != nil {
 		s.log.Warn("root's connection file on this machine is out of date", "reason", err)
 	}
 	return nil
 }
 
-// refreshConnection writes the current operator token and CA into root's connection file, which `licet init` created
+// updateConnectionFile writes the current operator token and CA into root's connection file, which `licet init` created
 // next to the token's file. It leaves the file alone unless it is still as `licet init` made it: private, with an
 // operator token, and with this node's endpoint.
-func refreshConnection(c config.Config) error {
+func updateConnectionFile(c config.Config) error {
 	path := filepath.Join(filepath.Dir(c.Auth.OperatorTokenFile), connection.DefaultName)
 	info, statErr := os.Stat(path)
 	exists := statErr == nil
@@ -196,11 +196,11 @@ func refreshConnection(c config.Config) error {
 
 // LocalConnection returns the connection file with which root reaches the node on the same machine.
 func LocalConnection(c config.Config) (connection.File, error) {
-	token, err := ReadSecret(OperatorTokenFile, c.Auth.OperatorTokenFile, MinTokenBytes)
+	token, err := ReadSecret(OperatorTokenSetting, c.Auth.OperatorTokenFile, MinTokenBytes)
 	endpoint := c.HTTP.Advertise
 	// A container may not reach the address that it advertises.
 	if listen := c.HTTP.Listen; c.APIUsesOwnCertificate() && listen.Host() == "0.0.0.0" {
 		endpoint = "https://127.0.0.1:" + strconv.Itoa(listen.Port())
 	}
-	return connection.New([]string{endpoint}, nil, apiAuthority(c), token), err
+	return connection.New([]string{endpoint}, nil, apiCAPEM(c), token), err
 }

@@ -19,10 +19,10 @@ import (
 
 // Limits for exporting spans. Spans are dropped if the queue is full or an export fails, so requests never wait.
 const (
-	traceQueue    = 2048
-	traceBatch    = 512
-	traceInterval = time.Second
-	traceTimeout  = 5 * time.Second
+	maxQueuedSpans   = 2048
+	maxSpansPerBatch = 512
+	traceInterval    = time.Second
+	traceTimeout     = 5 * time.Second
 	// traceFlushTimeout limits how long a shutdown waits for the queued spans to be sent.
 	traceFlushTimeout = 3 * time.Second
 )
@@ -57,9 +57,9 @@ func startTracing(ctx context.Context, c config.Config, version string, log hclo
 			attribute.String("service.instance.id", c.Node.ID), attribute.String("licet.site", c.Node.Site),
 		)),
 		sdk.WithBatcher(
-			&spanSender{SpanExporter: sender, endpoint: c.Tracing.Endpoint, log: log},
-			sdk.WithMaxQueueSize(traceQueue),
-			sdk.WithMaxExportBatchSize(traceBatch),
+			&loggingExporter{SpanExporter: sender, endpoint: c.Tracing.Endpoint, log: log},
+			sdk.WithMaxQueueSize(maxQueuedSpans),
+			sdk.WithMaxExportBatchSize(maxSpansPerBatch),
 			sdk.WithBatchTimeout(traceInterval),
 			sdk.WithExportTimeout(traceTimeout),
 		),
@@ -86,35 +86,35 @@ func (t *tracing) stop() {
 	}
 }
 
-// spanSender wraps an exporter. It logs once when exports begin to fail, and once when they work again.
-type spanSender struct {
+// loggingExporter wraps an exporter. It logs once when exports begin to fail, and once when they work again.
+type loggingExporter struct {
 	sdk.SpanExporter
 	endpoint string
 	log      hclog.Logger
 
 	mu sync.Mutex
-	// lost counts the spans that were dropped since the last successful export.
-	lost int
+	// droppedSpans counts the spans that were dropped since the last successful export.
+	droppedSpans int
 }
 
 // maxLoggedReason limits the length of a logged error, which can contain a remote server's response.
 const maxLoggedReason = 300
 
 // ExportSpans implements sdk.SpanExporter. It logs failures itself, and always returns nil.
-func (s *spanSender) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
+func (s *loggingExporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
 	err := s.SpanExporter.ExportSpans(ctx, spans)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
-	case err != nil && s.lost == 0:
+	case err != nil && s.droppedSpans == 0:
 		s.log.Warn("traces can't be sent; spans are dropped until the collector accepts them again",
 			"endpoint", s.endpoint, "reason", fmt.Sprintf("%.*s", maxLoggedReason, err.Error()))
-		s.lost = len(spans)
+		s.droppedSpans = len(spans)
 	case err != nil:
-		s.lost += len(spans)
-	case s.lost > 0:
-		s.log.Info("sending traces has resumed", "endpoint", s.endpoint, "lost", s.lost)
-		s.lost = 0
+		s.droppedSpans += len(spans)
+	case s.droppedSpans > 0:
+		s.log.Info("sending traces has resumed", "endpoint", s.endpoint, "lost", s.droppedSpans)
+		s.droppedSpans = 0
 	}
 	return nil
 }

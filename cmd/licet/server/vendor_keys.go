@@ -11,16 +11,16 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// checkVendorKeys warns of each file in cluster.vendor_keys whose key the cluster doesn't know. It
+// warnOfUnknownVendorKeys warns of each file in cluster.vendor_keys whose key the cluster doesn't know. It
 // waits until the node has caught up, because a vendor may have been added while it was down.
-func checkVendorKeys(ctx context.Context, node Node, files []string, log hclog.Logger) {
+func warnOfUnknownVendorKeys(ctx context.Context, node Node, files []string, log hclog.Logger) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	for len(unknownKeys(node.View(), files)) > 0 {
+	for len(unknownKeyFiles(node.View(), files)) > 0 {
 		// The local view may be behind, so confirm with an up-to-date read.
 		v, _, err := node.Read(ctx, api.Read{})
 		if err == nil && v.ClusterID() != "" {
-			for _, file := range unknownKeys(v, files) {
+			for _, file := range unknownKeyFiles(v, files) {
 				const next = "add a new vendor with `licet vendors add`, " +
 					"or a vendor's new key with `licet vendors key apply`"
 				log.Warn("the cluster doesn't know this key: "+
@@ -36,7 +36,7 @@ func checkVendorKeys(ctx context.Context, node Node, files []string, log hclog.L
 	}
 }
 
-func unknownKeys(v *fsm.View, files []string) (unknown []string) {
+func unknownKeyFiles(v *fsm.View, files []string) (unknown []string) {
 	for _, file := range files {
 		// The node has read each file at its start.
 		if key, err := readPublicKey(file); err == nil {

@@ -49,7 +49,7 @@ func newJoinHandler(c config.Config, started *atomic.Pointer[cluster.Node]) tran
 		defer mu.Unlock()
 		var w Welcome
 		fill := func() error { return w.fill(ctx, c, node, name) }
-		if err := InvitationsOf(c).redeem(invitation, name, fill); err != nil {
+		if err := InvitationDirOf(c).redeem(invitation, name, fill); err != nil {
 			return nil, err
 		}
 		return json.Marshal(w)

@@ -34,10 +34,10 @@ type Part struct {
 }
 
 var (
-	// navLine matches a part or a page in the nav of mkdocs.yml.
-	navLine    = lazy.Regexp(`(?m)^  - ([A-Z].*):$|^      - docs/(.*)\.md$`)
-	notInID    = lazy.Regexp(`[^\p{L}\p{N} _-]`)
-	imageTypes = map[string]string{".png": "image/png", ".svg": "image/svg+xml"}
+	// navLinePattern matches a part or a page in the nav of mkdocs.yml.
+	navLinePattern = lazy.Regexp(`(?m)^  - ([A-Z].*):$|^      - docs/(.*)\.md$`)
+	invalidIDChars = lazy.Regexp(`[^\p{L}\p{N} _-]`)
+	imageTypes     = map[string]string{".png": "image/png", ".svg": "image/svg+xml"}
 )
 
 // markdown returns the parser and renderer. It needs WithUnsafe to embed SVG images as data URLs. That option would
@@ -51,7 +51,7 @@ var markdown = sync.OnceValue(func() goldmark.Markdown {
 // Contents lists the pages in the order of the website.
 func Contents() (parts []Part) {
 	site, _ := licet.Manual.ReadFile("mkdocs.yml") // it is embedded
-	for _, line := range navLine().FindAllStringSubmatch(string(site), -1) {
+	for _, line := range navLinePattern().FindAllStringSubmatch(string(site), -1) {
 		partTitle := line[1]
 		pageName := line[2]
 		if partTitle != "" {
@@ -88,14 +88,14 @@ func Read(name, base string) (Page, error) {
 			x.Parent().RemoveChild(x.Parent(), x)
 		case *ast.Heading:
 			// Derive the heading's ID as GitHub does. If two headings have the same ID, the first keeps it.
-			id := notInID().ReplaceAllString(strings.ToLower(string(x.Lines().Value(source))), "")
+			id := invalidIDChars().ReplaceAllString(strings.ToLower(string(x.Lines().Value(source))), "")
 			id = strings.ReplaceAll(id, " ", "-")
 			if !ids[id] {
 				x.SetAttributeString("id", id)
 			}
 			ids[id] = true
 		case *ast.Link:
-			relink(x, dir, base)
+			rewriteLink(x, dir, base)
 		case *ast.Image:
 			file := path.Join(dir, string(x.Destination))
 			image, _ := licet.Manual.ReadFile(file) // TestLinks finds a missing one
@@ -116,8 +116,8 @@ func descendants(parent ast.Node) (all []ast.Node) {
 	return all
 }
 
-// relink points a link at the served page. A link to another file of the repository leaves only its text.
-func relink(link *ast.Link, dir, base string) {
+// rewriteLink points a link at the served page. A link to another file of the repository leaves only its text.
+func rewriteLink(link *ast.Link, dir, base string) {
 	file, heading, hasHeading := strings.Cut(string(link.Destination), "#")
 	if file == "" || strings.Contains(file, "://") {
 		return

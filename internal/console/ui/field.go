@@ -34,15 +34,14 @@ type Field struct {
 	FileName string
 	// Parse stores the input in the caller's variable, or returns an error message.
 	Parse func(input string) (message string)
-	// File receives the content of an upload.
-	File *[]byte
-	// FileField is set for a text area that lists people. It is the upload field with which the user can add more
+	// FileContent receives the content of an upload.
+	FileContent *[]byte
+	// PeopleUpload is set for a text area that lists people. It is the upload field with which the user can add more
 	// people from a file.
-	FileField *Field
+	PeopleUpload *Field
 	// Notes explain how a list of people was interpreted.
-	Notes []string
-	// initial is the value that the form began with.
-	initial string
+	Notes        []string
+	initialValue string
 	// changed is true if the submitted value differs from the initial one.
 	changed bool
 	// ErrorCodes are the API errors that are shown beside this field.
@@ -66,9 +65,9 @@ func (f *Field) ShowErrors(codes ...apiv1.Code) *Field {
 	return f
 }
 
-// pathLength returns the length of the field path that starts an API error message, such as "restriction:
+// errorPathLength returns the length of the field path that starts an API error message, such as "restriction:
 // include_domains[2]: ". It returns 0 if the path doesn't name this field.
-func (f *Field) pathLength(message string) int {
+func (f *Field) errorPathLength(message string) int {
 	// A nested name such as "a.b" may appear in the message as "a: b".
 	name := strings.ReplaceAll(regexp.QuoteMeta(f.Name), `\.`, `(\.|: )`)
 	const (
@@ -91,7 +90,7 @@ func (f *Field) matchesError(apiErr *client.Error) bool {
 
 // AddField adds a field of any kind, with its initial value and its parser.
 func (f *Form) AddField(kind, name, label, value string, parse func(string) string) *Field {
-	field := &Field{Kind: kind, Name: name, Label: label, Value: value, initial: value, Parse: parse}
+	field := &Field{Kind: kind, Name: name, Label: label, Value: value, initialValue: value, Parse: parse}
 	f.Fields = append(f.Fields, field)
 	return field
 }
@@ -113,11 +112,12 @@ func (f *Field) LimitRange(minimum, maximum uint64) *Field {
 // AddHeading adds a heading between fields.
 func (f *Form) AddHeading(text string) { f.AddField("heading", "", text, "", nil) }
 
-// BeginGroup collapses the following fields under a label, up to the next BeginGroup or EndGroup.
-func (f *Form) BeginGroup(label string) { f.AddField("group", "", label, "", nil) }
+// BeginCollapsedGroup collapses the following fields under a label, up to the next BeginCollapsedGroup or
+// EndCollapsedGroup.
+func (f *Form) BeginCollapsedGroup(label string) { f.AddField("group", "", label, "", nil) }
 
-// EndGroup ends a collapsed group of fields. A group without a label stands for the end.
-func (f *Form) EndGroup() { f.BeginGroup("") }
+// EndCollapsedGroup ends a collapsed group of fields. A group without a label stands for the end.
+func (f *Form) EndCollapsedGroup() { f.BeginCollapsedGroup("") }
 
 // AddText adds an input for one line of text.
 func (f *Form) AddText(name, label string, into *string) *Field {

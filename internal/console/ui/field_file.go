@@ -16,7 +16,7 @@ import (
 func (f *Form) AddUpload(label string, into *[]byte) *Field {
 	field := f.AddField("file", "file", label, "", nil)
 	f.Upload = true
-	field.File = into
+	field.FileContent = into
 	return field
 }
 
@@ -39,7 +39,7 @@ func (f *Field) ReceiveFile(r *http.Request, limit int64) {
 		f.FileName = fmt.Sprintf("%.255s", name)
 		f.Value = base64.RawURLEncoding.EncodeToString(content)
 	}
-	*f.File = content
+	*f.FileContent = content
 }
 
 // AddDocument adds inputs for a signed document of one of the kinds, as a file or as pasted text. It returns a

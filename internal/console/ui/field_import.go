@@ -23,7 +23,7 @@ func (f *Form) addImportOption(option accountlist.Option, into *string) *Field {
 
 // AddColumnFields adds the fields that override which sheet and columns of a file are read.
 func (f *Form) AddColumnFields(options *accountlist.Options) {
-	f.BeginGroup("Columns, if licet doesn't detect them correctly")
+	f.BeginCollapsedGroup("Columns, if licet doesn't detect them correctly")
 	f.addImportOption(accountlist.OptionName, &options.Name).
 		SetHint("The column's heading, or its number (the first column is 1).")
 	f.addImportOption(accountlist.OptionID, &options.ID).
@@ -37,18 +37,18 @@ func (f *Form) AddColumnFields(options *accountlist.Options) {
 // AddPeopleUploads adds a file input for each list of people among the fields, and inputs that select the file's
 // column and sheet.
 func (f *Form) AddPeopleUploads(fields []*Field) {
-	lists := slices.DeleteFunc(slices.Clone(fields), func(x *Field) bool { return x.FileField == nil })
+	lists := slices.DeleteFunc(slices.Clone(fields), func(x *Field) bool { return x.PeopleUpload == nil })
 	if len(lists) == 0 {
 		return
 	}
-	f.BeginGroup("Add people from a file, such as a directory export or a spreadsheet")
+	f.BeginCollapsedGroup("Add people from a file, such as a directory export or a spreadsheet")
 	for _, field := range lists {
-		f.Fields = append(f.Fields, field.FileField)
+		f.Fields = append(f.Fields, field.PeopleUpload)
 		f.Upload = true
 	}
 	// These two fields need no variable, because the code that reads the files takes their values from the request.
 	f.addImportOption(accountlist.OptionName, new("")).
 		SetHint("Only needed if licet asks for it. Enter the column's heading, or its number (the first column is 1).")
 	f.addImportOption(accountlist.OptionSheet, new("")).SetHint("The sheet's name, if the workbook has several lists.")
-	f.EndGroup()
+	f.EndCollapsedGroup()
 }

@@ -11,8 +11,8 @@ import (
 )
 
 var (
-	// plainLetters spells the Latin letters that are more than a letter with an accent.
-	plainLetters = strings.NewReplacer("ß", "ss", "æ", "ae", "œ", "oe", "ø", "o",
+	// asciiSpellings spells the Latin letters that are more than a letter with an accent.
+	asciiSpellings = strings.NewReplacer("ß", "ss", "æ", "ae", "œ", "oe", "ø", "o",
 		"ł", "l", "đ", "d", "ð", "d", "þ", "th", "ı", "i")
 	accents          = lazy.Regexp(`\pM`)
 	invalidNameChars = lazy.Regexp(`[^a-z0-9._]+`)
@@ -25,7 +25,7 @@ var (
 func suggestName(input string) string {
 	// NFKD separates accents from their letters, so that the accents can be removed.
 	unaccented := accents().ReplaceAllString(norm.NFKD.String(input), "")
-	name := plainLetters.Replace(strings.ToLower(unaccented))
+	name := asciiSpellings.Replace(strings.ToLower(unaccented))
 	if otherLetters().MatchString(name) {
 		return ""
 	}

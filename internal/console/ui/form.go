@@ -41,30 +41,31 @@ const (
 )
 
 // Form describes an HTML form, and what happens when it is submitted. Each field parses its input into a variable of
-// the caller. Validate, Preview and Apply then run in that order, and read those variables. A filter is a form
+// the caller. Validate, DryRun and Apply then run in that order, and read those variables. A filter is a form
 // without these functions.
 type Form struct {
 	Title, Lead, Button string
 	// Back is the target of Cancel.
 	Back string
-	// Next is the page to open after a success. The default is Back.
-	Next   string
-	Fields []*Field
+	// SuccessURL is the page to open after a success. The default is Back.
+	SuccessURL string
+	Fields     []*Field
 	// Validate finds errors that involve several fields. It runs even if some fields are invalid.
 	Validate func() error
-	// Preview makes a dry run, and returns sentences that say what would happen. The user confirms them before Apply
-	// is called. If there are none, no confirmation is needed.
-	Preview func(ctx context.Context) ([]string, error)
-	// PreviewOnOpen shows the dry run as soon as the form opens, for a form that needs no input.
-	PreviewOnOpen bool
-	// Compare returns old and new values after the dry run. The user confirms these too.
-	Compare func() []Edit
+	// DryRun usually makes the same API calls as Apply, but its context tells the API to change nothing. It returns the
+	// preview: sentences that say what would happen. The user confirms them before Apply is called. If there are none,
+	// no confirmation is needed.
+	DryRun func(ctx context.Context) ([]string, error)
+	// DryRunOnOpen shows the dry run as soon as the form opens, for a form that needs no input.
+	DryRunOnOpen bool
+	// ListEdits returns old and new values after the dry run. The user confirms these too.
+	ListEdits func() []Edit
 	// Apply makes the change and returns a confirmation message.
 	Apply func(context.Context) (string, error)
-	// Result can be set by Apply, to show a one-off page instead of redirecting.
-	Result *Page
-	// MaxBytes overrides the default size limit of the request.
-	MaxBytes int64
+	// ResultPage can be set by Apply, to show a one-off page instead of redirecting.
+	ResultPage *Page
+	// MaxRequestBytes overrides the default size limit of the request.
+	MaxRequestBytes int64
 	// Revision is the revision of the object that the form replaces, if any. See form_merge.go.
 	Revision uint64
 
@@ -73,7 +74,7 @@ type Form struct {
 	// ID is the request id: a form that is sent twice is applied once.
 	ID    string
 	Error string
-	// Outcome and Edits are the results of Preview and Compare.
+	// Outcome and Edits are the results of DryRun and ListEdits.
 	Outcome []string
 	Edits   []Edit
 	// ConcurrentChanges is what somebody else has changed since the form was opened.
@@ -89,7 +90,7 @@ type Form struct {
 }
 
 // Class returns the CSS classes of the form's button.
-func (f *Form) Class() string { return Link{Text: f.Button, Main: true}.Class() }
+func (f *Form) Class() string { return Link{Text: f.Button, Primary: true}.Class() }
 
 // NeedsConfirmation reports whether the form has something for the user to confirm.
 func (f *Form) NeedsConfirmation() bool { return len(f.Outcome)+len(f.Edits) > 0 }
@@ -165,14 +166,14 @@ func (f *Form) ParseQuery(query url.Values) bool {
 	return f.Parse(values)
 }
 
-// RunPreview makes the dry run, and stores its outcome and a digest of it in the form.
-func (f *Form) RunPreview(ctx context.Context) (err error) {
-	outcome, err := f.Preview(client.WithDryRun(ctx))
+// PreviewDryRun makes the dry run, and stores its outcome and a digest of it in the form.
+func (f *Form) PreviewDryRun(ctx context.Context) (err error) {
+	outcome, err := f.DryRun(client.WithDryRun(ctx))
 	if err != nil {
 		return err
 	}
-	if f.Compare != nil {
-		f.Edits = f.Compare()
+	if f.ListEdits != nil {
+		f.Edits = f.ListEdits()
 	}
 	f.PreviewDigest = f.digestOfPreview(outcome)
 	// Also show the notes on how the input was parsed. They must not be in the digest: when the user confirms, the
@@ -191,11 +192,10 @@ func (f *Form) digestOfPreview(outcome []string) string {
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%q %q", outcome, f.Edits)
 	for _, field := range f.Fields {
-		if field.File != nil {
-			sum.Write(*field.File)
+		if field.FileContent != nil {
+			sum.Write(*field.FileContent)
 		}
-		isPeopleList := field.FileField != nil // only such a list has a second field, for uploading it as a file
-		if isPeopleList {
+		if field.PeopleUpload != nil {
 			fmt.Fprintf(sum, "%q", field.Value)
 		}
 	}
@@ -223,11 +223,11 @@ func (f *Form) ShowError(err error) {
 }
 
 // findFieldForError returns the field that an error is about, or nil. The error's text may start with the path of a
-// field, as in "products.cad.cap: it is too large". The field with the longest matching path wins, and pathLength is
-// that path's length. If no path matches, the result is the first field that is set up to show this error.
+// field, as in "products.cad.cap: it is too large". The field with the longest matching path wins, and errorPathLength
+// is that path's length. If no path matches, the result is the first field that is set up to show this error.
 func (f *Form) findFieldForError(apiErr *client.Error, text string) (found *Field, pathLength int) {
 	for _, field := range f.Fields {
-		switch length := field.pathLength(text); {
+		switch length := field.errorPathLength(text); {
 		case field.Label == "" || field.Name == "":
 			// Headings and hidden fields can't show an error.
 		case length > pathLength:

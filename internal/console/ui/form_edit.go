@@ -17,12 +17,12 @@ func (f *Form) ChangedFields() (edits []Edit) {
 		if field.Parse == nil || field.Kind == "hidden" {
 			continue
 		}
-		before := field.DisplayValue(field.initial)
+		before := field.DisplayValue(field.initialValue)
 		after := field.DisplayValue(field.Value)
 		if field.Kind == "lines" {
-			removed := subtractLines(field.initial, field.Value)
-			added := subtractLines(field.Value, field.initial)
-			initialLines := subtractLines(field.initial, "") // all lines that aren't blank
+			removed := subtractLines(field.initialValue, field.Value)
+			added := subtractLines(field.Value, field.initialValue)
+			initialLines := subtractLines(field.initialValue, "") // all lines that aren't blank
 			kept := len(initialLines) - len(removed)
 			before = field.displayLines(removed, kept)
 			after = field.displayLines(added, kept)

@@ -15,8 +15,8 @@ import (
 // has changed the object in the meantime, nothing is saved. The form is shown again with both sets of changes
 // merged, and lists the colleague's changes.
 const (
-	RevisionField = "revision"
-	initialField  = "_shown"
+	RevisionField      = "revision"
+	initialValuesField = "_shown"
 )
 
 // AddRevisionFields adds hidden fields with the form's revision and initial values. Like other input, they survive an
@@ -31,23 +31,23 @@ func (f *Form) AddRevisionFields() {
 			initialValues.Set(field.Name, field.Value)
 		}
 	}
-	f.AddText(initialField, "", new(initialValues.Encode())).Kind = "hidden"
+	f.AddText(initialValuesField, "", new(initialValues.Encode())).Kind = "hidden"
 	f.AddText(RevisionField, "", new(fmt.Sprint(f.Revision))).Kind = "hidden"
 }
 
 // UpdateRevision replaces the submitted revision and initial values with the current ones.
 func (f *Form) UpdateRevision(values url.Values) {
 	for _, field := range f.Fields {
-		if field.Name == RevisionField || field.Name == initialField {
+		if field.Name == RevisionField || field.Name == initialValuesField {
 			values.Set(field.Name, field.Value)
 		}
 	}
 }
 
-// Merge applies the user's changes to the current values, and describes the colleague's changes in ConcurrentChanges.
-// saved is true if the user made changes and all of them are already stored.
-func (f *Form) Merge(values url.Values) (merged url.Values, saved bool) {
-	initialValues, _ := url.ParseQuery(values.Get(initialField)) // a malformed value counts as empty
+// MergeConcurrentChanges applies the user's changes to the current values, and describes the colleague's changes in
+// ConcurrentChanges. saved is true if the user made changes and all of them are already stored.
+func (f *Form) MergeConcurrentChanges(values url.Values) (merged url.Values, saved bool) {
+	initialValues, _ := url.ParseQuery(values.Get(initialValuesField)) // a malformed value counts as empty
 	merged = maps.Clone(values)
 	userEdited := false
 	needsSaving := false

@@ -12,9 +12,9 @@ func TestAllMistakesShowAtOnce(t *testing.T) {
 	}}
 	f.AddText("name", "Name", new(string))
 	AddNumber(f, "size", "Seats", new(uint32))
-	f.BeginGroup("More")
+	f.BeginCollapsedGroup("More")
 	f.AddText("site", "Site", new(string))
-	f.BeginGroup("Even more")
+	f.BeginCollapsedGroup("Even more")
 	f.AddText("note", "Note", new("as it was"))
 	f.ShowError(f.ParseAndValidate(url.Values{"size": {"many"}, "note": {"as it was"}}))
 	sets := f.FieldSets()

@@ -16,14 +16,14 @@ type Link struct {
 	// Subject distinguishes links with the same text for screen readers.
 	Subject string
 	Current bool
-	// Main marks the button that the user most likely wants.
-	Main bool
+	// Primary marks the button that the user most likely wants.
+	Primary bool
 	// Command marks the text as a command for a terminal.
 	Command bool
 	// NewTab opens the link in a new browser tab.
 	NewTab bool
-	// Paging is true if the link leads to another page of the same list.
-	Paging bool
+	// IsPagination is true if the link leads to another page of the same list.
+	IsPagination bool
 }
 
 // destructiveLabel matches the labels of buttons that remove data or access.
@@ -33,7 +33,7 @@ var destructiveLabel = lazy.Regexp(
 // Class returns the CSS classes of the link's button.
 func (l Link) Class() string {
 	class := "button"
-	if l.Main {
+	if l.Primary {
 		class += " first"
 	}
 	if destructiveLabel().MatchString(l.Text) {

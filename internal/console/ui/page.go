@@ -34,8 +34,8 @@ type Page struct {
 	Sections []*Section
 	// Live makes the open page refresh itself when the cluster's state changes.
 	Live bool
-	// Status is the HTTP status. Zero means 200.
-	Status int
+	// An HTTPStatus of zero means 200.
+	HTTPStatus int
 }
 
 // Callout is a highlighted conclusion at the top of a page. Its first action is the page's main button.
@@ -82,8 +82,8 @@ func (p *Page) HasFailure() bool {
 	return slices.ContainsFunc(p.Notes, func(x Note) bool { return x.Level == "fail" })
 }
 
-// AddGroup appends the content of another page under a title, with its most urgent notes first.
-func (p *Page) AddGroup(title string, other *Page) {
+// AppendUnderHeading appends the content of another page under a title, with its most urgent notes first.
+func (p *Page) AppendUnderHeading(title string, other *Page) {
 	if other.Callout != nil || len(other.Notes)+len(other.Tiles) > 0 {
 		table := p.AddTable(title, "")
 		table.Callout = other.Callout
@@ -104,9 +104,9 @@ func (p *Page) AddGroup(title string, other *Page) {
 func (p *Page) OrderActions() {
 	switch {
 	case p.Callout != nil && len(p.Callout.Actions) > 0:
-		p.Callout.Actions[0].Main = true
+		p.Callout.Actions[0].Primary = true
 	case p.Form == nil && len(p.Actions) > 0 && strings.HasPrefix(p.Actions[0].URL, "/new/"):
-		p.Actions[0].Main = true
+		p.Actions[0].Primary = true
 	}
 	rank := func(link Link) int {
 		if destructiveLabel().MatchString(link.Text) {

@@ -34,8 +34,9 @@ type Section struct {
 	// Anchor and Columns are set when the page is rendered.
 	Anchor  string
 	Columns []Column
-	// id is the title that AddTable was given. It identifies the table in URLs, even if Title is changed later.
-	id string
+	// originalTitle is the title that AddTable was given. It identifies the table in URLs, even if Title is changed
+	// later.
+	originalTitle string
 	// SortsAllPages is true if sorting covers the whole list, and not only the rows on this page.
 	SortsAllPages bool
 }
@@ -109,7 +110,7 @@ func (c Cell) PlainText() string {
 
 // AddTable adds a section with column headings. An empty heading marks a column of buttons.
 func (p *Page) AddTable(title, empty string, head ...string) *Section {
-	table := &Section{Title: title, Empty: empty, Head: head, id: title}
+	table := &Section{Title: title, Empty: empty, Head: head, originalTitle: title}
 	p.Sections = append(p.Sections, table)
 	return table
 }
@@ -164,12 +165,12 @@ type Column struct {
 	Blank bool
 }
 
-// Name identifies the table among those of its page, in the URL.
-func (s *Section) Name() string { return cmp.Or(s.id, s.Title) }
+// NameInURL identifies the table among those of its page, in the URL.
+func (s *Section) NameInURL() string { return cmp.Or(s.originalTitle, s.Title) }
 
 // IsSortable reports whether the user may sort the table. Sorting only one of several pages would be misleading.
 func (s *Section) IsSortable() bool {
-	paged := slices.ContainsFunc(s.Actions, func(x Link) bool { return x.Paging })
+	paged := slices.ContainsFunc(s.Actions, func(x Link) bool { return x.IsPagination })
 	if paged {
 		return !s.FixedOrder && s.SortsAllPages
 	}

@@ -26,9 +26,9 @@ func (req *Request) ServeSignedIn(route string, right roles.Right, serve func() 
 	if !ok {
 		return req.redirectToSignIn("", signInManually)
 	}
-	// Set the customer now, so that the error page hides the cluster from a hosted customer even if identify fails.
+	// Set the customer now, so that the error page hides the cluster from a hosted customer even if authenticate fails.
 	req.User.Customer = sess.Customer
-	err := req.identify(req.currentSession(sess))
+	err := req.authenticate(req.renewSessionIfDue(sess))
 	switch {
 	case client.CodeOf(err) == apiv1.CodeUnauthorized && req.isRenewable(sess):
 		// Keep the cookie. This may be a background refresh, after which the script reloads the page, and that
@@ -47,14 +47,14 @@ func (req *Request) ServeSignedIn(route string, right roles.Right, serve func() 
 	return serve()
 }
 
-// identify creates the API client for a session, and loads its user. Loading the user makes the node catch up with
-// the cluster. If the cluster is unavailable, the request continues with the node's own state, and is marked Isolated.
-func (req *Request) identify(sess session) (err error) {
+// authenticate creates the API client for a session, and loads its user. Loading the user makes the node catch up with
+// the cluster. If the cluster is unavailable, the request continues with the node's own state, and sets NodeIsolated.
+func (req *Request) authenticate(sess session) (err error) {
 	req.Client, err = client.New(client.Options{
 		Endpoints: []string{"http://this-node"}, // a placeholder, because the transport calls the API directly
 		Token:     sess.Token,
 		HTTPClient: &http.Client{
-			Transport: inProcessTransport{api: req.API, remote: req.HTTP.RemoteAddr, identity: sess.Identity},
+			Transport: inProcessTransport{api: req.API, remoteAddr: req.HTTP.RemoteAddr, identity: sess.Identity},
 		},
 	})
 	if err != nil {
@@ -64,7 +64,7 @@ func (req *Request) identify(sess session) (err error) {
 	err = req.loadUser()
 	if isClusterUnavailable(err) {
 		err = req.loadUser(LocalRead)
-		req.Isolated = err == nil
+		req.NodeIsolated = err == nil
 	}
 	return err
 }
@@ -80,7 +80,7 @@ func isClusterUnavailable(err error) bool {
 
 // loadUser asks the API who the user is, and sets req.User and req.Meta.
 func (req *Request) loadUser(options ...client.ReadOption) error {
-	ctx, cancel := context.WithTimeout(req.Ctx, CatchUpTime)
+	ctx, cancel := context.WithTimeout(req.Ctx, CatchUpTimeout)
 	defer cancel()
 	resp, err := req.Client.Principal(ctx, options...)
 	if err == nil {

@@ -18,8 +18,8 @@ import (
 const (
 	// maxCachedRecommendations limits the recommendations that a node caches. Each customer has separate ones.
 	maxCachedRecommendations = 10 * contracts.MaxCustomers
-	// CacheFactor sets how long a result is cached, as a multiple of the time that it took to compute.
-	CacheFactor = 200
+	// CacheTimeFactor sets how long a result is cached, as a multiple of the time that it took to compute.
+	CacheTimeFactor = 200
 	// quickComputation is the time up to which a single product's recommendation isn't worth caching.
 	quickComputation = 200 * time.Millisecond
 	// computeTimeout limits one computation.
@@ -32,14 +32,13 @@ const (
 // take seconds, which is too slow for the overview.
 type cacheEntry struct {
 	mu sync.Mutex
-	// basis identifies the inputs from which the recommendations were computed. It differs from the request's Basis
-	// once the settings, prices, pools or contracts have changed.
-	basis           uint64
+	// inputsVersion identifies the inputs from which the recommendations were computed. The inputs are the settings,
+	// prices, pools and contracts.
+	inputsVersion   uint64
 	recommendations []recommend.Recommendation
 	err             error
 	expires         time.Time
-	// duration is how long the last computation took.
-	duration time.Duration
+	lastComputeTime time.Duration
 	// done is closed when the running computation ends. It is nil if none is running.
 	done chan struct{}
 }
@@ -47,17 +46,17 @@ type cacheEntry struct {
 // CachedRecommendations returns the recommendations for a product, or for all products if it is empty. Unless
 // wait is true, they may be slightly old or not ready. If there are none, it explains why on the page.
 func (req *Request) CachedRecommendations(page *ui.Page, product string, wait bool) []recommend.Recommendation {
-	basis := req.Basis(req.User.Customer)
+	inputsVersion := req.Basis(req.User.Customer)
 	entry := req.recommendationCacheEntry(product)
 	entry.mu.Lock()
 	defer entry.mu.Unlock()
 	if wait {
-		entry.refreshAndWait(req, product, basis)
+		entry.refreshAndWait(req, product, inputsVersion)
 	} else {
-		entry.refreshInBackground(req, product, basis)
+		entry.refreshInBackground(req, product, inputsVersion)
 	}
 	switch {
-	case entry.basis != basis: // there is no result for the current inputs yet
+	case entry.inputsVersion != inputsVersion: // there is no result for the current inputs yet
 		page.Callout = &ui.Callout{Title: "licet is calculating its recommendations.", Text: "Check again in a moment."}
 	case entry.err != nil:
 		page.Callout = &ui.Callout{
@@ -71,34 +70,34 @@ func (req *Request) CachedRecommendations(page *ui.Page, product string, wait bo
 }
 
 // refreshAndWait brings the entry up to date, and waits for the result. The caller holds the lock.
-func (e *cacheEntry) refreshAndWait(req *Request, product string, basis uint64) {
+func (e *cacheEntry) refreshAndWait(req *Request, product string, inputsVersion uint64) {
 	req.ExtendDeadline(3 * ReportTimeout) // enough for both waits and the rest of the page
 	// Let a running computation finish first. Its inputs may be old, in which case another one is needed.
 	e.await(req.Ctx, ReportTimeout)
-	if started := e.startIfOutdated(req, product, basis); started {
+	if started := e.startIfOutdated(req, product, inputsVersion); started {
 		e.await(req.Ctx, ReportTimeout)
 	}
 }
 
 // refreshInBackground starts to bring the entry up to date. An expired result can be shown meanwhile, but one from
 // other inputs can't. In that case it waits briefly, if the computation is usually quick. The caller holds the lock.
-func (e *cacheEntry) refreshInBackground(req *Request, product string, basis uint64) {
-	inputsChanged := e.basis != basis
-	started := e.startIfOutdated(req, product, basis)
-	if started && inputsChanged && e.duration < overviewWait {
+func (e *cacheEntry) refreshInBackground(req *Request, product string, inputsVersion uint64) {
+	inputsChanged := e.inputsVersion != inputsVersion
+	started := e.startIfOutdated(req, product, inputsVersion)
+	if started && inputsChanged && e.lastComputeTime < overviewWait {
 		e.await(req.Ctx, overviewWait)
 	}
 }
 
 // startIfOutdated starts a computation, unless the result is up to date or a computation is already running.
-func (e *cacheEntry) startIfOutdated(req *Request, product string, basis uint64) (started bool) {
-	upToDate := e.basis == basis && time.Now().Before(e.expires)
+func (e *cacheEntry) startIfOutdated(req *Request, product string, inputsVersion uint64) (started bool) {
+	upToDate := e.inputsVersion == inputsVersion && time.Now().Before(e.expires)
 	running := e.done != nil
 	if upToDate || running {
 		return false
 	}
 	e.done = make(chan struct{})
-	go e.recompute(req, product, basis)
+	go e.recompute(req, product, inputsVersion)
 	return true
 }
 
@@ -107,7 +106,7 @@ func (req *Request) recommendationCacheEntry(product string) *cacheEntry {
 	key := fmt.Sprintln(req.User.Role, req.User.Site, "/", req.User.Customer, "/",
 		req.User.Only, "/", req.User.Vendor, "/", product)
 	created := new(cacheEntry)
-	if existing, found, _ := req.recommendations.PeekOrAdd(key, created); found {
+	if existing, found, _ := req.recommendationCache.PeekOrAdd(key, created); found {
 		return existing
 	}
 	return created
@@ -128,13 +127,14 @@ func (e *cacheEntry) await(ctx context.Context, limit time.Duration) {
 
 // recompute computes the recommendations (the report "verdict") in the background, even after the request has ended.
 //
-// Reports on all products are expensive, so recommendMu lets only one run at a time. The customers that a vendor hosts
-// on its cluster skip that lock. Their reports may have to wait for a quota, and would hold up everybody else.
-func (e *cacheEntry) recompute(req *Request, product string, basis uint64) {
+// Reports on all products are expensive, so allProductsReportMu lets only one run at a time. The customers that a
+// vendor hosts on its cluster skip that lock. Their reports may have to wait for a quota, and would hold up everybody
+// else.
+func (e *cacheEntry) recompute(req *Request, product string, inputsVersion uint64) {
 	allProducts := product == ""
 	if allProducts && req.User.Customer == "" {
-		req.recommendMu.Lock()
-		defer req.recommendMu.Unlock()
+		req.allProductsReportMu.Lock()
+		defer req.allProductsReportMu.Unlock()
 	}
 	ctx, cancel := req.WithTimeoutOrStop(context.WithoutCancel(req.Ctx), computeTimeout)
 	defer cancel()
@@ -149,14 +149,14 @@ func (e *cacheEntry) recompute(req *Request, product string, basis uint64) {
 	if result != nil {
 		e.recommendations = result.Recommendations
 	}
-	e.basis = basis
+	e.inputsVersion = inputsVersion
 	e.err = err
 	e.done = nil
-	e.duration = time.Since(began)
+	e.lastComputeTime = time.Since(began)
 	e.expires = time.Now() // by default, the next request computes again
-	worthCaching := err == nil && (allProducts || e.duration > quickComputation)
+	worthCaching := err == nil && (allProducts || e.lastComputeTime > quickComputation)
 	if worthCaching {
-		e.expires = e.expires.Add(min(CacheFactor*e.duration, Day))
+		e.expires = e.expires.Add(min(CacheTimeFactor*e.lastComputeTime, Day))
 	}
 }
 

@@ -17,8 +17,8 @@ func (req *Request) connectionFile(ctx context.Context, token string) *ui.Downlo
 		return nil
 	}
 	var ca []byte
-	if req.Authority != nil {
-		ca = req.Authority()
+	if req.CAPEM != nil {
+		ca = req.CAPEM()
 	}
 	file := connection.New(req.desktopEndpoints(ctx), nil, ca, token)
 	return &ui.Download{
@@ -43,7 +43,7 @@ func (req *Request) desktopEndpoints(ctx context.Context) []string {
 		if status.Value.PublicURL != "" {
 			return []string{status.Value.PublicURL}
 		}
-		if req.OnlyBrowsers != nil && req.OnlyBrowsers(browserURL.Hostname()) {
+		if req.IsBrowserOnlyHost != nil && req.IsBrowserOnlyHost(browserURL.Hostname()) {
 			// This host name's certificate isn't from the CA in the file, so use the node's own address.
 			endpoints = []string{status.Value.HTTP}
 		}

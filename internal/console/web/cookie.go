@@ -19,10 +19,11 @@ const (
 	flashCookie   = "licet-done"
 	// signedOutCookie makes the identity provider ask for credentials at the next sign-in.
 	signedOutCookie = "licet-signed-out"
-	// partBytes is the size of the parts into which a long value is split. A browser keeps about 4 KB per cookie.
-	partBytes = 3800
-	// maxParts is how many parts fit into the headers that a node reads. Sessions of earlier releases can need several.
-	maxParts = 3
+	// cookiePartBytes is the size of the parts into which a long value is split. A browser keeps about 4 KB per cookie.
+	cookiePartBytes = 3800
+	// maxCookieParts is how many parts fit into the headers that a node reads. Sessions of earlier releases can need
+	// several.
+	maxCookieParts = 3
 )
 
 // sealedValue is the content of an encrypted cookie. Ends is its expiry in Unix seconds.
@@ -56,7 +57,7 @@ func (req *Request) setSealedCookie(name string, value any, lifetime time.Durati
 	}
 	//nolint:gosec // G407: this cipher draws its nonce itself
 	encoded := base64.RawURLEncoding.EncodeToString(aead.Seal(nil, nil, plain, []byte(name)))
-	if len(encoded) > partBytes*maxParts {
+	if len(encoded) > cookiePartBytes*maxCookieParts {
 		return ui.Errorf(http.StatusBadRequest, "Your session is larger than the 8 KB that a browser can store. "+
 			"Ask an operator to reduce the number of entries for your groups in oidc.roles.")
 	}
@@ -67,7 +68,7 @@ func (req *Request) setSealedCookie(name string, value any, lifetime time.Durati
 // readSealedCookie decrypts a cookie, and reports whether it exists, is authentic and hasn't expired.
 func (req *Request) readSealedCookie(name string, into any) bool {
 	var encoded strings.Builder
-	for i := range maxParts {
+	for i := range maxCookieParts {
 		if cookie, err := req.HTTP.Cookie(fmt.Sprint(name, "-", i)); err == nil {
 			encoded.WriteString(cookie.Value)
 		}
@@ -89,8 +90,8 @@ func (req *Request) deleteCookie(name string) { req.setCookieParts(name, "") }
 
 // setCookieParts splits a value across numbered cookies, and deletes those that are no longer needed.
 func (req *Request) setCookieParts(name, rest string) {
-	for i := range maxParts {
-		n := min(len(rest), partBytes)
+	for i := range maxCookieParts {
+		n := min(len(rest), cookiePartBytes)
 		//nolint:gosec // G124: without TLS a browser would not keep a secure cookie
 		cookie := &http.Cookie{
 			Name:     fmt.Sprint(name, "-", i),

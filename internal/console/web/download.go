@@ -34,13 +34,13 @@ func (req *Request) SendSpreadsheet(name string, rows [][]string) (*ui.Page, err
 // as a page.
 type Attachment struct {
 	*Request
-	Name    string
-	Started bool
+	Name        string
+	HeadersSent bool
 }
 
 func (a *Attachment) Write(p []byte) (int, error) {
-	if !a.Started {
-		a.Started = true
+	if !a.HeadersSent {
+		a.HeadersSent = true
 		a.setDownloadHeaders(a.Name)
 	}
 	a.ExtendDeadline(time.Minute)

@@ -88,7 +88,7 @@ func longDraftPage(saved draft) *ui.Page {
 		Title: "Your session has ended", Lead: "Your input has been kept on this page. " +
 			"Sign in, which opens a new tab, and then come back here to continue.",
 		Actions: []ui.Link{{Text: "Sign in", URL: "/sign-in", NewTab: true}}, Form: form,
-		Status: http.StatusUnauthorized,
+		HTTPStatus: http.StatusUnauthorized,
 	}
 }
 

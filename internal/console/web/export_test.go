@@ -2,8 +2,8 @@ package web
 
 // These names are for the tests that go through the console's routes, and so can't be in this package.
 const (
-	GraceTime           = graceTime
-	RetryTime           = retryTime
+	GraceTime           = sessionGracePeriod
+	RetryTime           = renewalRetryDelay
 	SessionCookie       = sessionCookie
 	MaxCustomerSignOuts = maxCustomerSignOuts
 	MaxDraftBytes       = maxDraftBytes

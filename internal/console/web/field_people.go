@@ -17,11 +17,11 @@ func (req *Request) addPeopleList(form *ui.Form, name, label string, into *[]str
 		existing[person] = true
 	}
 	field := form.AddField("lines", name, label, strings.Join(*into, "\n"), nil)
-	field.FileField = &ui.Field{
-		Kind:  "file",
-		Name:  name + "_file",
-		Label: "Add a file to “" + label + "”",
-		File:  new([]byte),
+	field.PeopleUpload = &ui.Field{
+		Kind:        "file",
+		Name:        name + "_file",
+		Label:       "Add a file to “" + label + "”",
+		FileContent: new([]byte),
 	}
 	field.Parse = func(input string) (errorMessage string) {
 		// Keep the existing names unchanged, and parse only what was added, which may be a pasted table.
@@ -38,9 +38,9 @@ func (req *Request) addPeopleList(form *ui.Form, name, label string, into *[]str
 		if err != nil {
 			return ui.Sentence(err.Error())
 		}
-		imported, fileNotes, err := req.readPeopleFile(field.FileField)
+		imported, fileNotes, err := req.readPeopleFile(field.PeopleUpload)
 		if err != nil {
-			field.FileField.Error = humanize.JoinNonEmpty(" ", ui.ErrorMessage(err), "Then choose the file again.")
+			field.PeopleUpload.Error = humanize.JoinNonEmpty(" ", ui.ErrorMessage(err), "Then choose the file again.")
 			return "" // the error appears beside the file field instead
 		}
 		*into = slices.Concat(people, pasted, imported)
@@ -54,8 +54,8 @@ func (req *Request) addPeopleList(form *ui.Form, name, label string, into *[]str
 // readPeopleFile returns the names in an uploaded file, with notes on how it was read. It also clears the upload
 // field, so that the file isn't imported again when the user confirms.
 func (req *Request) readPeopleFile(field *ui.Field) (people, notes []string, err error) {
-	file := *field.File
-	*field.File = nil
+	file := *field.FileContent
+	*field.FileContent = nil
 	field.Value = ""
 	if len(file) == 0 || field.Error != "" {
 		return nil, nil, nil

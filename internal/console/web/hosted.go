@@ -55,9 +55,9 @@ func hideClusterDetails(page *ui.Page) {
 	}
 }
 
-// VisibleLease hides network partitions from a hosted customer. It removes the partition grace period (Riding and
+// RedactLease hides network partitions from a hosted customer. It removes the partition grace period (Riding and
 // RideUntil) from a lease. A revoked lease that lasts until the end of that period simply appears to end then.
-func (req *Request) VisibleLease(lease apiv1.Lease) apiv1.Lease {
+func (req *Request) RedactLease(lease apiv1.Lease) apiv1.Lease {
 	if req.IsHostedCustomer() && lease.RideUntil != nil {
 		if lease.Revoked && !lease.Borrow {
 			lease.Ends = *lease.RideUntil

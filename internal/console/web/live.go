@@ -26,7 +26,7 @@ func AwaitChange(req *Request) (*ui.Page, error) {
 	ctx, cancel := req.WithTimeoutOrStop(req.Ctx, refreshInterval)
 	defer cancel()
 	changed := false
-	if req.HasRight(roles.MayRead) && !req.Isolated {
+	if req.HasRight(roles.MayRead) && !req.NodeIsolated {
 		changed = req.awaitEvent(ctx)
 	}
 	if !changed {

@@ -23,9 +23,9 @@ func (req *Request) ReadContract(id string) (*apiv1.Contract, error) {
 	return &resp.Value, nil
 }
 
-// ChooseContract returns the contract in the query, for a form that creates something. If there is none, it responds
-// with a choice of contracts or a redirect, and returns nil.
-func (req *Request) ChooseContract() (*apiv1.Contract, error) {
+// ContractOrShowChooser returns the contract in the query, for a form that creates something. If there is none, it
+// responds with a choice of contracts or a redirect, and returns nil.
+func (req *Request) ContractOrShowChooser() (*apiv1.Contract, error) {
 	if id := strings.TrimSpace(req.Query.Get("contract")); id != "" {
 		return req.ReadContract(id)
 	}

@@ -73,7 +73,7 @@ func (req *Request) Render(page *ui.Page) {
 		req.deleteCookie(flashCookie)
 	}
 	frame.Warning = req.User.Suspension
-	if req.Isolated {
+	if req.NodeIsolated {
 		frame.Warning = req.isolationBanner()
 	}
 	var out bytes.Buffer
@@ -84,7 +84,7 @@ func (req *Request) Render(page *ui.Page) {
 		return
 	}
 	req.Writer.Header().Set("Content-Type", "text/html; charset=utf-8")
-	req.Writer.WriteHeader(cmp.Or(page.Status, http.StatusOK))
+	req.Writer.WriteHeader(cmp.Or(page.HTTPStatus, http.StatusOK))
 	_, _ = out.WriteTo(req.Writer) // fails only if the browser has disconnected
 }
 

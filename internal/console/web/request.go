@@ -19,8 +19,8 @@ import (
 const (
 	// RowsPerPage is how many rows a table has on one page.
 	RowsPerPage = 50
-	// CatchUpTime is how long a page waits for the cluster before it shows what this node has.
-	CatchUpTime = 2 * time.Second
+	// CatchUpTimeout is how long a page waits for the cluster before it shows what this node has.
+	CatchUpTimeout = 2 * time.Second
 	// workSlotWait is how long a request waits for the node's slot for heavy work.
 	workSlotWait = 10 * time.Second
 )
@@ -44,8 +44,8 @@ type Request struct {
 	User   apiv1.Principal
 	// Meta describes the state that the page shows: its node, index and age.
 	Meta client.Meta
-	// Isolated is true if the node couldn't reach a quorum, so its state may be stale.
-	Isolated bool
+	// NodeIsolated is true if the node couldn't reach a quorum, so its state may be stale.
+	NodeIsolated bool
 	// Route is the path pattern of the route that serves the request, if any.
 	Route string
 	// pagingParams are the query parameters that select a page of one of the lists.

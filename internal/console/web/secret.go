@@ -31,7 +31,7 @@ type Secret struct {
 func (req *Request) ShowSecretOnce(form *ui.Form, secret Secret) error {
 	secret.Form = cmp.Or(req.HTTP.PostForm.Get(ui.RequestIDField), form.ID)
 	secret.Back = form.Back
-	form.Next = "/secret"
+	form.SuccessURL = "/secret"
 	return req.setSealedCookie(secretCookie, secret, 5*time.Minute)
 }
 

@@ -24,15 +24,15 @@ type Options struct {
 	API http.Handler
 	// Key returns the 32-byte key that encrypts cookies. It is the same on all nodes of a cluster.
 	Key func() ([]byte, error)
-	// Authority returns the API's certificate authority as PEM, for connection files. It may be nil.
-	Authority func() []byte
-	// OnlyBrowsers reports whether a host name is served with a certificate from another CA than the API's. It may be
-	// nil.
-	OnlyBrowsers func(host string) bool
+	// CAPEM returns the API's certificate authority as PEM, for connection files. It may be nil.
+	CAPEM func() []byte
+	// IsBrowserOnlyHost reports whether a host name is served with a certificate from another CA than the API's. It may
+	// be nil.
+	IsBrowserOnlyHost func(host string) bool
 	// Issuer is the identity provider for single sign-on. If it is nil, users can sign in only with tokens.
 	Issuer *oidc.Issuer
-	// IsNamed reports whether any pool's access rules refer to the group. It is required with an Issuer.
-	IsNamed func(group string) bool
+	// IsGroupInAccessRules reports whether any pool's access rules refer to the group. It is required with an Issuer.
+	IsGroupInAccessRules func(group string) bool
 	// Basis returns a version number for the inputs of recommendations: the settings, prices, pools and contracts of
 	// one customer, or of all. It is never 0.
 	Basis func(customer string) uint64
@@ -47,7 +47,7 @@ type Server struct {
 	Options
 	// RouteRights maps the path of each route to the right that it requires.
 	RouteRights map[string]roles.Right
-	origins     http.CrossOriginProtection
+	crossOrigin http.CrossOriginProtection
 	// signOuts has the IDs of the sessions that were signed out through this node.
 	signOuts *lru.Cache[string, struct{}]
 	// customerSignOuts has a separate cache of sign-outs for each hosted customer.
@@ -56,14 +56,13 @@ type Server struct {
 	renewals *lru.Cache[string, *sessionRenewal]
 	// shownSecrets has the request IDs of the forms whose secret this node has shown.
 	shownSecrets *lru.Cache[string, struct{}]
-	// recommendations caches recommendations by product and by the user's scope.
-	recommendations *lru.Cache[string, *cacheEntry]
-	// recommendMu lets the node compute one report on all products at a time.
-	recommendMu sync.Mutex
-	// Charts caches the overview's charts by the user's scope.
-	Charts *lru.Cache[string, PoolCharts]
-	// ChartCalls merges concurrent computations of the same charts.
-	ChartCalls singleflight.Group
+	// recommendationCache caches recommendations by product and by the user's scope.
+	recommendationCache *lru.Cache[string, *cacheEntry]
+	allProductsReportMu sync.Mutex
+	// ChartCache caches the overview's charts by the user's scope.
+	ChartCache *lru.Cache[string, PoolCharts]
+	// ChartSingleflight merges concurrent computations of the same charts.
+	ChartSingleflight singleflight.Group
 	// workSlot admits one memory-intensive task at a time, such as an import or a restore.
 	workSlot chan struct{}
 	// waitingCustomers has the hosted customers who are waiting for workSlot.
@@ -80,8 +79,8 @@ func NewServer(options Options) *Server {
 	server.customerSignOuts, _ = lru.New[string, *lru.Cache[string, struct{}]](contracts.MaxCustomers)
 	server.renewals, _ = lru.New[string, *sessionRenewal](maxRenewals)
 	server.shownSecrets, _ = lru.New[string, struct{}](maxShownSecrets)
-	server.recommendations, _ = lru.New[string, *cacheEntry](maxCachedRecommendations)
-	server.Charts, _ = lru.New[string, PoolCharts](contracts.MaxCustomers)
+	server.recommendationCache, _ = lru.New[string, *cacheEntry](maxCachedRecommendations)
+	server.ChartCache, _ = lru.New[string, PoolCharts](contracts.MaxCustomers)
 	return server
 }
 
@@ -98,7 +97,7 @@ func (s *Server) Handle(serve func(*Request) (*ui.Page, error)) http.Handler {
 			Zone:   readTimeZone(r),
 			Now:    time.Now().UTC(),
 		}
-		if s.origins.Check(r) != nil {
+		if s.crossOrigin.Check(r) != nil {
 			req.Render(req.errorPage(
 				ui.Errorf(http.StatusForbidden, "This form was submitted from another website, so it was rejected.")))
 			return
@@ -116,10 +115,10 @@ func (s *Server) Handle(serve func(*Request) (*ui.Page, error)) http.Handler {
 // errorPage returns the page for an error. A node that is shutting down links to the leader.
 func (req *Request) errorPage(err error) *ui.Page {
 	page := &ui.Page{
-		Title:   "That didn't work",
-		Lead:    ui.ErrorMessage(err),
-		Status:  ui.ErrorStatus(err),
-		Actions: []ui.Link{{Text: "Go to the home page", URL: "/"}},
+		Title:      "That didn't work",
+		Lead:       ui.ErrorMessage(err),
+		HTTPStatus: ui.ErrorStatus(err),
+		Actions:    []ui.Link{{Text: "Go to the home page", URL: "/"}},
 	}
 	if client.CodeOf(err) != apiv1.CodeShuttingDown {
 		return page

@@ -23,8 +23,8 @@ const (
 	maxSignOuts = 50_000
 	// maxCustomerSignOuts is how many sign-outs a node remembers for each hosted customer.
 	maxCustomerSignOuts = 500
-	// ReturnPath is where the issuer sends browsers back to.
-	ReturnPath = "/sign-in/return"
+	// SignInReturnPath is where the issuer sends browsers back to.
+	SignInReturnPath = "/sign-in/return"
 )
 
 const (
@@ -68,7 +68,7 @@ func (s *Server) signOutsOf(customer string) *lru.Cache[string, struct{}] {
 
 // startSession checks the session's token with the API, gives the session an ID, and writes its cookie.
 func (req *Request) startSession(sess session) error {
-	if err := req.identify(sess); err != nil {
+	if err := req.authenticate(sess); err != nil {
 		return err
 	}
 	looksLikeJWT := strings.Count(sess.Token, ".") == 2
@@ -91,7 +91,7 @@ func (req *Request) saveSession(sess session) error {
 	if tooLong() {
 		identity := *sess.Identity
 		identity.Groups = slices.DeleteFunc(slices.Clone(identity.Groups), func(name string) bool {
-			return !req.IsNamed(name)
+			return !req.IsGroupInAccessRules(name)
 		})
 		identity.Groups = identity.Groups[:min(len(identity.Groups), roles.MaxGroupsAsked)]
 		sess.Identity = &identity

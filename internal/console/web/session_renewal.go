@@ -9,11 +9,11 @@ import (
 )
 
 const (
-	// graceTime is how long a session outlasts its ID token while the issuer can't be asked, because it
+	// sessionGracePeriod is how long a session outlasts its ID token while the issuer can't be asked, because it
 	// is unreachable or gave no refresh token.
-	graceTime = 10 * time.Minute
-	// retryTime is how long a session waits before it asks an unreachable issuer again.
-	retryTime = time.Minute
+	sessionGracePeriod = 10 * time.Minute
+	// renewalRetryDelay is how long a session waits before it asks an unreachable issuer again.
+	renewalRetryDelay = time.Minute
 	// maxRenewals is how many sessions' renewals a node remembers.
 	maxRenewals = 2000
 )
@@ -40,8 +40,8 @@ func (req *Request) applySignIn(sess session, result oidc.SignIn) session {
 	return sess
 }
 
-// currentSession returns the session to use for this request, and renews it if that is due.
-func (req *Request) currentSession(sess session) session {
+// renewSessionIfDue returns the session to use for this request, and renews it if that is due.
+func (req *Request) renewSessionIfDue(sess session) session {
 	if !req.isRenewable(sess) {
 		return sess
 	}
@@ -52,7 +52,7 @@ func (req *Request) currentSession(sess session) session {
 	}
 	// Add the grace time to a copy, because other requests may share the identity.
 	identity := *sess.Identity
-	identity.Ends += int64(graceTime / time.Second)
+	identity.Ends += int64(sessionGracePeriod / time.Second)
 	sess.Identity = &identity
 	return sess
 }
@@ -92,7 +92,7 @@ func (req *Request) renewAtIssuer(sess session) session {
 	}
 	// Even with an error, Renew returns the refresh token to use next, which the issuer may have replaced.
 	sess.Refresh = next.Refresh
-	sess.Due = req.Issuer.Now().Add(retryTime).Unix()
+	sess.Due = req.Issuer.Now().Add(renewalRetryDelay).Unix()
 	if oidc.IsTemporary(err) {
 		req.Log.Warn("can't reach the identity provider to renew a console session", "reason", err)
 		return sess

@@ -106,7 +106,7 @@ func startCompany(t *testing.T, p provider) *company {
 	}
 	pages := console.New(web.Options{
 		Basis: func(string) uint64 { return 1 }, Key: func() ([]byte, error) { return make([]byte, 32), nil },
-		Log: log, Issuer: issuer, API: http.HandlerFunc(api), IsNamed: func(group string) bool {
+		Log: log, Issuer: issuer, API: http.HandlerFunc(api), IsGroupInAccessRules: func(group string) bool {
 			return group == "CAD Users"
 		},
 	})

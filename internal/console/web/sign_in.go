@@ -44,11 +44,11 @@ func SignIn(req *Request) (*ui.Page, error) {
 	var token string
 
 	form := &ui.Form{
-		Title:    "Sign in",
-		Lead:     "Your license administrator can give you a token.",
-		Button:   "Sign in",
-		Next:     req.nextURL(),
-		MaxBytes: 32 << 10,
+		Title:           "Sign in",
+		Lead:            "Your license administrator can give you a token.",
+		Button:          "Sign in",
+		SuccessURL:      req.nextURL(),
+		MaxRequestBytes: 32 << 10,
 	}
 	input := form.AddText("token", "Token", &token).Require().ShowErrors(apiv1.CodeUnauthorized, apiv1.CodeForbidden)
 	input.Kind = "password"
@@ -72,7 +72,7 @@ func SignIn(req *Request) (*ui.Page, error) {
 func (req *Request) offerIssuerSignIn(page *ui.Page) {
 	target := "/sign-in/issuer" + ui.QueryString("next", req.nextURL())
 	page.Lead = "Use your company account, or a token from your license administrator."
-	page.Actions = []ui.Link{{Text: "Sign in with your company account", URL: target, Main: true}}
+	page.Actions = []ui.Link{{Text: "Sign in with your company account", URL: target, Primary: true}}
 	// When a session has ended, the console sends the browser here with "renew" in the URL. Forward it to the identity
 	// provider, which usually signs the user in again without a prompt. This needs the Refresh header, because the
 	// content security policy blocks a redirect to another site after a form was submitted.
@@ -118,7 +118,7 @@ func StartIssuerSignIn(req *Request) (*ui.Page, error) {
 	if req.Issuer == nil {
 		return nil, ui.ErrNoPage
 	}
-	returnURL := url.URL{Scheme: "http", Host: req.HTTP.Host, Path: ReturnPath}
+	returnURL := url.URL{Scheme: "http", Host: req.HTTP.Host, Path: SignInReturnPath}
 	if req.usesTLS() {
 		returnURL.Scheme = "https"
 	}
@@ -135,10 +135,10 @@ func (req *Request) sendToIssuer(attempt signInAttempt) (*ui.Page, error) {
 	attempt.Randomise()
 	target, err := req.Issuer.SignInURL(req.Ctx, attempt.Attempt)
 	if err != nil {
-		return req.signInFailed(err)
+		return req.logSignInFailure(err)
 	}
 	if err := req.setSealedCookie(attemptCookie, attempt, signInTimeout); err != nil {
-		return req.signInFailed(err)
+		return req.logSignInFailure(err)
 	}
 	return req.Redirect(target)
 }
@@ -150,7 +150,7 @@ func FinishIssuerSignIn(req *Request) (*ui.Page, error) {
 		return nil, ui.ErrNoPage
 	}
 	if !req.readSealedCookie(attemptCookie, &attempt) || req.Query.Get("state") != attempt.State {
-		return req.signInFailed(ui.Errorf(http.StatusUnauthorized, "This sign-in "+
+		return req.logSignInFailure(ui.Errorf(http.StatusUnauthorized, "This sign-in "+
 			"wasn't started in this browser at this address, or took more than 15 minutes. Sign in again."))
 	}
 	// If the provider has rejected an optional scope, try again without it.
@@ -159,17 +159,17 @@ func FinishIssuerSignIn(req *Request) (*ui.Page, error) {
 	}
 	req.deleteCookie(attemptCookie)
 	if req.Query.Has("error") {
-		return req.signInFailed(ui.Errorf(http.StatusUnauthorized,
+		return req.logSignInFailure(ui.Errorf(http.StatusUnauthorized,
 			"Your company's identity provider rejected the sign-in: %s.",
 			oidc.FormatOAuthError(req.Query.Get("error"), req.Query.Get("error_description"))))
 	}
 	result, err := req.Issuer.Redeem(req.Ctx, attempt.Attempt, req.Query.Get("code"))
 	if err != nil {
-		return req.signInFailed(err)
+		return req.logSignInFailure(err)
 	}
 	sess := req.applySignIn(session{Until: req.Now.Add(sessionLifetime).Unix()}, result)
 	if err := req.startSession(sess); err != nil {
-		return req.signInFailed(err)
+		return req.logSignInFailure(err)
 	}
 	if attempt.Anew {
 		// The user has entered their credentials again, so later sign-ins needn't ask for them.
@@ -178,8 +178,8 @@ func FinishIssuerSignIn(req *Request) (*ui.Page, error) {
 	return req.Redirect(attempt.Next)
 }
 
-// signInFailed logs an error and returns it.
-func (req *Request) signInFailed(err error) (*ui.Page, error) {
+// logSignInFailure logs an error and returns it.
+func (req *Request) logSignInFailure(err error) (*ui.Page, error) {
 	req.Log.Warn("sign-in through the identity provider failed", "from", req.HTTP.RemoteAddr,
 		"reason", ui.ErrorMessage(err))
 	return nil, err

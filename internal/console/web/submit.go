@@ -39,20 +39,20 @@ func (req *Request) ServeForm(form *ui.Form) (*ui.Page, error) {
 	switch {
 	case err != nil:
 		form.ShowError(err)
-		page.Status = ui.ErrorStatus(err)
+		page.HTTPStatus = ui.ErrorStatus(err)
 		return page, nil
 	case !done:
 		return page, nil
-	case form.Result != nil:
-		return form.Result, nil
+	case form.ResultPage != nil:
+		return form.ResultPage, nil
 	}
-	return req.Redirect(cmp.Or(form.Next, form.Back))
+	return req.Redirect(cmp.Or(form.SuccessURL, form.Back))
 }
 
 // limitFormMemory limits the memory that submitted forms use: large uploads run one at a time, and other forms count
 // against a shared budget. Call release when the form has been handled.
 func (req *Request) limitFormMemory(form *ui.Form) (release func(), err error) {
-	if form.MaxBytes > ui.MaxFileSize {
+	if form.MaxRequestBytes > ui.MaxFileSize {
 		return req.AcquireWorkSlot()
 	}
 	sender := "customer " + req.User.Customer
@@ -68,10 +68,10 @@ func (req *Request) openForm(page *ui.Page, form *ui.Form) error {
 	if req.restoreDraft(form) {
 		page.AddNote("warn", nil, "This is what you entered before your session ended. Nothing has changed yet.")
 	}
-	if !form.PreviewOnOpen || req.Isolated { // a node that is isolated from the cluster can't make a dry run
+	if !form.DryRunOnOpen || req.NodeIsolated { // a node that is isolated from the cluster can't make a dry run
 		return nil
 	}
-	err := form.RunPreview(req.Ctx)
+	err := form.PreviewDryRun(req.Ctx)
 	if err != nil && ui.ErrorStatus(err) == http.StatusConflict {
 		// The object's state doesn't allow the change. Show that on the form instead of an error page, so that the user
 		// can go back with Cancel.
@@ -87,7 +87,7 @@ func (req *Request) submitForm(form *ui.Form) (done bool, err error) {
 		return false, err
 	}
 	values := req.HTTP.PostForm
-	if saved, err := req.checkRevision(form, values); saved || err != nil {
+	if saved, err := req.reconcileRevision(form, values); saved || err != nil {
 		return saved, err
 	}
 	if err := form.ParseAndValidate(values); err != nil {
@@ -97,8 +97,8 @@ func (req *Request) submitForm(form *ui.Form) (done bool, err error) {
 	// A resubmission skips the preview, whose dry run could fail if the first attempt was applied after all.
 	confirmedDigest := values.Get(ui.DigestField)
 	isResubmission := confirmedDigest == id
-	if form.Preview != nil && !isResubmission {
-		if err := form.RunPreview(req.Ctx); err != nil {
+	if form.DryRun != nil && !isResubmission {
+		if err := form.PreviewDryRun(req.Ctx); err != nil {
 			return false, err
 		}
 		if form.NeedsConfirmation() && form.PreviewDigest != confirmedDigest {
@@ -123,10 +123,10 @@ func markForResubmission(form *ui.Form, requestID string) {
 
 // receiveForm reads the request's body, all in memory: a node may have no place for temporary files.
 func (req *Request) receiveForm(form *ui.Form) error {
-	fileLimit := cmp.Or(form.MaxBytes, ui.MaxFileSize)
+	fileLimit := cmp.Or(form.MaxRequestBytes, ui.MaxFileSize)
 	// A form that is shown again carries the previous upload in a hidden field. So by default, the body has room for
 	// that encoded copy, a new file, and the other fields.
-	bodyLimit := cmp.Or(form.MaxBytes, 3*ui.MaxFileSize)
+	bodyLimit := cmp.Or(form.MaxRequestBytes, 3*ui.MaxFileSize)
 	req.HTTP.Body = http.MaxBytesReader(req.Writer, req.HTTP.Body, bodyLimit)
 	err := req.HTTP.ParseForm()
 	if form.Upload && err == nil {
@@ -145,17 +145,17 @@ func (req *Request) receiveForm(form *ui.Form) error {
 		return ui.Errorf(http.StatusBadRequest, "The form wasn't received completely. Submit it again.")
 	}
 	for _, field := range form.Fields {
-		if field.File != nil {
+		if field.FileContent != nil {
 			field.ReceiveFile(req.HTTP, fileLimit)
 		}
 	}
 	return nil
 }
 
-// checkRevision detects whether the form's object has changed since the form was opened, and merges the changes if
+// reconcileRevision detects whether the form's object has changed since the form was opened, and merges the changes if
 // so. saved is true if the user's change is already stored, as after a double click. It also makes the request's
 // writes conditional on the revision.
-func (req *Request) checkRevision(form *ui.Form, values url.Values) (saved bool, err error) {
+func (req *Request) reconcileRevision(form *ui.Form, values url.Values) (saved bool, err error) {
 	if form.Revision == 0 { // the form replaces no object
 		return false, nil
 	}
@@ -185,7 +185,7 @@ func (req *Request) checkRevision(form *ui.Form, values url.Values) (saved bool,
 // mergeConcurrentChange fills the form with both the user's changes and somebody else's, and returns an error that
 // asks the user to check them. If the user's changes are already stored, it reports saved instead.
 func (req *Request) mergeConcurrentChange(form *ui.Form, values url.Values) (saved bool, err error) {
-	merged, saved := form.Merge(values)
+	merged, saved := form.MergeConcurrentChanges(values)
 	if saved {
 		req.setFlash("Your changes have already been saved.")
 		return true, nil
@@ -195,8 +195,8 @@ func (req *Request) mergeConcurrentChange(form *ui.Form, values url.Values) (sav
 	if len(form.ConcurrentChanges) == 0 {
 		form.ConcurrentChanges = []string{"They changed something that this form does not show."}
 	}
-	if form.PreviewOnOpen {
-		if err := form.RunPreview(client.WithRevision(req.Ctx, form.Revision)); err != nil {
+	if form.DryRunOnOpen {
+		if err := form.PreviewDryRun(client.WithRevision(req.Ctx, form.Revision)); err != nil {
 			return false, err
 		}
 	}
@@ -217,5 +217,6 @@ func (req *Request) IsResubmission() bool {
 	return id != "" && id == req.HTTP.PostForm.Get(ui.DigestField)
 }
 
-// InFirstSteps reports whether a form was opened from the overview's getting-started steps, and should return there.
-func (req *Request) InFirstSteps() bool { return req.Query.Has("guide") }
+// FromGettingStarted reports whether a form was opened from the overview's getting-started steps, and should return
+// there.
+func (req *Request) FromGettingStarted() bool { return req.Query.Has("guide") }

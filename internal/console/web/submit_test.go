@@ -117,7 +117,7 @@ func TestArrivingFormsAreBounded(t *testing.T) {
 			User:   apiv1.Principal{Actor: actor},
 		}
 		p, _ := req.ServeForm(&ui.Form{})
-		return p.Status
+		return p.HTTPStatus
 	}
 	slow, broken := stalled{make(chan struct{}), make(chan struct{})}, iotest.ErrReader(io.ErrUnexpectedEOF)
 	var sending sync.WaitGroup

@@ -26,7 +26,7 @@ const maxSortedRows = 10_000
 // sortColumn is the column by which the user wants a table sorted, or -1.
 func (req *Request) sortColumn(table *ui.Section) int {
 	heading := req.Query.Get("sort")
-	if table.FixedOrder || heading == "" || req.Query.Get("table") != table.Name() {
+	if table.FixedOrder || heading == "" || req.Query.Get("table") != table.NameInURL() {
 		return -1
 	}
 	return slices.Index(table.Head, heading)
@@ -101,7 +101,7 @@ func (req *Request) Paginate(s *ui.Section) { req.PaginateBy(s, RowsPerPage) }
 // PaginateBy is Paginate with a custom number of rows per page.
 func (req *Request) PaginateBy(table *ui.Section, rows int) {
 	req.sortRows(table)
-	name := "row-" + table.Name()
+	name := "row-" + table.NameInURL()
 	from, _ := strconv.Atoi(req.Query.Get(name)) // 0 is the first page
 	from = min(max(from, 0), len(table.Rows))
 	to := min(from+rows, len(table.Rows))
@@ -157,7 +157,7 @@ func (req *Request) sortURL(table *ui.Section, column ui.Column) string {
 	maps.DeleteFunc(query, func(name string, _ []string) bool {
 		return name == "down" || strings.HasPrefix(name, "row-") || slices.Contains(req.pagingParams, name)
 	})
-	query.Set("table", table.Name())
+	query.Set("table", table.NameInURL())
 	query.Set("sort", column.Text)
 	if column.Order == "ascending" {
 		query.Set("down", "1")
@@ -229,11 +229,11 @@ func (req *Request) AddRow(table *ui.Section, values []any) *ui.Cell {
 func pagingLinks[K comparable](req *Request, name string, next K) (links []ui.Link) {
 	if req.Query.Get(name) != "" {
 		req.pagingParams = append(req.pagingParams, name) // so that sortURL can drop the cursor
-		links = append(links, ui.Link{Text: "First page", URL: req.URLWith(name, ""), Paging: true})
+		links = append(links, ui.Link{Text: "First page", URL: req.URLWith(name, ""), IsPagination: true})
 	}
 	var none K
 	if next != none {
-		links = append(links, ui.Link{Text: "Next page", URL: req.URLWith(name, fmt.Sprint(next)), Paging: true})
+		links = append(links, ui.Link{Text: "Next page", URL: req.URLWith(name, fmt.Sprint(next)), IsPagination: true})
 	}
 	return links
 }

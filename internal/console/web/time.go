@@ -71,10 +71,10 @@ func (req *Request) formatSince(t time.Time) string {
 }
 
 const (
-	// ExpiryWarning is how long before its expiry a contract needs attention.
-	ExpiryWarning = 90 * Day
-	// RecentExpiry is how long an expired contract or pool is still reported.
-	RecentExpiry = 30 * Day
+	// ExpiryWarningPeriod is how long before its expiry a contract needs attention.
+	ExpiryWarningPeriod = 90 * Day
+	// RecentExpiryPeriod is how long an expired contract or pool is still reported.
+	RecentExpiryPeriod = 30 * Day
 )
 
 // ReportTimeout limits how long one report may take.

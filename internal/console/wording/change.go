@@ -115,13 +115,15 @@ var otherFieldLabels = map[string]string{
 }
 
 var (
-	// listField matches the fields that hold lists. A change to a list records the removed and the added entries.
-	listField = lazy.Regexp(`^((in|ex)clude_.*|users|domains|groups|machines|networks|` +
+	// listFieldPattern matches the fields that hold lists. A change to a list records the removed and the added
+	// entries.
+	listFieldPattern = lazy.Regexp(`^((in|ex)clude_.*|users|domains|groups|machines|networks|` +
 		`products|reservations|limits|more_contracts|kinds|values)$`)
-	// poolField captures the pool and the field in an entry that changes several pools, such as "pools.lab.size".
-	poolField = lazy.Regexp(`^pools\.(.+?)\.(size|observed|products\..+)$`)
-	// secondsField matches the fields that count seconds and have no entry in [noun.Scales].
-	secondsField = lazy.Regexp(`^(ttl.*|.*_ttl)$`)
+	// poolFieldPattern captures the pool and the field in an entry that changes several pools, such as
+	// "pools.lab.size".
+	poolFieldPattern = lazy.Regexp(`^pools\.(.+?)\.(size|observed|products\..+)$`)
+	// secondsFieldPattern matches the fields that count seconds and have no entry in [noun.Scales].
+	secondsFieldPattern = lazy.Regexp(`^(ttl.*|.*_ttl)$`)
 )
 
 // fieldPaths split a path such as "products.cad.cap" into its field and a suffix that names the owner (" of cad").
@@ -156,7 +158,7 @@ func describeField(path string, isContractOrQuota bool) (label, field string) {
 		// formatted like any name.
 		return "requested seat", "name"
 	}
-	if found := poolField().FindStringSubmatch(path); found != nil {
+	if found := poolFieldPattern().FindStringSubmatch(path); found != nil {
 		pool, pathInPool := found[1], found[2]
 		const poolIsContractOrQuota = false
 		label, field = describeField(pathInPool, poolIsContractOrQuota)
@@ -189,7 +191,7 @@ type fieldChange struct {
 func (e *Entry) describeChange(change apiv1.AuditChange) fieldChange {
 	isContractOrQuota := e.row.Kind == "put_contract" || e.row.Kind == "put_share"
 	label, field := describeField(change.Field, isContractOrQuota)
-	if listField().MatchString(field) {
+	if listFieldPattern().MatchString(field) {
 		return fieldChange{label: label, before: change.Before, after: change.After, isList: true}
 	}
 	return fieldChange{
@@ -266,7 +268,7 @@ func scaleOf(field string) (scale noun.Scale, ok bool) {
 	switch {
 	case ok:
 		return scale, true
-	case secondsField().MatchString(field):
+	case secondsFieldPattern().MatchString(field):
 		return noun.InSeconds, true
 	case strings.HasSuffix(field, "days"):
 		return noun.InDays, true

@@ -45,8 +45,8 @@ func decodeObject(text json.RawMessage) map[string]any {
 	return object
 }
 
-// value returns the first non-empty value among alternative paths, such as "pool.name|result.pool".
-func (e *Entry) value(paths string) any {
+// firstValue returns the first non-empty value among alternative paths, such as "pool.name|result.pool".
+func (e *Entry) firstValue(paths string) any {
 	for path := range strings.SplitSeq(paths, "|") {
 		var value any = e.values
 		for step := range strings.SplitSeq(path, ".") {
@@ -61,7 +61,7 @@ func (e *Entry) value(paths string) any {
 	return nil
 }
 
-func (e *Entry) text(paths string) string { return formatJSON(e.value(paths)) }
+func (e *Entry) firstText(paths string) string { return formatJSON(e.firstValue(paths)) }
 
 // formatJSON formats a decoded JSON value. A list of quantities reads "5 in primary, 2 in extranet".
 func formatJSON(value any) string {
@@ -108,10 +108,9 @@ func IsRoutine(row apiv1.AuditRow) bool {
 	}
 	entry := Entry{values: decodeValues(row)}
 	if row.Kind == "expire" {
-		// noteworthyExpiry has the paths of all results that are worth showing.
-		return entry.value(noteworthyExpiry) == nil
+		return entry.firstValue(noteworthyExpiryPaths) == nil
 	}
-	return entry.text("what") == trail.AccessRows
+	return entry.firstText("what") == trail.AccessRows
 }
 
 // Actor is who sent the command: a person, the name of a token, or licet itself.
@@ -142,7 +141,7 @@ func (e *Entry) describeAction(limit int) ui.Phrase {
 // findTemplate returns the first template that fits the entry, or a general one for an unknown kind of entry.
 func (e *Entry) findTemplate() entryTemplate {
 	for _, template := range entryTemplates {
-		if template.kind == e.row.Kind && e.matches(template.condition) {
+		if template.kind == e.row.Kind && e.meetsCondition(template.condition) {
 			return template
 		}
 	}
@@ -172,16 +171,16 @@ func (e *Entry) describeFirstChanges(limit int) []string {
 	return changed
 }
 
-// matches reports whether a template's condition holds. A condition is empty, "changes", PATH or PATH=VALUE.
-func (e *Entry) matches(condition string) bool {
+// meetsCondition reports whether a template's condition holds. A condition is empty, "changes", PATH or PATH=VALUE.
+func (e *Entry) meetsCondition(condition string) bool {
 	path, want, hasValue := strings.Cut(condition, "=")
 	switch {
 	case hasValue:
-		return e.text(path) == want
+		return e.firstText(path) == want
 	case condition == "changes":
 		return len(e.row.Changes) > 0
 	}
-	return condition == "" || e.value(path) != nil
+	return condition == "" || e.firstValue(path) != nil
 }
 
 // fillPlaceholder returns the text for a placeholder: PATHS for plain text, or KIND:PATHS for a link or a formatted
@@ -189,9 +188,9 @@ func (e *Entry) matches(condition string) bool {
 func (e *Entry) fillPlaceholder(placeholder string) ui.Phrase {
 	kind, paths, hasKind := strings.Cut(placeholder, ":")
 	if !hasKind {
-		return ui.PlainPhrase(e.text(placeholder))
+		return ui.PlainPhrase(e.firstText(placeholder))
 	}
-	text := e.text(paths)
+	text := e.firstText(paths)
 	switch kind {
 	case "pool", "instance", "group", "contract":
 		return e.describeObject(kind, text)
@@ -210,7 +209,7 @@ func (e *Entry) fillPlaceholder(placeholder string) ui.Phrase {
 		return nil
 	}
 	if kind == "count" {
-		list, _ := e.value(paths).([]any)
+		list, _ := e.firstValue(paths).([]any)
 		return ui.PlainPhrase(fmt.Sprint(len(list)))
 	}
 	return ui.PlainPhrase(e.formatValue(kind, text))
@@ -218,7 +217,7 @@ func (e *Entry) fillPlaceholder(placeholder string) ui.Phrase {
 
 // describeSeat describes what the entry did to one seat.
 func (e *Entry) describeSeat(seat apiv1.AuditSeat) ui.Phrase {
-	event := apiv1.PersonEvent{Seat: seat, Times: e.row.Repeats + 1, Note: e.text("reason")}
+	event := apiv1.PersonEvent{Seat: seat, Times: e.row.Repeats + 1, Note: e.firstText("reason")}
 	if e.row.Outcome != "ok" {
 		event.Detail = e.row.Detail
 		event.Facts = e.row.Facts
@@ -238,7 +237,7 @@ func (e *Entry) isOnlyAboutSeats() bool {
 	if len(e.row.Seats) == 0 {
 		return false
 	}
-	if kind == "expire" && e.value(expiryBeyondSeats) != nil {
+	if kind == "expire" && e.firstValue(nonSeatExpiryPaths) != nil {
 		return false // something other than seats has expired too, such as a contract
 	}
 	return kind == "revoke" || isSeatKind(kind)

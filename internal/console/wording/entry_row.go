@@ -13,9 +13,9 @@ import (
 // EntryHeadings are the column headings of the audit trail.
 var EntryHeadings = []string{"When", "Event", "User", "Pool", "Product", "Host", "Details", ""}
 
-// simpleEvents are the seat events that the columns describe completely, by event or by event and cause. Any
+// simpleEventBadges are the seat events that the columns describe completely, by event or by event and cause. Any
 // other entry has its sentence under Details.
-var simpleEvents = map[string]ui.Badge{
+var simpleEventBadges = map[string]ui.Badge{
 	"lease_began":           {Text: "Checked out", Level: "ok"},
 	"lease_ended returned":  {Text: "Checked in"},
 	"lease_lingers":         {Text: "Checked in"},
@@ -38,7 +38,7 @@ func (e *Entry) TableRow() []any {
 	event := e.kindBadge()
 	details := e.Summary()
 	user := e.Actor()
-	pool := e.text("pool.name|result.pool.pool.name|pool") // the first of these JSON paths that has a value
+	pool := e.firstText("pool.name|result.pool.pool.name|pool")
 	var product ui.Phrase
 	var host string
 	if seat != nil {
@@ -86,9 +86,9 @@ func (e *Entry) simpleEventBadge(seat *apiv1.AuditSeat) (event ui.Badge, ok bool
 	if seat == nil || e.row.Kind == "revoke" {
 		return event, false
 	}
-	event, ok = simpleEvents[seat.Event+" "+seat.Cause]
+	event, ok = simpleEventBadges[seat.Event+" "+seat.Cause]
 	if !ok {
-		event, ok = simpleEvents[seat.Event]
+		event, ok = simpleEventBadges[seat.Event]
 	}
 	return event, ok
 }
@@ -106,7 +106,7 @@ func (e *Entry) simpleEventDetails(seat apiv1.AuditSeat) (out ui.Phrase) {
 	return out
 }
 
-// kindBadge returns the badge for an entry that isn't in simpleEvents.
+// kindBadge returns the badge for an entry that isn't in simpleEventBadges.
 func (e *Entry) kindBadge() ui.Badge {
 	switch kind := e.row.Kind; {
 	case e.row.Outcome != "ok":

@@ -113,8 +113,8 @@ func (e *Entry) SpreadsheetRows() (lines [][]string) {
 		})
 	}
 	if !e.isOnlyAboutSeats() {
-		action := e.describeAction(len(e.row.Changes))    // with all of its changes
-		pool := e.text("pool.name|result.pool.pool.name") // the first of these fields that is set
+		action := e.describeAction(len(e.row.Changes)) // with all of its changes
+		pool := e.firstText("pool.name|result.pool.pool.name")
 		add(action, apiv1.AuditSeat{Pool: pool}, e.row.Outcome != "ok")
 	}
 	for _, seat := range e.row.Seats {

@@ -34,11 +34,11 @@ const (
 	memberChanges = "[, adding {result.added|add}][, removing {result.removed|remove}]"
 	theRole       = "[ {role}][ for {scope.only}][ at site {scope.site}][ for customer {scope.customer}]"
 
-	// These two are conditions for the command "expire", which runs the scheduled tasks. expiryBeyondSeats matches if
-	// the command did more than end leases, offers and tickets. noteworthyExpiry matches if it ended those, too.
-	expiryBeyondSeats = "result.contracts|result.pools|result.renewed|result.lines|result.dormant|" +
+	// These two are conditions for the command "expire", which runs the scheduled tasks. nonSeatExpiryPaths matches if
+	// the command did more than end leases, offers and tickets. noteworthyExpiryPaths matches if it ended those, too.
+	nonSeatExpiryPaths = "result.contracts|result.pools|result.renewed|result.lines|result.dormant|" +
 		"result.activated|result.moved"
-	noteworthyExpiry = expiryBeyondSeats + "|result.leases|result.offers|result.tickets"
+	noteworthyExpiryPaths = nonSeatExpiryPaths + "|result.leases|result.offers|result.tickets"
 )
 
 // entryTemplates has a sentence for every kind of command. seatEventTemplates describes the entries about seats.
@@ -61,7 +61,7 @@ var entryTemplates = []entryTemplate{
 	{kind: "complete_restoration", verb: "restored/restore", object: "a backup"},
 	{kind: "declare_dark", verb: "marked/mark", object: "site {site} as down[; seats freed: {result.seats}]"},
 	{
-		kind: "expire", condition: noteworthyExpiry, verb: "ran/run",
+		kind: "expire", condition: noteworthyExpiryPaths, verb: "ran/run",
 		object: "scheduled tasks[; contracts expired: {result.contracts}]" +
 			"[; pools expired: {result.pools}][; renewals that took effect: {result.renewed}]" +
 			"[; contracts whose extra seats started or expired: {result.lines}]" +

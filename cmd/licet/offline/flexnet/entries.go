@@ -69,16 +69,16 @@ func (s *entrySet) splitUsers() (emails, logins []string) {
 	return emails, logins
 }
 
-// groupKey names a group of the file. Groups of users and of hosts have separate names.
-type groupKey struct{ keyword, name string }
+// typedName is a FlexNet type with a name, such as GROUP design or USER ann. Each type has its own names.
+type typedName struct{ keyword, name string }
 
 // group is a GROUP or a HOST_GROUP.
 type group struct {
-	groupKey
+	typedName
 	members []groupMember
-	// The entries and clusterName are set when an option first uses the group.
+	// The entries and exportedName are set when an option first uses the group.
 	entrySet
-	clusterName string
+	exportedName string
 }
 
 type groupMember struct {
@@ -99,13 +99,13 @@ func (c *converter) parseGroup(l optionLine) {
 	case len(l.words) < 3: // GROUP NAME MEMBER...
 		c.warnf(l.number, "the group has no members")
 	default:
-		key := groupKey{keyword, l.words[1]}
+		key := typedName{keyword, l.words[1]}
 		g := c.groups[key]
 		if g == nil {
-			g = &group{groupKey: key}
+			g = &group{typedName: key}
 			c.groups[key] = g
-			c.foldedGroups[groupKey{keyword, names.Key(key.name)}] = g // for look-ups that ignore case
-			c.allGroups = append(c.allGroups, g)
+			c.groupsByFoldedName[typedName{keyword, names.Key(key.name)}] = g
+			c.groupsInFileOrder = append(c.groupsInFileOrder, g)
 		}
 		for _, member := range l.words[2:] {
 			g.members = append(g.members, groupMember{l.number, member})
@@ -118,7 +118,7 @@ func (c *converter) parseGroup(l optionLine) {
 func (c *converter) resolveEntries(line int, kind, name string) []entry {
 	kind = strings.ToUpper(kind)
 	switch {
-	case c.bytesLeft < 0:
+	case c.outputBytesLeft < 0:
 		// The output is already too long, so the conversion will fail.
 	case name == "ALL_USERS" || name == "ALL_GROUPS":
 		c.warnf(line, "FlexNet allows %s only in MAX, after USER or GROUP", name)
@@ -129,7 +129,7 @@ func (c *converter) resolveEntries(line int, kind, name string) []entry {
 			return []entry{{userEntry, user}}
 		}
 	case kind == "GROUP" || kind == "HOST_GROUP":
-		return c.resolveGroup(line, groupKey{kind, name})
+		return c.resolveGroup(line, typedName{kind, name})
 	case kind == "HOST" || kind == "INTERNET":
 		allowName := kind == "HOST" // INTERNET takes only addresses
 		return c.resolveHost(line, name, allowName)
@@ -148,7 +148,7 @@ func (c *converter) resolveHost(line int, name string, allowName bool) (list []e
 	looksLikeIPv6 := strings.Contains(name, ":")
 	if allowName && !looksLikeIPv4 && !looksLikeIPv6 && name != "*" {
 		if seats.CheckMachine("", name) == nil {
-			c.usedKinds[hostEntry] = true
+			c.usesEntryKind[hostEntry] = true
 			return []entry{{hostEntry, strings.ToLower(name)}}
 		}
 		c.warnf(line, "%.80s: licet accepts a host name, a prefix (lab-*) or a domain (*.lab.example)", name)
@@ -162,16 +162,16 @@ func (c *converter) resolveHost(line int, name string, allowName bool) (list []e
 			maxNetworks)
 		return nil
 	}
-	c.usedKinds[networkEntry] = true
-	c.spendBytes(list[1:]) // count the networks that the expansion has added towards the output's size limit
+	c.usesEntryKind[networkEntry] = true
+	c.spendOutputBytes(list[1:]) // count the networks that the expansion has added towards the output's size limit
 	return list
 }
 
 // resolveGroup returns a group's members or, with --groups, a reference to the group. The caller must not modify the
 // result.
-func (c *converter) resolveGroup(line int, key groupKey) []entry {
+func (c *converter) resolveGroup(line int, key typedName) []entry {
 	g := c.groups[key]
-	if similar := c.foldedGroups[groupKey{key.keyword, names.Key(key.name)}]; g == nil && similar != nil {
+	if similar := c.groupsByFoldedName[typedName{key.keyword, names.Key(key.name)}]; g == nil && similar != nil {
 		c.warnf(line, "the file has no %s %.80s; licet uses %.80s, which differs only in case", key.keyword, key.name,
 			similar.name)
 		g = similar
@@ -180,26 +180,26 @@ func (c *converter) resolveGroup(line int, key groupKey) []entry {
 		c.warnf(line, "the file has no %s %.80s", key.keyword, key.name)
 		return nil
 	}
-	if g.clusterName == "" { // this is the group's first use
+	if g.exportedName == "" { // this is the group's first use
 		c.convertGroup(g)
 	}
 	if c.exportsGroups && len(g.entries) > 0 {
-		return []entry{{groupEntry, g.clusterName}}
+		return []entry{{groupEntry, g.exportedName}}
 	}
-	c.spendBytes(g.entries) // each use repeats the members in the output, whose size is limited
+	c.spendOutputBytes(g.entries) // each use repeats the members
 	return g.entries
 }
 
 // convertGroup chooses a valid, unique name that the group can have in the cluster, and converts its members.
 func (c *converter) convertGroup(g *group) {
-	g.clusterName = g.name
+	g.exportedName = g.name
 	if signed.CheckName("group", g.name) != nil || c.usedGroups[names.Key(g.name)] != nil {
 		// The name is invalid or taken, so name the group after the pool and its line, as in "cad-line-12".
 		const maxPrefix = 40
 		prefix := c.poolName[:min(len(c.poolName), maxPrefix)]
-		g.clusterName = fmt.Sprint(prefix, "-line-", g.members[0].line)
+		g.exportedName = fmt.Sprint(prefix, "-line-", g.members[0].line)
 	}
-	c.usedGroups[names.Key(g.clusterName)] = g
+	c.usedGroups[names.Key(g.exportedName)] = g
 	memberType := "USER"
 	if g.keyword == "HOST_GROUP" {
 		memberType = "HOST"
@@ -224,10 +224,10 @@ func (c *converter) findCommonMember(a, b *entrySet) string {
 		return firstNameInBoth(a, b)
 	}
 	pair := [2]*group{groupA, groupB}
-	name, cached := c.commonMembers[pair]
+	name, cached := c.commonMemberCache[pair]
 	if !cached {
 		name = firstNameInBoth(a, b)
-		c.commonMembers[pair] = name
+		c.commonMemberCache[pair] = name
 	}
 	return name
 }
@@ -267,14 +267,14 @@ func splitWindowsDomain(user string) (domain, login string) {
 // can't be converted.
 func (c *converter) resolveUser(line int, user string) string {
 	windowsDomain, converted := splitWindowsDomain(user)
-	if !strings.Contains(converted, "@") && c.domain != "" {
-		converted += "@" + c.domain
+	if !strings.Contains(converted, "@") && c.loginDomain != "" {
+		converted += "@" + c.loginDomain
 	}
-	if !c.checkUser(line, user, converted) {
+	if !c.acceptUserOrWarn(line, user, converted) {
 		return ""
 	}
-	if windowsDomain != "" && c.windowsExample == "" {
-		c.windowsExample = user + " is " + converted // for a note that shows how Windows domains are dropped
+	if windowsDomain != "" && c.droppedDomainExample == "" {
+		c.droppedDomainExample = user + " is " + converted
 	}
 	converted = names.Key(converted)
 	c.recordSpelling(line, user, converted)
@@ -284,9 +284,9 @@ func (c *converter) resolveUser(line int, user string) string {
 // recordSpelling remembers how the file spells a converted name. It warns if two spellings, such as Ann and ann, are
 // different users in FlexNet but become one in licet.
 func (c *converter) recordSpelling(line int, user, converted string) {
-	firstSpelling, known := c.spellings[converted]
+	firstSpelling, known := c.userSpellings[converted]
 	if !known || c.ignoresCase {
-		c.spellings[converted] = user
+		c.userSpellings[converted] = user
 		return
 	}
 	// Warn of different spellings, unless one of them merely omits the Windows domain.
@@ -295,13 +295,13 @@ func (c *converter) recordSpelling(line int, user, converted string) {
 	domainsDiffer := firstDomain != "" && windowsDomain != "" && !strings.EqualFold(firstDomain, windowsDomain)
 	if login != firstLogin || domainsDiffer {
 		c.warnf(line, "FlexNet has two users %.80s and %.80s, but licet treats them as one", firstSpelling, user)
-		c.spellings[converted] = user
+		c.userSpellings[converted] = user
 	}
 }
 
-// checkUser reports whether a name identifies exactly one person, and adds a warning if not. user is the name in the
-// file, and converted is the name for the pool.
-func (c *converter) checkUser(line int, user, converted string) bool {
+// acceptUserOrWarn reports whether a name identifies exactly one person, and adds a warning if not. user is the name in
+// the file, and converted is the name for the pool.
+func (c *converter) acceptUserOrWarn(line int, user, converted string) bool {
 	people, err := accountlist.ParseEntry(converted)
 	isOneName := err == nil && len(people) == 1 && converted != ""
 	switch {

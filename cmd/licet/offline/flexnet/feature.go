@@ -48,7 +48,7 @@ func (c *converter) registerFeature(l optionLine) {
 	}
 	name, qualifier := splitFeature(l.words[featureIndex])
 	if signed.CheckName("feature", name) == nil {
-		c.productFor(l.number, name) // claims the name
+		c.assignProductName(l.number, name)
 	}
 	folded := names.Key(name)
 	if c.qualifiers[folded] == nil {
@@ -61,9 +61,9 @@ func (c *converter) registerFeature(l optionLine) {
 	}
 }
 
-// productFor returns the product name for a feature, and records the name on first use. It keeps the feature's name if
-// that is valid.
-func (c *converter) productFor(line int, name string) string {
+// assignProductName returns the product name for a feature, and records the name on first use. It keeps the feature's
+// name if that is valid.
+func (c *converter) assignProductName(line int, name string) string {
 	if product, known := c.products.byFeature[name]; known {
 		return product
 	}
@@ -114,15 +114,15 @@ func (p *productNames) substituteName(line int, name string) string {
 	return fmt.Sprint("feature-", line)
 }
 
-// rulesFor returns the rules of the feature that an option names. A pool treats all seats of a product alike, so an
-// option with a qualifier is convertible only if the file uses no other qualifier for that feature.
-func (c *converter) rulesFor(l optionLine, word string) (rules *featureRules, convertible bool) {
+// findOrAddRules returns the rules of the feature that an option names. A pool treats all seats of a product alike, so
+// an option with a qualifier is convertible only if the file uses no other qualifier for that feature.
+func (c *converter) findOrAddRules(l optionLine, word string) (rules *featureRules, convertible bool) {
 	name, qualifier := splitFeature(word)
-	product := c.productFor(l.number, name)
-	rules = c.features[product]
+	product := c.assignProductName(l.number, name)
+	rules = c.rulesByProduct[product]
 	if rules == nil {
-		rules = &featureRules{reservationLines: map[string]int{}, limitLines: map[groupKey]int{}}
-		c.features[product] = rules
+		rules = &featureRules{lineByReservationName: map[string]int{}, lineByLimitTarget: map[typedName]int{}}
+		c.rulesByProduct[product] = rules
 	}
 	if qualifier == "" {
 		return rules, true
@@ -134,8 +134,8 @@ func (c *converter) rulesFor(l optionLine, word string) (rules *featureRules, co
 			return rules, false
 		}
 	}
-	if !rules.qualifierReported {
-		rules.qualifierReported = true
+	if !rules.warnedOfQualifier {
+		rules.warnedOfQualifier = true
 		c.warnf(l.number, "%s: FlexNet applies this option to some licenses only (%.60s), "+
 			"but licet applies it to all seats of the product", name, qualifier)
 	}

@@ -69,7 +69,7 @@ func runImport(s *command.Session) error {
 		return command.Failf(command.ExitRefused, "", "%s\n%v", s.Args[0], errors.Join(err, c.joinWarnings()))
 	}
 	if c.exportsGroups {
-		if err := s.Save(s.String("groups"), c.writeGroups(), 0o600); err != nil {
+		if err := s.Save(s.String("groups"), c.formatGroupsFile(), 0o600); err != nil {
 			return err
 		}
 		c.notef("run `licet group import %s` before you create the pool", s.String("groups"))
@@ -96,9 +96,9 @@ func printNotes(s *command.Session, c *converter) {
 	for _, note := range c.notes {
 		s.Note("%s", note)
 	}
-	if c.windowsExample != "" {
+	if c.droppedDomainExample != "" {
 		s.Note("the pool omits Windows domains from user names, as licet-seat does: %s. "+
-			"If a program sends the domain too, add that name to the pool", c.windowsExample)
+			"If a program sends the domain too, add that name to the pool", c.droppedDomainExample)
 	}
 }
 
@@ -120,9 +120,9 @@ func (c *converter) buildPoolFile(name string, base *apiv1.PoolDefinition) ([]by
 	}
 	definition := c.buildDefinition(base)
 	switch {
-	case c.bytesLeft < 0: // the rules have used up the size limit of a pool file
+	case c.outputBytesLeft < 0:
 		return nil, c.tooLongError()
-	case len(c.features) == 0:
+	case len(c.rulesByProduct) == 0:
 		return nil, errors.New("the file names no feature; list the products of the pool with --product")
 	case len(definition.Products) == 0:
 		return nil, errors.New("nobody could use any product of this pool")
@@ -131,7 +131,7 @@ func (c *converter) buildPoolFile(name string, base *apiv1.PoolDefinition) ([]by
 		return nil, err
 	}
 	c.noteDifferences(base, definition)
-	text := c.writePool(name, definition)
+	text := c.formatPoolFile(name, definition)
 	if len(text) > command.MaxYAMLSize {
 		return nil, c.tooLongError()
 	}
@@ -161,7 +161,7 @@ func (c *converter) noteDifferences(base, d *apiv1.PoolDefinition) {
 	if d.Linger > 0 {
 		c.notef("LINGER: FlexNet kept a seat for longer than %d seconds if the vendor's minimum is higher", d.Linger)
 	}
-	if c.usedKinds[networkEntry] {
+	if c.usesEntryKind[networkEntry] {
 		c.notef("licet uses the IP address that the node sees, " +
 			"which is not the host's own address behind a proxy or NAT")
 	}
@@ -175,7 +175,7 @@ func (c *converter) noteHostMatching() {
 	words := c.fqdnMatching.words // the keyword and the mode, or none without the option
 	fileIsLenient := len(words) == 2 && strings.EqualFold(words[1], "lenient")
 	switch {
-	case !c.usedKinds[hostEntry] || fileIsLenient:
+	case !c.usesEntryKind[hostEntry] || fileIsLenient:
 		// No rule names a host, or FlexNet matches host names as licet does.
 	case len(words) > 0:
 		c.warnf(c.fqdnMatching.number, "FQDN_MATCHING: "+hostMatchingNote)
@@ -198,8 +198,8 @@ func tooManyProducts(n int) error {
 		seats.MaxPoolProducts)
 }
 
-// maxPoolList is how many entries a restriction or reservation may list.
-const maxPoolList = 1000
+// maxListEntries is how many entries a restriction or reservation may list.
+const maxListEntries = 1000
 
 // checkLengths fails if the pool exceeds one of the cluster's size limits.
 func (c *converter) checkLengths(d *apiv1.PoolDefinition) error {
@@ -213,11 +213,11 @@ func (c *converter) checkLengths(d *apiv1.PoolDefinition) error {
 		return fmt.Errorf("the features have %d seats in total, but a pool can have at most %d", d.Size,
 			signed.MaxQuantity)
 	}
-	errs := []error{c.global.checkLength("all products")}
+	errs := []error{c.globalRules.checkLength("all products")}
 	for _, name := range slices.Sorted(maps.Keys(d.Products)) {
-		errs = append(errs, c.features[name].checkLength(name))
+		errs = append(errs, c.rulesByProduct[name].checkLength(name))
 	}
-	for _, g := range c.allGroups {
+	for _, g := range c.groupsInFileOrder {
 		if c.exportsGroups && len(g.entries) > seats.MaxMembers {
 			errs = append(errs,
 				fmt.Errorf("%.80s: the group has %d members, but licet allows at most %d", g.name, len(g.entries),
@@ -229,15 +229,17 @@ func (c *converter) checkLengths(d *apiv1.PoolDefinition) error {
 
 // checkLength fails if one of the rules lists too many users, hosts or networks. product names the rules in the error.
 func (rules *featureRules) checkLength(product string) error {
-	sets := []entrySet{rules.use.include, rules.use.exclude, rules.borrow.include, rules.borrow.exclude}
+	sets := []entrySet{
+		rules.useAccess.include, rules.useAccess.exclude, rules.borrowAccess.include, rules.borrowAccess.exclude,
+	}
 	for _, rule := range slices.Concat(rules.reservations, rules.limits) {
 		sets = append(sets, rule.entrySet)
 	}
 	for _, set := range sets {
 		longest := max(len(set.namesOf(userEntry)), len(set.namesOf(hostEntry)), len(set.namesOf(networkEntry)))
-		if longest > maxPoolList {
+		if longest > maxListEntries {
 			return fmt.Errorf("%s: the list has %d entries, but licet allows at most %d; put them into a GROUP, "+
-				"and store it in the cluster with --groups FILE", product, longest, maxPoolList)
+				"and store it in the cluster with --groups FILE", product, longest, maxListEntries)
 		}
 	}
 	return nil

@@ -533,7 +533,7 @@ func FuzzFlexnetOptions(f *testing.F) {
 		pool, err := read.buildPoolFile("a.opt", base)
 		if err != nil && strings.Contains(err.Error(), "please report") {
 			t.Fatalf("the pool file can't be read back: %v\n%s",
-				err, read.writePool("a.opt", read.buildDefinition(base)))
+				err, read.formatPoolFile("a.opt", read.buildDefinition(base)))
 		}
 		if (pool == nil) == (err == nil) {
 			t.Fatal("neither a pool nor an error, or both")

@@ -19,57 +19,53 @@ import (
 // converter holds the state of converting one FlexNet options file to a pool. parseOptions collects the rules, and
 // buildPoolFile turns them into YAML.
 type converter struct {
-	poolName, domain string
+	poolName, loginDomain string
 	// sourceLines has the text of each option, by line number.
 	sourceLines map[int]string
-	// The file's groups are indexed by exact name and by lower-case name. allGroups has them in the file's order.
 	// usedGroups has the ones that options refer to, by their names in the cluster.
-	groups, foldedGroups map[groupKey]*group
-	allGroups            []*group
-	usedGroups           map[string]*group
+	groups, groupsByFoldedName map[typedName]*group
+	groupsInFileOrder          []*group
+	usedGroups                 map[string]*group
 	// exportsGroups is true if the pool refers to groups by name (--groups), instead of listing their members.
 	exportsGroups bool
 	// fatalErr is set if the file can't be converted at all.
 	fatalErr error
-	// bytesLeft is the remaining budget for the output; see spendBytes. Parsing stops when it is negative.
-	bytesLeft int
-	// commonMembers caches the results of findCommonMember.
-	commonMembers map[[2]*group]string
-	// features has the rules by product name. global has the rules for all features, such as INCLUDEALL.
-	features map[string]*featureRules
-	global   featureRules
-	products productNames
+	// outputBytesLeft is the remaining budget for the output; see spendOutputBytes. Parsing stops when it is negative.
+	outputBytesLeft int
+	// commonMemberCache caches the results of findCommonMember.
+	commonMemberCache map[[2]*group]string
+	// globalRules are the rules for all features, such as INCLUDEALL.
+	rulesByProduct map[string]*featureRules
+	globalRules    featureRules
+	products       productNames
 	// qualifiers has the qualifiers, such as VERSION=2.0, that the file uses for each feature. "" stands for none.
 	qualifiers map[string]map[string]bool
-	// spellings has the file's first spelling of each user's name.
-	spellings   map[string]string
-	ignoresCase bool
+	// userSpellings has the file's first spelling of each user's name.
+	userSpellings map[string]string
+	ignoresCase   bool
 	// notes are hints about lines that were converted. Unlike warnings, they don't change the exit status.
-	notes []string
-	// limitLines has the line of each limit of the pool, by its name.
-	limitLines map[string]int
-	// fqdnMatching is the last FQDN_MATCHING option. usedKinds records whether options name hosts or networks.
-	fqdnMatching optionLine
-	usedKinds    [networkEntry + 1]bool
-	// serverOptions lists the options that only configure the FlexNet server. windowsExample shows the first user
+	notes           []string
+	lineByLimitName map[string]int
+	// fqdnMatching is the last FQDN_MATCHING option. usesEntryKind records whether options name hosts or networks.
+	fqdnMatching  optionLine
+	usesEntryKind [networkEntry + 1]bool
+	// serverOptions lists the options that only configure the FlexNet server. droppedDomainExample shows the first user
 	// name whose Windows domain was removed.
-	serverOptions  []string
-	windowsExample string
-	warnings       []lineWarning
+	serverOptions        []string
+	droppedDomainExample string
+	warnings             []lineWarning
 }
 
 // featureRules collects the options for one feature.
 type featureRules struct {
-	use, borrow          accessLists
-	reservations, limits []seatRule
-	// reservationLines has the line of each reservation, by its name.
-	reservationLines map[string]int
-	// limitLines has the line of each limit, by its type and name.
-	limitLines map[groupKey]int
+	useAccess, borrowAccess accessLists
+	reservations, limits    []seatRule
+	lineByReservationName   map[string]int
+	lineByLimitTarget       map[typedName]int
 	// Each of these options has one value per feature.
 	linger, borrowHours, lowWater, timeout numericOption
-	// qualifierReported is true once there is a warning that the feature's qualifier is ignored.
-	qualifierReported bool
+	// warnedOfQualifier is true once there is a warning that the feature's qualifier is ignored.
+	warnedOfQualifier bool
 }
 
 // accessLists has the entries of INCLUDE and EXCLUDE options, and their line numbers.
@@ -83,11 +79,11 @@ func (a *accessLists) restrictToIncluded(line int) { a.include.lines = append(a.
 type seatRule struct {
 	entrySet
 	name string
-	// each is seats.EachPerson for a limit that applies to each person separately, and otherwise empty.
-	each  string
-	seats uint64
-	// byLocation is true if the rule names hosts or networks.
-	byLocation bool
+	// countedPer is seats.EachPerson for a limit that applies to each person separately, and otherwise empty.
+	countedPer string
+	seats      uint64
+	// namesHostsOrNetworks is true if the rule names hosts or networks.
+	namesHostsOrNetworks bool
 }
 
 // numericOption is the value of an option such as LINGER. line is 0 if the file doesn't set the option.
@@ -117,11 +113,11 @@ var featureKeywords = map[string]struct {
 	"EXCLUDE":          {"EXCLUDE FEATURE TYPE NAME", (*converter).parseAccess},
 	"INCLUDEALL":       {"INCLUDEALL TYPE NAME", (*converter).parseAccess},
 	"EXCLUDEALL":       {"EXCLUDEALL TYPE NAME", (*converter).parseAccess},
-	"TIMEOUT":          {"TIMEOUT FEATURE SECONDS", (*converter).parseNumber},
-	"TIMEOUTALL":       {"TIMEOUTALL SECONDS", (*converter).parseNumber},
-	"LINGER":           {"LINGER FEATURE SECONDS", (*converter).parseNumber},
-	"MAX_BORROW_HOURS": {"MAX_BORROW_HOURS FEATURE HOURS", (*converter).parseNumber},
-	"BORROW_LOWWATER":  {"BORROW_LOWWATER FEATURE NUMBER", (*converter).parseNumber},
+	"TIMEOUT":          {"TIMEOUT FEATURE SECONDS", (*converter).parseNumericOption},
+	"TIMEOUTALL":       {"TIMEOUTALL SECONDS", (*converter).parseNumericOption},
+	"LINGER":           {"LINGER FEATURE SECONDS", (*converter).parseNumericOption},
+	"MAX_BORROW_HOURS": {"MAX_BORROW_HOURS FEATURE HOURS", (*converter).parseNumericOption},
+	"BORROW_LOWWATER":  {"BORROW_LOWWATER FEATURE NUMBER", (*converter).parseNumericOption},
 	"MAX_OVERDRAFT":    {"MAX_OVERDRAFT FEATURE NUMBER", (*converter).parseOverdraft},
 }
 
@@ -129,20 +125,20 @@ var featureKeywords = map[string]struct {
 // warnings.
 func parseOptions(text, domain string, exportsGroups bool, base *apiv1.PoolDefinition) *converter {
 	c := &converter{
-		poolName:      base.Name,
-		domain:        domain,
-		exportsGroups: exportsGroups,
-		sourceLines:   map[int]string{},
-		usedGroups:    map[string]*group{},
-		groups:        map[groupKey]*group{},
-		foldedGroups:  map[groupKey]*group{},
-		features:      map[string]*featureRules{},
-		products:      newProductNames(base),
-		qualifiers:    map[string]map[string]bool{},
-		spellings:     map[string]string{},
-		bytesLeft:     command.MaxYAMLSize,
-		commonMembers: map[[2]*group]string{},
-		limitLines:    map[string]int{},
+		poolName:           base.Name,
+		loginDomain:        domain,
+		exportsGroups:      exportsGroups,
+		sourceLines:        map[int]string{},
+		usedGroups:         map[string]*group{},
+		groups:             map[typedName]*group{},
+		groupsByFoldedName: map[typedName]*group{},
+		rulesByProduct:     map[string]*featureRules{},
+		products:           newProductNames(base),
+		qualifiers:         map[string]map[string]bool{},
+		userSpellings:      map[string]string{},
+		outputBytesLeft:    command.MaxYAMLSize,
+		commonMemberCache:  map[[2]*group]string{},
+		lineByLimitName:    map[string]int{},
 	}
 	lines := c.splitOptions(text)
 	c.fatalErr = checkFileKind(lines)
@@ -160,24 +156,24 @@ func parseOptions(text, domain string, exportsGroups bool, base *apiv1.PoolDefin
 		return c
 	}
 	for _, l := range lines {
-		if c.bytesLeft >= 0 {
+		if c.outputBytesLeft >= 0 {
 			c.parseOption(l)
 		}
 	}
 	return c
 }
 
-// spendBytes subtracts the output size of entries and of source comments from the budget, and reports whether it was
-// enough. One short line can expand to a whole group or to a rule for each feature, so the size of the input alone
+// spendOutputBytes subtracts the output size of entries and of source comments from the budget, and reports whether it
+// was enough. One short line can expand to a whole group or to a rule for each feature, so the size of the input alone
 // doesn't limit memory and time.
-func (c *converter) spendBytes(entries []entry, lines ...int) bool {
+func (c *converter) spendOutputBytes(entries []entry, lines ...int) bool {
 	for _, e := range entries {
-		c.bytesLeft -= len(e.name) + len(", ")
+		c.outputBytesLeft -= len(e.name) + len(", ")
 	}
 	for _, line := range lines {
-		c.bytesLeft -= len("# line 1: ") + min(len(c.sourceLines[line]), maxCommentLength)
+		c.outputBytesLeft -= len("# line 1: ") + min(len(c.sourceLines[line]), maxCommentLength)
 	}
-	return c.bytesLeft >= 0
+	return c.outputBytesLeft >= 0
 }
 
 func (c *converter) parseOption(l optionLine) {
@@ -207,9 +203,9 @@ func (c *converter) parseOption(l optionLine) {
 // feature to everybody.
 func (c *converter) restrictIfInclude(l optionLine, keyword string) {
 	if keyword == "INCLUDEALL" {
-		c.global.use.restrictToIncluded(l.number)
+		c.globalRules.useAccess.restrictToIncluded(l.number)
 	} else if strings.HasPrefix(keyword, "INCLUDE") && len(l.words) > 1 {
-		rules, _ := c.rulesFor(l, l.words[1])
+		rules, _ := c.findOrAddRules(l, l.words[1])
 		list := rules.accessList(keyword)
 		list.lines = append(list.lines, l.number) // as in restrictToIncluded, for use or for borrowing
 	}
@@ -224,15 +220,15 @@ func (c *converter) notef(format string, args ...any) {
 }
 
 func (c *converter) parseOverdraft(l optionLine) {
-	c.rulesFor(l, l.words[1]) // adds the feature to the pool
+	c.findOrAddRules(l, l.words[1])
 	c.warnf(l.number, "MAX_OVERDRAFT: in licet, only the vendor can allow overdraft, in the signed contract")
 }
 
 // accessList returns the list that an INCLUDE or EXCLUDE of any kind adds to.
 func (rules *featureRules) accessList(keyword string) *entrySet {
-	access := &rules.use
+	access := &rules.useAccess
 	if strings.HasSuffix(keyword, "_BORROW") {
-		access = &rules.borrow
+		access = &rules.borrowAccess
 	}
 	if strings.HasPrefix(keyword, "INCLUDE") {
 		return &access.include
@@ -242,10 +238,10 @@ func (rules *featureRules) accessList(keyword string) *entrySet {
 
 // parseAccess parses INCLUDE and EXCLUDE: for a feature, for all features, and for borrowing.
 func (c *converter) parseAccess(l optionLine) {
-	rules := &c.global
+	rules := &c.globalRules
 	convertible := true
 	if namesFeature := len(l.words) == 4; namesFeature { // KEYWORD FEATURE TYPE NAME
-		rules, convertible = c.rulesFor(l, l.words[1])
+		rules, convertible = c.findOrAddRules(l, l.words[1])
 	}
 	list := rules.accessList(l.keyword())
 	list.lines = append(list.lines, l.number)
@@ -265,17 +261,17 @@ func (c *converter) parseSeatRule(l optionLine, minSeats uint64) (*featureRules,
 		c.warnf(l.number, "%v", err)
 		return nil, seatRule{}
 	}
-	rules, convertible := c.rulesFor(l, l.words[2])
+	rules, convertible := c.findOrAddRules(l, l.words[2])
 	if !convertible {
 		return nil, seatRule{}
 	}
 	_, name := splitWindowsDomain(l.words[4])
 	kind := strings.ToUpper(l.words[3])
 	return rules, seatRule{
-		entrySet:   entrySet{lines: []int{l.number}},
-		name:       name,
-		seats:      seats,
-		byLocation: kind != "USER" && kind != "GROUP",
+		entrySet:             entrySet{lines: []int{l.number}},
+		name:                 name,
+		seats:                seats,
+		namesHostsOrNetworks: kind != "USER" && kind != "GROUP",
 	}
 }
 
@@ -295,12 +291,12 @@ func (c *converter) parseReserve(l optionLine) {
 	if signed.CheckName("reservation", reservation.name) != nil {
 		reservation.name = fmt.Sprint("line-", l.number)
 	}
-	if line := rules.reservationLines[reservation.name]; line != 0 {
+	if line := rules.lineByReservationName[reservation.name]; line != 0 {
 		c.warnf(l.number, "line %d already reserves seats for %s; to keep both, combine them into one reservation",
 			line, reservation.name)
 		return
 	}
-	rules.reservationLines[reservation.name] = l.number
+	rules.lineByReservationName[reservation.name] = l.number
 	rules.reservations = append(rules.reservations, reservation)
 }
 
@@ -313,19 +309,19 @@ func (c *converter) parseMax(l optionLine) {
 		return
 	}
 	kind, name := strings.ToUpper(l.words[3]), l.words[4]
-	everybody := groupKey{kind, "ALL_" + kind + "S"} // such as ALL_USERS or ALL_GROUPS
-	if line := rules.limitLines[everybody]; line != 0 {
+	everybody := typedName{kind, "ALL_" + kind + "S"} // such as ALL_USERS or ALL_GROUPS
+	if line := rules.lineByLimitTarget[everybody]; line != 0 {
 		c.warnf(l.number,
 			"FlexNet ignores this limit because it comes after the limit for everybody on line %d, so it is left out",
 			line)
 		return
 	}
-	if line := rules.limitLines[groupKey{kind, name}]; line != 0 {
+	if line := rules.lineByLimitTarget[typedName{kind, name}]; line != 0 {
 		c.warnf(l.number, "line %d already has a limit for %.80s, so this one is left out", line, name)
 		return
 	}
 	if kind == "USER" {
-		limit.each = seats.EachPerson
+		limit.countedPer = seats.EachPerson
 	}
 	forAllUsers := kind == "USER" && name == "ALL_USERS"
 	switch {
@@ -340,29 +336,29 @@ func (c *converter) parseMax(l optionLine) {
 	default:
 		rules.addLimit(limit, c.resolveEntries(l.number, kind, name))
 	}
-	rules.limitLines[groupKey{kind, name}] = l.number
+	rules.lineByLimitTarget[typedName{kind, name}] = l.number
 }
 
 // includeOnlyLimitedUsers restricts a feature to the users who already have a limit of their own.
 func (rules *featureRules) includeOnlyLimitedUsers(line int) {
-	rules.use.restrictToIncluded(line)
+	rules.useAccess.restrictToIncluded(line)
 	for _, earlier := range rules.limits {
-		if earlier.each == seats.EachPerson {
-			rules.use.include.add(earlier.entries)
+		if earlier.countedPer == seats.EachPerson {
+			rules.useAccess.include.add(earlier.entries)
 		}
 	}
 }
 
 // limitEachGroup gives a limit to each group of users that has none yet.
 func (c *converter) limitEachGroup(rules *featureRules, limit seatRule) {
-	for _, g := range c.allGroups {
-		if g.keyword != "GROUP" || rules.limitLines[g.groupKey] != 0 {
+	for _, g := range c.groupsInFileOrder {
+		if g.keyword != "GROUP" || rules.lineByLimitTarget[g.typedName] != 0 {
 			continue
 		}
-		fits := c.spendBytes(nil, limit.lines...)
+		fits := c.spendOutputBytes(nil, limit.lines...)
 		if fits {
 			limit.name = g.name
-			rules.addLimit(limit, c.resolveGroup(limit.lines[0], g.groupKey))
+			rules.addLimit(limit, c.resolveGroup(limit.lines[0], g.typedName))
 		}
 	}
 }
@@ -374,24 +370,24 @@ func (rules *featureRules) addLimit(limit seatRule, entries []entry) {
 	case len(entries) == 0:
 		// Drop the limit, because without entries it would apply to everybody.
 	case limit.seats == 0:
-		rules.use.exclude.lines = append(rules.use.exclude.lines, limit.lines...)
-		rules.use.exclude.add(entries)
+		rules.useAccess.exclude.lines = append(rules.useAccess.exclude.lines, limit.lines...)
+		rules.useAccess.exclude.add(entries)
 	default:
 		rules.limits = append(rules.limits, limit)
 	}
 }
 
-// parseNumber parses an option with one numeric value. If the option is repeated, the last value wins.
-func (c *converter) parseNumber(l optionLine) {
+// parseNumericOption parses an option with one numeric value. If the option is repeated, the last value wins.
+func (c *converter) parseNumericOption(l optionLine) {
 	value, err := humanize.ParseUint(l.words[len(l.words)-1], 0, signed.MaxQuantity)
 	if err != nil {
 		c.warnf(l.number, "%v", err)
 		return
 	}
-	rules := &c.global
+	rules := &c.globalRules
 	convertible := true
 	if namesFeature := len(l.words) == 3; namesFeature { // KEYWORD FEATURE VALUE
-		rules, convertible = c.rulesFor(l, l.words[1])
+		rules, convertible = c.findOrAddRules(l, l.words[1])
 	}
 	if !convertible {
 		return

@@ -24,27 +24,27 @@ func (c *converter) buildDefinition(base *apiv1.PoolDefinition) *apiv1.PoolDefin
 	pool := &apiv1.PoolDefinition{
 		Name:        base.Name,
 		Contract:    base.Contract,
-		LoginDomain: c.domain,
+		LoginDomain: c.loginDomain,
 		Products:    map[string]apiv1.PoolProduct{},
 	}
 	for name := range base.Products {
-		if c.features[name] == nil {
-			c.features[name] = new(featureRules)
+		if c.rulesByProduct[name] == nil {
+			c.rulesByProduct[name] = new(featureRules)
 		}
 	}
 	c.mergeIncludeAll()
-	if outputTooLong := c.bytesLeft < 0; outputTooLong {
+	if c.outputBytesLeft < 0 {
 		return pool // the conversion will fail anyway
 	}
 	var usable bool
-	pool.Restriction, usable = c.convertAccess(&c.global.use, "the pool")
+	pool.Restriction, usable = c.convertAccess(&c.globalRules.useAccess, "the pool")
 	if !usable {
 		return pool // nobody may use any feature, so the pool gets no products
 	}
-	pool.IdleAfter = c.convertTimeout(&c.global, "TIMEOUTALL")
-	for _, name := range slices.Sorted(maps.Keys(c.features)) {
-		rules := c.features[name]
-		restriction, usable := c.convertAccess(&rules.use, name)
+	pool.IdleAfter = c.convertTimeout(&c.globalRules, "TIMEOUTALL")
+	for _, name := range slices.Sorted(maps.Keys(c.rulesByProduct)) {
+		rules := c.rulesByProduct[name]
+		restriction, usable := c.convertAccess(&rules.useAccess, name)
 		if !usable {
 			continue
 		}
@@ -69,24 +69,23 @@ func (c *converter) buildDefinition(base *apiv1.PoolDefinition) *apiv1.PoolDefin
 // mergeIncludeAll copies the INCLUDEALL entries to each feature, because FlexNet allows anybody who is named by
 // either INCLUDE or INCLUDEALL. If no feature has an INCLUDE, the entries stay in one restriction for the whole pool.
 func (c *converter) mergeIncludeAll() {
-	global := c.global.use.include
-	hasInclude := func(rules *featureRules) bool { return len(rules.use.include.lines) > 0 }
-	if len(global.lines) == 0 || !slices.ContainsFunc(slices.Collect(maps.Values(c.features)), hasInclude) {
+	global := c.globalRules.useAccess.include
+	hasInclude := func(rules *featureRules) bool { return len(rules.useAccess.include.lines) > 0 }
+	if len(global.lines) == 0 || !slices.ContainsFunc(slices.Collect(maps.Values(c.rulesByProduct)), hasInclude) {
 		return
 	}
-	for _, rules := range c.features {
-		// Each copy counts against the size limit of the output.
-		fits := c.spendBytes(global.entries, global.lines...)
+	for _, rules := range c.rulesByProduct {
+		fits := c.spendOutputBytes(global.entries, global.lines...)
 		if !fits {
 			return
 		}
-		merged := entrySet{lines: slices.Concat(global.lines, rules.use.include.lines)}
+		merged := entrySet{lines: slices.Concat(global.lines, rules.useAccess.include.lines)}
 		slices.Sort(merged.lines)
 		merged.add(global.entries)
-		merged.add(rules.use.include.entries)
-		rules.use.include = merged
+		merged.add(rules.useAccess.include.entries)
+		rules.useAccess.include = merged
 	}
-	c.global.use.include = entrySet{}
+	c.globalRules.useAccess.include = entrySet{}
 }
 
 // convertAccess converts INCLUDE and EXCLUDE options to a restriction. usable is false if every INCLUDE entry is
@@ -96,7 +95,7 @@ func (c *converter) convertAccess(access *accessLists, what string) (r *apiv1.Re
 	include, exclude := &access.include, &access.exclude
 	include.entries = slices.DeleteFunc(
 		include.entries,
-		func(e entry) bool { return exclude.has[e] || c.global.use.exclude.has[e] },
+		func(e entry) bool { return exclude.has[e] || c.globalRules.useAccess.exclude.has[e] },
 	)
 	if len(include.lines) > 0 && len(include.entries) == 0 {
 		c.warnf(include.lines[0],
@@ -150,7 +149,7 @@ func (c *converter) convertReservations(rules *featureRules, product *apiv1.Pool
 	}
 	rules.reservations = accepted
 	// The names alone don't show whether a reservation for hosts or networks overlaps with another, so add a note.
-	firstByLocation := slices.IndexFunc(accepted, func(rule seatRule) bool { return rule.byLocation })
+	firstByLocation := slices.IndexFunc(accepted, func(rule seatRule) bool { return rule.namesHostsOrNetworks })
 	if firstByLocation >= 0 && len(accepted) > 1 {
 		c.notef("RESERVE (line %d): a user on a host can match several reservations, "+
 			"and licet uses only the first of them", accepted[firstByLocation].lines[0])
@@ -172,16 +171,16 @@ func (c *converter) warnOfOverlappingReservation(rule seatRule, earlierRules []s
 func (c *converter) convertLimits(rules *featureRules, pool *apiv1.PoolDefinition, product string) {
 	for _, limit := range rules.limits {
 		name := product + "-" + limit.name
-		nameTaken := c.limitLines[name] != 0
+		nameTaken := c.lineByLimitName[name] != 0
 		if signed.CheckName("limit", name) != nil || nameTaken {
 			name = fmt.Sprint("limit-", len(pool.Limits)+1)
 		}
-		c.limitLines[name] = limit.lines[0]
+		c.lineByLimitName[name] = limit.lines[0]
 		pool.Limits = append(pool.Limits, apiv1.SeatLimit{
 			Name:     name,
 			Seats:    limit.seats,
 			Product:  product,
-			Each:     limit.each,
+			Each:     limit.countedPer,
 			Users:    limit.namesOf(userEntry),
 			Groups:   limit.namesOf(groupEntry),
 			Machines: limit.namesOf(hostEntry),
@@ -190,8 +189,8 @@ func (c *converter) convertLimits(rules *featureRules, pool *apiv1.PoolDefinitio
 	}
 }
 
-// usualMinTimeout is the lowest of the minimums that vendors usually set for TIMEOUT, in seconds.
-const usualMinTimeout = 900
+// usualMinTimeoutSeconds is the lowest of the minimums that vendors usually set for TIMEOUT, in seconds.
+const usualMinTimeoutSeconds = 900
 
 // convertTimeout returns after how many seconds an idle seat is released, or 0 for never.
 func (c *converter) convertTimeout(rules *featureRules, keyword string) uint32 {
@@ -199,7 +198,7 @@ func (c *converter) convertTimeout(rules *featureRules, keyword string) uint32 {
 	if !timeout.isInFile() {
 		return 0
 	}
-	seconds := max(timeout.value, usualMinTimeout)
+	seconds := max(timeout.value, usualMinTimeoutSeconds)
 	seconds = min(seconds, seats.MaxIdle)
 	switch {
 	case timeout.value == 0:
@@ -225,7 +224,7 @@ const usualBorrowDays = 7
 // be borrowed (the low-water mark).
 func (c *converter) convertBorrowing(rules *featureRules, product *apiv1.PoolProduct, name string) {
 	var usable bool
-	product.BorrowRestriction, usable = c.convertAccess(&rules.borrow, "borrowing "+name)
+	product.BorrowRestriction, usable = c.convertAccess(&rules.borrowAccess, "borrowing "+name)
 	if !usable {
 		return
 	}
@@ -251,7 +250,7 @@ func (c *converter) convertLinger(d *apiv1.PoolDefinition) uint32 {
 	distinct := map[uint64]bool{}
 	var longest uint64
 	for name := range d.Products {
-		n := c.features[name].linger.value
+		n := c.rulesByProduct[name].linger.value
 		distinct[n] = true
 		longest = max(longest, n)
 	}
@@ -260,7 +259,7 @@ func (c *converter) convertLinger(d *apiv1.PoolDefinition) uint32 {
 		return uint32(longest)
 	}
 	for name := range d.Products {
-		option := &c.features[name].linger
+		option := &c.rulesByProduct[name].linger
 		switch {
 		case !option.isInFile():
 			continue

@@ -70,7 +70,7 @@ func ListPage(req *web.Request) (*ui.Page, error) {
 func Download(req *web.Request) (*ui.Page, error) {
 	selection, form, valid := parseSearch(req)
 	if !valid {
-		return &ui.Page{Title: "Audit trail", Filter: form, Status: http.StatusBadRequest}, nil
+		return &ui.Page{Title: "Audit trail", Filter: form, HTTPStatus: http.StatusBadRequest}, nil
 	}
 	release, err := req.AcquireWorkSlot()
 	if err != nil {

@@ -22,7 +22,7 @@ const maxBackupSize = 64 << 20
 func DownloadBackup(req *web.Request) (*ui.Page, error) {
 	out := &web.Attachment{Request: req, Name: req.Now.In(req.Zone).Format("licet-2006-01-02-1504.backup")}
 	_, err := req.Client.Backup(req.Ctx, out)
-	if err != nil && out.Started {
+	if err != nil && out.HeadersSent {
 		// Abort the connection, so that the browser doesn't save a truncated backup as complete.
 		panic(http.ErrAbortHandler)
 	}
@@ -49,16 +49,16 @@ func RestoreForm(req *web.Request) (*ui.Form, error) {
 	var file []byte
 
 	form := &ui.Form{
-		Title:    "Restore a backup",
-		Lead:     "You can review the backup's contents before anything changes.",
-		Button:   "Restore",
-		Back:     "/cluster",
-		MaxBytes: maxBackupSize,
+		Title:           "Restore a backup",
+		Lead:            "You can review the backup's contents before anything changes.",
+		Button:          "Restore",
+		Back:            "/cluster",
+		MaxRequestBytes: maxBackupSize,
 	}
 	form.AddUpload("File", &file).Require().ShowErrors(apiv1.CodeBackupInvalid).
 		SetHint("Up to 64 MB. If the file is larger than 4 MB, you have to select it again when you confirm.")
 
-	form.Preview = func(context.Context) ([]string, error) { return describeBackup(req, file, node.Cluster) }
+	form.DryRun = func(context.Context) ([]string, error) { return describeBackup(req, file, node.Cluster) }
 
 	form.Apply = func(ctx context.Context) (string, error) {
 		_, err := req.Client.Restore(ctx,

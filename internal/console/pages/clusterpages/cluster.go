@@ -19,10 +19,10 @@ import (
 
 // How long the pages wait for the other nodes.
 const (
-	memberListTimeout = 2 * web.CatchUpTime
-	healthPageTimeout = 5 * web.CatchUpTime
+	memberListTimeout = 2 * web.CatchUpTimeout
+	healthPageTimeout = 5 * web.CatchUpTimeout
 	// isolatedHealthPageTimeout is shorter, because an isolated node is unlikely to get any response.
-	isolatedHealthPageTimeout = web.CatchUpTime
+	isolatedHealthPageTimeout = web.CatchUpTimeout
 )
 
 // ClusterPage shows the cluster's sites, nodes and settings.
@@ -83,7 +83,7 @@ func addClusterSettingsTable(req *web.Request, page *ui.Page) {
 
 // ListMembers returns the cluster's nodes. It fails on an isolated node.
 func ListMembers(req *web.Request) ([]apiv1.Member, error) {
-	if !req.Isolated {
+	if !req.NodeIsolated {
 		ctx, cancel := context.WithTimeout(req.Ctx, memberListTimeout)
 		defer cancel()
 		if resp, err := req.Client.Members(ctx); err == nil {
@@ -97,7 +97,7 @@ func ListMembers(req *web.Request) ([]apiv1.Member, error) {
 // HealthPage shows the results of the health checks of `licet doctor`.
 func HealthPage(req *web.Request) (*ui.Page, error) {
 	timeout := healthPageTimeout
-	if req.Isolated {
+	if req.NodeIsolated {
 		timeout = isolatedHealthPageTimeout
 	}
 	ctx, cancel := context.WithTimeout(req.Ctx, timeout)
@@ -145,7 +145,7 @@ func SettingsForm(req *web.Request) (*ui.Form, error) {
 	form := &ui.Form{Title: "Edit the settings", Button: "Save", Back: "/cluster", Revision: resp.Revision}
 	for _, spec := range noun.SettingsChangeFields {
 		if spec.Name == "usage_limit" {
-			form.BeginGroup("Memory limits") // the heading for this field and the following ones
+			form.BeginCollapsedGroup("Memory limits")
 		}
 		if input := req.AddInput(form, &spec, settings); input != nil {
 			input.Required = spec.Min > 0 // an empty field would mean 0

@@ -100,8 +100,7 @@ func VendorKeysForm(req *web.Request) (*ui.Form, error) {
 		}
 		return append(lines, noun.RevokedRevisionNotes(resp.Value)...), nil
 	}
-	// The context of a preview makes each request a dry run, which changes nothing.
-	form.Preview = applyRecord
+	form.DryRun = applyRecord
 	form.Apply = func(ctx context.Context) (string, error) {
 		_, err := applyRecord(ctx)
 		return "The key rotation record was applied.", err
@@ -126,9 +125,8 @@ func RotateKeyForm(req *web.Request) (*ui.Form, error) {
 func RetireKeyForm(req *web.Request) (*ui.Form, error) {
 	key := req.Query.Get("key")
 	return &ui.Form{
-		Title: "Retire this key?", Button: "Retire the key", Back: keysPath, PreviewOnOpen: true,
-		// The context of a preview makes the request a dry run.
-		Preview: func(ctx context.Context) ([]string, error) {
+		Title: "Retire this key?", Button: "Retire the key", Back: keysPath, DryRunOnOpen: true,
+		DryRun: func(ctx context.Context) ([]string, error) {
 			_, err := req.Client.RetireSigningKey(ctx, key)
 			return []string{
 				"The cluster will reject license keys and borrowed seats signed with key " +

@@ -85,7 +85,7 @@ func RolesPage(req *web.Request) (*ui.Page, error) {
 		Lead: "Colleagues sign in with their company account. " +
 			"A role that you assign here overrides the role that they get from their groups.",
 	}
-	page.Actions = req.LinksIf(roles.MayMakeTokens, ui.Link{Text: "Assign a role", URL: "/new/role", Main: true})
+	page.Actions = req.LinksIf(roles.MayMakeTokens, ui.Link{Text: "Assign a role", URL: "/new/role", Primary: true})
 	if req.Issuer == nil {
 		createLink := ui.Link{Text: "Create a token", URL: "/new/token"}
 		page.AddNote("warn", req.LinksIf(roles.MayMakeTokens, createLink), noIssuerWarning)
@@ -159,7 +159,6 @@ func AssignRoleForm(req *web.Request) (*ui.Form, error) {
 
 	form.Validate = func() error { return resolveRole(&creation) }
 
-	// Preview and Apply send the same request. The context that Preview gets makes it a dry run.
 	assign := func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.CreateToken(ctx, creation)
 		if client.CodeOf(err) == apiv1.CodePersonHasRole {
@@ -179,7 +178,7 @@ func AssignRoleForm(req *web.Request) (*ui.Form, error) {
 		return append([]string{text}, ownRoleWarning(req, created)...), nil
 	}
 
-	form.Preview = assign
+	form.DryRun = assign
 	form.Apply = func(ctx context.Context) (string, error) {
 		_, err := assign(ctx)
 		return "The role was assigned to " + creation.Person + ".", err
@@ -231,9 +230,9 @@ func RemoveRoleForm(req *web.Request) (*ui.Form, error) {
 	token := resp.Value
 	return &ui.Form{
 		Title: "Remove the role of " + token.Person + "?", Button: "Remove the role",
-		Back: rolesPath, PreviewOnOpen: true,
-		Preview: func(ctx context.Context) ([]string, error) {
-			_, err := req.Client.RevokeToken(ctx, token.ID) // ctx makes this a dry run
+		Back: rolesPath, DryRunOnOpen: true,
+		DryRun: func(ctx context.Context) ([]string, error) {
+			_, err := req.Client.RevokeToken(ctx, token.ID)
 			text := token.Person + " will lose the role “" + roleOf(token).name + "” immediately. " +
 				"They keep any role that they get from their groups, and tokens that they created keep working."
 			return append([]string{text}, ownRoleWarning(req, token)...), err

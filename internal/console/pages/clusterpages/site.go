@@ -39,7 +39,7 @@ func addSiteTable(req *web.Request, page *ui.Page) {
 			level = "warn"
 		}
 		loss := ui.Cell{Text: ui.Sentence(effect), Level: level}
-		if req.Isolated {
+		if req.NodeIsolated {
 			loss = ui.Cell{Text: "Unknown during a network outage."}
 		}
 		table.AddRow(site, humanize.AbbreviateList(cluster.At(site).IDs()), humanize.JoinNonEmpty(", ", links...), loss)
@@ -55,7 +55,7 @@ func noteBrokenLinks(page *ui.Page, cluster topology.Cluster) {
 // NoteIsolatedSites adds a note for each isolated site. A node that is isolated itself shows a banner on every page
 // instead.
 func NoteIsolatedSites(req *web.Request, page *ui.Page, status apiv1.NodeStatus) {
-	if req.Isolated {
+	if req.NodeIsolated {
 		return
 	}
 	for _, site := range web.IsolatedSites(status) {
@@ -76,11 +76,10 @@ func NoteIsolatedSites(req *web.Request, page *ui.Page, status apiv1.NodeStatus)
 func MarkSiteDownForm(req *web.Request) (*ui.Form, error) {
 	site := req.HTTP.PathValue("site")
 	return &ui.Form{
-		Title: "Mark site " + site + " as down?", Button: "Mark as down", Back: "/cluster", PreviewOnOpen: true,
+		Title: "Mark site " + site + " as down?", Button: "Mark as down", Back: "/cluster", DryRunOnOpen: true,
 		Lead: "Do this only if no programs are running at the site, for example after a power failure. " +
 			"If only its network connection is down, people there are still using their seats.",
-		Preview: func(ctx context.Context) ([]string, error) {
-			// The form marks ctx as a dry run, so this call changes nothing.
+		DryRun: func(ctx context.Context) ([]string, error) {
 			resp, err := req.Client.DeclareDark(ctx, site)
 			if err != nil {
 				return nil, err

@@ -68,7 +68,7 @@ func CreateTokenForm(req *web.Request) (*ui.Form, error) {
 	var creation apiv1.TokenCreation
 
 	form := &ui.Form{Title: "Create a token", Button: "Create the token", Back: "/cluster/tokens"}
-	if req.InFirstSteps() { // the user came from the getting-started guide
+	if req.FromGettingStarted() {
 		creation.Name = "jobs"
 		creation.Pools = req.Query["pool"]
 		form.Back = "/"
@@ -113,22 +113,22 @@ func CreateTokenForm(req *web.Request) (*ui.Form, error) {
 
 // addTokenScopeFields adds the fields that limit a token, grouped by the roles to which they apply.
 func addTokenScopeFields(req *web.Request, form *ui.Form, creation *apiv1.TokenCreation) {
-	form.BeginGroup("For a client")
+	form.BeginCollapsedGroup("For a client")
 	addPoolsField(form, &creation.Pools)
 	form.AddText("user", "Only for this user", &creation.User)
 	form.AddList("groups", "Groups that its requests belong to", &creation.Groups)
-	form.BeginGroup("For an instance")
+	form.BeginCollapsedGroup("For an instance")
 	ui.AddNumber(form, "instance", "Instance number", &creation.Instance).ShowErrors(apiv1.CodeInstanceNotFound)
 	form.AddCheckbox("read_only", "Read-only", &creation.ReadOnly)
 	audience := "For a site operator"
 	if req.IsHostedCustomer() {
 		audience = "For an administrator" // hosted customers see nothing about sites, so the role has this name
 	}
-	form.BeginGroup(audience + ", the help desk or a report reader")
+	form.BeginCollapsedGroup(audience + ", the help desk or a report reader")
 	form.AddCheckbox("names", "Show people's names in reports", &creation.Names)
 	if req.User.Customer == "" {
 		form.AddText("site", "Site", &creation.Site).SuggestNames()
-		form.BeginGroup("For a customer or a vendor")
+		form.BeginCollapsedGroup("For a customer or a vendor")
 		form.AddText("customer", "Customer", &creation.Customer).
 			SetHint("The customer's name as it appears in the contracts. " +
 				"The token then has no access to other customers.")
@@ -179,9 +179,8 @@ func TokenPoolsForm(req *web.Request) (*ui.Form, error) {
 // RevokeTokenForm revokes a token.
 func RevokeTokenForm(req *web.Request) (*ui.Form, error) {
 	return &ui.Form{
-		Title: "Revoke this token?", Button: "Revoke", Back: "/cluster/tokens", PreviewOnOpen: true,
-		// Preview's ctx marks its requests as dry runs, so nothing is revoked until Apply.
-		Preview: func(ctx context.Context) ([]string, error) {
+		Title: "Revoke this token?", Button: "Revoke", Back: "/cluster/tokens", DryRunOnOpen: true,
+		DryRun: func(ctx context.Context) ([]string, error) {
 			resp, err := req.Client.RevokeToken(ctx, req.PathID())
 			if err != nil {
 				return nil, err

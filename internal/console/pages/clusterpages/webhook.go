@@ -35,7 +35,7 @@ func WebhooksPage(req *web.Request) (*ui.Page, error) {
 		Lead:  "A webhook sends licet's notifications to a chat service, such as Slack or Teams, or to a program.",
 		Live:  true,
 	}
-	page.Actions = req.LinksIf(roles.MayAdminister, ui.Link{Text: "Add a webhook", URL: "/new/webhook", Main: true})
+	page.Actions = req.LinksIf(roles.MayAdminister, ui.Link{Text: "Add a webhook", URL: "/new/webhook", Primary: true})
 
 	table := page.AddTable("All webhooks", "There are no webhooks yet.", "Webhook", "Sends to", "When", "State", "")
 	for _, webhook := range resp.Value.Webhooks {
@@ -121,7 +121,7 @@ func webhookForm(req *web.Request, form *ui.Form, webhook *apiv1.Webhook, addres
 	form.Revision = webhook.Revision // saving fails if somebody else has changed the webhook meanwhile
 	form.AddText("url", "URL", &definition.URL).Require().SetHint(addressHint)
 	if len(webhook.Kinds) == 0 {
-		form.BeginGroup("Send only some notifications") // the checkboxes start collapsed
+		form.BeginCollapsedGroup("Send only some notifications")
 	} else {
 		form.AddHeading("Send only these notifications, or all if none is ticked")
 	}
@@ -152,14 +152,14 @@ func WebhookTestForm(req *web.Request) (*ui.Form, error) {
 		Title: "Test webhook " + webhook.Name + "?", Lead: "licet will send a test notification to this webhook.",
 		Button: "Send the test", Back: webhooksPath,
 		Apply: func(ctx context.Context) (string, error) {
-			err := sendTest(ctx, req, webhook.Name)
+			err := sendTestNotification(ctx, req, webhook.Name)
 			return "The test notification was delivered to webhook " + webhook.Name + ".", err
 		},
 	}, err
 }
 
-// sendTest sends a test notification to a webhook, and waits for the result.
-func sendTest(ctx context.Context, req *web.Request, webhook string) error {
+// sendTestNotification sends a test notification to a webhook, and waits for the result.
+func sendTestNotification(ctx context.Context, req *web.Request, webhook string) error {
 	sent, err := req.Client.TestNotice(ctx, apiv1.NoticeTest{Webhook: webhook})
 	if err != nil {
 		return err

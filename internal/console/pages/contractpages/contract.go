@@ -74,7 +74,7 @@ func contractState(req *web.Request, contract apiv1.Contract) ui.Cell {
 		state = "not started"
 	case timeLeft < 0 && !renewed:
 		state = "grace period"
-	case timeLeft < web.ExpiryWarning && !renewed:
+	case timeLeft < web.ExpiryWarningPeriod && !renewed:
 		state = "expires soon"
 	}
 	return ui.Cell{Text: state}.AsBadge()
@@ -87,7 +87,7 @@ func NoteContracts(req *web.Request, page *ui.Page, contracts ...apiv1.Contract)
 	for _, contract := range contracts {
 		timeLeft := contract.Expiry.Sub(req.Now)
 		hasSuccessor := contract.Replaced || contract.Next != nil
-		expiresSoon := timeLeft >= 0 && timeLeft < web.ExpiryWarning
+		expiresSoon := timeLeft >= 0 && timeLeft < web.ExpiryWarningPeriod
 		if !contract.Ended && !hasSuccessor && expiresSoon {
 			expiring = append(expiring, contract)
 		}
@@ -141,7 +141,7 @@ func noteLapsedTerm(req *web.Request, page *ui.Page, contract apiv1.Contract) {
 		// Another contract has taken over, so the expiry doesn't matter.
 	case contract.Ended:
 		NoteExpired(req, page, "fail", contract)
-	case renewsWithoutGap(contract), timeLeft >= web.ExpiryWarning:
+	case renewsWithoutGap(contract), timeLeft >= web.ExpiryWarningPeriod:
 		// Nothing is due yet.
 	case contract.Next != nil:
 		page.AddNote("warn", req.LoadContractLink(), "Contract %s runs until %s%s. Its renewal doesn't start until %s.",

@@ -32,8 +32,7 @@ func LoadContractForm(req *web.Request) (*ui.Form, error) {
 		return req.Client.PutContract(ctx, content)
 	}
 
-	// The context of a preview makes the request a dry run, which changes nothing.
-	form.Preview = func(ctx context.Context) ([]string, error) {
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		resp, err := put(ctx)
 		if err != nil {
 			return nil, err
@@ -57,7 +56,7 @@ func LoadContractForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return "", err
 		}
-		form.Next = ui.Path("contracts", resp.Value.ID)
+		form.SuccessURL = ui.Path("contracts", resp.Value.ID)
 		return "The contract was loaded.", nil
 	}
 	return form, nil

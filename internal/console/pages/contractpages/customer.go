@@ -105,7 +105,7 @@ func AddDueCustomers(req *web.Request, page *ui.Page) error {
 // dueDateCell shows the last day before a customer must renew, and highlights a day that is near or past.
 func dueDateCell(req *web.Request, customer apiv1.Customer) any {
 	cell := ui.Cell{Text: humanize.LastDay(customer.Due)}
-	if timeLeft := customer.Due.Sub(req.Now); timeLeft < web.ExpiryWarning {
+	if timeLeft := customer.Due.Sub(req.Now); timeLeft < web.ExpiryWarningPeriod {
 		cell.Level = "warn"
 		if timeLeft < 0 {
 			cell.Level = "fail"
@@ -260,7 +260,7 @@ func DownloadCustomer(req *web.Request) (*ui.Page, error) {
 	req.ExtendDeadline(web.ReportTimeout)
 	out := &web.Attachment{Request: req, Name: "customer.json"}
 	_, err := req.Client.ExportCustomer(req.Ctx, req.HTTP.PathValue("customer"), out, web.LocalRead)
-	if err != nil && out.Started {
+	if err != nil && out.HeadersSent {
 		// Abort the connection, so that the browser doesn't save a truncated file as complete.
 		panic(http.ErrAbortHandler)
 	}

@@ -26,7 +26,7 @@ func AddCustomerForm(req *web.Request) (*ui.Form, error) {
 	form.AddText("person", "Company account of the customer's administrator", &order.Person).
 		ShowErrors(apiv1.CodePersonHasRole).
 		SetHint("If you leave this empty, the administrator signs in with a token.")
-	form.BeginGroup("Pool settings")
+	form.BeginCollapsedGroup("Pool settings")
 	form.AddText("pool", "Name", &order.Pool).ShowErrors(apiv1.CodePoolExists, apiv1.CodePoolNameTaken).
 		SetHint("Leave empty to use the customer's pool, or to name a new one after the contract.")
 	ui.AddNumber(form, "size", "Seats", &order.Size).LimitRange(1, signed.MaxQuantity).
@@ -49,8 +49,7 @@ func AddCustomerForm(req *web.Request) (*ui.Form, error) {
 		return resp.Value, nil
 	}
 
-	// The context of a preview makes the request a dry run, which changes nothing.
-	form.Preview = func(ctx context.Context) ([]string, error) {
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		setup, err := add(ctx)
 		return noun.DescribeSetup(setup, order, req.Now), err
 	}

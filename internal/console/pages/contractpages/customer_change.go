@@ -90,12 +90,11 @@ func RemoveCustomerForm(req *web.Request) (*ui.Form, error) {
 
 	form := &ui.Form{
 		Title: "Remove " + customer.Name + "?", Button: "Remove the customer",
-		Back: ui.Path("customers", customer.ID), PreviewOnOpen: true,
+		Back: ui.Path("customers", customer.ID), DryRunOnOpen: true,
 		Lead: "You can't undo this, so export the customer's data first.",
 	}
 
-	// Preview's ctx marks the request as a dry run, so this call removes nothing.
-	form.Preview = func(ctx context.Context) ([]string, error) {
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.RemoveCustomer(ctx, customer.ID)
 		if err != nil {
 			return nil, err

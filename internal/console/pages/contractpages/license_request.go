@@ -160,7 +160,7 @@ func contractForNewRequest(req *web.Request) (*apiv1.Contract, error) {
 		return nil, err
 	}
 	if contract.ID == "" {
-		return req.ChooseContract()
+		return req.ContractOrShowChooser()
 	}
 	return contract, nil
 }

@@ -40,7 +40,7 @@ func QuotasPage(req *web.Request) (*ui.Page, error) {
 			"A site without a quota can use the whole contract.",
 		Live: true,
 	}
-	addLink := ui.Link{Text: "Add a quota", URL: base + "/change", Main: true}
+	addLink := ui.Link{Text: "Add a quota", URL: base + "/change", Primary: true}
 	page.Actions = slices.Concat(req.LinksIf(roles.MayAdminister, addLink),
 		req.LinksIf(roles.MayReadContracts, ui.Link{Text: "Back to the contract", URL: ui.Path("contracts", contract)}))
 	for _, quota := range resp.Value.Shares {
@@ -131,8 +131,7 @@ func EditQuotaForm(req *web.Request) (*ui.Form, error) {
 	}
 	areas, products := addQuotaFields(form, contract, quota)
 
-	// The context of Preview makes PutShare a dry run.
-	form.Preview = func(ctx context.Context) ([]string, error) {
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		// The response reports the usage only of the lines that were sent. So send the zeros too, to be able to warn
 		// if the site uses something whose quota would become 0.
 		change := apiv1.ShareChange{Areas: areas.withZeros(), Products: products.withZeros()}

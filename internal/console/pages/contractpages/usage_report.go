@@ -53,9 +53,9 @@ func UsageReportPage(req *web.Request) (*ui.Page, error) {
 		return req.SendFile(name, noun.SignedUsageFile(resp.Value))
 	}
 	page.Actions = []ui.Link{{
-		Text: "Download the signed usage report",
-		URL:  req.HTTP.URL.EscapedPath() + ui.QueryString("month", month.Format(monthLayout), "download", "true"),
-		Main: true,
+		Text:    "Download the signed usage report",
+		URL:     req.HTTP.URL.EscapedPath() + ui.QueryString("month", month.Format(monthLayout), "download", "true"),
+		Primary: true,
 	}}
 	addUsageNotes(page, resp.Value, month)
 	addUsageTables(page, resp.Value, month)

@@ -26,7 +26,7 @@ func VendorsPage(req *web.Request) (*ui.Page, error) {
 		Title: "Vendors",
 		Lead:  "The cluster accepts contracts from these vendors, and keeps each vendor's data separate.",
 	}
-	page.Actions = req.LinksIf(roles.MayAdminister, ui.Link{Text: "Add a vendor", URL: "/new/vendor", Main: true})
+	page.Actions = req.LinksIf(roles.MayAdminister, ui.Link{Text: "Add a vendor", URL: "/new/vendor", Primary: true})
 	table := page.AddTable("All vendors", "No vendor has been added yet.", noun.VendorColumns.Titles("")...)
 	for _, vendor := range resp.Value.Vendors {
 		nameCell := req.AddRow(table, noun.VendorColumns.Values(vendor, vendorLinks(req, vendor)))
@@ -169,8 +169,7 @@ func AddVendorForm(req *web.Request) (*ui.Form, error) {
 		return checkVendorKeysField(field, keys)
 	}
 
-	// Preview and Apply make the same call. The context that Preview gets turns the call into a dry run.
-	form.Preview = func(ctx context.Context) ([]string, error) {
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.AdmitVendor(ctx, name, keys)
 		if err != nil {
 			return nil, err
@@ -226,9 +225,8 @@ func RemoveVendorForm(req *web.Request) (*ui.Form, error) {
 	return &ui.Form{
 		Title:  title,
 		Lead:   "You can remove a vendor only if its contracts have no pools or instances.",
-		Button: "Remove the vendor", Back: vendorsPath, PreviewOnOpen: true,
-		Preview: func(ctx context.Context) ([]string, error) {
-			// This ctx turns the call into a dry run, so nothing is removed yet.
+		Button: "Remove the vendor", Back: vendorsPath, DryRunOnOpen: true,
+		DryRun: func(ctx context.Context) ([]string, error) {
 			resp, err := req.Client.RemoveVendor(ctx, name)
 			if client.CodeOf(err) == apiv1.CodeVendorInUse {
 				return nil, ui.Errorf(http.StatusConflict, "%s Delete the vendor's pools and instances first.",

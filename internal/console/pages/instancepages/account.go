@@ -139,9 +139,8 @@ func changeStateTo(req *web.Request, state apiv1.AccountState) accountChange {
 func accountForm(req *web.Request, verb, pastTense, effect string, change accountChange) *ui.Form {
 	name := req.Query.Get("account")
 	return &ui.Form{
-		Title: verb + " " + name + "?", Button: verb, Back: ui.Path("instances", req.PathID()), PreviewOnOpen: true,
-		Preview: func(ctx context.Context) ([]string, error) {
-			// A preview's ctx marks requests as dry runs, so this call changes nothing.
+		Title: verb + " " + name + "?", Button: verb, Back: ui.Path("instances", req.PathID()), DryRunOnOpen: true,
+		DryRun: func(ctx context.Context) ([]string, error) {
 			resp, err := change(ctx, req.PathID(), name)
 			if err != nil {
 				return nil, err

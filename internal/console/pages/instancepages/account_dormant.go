@@ -19,8 +19,8 @@ import (
 // A named user is dormant if they haven't logged in to an instance (an installation of an application) for some days.
 // Blocking them frees their license. An administrator can do that once, or set a rule that does it every night.
 
-// suggestedDays is the default number of days without a login, for an instance without a dormancy rule.
-const suggestedDays = 90
+// defaultDormantDays is the default number of days without a login, for an instance without a dormancy rule.
+const defaultDormantDays = 90
 
 const dormantEffect = "A dormant user is unblocked at their next login, if a license is free."
 
@@ -44,7 +44,7 @@ func DormantPage(req *web.Request) (*ui.Page, error) {
 		return nil, err
 	}
 	base := ui.Path("instances", instance.Serial)
-	days := cmp.Or(instance.DormantDays, suggestedDays)
+	days := cmp.Or(instance.DormantDays, defaultDormantDays)
 	page := &ui.Page{
 		Title:  "Dormant users of " + instance.Name,
 		Lead:   "No rule is set, so dormant users aren't blocked automatically.",
@@ -94,7 +94,7 @@ func BlockDormantForm(req *web.Request) (*ui.Form, error) {
 		return nil, err
 	}
 	queryDays, _ := strconv.ParseUint(req.Query.Get("days"), 10, 16) // 0 if missing or invalid
-	days := cmp.Or(uint32(queryDays), instance.DormantDays, suggestedDays)
+	days := cmp.Or(uint32(queryDays), instance.DormantDays, defaultDormantDays)
 	saveAsRule := false
 	form := &ui.Form{
 		Title:    "Block dormant users of " + instance.Name,
@@ -125,8 +125,7 @@ func BlockDormantForm(req *web.Request) (*ui.Form, error) {
 		return ""
 	}
 
-	form.Preview = func(ctx context.Context) ([]string, error) {
-		// A preview's ctx marks requests as dry runs, so this call changes nothing.
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		resp, err := send(ctx)
 		if err != nil {
 			return nil, err

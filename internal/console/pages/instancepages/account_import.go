@@ -78,7 +78,7 @@ func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
 		return importOrSyncFile(ctx, req, file, options, synchronise, maxLeavers)
 	}
 
-	form.Preview = importFile
+	form.DryRun = importFile
 	form.Apply = func(ctx context.Context) (string, error) {
 		lines, err := importFile(ctx)
 		if err != nil {

@@ -110,7 +110,7 @@ func addInstanceAllocationTable(req *web.Request, page *ui.Page, instance apiv1.
 		req.AddRow(table, noun.InstanceAreaColumns.Values(area))
 		isFull := area.Allocation > 0 && area.ActiveUsers() == area.AllowedUsers()
 		if area.Waiting > 0 || isFull {
-			noteArea(req, page, instance, area, contractCache)
+			noteAreaShortage(req, page, instance, area, contractCache)
 		}
 	}
 }
@@ -181,9 +181,9 @@ func KeyPage(req *web.Request) (*ui.Page, error) {
 	}, nil
 }
 
-// withSharedUsers returns a contract whose areas have the summed licenses of combinedContracts (rule I8). If there is
-// nothing to sum, it returns the given contract.
-func withSharedUsers(req *web.Request, contract *apiv1.Contract) *apiv1.Contract {
+// withCombinedLicenses returns a contract whose areas have the summed licenses of combinedContracts (rule I8). If there
+// is nothing to sum, it returns the given contract.
+func withCombinedLicenses(req *web.Request, contract *apiv1.Contract) *apiv1.Contract {
 	sum := &apiv1.Contract{ID: contract.ID, Revision: contract.Revision, Areas: map[string]apiv1.ContractArea{}}
 	for _, other := range combinedContracts(req, contract) {
 		for name, area := range other.Areas {

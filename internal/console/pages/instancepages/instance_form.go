@@ -14,10 +14,7 @@ import (
 
 // An instance is an installation of an application. It gets an allocation of its contract's named users in each area,
 // which is a separately licensed part of the application. Several contracts can license an instance together, and
-// withSharedUsers adds up their named users.
-//
-// A form's Preview sends the same request as its Apply. The context of a preview makes that request a dry run, which
-// changes nothing.
+// withCombinedLicenses adds up their named users.
 
 // addAllocationFields adds a field for the named users in each area. Call the returned function after the form was
 // submitted, to get the numbers that differ from current.
@@ -68,12 +65,12 @@ func addAllocationFields(
 
 // CreateForm creates an instance, and allocates named users to it.
 func CreateForm(req *web.Request) (*ui.Form, error) {
-	contract, err := req.ChooseContract()
+	contract, err := req.ContractOrShowChooser()
 	if contract == nil {
-		// Unless it has failed, ChooseContract has responded with a choice of contracts or a redirect.
+		// Unless it has failed, ContractOrShowChooser has responded with a choice of contracts or a redirect.
 		return nil, err
 	}
-	contract = withSharedUsers(req, contract)
+	contract = withCombinedLicenses(req, contract)
 	creation := apiv1.InstanceCreation{Contract: contract.ID, Site: req.User.Site}
 	form := &ui.Form{
 		Title:  "Create an instance",
@@ -99,7 +96,7 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return "", err
 		}
-		form.Next = ui.Path("instances", resp.Value.Serial)
+		form.SuccessURL = ui.Path("instances", resp.Value.Serial)
 		return creation.Name + " was created. Enter its license key in the application.", nil
 	}
 	return form, nil
@@ -123,7 +120,7 @@ func EditForm(req *web.Request) (*ui.Form, error) {
 		Revision: instance.Revision,
 	}
 	initial := instance // a copy, because the form writes the submitted values into instance
-	changedAllocation := addAllocationFields(form, withSharedUsers(req, contract), instance.Areas)
+	changedAllocation := addAllocationFields(form, withCombinedLicenses(req, contract), instance.Areas)
 	visibleFields := req.AddInputs(form, noun.InstanceChangeFields, &instance)
 	buildChange := func() (change apiv1.InstanceChange) {
 		for _, spec := range visibleFields {
@@ -137,7 +134,7 @@ func EditForm(req *web.Request) (*ui.Form, error) {
 		return change
 	}
 
-	form.Preview = func(ctx context.Context) ([]string, error) {
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.ChangeInstance(ctx, instance.Serial, buildChange())
 		if err != nil {
 			return nil, err
@@ -165,14 +162,14 @@ func RemoveForm(req *web.Request) (*ui.Form, error) {
 	}
 
 	form := &ui.Form{
-		Title:         "Remove " + instance.Name + "?",
-		Button:        "Remove the instance",
-		Back:          ui.Path("instances", instance.Serial),
-		Next:          "/instances",
-		PreviewOnOpen: true,
+		Title:        "Remove " + instance.Name + "?",
+		Button:       "Remove the instance",
+		Back:         ui.Path("instances", instance.Serial),
+		SuccessURL:   "/instances",
+		DryRunOnOpen: true,
 	}
 
-	form.Preview = func(ctx context.Context) ([]string, error) {
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		lines := []string{"The instance's license key will stop working permanently."}
 		for _, area := range noun.AreasOf(instance) {
 			lines = append(lines, fmt.Sprintf("Contract %s will get back %s in %s, where the instance has %s.",
@@ -197,12 +194,12 @@ func ReplaceKeyForm(req *web.Request) (*ui.Form, error) {
 		return nil, err
 	}
 	form := &ui.Form{
-		Title:         "Replace the license key of " + instance.Name + "?",
-		Button:        "Replace the key",
-		Back:          ui.Path("instances", instance.Serial, "key"),
-		PreviewOnOpen: true,
+		Title:        "Replace the license key of " + instance.Name + "?",
+		Button:       "Replace the key",
+		Back:         ui.Path("instances", instance.Serial, "key"),
+		DryRunOnOpen: true,
 	}
-	form.Preview = func(ctx context.Context) ([]string, error) {
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		_, err := req.Client.ReplaceInstanceKey(ctx, instance.Serial)
 		return []string{
 			"All earlier keys will stop working. The instance will keep its users.",

@@ -30,7 +30,7 @@ func NoteShortages(req *web.Request, page *ui.Page, instance apiv1.Instance, con
 		deniesUsers := area.ShortSince != nil && freeLicenses(area) == 0
 		isShort := area.Waiting > 0 || deniesUsers
 		if instance.State != apiv1.InstanceStateEnded && isShort {
-			noteArea(req, page, instance, area, contracts)
+			noteAreaShortage(req, page, instance, area, contracts)
 		}
 	}
 }
@@ -39,23 +39,23 @@ func freeLicenses(area noun.InstanceArea) uint64 {
 	return area.AllowedUsers() - min(area.AllowedUsers(), area.ActiveUsers())
 }
 
-// noteArea says that an area is full or has waiting users, and offers the cheapest fix: to use the area's free
+// noteAreaShortage says that an area is full or has waiting users, and offers the cheapest fix: to use the area's free
 // licenses, or else to allocate more from the contract, or else to request more licenses.
-func noteArea(
+func noteAreaShortage(
 	req *web.Request,
 	page *ui.Page,
 	instance apiv1.Instance,
 	area noun.InstanceArea,
 	contracts map[string]*apiv1.Contract,
 ) {
-	contract := cachedContractWithSharedUsers(req, instance.Contract, contracts)
+	contract := cachedCombinedContract(req, instance.Contract, contracts)
 	contractHidden := !hasContractDetails(contract)
 	unallocated := contract.Areas[area.Name].Free
 	cappedByContracts := area.Limit != nil // set only if the contracts can't cover the area's whole allocation
 	button := ui.Link{
 		URL:     ui.Path("instances", instance.Serial, "admit") + ui.QueryString("area", area.Name),
 		Subject: instance.Name + ", " + area.Name,
-		Main:    true,
+		Primary: true,
 	}
 	text := describeShortage(req, instance, area)
 	switch {
@@ -89,15 +89,15 @@ func noteArea(
 	page.AddNote(level, actions, "%s", text)
 }
 
-// cachedContractWithSharedUsers returns a contract for counting free licenses. Several contracts can share their
+// cachedCombinedContract returns a contract for counting free licenses. Several contracts can share their
 // named users (rule I8), so its areas include the licenses of those others. If reading fails, the contract is empty.
-func cachedContractWithSharedUsers(req *web.Request, id string, cache map[string]*apiv1.Contract) *apiv1.Contract {
+func cachedCombinedContract(req *web.Request, id string, cache map[string]*apiv1.Contract) *apiv1.Contract {
 	if cache[id] == nil {
 		// Ignore an error: the form that the note links to finds out how many licenses are free.
 		contract, _ := req.ReadContract(id)
 		cache[id] = cmp.Or(contract, new(apiv1.Contract))
 	}
-	cache[id] = withSharedUsers(req, cache[id])
+	cache[id] = withCombinedLicenses(req, cache[id])
 	return cache[id]
 }
 
@@ -145,7 +145,7 @@ func AllocateMoreForm(req *web.Request) (*ui.Form, error) {
 	if err != nil {
 		return nil, err
 	}
-	contract = withSharedUsers(req, contract)
+	contract = withCombinedLicenses(req, contract)
 	increase := &areaIncrease{Request: req, instance: instance, area: noun.InstanceArea{InstanceArea: area, Name: name}}
 	// Suggest enough licenses for all waiting users, or for one more user if nobody is waiting.
 	increase.newAllocation = max(area.Allocation, increase.area.ActiveUsers()+max(area.Waiting, 1))
@@ -165,10 +165,10 @@ func AllocateMoreForm(req *web.Request) (*ui.Form, error) {
 		Back:     ui.Path("instances", instance.Serial),
 		Revision: instance.Revision,
 	}
-	form.Preview = increase.preview
+	form.DryRun = increase.preview
 	form.Apply = increase.apply
 	// Preview at once only if the suggestion is known to fit: the contract is readable, and no site quota applies.
-	form.PreviewOnOpen = hasContractDetails(contract) && instance.Site == ""
+	form.DryRunOnOpen = hasContractDetails(contract) && instance.Site == ""
 	ui.AddNumber(form, "users", "Users in "+name, &increase.newAllocation).Require().
 		ShowErrors(apiv1.CodeContractExhausted, apiv1.CodeShareExceeded).SetHint(hint)
 	return form, nil

@@ -20,12 +20,12 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Each check in this file adds notes to one or more parts of the overview page:
+// Each collect method checks one subject, such as the pools, and adds notes to parts of the overview page:
 //
-//   - b.alarms: the cluster itself has a problem.
-//   - b.blocked: people can't get a seat or a license now.
+//   - b.clusterAlarms: the cluster itself has a problem.
+//   - b.blockedUsers: people can't get a seat or a license now.
 //   - b.dueSoon: something needs attention soon.
-//   - b.customers: the hosted customers, for whom a vendor runs this cluster. b.hosting is true if there are any.
+//   - b.hostedCustomers: the hosted customers, for whom a vendor runs this cluster.
 //
 // A check that may find many notes collects them on a scratch page, from which web.AddFirstNotes copies the first few.
 // AddFirstNotes can also warn that the check has read only the beginning of a long list.
@@ -33,8 +33,8 @@ import (
 // noTruncationWarning turns that warning off, so that a check that calls AddFirstNotes twice warns only once.
 const noTruncationWarning = false
 
-// checkContracts notes contracts that need attention, and records which ones belong to hosted customers.
-func (b *builder) checkContracts() error {
+// collectContracts notes contracts that need attention, and records which ones belong to hosted customers.
+func (b *builder) collectContracts() error {
 	if !b.HasRight(roles.MayReadContracts) {
 		return nil
 	}
@@ -49,9 +49,9 @@ func (b *builder) checkContracts() error {
 		// their own contract.
 		hosted := contract.CustomerID != "" && b.HasRight(roles.MayRead)
 		b.ownContracts[contract.ID] = !hosted
-		b.hosting = b.hosting || hosted
+		b.isHostingVendor = b.isHostingVendor || hosted
 		superseded := contract.Ended && contract.Replaced
-		endedLongAgo := b.Now.Sub(contract.Ends) >= web.RecentExpiry
+		endedLongAgo := b.Now.Sub(contract.Ends) >= web.RecentExpiryPeriod
 		switch {
 		case hosted || superseded || endedLongAgo:
 			// These contracts need no note.
@@ -62,19 +62,19 @@ func (b *builder) checkContracts() error {
 			current = append(current, contract)
 		}
 	}
-	b.checkShortfalls(resp.Value)
-	web.AddFirstNotes(&b.blocked, &endedNotes, noTruncationWarning, "contracts", "/contracts")
+	b.noteShortfalls(resp.Value)
+	web.AddFirstNotes(&b.blockedUsers, &endedNotes, noTruncationWarning, "contracts", "/contracts")
 	contractpages.NoteContracts(b.Request, &currentNotes, current...)
 	truncated := resp.Value.Next != ""
-	web.AddFirstNotes(&b.dueSoon, &currentNotes, truncated && !b.hosting, "contracts", "/contracts")
-	if b.hosting {
-		return contractpages.AddDueCustomers(b.Request, &b.customers)
+	web.AddFirstNotes(&b.dueSoon, &currentNotes, truncated && !b.isHostingVendor, "contracts", "/contracts")
+	if b.isHostingVendor {
+		return contractpages.AddDueCustomers(b.Request, &b.hostedCustomers)
 	}
 	return nil
 }
 
-// checkPools loads the pools, and notes those that are stale, expired, full or about to expire.
-func (b *builder) checkPools() (err error) {
+// collectPools loads the pools, and notes those that are stale, expired, full or about to expire.
+func (b *builder) collectPools() (err error) {
 	if b.pools, err = b.AllPools(); err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (b *builder) checkPools() (err error) {
 		return b.isCustomerContract(pool.Definition.Contract)
 	})
 	for _, warning := range noun.StaleServerWarnings(b.ownPools) {
-		b.blocked.AddNote("fail", []ui.Link{{Text: "View pools", URL: "/pools"}},
+		b.blockedUsers.AddNote("fail", []ui.Link{{Text: "View pools", URL: "/pools"}},
 			"%s %s", ui.Sentence(warning.What), warning.Next)
 	}
 	b.noteRecentlyExpiredPools()
@@ -95,19 +95,19 @@ func (b *builder) noteRecentlyExpiredPools() {
 	var ended []string
 	for _, pool := range b.ownPools {
 		end := pool.Definition.ValidUntil
-		if pool.State == apiv1.PoolStateEnded && end != nil && b.Now.Sub(*end).Abs() < web.RecentExpiry {
+		if pool.State == apiv1.PoolStateEnded && end != nil && b.Now.Sub(*end).Abs() < web.RecentExpiryPeriod {
 			ended = append(ended, pool.Definition.Name)
 		}
 	}
 	if ended != nil {
-		b.blocked.AddNote("warn", []ui.Link{{Text: "View pools", URL: "/pools"}},
+		b.blockedUsers.AddNote("warn", []ui.Link{{Text: "View pools", URL: "/pools"}},
 			humanize.PluralWord(len(ended), "Pool %s has expired.", "Pools %s have expired."),
 			humanize.AbbreviateList(ended))
 	}
 }
 
 // fullPools returns the pools that deny checkouts, the worst first (rule P9). It leaves out monitored pools (those
-// with a Watch) whose data is stale, because checkPools adds one note for each of their servers.
+// with a Watch) whose data is stale, because collectPools adds one note for each of their servers.
 func fullPools(pools []apiv1.Pool) []apiv1.Pool {
 	byLevel := map[string][]apiv1.Pool{}
 	for _, pool := range pools {
@@ -140,22 +140,22 @@ func (b *builder) addFullPoolTable() {
 	if len(full) == 0 {
 		return
 	}
-	table := b.blocked.AddTable("Pools that deny checkouts", "", "Pool", ui.StateHeading,
+	table := b.blockedUsers.AddTable("Pools that deny checkouts", "", "Pool", ui.StateHeading,
 		"In use", "Waiting", "First in the queue")
 	table.FixedOrder = true
 	for _, pool := range full[:min(len(full), web.MaxNotes)] {
 		name := ui.Cell{Text: pool.Definition.Name, URL: ui.Path("pools", pool.Definition.Name)}
 		table.AddRow(name, poolpages.StateCell(pool), noun.Usage{Used: pool.Use.Used, Size: noun.PoolCapacity(pool)},
-			pool.Use.Waiting, firstWaiting(b.Request, pool))
+			pool.Use.Waiting, firstInQueueCell(b.Request, pool))
 	}
 	if len(full) > web.MaxNotes {
 		table.Actions = []ui.Link{{Text: "View all " + humanize.Plural(len(full), "pool"), URL: "/pools?full=true"}}
 	}
 }
 
-// firstWaiting says who is first in a pool's queue, and for how long they have waited. The cell is empty if the queue
-// can't be read.
-func firstWaiting(req *web.Request, pool apiv1.Pool) ui.Cell {
+// firstInQueueCell says who is first in a pool's queue, and for how long they have waited. The cell is empty if the
+// queue can't be read.
+func firstInQueueCell(req *web.Request, pool apiv1.Pool) ui.Cell {
 	if pool.Use.Waiting == 0 {
 		return ui.Cell{}
 	}
@@ -172,8 +172,8 @@ func firstWaiting(req *web.Request, pool apiv1.Pool) ui.Cell {
 	return ui.Cell{}
 }
 
-// checkInstances notes the instances that are short of named-user licenses, or have more users than allowed.
-func (b *builder) checkInstances() error {
+// collectInstances notes the instances that are short of named-user licenses, or have more users than allowed.
+func (b *builder) collectInstances() error {
 	resp, err := b.Client.Instances(b.Ctx, client.InstancePage{Limit: web.MaxListLimit}, web.LocalRead)
 	if err != nil {
 		return err
@@ -194,14 +194,14 @@ func (b *builder) checkInstances() error {
 		}
 		instancepages.NoteShortages(b.Request, &shortageNotes, instance, contractCache)
 	}
-	web.AddFirstNotes(&b.blocked, &shortageNotes, noTruncationWarning, "instances", "/instances")
+	web.AddFirstNotes(&b.blockedUsers, &shortageNotes, noTruncationWarning, "instances", "/instances")
 	truncated := resp.Value.Next != 0
-	web.AddFirstNotes(&b.dueSoon, &excessNotes, truncated && !b.hosting, "instances", "/instances")
+	web.AddFirstNotes(&b.dueSoon, &excessNotes, truncated && !b.isHostingVendor, "instances", "/instances")
 	return nil
 }
 
-// checkCluster reports a network partition, the essential health checks, and failed notifications.
-func (b *builder) checkCluster() error {
+// collectClusterHealth reports a network partition, the essential health checks, and failed notifications.
+func (b *builder) collectClusterHealth() error {
 	if b.IsHostedCustomer() {
 		return nil
 	}
@@ -209,7 +209,7 @@ func (b *builder) checkCluster() error {
 	if err != nil {
 		return err
 	}
-	clusterpages.NoteIsolatedSites(b.Request, &b.alarms, resp.Value)
+	clusterpages.NoteIsolatedSites(b.Request, &b.clusterAlarms, resp.Value)
 	snapshot := &health.Snapshot{Nodes: []health.Node{{Value: &resp.Value}}}
 	if !b.HasRight(roles.MayRead) {
 		// This visitor sees only the health of this node, and no findings about its audit trail.
@@ -218,12 +218,12 @@ func (b *builder) checkCluster() error {
 		return nil
 	}
 	if snapshot.Members, err = clusterpages.ListMembers(b.Request); err != nil {
-		b.alarms.AddNote("fail", nil, "%s", ui.ErrorMessage(err))
+		b.clusterAlarms.AddNote("fail", nil, "%s", ui.ErrorMessage(err))
 	} else {
 		b.nodeTiles = []ui.Tile{countHealthyNodes(snapshot.Members)}
 	}
 	b.noteHealth(snapshot)
-	return b.checkDeliveries()
+	return b.noteFailedDelivery()
 }
 
 func countHealthyNodes(members topology.Cluster) ui.Tile {
@@ -260,18 +260,18 @@ func (b *builder) noteHealth(snapshot *health.Snapshot) {
 		text := healthHeadings[first.Check] + humanize.JoinNonEmpty("; ", details...)
 		switch first.Check {
 		case "members":
-			b.alarms.AddNote(level, []ui.Link{{Text: "View health checks", URL: "/cluster/checks"}},
+			b.clusterAlarms.AddNote(level, []ui.Link{{Text: "View health checks", URL: "/cluster/checks"}},
 				"%s The other sites keep working.", ui.Sentence(text))
 		case "time", "links":
-			b.alarms.AddProblem(level, text, first.Next)
+			b.clusterAlarms.AddProblem(level, text, first.Next)
 		default:
 			b.dueSoon.AddProblem(level, text, first.Next)
 		}
 	}
 }
 
-// checkDeliveries adds a note if a notification couldn't be delivered.
-func (b *builder) checkDeliveries() error {
+// noteFailedDelivery adds a note if a notification couldn't be delivered.
+func (b *builder) noteFailedDelivery() error {
 	// licet has given up on a dead delivery, and will retry a waiting one. Reason is set once an attempt has failed.
 	for _, state := range []string{"dead", "waiting"} {
 		query := client.DeliveryPage{State: state, NumberPage: client.NumberPage{Limit: web.RowsPerPage}}
@@ -291,8 +291,8 @@ func (b *builder) checkDeliveries() error {
 	return nil
 }
 
-// checkDenials lists the last few people who were denied and still have no seat.
-func (b *builder) checkDenials() error {
+// collectDenials lists the last few people who were denied and still have no seat.
+func (b *builder) collectDenials() error {
 	if !b.HasRight(roles.MayListSeats) {
 		return nil
 	}
@@ -302,9 +302,9 @@ func (b *builder) checkDenials() error {
 	}
 	b.denials = resp.Value
 	if resp.Value.Total > 0 || resp.Value.Unavailable {
-		target := &b.blocked
-		if b.hosting {
-			target = &b.customers
+		target := &b.blockedUsers
+		if b.isHostingVendor {
+			target = &b.hostedCustomers
 		}
 		table := peoplepages.AddDenialTable(b.Request, target, "Denied, and still without a seat", resp.Value)
 		table.FixedOrder = true

@@ -13,19 +13,19 @@ import (
 	"github.com/licet/licet/internal/console/web"
 )
 
-// firstSeatAnnouncement is how long the overview announces the first seat, if the seat is held that long.
-const firstSeatAnnouncement = 5 * time.Minute
+// announceFirstSeatFor is how long the overview announces the first seat, if the seat is held that long.
+const announceFirstSeatFor = 5 * time.Minute
 
 // addFirstSeatGuide guides the user of a new cluster that has no contracts. It lists the steps towards the first
 // checkout, or announces that checkout if it has just happened. It reports whether it listed the steps.
 func addFirstSeatGuide(req *web.Request, page *ui.Page) (listed bool) {
-	if req.Isolated || !req.HasRight(roles.MayRead) {
+	if req.NodeIsolated || !req.HasRight(roles.MayRead) {
 		return false
 	}
 	// Leases are numbered from 1, and an ended lease has its own error code. So "not found" for lease 1 means
 	// that nobody has ever checked out a seat.
 	first, err := req.Client.Lease(req.Ctx, 1, web.LocalRead)
-	justCheckedOut := err == nil && !first.Value.Outside && req.Now.Sub(first.Value.Since) < firstSeatAnnouncement
+	justCheckedOut := err == nil && !first.Value.Outside && req.Now.Sub(first.Value.Since) < announceFirstSeatFor
 	if !justCheckedOut && client.CodeOf(err) != apiv1.CodeLeaseNotFound {
 		return false
 	}
@@ -57,7 +57,7 @@ func addFirstSteps(req *web.Request, page *ui.Page) (listed bool) {
 		file: ui.Cell{Text: "The file gives a machine the cluster's address and an access token."},
 		job:  ui.Cell{Text: "One command checks out a seat, runs a program and releases the seat."},
 		poolActions: req.LinksIf(roles.MayManagePools,
-			ui.Link{Text: "Create a resource pool", URL: "/new/own-pool?guide=1", Main: true}),
+			ui.Link{Text: "Create a resource pool", URL: "/new/own-pool?guide=1", Primary: true}),
 	}
 	if i := slices.IndexFunc(resp.Value.Pools, grantsSeats); i >= 0 {
 		steps.continueWithPool(req, resp.Value.Pools[i])
@@ -97,15 +97,15 @@ func (steps *firstSeatSteps) continueWithPool(req *web.Request, pool apiv1.Pool)
 	}
 	steps.poolActions = nil
 	fileLink := ui.Link{
-		Text: "Get the connection file",
-		URL:  "/new/token" + ui.QueryString("guide", "1", "pool", definition.Name),
-		Main: true,
+		Text:    "Get the connection file",
+		URL:     "/new/token" + ui.QueryString("guide", "1", "pool", definition.Name),
+		Primary: true,
 	}
 	if hasClientToken(req, definition.Name) {
 		steps.file.Text = "Done. On a Linux or macOS machine with licet installed, " +
 			"open a terminal in the directory that contains the file."
 		fileLink.Text = "Get another file"
-		fileLink.Main = false
+		fileLink.Primary = false
 		command := fmt.Sprintf("%s=%s licet run %s %s -- sleep 60",
 			connection.Variable, connection.DefaultName, definition.Name, ui.SortedKeys(definition.Products)[0])
 		steps.job = ui.Cell{Parts: []ui.Link{{Text: command, Command: true}}}

@@ -20,22 +20,21 @@ import (
 // which are then combined in the order of their urgency.
 type builder struct {
 	*web.Request
-	// alarms has the cluster's faults.
-	alarms ui.Page
-	// blocked has the problems that deny users now.
-	blocked ui.Page
+	clusterAlarms ui.Page
+	// blockedUsers has the problems that deny users now.
+	blockedUsers ui.Page
 	// dueSoon has the problems that can wait.
 	dueSoon ui.Page
-	// unusable has the purchased seats that no pool can grant.
-	unusable ui.Page
-	// customers has the sections about hosted customers, whose licenses a vendor serves from its own cluster.
-	customers ui.Page
+	// unusableSeats has the purchased seats that no pool can grant.
+	unusableSeats ui.Page
+	// hostedCustomers has the sections about hosted customers, whose licenses a vendor serves from its own cluster.
+	hostedCustomers ui.Page
 	// pools has all pools that the user may list. ownPools leaves out those of hosted customers.
 	pools, ownPools []apiv1.Pool
-	// hosting is true if the user is a vendor who hosts customers. ownContracts are then the contracts
+	// isHostingVendor is true if the user is a vendor who hosts customers. ownContracts are then the contracts
 	// that belong to no hosted customer.
-	hosting      bool
-	ownContracts map[string]bool
+	isHostingVendor bool
+	ownContracts    map[string]bool
 	// nodeTiles is the tile of the cluster's health.
 	nodeTiles []ui.Tile
 	// denials has the people who were denied and still need a seat (PeopleUnserved). PeopleLockedOut counts the
@@ -50,11 +49,11 @@ func Page(req *web.Request) (*ui.Page, error) {
 	}
 	overview := &builder{Request: req, ownContracts: map[string]bool{}}
 	checks := []func() error{
-		overview.checkContracts,
-		overview.checkDenials,
-		overview.checkPools,
-		overview.checkInstances,
-		overview.checkCluster,
+		overview.collectContracts,
+		overview.collectDenials,
+		overview.collectPools,
+		overview.collectInstances,
+		overview.collectClusterHealth,
 	}
 	for _, check := range checks {
 		if err := check(); err != nil {
@@ -66,30 +65,30 @@ func Page(req *web.Request) (*ui.Page, error) {
 
 // assemblePage combines the results of the checks, the most urgent first.
 func (b *builder) assemblePage() *ui.Page {
-	page := &ui.Page{Live: true, Notes: b.alarms.Notes}
+	page := &ui.Page{Live: true, Notes: b.clusterAlarms.Notes}
 	page.Title, page.Level = b.headline()
-	page.Notes = append(page.Notes, b.customers.Notes...)
-	if b.hosting {
+	page.Notes = append(page.Notes, b.hostedCustomers.Notes...)
+	if b.isHostingVendor {
 		// A vendor sees its customers first, and its own problems under a separate heading.
-		page.Sections = b.customers.Sections
-		page.AddGroup("Your own seats", &b.blocked)
+		page.Sections = b.hostedCustomers.Sections
+		page.AppendUnderHeading("Your own seats", &b.blockedUsers)
 	} else {
-		page.Notes = append(page.Notes, b.blocked.Notes...)
-		page.Sections = b.blocked.Sections
+		page.Notes = append(page.Notes, b.blockedUsers.Notes...)
+		page.Sections = b.blockedUsers.Sections
 	}
 	if showsGuide := addFirstSeatGuide(b.Request, page); showsGuide {
 		// The cluster is still being set up, so the guide takes the place of the usage statistics.
-		page.AddGroup("Before you go into production", &b.dueSoon)
+		page.AppendUnderHeading("Before you go into production", &b.dueSoon)
 		return page
 	}
 	b.addTiles(page)
-	page.AddGroup("Purchased seats that nobody can use", &b.unusable)
+	page.AppendUnderHeading("Purchased seats that nobody can use", &b.unusableSeats)
 	addUsageCharts(b.Request, page, b.pools)
-	page.AddGroup("Due soon", &b.dueSoon)
-	if !b.hosting {
+	page.AppendUnderHeading("Due soon", &b.dueSoon)
+	if !b.isHostingVendor {
 		var recommendations ui.Page
 		reportpages.SummariseRecommendations(b.Request, &recommendations)
-		page.AddGroup("Recommendations", &recommendations)
+		page.AppendUnderHeading("Recommendations", &recommendations)
 	}
 	return page
 }
@@ -100,19 +99,19 @@ func (b *builder) headline() (title, level string) {
 		return poolpages.AlertLevel(x) == "fail"
 	})
 	switch {
-	case b.Isolated && b.IsHostedCustomer():
+	case b.NodeIsolated && b.IsHostedCustomer():
 		return "The license server is unavailable", "fail"
-	case b.Isolated:
+	case b.NodeIsolated:
 		return "This node is isolated by a network outage", "fail"
-	case b.hosting && b.alarms.HasFailure():
+	case b.isHostingVendor && b.clusterAlarms.HasFailure():
 		return "The cluster needs attention", "fail"
-	case b.hosting:
+	case b.isHostingVendor:
 		return "Your customers", ""
 	case b.denials.PeopleLockedOut > 0:
 		return b.denialHeadline(), "fail"
-	case poolBlocksUsers || b.blocked.HasFailure():
+	case poolBlocksUsers || b.blockedUsers.HasFailure():
 		return "Some users are blocked right now", "fail"
-	case b.alarms.HasFailure():
+	case b.clusterAlarms.HasFailure():
 		return "The cluster needs attention", "fail"
 	}
 	return b.routineHeadline()
@@ -129,7 +128,7 @@ func (b *builder) routineHeadline() (title, level string) {
 		return b.denialHeadline(), "warn"
 	case len(full) > 0:
 		return "Nobody is waiting, but " + countAre(uint64(len(full)), "pool") + " full", "warn"
-	case len(b.blocked.Notes) > 0:
+	case len(b.blockedUsers.Notes) > 0:
 		return "Some users may be blocked", "warn"
 	case b.denials.Unavailable:
 		// Denials aren't listed until an upgrade is finalised, so claim only what is known.
@@ -149,7 +148,7 @@ func countAre(n uint64, thing string) string {
 
 // isCustomerContract reports whether a contract belongs to a customer whom the user hosts.
 func (b *builder) isCustomerContract(contract string) bool {
-	if !b.hosting {
+	if !b.isHostingVendor {
 		return false
 	}
 	isForSharedResources := contracts.IsOwn(contract)

@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// checkShortfalls notes the purchased seats that no pool can grant. A vendor also sees those of hosted customers.
-func (b *builder) checkShortfalls(list apiv1.ContractList) {
+// noteShortfalls notes the purchased seats that no pool can grant. A vendor also sees those of hosted customers.
+func (b *builder) noteShortfalls(list apiv1.ContractList) {
 	var notes ui.Page
 	for _, contract := range list.Contracts {
 		for _, shortfall := range contract.Shortfalls {
@@ -29,9 +29,9 @@ func (b *builder) checkShortfalls(list apiv1.ContractList) {
 	// Show the first few notes. For the rest, link to the health checks if the user may read them.
 	const notTruncated = false
 	if b.HasRight(roles.MayRead) {
-		web.AddFirstNotes(&b.unusable, &notes, notTruncated, "health checks", "/cluster/checks")
+		web.AddFirstNotes(&b.unusableSeats, &notes, notTruncated, "health checks", "/cluster/checks")
 	} else {
-		web.AddFirstNotes(&b.unusable, &notes, notTruncated, "pools", "/pools")
+		web.AddFirstNotes(&b.unusableSeats, &notes, notTruncated, "pools", "/pools")
 	}
 }
 

@@ -91,14 +91,14 @@ func addUsageCharts(req *web.Request, page *ui.Page, pools []apiv1.Pool) {
 // there are none yet.
 func cachedCharts(req *web.Request, pools []apiv1.Pool) (cached web.PoolCharts, ready bool) {
 	key := fmt.Sprintf("%q", []string{req.User.Role, req.User.Site, req.User.Customer, req.User.Only})
-	cached, ready = req.Charts.Get(key)
+	cached, ready = req.ChartCache.Get(key)
 	if ready && req.Now.Before(cached.Expires) {
 		return cached, true
 	}
-	// ChartCalls is a singleflight group, so concurrent requests with the same key share one computation.
-	result := req.ChartCalls.DoChan(key, func() (any, error) {
+	// Concurrent requests with the same key share one computation.
+	result := req.ChartSingleflight.DoChan(key, func() (any, error) {
 		charts := computePoolCharts(req, pools)
-		req.Charts.Add(key, charts)
+		req.ChartCache.Add(key, charts)
 		return charts, nil
 	})
 	select {
@@ -115,7 +115,7 @@ func computePoolCharts(req *web.Request, pools []apiv1.Pool) web.PoolCharts {
 	defer cancel()
 	charts, err := tightestPools(ctx, req, pools)
 	// The longer the charts took to compute, the longer they are cached.
-	cacheTime := max(minChartCacheTime, web.CacheFactor*time.Since(req.Now))
+	cacheTime := max(minChartCacheTime, web.CacheTimeFactor*time.Since(req.Now))
 	return web.PoolCharts{Charts: charts, Err: err, Expires: time.Now().Add(cacheTime)}
 }
 

@@ -9,19 +9,17 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// In these forms, Preview and Apply send the same request. The context that Preview gets makes it a dry run.
-
 // BlockForm blocks somebody who leaves (rule R7).
 func BlockForm(req *web.Request) (*ui.Form, error) {
 	name := req.HTTP.PathValue("name")
 	form := &ui.Form{
-		Title:         "Block " + name + "?",
-		Button:        "Block this person",
-		Back:          ui.PersonPath(name),
-		PreviewOnOpen: true,
+		Title:        "Block " + name + "?",
+		Button:       "Block this person",
+		Back:         ui.PersonPath(name),
+		DryRunOnOpen: true,
 	}
 	form.Lead = "Do this when somebody leaves. Only an administrator can lift the block, and a directory sync can't."
-	form.Preview = func(ctx context.Context) (lines []string, err error) {
+	form.DryRun = func(ctx context.Context) (lines []string, err error) {
 		resp, err := req.Client.BlockPerson(ctx, name)
 		if err != nil {
 			return nil, err
@@ -42,12 +40,12 @@ func BlockForm(req *web.Request) (*ui.Form, error) {
 func UnblockForm(req *web.Request) (*ui.Form, error) {
 	name := req.HTTP.PathValue("name")
 	form := &ui.Form{
-		Title:         "Unblock " + name + "?",
-		Button:        "Unblock this person",
-		Back:          ui.PersonPath(name),
-		PreviewOnOpen: true,
+		Title:        "Unblock " + name + "?",
+		Button:       "Unblock this person",
+		Back:         ui.PersonPath(name),
+		DryRunOnOpen: true,
 	}
-	form.Preview = func(ctx context.Context) ([]string, error) {
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.UnblockPerson(ctx, name)
 		if err != nil {
 			return nil, err

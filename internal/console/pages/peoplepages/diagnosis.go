@@ -22,7 +22,7 @@ import (
 // would succeed now.
 func (v *personView) diagnose(askedAboutProduct bool) *ui.Callout {
 	if askedAboutProduct && len(v.Chances) > 0 {
-		return v.describeChanceOfSeat(v.Chances[0])
+		return v.describePrediction(v.Chances[0])
 	}
 	if v.BlockedAs != "" {
 		return &ui.Callout{
@@ -50,8 +50,8 @@ func (v *personView) diagnose(askedAboutProduct bool) *ui.Callout {
 	return nil
 }
 
-// describeChanceOfSeat says whether a checkout would succeed now, and why.
-func (v *personView) describeChanceOfSeat(chance apiv1.PersonChance) *ui.Callout {
+// describePrediction says whether a checkout would succeed now, and why.
+func (v *personView) describePrediction(chance apiv1.PersonChance) *ui.Callout {
 	who := v.Name
 	if v.viewingSelf {
 		who = "you"
@@ -60,13 +60,13 @@ func (v *personView) describeChanceOfSeat(chance apiv1.PersonChance) *ui.Callout
 		return &ui.Callout{
 			Level: "ok",
 			Title: "Yes, " + who + " would get a seat of " + chance.Product + ".",
-			Text:  v.explainChance(chance),
+			Text:  v.explainPrediction(chance),
 		}
 	}
 	return &ui.Callout{
 		Level:   "fail",
 		Title:   "No, " + who + " wouldn't get a seat of " + chance.Product + ".",
-		Text:    v.explainChance(chance),
+		Text:    v.explainPrediction(chance),
 		Actions: v.remedyLinks(chance.Pool, chance.Code),
 	}
 }
@@ -86,7 +86,7 @@ func (v *personView) isUnresolved(event apiv1.PersonEvent) bool {
 	})
 }
 
-func (v *personView) chanceOf(product string) (chance apiv1.PersonChance, known bool) {
+func (v *personView) predictionFor(product string) (chance apiv1.PersonChance, known bool) {
 	i := slices.IndexFunc(v.Chances, func(c apiv1.PersonChance) bool { return c.Product == product })
 	if i < 0 {
 		return chance, false
@@ -111,9 +111,9 @@ func (v *personView) describeWaiting(ticket apiv1.Ticket) *ui.Callout {
 		Title: fmt.Sprint(subject,
 			" waiting for ", ticket.Product, ", ", ordinal(ticket.Position), " in the queue."),
 	}
-	chance, known := v.chanceOf(ticket.Product)
+	chance, known := v.predictionFor(ticket.Product)
 	if known && !chance.Granted {
-		callout.Text = v.explainChance(chance)
+		callout.Text = v.explainPrediction(chance)
 	}
 	if ticket.EstimatedWait > 0 {
 		wait := time.Duration(min(ticket.EstimatedWait, math.MaxInt32)) * time.Second
@@ -140,7 +140,7 @@ func (v *personView) describeDenialOrLoss(event apiv1.PersonEvent) *ui.Callout {
 	} else {
 		callout.Title, callout.Text = v.describeLostSeat(event)
 	}
-	switch chance, known := v.chanceOf(event.Seat.Product); {
+	switch chance, known := v.predictionFor(event.Seat.Product); {
 	case known && chance.Granted:
 		callout.Level = "ok"
 		callout.Text += " A checkout would succeed now."

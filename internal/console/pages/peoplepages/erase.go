@@ -20,15 +20,14 @@ func EraseForm(req *web.Request) (*ui.Form, error) {
 	req.ExtendDeadline(ui.UploadTimeout)
 
 	form := &ui.Form{
-		Title:         "Erase the personal data of " + name + "?",
-		Lead:          "Do this when somebody has left and asks for their data to be erased. This can't be undone.",
-		Button:        "Erase personal data",
-		Back:          ui.Path("people", name),
-		PreviewOnOpen: true,
+		Title:        "Erase the personal data of " + name + "?",
+		Lead:         "Do this when somebody has left and asks for their data to be erased. This can't be undone.",
+		Button:       "Erase personal data",
+		Back:         ui.Path("people", name),
+		DryRunOnOpen: true,
 	}
 
-	// Preview's ctx marks its requests as dry runs, so nothing is erased until Apply.
-	form.Preview = func(ctx context.Context) ([]string, error) {
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.ForgetPerson(ctx, name)
 		if client.CodeOf(err) == apiv1.CodePersonHasSeats {
 			return nil, ui.Errorf(http.StatusConflict, "%s still holds a seat or is waiting for one, so nothing "+
@@ -43,7 +42,7 @@ func EraseForm(req *web.Request) (*ui.Form, error) {
 	form.Apply = func(ctx context.Context) (string, error) {
 		resp, err := req.Client.ForgetPerson(ctx, name)
 		if err == nil {
-			form.Result = erasedPage(req, resp.Value)
+			form.ResultPage = erasedPage(req, resp.Value)
 		}
 		return "", err
 	}

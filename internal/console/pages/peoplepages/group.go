@@ -17,7 +17,7 @@ import (
 // GroupsPage lists the groups that access rules can refer to.
 func GroupsPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{Title: "Groups", Lead: "Pools can allow, limit and reserve seats by group."}
-	page.Actions = req.LinksIf(roles.MayKeepGroups, ui.Link{Text: "Create a group", URL: "/new/group", Main: true})
+	page.Actions = req.LinksIf(roles.MayKeepGroups, ui.Link{Text: "Create a group", URL: "/new/group", Primary: true})
 	table := page.AddTable("All groups", "There are no groups yet.", noun.GroupColumns.Titles()...)
 	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
 		resp, err := req.Client.Groups(req.Ctx, client.GroupPage{After: after, Limit: limit}, web.LocalRead)
@@ -49,7 +49,7 @@ func GroupPage(req *web.Request) (*ui.Page, error) {
 		Title: "Group " + group.Name,
 		Lead:  lead,
 	}
-	page.Actions = req.LinksIf(roles.MayKeepGroups, ui.Link{Text: "Edit", URL: base + "/change", Main: true},
+	page.Actions = req.LinksIf(roles.MayKeepGroups, ui.Link{Text: "Edit", URL: base + "/change", Primary: true},
 		ui.Link{Text: "Delete", URL: base + "/delete"})
 	if len(group.Pools) > 0 {
 		table := page.AddTable("Pools that use this group", "", "Pool")
@@ -118,8 +118,7 @@ func EditGroupForm(req *web.Request) (*ui.Form, error) {
 // when it is submitted.
 func groupForm(req *web.Request, form *ui.Form, name *string, members *apiv1.GroupMembers) *ui.Form {
 	req.AddInputs(form, noun.GroupMembersFields, members)
-	form.Preview = func(ctx context.Context) ([]string, error) {
-		// The context of a preview makes the call a dry run.
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.PutGroup(ctx, *name, *members)
 		if err != nil {
 			return nil, ui.NameTakenError(err, "group", "A group with this name already exists.")
@@ -131,7 +130,7 @@ func groupForm(req *web.Request, form *ui.Form, name *string, members *apiv1.Gro
 	}
 	form.Apply = func(ctx context.Context) (string, error) {
 		_, err := req.Client.PutGroup(ctx, *name, *members)
-		form.Next = ui.Path("groups", *name)
+		form.SuccessURL = ui.Path("groups", *name)
 		return "Group " + *name + " was saved.", err
 	}
 	return form
@@ -145,14 +144,13 @@ func DeleteGroupForm(req *web.Request) (*ui.Form, error) {
 		return nil, err
 	}
 	return &ui.Form{
-		Title:         "Delete group " + name + "?",
-		Button:        "Delete",
-		Back:          ui.Path("groups", name),
-		Next:          "/groups",
-		PreviewOnOpen: true,
-		Revision:      group.Value.Revision,
-		Preview: func(ctx context.Context) ([]string, error) {
-			// The context of a preview makes the call a dry run.
+		Title:        "Delete group " + name + "?",
+		Button:       "Delete",
+		Back:         ui.Path("groups", name),
+		SuccessURL:   "/groups",
+		DryRunOnOpen: true,
+		Revision:     group.Value.Revision,
+		DryRun: func(ctx context.Context) ([]string, error) {
 			resp, err := req.Client.DeleteGroup(ctx, name)
 			if err != nil {
 				return nil, err

@@ -61,9 +61,8 @@ func ReleaseSeatForm(req *web.Request) (*ui.Form, error) {
 	}
 	lease := resp.Value.Leases[i]
 	return &ui.Form{
-		Title: "Release your seat of " + lease.Product + "?", Button: "Release", Back: "/mine", PreviewOnOpen: true,
-		Preview: func(ctx context.Context) ([]string, error) {
-			// A preview's ctx makes the call a dry run, which only checks that the seat can be released.
+		Title: "Release your seat of " + lease.Product + "?", Button: "Release", Back: "/mine", DryRunOnOpen: true,
+		DryRun: func(ctx context.Context) ([]string, error) {
 			_, err := req.Client.ReturnMine(ctx, lease.ID)
 			return []string{
 				lease.Product + " on " + lease.Client + " will lose its seat. " +

@@ -57,7 +57,7 @@ func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 		askedAboutProduct := query.Product != ""
 		view.page.Callout = view.diagnose(askedAboutProduct)
 		view.addSeatTables()
-		view.addChanceTable()
+		view.addPredictionTable()
 	}
 	view.addHistoryTable()
 	if showsPresent {
@@ -144,7 +144,7 @@ func (v *personView) addSeatTables() {
 			"Release its seat here so that somebody else can use it."
 	}
 	for _, lease := range v.Leases {
-		v.AddRow(table, noun.MyLeaseColumns.Values(v.VisibleLease(lease), v.seatActions(lease)))
+		v.AddRow(table, noun.MyLeaseColumns.Values(v.RedactLease(lease), v.seatActions(lease)))
 		v.LinkProduct(table, lease.Product)
 	}
 	v.Paginate(table)
@@ -193,9 +193,9 @@ func (v *personView) seatActions(lease apiv1.Lease) []ui.Link {
 	return revokeLinks
 }
 
-// explainChance says why a checkout would be denied, or which pool would grant it. A chance is the API's prediction
+// explainPrediction says why a checkout would be denied, or which pool would grant it. A chance is the API's prediction
 // for one product.
-func (v *personView) explainChance(chance apiv1.PersonChance) string {
+func (v *personView) explainPrediction(chance apiv1.PersonChance) string {
 	switch {
 	case chance.Granted:
 		return "Pool " + chance.Pool + " has a free seat."
@@ -215,8 +215,8 @@ func (v *personView) explainChance(chance apiv1.PersonChance) string {
 	return wording.ExplainDenial(v.Request, denial, presentTense) + otherPool
 }
 
-// addChanceTable shows for each product whether a checkout would succeed now.
-func (v *personView) addChanceTable() {
+// addPredictionTable shows for each product whether a checkout would succeed now.
+func (v *personView) addPredictionTable() {
 	title := "Would they get a seat now?"
 	if v.viewingSelf {
 		title = "Would you get a seat now?"
@@ -238,7 +238,7 @@ func (v *personView) addChanceTable() {
 		if !chance.Granted && slices.ContainsFunc(v.Leases, sameProduct) {
 			answer = ui.BadgeCell("No additional seat", "")
 		}
-		table.AddRow(product, answer, v.LinkPoolIn(v.explainChance(chance), chance.Pool).Cell(),
+		table.AddRow(product, answer, v.LinkPoolIn(v.explainPrediction(chance), chance.Pool).Cell(),
 			describeLastRequest(chance))
 	}
 }
@@ -329,7 +329,7 @@ func DownloadPerson(req *web.Request) (*ui.Page, error) {
 	req.ExtendDeadline(web.ReportTimeout)
 	out := &web.Attachment{Request: req, Name: "person.json"}
 	_, err := req.Client.Person(req.Ctx, req.HTTP.PathValue("name"), out, web.LocalRead)
-	if err != nil && out.Started {
+	if err != nil && out.HeadersSent {
 		// Abort the connection, so that the browser doesn't save a truncated file as complete.
 		panic(http.ErrAbortHandler)
 	}

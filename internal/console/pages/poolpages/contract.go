@@ -33,7 +33,7 @@ func AddContractForm(req *web.Request) (*ui.Form, error) {
 		ShowErrors(apiv1.CodeContractNotFound, apiv1.CodeContractEnded, apiv1.CodeProductNotGranted).
 		SetHint("The contract's ID, as shown in the list of contracts.")
 	addSizeField(form, pool, &size).SetHint("Leave empty to add all of the contract's unallocated seats.")
-	form.Compare = trackContractEdits(pool)
+	form.ListEdits = trackContractEdits(pool)
 	return saveOnSubmit(req, form, pool, func() error {
 		contract, err := req.ReadContract(noun.QualifyContract(pool.Definition.Contract, id))
 		if err != nil {
@@ -75,7 +75,7 @@ func RemoveContractForm(req *web.Request) (*ui.Form, error) {
 	form.AddText("contract", "Contract", &id).Require().ShowErrors(apiv1.CodeContractInUse).
 		SetHint("The pool uses " + strings.Join(noun.ContractsOf(pool.Definition), ", ") + ".")
 	addSizeField(form, pool, &size).SetHint("Leave empty to keep the current size.")
-	form.Compare = trackContractEdits(pool)
+	form.ListEdits = trackContractEdits(pool)
 	return saveOnSubmit(req, form, pool, func() error {
 		definition, err := noun.WithoutContract(*pool, id, time.Now())
 		if err != nil {
@@ -150,7 +150,7 @@ func NoteExpiringPools(req *web.Request, page *ui.Page, pools []apiv1.Pool) {
 	}
 	for _, pool := range pools {
 		definition := pool.Definition
-		nearExpiry := definition.ValidUntil != nil && definition.ValidUntil.Sub(req.Now).Abs() < web.RecentExpiry
+		nearExpiry := definition.ValidUntil != nil && definition.ValidUntil.Sub(req.Now).Abs() < web.RecentExpiryPeriod
 		// A customer on a vendor's cluster can't change the end of a fixed pool.
 		onlyVendorCanExtend := req.User.Customer != "" && noun.IsFixed(definition)
 		if onlyVendorCanExtend && nearExpiry {

@@ -30,10 +30,10 @@ type poolInputs struct {
 	products []*productInputs
 	// typedProducts are the names entered by a user who may not read the contract.
 	typedProducts []string
-	size          *ui.Field
-	// follow is the checkbox that makes the pool grow and shrink with its contracts.
-	// followedBefore is its initial state.
-	follow, followedBefore bool
+	sizeField     *ui.Field
+	// followsContracts is the checkbox that makes the pool grow and shrink with its contracts.
+	// initiallyFollowed is its initial state.
+	followsContracts, initiallyFollowed bool
 	// sizeHasDefault is true for a new pool whose contract the user may read.
 	sizeHasDefault bool
 }
@@ -53,27 +53,27 @@ func addPoolFields(
 ) *poolInputs {
 	inputs := &poolInputs{Request: req, form: form, contract: contract, definition: definition}
 	inputs.addProductCheckboxes()
-	inputs.size = inputs.addField(noun.PoolDefinitionFields.Named("size"), definition).
+	inputs.sizeField = inputs.addField(noun.PoolDefinitionFields.Named("size"), definition).
 		ShowErrors(apiv1.CodeContractExhausted, apiv1.CodeQuantityReached, apiv1.CodeShareExceeded)
 	isNew := definition.Name == ""
 	if isNew && inputs.mayReadContract() {
 		inputs.sizeHasDefault = true
-		inputs.size.SetHint("Leave this empty to get all of the contract's seats that no other pool has.")
+		inputs.sizeField.SetHint("Leave this empty to get all of the contract's seats that no other pool has.")
 	}
 	// A new pool's form shows only the essentials at first, so it has this checkbox in the group "General" instead.
 	if !isNew {
 		inputs.addFollowField()
 	}
-	form.BeginGroup("Caps and borrowing per product")
+	form.BeginCollapsedGroup("Caps and borrowing per product")
 	for _, product := range inputs.products {
 		inputs.addProductFields(product)
 	}
-	form.BeginGroup("General")
+	form.BeginCollapsedGroup("General")
 	if isNew {
 		inputs.addFollowField()
 	}
 	inputs.addGroupedSettings()
-	form.EndGroup()
+	form.EndCollapsedGroup()
 	return inputs
 }
 
@@ -81,7 +81,7 @@ func addPoolFields(
 func (in *poolInputs) addGroupedSettings() {
 	for _, spec := range noun.PoolDefinitionFields {
 		if spec.Heading != "" && in.ShowsField(&spec) {
-			in.form.BeginGroup(spec.Heading)
+			in.form.BeginCollapsedGroup(spec.Heading)
 		}
 		spec.Heading = "" // or addField would repeat it inside the group
 		if spec.Name != "size" {
@@ -99,14 +99,14 @@ func (in *poolInputs) addFollowField() {
 	if contracts.IsOwn(in.definition.Contract) {
 		return
 	}
-	in.followedBefore = noun.FollowsContracts(*in.definition)
-	in.follow = in.followedBefore
-	in.size.Required = false // validateSize requires a size if the box is not ticked
+	in.initiallyFollowed = noun.FollowsContracts(*in.definition)
+	in.followsContracts = in.initiallyFollowed
+	in.sizeField.Required = false // validateSize requires a size if the box is not ticked
 	hint := "The pool then grows and shrinks with what you buy, and licet ignores the size above."
-	if in.followedBefore {
+	if in.initiallyFollowed {
 		hint = "The pool grows and shrinks with what you buy. Changing its size or its products ends this."
 	}
-	in.form.AddCheckbox("follow", noun.PoolDefinitionFields.Named("follow").Label, &in.follow).SetHint(hint)
+	in.form.AddCheckbox("follow", noun.PoolDefinitionFields.Named("follow").Label, &in.followsContracts).SetHint(hint)
 }
 
 // addField adds the input for one setting. into points to the pool's definition, or to one of its products. The result
@@ -231,10 +231,10 @@ func (in *poolInputs) addProductFields(product *productInputs) {
 
 // updateDefinition puts the chosen products into the definition, and whether the pool follows its contracts (rule P11).
 func (in *poolInputs) updateDefinition() {
-	if in.follow != in.followedBefore {
-		in.definition.Follow = &in.follow
+	if in.followsContracts != in.initiallyFollowed {
+		in.definition.Follow = &in.followsContracts
 	}
-	if in.follow && !in.followedBefore {
+	if in.followsContracts && !in.initiallyFollowed {
 		in.definition.Size = 0 // leaves the size to the contracts
 	}
 	in.definition.Products = map[string]apiv1.PoolProduct{}
@@ -281,7 +281,7 @@ func (in *poolInputs) validate() error {
 // validateSize requires a size unless the pool's contracts supply it.
 func (in *poolInputs) validateSize() error {
 	// A size that isn't a number already has its error.
-	if in.follow || in.sizeHasDefault || in.definition.Size != 0 || in.size.Error != "" {
+	if in.followsContracts || in.sizeHasDefault || in.definition.Size != 0 || in.sizeField.Error != "" {
 		return nil
 	}
 	return ui.FieldError("size", "Enter a size, or let the pool follow its contracts.")

@@ -19,9 +19,9 @@ import (
 
 // CreateForm creates a pool from a contract.
 func CreateForm(req *web.Request) (*ui.Form, error) {
-	contract, err := req.ChooseContract()
+	contract, err := req.ContractOrShowChooser()
 	if contract == nil {
-		return nil, err // without an error, ChooseContract has already responded
+		return nil, err // without an error, ContractOrShowChooser has already responded
 	}
 	// Ignore an error here: submitting the form reports it.
 	defaults, _ := pooldef.Defaults(req.Ctx, req.Client)
@@ -38,8 +38,8 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 		"The pool gets its seats from contract "+contract.ID+" and is active immediately.", gracePeriod)
 	form.AddName("name", "Name", &definition.Name).ShowErrors(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
 	inputs := addPoolFields(req, form, contract, definition)
-	// On submission, Validate, Preview and Apply run in that order. The dry run in Validate also reveals whether other
-	// pools would lose seats to the new one. losses keeps those warnings for Preview.
+	// On submission, Validate, DryRun and Apply run in that order. Validate makes its own dry run, which also reveals
+	// whether other pools would lose seats to the new one. losses keeps those warnings for DryRun.
 	var losses []string
 
 	form.Validate = func() error {
@@ -48,7 +48,7 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 			inputs.updateDefinition()
 			return nil
 		}
-		return inputs.findAllErrors(func(dryRunCtx context.Context, definition apiv1.PoolDefinition) error {
+		return inputs.markInvalidFields(func(dryRunCtx context.Context, definition apiv1.PoolDefinition) error {
 			definition, err := pooldef.FillSizeAndCaps(req.Ctx, req.Client, definition)
 			if err != nil {
 				return err
@@ -61,7 +61,7 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 		})
 	}
 
-	form.Preview = func(context.Context) ([]string, error) { return losses, nil }
+	form.DryRun = func(context.Context) ([]string, error) { return losses, nil }
 
 	form.Apply = func(ctx context.Context) (string, error) {
 		fitted, err := pooldef.FillSizeAndCaps(req.Ctx, req.Client, *definition)
@@ -69,24 +69,24 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 			return "", err
 		}
 		resp, err := pooldef.Create(ctx, req.Client, fitted)
-		form.Next = ui.Path("pools", definition.Name)
-		return "Pool " + definition.Name + " was created." + noClientWarning(resp), err
+		form.SuccessURL = ui.Path("pools", definition.Name)
+		return "Pool " + definition.Name + " was created." + missingTokenWarning(resp), err
 	}
 	return form, nil
 }
 
-// noClientWarning returns a warning if no client token covers a new pool. resp is nil if the pool was rejected.
-func noClientWarning(resp *client.Answer[apiv1.PoolChange]) string {
+// missingTokenWarning returns a warning if no client token covers a new pool. resp is nil if the pool was rejected.
+func missingTokenWarning(resp *client.Answer[apiv1.PoolChange]) string {
 	if resp != nil && resp.Value.NoClient {
 		return " No client token has access to it yet. Under Tokens, create a token or add the pool to an existing one."
 	}
 	return ""
 }
 
-// findAllErrors marks all invalid fields of a new pool. It calls create with a context that makes the request a dry
-// run. The API reports only one error at a time, so findAllErrors replaces each invalid value with a harmless one, and
-// tries again until no new error appears.
-func (in *poolInputs) findAllErrors(create func(ctx context.Context, d apiv1.PoolDefinition) error) error {
+// markInvalidFields marks all invalid fields of a new pool. It calls create with a context that makes the request a dry
+// run. The API reports only one error at a time, so markInvalidFields replaces each invalid value with a harmless one,
+// and tries again until no new error appears.
+func (in *poolInputs) markInvalidFields(create func(ctx context.Context, d apiv1.PoolDefinition) error) error {
 	if err := in.validate(); err != nil {
 		in.form.ShowError(err)
 	}
@@ -196,12 +196,11 @@ func EditForm(req *web.Request) (*ui.Form, error) {
 func saveOnSubmit(req *web.Request, form *ui.Form, pool *apiv1.Pool, collect func() error) *ui.Form {
 	form.Button = "Save"
 	form.Revision = pool.Revision
-	// By default, the user confirms a list of the changed fields. A form with PreviewOnOpen has no input to list.
-	if form.Compare == nil && !form.PreviewOnOpen {
-		form.Compare = form.ChangedFields
+	// By default, the user confirms a list of the changed fields. A form with DryRunOnOpen has no input to list.
+	if form.ListEdits == nil && !form.DryRunOnOpen {
+		form.ListEdits = form.ChangedFields
 	}
-	collect = sync.OnceValue(collect) // one submission can run both Preview and Apply
-	// Preview and Apply send the same request. The context that Preview gets makes it a dry run.
+	collect = sync.OnceValue(collect) // one submission can run both DryRun and Apply
 	replacePool := func(ctx context.Context) ([]string, error) {
 		if err := collect(); err != nil {
 			return nil, err
@@ -214,7 +213,7 @@ func saveOnSubmit(req *web.Request, form *ui.Form, pool *apiv1.Pool, collect fun
 		return slices.Concat(describeFollowing(pool.Definition, resp.Value),
 			noun.DescribeLosses(resp.Value.Losses), excluded), nil
 	}
-	form.Preview = replacePool
+	form.DryRun = replacePool
 	form.Apply = func(ctx context.Context) (string, error) {
 		_, err := replacePool(ctx)
 		return "Pool " + pool.Definition.Name + " was updated.", err

@@ -19,10 +19,9 @@ func stateChangeForm(
 ) *ui.Form {
 	name := req.HTTP.PathValue("pool")
 	return &ui.Form{
-		Title: verb + " pool " + name + "?", Button: verb, PreviewOnOpen: true,
-		Back: ui.Path("pools", name, "settings"), Next: ui.Path("pools", name),
-		Preview: func(ctx context.Context) ([]string, error) {
-			// The context of a preview makes this call a dry run.
+		Title: verb + " pool " + name + "?", Button: verb, DryRunOnOpen: true,
+		Back: ui.Path("pools", name, "settings"), SuccessURL: ui.Path("pools", name),
+		DryRun: func(ctx context.Context) ([]string, error) {
 			resp, err := change(ctx, name)
 			if err != nil {
 				return nil, err
@@ -84,6 +83,6 @@ func DeleteForm(req *web.Request) (*ui.Form, error) {
 			const force = true // even if seats are in use
 			return req.Client.DeletePool(ctx, name, force)
 		})
-	form.Next = "/pools"
+	form.SuccessURL = "/pools"
 	return form, nil
 }

@@ -132,8 +132,8 @@ func noteMonitoring(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	}
 }
 
-// noteLimits adds notes that say why a pool denies checkouts, or can grant fewer seats than its size (rule P9).
-func noteLimits(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
+// noteDenialCauses adds notes that say why a pool denies checkouts, or can grant fewer seats than its size (rule P9).
+func noteDenialCauses(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	noteMonitoring(req, page, pool)
 	if pool.Watch != nil && pool.Watch.Stale {
 		return // noteMonitoring has already said why nobody gets a seat

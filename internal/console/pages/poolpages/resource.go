@@ -110,9 +110,9 @@ func serviceForm(req *web.Request, title, verb string, reason *string) (form *ui
 	definition.Seats = noun.DefinedResources(*definition)
 	definition.Seats[i].OutOfService = reason
 	form = &ui.Form{
-		Title:         fmt.Sprintf(title, resources[i].Title()),
-		Back:          ui.Path("pools", definition.Name),
-		PreviewOnOpen: true,
+		Title:        fmt.Sprintf(title, resources[i].Title()),
+		Back:         ui.Path("pools", definition.Name),
+		DryRunOnOpen: true,
 	}
 	nothingToCollect := func() error { return nil } // the definition already points to the reason
 	form = saveOnSubmit(req, form, pool, nothingToCollect)
@@ -155,8 +155,8 @@ func CreateResourcePoolForm(req *web.Request) (*ui.Form, error) {
 		seats uint64
 	)
 	back := "/pools"
-	if req.InFirstSteps() {
-		back = "/" // the user came from the home page's guide for new clusters
+	if req.FromGettingStarted() {
+		back = "/"
 	}
 
 	form := &ui.Form{
@@ -179,11 +179,11 @@ func CreateResourcePoolForm(req *web.Request) (*ui.Form, error) {
 		definition.RideOut = defaults.RideOut // the partition grace period
 		resp, err := req.Client.CreatePool(ctx, definition)
 		// The message is shown only if err is nil.
-		if req.InFirstSteps() {
+		if req.FromGettingStarted() {
 			return "Pool " + name + " was created.", err
 		}
-		form.Next = ui.Path("pools", name)
-		return "Pool " + name + " was created and is active." + noClientWarning(resp), err
+		form.SuccessURL = ui.Path("pools", name)
+		return "Pool " + name + " was created and is active." + missingTokenWarning(resp), err
 	}
 	return form, nil
 }

@@ -48,7 +48,7 @@ func addLeaseTable(req *web.Request, page *ui.Page, pool string) {
 			return 0, err
 		}
 		for _, lease := range resp.Value.Leases {
-			req.AddRow(table, noun.LeaseColumns.Values(req.VisibleLease(lease), RevokeLink(req, lease)))
+			req.AddRow(table, noun.LeaseColumns.Values(req.RedactLease(lease), RevokeLink(req, lease)))
 			req.LinkProduct(table, lease.Product)
 		}
 		return resp.Value.Next, nil
@@ -183,10 +183,10 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 	}
 
 	form := &ui.Form{
-		Title:         "Revoke the seat of " + lease.User + "?",
-		Button:        "Revoke the seat",
-		Back:          back,
-		PreviewOnOpen: true,
+		Title:        "Revoke the seat of " + lease.User + "?",
+		Button:       "Revoke the seat",
+		Back:         back,
+		DryRunOnOpen: true,
 	}
 	if req.Query.Get("back") == "person" { // the user came from a person's page
 		form.Back = ui.PersonPath(lease.User)
@@ -194,8 +194,7 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 	form.AddText("reason", "Reason", &reason).
 		SetHint("Optional. The reason is sent to the program and recorded in the audit trail.")
 
-	form.Preview = func(ctx context.Context) ([]string, error) {
-		// A preview's ctx marks requests as dry runs, so this call changes nothing.
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		revocation, err := req.Client.Revoke(ctx, lease.ID, reason)
 		if err != nil {
 			return describeSeatLoss(req, lease), err

@@ -81,7 +81,7 @@ func SeatsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	if state := noun.StandbyState(*pool); state != "" {
 		page.Lead += " Standby seats of " + state + "."
 	}
-	noteLimits(req, page, pool)
+	noteDenialCauses(req, page, pool)
 	for _, warning := range noun.PoolWarnings(*pool, req.Now) {
 		page.AddNote("warn", nil, "%s %s", ui.Sentence(warning.What), warning.Next)
 	}
@@ -123,7 +123,7 @@ func SettingsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	form := new(ui.Form)
 	base := ui.Path("pools", pool.Definition.Name)
 	addPoolFields(req, form, contract, &pool.Definition)
-	editLink := ui.Link{Text: "Edit the settings", URL: base + "/change", Main: true}
+	editLink := ui.Link{Text: "Edit the settings", URL: base + "/change", Primary: true}
 	page.Actions = req.LinksIf(roles.MayManagePools, editLink)
 	for _, set := range form.FieldSets() {
 		if len(set.Fields) > 0 {

@@ -18,8 +18,8 @@ type catalogue struct {
 	nameFilter string
 	// products is keyed by name and vendor.
 	products map[[2]string]*productInfo
-	// vendors has the vendor of each contract that the user may read.
-	vendors map[string]string
+	// vendorByContract has the vendor of each contract that the user may read.
+	vendorByContract map[string]string
 }
 
 // findOrAdd returns a product's entry, and adds it if it is new. For a product that doesn't match the filter, it
@@ -35,7 +35,7 @@ func (c *catalogue) findOrAdd(name, vendor string) *productInfo {
 
 func (c *catalogue) addContract(contract apiv1.Contract) {
 	vendor := cmp.Or(contract.Vendor, contracts.FirstVendor)
-	c.vendors[contract.ID] = vendor
+	c.vendorByContract[contract.ID] = vendor
 	if contract.Ended {
 		return
 	}
@@ -45,7 +45,7 @@ func (c *catalogue) addContract(contract apiv1.Contract) {
 		// Terms.Uses names another product, whose units pay for this product's seats.
 		if line.Terms != nil && line.Terms.Uses != "" {
 			product.unitProduct = line.Terms.Uses
-			product.cost = line.Terms.Cost
+			product.unitsPerSeat = line.Terms.Cost
 			// The product that grants the units is counted in them too.
 			c.findOrAdd(line.Terms.Uses, vendor).unitProduct = line.Terms.Uses
 		}
@@ -62,10 +62,11 @@ func (c *catalogue) addPool(pool apiv1.Pool) {
 		names = append(names, pool.Units)
 	}
 	for _, name := range names {
-		product := c.findOrAdd(name, cmp.Or(c.vendors[contract], contracts.VendorOf(contract), contracts.FirstVendor))
+		vendor := cmp.Or(c.vendorByContract[contract], contracts.VendorOf(contract), contracts.FirstVendor)
+		product := c.findOrAdd(name, vendor)
 		product.pools = append(product.pools, pool)
 		product.unitProduct = cmp.Or(product.unitProduct, pool.Units)
-		product.cost = cmp.Or(product.cost, pool.Use.Products[name].Cost)
+		product.unitsPerSeat = cmp.Or(product.unitsPerSeat, pool.Use.Products[name].Cost)
 	}
 }
 
@@ -101,7 +102,9 @@ func listProducts(
 	name string,
 	recommendations func() []recommend.Recommendation,
 ) ([]*productInfo, error) {
-	collected := &catalogue{nameFilter: name, products: map[[2]string]*productInfo{}, vendors: map[string]string{}}
+	collected := &catalogue{
+		nameFilter: name, products: map[[2]string]*productInfo{}, vendorByContract: map[string]string{},
+	}
 	readableContracts, err := req.AllContracts()
 	if err != nil {
 		return nil, err
@@ -140,8 +143,8 @@ func (c *catalogue) sortedProducts() []*productInfo {
 	// Neighbours with the same name belong to different vendors.
 	for i := 1; i < len(list); i++ {
 		if list[i].name == list[i-1].name {
-			list[i-1].ambiguous = true
-			list[i].ambiguous = true
+			list[i-1].nameIsAmbiguous = true
+			list[i].nameIsAmbiguous = true
 		}
 	}
 	return list

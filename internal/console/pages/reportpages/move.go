@@ -35,7 +35,7 @@ func (p *productInfo) moveURL() string {
 		query.Add("move", fmt.Sprintf(moveFormat, transfer.Seats, cmp.Or(transfer.From, "-"),
 			revision(transfer.From), transfer.To, revision(transfer.To)))
 	}
-	if p.ambiguous {
+	if p.nameIsAmbiguous {
 		query.Set("vendor", p.vendor)
 	}
 	return ui.Path("products", p.recommendation.Product, "move") + "?" + query.Encode()
@@ -44,9 +44,9 @@ func (p *productInfo) moveURL() string {
 // MoveSeatsForm moves seats between pools, as a recommendation proposed.
 func MoveSeatsForm(req *web.Request) (*ui.Form, error) {
 	product := &productInfo{
-		name:      req.HTTP.PathValue("product"),
-		vendor:    req.Query.Get("vendor"),
-		ambiguous: req.Query.Has("vendor"),
+		name:            req.HTTP.PathValue("product"),
+		vendor:          req.Query.Get("vendor"),
+		nameIsAmbiguous: req.Query.Has("vendor"),
 	}
 	moves := []apiv1.SeatMove{}
 	for _, text := range req.Query["move"] {
@@ -64,11 +64,11 @@ func MoveSeatsForm(req *web.Request) (*ui.Form, error) {
 	}
 
 	form := &ui.Form{
-		Title:         "Move " + product.name + " between pools?",
-		Lead:          "All these pools are changed in one step, and nobody loses a seat that is in use.",
-		Button:        "Move the seats",
-		Back:          product.pageURL(),
-		PreviewOnOpen: true,
+		Title:        "Move " + product.name + " between pools?",
+		Lead:         "All these pools are changed in one step, and nobody loses a seat that is in use.",
+		Button:       "Move the seats",
+		Back:         product.pageURL(),
+		DryRunOnOpen: true,
 	}
 	sendMoves := func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.MoveSeats(ctx, product.name, moves...)
@@ -83,9 +83,9 @@ func MoveSeatsForm(req *web.Request) (*ui.Form, error) {
 		return append(describeNewSizes(product.name, moves, resp.Value.Pools),
 			ui.DropCommandAdvice(resp.Value.Warnings)...), nil
 	}
-	// Preview's ctx makes the request a dry run. Preview also runs before each Apply, so it sends the form's request
-	// ID: a second click then gets the first click's response, instead of an error that the pools have changed.
-	form.Preview = func(ctx context.Context) ([]string, error) {
+	// DryRun also runs before each Apply, so it sends the form's request ID: a second click then gets the first click's
+	// response, instead of an error that the pools have changed.
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		requestID := cmp.Or(req.HTTP.PostForm.Get(ui.RequestIDField), form.ID)
 		return sendMoves(client.WithRequestID(ctx, requestID))
 	}

@@ -17,22 +17,20 @@ import (
 // the console assembles it from contracts, pools and the recommendation.
 type productInfo struct {
 	name, vendor string
-	// ambiguous is true if another vendor has a product of this name (rule V2).
-	ambiguous bool
+	// nameIsAmbiguous is true if another vendor has a product of this name (rule V2).
+	nameIsAmbiguous bool
 	// unitProduct is empty for most products. But a vendor may sell units instead of seats: for example, 100 "credits",
 	// of which each seat of cad takes 5. The unitProduct of cad is then "credits".
-	unitProduct string
-	// cost is the number of units that one seat takes.
-	cost uint64
+	unitProduct  string
+	unitsPerSeat uint64
 	// contracts are those that have not ended.
-	contracts      []apiv1.Contract
-	pools          []apiv1.Pool
-	recommendation *recommend.Recommendation
-	// actions go below the table of its pools.
-	actions []ui.Link
+	contracts        []apiv1.Contract
+	pools            []apiv1.Pool
+	recommendation   *recommend.Recommendation
+	poolTableActions []ui.Link
 }
 
-func (p *productInfo) unit() string {
+func (p *productInfo) unitName() string {
 	if p.unitProduct == "" {
 		return "seat"
 	}
@@ -45,7 +43,7 @@ func (p *productInfo) purchasedProduct() string { return cmp.Or(p.unitProduct, p
 
 func (p *productInfo) pageURL() string {
 	query := ""
-	if p.ambiguous {
+	if p.nameIsAmbiguous {
 		query = ui.QueryString("vendor", p.vendor)
 	}
 	return ui.Path("products", p.name) + query
@@ -71,14 +69,14 @@ func (p *productInfo) vendorName() string {
 
 // title returns the product's name, followed by its vendor if the name alone is ambiguous.
 func (p *productInfo) title() string {
-	if p.ambiguous {
+	if p.nameIsAmbiguous {
 		return humanize.JoinNonEmpty(" from ", p.name, p.vendorName())
 	}
 	return p.name
 }
 
-// purchased returns the seats of the contracts that have started, and how many of them are in no pool.
-func (p *productInfo) purchased(req *web.Request) (total, unpooled uint64) {
+// purchasedSeats returns the seats of the contracts that have started, and how many of them are in no pool.
+func (p *productInfo) purchasedSeats(req *web.Request) (total, unpooled uint64) {
 	for _, contract := range p.contracts {
 		if contract.Start.After(req.Now) {
 			continue
@@ -100,7 +98,7 @@ func (p *productInfo) totalUsage(req *web.Request) (use noun.Usage, waiting uint
 		use.Size += inPool.Size
 		waiting += inPool.waiting
 	}
-	if purchased, _ := p.purchased(req); purchased > 0 {
+	if purchased, _ := p.purchasedSeats(req); purchased > 0 {
 		use.Size = min(use.Size, purchased)
 	}
 	return use, waiting
@@ -110,8 +108,8 @@ func (p *productInfo) totalUsage(req *web.Request) (use noun.Usage, waiting uint
 type poolUse struct {
 	noun.Usage
 	waiting uint64
-	// free is a text such as "3 seats". noneFreeReason says why no seat is free, if that is so.
-	free, noneFreeReason string
+	// freeText is a text such as "3 seats". noneFreeReason says why no seat is free, if that is so.
+	freeText, noneFreeReason string
 }
 
 // usageInPool returns a product's usage in a pool. If the pool doesn't list the product, as with the product that
@@ -126,7 +124,7 @@ func usageInPool(pool apiv1.Pool, product string) poolUse {
 			return poolUse{
 				Usage:          noun.Usage{Used: p.Used, Size: p.CurrentCapacity()},
 				waiting:        p.Waiting,
-				free:           humanize.Plural(free, "seat"),
+				freeText:       humanize.Plural(free, "seat"),
 				noneFreeReason: noun.NoneFreeReason(p.ProductUse),
 			}
 		}
@@ -134,7 +132,7 @@ func usageInPool(pool apiv1.Pool, product string) poolUse {
 	return poolUse{
 		Usage:          noun.Usage{Used: pool.Use.Used, Size: noun.PoolCapacity(pool)},
 		waiting:        pool.Use.Waiting,
-		free:           noun.FormatFreeSeats(pool),
+		freeText:       noun.FormatFreeSeats(pool),
 		noneFreeReason: noun.PoolNoneFreeReason(pool),
 	}
 }

@@ -26,11 +26,10 @@ import (
 // productTableRows is how many rows a table has on a product's page.
 const productTableRows = 8
 
-// period is a time range that a product's page can show. option is its label in the filter, and suffix ends a
-// heading.
+// period is a time range that a product's page can show.
 type period struct {
-	key, option, suffix string
-	from, to            time.Time
+	key, label, titleSuffix string
+	from, to                time.Time
 }
 
 func listPeriods(req *web.Request) []period {
@@ -40,23 +39,23 @@ func listPeriods(req *web.Request) []period {
 	}
 	lastMonth := date(year, month-1, 1).Format("January 2006")
 	return []period{
-		{key: "year", option: "Last 12 months", suffix: "in the last 12 months", from: core.YearBefore(req.Now)},
-		{key: "30-days", option: "Last 30 days", suffix: "in the last 30 days", from: date(year, month, today-29)},
-		{key: "week", option: "Last 7 days", suffix: "in the last 7 days", from: date(year, month, today-6)},
-		{key: "today", option: "Today", suffix: "today", from: date(year, month, today)},
+		{key: "year", label: "Last 12 months", titleSuffix: "in the last 12 months", from: core.YearBefore(req.Now)},
+		{key: "30-days", label: "Last 30 days", titleSuffix: "in the last 30 days", from: date(year, month, today-29)},
+		{key: "week", label: "Last 7 days", titleSuffix: "in the last 7 days", from: date(year, month, today-6)},
+		{key: "today", label: "Today", titleSuffix: "today", from: date(year, month, today)},
 		{
-			key:    "last-month",
-			option: lastMonth,
-			suffix: "in " + lastMonth,
-			from:   date(year, month-1, 1),
-			to:     date(year, month, 1),
+			key:         "last-month",
+			label:       lastMonth,
+			titleSuffix: "in " + lastMonth,
+			from:        date(year, month-1, 1),
+			to:          date(year, month, 1),
 		},
 		{
-			key:    "last-year",
-			option: fmt.Sprint(year - 1),
-			suffix: fmt.Sprint("in ", year-1),
-			from:   date(year-1, time.January, 1),
-			to:     date(year, time.January, 1),
+			key:         "last-year",
+			label:       fmt.Sprint(year - 1),
+			titleSuffix: fmt.Sprint("in ", year-1),
+			from:        date(year-1, time.January, 1),
+			to:          date(year, time.January, 1),
 		},
 	}
 }
@@ -71,8 +70,8 @@ type productHistory struct {
 	period period
 	// chargeBy groups the seat hours: by cost centre, site, group or user.
 	chargeBy string
-	// denials runs the report on denials once, and returns the same result to every caller.
-	denials func() (*report.Answer, error)
+	// denialReportOnce runs the report on denials once, and returns the same result to every caller.
+	denialReportOnce func() (*report.Answer, error)
 }
 
 // addProductHistory adds the charts and tables to a product's page. If the URL asks to download one of the tables, it
@@ -83,7 +82,7 @@ func addProductHistory(req *web.Request, page *ui.Page, product *productInfo) (*
 		return page, nil
 	}
 	query := history.reportQuery // a copy, because this report runs concurrently with the others
-	history.denials = sync.OnceValues(func() (*report.Answer, error) {
+	history.denialReportOnce = sync.OnceValues(func() (*report.Answer, error) {
 		return query.run(report.Question{Kind: "denials", By: "user"})
 	})
 	tables := map[string]func() (*ui.Section, error){
@@ -98,7 +97,7 @@ func addProductHistory(req *web.Request, page *ui.Page, product *productInfo) (*
 		return req.SendSpreadsheet(product.name+"-"+name, spreadsheetOf(table, name))
 	}
 	// The report on denials takes as long as all the others together, so start it now.
-	go history.denials() //nolint:errcheck // addDenialTable gets the same result
+	go history.denialReportOnce() //nolint:errcheck // addDenialTable gets the same result
 	history.addTimeline()
 	addProductPoolTable(req, page, product, history.countFullDays())
 	history.addWeeklyPattern()
@@ -124,13 +123,13 @@ func (h *productHistory) parseFilter() bool {
 	periodField.Labels = map[string]string{}
 	for _, period := range periods {
 		periodField.Options = append(periodField.Options, period.key)
-		periodField.Labels[period.key] = period.option
+		periodField.Labels[period.key] = period.label
 	}
 	h.addPoolSelect(form, h.selectablePools(), "All pools")
 	h.chargeBy = "cost-centre"
 	chargeBy := form.AddSelect("by", h.hoursLabel()+" by", &h.chargeBy, "cost-centre", "site", "group", "user")
 	chargeBy.Labels = chargeLabels
-	if h.ambiguous { // another vendor has a product of the same name
+	if h.nameIsAmbiguous {
 		form.AddText("vendor", "", &h.vendor).Kind = "hidden"
 	}
 	h.page.Filter = form
@@ -145,7 +144,7 @@ func (h *productHistory) parseFilter() bool {
 	h.Product = h.productInfo.name
 	h.From = h.period.from.UTC()
 	h.To = h.period.to.UTC()
-	if h.ambiguous {
+	if h.nameIsAmbiguous {
 		h.vendorFilter = h.vendor
 	}
 	return true
@@ -188,14 +187,14 @@ func (h *productHistory) addTimeline() *ui.Section {
 	if h.Pool != "" {
 		ofPool = "of " + h.Pool
 	}
-	table := h.page.AddTable(humanize.JoinNonEmpty(" ", "Usage", ofPool, h.period.suffix),
+	table := h.page.AddTable(humanize.JoinNonEmpty(" ", "Usage", ofPool, h.period.titleSuffix),
 		"No usage was recorded in this period.")
 	result, err := h.run(report.Question{Kind: "usage", By: "hour", Per: string(stats.Total)})
 	if table.ShowError(err) || len(result.Points) == 0 {
 		return table
 	}
 	// Shared pools can grant the same seats, so the sum of their sizes is capped at the purchased seats.
-	purchased, _ := h.purchased(h.Request)
+	purchased, _ := h.purchasedSeats(h.Request)
 	sizesOverlap := purchased > 0 && h.Pool == "" && slices.ContainsFunc(h.pools, func(x apiv1.Pool) bool {
 		return x.Definition.Shared
 	})
@@ -208,12 +207,12 @@ func (h *productHistory) addTimeline() *ui.Section {
 	}
 	h.explainTimeline(table, result.Points[0].From)
 	table.Footnote = h.footnote()
-	table.Figure = chart.Timeline(result.Points, h.Zone, h.unit())
+	table.Figure = chart.Timeline(result.Points, h.Zone, h.unitName())
 	inPool := ""
 	if h.Pool != "" {
 		inPool = "in " + h.Pool
 	}
-	h.page.AddTile(fmt.Sprint(peak), humanize.JoinNonEmpty(" ", "at peak", inPool, h.period.suffix))
+	h.page.AddTile(fmt.Sprint(peak), humanize.JoinNonEmpty(" ", "at peak", inPool, h.period.titleSuffix))
 	return table
 }
 
@@ -264,7 +263,7 @@ func (h *productHistory) recommendationsForPeriod() []recommend.Recommendation {
 // addSimulation charts the simulated pool sizes. It adds a table for the selected pool, or else for the pool with the
 // largest shortage, or else for the first pool.
 func (h *productHistory) addSimulation() {
-	charted := h.addCurves(h.page, h.Pool)
+	charted := h.addSimulationCharts(h.page, h.Pool)
 	for _, pool := range charted {
 		wanted := cmp.Or(h.Pool, h.poolWithLargestShortage())
 		if wanted == "" || pool.Pool == wanted {
@@ -277,7 +276,7 @@ func (h *productHistory) addSimulation() {
 // addSimulatedSizesTable lists how a pool would have served its requests with other numbers of seats.
 func (h *productHistory) addSimulatedSizesTable(pool recommend.PoolResult) {
 	const secondsPerMinute, secondsPerHour = 60, 3600
-	table := h.page.AddTable("Simulated sizes of "+pool.Pool+", in "+h.unit()+"s",
+	table := h.page.AddTable("Simulated sizes of "+pool.Pool+", in "+h.unitName()+"s",
 		"", "Size", "Unserved requests", "Hours that users wait", "Average job wait in minutes", "Note")
 	table.Lead = reportnoun.DescribeTarget(h.recommendation.Target)
 	table.HalfWidth = true
@@ -311,14 +310,14 @@ func (h *productHistory) addWeeklyPattern() {
 		"No usage was recorded in this period.")
 	table.HalfWidth = true
 	if result, err := query.run(report.Question{Kind: "week", Zone: h.Zone}); !table.ShowError(err) {
-		table.Figure = chart.Week(result.Week, h.unit())
+		table.Figure = chart.Week(result.Week, h.unitName())
 	}
 }
 
 // addDenialTable lists the people who were denied or had to wait, ordered by their true denials. It also adds a tile
 // with the number of unserved requests.
 func (h *productHistory) addDenialTable() (*ui.Section, error) {
-	when := h.period.suffix
+	when := h.period.titleSuffix
 	table := h.page.AddTable("Denials "+when, "Nobody was denied, and nobody had to wait.",
 		"User", "True denials", "Requests", "Main reason")
 	table.HalfWidth = true
@@ -326,7 +325,7 @@ func (h *productHistory) addDenialTable() (*ui.Section, error) {
 		table.Empty = "licet doesn't read the monitored server's log, " +
 			"so it can't see who was denied or had to wait there."
 	}
-	result, err := h.denials()
+	result, err := h.denialReportOnce()
 	if err != nil {
 		return table, err
 	}
@@ -349,7 +348,7 @@ func (h *productHistory) addDenialTable() (*ui.Section, error) {
 		return table, nil
 	}
 	h.page.AddTile(fmt.Sprint(unserved), humanize.PluralWord(unserved, "request", "requests")+" unserved for lack of "+
-		h.unit()+"s "+when)
+		h.unitName()+"s "+when)
 	return table, nil
 }
 
@@ -379,7 +378,7 @@ func sumDenialsByPerson(denials []*replay.DenialCount) (people []replay.DenialCo
 func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 	hoursHeading := h.hoursLabel()
 	payer := chargeLabels[h.chargeBy]
-	table := h.page.AddTable(hoursHeading+" "+h.period.suffix, "Nobody used this product in this period.",
+	table := h.page.AddTable(hoursHeading+" "+h.period.titleSuffix, "Nobody used this product in this period.",
 		payer, hoursHeading, "Share")
 	table.HalfWidth = true
 	result, err := h.run(report.Question{Kind: "seat-hours", By: h.chargeBy})

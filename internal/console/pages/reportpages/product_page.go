@@ -59,7 +59,7 @@ func addProductTable(req *web.Request, page *ui.Page, products []*productInfo) *
 		table.Head = append(table.Head, "Vendor")
 	}
 	for _, product := range products {
-		level, advice := product.summary()
+		level, advice := product.recommendationSummary()
 		highlight := ""
 		if level != "ok" {
 			highlight = level
@@ -141,7 +141,7 @@ func showProduct(req *web.Request, page *ui.Page, product *productInfo) (*ui.Pag
 			return nil, err
 		}
 		product.noteBusyNow(page, use.Used)
-		page.AddTile(fmt.Sprintf("%d of %d", use.Used, use.Size), product.unit()+"s in use now")
+		page.AddTile(fmt.Sprintf("%d of %d", use.Used, use.Size), product.unitName()+"s in use now")
 		waitingAtMonitoredServers := poolpages.QueuedAtServer(product.pools...)
 		page.AddTile(fmt.Sprint(uint64(max(waiting, 0))+waitingAtMonitoredServers), "waiting now")
 	}
@@ -155,7 +155,7 @@ func showProduct(req *web.Request, page *ui.Page, product *productInfo) (*ui.Pag
 // noteUnits explains pricing in units. With such pricing, a contract grants a number of units as a product of its own,
 // and each seat of the other products costs some of these units.
 func noteUnits(page *ui.Page, product *productInfo) {
-	if product.cost > 0 {
+	if product.unitsPerSeat > 0 {
 		noteOwnUnitCost(page, product)
 	} else {
 		noteUnitCostsInPools(page, product)
@@ -170,7 +170,7 @@ func (p *productInfo) siblingLink(name string) ui.Link {
 // noteOwnUnitCost says how many units a seat of the product costs, and links to the product that grants them.
 func noteOwnUnitCost(page *ui.Page, product *productInfo) {
 	text := fmt.Sprintf("A seat costs %s. The recommendation covers all products that share the units of ",
-		humanize.Plural(product.cost, "unit"))
+		humanize.Plural(product.unitsPerSeat, "unit"))
 	page.Notes = append(page.Notes,
 		ui.Note{Level: "ok", Text: text, Parts: []ui.Link{product.siblingLink(product.unitProduct), {Text: "."}}})
 }
@@ -204,13 +204,13 @@ func noteUnitCostsInPools(page *ui.Page, product *productInfo) {
 // describePurchase says what was bought, from whom and until when.
 func describePurchase(req *web.Request, product *productInfo) string {
 	var lines []string
-	if purchased, _ := product.purchased(req); purchased > 0 {
+	if purchased, _ := product.purchasedSeats(req); purchased > 0 {
 		vendor := ""
 		if product.vendor != contracts.FirstVendor {
 			vendor = product.vendorName()
 		}
 		lines = append(lines,
-			humanize.JoinNonEmpty(" from ", "You have "+humanize.Plural(purchased, product.unit()), vendor)+".")
+			humanize.JoinNonEmpty(" from ", "You have "+humanize.Plural(purchased, product.unitName()), vendor)+".")
 	}
 	if len(product.contracts) > 0 {
 		first := slices.MinFunc(product.contracts, func(a, b apiv1.Contract) int { return a.Expiry.Compare(b.Expiry) })
@@ -239,7 +239,7 @@ func addProductPoolTable(req *web.Request, page *ui.Page, product *productInfo, 
 		usage := usageInPool(pool, product.name)
 		free := "none: " + usage.noneFreeReason
 		if usage.noneFreeReason == "" {
-			free = usage.free
+			free = usage.freeText
 		}
 		queued := ""
 		if usage.waiting > 0 {
@@ -258,11 +258,11 @@ func addProductPoolTable(req *web.Request, page *ui.Page, product *productInfo, 
 			table.AddRow(name, fullDays[name])
 		}
 	}
-	if _, unpooled := product.purchased(req); unpooled > 0 {
+	if _, unpooled := product.purchasedSeats(req); unpooled > 0 {
 		table.Lead = fmt.Sprintf("%s %s not allocated to any pool.",
-			humanize.Plural(unpooled, product.unit()), humanize.PluralWord(unpooled, "is", "are"))
+			humanize.Plural(unpooled, product.unitName()), humanize.PluralWord(unpooled, "is", "are"))
 	}
 	table.HalfWidth = true
-	table.Actions = product.actions
+	table.Actions = product.poolTableActions
 	req.PaginateBy(table, productTableRows)
 }

@@ -22,11 +22,11 @@ import (
 //
 // Most products are counted in seats. Others draw on a common supply of units: for example, a seat of "cad" may cost 5
 // units of the product "tokens". Such products share one recommendation, which names the product that grants the units.
-// productInfo.unit returns the word for what is counted, and purchasedProduct the product that is bought.
+// productInfo.unitName returns the word for what is counted, and purchasedProduct the product that is bought.
 
-// summary returns the recommendation in a few words. level says how much attention it needs: "fail", "warn", "ok", or
-// "" for a neutral statement. An uncertain recommendation is at least a warning.
-func (p *productInfo) summary() (level, text string) {
+// recommendationSummary returns the recommendation in a few words. level says how much attention it needs: "fail",
+// "warn", "ok", or "" for a neutral statement. An uncertain recommendation is at least a warning.
+func (p *productInfo) recommendationSummary() (level, text string) {
 	level, text = p.describeAction()
 	if p.recommendation != nil && p.recommendation.Range != nil {
 		if level != "fail" {
@@ -46,7 +46,7 @@ func (p *productInfo) uncertaintyClause() string {
 	return fmt.Sprintf(", but check first: you need %s in all", p.recommendation.Range)
 }
 
-// describeAction is like summary, but ignores how certain the recommendation is.
+// describeAction is like recommendationSummary, but ignores how certain the recommendation is.
 func (p *productInfo) describeAction() (level, text string) {
 	switch recommendation := p.recommendation; {
 	case recommendation == nil && len(p.pools) == 0:
@@ -62,13 +62,13 @@ func (p *productInfo) describeAction() (level, text string) {
 	case recommendation.Advice == recommend.Buy && len(recommendation.Moves) > 0:
 		return "fail", fmt.Sprintf("%s, and buy %d more", p.describeMoves(), recommendation.Buy)
 	case recommendation.Advice == recommend.Buy:
-		return "fail", "Buy " + humanize.Plural(recommendation.Buy, "more "+p.unit())
+		return "fail", "Buy " + humanize.Plural(recommendation.Buy, "more "+p.unitName())
 	case recommendation.Advice == recommend.HardlyUsed, recommendation.Advice == recommend.Drop:
-		return "", "You could drop " + humanize.Plural(recommendation.Drop, p.unit())
+		return "", "You could drop " + humanize.Plural(recommendation.Drop, p.unitName())
 	case recommendation.Advice == recommend.Keep && p.basedOnPolling():
 		return "", "No shortage was seen"
 	case recommendation.Advice == recommend.Keep:
-		return "ok", "You have enough " + p.unit() + "s"
+		return "ok", "You have enough " + p.unitName() + "s"
 	case recommendation.Advice == recommend.TooEarly:
 		return "", "It is too early for a recommendation"
 	}
@@ -79,7 +79,7 @@ func (p *productInfo) describeAction() (level, text string) {
 func (p *productInfo) describeWhatToCheck() string {
 	switch {
 	case p.poolWithLargestShortage() != "":
-		return "Allocate more of your " + p.unit() + "s to " + p.poolWithLargestShortage()
+		return "Allocate more of your " + p.unitName() + "s to " + p.poolWithLargestShortage()
 	case p.basedOnPolling():
 		return "All seats were often in use"
 	}
@@ -118,13 +118,14 @@ func (p *productInfo) tradeOff() string {
 func (p *productInfo) noteBusyNow(page *ui.Page, used uint64) {
 	if p.hasOwnRecommendation() && p.recommendation.Drop > 0 && used > p.recommendation.Needed() {
 		page.AddNote("warn", nil, "Current usage (%d) is above the recommended %s. Some requests would have to wait "+
-			"at times like this, which your target allows.", used, humanize.Plural(p.recommendation.Needed(), p.unit()))
+			"at times like this, which your target allows.",
+			used, humanize.Plural(p.recommendation.Needed(), p.unitName()))
 	}
 }
 
-// addCurves charts how pools would have fared with other sizes (their Trial), and returns the charted pools. If
-// onlyPool is empty, it charts the first few pools and every pool with a shortage.
-func (p *productInfo) addCurves(page *ui.Page, onlyPool string) (drawn []recommend.PoolResult) {
+// addSimulationCharts charts how pools would have fared with other sizes (their Trial), and returns the charted pools.
+// If onlyPool is empty, it charts the first few pools and every pool with a shortage.
+func (p *productInfo) addSimulationCharts(page *ui.Page, onlyPool string) (drawn []recommend.PoolResult) {
 	if p.recommendation == nil {
 		return nil
 	}
@@ -132,10 +133,10 @@ func (p *productInfo) addCurves(page *ui.Page, onlyPool string) (drawn []recomme
 		selected := onlyPool == "" || onlyPool == pool.Pool
 		deservesChart := len(drawn) < productTableRows || pool.Shortfall > 0
 		if pool.Trial != nil && selected && deservesChart {
-			table := page.AddTable("How many "+p.unit()+"s "+pool.Pool+" needs", "")
+			table := page.AddTable("How many "+p.unitName()+"s "+pool.Pool+" needs", "")
 			table.Lead = reportnoun.PoolSentence(pool)
 			table.HalfWidth = true
-			table.Figure = chart.Curve(pool, p.recommendation.Target, p.unit())
+			table.Figure = chart.Curve(pool, p.recommendation.Target, p.unitName())
 			drawn = append(drawn, pool)
 		}
 	}
@@ -170,7 +171,7 @@ func (p *productInfo) describeMoves() string {
 	if len(names) > 2 {
 		destination = humanize.Plural(len(names), "pool")
 	}
-	return fmt.Sprintf("Move %s to %s", humanize.Plural(seats, p.unit()), destination)
+	return fmt.Sprintf("Move %s to %s", humanize.Plural(seats, p.unitName()), destination)
 }
 
 // destinationName returns a pool's name, or its site's name if the product has no other pool there.
@@ -184,7 +185,7 @@ func (p *productInfo) destinationName(pool recommend.PoolResult) string {
 
 // addRecommendation begins a product's page with its recommendation, and with what the user may do about it.
 func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) {
-	level, text := product.summary()
+	level, text := product.recommendationSummary()
 	if product.recommendation == nil {
 		if len(product.pools) == 0 && len(product.contracts) > 0 && req.HasRight(roles.MayList) {
 			page.Callout = createPoolCallout(req, product, text+".")
@@ -194,7 +195,7 @@ func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) {
 	page.Callout = &ui.Callout{Level: level, Title: text + ".", Text: product.explanation()}
 	addSeatPrice(req, page, product)
 	if product.recommendation.Advice == recommend.Move {
-		page.Callout.Title = fmt.Sprintf("You don't need more %ss. %s.", product.unit(), text)
+		page.Callout.Title = fmt.Sprintf("You don't need more %ss. %s.", product.unitName(), text)
 	}
 	if len(product.recommendation.Moves) > 0 {
 		link := ui.Link{Text: product.describeMoves(), URL: product.moveURL()}
@@ -206,7 +207,7 @@ func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) {
 	if product.recommendation.Buy > 0 || len(page.Callout.Actions) > 0 {
 		page.Callout.Actions = append(page.Callout.Actions, requestLinks...)
 	} else {
-		product.actions = requestLinks
+		product.poolTableActions = requestLinks
 	}
 }
 
@@ -233,7 +234,7 @@ func addSeatPrice(req *web.Request, page *ui.Page, product *productInfo) {
 	if product.recommendation.Price > 0 {
 		link.Text = "Edit the price"
 		amount := recommend.Money(product.recommendation.Price, product.recommendation.Currency)
-		page.Lead = humanize.JoinNonEmpty(" ", page.Lead, "A "+product.unit()+" costs "+amount+" a year.")
+		page.Lead = humanize.JoinNonEmpty(" ", page.Lead, "A "+product.unitName()+" costs "+amount+" a year.")
 	}
 	page.Actions = req.LinksIf(roles.MayAdminister, link)
 }
@@ -275,7 +276,7 @@ func noteRequestsToVendor(req *web.Request, page *ui.Page, product *productInfo,
 	for _, request := range resp.Value.Requests {
 		if request.State == "open" && request.Product == product.purchasedProduct() {
 			page.AddNote("ok", []ui.Link{{Text: "View requests", URL: "/requests"}},
-				"You have already asked the vendor for %s.", humanize.Plural(request.Seats, "more "+product.unit()))
+				"You have already asked the vendor for %s.", humanize.Plural(request.Seats, "more "+product.unitName()))
 		}
 	}
 }

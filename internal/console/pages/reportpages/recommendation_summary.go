@@ -30,7 +30,7 @@ func SummariseRecommendations(req *web.Request, page *ui.Page) {
 	drop := filter(func(x recommend.Recommendation) bool { return x.Drop > 0 })
 
 	noteProducts(page, "fail", "Buy more: ", buy, describeYearlyEffect(buy), func(product *productInfo) string {
-		return humanize.Plural(product.recommendation.Buy, product.unit())
+		return humanize.Plural(product.recommendation.Buy, product.unitName())
 	})
 	noteProducts(page, "warn", "Move between pools: ", move, "", func(product *productInfo) string {
 		return strings.TrimPrefix(product.describeMoves(), "Move ")
@@ -41,7 +41,7 @@ func SummariseRecommendations(req *web.Request, page *ui.Page) {
 	})
 	tradeOff := humanize.JoinNonEmpty(" ", describeYearlyEffect(drop), recommend.TradeOff(drop...))
 	noteProducts(page, "ok", "You could drop: ", drop, tradeOff, func(product *productInfo) string {
-		return humanize.Plural(product.recommendation.Drop, product.unit())
+		return humanize.Plural(product.recommendation.Drop, product.unitName())
 	})
 	if len(buy)+len(drop) > 0 {
 		page.Callout = totalCallout(reportnoun.TotalOf(all...), len(buy), len(drop))
@@ -69,10 +69,10 @@ func noteProducts(
 	var parts []ui.Link // a part without a URL is plain text
 	for i, recommendation := range list[:min(len(list), web.MaxNotes)] {
 		product := &productInfo{
-			name:           recommendation.Product,
-			vendor:         recommendation.Vendor,
-			ambiguous:      recommendation.Vendor != "",
-			recommendation: &recommendation,
+			name:            recommendation.Product,
+			vendor:          recommendation.Vendor,
+			nameIsAmbiguous: recommendation.Vendor != "",
+			recommendation:  &recommendation,
 		}
 		if recommendation.Units {
 			product.unitProduct = recommendation.Product

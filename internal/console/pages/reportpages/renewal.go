@@ -82,7 +82,7 @@ func addRenewalFilters(req *web.Request, page *ui.Page) (RenewalOf, error) {
 			seenContracts[contract.ID] = true
 		}
 		for _, pool := range product.pools {
-			servers[serverOf(pool)] = true
+			servers[monitoredServerOf(pool)] = true
 		}
 	}
 	for _, contract := range userContracts {
@@ -158,7 +158,9 @@ func fillRenewal(req *web.Request, page *ui.Page, selection RenewalOf) error {
 // narrowProductsToServer leaves each product only its pools on one monitored server, and no contracts.
 func narrowProductsToServer(products []*productInfo, server string) {
 	for _, product := range products {
-		product.pools = slices.DeleteFunc(product.pools, func(pool apiv1.Pool) bool { return serverOf(pool) != server })
+		product.pools = slices.DeleteFunc(product.pools, func(pool apiv1.Pool) bool {
+			return monitoredServerOf(pool) != server
+		})
 		product.contracts = nil
 	}
 }
@@ -200,12 +202,12 @@ func (p *productInfo) hasUnmonitoredPool() bool {
 // would have fared with other sizes.
 func addProductRenewalDetails(req *web.Request, page *ui.Page, product *productInfo, from time.Time, server string) {
 	query := reportQuery{Request: req, Span: core.Span{Product: product.name, From: from}, serverFilter: server}
-	if product.ambiguous { // another vendor has a product of the same name
+	if product.nameIsAmbiguous {
 		query.vendorFilter = product.vendor
 	}
 	// Only the timeline's figure is needed, so it is drawn on a page that is thrown away.
 	history := &productHistory{productInfo: product, page: new(ui.Page), reportQuery: query}
-	_, advice := product.summary()
+	_, advice := product.recommendationSummary()
 	title := product.name + ": " + strings.ToLower(advice[:1]) + advice[1:]
 	table := page.AddTable(title, "No usage was recorded in this period.")
 	table.Lead = product.explanation()
@@ -214,11 +216,11 @@ func addProductRenewalDetails(req *web.Request, page *ui.Page, product *productI
 		table.Lead += " Move " + reportnoun.Moves(product.recommendation.Moves) + "."
 	}
 	const anyPool = ""
-	product.addCurves(page, anyPool)
+	product.addSimulationCharts(page, anyPool)
 }
 
-// serverOf returns the name of a monitored pool's server, or "".
-func serverOf(x apiv1.Pool) string {
+// monitoredServerOf returns the name of a monitored pool's server, or "".
+func monitoredServerOf(x apiv1.Pool) string {
 	if x.Watch == nil {
 		return ""
 	}
@@ -248,7 +250,7 @@ func (p *productInfo) isSelectedBy(selection RenewalOf) bool {
 func (p *productInfo) passesServerFilter(server string) bool {
 	// The report with the recommendations is already filtered by server.
 	inReport := p.recommendation != nil
-	onServer := func(pool apiv1.Pool) bool { return serverOf(pool) == server }
+	onServer := func(pool apiv1.Pool) bool { return monitoredServerOf(pool) == server }
 	return server == "" || inReport || slices.ContainsFunc(p.pools, onServer)
 }
 
@@ -280,7 +282,7 @@ func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, cur
 		name := product.title()
 		recommendation := product.recommendation
 		if recommendation == nil {
-			purchased, _ := product.purchased(req)
+			purchased, _ := product.purchasedSeats(req)
 			price := priceOf(req, product.name, product.vendor)
 			table.AddRow(name, expiries, purchased, "", "not in any pool", priceCell(price, currency), "", "", "")
 			currentCost += price * float64(purchased)

@@ -27,13 +27,13 @@ import (
 type reportKind struct {
 	// path is the last part of the report's URL, and question tells the user what the report answers.
 	path, title, question string
-	// days is the length of the default period, or presentOnly, or lastYear.
-	days uint32
+	// defaultDays is the length of the default period, or presentOnly, or lastYear.
+	defaultDays uint32
 	// fill runs the report and puts its result into a table.
 	fill func(*reportQuery, *ui.Section) error
 }
 
-// Special values of reportKind.days.
+// Special values of reportKind.defaultDays.
 const (
 	// presentOnly marks a report about the present, which has no period.
 	presentOnly = 0
@@ -46,31 +46,31 @@ var reportKinds = []reportKind{
 	{
 		path: "usage", title: "Usage", question: "How many seats were in use? " +
 			"Choose a pool for daily values, and a period of up to 2 days for hourly values.",
-		days: 30, fill: fillUsageReport,
+		defaultDays: 30, fill: fillUsageReport,
 	},
 	{
-		path:     "refusals", // the released URL of the denials report
-		title:    "Denials",
-		question: "Why were people denied a seat, and would more seats have helped?",
-		days:     30,
-		fill:     fillDenialReport,
+		path:        "refusals", // the released URL of the denials report
+		title:       "Denials",
+		question:    "Why were people denied a seat, and would more seats have helped?",
+		defaultDays: 30,
+		fill:        fillDenialReport,
 	},
 	{
-		path:     "idle",
-		title:    "Idle seats",
-		question: "Who holds a seat but doesn't seem to be using it?",
-		days:     presentOnly,
-		fill:     fillIdleReport,
+		path:        "idle",
+		title:       "Idle seats",
+		question:    "Who holds a seat but doesn't seem to be using it?",
+		defaultDays: presentOnly,
+		fill:        fillIdleReport,
 	},
 	{
 		path: "forecast", title: "Forecast",
-		question: "When will the seats run out? A forecast needs three weeks of usage data.",
-		days:     lastYear, fill: fillForecastReport,
+		question:    "When will the seats run out? A forecast needs three weeks of usage data.",
+		defaultDays: lastYear, fill: fillForecastReport,
 	},
 	{
 		path: "what-if", title: "What if",
-		question: "How many requests would have gone unserved if a pool had more or fewer seats?",
-		days:     lastYear, fill: fillWhatIfReport,
+		question:    "How many requests would have gone unserved if a pool had more or fewer seats?",
+		defaultDays: lastYear, fill: fillWhatIfReport,
 	},
 }
 
@@ -93,15 +93,15 @@ func IndexPage(*web.Request) (*ui.Page, error) {
 type reportQuery struct {
 	*web.Request
 	core.Span
-	// extraSize is an additional pool size for the what-if report.
-	extraSize uint32
-	showNames bool
+	// whatIfSize is an additional pool size for the what-if report.
+	whatIfSize uint32
+	showNames  bool
 	// vendorFilter chooses the vendor, if several have a product with the same name.
 	vendorFilter string
 	// serverFilter chooses the pools of a monitored server.
 	serverFilter string
-	// inUnits has the pools that count units, of which a seat may take several, instead of seats.
-	inUnits map[string]bool
+	// poolCountsUnits has the pools that count units, of which a seat may take several, instead of seats.
+	poolCountsUnits map[string]bool
 	// notes are the caveats of the last report that was run.
 	notes []string
 }
@@ -118,7 +118,7 @@ func ReportPage(req *web.Request) (*ui.Page, error) {
 		Title: "Result", Empty: "There is no data for this selection.",
 	}
 	page := &ui.Page{Title: kind.title, Lead: kind.question, Filter: &ui.Form{Button: "Show"}}
-	pools, err := query.poolNames()
+	pools, err := query.loadPoolNames()
 	if err != nil {
 		return nil, err
 	}
@@ -172,9 +172,9 @@ func reportedPersonCell(req *web.Request, name string) ui.Cell {
 	return req.PersonCell(name)
 }
 
-// poolNames returns the pools that the user can choose from. A user who may not list pools gets the
-// pools that occur in the last week's reports. For other users, poolNames also fills in r.inUnits.
-func (r *reportQuery) poolNames() (names []string, err error) {
+// loadPoolNames returns the pools that the user can choose from. A user who may not list pools gets the
+// pools that occur in the last week's reports. For other users, loadPoolNames also fills in r.poolCountsUnits.
+func (r *reportQuery) loadPoolNames() (names []string, err error) {
 	if !r.HasRight(roles.MayList) {
 		lastWeek := &reportQuery{Request: r.Request, Span: core.Span{From: r.Now.Add(-7 * web.Day).Truncate(web.Day)}}
 		result, err := lastWeek.run(report.Question{Kind: "usage", By: "all"})
@@ -187,10 +187,10 @@ func (r *reportQuery) poolNames() (names []string, err error) {
 		return names, nil
 	}
 	pools, err := r.AllPools()
-	r.inUnits = map[string]bool{}
+	r.poolCountsUnits = map[string]bool{}
 	for _, pool := range pools {
 		names = append(names, pool.Definition.Name)
-		r.inUnits[pool.Definition.Name] = pool.Units != ""
+		r.poolCountsUnits[pool.Definition.Name] = pool.Units != ""
 	}
 	return names, err
 }
@@ -241,12 +241,12 @@ func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
 	endOfToday := time.Date(year, month, today+1, 0, 0, 0, 0, r.Zone)
 	end := &endOfToday // the default; parsing replaces the pointer if the user has chosen a day
 	var days uint32
-	if kind.days != presentOnly {
+	if kind.defaultDays != presentOnly {
 		kind.addDaysField(form, &days)
 		form.AddLastDay("to", "Up to", r.Zone, &end).Require()
 	}
 	if kind.path == "what-if" {
-		ui.AddNumber(form, "seats", "Also try this many seats", &r.extraSize)
+		ui.AddNumber(form, "seats", "Also try this many seats", &r.whatIfSize)
 	}
 	if kind.path == "idle" && r.HasRight(roles.MaySeeNames) {
 		form.AddCheckbox("names", "Show names instead of pseudonyms (recorded in the audit trail)", &r.showNames)
@@ -263,10 +263,10 @@ func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
 // chooses the period.
 func (kind reportKind) addDaysField(form *ui.Form, days *uint32) {
 	label := "Days (default: one year)"
-	required := kind.days != lastYear
+	required := kind.defaultDays != lastYear
 	if required {
 		label = "Days"
-		*days = kind.days
+		*days = kind.defaultDays
 	}
 	field := ui.AddNumber(form, "days", label, days)
 	field.Required = required
@@ -276,9 +276,9 @@ func (kind reportKind) addDaysField(form *ui.Form, days *uint32) {
 func (r *reportQuery) setPeriod(form *ui.Form, kind reportKind, days uint32, end, endOfToday time.Time) bool {
 	const maxDays = 3660 // ten years
 	switch {
-	case kind.days == presentOnly:
+	case kind.defaultDays == presentOnly:
 		// A report about the present has no period.
-	case kind.days == lastYear && days == 0:
+	case kind.defaultDays == lastYear && days == 0:
 		// Leave the start to the node, and also the end unless the user chose another day than today.
 		r.To = end.UTC()
 		if end.Equal(endOfToday) {

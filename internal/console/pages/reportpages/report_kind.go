@@ -67,7 +67,7 @@ func fillUsageOverTime(query *reportQuery, table *ui.Section) error {
 		query.AddRow(table, append([]any{start}, columns.Values(point)...))
 	}
 	unit := "seat"
-	if query.inUnits[query.Pool] {
+	if query.poolCountsUnits[query.Pool] {
 		unit = "unit"
 	}
 	table.Figure = chart.Timeline(result.Points, query.Zone, unit)
@@ -166,11 +166,11 @@ func fillWhatIfReport(query *reportQuery, table *ui.Section) error {
 	if err != nil {
 		return err
 	}
-	if query.extraSize > 0 && len(result.Scenarios) > 0 {
-		// The user wants to try a further size, extraSize. A question can only name differences from the pool's current
-		// size, which the first answer has just revealed, so ask again.
+	if query.whatIfSize > 0 && len(result.Scenarios) > 0 {
+		// The user wants to try a further size, whatIfSize. A question can only name differences from the pool's
+		// current size, which the first answer has just revealed, so ask again.
 		currentSize := int64(min(result.Scenarios[0].Size, math.MaxInt32))
-		question.SeatChanges = append(question.SeatChanges, int64(query.extraSize)-currentSize)
+		question.SeatChanges = append(question.SeatChanges, int64(query.whatIfSize)-currentSize)
 		if result, err = query.run(question); err != nil {
 			return err
 		}
