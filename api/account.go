@@ -219,7 +219,7 @@ func (s *service) accountConverter(v *fsm.View) func(*accounts.Account) apiv1.Ac
 	return func(a *accounts.Account) apiv1.Account {
 		out := s.convertAccount(a)
 		out.Login = s.loginStatusOf(v, a.Serial, a)
-		out.LastLogin = convert.OptionalTime(a.LoginMs)
+		out.LastLogin = convert.OptionalTime(a.LastLoginDayMs)
 		out.ExternalID = a.Profile.GetExternalId()
 		return out
 	}

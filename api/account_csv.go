@@ -36,11 +36,11 @@ func (s *service) readListOptions(c *call, serial uint64) (accountlist.Options, 
 	}
 	options := accountlist.Options{
 		Area:        c.query.Text(string(accountlist.OptionArea), signed.CheckName),
-		Name:        readColumnOption(accountlist.OptionName),
-		ID:          readColumnOption(accountlist.OptionID),
-		State:       readColumnOption(accountlist.OptionState),
+		NameColumn:  readColumnOption(accountlist.OptionName),
+		IDColumn:    readColumnOption(accountlist.OptionID),
+		StateColumn: readColumnOption(accountlist.OptionState),
 		DisplayName: func(option accountlist.Option) string { return "the parameter " + string(option) },
-		Areas:       func() ([]string, error) { return s.readInstanceAreaNames(c, serial) },
+		ListAreas:   func() ([]string, error) { return s.readInstanceAreaNames(c, serial) },
 	}
 	return options, c.query.Err()
 }
@@ -54,7 +54,7 @@ func checkColumnOptionLength(field, value string) error {
 
 // readInstanceAreaNames returns an instance's areas, which are its categories of users.
 func (s *service) readInstanceAreaNames(c *call, serial uint64) (areas []string, err error) {
-	v, _, err := s.Node.Read(c.ctx, Read{})
+	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +85,7 @@ func readAccounts(file []byte, options accountlist.Options) ([]*fsmpb.ListedAcco
 			Line:       uint32(account.Line), //nolint:gosec // G115: a body has far fewer than 2^32 lines
 		}
 	}
-	return list, apiv1.Imported{Columns: parsed.Columns, Note: strings.Join(parsed.Notes, "; ")}, nil
+	return list, apiv1.Imported{Columns: parsed.ColumnSummary, Note: strings.Join(parsed.Notes, "; ")}, nil
 }
 
 // malformedListProblem turns the faults of an account list into an error response that lists the rejected rows. It

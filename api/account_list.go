@@ -169,7 +169,7 @@ func (s *service) dropUsedLists(c *call, serial uint64, uploaded *fsmpb.StagedLi
 // dropStagedLists drops the named staged lists if they exist. It ignores errors, because staged lists
 // expire after an hour anyway.
 func (s *service) dropStagedLists(c *call, serial uint64, lists ...string) {
-	v, _, err := s.Node.Read(c.ctx, Read{})
+	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
 	if err != nil {
 		return
 	}
@@ -196,14 +196,14 @@ func (s *service) dropStaged(c *call) (*response, error) {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: &fsmpb.DropStaged{Serial: serial, Staging: name}}}
 	// An import drops its list, and clients then drop it again to be safe. The state machine would reject the second
 	// drop, and record that in the audit trail. So this node returns the same error and headers by itself.
-	v, _, err := s.Node.Read(c.ctx, Read{})
+	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
 	if err == nil && isRedundantDrop(c, v, serial, name) {
 		c.setViewHeaders(v)
 		c.responseHeader.Set("Idempotency-Key", c.requestID)
 		if err := c.authoriseCommand(v, body); err != nil {
 			return nil, err
 		}
-		return nil, problems.FromRefusal(accounts.NotStaged(name))
+		return nil, problems.FromRefusal(accounts.NotStagedRefusal(name))
 	}
 	_, err = s.runCommand(c, body)
 	return &response{status: http.StatusNoContent}, err

@@ -19,7 +19,7 @@ func (f *fixture) csv(serial int, text string) *reply {
 }
 
 func stagedAs(staging string, parts uint32, list ...*fsmpb.ListedAccount) apiv1.StagedList {
-	sum := accounts.ListedSum(list)
+	sum := accounts.AccountListChecksum(list)
 	return apiv1.StagedList{Staging: staging, Parts: parts, Sha256: hex.EncodeToString(sum[:])}
 }
 

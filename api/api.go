@@ -42,11 +42,11 @@ import (
 
 // Default values for Options.
 const (
-	DefaultMaxBody        = 1 << 20
-	DefaultMaxBackup      = 8 << 30
-	DefaultRequestTimeout = 10 * time.Second
-	DefaultMaxWaits       = 1000
-	DefaultMaxWaitsEach   = 250
+	DefaultMaxBody           = 1 << 20
+	DefaultMaxBackup         = 8 << 30
+	DefaultRequestTimeout    = 10 * time.Second
+	DefaultMaxWaits          = 1000
+	DefaultMaxWaitsPerCaller = 250
 )
 
 // Options configure the handler that New returns.
@@ -55,16 +55,16 @@ type Options struct {
 	Node Node
 	// Tokens are the bearer tokens from the node's configuration.
 	Tokens []Token
-	// Certified maps a verified client certificate to a principal. It returns ErrNoRole if the certificate has no role.
-	// If it is nil, certificates grant no roles.
-	Certified func(*x509.Certificate) (roles.Principal, error)
-	// Issued maps an OpenID Connect token to a principal. It is nil if no issuer is configured. Its
+	// VerifyCertificate maps a verified client certificate to a principal. It returns ErrNoRole if the certificate has
+	// no role. If it is nil, certificates grant no roles.
+	VerifyCertificate func(*x509.Certificate) (roles.Principal, error)
+	// VerifyOIDCToken maps an OpenID Connect token to a principal. It is nil if no issuer is configured. Its
 	// errors are NodeErrors: unauthorized, forbidden, or not_ready while the issuer is unreachable.
 	// With forbidden, the returned principal may still name a person.
-	Issued func(ctx context.Context, token string) (roles.Principal, error)
-	// Authority returns the CA certificate that clients need, as PEM. It may be nil, or return nil, if
+	VerifyOIDCToken func(ctx context.Context, token string) (roles.Principal, error)
+	// CACertificate returns the CA certificate that clients need, as PEM. It may be nil, or return nil, if
 	// the system's CAs are enough.
-	Authority func() []byte
+	CACertificate func() []byte
 	// PublicURL is the cluster's public address, or "". It replaces the members' addresses in connection files.
 	PublicURL string
 	// LoginProvider tells `licet login` where to get an OpenID Connect token.
@@ -89,7 +89,7 @@ type Options struct {
 	// MaxWaits limits the number of long-running requests: ticket waits, event streams and CPU
 	// profiles. MaxWaitsPerCaller is the same limit per principal and per address. 0 means
 	// DefaultMaxWaits and DefaultMaxWaitsPerCaller.
-	MaxWaits, MaxWaitsEach int
+	MaxWaits, MaxWaitsPerCaller int
 	// Profiling lets operators fetch pprof profiles from the node.
 	Profiling bool
 	// TrustedProxies are the networks whose X-Forwarded-For says where a request for seats came from.
@@ -171,7 +171,7 @@ func New(o Options) (*Handler, error) {
 	o.fillInDefaults()
 	s := &service{
 		Options:      o,
-		longRequests: limits.WaitCounter{MaxTotal: o.MaxWaits, MaxPerCaller: o.MaxWaitsEach},
+		longRequests: limits.WaitCounter{MaxTotal: o.MaxWaits, MaxPerCaller: o.MaxWaitsPerCaller},
 		drainStarted: make(chan struct{}),
 		decodeBudget: semaphore.NewWeighted(maxDecodingBytes),
 		poolCache:    newPoolCache(),
@@ -199,7 +199,7 @@ func (o *Options) fillInDefaults() {
 		o.RequestTimeout = DefaultRequestTimeout
 	}
 	o.MaxWaits = cmp.Or(o.MaxWaits, DefaultMaxWaits)
-	o.MaxWaitsEach = cmp.Or(o.MaxWaitsEach, DefaultMaxWaitsEach)
+	o.MaxWaitsPerCaller = cmp.Or(o.MaxWaitsPerCaller, DefaultMaxWaitsPerCaller)
 	if o.Meter == nil {
 		o.Meter = noopMeter{}
 	}

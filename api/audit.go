@@ -52,7 +52,7 @@ func (s *service) listAudit(c *call) (*response, error) {
 	defer scan.indexSearch.Close()
 	if !from.IsZero() {
 		// Translate the start time into the number of the last entry before that time.
-		earlier, err := auditdir.LastBefore(from.UnixMilli(), lastSeq, v.ClockSetbacks(), scan.readEntries)
+		earlier, err := auditdir.LastEntryBefore(from.UnixMilli(), lastSeq, v.ClockSetbacks(), scan.readEntries)
 		if err != nil {
 			return nil, err
 		}

@@ -26,8 +26,8 @@ func newFoldedFixture(t *testing.T) *fixture {
 		ask := &fsmpb.Checkout{Pool: "design", Product: "cad", User: fmt.Sprint("person-", person)}
 		f.node.propose(t, slices.Repeat([]*fsmpb.Body{{Kind: &fsmpb.Body_Checkout{Checkout: ask}}}, 5)...)
 	}
-	o := auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 <<
-		30, Seal: func(row, index uint64, chain, kept auditfile.Hash) (string, error) {
+	o := auditdir.Options{Dir: t.TempDir(), Node: "lyon", MaxFileBytes: 1 << 20, MaxTotalBytes: 1 <<
+		30, SignPack: func(row, index uint64, chain, kept auditfile.Hash) (string, error) {
 		return (&signed.Checkpoint{
 			Cluster: "c", Node: "lyon", Issued: epoch, Index: index, Row: row, Chain: hex.EncodeToString(chain[:]),
 			Kept: hex.EncodeToString(kept[:]),
@@ -41,7 +41,7 @@ func newFoldedFixture(t *testing.T) *fixture {
 	}
 	if err == nil {
 		err = errors.Join(w.Close(), (&audit.Packer{Options: o}).Pack(f.node.now.UnixMilli(), t.Context().Err),
-			f.node.trailIndex.Update(o.Dir, nil, w.Last(), t.Context().Err))
+			f.node.trailIndex.Update(o.Dir, nil, w.LastSeq(), t.Context().Err))
 	}
 	if err == nil {
 		f.node.files, err = auditdir.ReadEntries(o.Dir, 0, 10_000)

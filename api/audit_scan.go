@@ -236,7 +236,7 @@ func (s *auditScan) readPart(part auditindex.Part, from, to uint64) ([]*trail.Wr
 // over a gap, which may be millions of entries long.
 func (s *auditScan) lastStoredSeqBefore(seq uint64) uint64 {
 	const anyTime = math.MaxInt64
-	entry, err := auditdir.LastBefore(anyTime, seq-1, nil, s.readEntries)
+	entry, err := auditdir.LastEntryBefore(anyTime, seq-1, nil, s.readEntries)
 	switch {
 	case err != nil:
 		return seq - 1 // the next read will report the error

@@ -35,8 +35,8 @@ type Token struct {
 	Principal roles.Principal
 }
 
-// NewToken returns a Token with the root role, which may do everything.
-func NewToken(name, token string) Token {
+// NewRootToken returns a Token with the root role, which may do everything.
+func NewRootToken(name, token string) Token {
 	return Token{sha256.Sum256([]byte(token)), roles.Principal{Kind: roles.ByFile, ID: name, Role: roles.Root}}
 }
 
@@ -45,7 +45,7 @@ func NewMetricsToken(name, token string) Token {
 	return Token{sha256.Sum256([]byte(token)), roles.Principal{Kind: roles.ByFile, ID: name, Role: roles.Scraper}}
 }
 
-func hasRight(p roles.Principal, right roles.Right) bool { return p.WhyNot(right) == "" }
+func hasRight(p roles.Principal, right roles.Right) bool { return p.DenialReason(right) == "" }
 
 func isCompanySignIn(p roles.Principal) bool { return p.Kind == roles.ByIssuer }
 
@@ -69,7 +69,8 @@ func (s *service) authenticate(c *call) (roles.Principal, error) {
 	}
 	// Blocking a person revokes their API tokens. licet can't revoke a token from their identity provider, so it checks
 	// for a block on each request (rule R7).
-	if principal.Person != "" && s.Node.View().BlockedAt(principal.Scope.Customer, names.Person(principal.Person)) {
+	if principal.Person != "" &&
+		s.Node.View().IsBlockedAtCustomer(principal.Scope.Customer, names.Person(principal.Person)) {
 		denied := problems.FromRefusal(refusals.New(refusals.PersonBlocked, "user", principal.Person))
 		denied.Code = apiv1.CodeForbidden
 		denied.AuthChallenge = problems.ChallengeScope
@@ -101,7 +102,7 @@ func (s *service) identifyCaller(c *call) (roles.Principal, error) {
 		return s.verifyLicenseKey(token)
 	}
 	p, err := s.verifyConfiguredToken(token)
-	if err != nil && s.Issued != nil && isJWT(token) {
+	if err != nil && s.VerifyOIDCToken != nil && isJWT(token) {
 		return s.verifyOIDCToken(c, token)
 	}
 	return p, err
@@ -142,7 +143,7 @@ func (s *service) verifyLicenseKey(text string) (roles.Principal, error) {
 func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error) {
 	// If the token is valid but grants no role, VerifyOIDCToken returns an error together with a principal that names
 	// the person. The two cases below let such a person in despite the error.
-	principal, err := s.Issued(c.ctx, token)
+	principal, err := s.VerifyOIDCToken(c.ctx, token)
 	if assigned := s.assignedRoleToken(c, principal); assigned != nil {
 		principal.Role = assigned.Role
 		principal.Scope = assigned.Scope
@@ -224,7 +225,7 @@ func (s *service) viewForToken(c *call, id uint64) (*fsm.View, error) {
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, catchUpTimeout)
 	defer cancel()
-	v, _, err := s.Node.Read(ctx, Read{})
+	v, _, err := s.Node.Read(ctx, ReadConsistency{})
 	return v, err
 }
 
@@ -266,11 +267,11 @@ var unknownTokenHash [sha256.Size]byte
 // a role.
 func (s *service) verifyCertificate(r *http.Request) (roles.Principal, error) {
 	leaf := clientCertificate(r)
-	if leaf == nil || s.Certified == nil {
+	if leaf == nil || s.VerifyCertificate == nil {
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNoToken,
 			"The request has no Authorization header with a bearer token.")
 	}
-	principal, err := s.Certified(leaf)
+	principal, err := s.VerifyCertificate(leaf)
 	switch {
 	case errors.Is(err, ErrNoRole):
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNoToken,
@@ -303,7 +304,7 @@ func (s *service) authorise(c *call, rt *route) error {
 	if rt.personal && (onlyForPeople || c.personName() != "") {
 		return c.requirePerson()
 	}
-	if reason := principal.WhyNot(rt.right); reason != "" {
+	if reason := principal.DenialReason(rt.right); reason != "" {
 		denied := problems.Forbidden(principal, reason)
 		if rt.right == roles.MayChangeVendorKeys {
 			denied.Next = "Use a token with the role vendor. " +

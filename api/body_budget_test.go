@@ -66,10 +66,11 @@ func TestArrivingBodiesAreBounded(t *testing.T) {
 		}
 	}
 	fill := func() (release func()) {
-		for used := 0; used < intake.Total; {
-			share := contracts.ScaledQuota(intake.Each, intake.Total, used)
+		for used := 0; used < intake.MaxTotalBytes; {
+			share := contracts.ScaledQuota(intake.MaxSenderBytes, intake.MaxTotalBytes, used)
 			body, done := api.Arriving(f.handler).
-				Count(strconv.Itoa(used), io.NopCloser(strings.NewReader(strings.Repeat("x", intake.Free+share))))
+				Count(strconv.Itoa(used),
+					io.NopCloser(strings.NewReader(strings.Repeat("x", intake.UncountedBytes+share))))
 			used += share
 			if release == nil {
 				release = done
@@ -80,11 +81,11 @@ func TestArrivingBodiesAreBounded(t *testing.T) {
 		}
 		return release
 	}
-	f.do(list("first", intake.Free)).want(200)
-	f.do(list("=wrong", intake.Free).bad()).want(400)
+	f.do(list("first", intake.UncountedBytes)).want(200)
+	f.do(list("=wrong", intake.UncountedBytes).bad()).want(400)
 	release := fill()
-	f.do(list("long", intake.Free)).want(503).refused(apiv1.CodeOverloaded)
+	f.do(list("long", intake.UncountedBytes)).want(503).refused(apiv1.CodeOverloaded)
 	f.do(list("short", 1)).want(200)
 	release()
-	f.do(list("long", intake.Free)).want(200)
+	f.do(list("long", intake.UncountedBytes)).want(200)
 }

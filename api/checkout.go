@@ -244,7 +244,7 @@ func (s *service) explainCheckout(c *call) (*response, error) {
 	s.addSimulatedOrigin(c, v, checkout)
 	c.setMayRevoke(checkout)
 	// The holder doesn't affect the decision, so a dummy will do.
-	checkout.Holder = make([]byte, seats.HolderSize)
+	checkout.Holder = make([]byte, seats.HandleHashSize)
 	if checkout.Choice != nil {
 		return s.explainPoolChoice(c, v, checkout)
 	}

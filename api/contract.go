@@ -79,7 +79,7 @@ func (s *service) getContract(c *call) (*response, error) {
 func staleRevisionProblem(v *fsm.View, status *fsmpb.ContractStatus, revision uint64) error {
 	current := status.Revision
 	if stored := v.ContractNamed(status.Id); stored != nil {
-		current = v.TopRevision(stored)
+		current = v.HighestRevisionNumber(stored)
 	}
 	stale := refusals.New(refusals.RevisionStale, "contract", status.Id, "revision", revision, "current", current)
 	return problems.FromRefusal(stale)

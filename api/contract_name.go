@@ -95,7 +95,7 @@ func (s *service) resolveContractsInCommand(c *call, body *fsmpb.Body) (err erro
 func (s *service) resolvePoolContracts(c *call, command *fsmpb.PutPool) (err error) {
 	pool := command.Pool
 	v := s.Node.View()
-	if contracts.IsOwn(pool.Contract) {
+	if contracts.IsResourceContract(pool.Contract) {
 		// The pool holds the company's own shared resources, such as phones, so there is no vendor's contract to
 		// resolve. The command states that it needs the revision of the state machine's rules that allows such pools.
 		command.Rules = rules.Revision4

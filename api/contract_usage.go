@@ -122,7 +122,7 @@ func readUsageMonthParameter(c *call, now time.Time) (month int64, isValid bool)
 // in SetBack.
 func (s *service) recordDataSetback(c *call, reached uint64) {
 	v := s.Node.View()
-	previous := v.Setback()
+	previous := v.DataRollback()
 	alreadyRecorded := previous != nil && c.seenIndex <= previous.Seen
 	if c.seenIndex <= reached || alreadyRecorded {
 		return

@@ -26,7 +26,7 @@ func unlicensedUsers(v *fsm.View, revision *contracts.Contract) map[string]uint6
 	for _, key := range group.Keys() {
 		active = active.Plus(v.ActiveAccounts(key))
 	}
-	return active.Above(granted).Map()
+	return active.ExcessOver(granted).Map()
 }
 
 // similarContractsOfOtherCustomers helps to find a misspelled customer name. For a contract without instances, it
@@ -35,7 +35,7 @@ func unlicensedUsers(v *fsm.View, revision *contracts.Contract) map[string]uint6
 func similarContractsOfOtherCustomers(v *fsm.View, p roles.Principal, contract *contracts.Contract) (keys []string) {
 	hasInstances := func(other *contracts.Contract) bool {
 		const after, limit = 0, 1
-		return len(v.InstancesUsing(other.Key(), after, limit)) > 0
+		return len(v.InstancesInGroupOf(other.Key(), after, limit)) > 0
 	}
 	hosted := p.Scope.Customer != "" || v.IsHosted(contract.Customer())
 	if contract.Doc.Application == "" || hosted || hasInstances(contract) {

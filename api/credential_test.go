@@ -73,7 +73,8 @@ func TestAuditorsBackupLacksWebhookAddresses(t *testing.T) {
 			t.Fatal(err)
 		}
 		w := restored.View().Webhooks()[0]
-		if (w.URL == "https://chat.example/hush") != whole || w.Withheld() == whole || (w.EndedMs == 0) != whole {
+		if (w.URL == "https://chat.example/hush") != whole || w.HasWithheldURL() == whole ||
+			(w.DisabledMs == 0) != whole {
 			t.Errorf("%s restores %+v", role, w)
 		}
 	}

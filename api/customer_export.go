@@ -65,12 +65,12 @@ func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.C
 // addExportedUsage adds the report that the customer's own administrator would get.
 func (s *service) addExportedUsage(stream *trailStream, v *fsm.View, out *apiv1.CustomerExport) error {
 	source := s.reportSource(v)
-	source.Covers = poolHistoryFilter(v, roles.Principal{Scope: roles.Scope{Customer: v.Customer()}})
+	source.MaySeePool = poolHistoryFilter(v, roles.Principal{Scope: roles.Scope{Customer: v.Customer()}})
 	source.Path = stream.auditDir
-	source.Last = stream.lastSeq
+	source.LastSeq = stream.lastSeq
 	// Spaces, which JSON ignores, keep the connection alive while the report is computed.
-	source.Yield = func(int) error { return stream.yield(func() { stream.writeText(" ") }) }
-	usage, err := source.Answer(report.Question{Kind: "usage", By: "day", Per: string(stats.ByPool)})
+	source.OnProgress = func(int) error { return stream.yield(func() { stream.writeText(" ") }) }
+	usage, err := source.Answer(report.Question{Kind: "usage", GroupBy: "day", SplitBy: string(stats.ByPool)})
 	if err != nil {
 		return err
 	}

@@ -114,7 +114,7 @@ func countOpenRequests(v *fsm.View) (n uint64) {
 // addSeatTotals adds up the purchased and used seats and named users of the contracts that are in force.
 func addSeatTotals(v *fsm.View, out *apiv1.Customer) {
 	for _, contract := range v.Contracts("", math.MaxInt) {
-		if contract.Ended || contract.NotStarted || v.IsSuperseded(contract.Contract) {
+		if contract.Ended || contract.NotStarted || v.IsSupersededTrial(contract.Contract) {
 			continue
 		}
 		for _, product := range v.Products(contract.Contract) {

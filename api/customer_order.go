@@ -282,7 +282,7 @@ func (o *order) claimCustomerName() error {
 // isEarlyRefund reports whether a contract is a refund that has overtaken its purchase, and so never had a pool. Such a
 // contract doesn't reserve the customer's name.
 func isEarlyRefund(c accounts.ContractStatus) bool {
-	return c.Ended && cameWithOrder(c.Contract) && !c.Pooled
+	return c.Ended && cameWithOrder(c.Contract) && !c.UsedByPool
 }
 
 // claimFreeName is claimCustomerName for a name that nobody uses yet.
@@ -458,7 +458,7 @@ func (o *order) isRepeat() bool {
 	if len(o.steps) > 1 || !o.previousRevision.HasRevision(o.contract.Doc.Revision) {
 		return false
 	}
-	gotFirstPool := o.previousRevision.Pooled != o.currentRevision().Pooled
+	gotFirstPool := o.previousRevision.UsedByPool != o.currentRevision().UsedByPool
 	return !gotFirstPool
 }
 
@@ -490,7 +490,7 @@ func (o *order) buildResponse() (resp *response, err error) {
 	}
 	out.Desktops, err = o.findCreatedToken(desktops)
 	if out.Desktops != nil && out.Desktops.Token != "" {
-		out.ConnectionString = o.connectionFor(o.call, out.Desktops.Token).Line()
+		out.ConnectionString = o.connectionFor(o.call, out.Desktops.Token).ConnectionString()
 	}
 	return okResponse(out), err
 }
@@ -503,8 +503,8 @@ func (s *service) connectionFor(c *call, token string) connection.File {
 		ownURL.Scheme = "https"
 	}
 	var ca []byte
-	if s.Authority != nil {
-		ca = s.Authority()
+	if s.CACertificate != nil {
+		ca = s.CACertificate()
 	}
 	if s.PublicURL != "" {
 		return connection.New([]string{s.PublicURL}, nil, ca, token)

@@ -53,7 +53,7 @@ func (o *order) simulateOrderedPools() ([]*fsmpb.Pool, error) {
 		return nil, err
 	}
 	// An order is a repeat if the cluster already has this revision of the contract, and the contract has had a pool.
-	if o.alreadyLoaded && o.previousRevision.Pooled {
+	if o.alreadyLoaded && o.previousRevision.UsedByPool {
 		return nil, nil
 	}
 	return convert.List(simulation.plannedState.ContractPools(o.contract.Key()), func(p *seats.Pool) *fsmpb.Pool {

@@ -25,7 +25,7 @@ func (o *order) userWarnings() (warnings []string) {
 		return nil
 	}
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
-	if separate := o.plannedState.SeparateFrom(contract.Key()); len(separate) > 0 {
+	if separate := o.plannedState.UnintentionallySeparateFrom(contract.Key()); len(separate) > 0 {
 		advice := "sign revisions of these contracts that name the same application"
 		if !o.plannedState.Follows(rules.InstancesFollowContracts) {
 			advice = "finalise the cluster's upgrade. A purchase then takes over from a trial; otherwise " + advice
@@ -78,7 +78,7 @@ func bindingEnd(c *contracts.Contract) time.Time {
 func (o *order) waitingUserWarnings() (warnings []string) {
 	for _, instance := range o.plannedState.InstancesOf(o.plannedState.GroupOf(o.contract.Key()), math.MaxInt) {
 		status, _ := o.plannedState.Instance(instance.Serial)
-		for _, free := range o.plannedState.Limits(instance).Above(status.Active) {
+		for _, free := range o.plannedState.Limits(instance).ExcessOver(status.Active) {
 			licensable := min(free.N, o.plannedState.Shortage(instance.Serial, free.Name).Waiting)
 			// Queued accounts get their licenses without a sync (rule A11), so they need no warning.
 			queued := o.plannedState.CountAccounts(instance.Serial, accounts.QueuedIn, free.Name)

@@ -116,8 +116,8 @@ func (o *order) unpooledProducts() []string {
 		return nil
 	case o.loadCommand.Order == nil:
 		// The upgrade is not finalised, so even the products of a future revision need their pools now.
-		return pooling.Unpooled(&o.plannedState.Tables, o.contract)
+		return pooling.UnpooledProducts(&o.plannedState.Tables, o.contract)
 	default:
-		return pooling.Unpooled(&o.plannedState.Tables, current)
+		return pooling.UnpooledProducts(&o.plannedState.Tables, current)
 	}
 }

@@ -43,7 +43,7 @@ func (f *eventFilter) matchesReference(ref subject.Reference) bool {
 	if f.ticket != 0 && ref.Ticket != f.ticket {
 		return false
 	}
-	if ref.Pool == "" && ref.Done && hasSeatID(ref) {
+	if ref.Pool == "" && ref.Changed && hasSeatID(ref) {
 		return true
 	}
 	return (f.pool == "" || ref.Pool == f.pool) && (f.user == "" || names.Key(ref.User) == f.user)

@@ -36,7 +36,7 @@ func (w wire) Close() error { close(w); return nil }
 func (wire) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)} }
 
 func (f *fixture) wire() wire {
-	w, server := make(wire), api.Server(f.handler, api.Timeouts{}, nil)
+	w, server := make(wire), api.NewServer(f.handler, api.Timeouts{}, nil)
 	go func() { _ = server.Serve(w) }()
 	f.t.Cleanup(func() { _ = server.Close() })
 	return w
@@ -209,7 +209,7 @@ func TestEventsStayAliveOverHTTP2(t *testing.T) {
 		f := newAuditFixture(t)
 		protocols := new(http.Protocols)
 		protocols.SetUnencryptedHTTP2(true)
-		w, server := make(wire), api.Server(f.handler, api.Timeouts{}, nil)
+		w, server := make(wire), api.NewServer(f.handler, api.Timeouts{}, nil)
 		server.Protocols = protocols
 		go func() { _ = server.Serve(w) }()
 		dial := func(context.Context, string, string) (net.Conn, error) {
@@ -337,7 +337,7 @@ func TestEventsEnd(t *testing.T) {
 // Streams count towards the limit on waiting requests.
 func TestEventsAreLimited(t *testing.T) {
 	f := newFixture(t)
-	leave := api.FillWaiters(f.handler, api.DefaultMaxWaitsEach, func(int) (string, string) {
+	leave := api.FillWaiters(f.handler, api.DefaultMaxWaitsPerCaller, func(int) (string, string) {
 		return "operator", "198.51.100.7:1"
 	})
 	f.do(events("")).refused(apiv1.CodeOverloaded)

@@ -94,7 +94,7 @@ func Overdraw(h http.Handler, sender string) {
 // limits.
 func AllocationsOfLimits(remote, actor string) float64 {
 	many := Rate{PerSecond: 1_000_000, Burst: 1_000_000}
-	l := limits.NewRateLimiter(Rates{Principal: many, Address: many, Unknown: many})
+	l := limits.NewRateLimiter(Rates{Principal: many, Address: many, Unauthenticated: many})
 	return testing.AllocsPerRun(100, func() {
 		from, now := limits.ClientPrefix(remote), time.Now()
 		l.ByAddress.Take(from, 1, now)

@@ -129,7 +129,7 @@ func TestDeadlineIsBounded(t *testing.T) {
 	f := newFixture(t)
 	var err error
 	f.handler, err = api.New(api.Options{
-		Node: f.node, Tokens: []api.Token{api.NewToken("operator", token)}, RequestTimeout: 50 * time.Millisecond,
+		Node: f.node, Tokens: []api.Token{api.NewRootToken("operator", token)}, RequestTimeout: 50 * time.Millisecond,
 	})
 	if err != nil {
 		t.Fatal(err)

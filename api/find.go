@@ -182,7 +182,7 @@ func (s *nameSearch) searchHistory() {
 		if tooOldToSee || s.predatesPool(requester.Pool, ms) {
 			return
 		}
-		person := s.matchRequester(requester.User, requester.Client, requester.Pool)
+		person := s.matchRequester(requester.User, requester.Host, requester.Pool)
 		if person != nil && (person.LastSeen == nil || person.LastSeen.UnixMilli() < ms) {
 			person.LastSeen = new(time.UnixMilli(ms).UTC())
 		}

@@ -25,7 +25,7 @@ func hashHandle(handle string) []byte {
 		handle = signInHandlePattern().FindStringSubmatch(handle)[ordinaryHandlePart]
 	}
 	sum := sha256.Sum256([]byte(handle))
-	return sum[:seats.HolderSize]
+	return sum[:seats.HandleHashSize]
 }
 
 // newHandle derives the handle for the lease or ticket that one item of the request creates.

@@ -145,8 +145,9 @@ func newBareFixture(t testing.TB) *fixture {
 	})
 	var err error
 	f.handler, err = api.New(api.Options{
-		Node: f.node, Tokens: []api.Token{api.NewToken("operator", token), api.NewMetricsToken("metrics", scrapeToken)},
-		Meter: f.meter, Issued: f.verify, SignIns: fakeSignIns{f},
+		Node:   f.node,
+		Tokens: []api.Token{api.NewRootToken("operator", token), api.NewMetricsToken("metrics", scrapeToken)},
+		Meter:  f.meter, VerifyOIDCToken: f.verify, SignIns: fakeSignIns{f},
 		Log: hclog.New(&hclog.LoggerOptions{Output: f.log, Level: hclog.Debug}), RequestTimeout: time.Minute,
 		MaxBackup: 1 << 20, Profiling: true,
 	})

@@ -185,8 +185,8 @@ func (s *service) getExposure(c *call) (*response, error) {
 	return okResponse(apiv1.Exposure{
 		Safe:       exposure.Safe,
 		NoRideOut:  exposure.NoPartitionGrace,
-		Unanchored: exposure.Unanchored,
-		Away:       exposure.Away,
+		Unanchored: exposure.NoHomeNode,
+		Away:       exposure.RemoteHomeNode,
 		Sites:      exposure.Sites,
 	}), nil
 }

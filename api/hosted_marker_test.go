@@ -221,7 +221,9 @@ func (f *fixture) browser() func(method, path, body string, cookies []*http.Cook
 	var turn sync.Mutex
 	f.t.Cleanup(turn.Lock)
 	pages := console.New(console.Options{
-		Basis: func(string) uint64 { return 1 }, Key: func() ([]byte, error) { return make([]byte, 32), nil }, Log: hclog.NewNullLogger(),
+		InputsVersion: func(string) uint64 { return 1 },
+		CookieKey:     func() ([]byte, error) { return make([]byte, 32), nil },
+		Log:           hclog.NewNullLogger(),
 		API: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			whole := httptest.NewRecorder()
 			turn.Lock()

@@ -65,7 +65,13 @@ func TestShareOfTheRate(t *testing.T) {
 // M6
 func TestShareOfWaitingRequests(t *testing.T) {
 	f, a, b := newSharersFixture(t)
-	t.Cleanup(api.FillWaiters(f.handler, api.DefaultMaxWaitsEach, func(int) (string, string) { return "customer a", "192.0.2.9:1" }))
+	t.Cleanup(
+		api.FillWaiters(
+			f.handler,
+			api.DefaultMaxWaitsPerCaller,
+			func(int) (string, string) { return "customer a", "192.0.2.9:1" },
+		),
+	)
 	wait := func(pool, bearer string) *reply {
 		f.take(pool, "cad", "ann", "").want(201)
 		x := ticket(f.take(pool, "cad", "bob", `,"queue":true`).want(202))
@@ -152,12 +158,13 @@ func TestShareOfConnections(t *testing.T) {
 func TestShareOfBodies(t *testing.T) {
 	f, a, b := newSharersFixture(t)
 	body, release := api.Arriving(f.handler).
-		Count("customer a", io.NopCloser(strings.NewReader(strings.Repeat("x", intake.Free+intake.Each))))
+		Count("customer a",
+			io.NopCloser(strings.NewReader(strings.Repeat("x", intake.UncountedBytes+intake.MaxSenderBytes))))
 	defer release()
 	if _, err := io.Copy(io.Discard, body); err != nil {
 		t.Fatal(err)
 	}
-	list := "name,area\nann,primary" + strings.Repeat("\n", intake.Free)
+	list := "name,area\nann,primary" + strings.Repeat("\n", intake.UncountedBytes)
 	for _, bearer := range []string{a.admin, a.ofInstance} {
 		f.do(request{method: "POST", path: "/v1/instances/1/imports", body: list, usual: bearer}).refused(apiv1.CodeOverloaded)
 	}
@@ -213,7 +220,7 @@ func TestShareOfInstances(t *testing.T) {
 			body: fmt.Sprintf(`{"contract":%q,"name":"i%d","allocation":{"primary":0}}`, contract, n),
 		})
 	}
-	for n := 1; n < contracts.CustomerInstances; n++ {
+	for n := 1; n < contracts.MaxCustomerInstances; n++ {
 		create(a.admin, "a", n).want(201)
 	}
 	create(a.admin, "a", 0).refused(apiv1.CodeCustomerLimitReached)
@@ -225,7 +232,7 @@ func TestShareOfInstances(t *testing.T) {
 func TestShareOfAccounts(t *testing.T) {
 	f, a, b := newSharersFixture(t)
 	var list strings.Builder
-	for n := range contracts.CustomerAccounts + 10 {
+	for n := range contracts.BaseCustomerAccounts + 10 {
 		fmt.Fprintf(&list, `,{"name":"u%d","area":"primary"}`, n)
 	}
 	if w := f.rated("192.0.2.1:1", a.ofInstance, "POST", "/v1/instances/1/syncs", `{"accounts":[`+list.String()[1:]+"]}"); w.Code != 200 {
@@ -255,7 +262,7 @@ func TestShareOfSessions(t *testing.T) {
 	}
 	f.returned(held).want(200)
 	claim(first).want(201)
-	for range contracts.CustomerSessions - 1 {
+	for range contracts.MaxCustomerSessions - 1 {
 		f.take("a", "cad", "ann", "").want(201)
 	}
 	f.take("a", "cad", "ann", "").refused(apiv1.CodeCustomerLimitReached)

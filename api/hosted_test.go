@@ -250,11 +250,14 @@ func TestCustomerStaysWithinHerShare(t *testing.T) {
 		room, status int
 		add          func(visitor, string) *reply
 	}{
-		{contracts.CustomerPools, 201, func(x visitor, name string) *reply { return x.define("POST", name, 1, `,"shared":true`) }},
-		{contracts.CustomerGroups, 200, func(x visitor, name string) *reply {
+		{
+			contracts.MaxCustomerPools, 201,
+			func(x visitor, name string) *reply { return x.define("POST", name, 1, `,"shared":true`) },
+		},
+		{contracts.MaxCustomerGroups, 200, func(x visitor, name string) *reply {
 			return x.ask("PUT", "groups/"+name+"?customer="+x.contract, `{}`)
 		}},
-		{contracts.CustomerTokens - 1, 201, func(x visitor, _ string) *reply {
+		{contracts.MaxCustomerTokens - 1, 201, func(x visitor, _ string) *reply {
 			return x.ask("POST", "tokens", `{"name":"t","role":"site-operator","customer":"`+x.contract+`"}`)
 		}},
 	} {
@@ -265,7 +268,7 @@ func TestCustomerStaysWithinHerShare(t *testing.T) {
 		x.add(birch, "his").want(x.status)
 		x.add(alder.operator(), "more").want(x.status)
 	}
-	users := make([]string, contracts.CustomerMembers)
+	users := make([]string, contracts.MaxCustomerMembers)
 	for i := range users {
 		users[i] = fmt.Sprintf(`"u%d"`, i)
 	}

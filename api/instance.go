@@ -30,7 +30,7 @@ func (s *service) listInstances(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	fetch := func(after uint64, n int) []accounts.InstanceStatus { return v.InstancesUsing(contract, after, n) }
+	fetch := func(after uint64, n int) []accounts.InstanceStatus { return v.InstancesInGroupOf(contract, after, n) }
 	inScope := func(x accounts.InstanceStatus) bool { return v.Covers(c.principal, x.Site, x.Contract) }
 	found := fetchMatching(after, limit, fetch, func(x accounts.InstanceStatus) uint64 { return x.Serial }, inScope)
 	toAPI := func(x accounts.InstanceStatus) apiv1.Instance { return convert.InstanceWithShortages(v, x) }

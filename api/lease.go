@@ -25,10 +25,10 @@ import (
 // listLeases handles GET /v1/leases. It lists leases, sorted by id.
 func (s *service) listLeases(c *call) (*response, error) {
 	filter := seats.LeaseFilter{
-		Pool:    c.query.Text("pool", signed.CheckName),
-		Project: c.query.Text("project", plain.CheckLine),
-		After:   c.query.Number("after", 0, request.MaxID, 0),
-		Named:   readSearchMatcher(c.query),
+		Pool:              c.query.Text("pool", signed.CheckName),
+		Project:           c.query.Text("project", plain.CheckLine),
+		After:             c.query.Number("after", 0, request.MaxID, 0),
+		MatchesUserOrHost: readSearchMatcher(c.query),
 	}
 	if user := c.query.Text("user", request.Normalised(plain.CheckLine)); user != "" {
 		filter.Users = names.Spellings(user)

@@ -71,7 +71,7 @@ func (s *service) loginStatusOf(v *fsm.View, serial uint64, a *accounts.Account)
 	if denial := v.LoginDenial(serial, a, s.Node.Wall().UnixMilli()); denial != "" {
 		message := denial.Error()
 		if denial == signed.DeniedSuspended {
-			message = v.Suspension(roles.Scope{Instance: serial})
+			message = v.SuspensionMessage(roles.Scope{Instance: serial})
 		}
 		return &apiv1.Login{Reason: string(denial), Message: message}
 	}
@@ -87,7 +87,7 @@ func (s *service) reactivateDormant(c *call, a *accounts.Account) (*fsm.View, er
 		p.Cause = err
 		return nil, p
 	}
-	c.consistency = Read{} // the zero value asks for a linearizable read, which includes the reactivation
+	c.consistency = ReadConsistency{} // the zero value asks for a linearizable read, which includes the reactivation
 	return s.readView(c)
 }
 
@@ -99,7 +99,7 @@ func recordLoginCommand(a *accounts.Account) *fsmpb.Body {
 // recordLogin records the date of a login, at most once a day per account. If that fails, the login
 // still succeeds and the next one tries again.
 func (s *service) recordLogin(ctx context.Context, a *accounts.Account) {
-	if a.LoginNoted(s.Node.Wall().UnixMilli()) {
+	if a.HasLoginOnDay(s.Node.Wall().UnixMilli()) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, recordLoginTimeout)

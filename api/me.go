@@ -137,7 +137,7 @@ func (s *service) simulateOwnCheckout(c *call, v *fsm.View, pool, product string
 		User:    c.personName(),
 		Client:  "any",
 		Count:   1,
-		Holder:  make([]byte, seats.HolderSize),
+		Holder:  make([]byte, seats.HandleHashSize),
 	}
 	spelling.NormaliseCheckout(v, checkout)
 	s.addSimulatedOrigin(c, v, checkout) // the caller's address and groups, which access rules may check

@@ -54,7 +54,7 @@ type Node interface {
 	// DryRun returns the outcome that a command would have, without changing anything (rule K7).
 	DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error)
 	// Read returns a view and, for a stale read, the age of its data.
-	Read(ctx context.Context, r Read) (*fsm.View, time.Duration, error)
+	Read(ctx context.Context, r ReadConsistency) (*fsm.View, time.Duration, error)
 	// Trail returns up to limit audit entries that follow entry number after. It reads them from the
 	// view, or from the node's files if the view no longer holds them. It skips entries that this node
 	// doesn't have.
@@ -117,8 +117,8 @@ type Node interface {
 	ID() string
 }
 
-// Read says how up to date a view must be.
-type Read struct {
+// ReadConsistency says how up to date a view must be.
+type ReadConsistency struct {
 	// Stale accepts the node's local state. Otherwise the read is linearizable.
 	Stale bool
 	// MinIndex makes the node wait until it has applied this log index.

@@ -277,7 +277,7 @@ func (n *fakeNode) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome
 	return n.view().DryRun(c, n.now.UnixMilli())
 }
 
-func (n *fakeNode) Read(ctx context.Context, r api.Read) (*fsm.View, time.Duration, error) {
+func (n *fakeNode) Read(ctx context.Context, r api.ReadConsistency) (*fsm.View, time.Duration, error) {
 	if err := n.fault(ctx, "read"); err != nil {
 		return nil, 0, err
 	}
@@ -509,7 +509,7 @@ func (e codedError) Next() string              { return "Do something." }
 func (e codedError) RetryAfter() time.Duration { return e.after }
 
 func (n *fakeNode) History(ctx context.Context, v *fsm.View) (string, error) {
-	w, _, err := audit.Open(auditdir.Options{Dir: n.dir(), Node: n.ID(), FileBytes: 1 << 20, TotalBytes: 1 << 30})
+	w, _, err := audit.Open(auditdir.Options{Dir: n.dir(), Node: n.ID(), MaxFileBytes: 1 << 20, MaxTotalBytes: 1 << 30})
 	if err != nil {
 		return "", err
 	}

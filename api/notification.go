@@ -30,8 +30,10 @@ func (s *service) listNotices(c *call) (*response, error) {
 	return okResponse(page), nil
 }
 
-// EncodeNotice encodes a notice in the API's JSON format, for receivers such as webhooks.
-func EncodeNotice(x *notices.Notice) ([]byte, error) { return json.Marshal(convert.Notification(x)) }
+// EncodeNotification encodes a notice in the API's JSON format, for receivers such as webhooks.
+func EncodeNotification(x *notices.Notice) ([]byte, error) {
+	return json.Marshal(convert.Notification(x))
+}
 
 // testNotice handles POST /v1/notices/test. It sends a test notification to an e-mail address or a webhook.
 func (s *service) testNotice(c *call) (*response, error) {

@@ -41,7 +41,7 @@ func TestDeliveries(t *testing.T) {
 		lost.Ends != nil || !strings.Contains(lost.Detail, "lyon since 2023-11-14 22:13 UTC") {
 		t.Errorf("notification = %+v, want node_lost about lyon to ops@acme.example, with a start and no end", lost)
 	}
-	f.note(1, notices.Attempt{Hopeless: true, Reason: "no such address"})
+	f.note(1, notices.Attempt{FailedPermanently: true, Reason: "no such address"})
 	f.note(2, notices.Attempt{Reason: "it answers 503"})
 	list := into[apiv1.DeliveryList](f.get("/v1/deliveries?limit=1").want(200))
 	d := list.Deliveries[0]

@@ -32,13 +32,13 @@ func (c *call) verifiedGroups(v *fsm.View, checkouts ...*fsmpb.Checkout) []strin
 	if person != "" && slices.ContainsFunc(checkouts, isForOtherUser) {
 		return nil
 	}
-	if len(caller.Groups) <= roles.MaxGroupsAsked {
+	if len(caller.Groups) <= roles.MaxRequestGroups {
 		return caller.Groups
 	}
 	// A user may be in hundreds of groups. Keep those that no rule refers to out of the Raft log.
 	isUnused := func(name string) bool { return !v.GroupIsNamed(name) }
 	referenced := slices.DeleteFunc(slices.Clone(caller.Groups), isUnused)
-	return referenced[:min(len(referenced), seats.MaxVouched)]
+	return referenced[:min(len(referenced), seats.MaxVouchedGroups)]
 }
 
 // addOrigin adds the caller's address and groups to a request for seats. They stay out of the body, so

@@ -33,7 +33,7 @@ func (s *service) forgetPerson(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	v, _, err := s.Node.Read(c.ctx, Read{})
+	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
 	if err != nil {
 		return nil, err
 	}
@@ -186,7 +186,7 @@ func describeErasedTraces(v *fsm.View, search *traces.Search, spellings []string
 // noteKeptHosts finds the person's hosts that are listed in a pool or a group. An erasure doesn't change those lists,
 // so such a host moves from out.AlsoErased to out.KeptMachines.
 func noteKeptHosts(v *fsm.View, hosts []string, out *apiv1.PersonForgotten) {
-	v.ListedMachines(hosts, func(entry, kind, name string) {
+	v.VisitListedMachines(hosts, func(entry, kind, name string) {
 		out.KeptMachines = append(out.KeptMachines, apiv1.KeptMachine{Machine: entry, Kind: kind, Name: name})
 		// The host "pc1" matches the entries "pc1", "pc1*" and "pc1.example.com".
 		isKept := func(host string) bool {

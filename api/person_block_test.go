@@ -94,7 +94,7 @@ func TestBlocksOfCustomers(t *testing.T) {
 		}
 	}
 
-	for i := range fsm.CustomerBlocks / 10 {
+	for i := range fsm.MaxCustomerBlocks / 10 {
 		cmd := &fsmpb.BlockPerson{User: "bob", Customer: "Crane"}
 		for k := range 10 {
 			cmd.Users = append(cmd.Users, fmt.Sprint(max(10*i+k, 1)))

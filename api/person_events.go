@@ -62,7 +62,7 @@ func (s *summary) addEvents(before uint64) error {
 	checkCancelled := s.call.ctx.Err
 	s.beginScan(s.call, s.view, scan, checkCancelled)
 	defer scan.indexSearch.Close()
-	scan.indexSearch.Expect(scan.userEntries)
+	scan.indexSearch.SetKnownMatches(scan.userEntries)
 	// The scan goes back in time, and stops at the last entry before the summary's period.
 	scan.stopSeq = scan.indexSearch.SeqBefore(s.Since.UnixMilli())
 	if err := scan.scanBackward(before); err != nil {

@@ -131,7 +131,7 @@ func (f *personFile) encodeRedacted(m proto.Message) json.RawMessage {
 	}
 	text, err := subject.MessageJSON(m)
 	f.err = cmp.Or(f.err, err)
-	return json.RawMessage(notices.HostsOnly(string(text))) // the path of a webhook's URL is secret
+	return json.RawMessage(notices.StripURLPaths(string(text))) // the path of a webhook's URL is secret
 }
 
 // clearCandidatePools removes the list of pools from each Choice in a message, at any depth.
@@ -182,7 +182,7 @@ func (f *personFile) writeHistory() []apiv1.AuditRange {
 
 // customerPart returns the part of an entry that the calling customer may see, or nil. Other callers see all of it.
 func (f *personFile) customerPart(entry *trail.Write) *trail.Write {
-	if part := entry.Within(f.belongings); part != nil {
+	if part := entry.FilterForCustomer(f.belongings); part != nil {
 		return part
 	}
 	// A renewal has only the number of its lease, so Within can't tell whose it is.

@@ -27,16 +27,22 @@ func TestHerPersonAmongNamesakes(t *testing.T) {
 		f.take("lab", "cad", "eve", "").want(409)
 		ask := &fsmpb.Checkout{
 			Pool: "far", Product: "cad", User: "ann@acme.example", Client: "foreign",
-			Holder: make([]byte, seats.HolderSize),
+			Holder: make([]byte, seats.HandleHashSize),
 		}
 		f.node.propose(t, slices.Repeat([]*fsmpb.Body{{Kind: &fsmpb.Body_Checkout{Checkout: ask}}}, 60)...)
 	}
-	w, _, err := audit.Open(auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 26, TotalBytes: 1 << 30})
+	w, _, err := audit.Open(
+		auditdir.Options{Dir: t.TempDir(), Node: "lyon", MaxFileBytes: 1 << 26, MaxTotalBytes: 1 << 30},
+	)
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = w.Append(f.node.view())
-	if err := errors.Join(err, w.Close(), f.node.trailIndex.Update(w.Dir, nil, w.Last(), t.Context().Err)); err != nil {
+	if err := errors.Join(
+		err,
+		w.Close(),
+		f.node.trailIndex.Update(w.Dir, nil, w.LastSeq(), t.Context().Err),
+	); err != nil {
 		t.Fatal(err)
 	}
 	// These are too new for the roster.

@@ -153,7 +153,7 @@ func (s *summary) addAccounts() {
 			continue
 		}
 		account := s.convertAccount(stored)
-		account.LastLogin = convert.OptionalTime(stored.LoginMs)
+		account.LastLogin = convert.OptionalTime(stored.LastLoginDayMs)
 		s.Accounts = append(s.Accounts, apiv1.PersonAccount{Instance: instance.Name, Account: account})
 		s.DisplayName = cmp.Or(s.DisplayName, fullName(stored))
 	}
@@ -248,7 +248,7 @@ func (s *summary) explainInPool(pool string, past pastCheckout) apiv1.Condition 
 	checkout.Pool = pool
 	checkout.Choice = nil
 	checkout.Queue = false
-	checkout.Holder = make([]byte, seats.HolderSize) // a placeholder for the handle's hash
+	checkout.Holder = make([]byte, seats.HandleHashSize) // a placeholder for the handle's hash
 	checkout.User = s.Name
 	checkout.Client = cmp.Or(checkout.Client, "any")
 	spelling.NormaliseCheckout(s.view, checkout)

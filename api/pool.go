@@ -239,6 +239,6 @@ func (s *service) convertPoolChange(c *call, outcome *fsmpb.Outcome, put *fsmpb.
 			s.standbyWarnings(c, put, result.GetPool().GetPool()),
 		),
 		// NoClient tells the creator of a pool that no client has access to it yet.
-		NoClient: put.GetCreate() && !s.Node.View().HasClient(result.GetPool().GetPool()),
+		NoClient: put.GetCreate() && !s.Node.View().HasClientToken(result.GetPool().GetPool()),
 	}
 }

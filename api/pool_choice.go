@@ -56,7 +56,7 @@ func (s *service) preparePoolChoice(c *call, checkouts ...*fsmpb.Checkout) error
 		checkout.Choice.VendorKeys = slices.Sorted(slices.Values(requested.GetVendorKeys()))
 		if name := requested.GetVendor(); name != "" {
 			// An unknown name is the id of no vendor, so it finds no pool.
-			id, _ := v.VendorNamed(name)
+			id, _ := v.VendorIDByName(name)
 			checkout.Choice.Vendor = &id
 		}
 	}
@@ -71,7 +71,7 @@ func (s *service) viewForPoolChoice(c *call, vendor string) (*fsm.View, error) {
 		return v, nil
 	}
 	// This node may not have heard of the vendor or the finalised upgrade yet, so read the latest state.
-	latest, _, err := s.Node.Read(c.ctx, Read{})
+	latest, _, err := s.Node.Read(c.ctx, ReadConsistency{})
 	if problems.IsIsolated(err) && v.Follows(rules.LicetChoosesPools) {
 		return v, nil // the node may still serve the request by itself (rule S7)
 	}

@@ -22,7 +22,7 @@ func (s *service) previewLosses(c *call, body *fsmpb.Body) (list []apiv1.PoolLos
 		return nil
 	}
 	v := s.Node.View()
-	for _, loss := range v.Losses(command, body, s.Node.Wall().UnixMilli()) {
+	for _, loss := range v.PreviewLosses(command, body, s.Node.Wall().UnixMilli()) {
 		if v.CoversPool(c.principal, loss.Pool) {
 			list = append(list, apiv1.PoolLoss{
 				Pool:    loss.Pool,

@@ -20,7 +20,7 @@ import (
 func TestProfilesAreOff(t *testing.T) {
 	f := newFixture(t)
 	var err error
-	f.handler, err = api.New(api.Options{Node: f.node, Tokens: []api.Token{api.NewToken("operator", token)}})
+	f.handler, err = api.New(api.Options{Node: f.node, Tokens: []api.Token{api.NewRootToken("operator", token)}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,8 +65,17 @@ func TestProfiles(t *testing.T) {
 func TestProfilesAreBounded(t *testing.T) {
 	f := newFixture(t)
 	cpu := request{method: "GET", path: "/debug/pprof/profile?seconds=60"}
-	leave := api.FillWaiters(f.handler, api.DefaultMaxWaitsEach, func(int) (string, string) { return "operator", "198.51.100.1:1" })
-	if p := f.do(cpu).want(503).refused(apiv1.CodeOverloaded); !strings.Contains(p.Detail, "250 requests from operator") {
+	leave := api.FillWaiters(
+		f.handler,
+		api.DefaultMaxWaitsPerCaller,
+		func(int) (string, string) { return "operator", "198.51.100.1:1" },
+	)
+	if p := f.do(cpu).
+		want(503).
+		refused(apiv1.CodeOverloaded); !strings.Contains(
+		p.Detail,
+		"250 requests from operator",
+	) {
 		t.Errorf("problem = %+v, want it to mention 250 requests from operator", p)
 	}
 	f.get("/debug/pprof/heap").want(200)

@@ -130,7 +130,7 @@ func (s *service) signProof(c *call, v *fsm.View, contract, requestID string, co
 func (s *service) signProofUntil(
 	c *call, v *fsm.View, contract, requestID string, content []byte, untilMs int64,
 ) (string, error) {
-	binding, chain := v.OriginUntil(contract, untilMs, c.acceptsProofVersion2())
+	binding, chain := v.BindingAndChainUntil(contract, untilMs, c.acceptsProofVersion2())
 	if chain == nil {
 		return "", nil
 	}
@@ -188,7 +188,7 @@ func (s *service) signBorrow(c *call, outcome *fsmpb.Outcome, borrow *signed.Bor
 		borrow.RequireLock()
 		lease.AllLogins = v.LoginsShare(borrow.Pool, borrow.Product)
 	}
-	_, chain := v.Origin(contract)
+	_, chain := v.BindingAndChain(contract)
 	hasBinding := chain != nil
 	if hasBinding && len(grant.Values) > 0 {
 		borrow.RequireGrant()

@@ -15,7 +15,10 @@ func TestCustomerGetsOnlyThePublicAddress(t *testing.T) {
 	f.node.endpoints = []string{"https://lyon.internal"}
 	var err error
 	f.handler, err = api.New(api.Options{
-		Node: f.node, Tokens: []api.Token{api.NewToken("operator", token)}, Issued: f.verify, PublicURL: public,
+		Node:            f.node,
+		Tokens:          []api.Token{api.NewRootToken("operator", token)},
+		VerifyOIDCToken: f.verify,
+		PublicURL:       public,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -110,7 +110,7 @@ func (s *service) awaitTicketChange(
 ) (*fsm.View, error) {
 	changed, unsubscribe := s.stateWaiters.Subscribe(hasChanged)
 	defer unsubscribe()
-	localRead := Read{Stale: true, MinIndex: c.consistency.MinIndex}
+	localRead := ReadConsistency{Stale: true, MinIndex: c.consistency.MinIndex}
 	recheck := time.NewTimer(minPositionWait)
 	defer recheck.Stop()
 	for {

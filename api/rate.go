@@ -74,7 +74,7 @@ func (s *service) isFromOperator(r *http.Request) bool {
 // bad client can't lock out all others behind the same address.
 func (s *service) authenticateWithLimit(c *call) (roles.Principal, error) {
 	limiter := s.rateLimiter.Load()
-	failureRate := limiter.Unknown
+	failureRate := limiter.Unauthenticated
 	if failureRate.PerSecond == 0 { // unlimited
 		return s.authenticate(c)
 	}

@@ -177,7 +177,7 @@ func TestAddressesAreRated(t *testing.T) {
 // tokens from that address keep working.
 func TestGuessingIsSlow(t *testing.T) {
 	f, one, _ := newRatedFixture(t)
-	f.setRates(api.Rates{Unknown: api.Rate{PerSecond: 1, Burst: 4}})
+	f.setRates(api.Rates{Unauthenticated: api.Rate{PerSecond: 1, Burst: 4}})
 	guess := func(remote, bearer string) *httptest.ResponseRecorder {
 		return f.rated(remote, bearer, "GET", "/v1/tokens/self", "")
 	}
@@ -230,7 +230,7 @@ func TestWaitsOfOneAreBounded(t *testing.T) {
 		"address 192.0.2.1": func(i int) (string, string) { return fmt.Sprint("token-", i), "192.0.2.1:1" },
 	} {
 		f.meter.refused = nil
-		leave := api.FillWaiters(f.handler, api.DefaultMaxWaitsEach, who)
+		leave := api.FillWaiters(f.handler, api.DefaultMaxWaitsPerCaller, who)
 		a := f.get(path).want(503)
 		a.refused(apiv1.CodeOverloaded)
 		if !strings.Contains(string(a.body), name) || !slices.Equal(f.meter.refused, []string{"waits"}) {
@@ -261,7 +261,7 @@ func TestConnectionsAreBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	meter := new(fakeMeter)
-	server := api.Server(f.handler, api.Timeouts{Header: time.Hour}, nil)
+	server := api.NewServer(f.handler, api.Timeouts{Header: time.Hour}, nil)
 	defer server.Close()
 	go func() {
 		_ = server.Serve(

@@ -41,23 +41,23 @@ func (s *service) getReport(c *call) (*response, error) {
 		if question.Pool != "" && !v.CoversPool(c.principal, question.Pool) {
 			return nil, problems.Forbidden(c.principal, "the object is outside the caller's scope")
 		}
-		source.Covers = poolHistoryFilter(v, c.principal)
+		source.MaySeePool = poolHistoryFilter(v, c.principal)
 	}
 	// A caller who is limited to a site doesn't see the seats outside pools. Customers and vendors don't see prices.
 	if c.principal.Scope.Site == "" {
-		source.Unpooled = unpooledSeatCounter(v)
+		source.UnallocatedSeats = unpooledSeatCounter(v)
 	}
 	if c.principal.Scope.Customer == "" && c.principal.Scope.Vendor == "" {
 		source.Prices = v.Prices()
 	}
-	if source.Name, err = s.newReportNamer(c, v, question); err != nil {
+	if source.DisplayName, err = s.newReportNamer(c, v, question); err != nil {
 		return nil, err
 	}
 	return s.streamFromTrail(c, v, "application/x-ndjson", func(stream *trailStream) {
 		source.Path = stream.auditDir
-		source.Last = stream.lastSeq
+		source.LastSeq = stream.lastSeq
 		// The calculation calls Yield regularly, so that the stream can report progress.
-		source.Yield = func(percent int) error {
+		source.OnProgress = func(percent int) error {
 			return stream.yield(func() { stream.writeLine(report.Line{Percent: percent}) })
 		}
 		result, err := source.Answer(question)
@@ -91,7 +91,7 @@ func streamReportAnswer(stream *trailStream, result *report.Answer) {
 }
 
 func (s *service) reportSource(v *fsm.View) report.Source {
-	return report.Source{Now: s.Node.Wall(), Setbacks: v.ClockSetbacks(), Stats: s.Node.HourlyStats(), State: v}
+	return report.Source{Now: s.Node.Wall(), ClockSetbacks: v.ClockSetbacks(), Stats: s.Node.HourlyStats(), State: v}
 }
 
 // readReportQuestion reads the kind of report from the path and its options from the query.
@@ -107,20 +107,20 @@ func (c *call) readReportQuestion() report.Question {
 	}
 	by, per := report.Choices(kind)
 	question := report.Question{
-		Kind:   kind,
-		By:     query.Text("by", request.OneOf(by)),
-		Per:    query.Text("per", request.OneOf(per)),
-		Within: seconds("within"),
-		Idle:   seconds("idle"),
+		Kind:        kind,
+		GroupBy:     query.Text("by", request.OneOf(by)),
+		SplitBy:     query.Text("per", request.OneOf(per)),
+		AllowedWait: seconds("within"),
+		IdleAfter:   seconds("idle"),
 		Span: core.Span{
 			Pool:    query.Text("pool", signed.CheckName),
 			Product: query.Text("product", signed.CheckName),
 			From:    query.Time("from", time.Time{}),
 			To:      query.Time("to", time.Time{}),
 		},
-		Names:  query.Bool("names"),
-		Vendor: query.Text("vendor", signed.CheckName),
-		Server: query.Text("server", signed.CheckName),
+		ShowRealNames: query.Bool("names"),
+		Vendor:        query.Text("vendor", signed.CheckName),
+		Server:        query.Text("server", signed.CheckName),
 	}
 	// These two validators also store the values that they parse.
 	query.Text("seats", func(field, text string) (err error) {
@@ -203,7 +203,7 @@ func (s *service) newReportNamer(
 	maySeeNames := hasRight(c.principal, roles.MaySeeNames)
 	days := v.Settings().PseudonymDays
 	seesRecentNames := maySeeNames && days > 0
-	if question.Names && !maySeeNames {
+	if question.ShowRealNames && !maySeeNames {
 		return nil, problems.Forbidden(c.principal, `it lacks the permission "`+string(roles.MaySeeNames)+`"`)
 	}
 	if err := s.auditNamesInReport(c, question, seesRecentNames, days == base.ForEver); err != nil {
@@ -219,7 +219,7 @@ func (s *service) newReportNamer(
 	realNamesSince := s.Node.Wall().AddDate(0, 0, -int(min(days, base.ForEver)))
 	return func(what, name string, at time.Time) string {
 		isRecentEnough := seesRecentNames && at.After(realNamesSince)
-		if question.Names || isRecentEnough {
+		if question.ShowRealNames || isRecentEnough {
 			return name
 		}
 		mac := hmac.New(sha256.New, key)
@@ -233,7 +233,7 @@ func (s *service) auditNamesInReport(c *call, question report.Question, seesRece
 	switch {
 	case !question.NamesPeople():
 		// The report has no names, so there is no access to record.
-	case question.Names && !namesNeverHidden:
+	case question.ShowRealNames && !namesNeverHidden:
 		// The caller asks for names that are normally hidden, so the report fails unless the access is recorded.
 		if err := s.proposeAccessEntry(c, trail.AccessNames, question.Kind+", at any age"); err != nil {
 			p := problems.Newf(apiv1.CodeNotReady,

@@ -37,14 +37,14 @@ func (s *service) restageIfRespelled(c *call, serial uint64, uploaded *fsmpb.Sta
 		return nil, nil //nolint:nilnil // a list that stands in the command itself is not staged
 	}
 	isComplete := func(list []*fsmpb.ListedAccount) bool {
-		sum := accounts.ListedSum(list)
+		sum := accounts.AccountListChecksum(list)
 		return bytes.Equal(sum[:], uploaded.Sha256)
 	}
 	v := s.Node.View()
 	list := v.StagedAccounts(serial, uploaded.Staging)
 	if !isComplete(list) {
 		// Some parts may have gone to other nodes and not be applied here yet.
-		newest, _, err := s.Node.Read(c.ctx, Read{Stale: false})
+		newest, _, err := s.Node.Read(c.ctx, ReadConsistency{Stale: false})
 		if err != nil {
 			return nil, err
 		}
@@ -60,7 +60,7 @@ func (s *service) restageIfRespelled(c *call, serial uint64, uploaded *fsmpb.Sta
 	if !changed {
 		return uploaded, nil
 	}
-	sum := accounts.ListedSum(list)
+	sum := accounts.AccountListChecksum(list)
 	staged := &fsmpb.StagedList{Staging: restagedName(uploaded), Sha256: sum[:]}
 	for part := range slices.Chunk(list, restagedPartSize) {
 		staged.Parts++

@@ -24,7 +24,7 @@ func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body
 	if !v.Follows(rules.ReplacementsNameRevisions) {
 		// This node may be behind, so get an up-to-date view.
 		var err error
-		if v, _, err = s.Node.Read(c.ctx, Read{}); err != nil {
+		if v, _, err = s.Node.Read(c.ctx, ReadConsistency{}); err != nil {
 			return err
 		}
 	}
@@ -37,7 +37,7 @@ func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body
 
 // compareRevisionLocally returns an error if the object that a command changes doesn't have the revision in If-Match.
 func (c *call) compareRevisionLocally(v *fsm.View, body *fsmpb.Body) error {
-	refusal := v.Outdated(body, c.expectedRevision)
+	refusal := v.OutdatedRefusal(body, c.expectedRevision)
 	if refusal == nil {
 		return nil
 	}

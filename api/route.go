@@ -205,7 +205,7 @@ type call struct {
 	requestHash string
 	// seenIndex is the highest log index that the caller has seen, or 0 if it didn't say.
 	seenIndex      uint64
-	consistency    Read
+	consistency    ReadConsistency
 	responseHeader *headerWriter
 	exchange       *exchange
 	// trustedVendorKeys are the vendor keys that a checkout names beside its pool.

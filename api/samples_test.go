@@ -262,7 +262,7 @@ var samples = map[string]request{
 
 // listSum is the checksum of the list that is staged for the samples.
 var listSum = func() string {
-	sum := accounts.ListedSum([]*fsmpb.ListedAccount{{Name: "dan", Area: "primary"}})
+	sum := accounts.AccountListChecksum([]*fsmpb.ListedAccount{{Name: "dan", Area: "primary"}})
 	return hex.EncodeToString(sum[:])
 }()
 

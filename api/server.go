@@ -34,9 +34,9 @@ func DefaultTimeouts(request time.Duration) Timeouts {
 	return Timeouts{Header: 5 * time.Second, Read: read, Write: read + request + 5*time.Second, Idle: 2 * time.Minute}
 }
 
-// Server returns an HTTP server for the handler from New, with timeouts against slow clients. The
+// NewServer returns an HTTP server for the handler from New, with timeouts against slow clients. The
 // caller sets Addr or TLSConfig, starts the server and shuts it down.
-func Server(handler http.Handler, timeouts Timeouts, log hclog.Logger) *http.Server {
+func NewServer(handler http.Handler, timeouts Timeouts, log hclog.Logger) *http.Server {
 	defaults := DefaultTimeouts(DefaultRequestTimeout)
 	if log == nil {
 		log = hclog.NewNullLogger()

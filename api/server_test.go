@@ -21,7 +21,7 @@ func serve(t *testing.T, h http.Handler, timeouts api.Timeouts) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := api.Server(h, timeouts, nil)
+	server := api.NewServer(h, timeouts, nil)
 	done := make(chan error, 1)
 	go func() { done <- server.Serve(l) }()
 	t.Cleanup(func() {
@@ -143,10 +143,10 @@ func TestServerSpeaksHTTP(t *testing.T) {
 }
 
 func TestOptionsAreChecked(t *testing.T) {
-	node, tokens := newNode(t), []api.Token{api.NewToken("operator", token)}
+	node, tokens := newNode(t), []api.Token{api.NewRootToken("operator", token)}
 	for name, o := range map[string]api.Options{
 		"no node":          {Tokens: tokens},
-		"bad actor":        {Node: node, Tokens: []api.Token{api.NewToken("a b", token)}},
+		"bad actor":        {Node: node, Tokens: []api.Token{api.NewRootToken("a b", token)}},
 		"negative body":    {Node: node, Tokens: tokens, MaxBody: -1},
 		"negative timeout": {Node: node, Tokens: tokens, RequestTimeout: -1},
 	} {

@@ -72,7 +72,10 @@ func (s *service) relayLogin(c *call) (*response, error) {
 // completeLogin handles POST /v1/login/token. It exchanges the identity provider's tokens for a bearer token with
 // the same role as in the console.
 func (s *service) completeLogin(c *call) (*response, error) {
-	tokens := oidc.Tokens{ID: readProviderText(c.form, "id_token"), Access: readProviderText(c.form, "access_token")}
+	tokens := oidc.Tokens{
+		IDToken:     readProviderText(c.form, "id_token"),
+		AccessToken: readProviderText(c.form, "access_token"),
+	}
 	if err := s.finishSignInForm(c); err != nil {
 		return nil, err
 	}
@@ -84,11 +87,11 @@ func (s *service) completeLogin(c *call) (*response, error) {
 		return nil, problems.WithChallenge(err)
 	}
 	out := apiv1.CompletedLogin{Token: token}
-	signedByLicet := token != tokens.ID
+	signedByLicet := token != tokens.IDToken
 	switch {
 	case signedByLicet && !v.Follows(rules.LoginsUseUserInfo):
 		// Nodes of earlier releases would reject the token.
-		out.Token = tokens.ID
+		out.Token = tokens.IDToken
 		out.Warning = "Only the claims in the ID token count until the cluster's upgrade is finalised."
 	case !hasAllClaims:
 		out.Warning = "Node " + s.Node.ID() + " can't use the identity provider's UserInfo endpoint. Its log says why."

@@ -37,7 +37,7 @@ func (s *service) retireSigningKey(c *call) (*response, error) {
 	id := c.PathValue("key")
 	// Find the contracts whose proofs depend on the key. If the read fails, use this node's own state: the
 	// write below then fails too, with a more useful error.
-	view, _, _ := s.Node.Read(c.ctx, Read{})
+	view, _, _ := s.Node.Read(c.ctx, ReadConsistency{})
 	affectedContracts := cmp.Or(view, s.Node.View()).ContractsProvenBy(id)
 	command := &fsmpb.RetireSigningKey{Key: id}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RetireSigningKey{RetireSigningKey: command}})

@@ -20,7 +20,7 @@ func (s *service) listShares(c *call) (*response, error) {
 		return nil, err
 	}
 	list := apiv1.ShareList{Shares: []apiv1.Share{}}
-	for _, x := range v.Shares(contract.Key()) {
+	for _, x := range v.SiteQuotasOfContract(contract.Key()) {
 		if v.Covers(c.principal, x.Site, contract.Key()) {
 			list.Shares = append(list.Shares, convert.SiteQuota(v, x))
 		}
@@ -58,7 +58,7 @@ func (s *service) runSiteQuotaCommand(c *call, command *fsmpb.PutShare) (*respon
 	if err != nil {
 		return nil, err
 	}
-	out := convert.SiteQuota(s.viewAfter(c, outcome), contracts.ShareFromProto(outcome.GetShare()))
+	out := convert.SiteQuota(s.viewAfter(c, outcome), contracts.SiteQuotaFromProto(outcome.GetShare()))
 	if command.Remove {
 		out.Contract = command.Share.Contract
 		out.Site = command.Share.Site

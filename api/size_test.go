@@ -31,7 +31,7 @@ func TestForgottenUsageIsNotInvented(t *testing.T) {
 				Kind: &fsmpb.Body_Checkout{
 					Checkout: &fsmpb.Checkout{
 						Pool: fmt.Sprint("p", i), Product: "cad", User: "u", Client: "c", Count: 2,
-						Holder: make([]byte, seats.HolderSize),
+						Holder: make([]byte, seats.HandleHashSize),
 					},
 				},
 			})
@@ -52,7 +52,7 @@ func TestRefusedImportsLeaveNothingStaged(t *testing.T) {
 	f, _ := newAccountFixture(t)
 	for i := range accounts.MaxStagings + 1 {
 		name := fmt.Sprint("Émile", i) // makes the node restage a normalised list
-		sum := accounts.ListedSum([]*fsmpb.ListedAccount{{Name: name, Area: "none"}})
+		sum := accounts.AccountListChecksum([]*fsmpb.ListedAccount{{Name: name, Area: "none"}})
 		f.do(request{
 			method: "PUT", path: fmt.Sprintf("/v1/instances/2/stagings/list%d/1", i),
 			body: `{"accounts":[{"name":"` + name + `","area":"none"}]}`,

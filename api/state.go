@@ -59,7 +59,7 @@ func (c *call) setViewHeaders(v *fsm.View) {
 // localView returns a view without contacting the leader. Use it for data that never changes, such
 // as the cluster id.
 func (s *service) localView(c *call) (*fsm.View, error) {
-	v, _, err := s.Node.Read(c.ctx, Read{Stale: true})
+	v, _, err := s.Node.Read(c.ctx, ReadConsistency{Stale: true})
 	if err != nil {
 		return nil, err
 	}
@@ -169,7 +169,7 @@ func (s *service) runPrerequisite(c *call, requestID string, body *fsmpb.Body) e
 		return err
 	}
 	if c.dryRunState == nil {
-		v, _, err := s.Node.Read(c.ctx, Read{})
+		v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
 		if err != nil {
 			return err
 		}
@@ -231,7 +231,7 @@ func (s *service) proposeCommand(c *call, command *fsmpb.Command) (*fsmpb.Outcom
 
 // viewAt returns this node's own state, once the node has applied the log up to index.
 func (s *service) viewAt(ctx context.Context, index uint64) (*fsm.View, error) {
-	v, _, err := s.Node.Read(ctx, Read{Stale: true, MinIndex: index})
+	v, _, err := s.Node.Read(ctx, ReadConsistency{Stale: true, MinIndex: index})
 	return v, err
 }
 
@@ -245,9 +245,9 @@ func (s *service) viewAfter(c *call, outcome *fsmpb.Outcome) *fsm.View {
 }
 
 // readConsistency reads consistency and min_index, which all read routes accept.
-func readConsistency(q *request.Query) Read {
+func readConsistency(q *request.Query) ReadConsistency {
 	const linearizable, stale = string(apiv1.ConsistencyLinearizable), string(apiv1.ConsistencyStale)
-	return Read{
+	return ReadConsistency{
 		Stale:    q.OneOf("consistency", linearizable, stale) == stale,
 		MinIndex: q.Number("min_index", 0, request.MaxID, 0),
 	}

@@ -147,7 +147,7 @@ func TestContractUsage(t *testing.T) {
 			method: "POST", path: "/v1/checkouts", body: `{"pool":"lab","product":"cad","user":"bob","client":"ws"}`,
 		}.with("Licet-Seen", "5000"))
 	}
-	if back := f.node.View().Setback(); back == nil || back.Seen != 5000 {
+	if back := f.node.View().DataRollback(); back == nil || back.Seen != 5000 {
 		t.Fatalf("setback = %v, want one with the seen index 5000", back)
 	}
 	f.node.setNow(f.node.now.Add(time.Minute))

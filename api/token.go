@@ -80,7 +80,7 @@ func (s *service) getPrincipal(c *call) (*response, error) {
 		Role:     string(caller.Role),
 		Site:     caller.Scope.Site,
 		Instance: caller.Scope.Instance,
-		Pools:    v.PoolsListed(caller.Scope.Pools),
+		Pools:    v.ExpandTokenPools(caller.Scope.Pools),
 		User:     caller.Scope.User,
 		Person:   c.personName(),
 		Customer: caller.Scope.Customer,
@@ -88,7 +88,7 @@ func (s *service) getPrincipal(c *call) (*response, error) {
 		Names:    caller.Scope.Names,
 		Vendor:   convert.VendorNameOfRole(v, caller.Role, caller.Scope),
 	}
-	out.Suspension = v.Suspension(caller.Scope)
+	out.Suspension = v.SuspensionMessage(caller.Scope)
 	if isCompanySignIn(caller) { // the ID is ISSUER#SUBJECT
 		out.Issuer, out.Subject, _ = strings.Cut(caller.ID, "#")
 	}
@@ -140,7 +140,7 @@ func readNewToken(form *request.Form) *fsmpb.CreateToken {
 			Pools:    form.Texts("pools", roles.MaxTokenPools, roles.CheckPoolEntry),
 			User:     form.OptionalText("user", request.Normalised(plain.CheckLine)),
 			ReadOnly: form.Bool("read_only"),
-			Groups:   form.Texts("groups", roles.MaxGroupsAsked, request.CheckGroup),
+			Groups:   form.Texts("groups", roles.MaxRequestGroups, request.CheckGroup),
 			Customer: form.OptionalText("customer", plain.CheckLine),
 			Only:     form.OptionalText("only", signed.CheckName),
 			Names:    form.Bool("names"),
@@ -303,7 +303,7 @@ func (s *service) convertToken(token *tokens.Token) apiv1.Token {
 		State:        apiv1.TokenStateActive,
 		Site:         token.Scope.Site,
 		Instance:     token.Scope.Instance,
-		Pools:        s.Node.View().ShownPools(token.Scope.Pools),
+		Pools:        s.Node.View().TokenPoolsForDisplay(token.Scope.Pools),
 		User:         token.Scope.User,
 		ReadOnly:     token.Scope.ReadOnly,
 		MaxLeases:    token.MaxLeases,
@@ -313,10 +313,10 @@ func (s *service) convertToken(token *tokens.Token) apiv1.Token {
 		Customer:     token.Scope.Customer,
 		Only:         token.Scope.Only,
 		Names:        token.Scope.Names,
-		Maker:        token.Maker,
+		Maker:        token.CreatedBy,
 		Revoked:      convert.OptionalTime(token.RevokedMs),
 		Expires:      convert.OptionalTime(token.ExpiryMs),
-		Used:         convert.OptionalTime(token.UsedMs),
+		Used:         convert.OptionalTime(token.LastUsedMs),
 		Vendor:       convert.VendorNameOfRole(s.Node.View(), token.Role, token.Scope),
 		Person:       token.Person,
 	}
@@ -333,6 +333,6 @@ func (s *service) convertToken(token *tokens.Token) apiv1.Token {
 // tokenWithCounts is like convertToken, and adds how many leases and tickets the token holds.
 func (s *service) tokenWithCounts(v *fsm.View, x *tokens.Token) apiv1.Token {
 	out := s.convertToken(x)
-	out.Leases, out.Tickets = v.HeldBy(x.ID)
+	out.Leases, out.Tickets = v.HeldByToken(x.ID)
 	return out
 }

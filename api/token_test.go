@@ -199,8 +199,8 @@ func TestListsOfASite(t *testing.T) {
 func TestCertificateWithARole(t *testing.T) {
 	f, _ := newSampleFixture(t)
 	handler, err := api.New(api.Options{
-		Node: f.node, Tokens: []api.Token{api.NewToken("operator", token)},
-		Certified: func(c *x509.Certificate) (roles.Principal, error) {
+		Node: f.node, Tokens: []api.Token{api.NewRootToken("operator", token)},
+		VerifyCertificate: func(c *x509.Certificate) (roles.Principal, error) {
 			switch c.Subject.CommonName {
 			case "ops":
 				return roles.Principal{Kind: roles.ByCertificate, ID: "ops", Role: roles.Operator}, nil
@@ -316,11 +316,11 @@ func (f *fixture) awaitUse(id uint64, want int64) {
 	deadline, tick := time.NewTimer(20*time.Second), time.NewTicker(time.Millisecond)
 	defer deadline.Stop()
 	defer tick.Stop()
-	for f.node.view().Token(id).UsedMs != want {
+	for f.node.view().Token(id).LastUsedMs != want {
 		select {
 		case <-tick.C:
 		case <-deadline.C:
-			f.t.Fatalf("used at %d instead of %d", f.node.view().Token(id).UsedMs, want)
+			f.t.Fatalf("used at %d instead of %d", f.node.view().Token(id).LastUsedMs, want)
 		}
 	}
 }

@@ -30,7 +30,7 @@ type tokenUses struct {
 // date.
 func (u *tokenUses) recordUse(s *service, token *tokens.Token) {
 	now := s.Node.Wall().UnixMilli()
-	if now-token.UsedMs < tokens.TokenUseStep {
+	if now-token.LastUsedMs < tokens.TokenUseIntervalMs {
 		return
 	}
 	u.mu.Lock()

@@ -109,7 +109,7 @@ func newTracedFixture(t *testing.T) (*fixture, *tracetest.InMemoryExporter) {
 	f, spans := newFixture(t), tracetest.NewInMemoryExporter()
 	var err error
 	f.handler, err = api.New(api.Options{
-		Node: f.node, Tokens: []api.Token{api.NewToken("operator", token)}, Meter: f.meter,
+		Node: f.node, Tokens: []api.Token{api.NewRootToken("operator", token)}, Meter: f.meter,
 		Tracer: sdk.NewTracerProvider(sdk.WithSyncer(spans)).Tracer("test"),
 	})
 	if err != nil {

@@ -82,6 +82,6 @@ func (s *service) clusterSupports(c *call, change rules.Change) (bool, error) {
 		return true, nil
 	}
 	// This node may be behind.
-	v, _, err := s.Node.Read(c.ctx, Read{})
+	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
 	return err == nil && v.Follows(change), err
 }

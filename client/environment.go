@@ -46,7 +46,7 @@ func ForVendor(name string) (Options, error) {
 	options.Token = cmp.Or(options.Token, file.Token)
 	options.CA = env.readFile("LICET_CA")
 	if options.CA == nil {
-		options.CA = file.Authority()
+		options.CA = file.CACertificates()
 	}
 	return env.completeOptions(options)
 }
@@ -57,7 +57,7 @@ func ForVendor(name string) (Options, error) {
 func FromFile(path string) (Options, error) {
 	file, err := connection.Read(path)
 	e := environment{errs: []error{err}}
-	o := Options{Endpoints: file.Endpoints, Discover: true, Token: file.Token, CA: file.Authority()}
+	o := Options{Endpoints: file.Endpoints, Discover: true, Token: file.Token, CA: file.CACertificates()}
 	return e.completeOptions(o)
 }
 

@@ -109,8 +109,8 @@ type Inspection = inspection.Inspection
 // InspectedEntry is an entry of the log.
 type InspectedEntry = inspection.Entry
 
-// Read says how up to date a view must be.
-type Read = reader.Consistency
+// Consistency says how up to date a view must be.
+type Consistency = reader.Consistency
 
 // SigningKeyRotation is the result of rotating the cluster's signing key.
 type SigningKeyRotation = keys.SigningKeyRotation
@@ -118,8 +118,8 @@ type SigningKeyRotation = keys.SigningKeyRotation
 // Member describes one node of the cluster, as this node sees it.
 type Member = members.Member
 
-// Restore holds the parameters for restoring a backup.
-type Restore = archive.RestoreRequest
+// RestoreRequest holds the parameters for restoring a backup.
+type RestoreRequest = archive.RestoreRequest
 
 // RestoreResult is the result of restoring a backup.
 type RestoreResult = archive.RestoreResult

@@ -27,7 +27,7 @@ import (
 // backup takes a linearizable backup through a node.
 func (s *site) backup() []byte {
 	s.t.Helper()
-	v, _, err := s.node.Read(s.t.Context(), cluster.Read{})
+	v, _, err := s.node.Read(s.t.Context(), cluster.Consistency{})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -46,14 +46,14 @@ func (s *site) restore(text []byte, from string) (*cluster.RestoreResult, error)
 // restoreAs is restore with a request id.
 func (s *site) restoreAs(id string, text []byte, from string) (*cluster.RestoreResult, error) {
 	s.t.Helper()
-	return s.node.Restore(s.t.Context(), bytes.NewReader(text), cluster.Restore{
-		Into: s.node.Status().View.ClusterID(), From: from, Actor: "operator", RequestID: id,
+	return s.node.Restore(s.t.Context(), bytes.NewReader(text), cluster.RestoreRequest{
+		TargetCluster: s.node.Status().View.ClusterID(), SourceCluster: from, Actor: "operator", RequestID: id,
 	})
 }
 
 func (s *site) names() (names []string) {
 	s.t.Helper()
-	v, _, err := s.node.Read(s.t.Context(), cluster.Read{})
+	v, _, err := s.node.Read(s.t.Context(), cluster.Consistency{})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -75,7 +75,7 @@ func soundTrails(t *testing.T, list []*site) *verify.Summary {
 		t.Fatal(err)
 	}
 	for _, r := range sum.Reports {
-		for _, f := range r.Damage {
+		for _, f := range r.Faults {
 			t.Errorf("the audit trail in %s is damaged: %s", r.Dir, f)
 		}
 	}
@@ -136,7 +136,7 @@ func TestRestoreIntoTheRunningCluster(t *testing.T) {
 			t.Fatalf("read backup %+v, %v; want the follower's id and this cluster's", b, err)
 		}
 
-		refuse := func(name string, s *site, text []byte, r cluster.Restore, want cluster.Code) {
+		refuse := func(name string, s *site, text []byte, r cluster.RestoreRequest, want cluster.Code) {
 			t.Helper()
 			before := leader.node.Status()
 			if _, err := s.node.Restore(t.Context(), bytes.NewReader(text), r); codeOf(err) != want {
@@ -146,14 +146,20 @@ func TestRestoreIntoTheRunningCluster(t *testing.T) {
 				t.Errorf("%s changed the cluster", name)
 			}
 		}
-		into := cluster.Restore{Into: b.Cluster, Actor: "operator", RequestID: "x"}
+		into := cluster.RestoreRequest{TargetCluster: b.Cluster, Actor: "operator", RequestID: "x"}
 		refuse("a truncated backup", leader, text[:len(text)-1], into, cluster.BackupInvalid)
 		flipped := bytes.Clone(text)
 		flipped[len(flipped)/2] ^= 1
 		refuse("an altered backup", leader, flipped, into, cluster.BackupInvalid)
-		refuse("the wrong cluster", leader, text, cluster.Restore{Into: "another", Actor: "operator", RequestID: "x"}, cluster.WrongCluster)
-		refuse("another source", leader, text, cluster.Restore{
-			Into: b.Cluster, From: "another", Actor: "operator", RequestID: "x",
+		refuse(
+			"the wrong cluster",
+			leader,
+			text,
+			cluster.RestoreRequest{TargetCluster: "another", Actor: "operator", RequestID: "x"},
+			cluster.WrongCluster,
+		)
+		refuse("another source", leader, text, cluster.RestoreRequest{
+			TargetCluster: b.Cluster, SourceCluster: "another", Actor: "operator", RequestID: "x",
 		}, cluster.WrongCluster)
 		refuse("a follower", follower, text, into, cluster.LeaderOnly)
 
@@ -165,8 +171,14 @@ func TestRestoreIntoTheRunningCluster(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if restored.Now.Index() <= before.Index() || restored.Now.Clock().WallMs < before.Clock().WallMs {
-			t.Errorf("index %d, clock %+v; before: %d, %+v", restored.Now.Index(), restored.Now.Clock(), before.Index(), before.Clock())
+		if restored.View.Index() <= before.Index() || restored.View.Clock().WallMs < before.Clock().WallMs {
+			t.Errorf(
+				"index %d, clock %+v; before: %d, %+v",
+				restored.View.Index(),
+				restored.View.Clock(),
+				before.Index(),
+				before.Clock(),
+			)
 		}
 		// From now on, a read through any node sees the backup's contents.
 		if names := follower.names(); !slices.Equal(names, []string{"kept"}) {
@@ -326,9 +338,9 @@ func TestRestoreUnderLoad(t *testing.T) {
 			have[i.Name] = true
 		}
 		for name, index := range decided {
-			if after := index > restored.Now.Index(); have[name] != after {
+			if after := index > restored.View.Index(); have[name] != after {
 				t.Errorf("%s was decided at index %d; the restoration is at %d, and it is there: %t", name, index,
-					restored.Now.Index(), have[name])
+					restored.View.Index(), have[name])
 			}
 		}
 		for _, s := range list {

@@ -64,7 +64,7 @@ func TestVoterWithoutItsDataDoesNotVote(t *testing.T) {
 				keeps.start()
 				keeps.ready()
 				behind.ready()
-				view, _, err := behind.node.Read(t.Context(), cluster.Read{})
+				view, _, err := behind.node.Read(t.Context(), cluster.Consistency{})
 				if err != nil {
 					t.Fatal(err)
 				}

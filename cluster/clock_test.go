@@ -238,7 +238,7 @@ func TestD2LeaseClockStandsStillDuringAnOutage(t *testing.T) {
 		list[0].ready()
 		list[0].propose(putContract(t, 30))
 		latest := time.Now()
-		view, _, err := list[0].node.Read(t.Context(), cluster.Read{})
+		view, _, err := list[0].node.Read(t.Context(), cluster.Consistency{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -64,14 +64,15 @@ func sites(t testing.TB, n int) []*site {
 		addresses = append(addresses, address)
 		list[i] = &site{t: t, listen: address, files: files, options: cluster.Options{
 			ID: names[i], Site: names[i], Version: "test", DataDir: filepath.Join(dir, names[i]), Advertise: address,
-			HTTPAdvertise: "http://" + names[i], Expect: n, Dial: dialFrom(t, address),
+			HTTPAdvertise: "http://" + names[i], ExpectedNodes: n, Dial: dialFrom(t, address),
 			VendorKeys:       []ed25519.PublicKey{vendor.Public().(ed25519.PublicKey)},
 			HeartbeatTimeout: time.Second, ElectionTimeout: time.Second,
 			SnapshotThreshold: 8192, TrailingLogs: 10240, SnapshotInterval: 30 * time.Second,
 			TrailFileBytes: 1 << 20, TrailTotalBytes: 16 << 20,
-			Queue: 4096, BatchCommands: 512, BatchBytes: 1 << 20, RequestTimeout: 5 * time.Second, MaxClockSkew: 5 * time.Second,
-			Policy: cluster.Policy{Stabilisation: time.Second, PreferredAfter: 2 * time.Second, MinVoters: 3},
-			Log:    testLog(names[i]),
+			QueueLimit: 4096, BatchCommands: 512, BatchBytes: 1 << 20, RequestTimeout: 5 * time.Second,
+			MaxClockSkew: 5 * time.Second,
+			Policy:       cluster.Policy{Stabilisation: time.Second, PreferredAfter: 2 * time.Second, MinVoters: 3},
+			Log:          testLog(names[i]),
 		}}
 	}
 	for _, s := range list {
@@ -104,7 +105,7 @@ func (s *site) open() (*cluster.Node, error) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	port := openPort(s.t, s.listen, transport.Options{Certificates: certificates, Rejected: s.rejected})
+	port := openPort(s.t, s.listen, transport.Options{Certificates: certificates, OnRejected: s.rejected})
 	s.options.Port, s.options.Certificates = port, certificates
 	return cluster.Start(s.options)
 }
@@ -239,7 +240,7 @@ func TestThreeNodesFormOneClusterAndServeOnAll(t *testing.T) {
 			if o := s.propose(createInstance(s.options.ID, 10)); o.Refusal != nil {
 				t.Fatalf("the command was rejected: %v", refusals.Detail(o.Refusal))
 			}
-			view, _, err := list[(i+1)%3].node.Read(t.Context(), cluster.Read{})
+			view, _, err := list[(i+1)%3].node.Read(t.Context(), cluster.Consistency{})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -97,7 +97,7 @@ func TestFourthNodeJoinsAndIsPromotedOnceItHasCaughtUp(t *testing.T) {
 	all := sites(t, 4)
 	list, fourth := all[:3], all[3]
 	for _, s := range all {
-		s.options.Expect = 3
+		s.options.ExpectedNodes = 3
 		s.options.Peers = []string{all[0].listen, all[1].listen, all[2].listen}
 	}
 	for _, s := range list {

@@ -41,7 +41,7 @@ func (n *Node) View() *fsm.View { return n.core.View() }
 func (n *Node) Wall() time.Time { return n.timekeeper.Wall() }
 
 // Read returns an immutable view of the state that is as up to date as r requires.
-func (n *Node) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, error) {
+func (n *Node) Read(ctx context.Context, r Consistency) (*fsm.View, time.Duration, error) {
 	return n.reader.Read(ctx, r)
 }
 
@@ -184,7 +184,7 @@ func (n *Node) Backup(w io.Writer, v *fsm.View, withKey bool) error {
 }
 
 // Restore replaces the cluster's contents with a backup.
-func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*RestoreResult, error) {
+func (n *Node) Restore(ctx context.Context, source io.Reader, r RestoreRequest) (*RestoreResult, error) {
 	return n.archive.Restore(ctx, source, r)
 }
 

@@ -81,7 +81,7 @@ func TestDivergentLogMeetsASnapshot(t *testing.T) {
 			four := sites(t, 4)
 			list, spare := four[:3], four[3]
 			for _, s := range four {
-				s.options.Expect, s.options.Peers = 3, four[0].options.Peers[:3]
+				s.options.ExpectedNodes, s.options.Peers = 3, four[0].options.Peers[:3]
 				s.options.HeartbeatTimeout, s.options.ElectionTimeout, s.options.TrailingLogs = time.Second, time.Second, 1
 			}
 			old, rest, common, tail := leftBehind(t, list)

@@ -52,7 +52,7 @@ func TestExpiredCertificateIsToldOnBothEnds(t *testing.T) {
 		})
 		port := openPort(t, expired.listen, transport.Options{Certificates: certificates})
 		expired.options.Port, expired.options.Certificates = port, certificates
-		valid.rejected = cluster.NewRefusals(valid.options.Log.Named("port")).Add
+		valid.rejected = cluster.NewRefusals(valid.options.Log.Named("port")).LogIncoming
 		valid.start()
 		if expired.node, err = cluster.Start(expired.options); err != nil {
 			t.Fatal(err)

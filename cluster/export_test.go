@@ -101,7 +101,10 @@ func (n *Node) VersionOf(id string) string { return n.upgrade.Features.Announcem
 
 // olderBuild returns an announcement of all command kinds except those in without.
 func olderBuild(without []int32, snapshot uint32) feature.Announcement {
-	kinds := slices.DeleteFunc(slices.Clone(fsm.Known()), func(kind int32) bool { return slices.Contains(without, kind) })
+	kinds := slices.DeleteFunc(
+		slices.Clone(fsm.KnownCommandKinds()),
+		func(kind int32) bool { return slices.Contains(without, kind) },
+	)
 	return feature.Announcement{Version: "0.0.1-old", CommandKinds: kinds, MaxSnapshotVersion: snapshot}
 }
 

@@ -52,7 +52,7 @@ func TestWritesGoOnWhenTheLeaderStops(t *testing.T) {
 		<-half
 		leader.stop()
 		writers.Wait()
-		view, _, err := survivors[0].node.Read(t.Context(), cluster.Read{})
+		view, _, err := survivors[0].node.Read(t.Context(), cluster.Consistency{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -113,7 +113,7 @@ func TestMinorityAnswersStaleReadsAndRefusesTheRestQuickly(t *testing.T) {
 			}
 			return nil
 		})
-		view, age, err := last.node.Read(t.Context(), cluster.Read{Stale: true})
+		view, age, err := last.node.Read(t.Context(), cluster.Consistency{Stale: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -124,7 +124,7 @@ func TestMinorityAnswersStaleReadsAndRefusesTheRestQuickly(t *testing.T) {
 		eventually(t, "a linearizable read is refused at once", func() error {
 			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 			defer cancel()
-			_, _, err := last.node.Read(ctx, cluster.Read{})
+			_, _, err := last.node.Read(ctx, cluster.Consistency{})
 			if codeOf(err) != cluster.NoLeader || ctx.Err() != nil {
 				return fmt.Errorf("answered with code %q", codeOf(err))
 			}
@@ -148,14 +148,19 @@ func TestMinIndexWaitsForThatIndexOnly(t *testing.T) {
 		list := startAll(t, 3)
 		o := list[0].propose(putContract(t, 30))
 		for _, s := range list {
-			view, _, err := s.node.Read(t.Context(), cluster.Read{Stale: true, MinIndex: o.Index})
+			view, _, err := s.node.Read(t.Context(), cluster.Consistency{Stale: true, MinIndex: o.Index})
 			if err != nil || view.Index() < o.Index {
 				t.Fatalf("stale read on %s did not reach the write's index: %v", s.options.ID, err)
 			}
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
-		if _, _, err := list[1].node.Read(ctx, cluster.Read{Stale: true, MinIndex: o.Index + 1000}); codeOf(err) != cluster.IndexTimeout {
+		if _, _, err := list[1].node.Read(
+			ctx,
+			cluster.Consistency{Stale: true, MinIndex: o.Index + 1000},
+		); codeOf(
+			err,
+		) != cluster.IndexTimeout {
 			t.Fatalf("an index that is not there: %v", err)
 		}
 	})
@@ -252,7 +257,7 @@ func TestRestartsWriteNoErrors(t *testing.T) {
 	list, log := gossiping(t, 3), new(lines)
 	for _, s := range list {
 		s.options.Log = hclog.New(&hclog.LoggerOptions{Name: s.options.ID, Level: hclog.Info, Output: log, IndependentLevels: true})
-		s.rejected = cluster.NewRefusals(s.options.Log.Named("port")).Add
+		s.rejected = cluster.NewRefusals(s.options.Log.Named("port")).LogIncoming
 		s.start()
 	}
 	oneCluster(t, list)

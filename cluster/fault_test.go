@@ -60,7 +60,7 @@ func TestLeaderWithABrokenDiskEnds(t *testing.T) {
 		four := sites(t, 4)
 		list, spare := four[:3], four[3]
 		for _, s := range four {
-			s.options.Expect, s.options.Peers = 3, four[0].options.Peers[:3]
+			s.options.ExpectedNodes, s.options.Peers = 3, four[0].options.Peers[:3]
 		}
 		for _, s := range list {
 			s.start()

@@ -62,7 +62,7 @@ func proposeInstance(ctx context.Context, s *site, name string) (refusal string,
 func waiting(t *testing.T, s *site, n int) {
 	t.Helper()
 	eventually(t, fmt.Sprintf("%d writes wait", n), func() error {
-		if got := s.node.Status().Waiting; got != n {
+		if got := s.node.Status().QueuedWrites; got != n {
 			return fmt.Errorf("%d wait", got)
 		}
 		return nil

@@ -49,16 +49,23 @@ func sameFiles(t *testing.T, list []*site) *verify.Summary {
 		s.stop()
 		dirs = append(dirs, auditdir.Directory(s.options.DataDir))
 	}
-	sum, err := verify.All(dirs, &verify.Anchors{Keys: view.SigningKeys()})
-	if err != nil || sum.Damaged() || sum.First != 1 {
+	sum, err := verify.All(dirs, &verify.TrustAnchors{Keys: view.SigningKeys()})
+	if err != nil || sum.Damaged() || sum.FirstSeq != 1 {
 		t.Fatalf("Verify returned %+v, %v; want an intact trail from entry 1", sum, err)
 	}
 	for _, r := range sum.Reports {
-		if r.Last != last || r.Chain != fmt.Sprintf("%x", head) {
-			t.Errorf("%s ends with row %d and chain %s; the state with %d and %x", r.Dir, r.Last, r.Chain, last, head)
+		if r.LastSeq != last || r.LastHashHex != fmt.Sprintf("%x", head) {
+			t.Errorf(
+				"%s ends with row %d and chain %s; the state with %d and %x",
+				r.Dir,
+				r.LastSeq,
+				r.LastHashHex,
+				last,
+				head,
+			)
 		}
-		if r.Signed == nil || r.Signed.Row != last {
-			t.Errorf("%s: a node that stops certifies its rows up to %d: %+v", r.Dir, last, r.Signed)
+		if r.Certification == nil || r.Certification.LastSeq != last {
+			t.Errorf("%s: a node that stops certifies its rows up to %d: %+v", r.Dir, last, r.Certification)
 		}
 	}
 	return sum
@@ -87,7 +94,7 @@ func TestTrailIsTheSameOnAllNodesAfterFailover(t *testing.T) {
 		flood(t, survivors, 20)
 		sum := sameFiles(t, list)
 		for _, r := range sum.Reports {
-			if len(r.Gaps) > 0 || r.Rows != r.Last || r.Last < 122 {
+			if len(r.Gaps) > 0 || r.StoredEntries != r.LastSeq || r.LastSeq < 122 {
 				t.Errorf("audit report is %+v, want at least 122 entries without gaps", r)
 			}
 		}
@@ -96,7 +103,7 @@ func TestTrailIsTheSameOnAllNodesAfterFailover(t *testing.T) {
 			s.start()
 		}
 		flood(t, list, 10)
-		if sum := sameFiles(t, list); sum.Incomplete() || sum.Last < 132 {
+		if sum := sameFiles(t, list); sum.Incomplete() || sum.LastSeq < 132 {
 			t.Errorf("audit summary is %+v, want a complete trail of at least 132 entries", sum)
 		}
 	})
@@ -157,7 +164,7 @@ func TestTrailAfterASnapshotHasAGap(t *testing.T) {
 			t.Errorf("the others do not fill the gap: %+v", sum)
 		}
 		r := sum.Reports[2]
-		if len(r.Gaps) != 1 || r.Gaps[0].From != had+1 || r.Rows != r.Last-(r.Gaps[0].To-had) {
+		if len(r.Gaps) != 1 || r.Gaps[0].From != had+1 || r.StoredEntries != r.LastSeq-(r.Gaps[0].To-had) {
 			t.Errorf("%+v, and it had %d rows", r, had)
 		}
 		if told := log.with("audit trail has a gap"); len(told) != 1 {
@@ -216,7 +223,7 @@ func TestTrailIsReadFromStateAndFiles(t *testing.T) {
 			},
 		})
 		flood(t, list, 1500)
-		view, _, err := list[0].node.Read(t.Context(), cluster.Read{})
+		view, _, err := list[0].node.Read(t.Context(), cluster.Consistency{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -63,14 +63,17 @@ func TestAnchorRidesOutTheLossOfTheMajority(t *testing.T) {
 			&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: "far", Active: true}}},
 		)
 		renewal := func(user string) *fsmpb.Renew {
-			return &fsmpb.Renew{Lease: lyon.anchor(seat("far", user)).Lease.Id, Holder: make([]byte, seats.HolderSize)}
+			return &fsmpb.Renew{
+				Lease:  lyon.anchor(seat("far", user)).Lease.Id,
+				Holder: make([]byte, seats.HandleHashSize),
+			}
 		}
 		revoked := renewal("bob")
 		lyon.propose(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: revoked.Lease}}})
 		gone := func(id uint64) func() error {
 			return func() error {
 				// A follower answers before it has applied the entry, so its own view may lack the new lease.
-				v, _, err := lyon.node.Read(t.Context(), cluster.Read{})
+				v, _, err := lyon.node.Read(t.Context(), cluster.Consistency{})
 				if err != nil {
 					return err
 				}
@@ -134,7 +137,7 @@ func TestSeatsOfAReplacedNode(t *testing.T) {
 		kept := func(gone bool) func() error {
 			return func() error {
 				sites, _ := leader.node.SitesInGracePeriod()
-				if len(sites) != 1 || sites[0].Seats != 2 || sites[0].Gone != gone {
+				if len(sites) != 1 || sites[0].Seats != 2 || sites[0].HomeNodesGone != gone {
 					return fmt.Errorf("the leader shows %+v", sites)
 				}
 				return nil

@@ -105,7 +105,7 @@ func TestGossipKeyRotates(t *testing.T) {
 	list := all[:3]
 	log := new(lines)
 	for _, s := range all {
-		s.options.Expect, s.options.Peers = 3, s.options.Peers[:3]
+		s.options.ExpectedNodes, s.options.Peers = 3, s.options.Peers[:3]
 	}
 	for _, s := range list {
 		s.options.Log = hclog.New(&hclog.LoggerOptions{Name: s.options.ID, Output: log, IndependentLevels: true})
@@ -310,7 +310,7 @@ func TestOlderBuildHoldsUpRotation(t *testing.T) {
 	t.Parallel()
 	list := gossiping(t, 2)
 	leader, old := list[0], list[1]
-	leader.options.Expect, leader.options.Peers = 1, nil
+	leader.options.ExpectedNodes, leader.options.Peers = 1, nil
 	leader.start()
 	leader.ready()
 	certificates, err := transport.LoadCertificates(old.files)

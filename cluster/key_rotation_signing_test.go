@@ -42,7 +42,7 @@ func (s *site) rotated() (r cluster.SigningKeyRotation) {
 // license returns instance 1's license key as this node signs it, and the id of the signing key.
 func (s *site) license() (document, keyID string, err error) {
 	s.t.Helper()
-	v, _, err := s.node.Read(s.t.Context(), cluster.Read{})
+	v, _, err := s.node.Read(s.t.Context(), cluster.Consistency{})
 	if err != nil {
 		return "", "", err
 	}
@@ -87,7 +87,7 @@ func signWith(t *testing.T, list []*site, id string) {
 func verifies(t *testing.T, list []*site, document string) {
 	t.Helper()
 	for _, s := range list {
-		v, _, err := s.node.Read(t.Context(), cluster.Read{})
+		v, _, err := s.node.Read(t.Context(), cluster.Consistency{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -119,7 +119,7 @@ func TestSigningKeyRotates(t *testing.T) {
 		all := sites(t, 4)
 		list := all[:3]
 		for _, s := range all {
-			s.options.Expect, s.options.Peers = 3, s.options.Peers[:3]
+			s.options.ExpectedNodes, s.options.Peers = 3, s.options.Peers[:3]
 		}
 		for _, s := range list {
 			s.start()
@@ -273,7 +273,7 @@ func TestLeaderEndsWithinARotation(t *testing.T) {
 		if n := <-done; n == 0 {
 			t.Error("no rotation came to its end")
 		}
-		v, _, err := through.node.Read(t.Context(), cluster.Read{})
+		v, _, err := through.node.Read(t.Context(), cluster.Consistency{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -358,7 +358,7 @@ func TestBackupWithTheSigningKey(t *testing.T) {
 				t.Errorf("a backup holds %.12q", secret)
 			}
 		}
-		v, _, err := leader.node.Read(t.Context(), cluster.Read{})
+		v, _, err := leader.node.Read(t.Context(), cluster.Consistency{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -395,7 +395,7 @@ func TestSigningKeysStayAmongMembers(t *testing.T) {
 	t.Parallel()
 	list := sites(t, 2)
 	one, stranger := list[0], list[1]
-	one.options.Expect, one.options.Peers = 1, nil
+	one.options.ExpectedNodes, one.options.Peers = 1, nil
 	one.start()
 	one.ready()
 	certificates, err := transport.LoadCertificates(stranger.files)

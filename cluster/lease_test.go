@@ -16,7 +16,7 @@ import (
 // seat returns a checkout of one seat, which queues if none is free.
 func seat(pool, user string) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: &fsmpb.Checkout{
-		Pool: pool, Product: "cad", User: user, Client: "ws", Queue: true, Holder: make([]byte, seats.HolderSize),
+		Pool: pool, Product: "cad", User: user, Client: "ws", Queue: true, Holder: make([]byte, seats.HandleHashSize),
 	}}}
 }
 

@@ -46,13 +46,13 @@ func TestReadsNeverGoBack(t *testing.T) {
 		}
 		return nil
 	})
-	view, _, err := follower.node.Read(t.Context(), cluster.Read{})
+	view, _, err := follower.node.Read(t.Context(), cluster.Consistency{})
 	if err != nil || instances(view) != 2 {
 		t.Fatalf("the follower's read sees %d instances (%v), of 2 that it has", instances(view), err)
 	}
 	later := make(chan error, 1)
 	go func() {
-		view, _, err := leader.node.Read(t.Context(), cluster.Read{})
+		view, _, err := leader.node.Read(t.Context(), cluster.Consistency{})
 		if err == nil && instances(view) != 2 {
 			err = fmt.Errorf("a read after one that saw 2 instances sees %d", instances(view))
 		}

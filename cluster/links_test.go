@@ -119,7 +119,10 @@ func TestHealedSiteIsNotIsolated(t *testing.T) {
 		s.propose(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: pool}}})
 		activate := &fsmpb.ActivatePool{Pool: "far", Active: true}
 		s.propose(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: activate}})
-		renewal := &fsmpb.Renew{Lease: s.anchor(seat("far", "ann")).Lease.Id, Holder: make([]byte, seats.HolderSize)}
+		renewal := &fsmpb.Renew{
+			Lease:  s.anchor(seat("far", "ann")).Lease.Id,
+			Holder: make([]byte, seats.HandleHashSize),
+		}
 		sameDigests(t, list)
 		isolated := func(want int) func() error {
 			return func() error {

@@ -52,7 +52,7 @@ func TestChangesOfMembersAreLogged(t *testing.T) {
 		list, logs := sites(t, 4), map[string]*kept{}
 		for _, s := range list {
 			logs[s.options.ID] = new(kept)
-			s.options.Expect, s.options.Log = 3, hclog.New(&hclog.LoggerOptions{
+			s.options.ExpectedNodes, s.options.Log = 3, hclog.New(&hclog.LoggerOptions{
 				Level: hclog.Info, JSONFormat: true, Output: logs[s.options.ID], IndependentLevels: true,
 			})
 			s.options.Peers = s.options.Peers[:3]

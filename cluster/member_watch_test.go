@@ -23,7 +23,7 @@ func joiners(t *testing.T, n, all int) (list, later []*site) {
 		addresses = append(addresses, s.listen)
 	}
 	for _, s := range every {
-		s.options.Expect, s.options.Peers = n, addresses
+		s.options.ExpectedNodes, s.options.Peers = n, addresses
 	}
 	for _, s := range every[:n] {
 		s.start()
@@ -131,7 +131,7 @@ func TestReplicaNeverVotes(t *testing.T) {
 			if o := replica.propose(createInstance(strings.ReplaceAll(where, " ", "-"), 1)); o.Refusal != nil {
 				t.Fatalf("the command was rejected: %v", refusals.Detail(o.Refusal))
 			}
-			if _, age, err := replica.node.Read(t.Context(), cluster.Read{}); err != nil || age != 0 {
+			if _, age, err := replica.node.Read(t.Context(), cluster.Consistency{}); err != nil || age != 0 {
 				t.Fatalf("a linearizable read %s: age %s, %v", where, age, err)
 			}
 			m, err := memberOf(t, list[0], replica)
@@ -293,9 +293,9 @@ func TestSilentMemberIsRemovedDownToAFloor(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		log := new(lines)
 		list := sites(t, 4)
-		list[3].options.Expect = 3
+		list[3].options.ExpectedNodes = 3
 		for i, s := range list {
-			s.options.Expect, s.options.Peers = 3, []string{list[0].listen, list[1].listen, list[2].listen}
+			s.options.ExpectedNodes, s.options.Peers = 3, []string{list[0].listen, list[1].listen, list[2].listen}
 			s.options.Policy.RemoveDeadAfter = 3 * time.Second
 			s.options.Log = hclog.New(
 				&hclog.LoggerOptions{Name: s.options.ID, Level: hclog.Debug, Output: log, IndependentLevels: true},
@@ -348,7 +348,7 @@ func TestJoinToken(t *testing.T) {
 		all := sites(t, 3)
 		log := new(lines)
 		lone, stranger := all[0], all[1]
-		lone.options.Expect, lone.options.Peers, lone.options.Policy.RequireJoinToken = 1, nil, true
+		lone.options.ExpectedNodes, lone.options.Peers, lone.options.Policy.RequireJoinToken = 1, nil, true
 		lone.start()
 		lone.ready()
 		issue := func(node string, lasts time.Duration) string {
@@ -363,7 +363,7 @@ func TestJoinToken(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		stranger.options.Expect, stranger.options.Peers = 3, []string{lone.listen}
+		stranger.options.ExpectedNodes, stranger.options.Peers = 3, []string{lone.listen}
 		stranger.options.Log = hclog.New(&hclog.LoggerOptions{Output: log, IndependentLevels: true})
 		for _, c := range []struct{ token, why string }{
 			{"", "has no join token"},
@@ -422,9 +422,9 @@ func TestD3FollowersWrongClockIsSeen(t *testing.T) {
 			if codeOf(own.Fault) != cluster.ClockSkew || leaders.Fault != nil {
 				return fmt.Errorf("the follower says %w, the leader %w", own.Fault, leaders.Fault)
 			}
-			node, ahead := leaders.Worst()
+			node, ahead := leaders.LargestOffset()
 			if node != list[2].options.ID || (ahead-time.Minute).Abs() > 5*time.Second ||
-				leaders.Limit != 5*time.Second {
+				leaders.MaxSkew != 5*time.Second {
 				return fmt.Errorf("the leader compared %+v", leaders)
 			}
 			return nil

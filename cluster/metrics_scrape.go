@@ -16,7 +16,7 @@ func (n *Node) Sample() metrics.Sample {
 		IsLeader:     vitals.IsLeader,
 		LeaderKnown:  status.Leader != "",
 		Voter:        status.Voter,
-		ContactAge:   status.Age,
+		ContactAge:   status.SinceLeaderContact,
 		Voters:       vitals.Voters,
 		Nonvoters:    vitals.Nonvoters,
 		ClockTrusted: vitals.ClockFault == nil,
@@ -32,7 +32,7 @@ func (n *Node) Sample() metrics.Sample {
 		TimeAhead:    status.TimeAhead,
 		DiskFree:     vitals.Disk.Free,
 		DiskSize:     vitals.Disk.Size,
-		TrailLast:    vitals.LastAuditEntry,
+		AuditLastSeq: vitals.LastAuditEntry,
 		View:         status.View,
 		Store: metrics.Store{
 			FileBytes:     vitals.StoreBytes,
@@ -46,12 +46,12 @@ func (n *Node) Sample() metrics.Sample {
 			SpillTime:     vitals.Store.TxStats.GetSpillTime(),
 			RebalanceTime: vitals.Store.TxStats.GetRebalanceTime(),
 		},
-		Certificates: map[string]time.Time{"node": vitals.CertificateEnds},
-		GraceLeft:    map[string]time.Duration{},
+		CertificateExpiries: map[string]time.Time{"node": vitals.CertificateEnds},
+		GraceLeft:           map[string]time.Duration{},
 	}
-	if vitals.Reach != nil {
-		sample.TrailReach = vitals.Reach.Expected
-		sample.TrailWanted = vitals.Reach.Wanted
+	if vitals.TrailRetention != nil {
+		sample.AuditCoverage = vitals.TrailRetention.ExpectedSpan
+		sample.WantedAuditCoverage = vitals.TrailRetention.Wanted
 	}
 	sites, _ := n.grace.SitesInGracePeriod()
 	for _, site := range sites {

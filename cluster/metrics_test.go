@@ -74,7 +74,8 @@ func TestMetricsOfACluster(t *testing.T) {
 		s.start()
 		measured[i].RegisterNode(func() metrics.Sample {
 			sample := s.node.Sample()
-			sample.Backup, sample.BackupCopy, sample.BackupEvery = time.Now(), time.Now(), time.Hour // the server adds these
+			// the server adds these
+			sample.LastBackupAt, sample.LastBackupCopyAt, sample.BackupInterval = time.Now(), time.Now(), time.Hour
 			sample.CopiesBackups = true
 			return sample
 		})
@@ -87,7 +88,7 @@ func TestMetricsOfACluster(t *testing.T) {
 	leader.putPool("design", 3600)
 	for _, s := range list {
 		s.propose(seat("design", s.options.ID))
-		if _, _, err := s.node.Read(t.Context(), cluster.Read{}); err != nil {
+		if _, _, err := s.node.Read(t.Context(), cluster.Consistency{}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -111,7 +112,7 @@ func TestMetricsOfACluster(t *testing.T) {
 	}
 	lost := &fsmpb.PostNotices{Nodes: []*fsmpb.NodeSubject{{Node: "oslo", LostMs: 1}}}
 	leader.propose(&fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: lost}})
-	leader.propose(notices.Attempt{Hopeless: true, Reason: "no such address"}.Command(1))
+	leader.propose(notices.Attempt{FailedPermanently: true, Reason: "no such address"}.Command(1))
 	if err := leader.node.Raft().Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +182,7 @@ func TestTicketWaitIsCountedOnce(t *testing.T) {
 		}
 		for _, s := range list {
 			s.ready()
-			if _, _, err := s.node.Read(t.Context(), cluster.Read{}); err != nil {
+			if _, _, err := s.node.Read(t.Context(), cluster.Consistency{}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -192,7 +193,9 @@ func TestTicketWaitIsCountedOnce(t *testing.T) {
 }
 
 func checkIn(lease uint64) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: lease, Holder: make([]byte, seats.HolderSize)}}}
+	return &fsmpb.Body{
+		Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: lease, Holder: make([]byte, seats.HandleHashSize)}},
+	}
 }
 
 // startAtZero are the families with a series for each fault, before that has happened.

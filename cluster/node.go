@@ -330,7 +330,7 @@ func (n *Node) Ready() error {
 // DryRun returns the outcome that a command would have now, without changing anything (rule K7).
 // Errors are *Error.
 func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {
-	view, _, err := n.Read(ctx, Read{})
+	view, _, err := n.Read(ctx, Consistency{})
 	if err != nil {
 		return nil, err
 	}

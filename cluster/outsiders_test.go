@@ -60,10 +60,10 @@ func grown(t *testing.T, founders, all int) []*site {
 	t.Helper()
 	list := sites(t, all)
 	for _, s := range list {
-		s.options.Expect = 3
+		s.options.ExpectedNodes = 3
 	}
 	for _, s := range list[:founders] {
-		s.options.Expect, s.options.Peers = founders, s.options.Peers[:founders]
+		s.options.ExpectedNodes, s.options.Peers = founders, s.options.Peers[:founders]
 		s.start()
 	}
 	oneCluster(t, list[:founders])
@@ -155,7 +155,7 @@ func TestFirstNodeLosesItsDisk(t *testing.T) {
 			list[2].start()
 			list[1].ready()
 			list[1].propose(createInstance("only-in-the-first", 1))
-			if m, err := memberOf(t, list[1], first); err != nil || !m.Differs {
+			if m, err := memberOf(t, list[1], first); err != nil || !m.HasDiverged {
 				t.Errorf("the members: %+v, %v", m, err)
 			}
 			if err := list[1].node.ReplaceMember(
@@ -228,13 +228,18 @@ func TestNodeThatDiffersDoesNotServe(t *testing.T) {
 					}
 					for _, s := range list {
 						m, err := memberOf(t, good, s)
-						if err != nil || m.Differs != (s == odd) || s != odd && s.node.Ready() != nil {
+						if err != nil || m.HasDiverged != (s == odd) || s != odd && s.node.Ready() != nil {
 							return fmt.Errorf("%+v: %w", m, errors.Join(err, s.node.Ready()))
 						}
 					}
 					return nil
 				})
-				if _, _, err := odd.node.Read(t.Context(), cluster.Read{Stale: true}); codeOf(err) != cluster.NotReady {
+				if _, _, err := odd.node.Read(
+					t.Context(),
+					cluster.Consistency{Stale: true},
+				); codeOf(
+					err,
+				) != cluster.NotReady {
 					t.Errorf("a read through it: %v", err)
 				}
 				if _, err := odd.node.Propose(

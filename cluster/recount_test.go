@@ -70,7 +70,7 @@ func seatForAnn() *fsmpb.Body {
 	return &fsmpb.Body{
 		Kind: &fsmpb.Body_Checkout{
 			Checkout: &fsmpb.Checkout{
-				Pool: "both", Product: "cad", User: "ann", Client: "ws", Holder: make([]byte, seats.HolderSize),
+				Pool: "both", Product: "cad", User: "ann", Client: "ws", Holder: make([]byte, seats.HandleHashSize),
 			},
 		},
 	}
@@ -128,7 +128,7 @@ func TestWrongCountsAreMendedByTheUpgrade(t *testing.T) {
 		eventually(t, "the node has found its wrong counts by itself", func() error {
 			members, err := old.node.Members(t.Context())
 			for _, m := range members {
-				if m.ID == restarted.options.ID && fmt.Sprint(m.Miscounted) == "[tallies]" {
+				if m.ID == restarted.options.ID && fmt.Sprint(m.WrongCounts) == "[tallies]" {
 					return nil
 				}
 			}

@@ -66,7 +66,12 @@ func Recover(o Options) (dropped []string, err error) {
 		return nil, err
 	}
 	var faults []error
-	err = recoverAsOnlyMember(o, directory.Admission(), before.Broken, func(err error) { faults = append(faults, err) })
+	err = recoverAsOnlyMember(
+		o,
+		directory.Admission(),
+		before.BrokenEntries,
+		func(err error) { faults = append(faults, err) },
+	)
 	if err := errors.Join(err, errors.Join(faults...)); err != nil {
 		return dropped, err
 	}
@@ -89,10 +94,10 @@ func recoverAsOnlyMember(o Options, admission uint64, broken []InspectedEntry, f
 		return err
 	}
 	auditTrail, err := history.Start(auditdir.Options{
-		Dir:        auditdir.Directory(o.DataDir),
-		Node:       o.ID,
-		FileBytes:  o.TrailFileBytes,
-		TotalBytes: o.TrailTotalBytes,
+		Dir:           auditdir.Directory(o.DataDir),
+		Node:          o.ID,
+		MaxFileBytes:  o.TrailFileBytes,
+		MaxTotalBytes: o.TrailTotalBytes,
 	}, o.Log.Named("trail"), fail, nil)
 	if err != nil {
 		return err
@@ -116,9 +121,9 @@ func recoverAsOnlyMember(o Options, admission uint64, broken []InspectedEntry, f
 	return raft.RecoverCluster(config, machine, store, store, snapshots, transport, membership)
 }
 
-// ForgetAdmission undoes an incomplete join: a cluster has added the stopped node, but never sent it the log. The
+// UndoIncompleteJoin undoes an incomplete join: a cluster has added the stopped node, but never sent it the log. The
 // data directory can then join again.
-func ForgetAdmission(dir string) error {
+func UndoIncompleteJoin(dir string) error {
 	contents, err := Inspect(dir, 0)
 	if err != nil {
 		return err

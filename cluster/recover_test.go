@@ -17,7 +17,7 @@ func TestRecoverFromOneSurvivor(t *testing.T) {
 		five := sites(t, 5)
 		list, more := five[:3], five[3:]
 		for _, s := range five {
-			s.options.Expect, s.options.Peers = 3, five[0].options.Peers[:3]
+			s.options.ExpectedNodes, s.options.Peers = 3, five[0].options.Peers[:3]
 		}
 		for _, s := range list {
 			s.start()

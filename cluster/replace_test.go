@@ -50,7 +50,7 @@ func TestLostDiskIsReplacedInOneStep(t *testing.T) {
 		if codeOf(err) != cluster.NotReady || !strings.Contains(err.Error(), "has lost its data") {
 			t.Errorf("a write through it: %v", err)
 		}
-		if _, _, err := lyon.node.Read(t.Context(), cluster.Read{Stale: true}); codeOf(err) != cluster.NotReady {
+		if _, _, err := lyon.node.Read(t.Context(), cluster.Consistency{Stale: true}); codeOf(err) != cluster.NotReady {
 			t.Errorf("a read through it: %v", err)
 		}
 		if _, err := lyon.node.Handle(

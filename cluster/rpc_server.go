@@ -37,7 +37,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 		Version:         announcement.Version,
 		Cluster:         cluster,
 		Formed:          n.core.HasClusterData(),
-		Expect:          uint32(n.core.Options.Expect), //nolint:gosec // G115: the configuration bounds it
+		Expect:          uint32(n.core.Options.ExpectedNodes), //nolint:gosec // G115: the configuration bounds it
 		WallMs:          n.core.Clock.Wall().UnixMilli(),
 		ContactMs:       -1, // no contact with a leader, unless DescribeTime finds one
 		LastTerm:        n.core.Raft.CurrentTerm(),
@@ -144,7 +144,7 @@ func (s *server) HandOverSeats(
 	ctx context.Context, request *clusterpb.HandOverSeatsRequest,
 ) (*clusterpb.HandOverSeatsReply, error) {
 	readCurrentView := func() (*fsm.View, error) {
-		v, _, err := s.node.Read(ctx, Read{})
+		v, _, err := s.node.Read(ctx, Consistency{})
 		return v, err
 	}
 	err := partitiongrace.TakeOverSeats(ctx, request.GetConfirmed(), readCurrentView, s.node.ProposeBody)

@@ -43,12 +43,12 @@ type Status struct {
 	// Term is Raft's current term. The indexes are the last in the log, the last committed, and the
 	// last in a snapshot.
 	Term, LastIndex, CommitIndex, SnapshotIndex uint64
-	// Age is the time since the node last heard from a leader.
-	Age time.Duration
+	// SinceLeaderContact is the time since the node last heard from a leader.
+	SinceLeaderContact time.Duration
 	// IsolatedFor is how long the node has been without a leader, or 0 if that is less than ten seconds.
 	IsolatedFor time.Duration
-	// Waiting is the number of queued writes, and QueueLimit the size of a queue.
-	Waiting, QueueLimit int
+	// QueuedWrites is the number of queued writes, and QueueLimit the size of a queue.
+	QueuedWrites, QueueLimit int
 	// Replica is set if the node never votes.
 	Replica bool
 	// Clock describes how the node's clock compares with the others.
@@ -59,8 +59,8 @@ type Status struct {
 	View      *fsm.View
 	// Fault says why the node can't serve, or is nil.
 	Fault error
-	// Lost is set if the node has a current or former member's id but no data.
-	Lost bool
+	// DataLost is set if the node has a current or former member's id but no data.
+	DataLost bool
 	// QuorumLost is set if so many voters have lost their data that the cluster needs a recovery.
 	QuorumLost bool
 }
@@ -70,26 +70,26 @@ func (n *Node) Status() Status {
 	o := n.core.Options
 	view := n.core.View()
 	s := Status{
-		ID:            o.ID,
-		Site:          o.Site,
-		Version:       o.Version,
-		Address:       o.Advertise,
-		HTTPAddress:   o.HTTPAdvertise,
-		Started:       n.core.StartedAt,
-		Role:          raftRoles[n.core.Raft.State()],
-		Leader:        n.core.Leader.ID(),
-		Term:          n.core.Raft.CurrentTerm(),
-		LastIndex:     n.core.Raft.LastIndex(),
-		CommitIndex:   n.core.Raft.CommitIndex(),
-		SnapshotIndex: n.core.NewestSnapshot().Index,
-		Age:           n.reader.TimeSinceLeaderContact(view),
-		Waiting:       n.writer.WaitingProposals() + n.writer.WaitingForwards(),
-		QueueLimit:    o.Queue,
-		View:          view,
-		Fault:         n.Ready(),
-		Replica:       o.Nonvoter,
-		Clock:         n.core.Clock.Status(),
-		Lost:          n.guard.DataLossError() != nil,
+		ID:                 o.ID,
+		Site:               o.Site,
+		Version:            o.Version,
+		Address:            o.Advertise,
+		HTTPAddress:        o.HTTPAdvertise,
+		Started:            n.core.StartedAt,
+		Role:               raftRoles[n.core.Raft.State()],
+		Leader:             n.core.Leader.ID(),
+		Term:               n.core.Raft.CurrentTerm(),
+		LastIndex:          n.core.Raft.LastIndex(),
+		CommitIndex:        n.core.Raft.CommitIndex(),
+		SnapshotIndex:      n.core.NewestSnapshot().Index,
+		SinceLeaderContact: n.reader.TimeSinceLeaderContact(view),
+		QueuedWrites:       n.writer.WaitingProposals() + n.writer.WaitingForwards(),
+		QueueLimit:         o.QueueLimit,
+		View:               view,
+		Fault:              n.Ready(),
+		Replica:            o.Nonvoter,
+		Clock:              n.core.Clock.Status(),
+		DataLost:           n.guard.DataLossError() != nil,
 	}
 	s.TimeAhead = n.timekeeper.TimeAhead()
 	s.IsolatedFor = n.grace.IsolatedFor()

@@ -20,10 +20,10 @@ type SurveyResult struct {
 	Err                                error
 	Node, Site, Version, HTTP, Cluster string
 	// ExpectedNodes is how many nodes it takes to create a cluster.
-	Formed bool
-	Expect int
-	Member bool
-	Leads  bool
+	HasClusterData bool
+	ExpectedNodes  int
+	CallerIsMember bool
+	IsLeader       bool
 	// QuorumLost is set if the node knows that its cluster needs a recovery.
 	QuorumLost bool
 	// ClockDifference is how far the node's clock is ahead of this machine's.
@@ -56,10 +56,10 @@ func Survey(ctx context.Context, certificates *transport.Certificates, addresses
 				Version:         r.Version,
 				HTTP:            r.HttpAddress,
 				Cluster:         r.Cluster,
-				Formed:          r.HasClusterData(),
-				Expect:          int(r.Expect),
-				Member:          r.CallerIsMember(),
-				Leads:           r.IsLeader(),
+				HasClusterData:  r.HasClusterData(),
+				ExpectedNodes:   int(r.Expect),
+				CallerIsMember:  r.CallerIsMember(),
+				IsLeader:        r.IsLeader(),
 				ClockDifference: result.ClockOffset(clock.System{}),
 				QuorumLost:      r.QuorumLost != "",
 			}

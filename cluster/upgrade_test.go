@@ -258,7 +258,8 @@ func TestWayBack(t *testing.T) {
 			eventually(t, "the way back is closed by "+want, func() error {
 				members, err := old.node.Members(t.Context())
 				for _, m := range members {
-					if r := m.Rollback; m.ID == leader.options.ID && r != nil && r.Version == "0.0.1-old" && r.ClosedBy == want {
+					if r := m.Rollback; m.ID == leader.options.ID && r != nil && r.Version == "0.0.1-old" &&
+						r.Blocker == want {
 						return nil
 					}
 				}

@@ -35,8 +35,8 @@ type Vitals struct {
 	StoreBytes int64
 	// LastAuditEntry is the last entry of the audit trail in the node's files.
 	LastAuditEntry uint64
-	// Reach is how far back the audit files go. It is nil while the node starts.
-	Reach *archive.TrailRetention
+	// TrailRetention is how far back the audit files go. It is nil while the node starts.
+	TrailRetention *archive.TrailRetention
 	// CertificateEnds is the earliest expiry in the chain of the node's certificate.
 	CertificateEnds time.Time
 }
@@ -46,14 +46,14 @@ type Vitals struct {
 func (n *Node) Vitals() Vitals {
 	v := Vitals{
 		IsLeader:        n.core.IsServingLeader(),
-		ClockLimit:      n.core.Clock.Status().Limit,
+		ClockLimit:      n.core.Clock.Status().MaxSkew,
 		QueuedProposals: n.writer.WaitingProposals(),
 		QueuedForwards:  n.writer.WaitingForwards(),
 		QueuedReads:     n.reader.QueueLength(),
 		Snapshot:        n.core.NewestSnapshot(),
 		Store:           n.core.Store.Stats(),
 		LastAuditEntry:  n.archive.Trail.LastWrittenEntry(),
-		Reach:           n.archive.Retention(),
+		TrailRetention:  n.archive.Retention(),
 		CertificateEnds: n.core.Options.Certificates.NotAfter(),
 		Peers:           n.term.PeerStatus(),
 	}

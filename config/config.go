@@ -270,9 +270,9 @@ func Defaults() Config {
 	return c
 }
 
-// Changed returns the keys whose values differ, split by whether a running node can apply them. Files are compared
+// ChangedKeys returns the keys whose values differ, split by whether a running node can apply them. Files are compared
 // by name, not by content.
-func Changed(from, to Config) (reloadable, needRestart []string) {
+func ChangedKeys(from, to Config) (reloadable, needRestart []string) {
 	for i := range allKeys {
 		k := &allKeys[i]
 		if slices.Equal(k.getTexts(&from), k.getTexts(&to)) {

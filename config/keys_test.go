@@ -277,14 +277,14 @@ func TestChanged(t *testing.T) {
 	to := from
 	to.Log.Level, to.Limits.BodyBytes, to.Cluster.PreferredSites = "debug", 2048, []string{"paris"}
 	to.Node.Voter, to.Raft.HeartbeatTimeout = false, 400e6
-	reloaded, fixed := Changed(from, to)
+	reloaded, fixed := ChangedKeys(from, to)
 	if want := []string{"cluster.preferred_sites", "limits.body_bytes", "log.level"}; !slices.Equal(reloaded, want) {
 		t.Errorf("taken over %q, want %q", reloaded, want)
 	}
 	if want := []string{"node.voter", "raft.heartbeat_timeout"}; !slices.Equal(fixed, want) {
 		t.Errorf("needing a restart %q, want %q", fixed, want)
 	}
-	reloaded, fixed = Changed(from, from)
+	reloaded, fixed = ChangedKeys(from, from)
 	if len(reloaded)+len(fixed) > 0 {
 		t.Errorf("nothing changed, and yet %q and %q", reloaded, fixed)
 	}

@@ -30,7 +30,7 @@ func withAdvice(
 	sizes, pools := map[string]uint64{}, map[string]*company.Pool{}
 	for _, v := range verdicts {
 		for _, p := range v.Pools {
-			sizes[p.Pool] = p.Trial.At(p.Change() - less).Size
+			sizes[p.Pool] = p.Simulation.ScenarioFor(p.SeatChange() - less).Size
 		}
 	}
 	again, err := year.Replay(sizes)
@@ -82,15 +82,15 @@ func lost(x company.Service) float64 { return float64(x.Unserved) + x.JobWait.Mi
 
 // ofTarget is 1 for a service that just meets the target, and more for one that misses it.
 func ofTarget(x company.Service, target replay.Target) float64 {
-	return lost(x) / (float64(x.Requests*target.MissedPerThousand)/1000 + float64(x.Jobs*target.JobWaitMinutes))
+	return lost(x) / (float64(x.Requests*target.UnservedPerThousand)/1000 + float64(x.Jobs*target.JobWaitMinutes))
 }
 
 func checkAdvice(t *testing.T, v recommend.Recommendation, advised, fewer map[string]*company.Pool) {
 	t.Helper()
 	var promised, lived, quarters, tight, pools float64
 	for _, p := range v.Pools {
-		point := p.Trial.At(p.Change())
-		promised += float64(point.Unserved) + point.JobWait/60*float64(point.Jobs)
+		point := p.Simulation.ScenarioFor(p.SeatChange())
+		promised += float64(point.Unserved) + point.JobWaitSeconds/60*float64(point.Jobs)
 		lived += lost(advised[p.Pool].Service)
 		quarter := ofTarget(advised[p.Pool].LastQuarter, v.Target)
 		withFewer := max(ofTarget(fewer[p.Pool].Service, v.Target), ofTarget(fewer[p.Pool].LastQuarter, v.Target))
@@ -101,7 +101,7 @@ func checkAdvice(t *testing.T, v recommend.Recommendation, advised, fewer map[st
 			t.Errorf("with %d seats, %s misses the target in its last quarter", point.Size, p.Pool)
 		}
 		// Without a point for one seat fewer, the largest request would never be served.
-		if p.Trial.At(p.Change()-1).Size != 0 {
+		if p.Simulation.ScenarioFor(p.SeatChange()-1).Size != 0 {
 			tight, pools = tight+withFewer, pools+1
 		}
 	}
@@ -145,11 +145,11 @@ func TestFiguresAgree(t *testing.T) {
 	says("render,first,1000.50,CHF", "price", "list", "-o", "csv")
 	a.Product = "render"
 	v := a.ask(report.Question{Kind: "verdict"}).Recommendations[0]
-	if v.Buy == 0 || v.Cost != 1000.5*float64(v.Buy) || v.Target.MissedPerThousand != 20 {
+	if v.SeatsToBuy == 0 || v.Cost != 1000.5*float64(v.SeatsToBuy) || v.Target.UnservedPerThousand != 20 {
 		t.Fatalf("recommendation = %+v, want seats to buy at 1000.5 each, and a target of 20 per thousand", v)
 	}
 	says(
-		fmt.Sprintf("render,buy,%d,%d,%d,", v.Seats, v.Peak, v.Buy),
+		fmt.Sprintf("render,buy,%d,%d,%d,", v.Seats, v.Peak, v.SeatsToBuy),
 		"report",
 		"verdict",
 		"--vendor",
@@ -212,8 +212,8 @@ func (a audited) poolAgrees(p recommend.PoolResult, page *visitor, says func(str
 		a.t.Helper()
 		says(want, append([]string{"report", args[0], "--pool", p.Pool, "-o", "csv"}, args[1:]...)...)
 	}
-	today := p.Trial.At(0)
-	for _, x := range []replay.Scenario{today, p.Trial.At(p.Change())} {
+	today := p.Simulation.ScenarioFor(0)
+	for _, x := range []replay.Scenario{today, p.Simulation.ScenarioFor(p.SeatChange())} {
 		line := fmt.Sprintf("%+d,%d,%d,%d,%d,", x.SeatChange, x.Size, x.RequestCount, x.Unserved, x.Denials)
 		csv(line, "what-if", "--seats", fmt.Sprint(x.SeatChange))
 		says(line, "report", "verdict", "--curve", "-o", "csv")
@@ -226,7 +226,7 @@ func (a audited) poolAgrees(p recommend.PoolResult, page *visitor, says func(str
 			x.Unserved,
 			x.Denials,
 		)
-		shows("/products/render?", "|%d|%d|%.1f|", x.Size, x.Unserved, x.PeopleWait/3600)
+		shows("/products/render?", "|%d|%d|%.1f|", x.Size, x.Unserved, x.PeopleWaitSeconds/3600)
 	}
 	csv(fmt.Sprintf("pool_full,%d,%d,", today.Denials, today.Unserved), "denials")
 	shows("/reports/refusals?days=60&", "pool full|%d|%d|", today.Denials, today.Unserved)
@@ -254,7 +254,7 @@ func (a audited) poolAgrees(p recommend.PoolResult, page *visitor, says func(str
 	// Amounts grow with the time, so they are compared for a month that is over.
 	month := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, 1-time.Now().UTC().Day())
 	a.From, a.To = month.AddDate(0, -1, 0), month
-	x := a.ask(report.Question{Kind: "seat-hours", By: "site"}).Charges[0]
+	x := a.ask(report.Question{Kind: "seat-hours", GroupBy: "site"}).Charges[0]
 	csv(fmt.Sprintf("%.2f,100.00,%.2f", x.SeatHours, x.Amount), "seat-hours", "--from", a.From.Format(time.RFC3339),
 		"--to", a.To.Format(time.RFC3339))
 	shows("/products/render?time=last-month&by=site&", "100.0 %%|%s|", recommend.Money(x.Amount, "CHF"))

@@ -178,7 +178,7 @@ func (a audited) ask(q report.Question) *report.Answer {
 
 func (a audited) usage(by, per string) {
 	peaks, averages, denials, of := figures{}, figures{}, figures{}, keyOfBoth(per, by)
-	for _, p := range a.ask(report.Question{Kind: "usage", By: by, Per: per}).Points {
+	for _, p := range a.ask(report.Question{Kind: "usage", GroupBy: by, SplitBy: per}).Points {
 		line := of(company.Request{Pool: &company.Pool{Name: p.Pool, Product: p.Product, Site: p.Site}}, p.From)
 		peaks[line], averages[line], denials[line] = float64(p.Peak), p.Average, float64(p.Denials)
 	}
@@ -191,7 +191,7 @@ func (a audited) usage(by, per string) {
 
 func (a audited) denials(by string) {
 	got := figures{}
-	for _, d := range a.ask(report.Question{Kind: "denials", By: by}).Denials {
+	for _, d := range a.ask(report.Question{Kind: "denials", GroupBy: by}).Denials {
 		got[d.Group] += float64(d.Attempts)
 	}
 	sameFigures(a.t, "denials by "+by, got, a.denied(keys[by], true))
@@ -212,7 +212,7 @@ func (a audited) holders() {
 
 func (a audited) seatHours(by string) {
 	got := figures{}
-	for _, x := range a.ask(report.Question{Kind: "seat-hours", By: by}).Charges {
+	for _, x := range a.ask(report.Question{Kind: "seat-hours", GroupBy: by}).Charges {
 		got[x.Payer+" "+x.Product] = x.SeatHours
 	}
 	_, want := a.use(keyOfBoth(by, "product"))

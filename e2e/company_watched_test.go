@@ -39,7 +39,7 @@ func watchWeek(t *testing.T, direct bool) *company.Feature {
 		a := audited{books{history, span}, t, c}
 		leastPeaks, leastHours := blurred(f, span, -time.Minute).use(keys["hour"])
 		mostPeaks, mostHours := blurred(f, span, time.Minute).use(keys["hour"])
-		points := a.ask(report.Question{Kind: "usage", By: "hour"}).Points
+		points := a.ask(report.Question{Kind: "usage", GroupBy: "hour"}).Points
 		for _, p := range points {
 			hour := keys["hour"](company.Request{}, p.From)
 			// A job that the server refuses has had licet's seats for some seconds.
@@ -57,12 +57,13 @@ func watchWeek(t *testing.T, direct bool) *company.Feature {
 		}
 		peaks, hours := blurred(f, span, 0).use(keys["all"])
 		charged := 0.0
-		for _, x := range a.ask(report.Question{Kind: "seat-hours", By: "user"}).Charges {
+		for _, x := range a.ask(report.Question{Kind: "seat-hours", GroupBy: "user"}).Charges {
 			charged += x.SeatHours
 		}
 		t.Logf("%s, direct %t: peak %v, reported %d; %.1f seat hours, reported %.1f; refused %d of %d jobs, and %d people",
 			f.Name, direct, peaks[""],
-			a.ask(report.Question{Kind: "usage", By: "all"}).Points[0].Peak, hours[""], charged, len(f.RefusedJobs),
+			a.ask(report.Question{Kind: "usage", GroupBy: "all"}).Points[0].Peak, hours[""], charged,
+			len(f.RefusedJobs),
 			f.Jobs, f.RefusedPeople)
 		if len(points) != 7*24 || math.Abs(charged/hours[""]-1) > 0.01 {
 			t.Errorf("%s: %d hours have %.1f seat hours instead of %.1f", f.Name, len(points), charged, hours[""])

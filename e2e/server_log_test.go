@@ -30,8 +30,8 @@ func unserved(f *company.Feature) (requests, missed int) {
 	for _, x := range f.Denials {
 		own, before := grants[x.User], lastDenial[x.User]
 		next, _ := slices.BinarySearchFunc(own, x.At, time.Time.Compare)
-		isRetry := x.At.Sub(before) <= replay.DefaultWithin && (next == 0 || own[next-1].Before(before))
-		if !isRetry && (next == len(own) || own[next].Sub(x.At) > replay.DefaultWithin) {
+		isRetry := x.At.Sub(before) <= replay.DefaultAllowedWait && (next == 0 || own[next-1].Before(before))
+		if !isRetry && (next == len(own) || own[next].Sub(x.At) > replay.DefaultAllowedWait) {
 			missed++
 		}
 		lastDenial[x.User] = x.At
@@ -62,10 +62,10 @@ func (c *Cluster) reportedFromFiles(log string, features []*company.Feature) map
 	}
 	all := map[string]loggedFigures{}
 	for _, x := range a.Features {
-		if x.Needed == nil {
+		if x.SeatsNeeded == nil {
 			t.Fatalf("feature %s has no number of needed seats: %s", x.Feature, x.Sentence)
 		}
-		all[x.Feature] = loggedFigures{x.Peak, x.Denials, x.TrueDenials, *x.Needed}
+		all[x.Feature] = loggedFigures{x.Peak, x.Denials, x.TrueDenials, *x.SeatsNeeded}
 	}
 	return all
 }
@@ -83,9 +83,9 @@ func (c *Cluster) reportedFromHistory(span core.Span) map[string]loggedFigures {
 	c.t.Helper()
 	all := map[string]loggedFigures{}
 	for _, v := range c.ask(report.Question{Kind: "verdict", Span: span, Server: company.Server}).Recommendations {
-		all[v.Product] = loggedFigures{peak: v.Peak, needed: v.Seats + v.Buy - v.Drop}
+		all[v.Product] = loggedFigures{peak: v.Peak, needed: v.Seats + v.SeatsToBuy - v.SeatsToDrop}
 	}
-	for _, x := range c.ask(report.Question{Kind: "denials", By: "product", Span: span}).Denials {
+	for _, x := range c.ask(report.Question{Kind: "denials", GroupBy: "product", Span: span}).Denials {
 		sum := all[x.Group]
 		sum.denials, sum.missed = sum.denials+x.Attempts, sum.missed+x.TrueDenials
 		all[x.Group] = sum
@@ -199,7 +199,7 @@ func TestObserveFollowsTheLog(t *testing.T) {
 	if len(counts) != 1 || counts[0].Attempts != 3000 || counts[0].Users != 3000 || !counts[0].IsShortage {
 		t.Errorf("denials: %+v", counts[0])
 	}
-	usage := c.ask(report.Question{Kind: "usage", By: "all", Span: core.Span{Pool: "cae.solver"}})
+	usage := c.ask(report.Question{Kind: "usage", GroupBy: "all", Span: core.Span{Pool: "cae.solver"}})
 	if usage.Points[0].Peak != 3 {
 		t.Errorf("usage: %+v", usage.Points)
 	}

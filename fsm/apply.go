@@ -138,7 +138,7 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	// Clear the lists that the previous command has collected.
 	s.seats().FreedContracts = nil
 	s.ChangedContracts = nil
-	s.RecountedContracts = s.RecountedContracts[:0]
+	s.AccountCountsBefore = s.AccountCountsBefore[:0]
 	metaBefore := s.Meta
 	revision := RulesFor(body)
 	// A command that uses a newer feature raises the revision. From revision 7 on, that also migrates rows, so keep the
@@ -209,10 +209,10 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 // long for the audit trail.
 func (s *State) decideAndRecordChanges(o *fsmpb.Outcome, body *fsmpb.Body, bodyLost bool) {
 	o.Rules = s.Meta.Rules
-	s.seats().Recorder = seats.ChangeRecorder{Out: o, BodyLost: bodyLost}
+	s.seats().Recorder = seats.ChangeRecorder{Outcome: o, CommandTooLong: bodyLost}
 	before := s.editableValues(body, beforeCommand)
 	if expected := s.Command.GetExpected(); expected != 0 {
-		o.Refusal = s.Outdated(body, expected) // nil if the object is still at that revision
+		o.Refusal = s.OutdatedRefusal(body, expected) // nil if the object is still at that revision
 	}
 	if o.Refusal == nil {
 		s.decide(o, body)
@@ -239,7 +239,7 @@ func isHeartbeat(body *fsmpb.Body) bool {
 // seats to another contract, and the move has changed their cost or led to offers.
 func (s *State) decideHeartbeat(o *fsmpb.Outcome, body *fsmpb.Body) {
 	if s.Follows(rules.QueuesAreServedLast) {
-		s.seats().Recorder = seats.ChangeRecorder{Out: o}
+		s.seats().Recorder = seats.ChangeRecorder{Outcome: o}
 	}
 	s.decide(o, body)
 	hasRecordedChanges := s.seats().Recorder.Bytes > 0

@@ -119,6 +119,6 @@ func webhookVersion(t *tables, cmd *fsmpb.PutWebhook, _ bool) *fsmpb.Version {
 	if !ok {
 		return nil
 	}
-	r := &fsmpb.WebhookRecord{Url: notices.HostsOnly(w.URL), Kinds: w.Proto().Kinds}
+	r := &fsmpb.WebhookRecord{Url: notices.StripURLPaths(w.URL), Kinds: w.Proto().Kinds}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Webhook{Webhook: r}}
 }

@@ -62,7 +62,7 @@ func (v *View) Authorise(p roles.Principal, body *fsmpb.Body) (AuthResult, strin
 
 // authoriseItems grants a command with several items only if it grants each of them.
 func (v *View) authoriseItems(p roles.Principal, right roles.Right, items []*fsmpb.Body) (AuthResult, string) {
-	if reason := p.WhyNot(right); reason != "" {
+	if reason := p.DenialReason(right); reason != "" {
 		return Denied, reason
 	}
 	overall := Granted
@@ -79,7 +79,7 @@ func (v *View) authoriseItems(p roles.Principal, right roles.Right, items []*fsm
 
 // authoriseMoves lets a principal move seats only between pools that it may change.
 func (v *View) authoriseMoves(p roles.Principal, cmd *fsmpb.MoveSeats) (AuthResult, string) {
-	if reason := p.WhyNot(roles.MayManagePools); reason != "" {
+	if reason := p.DenialReason(roles.MayManagePools); reason != "" {
 		return Denied, reason
 	}
 	for _, m := range cmd.Moves {
@@ -140,7 +140,7 @@ type ReadTarget struct {
 
 // authoriseTarget checks that a principal has the target's right, and that the target is within its scope.
 func (v *View) authoriseTarget(p roles.Principal, t target) (AuthResult, string) {
-	if reason := p.WhyNot(t.right); reason != "" {
+	if reason := p.DenialReason(t.right); reason != "" {
 		return Denied, reason
 	}
 	if !p.Scoped() || t.right == roles.MaySelf {
@@ -268,7 +268,7 @@ func (v *View) authoriseSite(p roles.Principal, t target) (AuthResult, string) {
 		return Granted, "" // authoriseTarget has already checked the choice
 	case t.rejectsRequest:
 		return Denied, "the caller can withdraw a license request, but not reject it"
-	case slices.Contains(roles.CustomerRights, t.right), t.right == roles.MayReadShares:
+	case slices.Contains(roles.CustomerRights, t.right), t.right == roles.MayReadSiteQuotas:
 		// These rights concern a contract, which has no site. With the caller's own site, Covers checks only the
 		// customer.
 		inScope := v.Covers(p, p.Scope.Site, t.contract)

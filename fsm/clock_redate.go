@@ -24,8 +24,8 @@ func (s *State) redateRows() {
 	s.redateSentNotices()
 	s.dropFutureDenials()
 	// Discard unfinished uploads: lists of accounts with a future date, and the parts of a backup.
-	s.accounts().DropStagingsWhere(func(_ string, staging accounts.Staging) bool {
-		return staging.LastMs > s.Now.WallMs
+	s.accounts().DropStagingsWhere(func(_ string, staging accounts.StagingTotals) bool {
+		return staging.LastPartMs > s.Now.WallMs
 	})
 	s.dropRestorationParts()
 	s.redateMeta()
@@ -47,9 +47,11 @@ func (s *State) redateTables() {
 		return []*int64{&x.SinceMs, &x.HeardMs}
 	})
 	// An account keeps its creation date, because its directory id contains it.
-	accountDates := func(x *accounts.Account) []*int64 { return []*int64{&x.ChangedMs, &x.ActivatedMs, &x.LoginMs} }
+	accountDates := func(x *accounts.Account) []*int64 {
+		return []*int64{&x.ChangedMs, &x.ActivatedMs, &x.LastLoginDayMs}
+	}
 	putAccount := func(x *accounts.Account) {
-		x.LoginMs -= x.LoginMs % base.DayMs // only the day of a login is stored
+		x.LastLoginDayMs -= x.LastLoginDayMs % base.DayMs // only the day of a login is stored
 		s.accounts().SetAccount(x)
 	}
 	redate(s, s.AccountTable, putAccount, accountDates)
@@ -59,12 +61,17 @@ func (s *State) redateTables() {
 	redate(s, s.ContactTable, nil, func(x *notices.Contact) []*int64 { return []*int64{&x.SinceMs} })
 	redate(s, s.EpisodeTable, nil, func(x *accounts.Episode) []*int64 { return []*int64{&x.SinceMs} })
 	redate(s, s.NoticeTable, nil, func(x *notices.Notice) []*int64 { return []*int64{&x.WallMs, &x.SinceMs} })
-	redate(s, s.WebhookTable, nil, func(x *notices.Webhook) []*int64 { return []*int64{&x.ChangedMs, &x.EndedMs} })
+	redate(s, s.WebhookTable, nil, func(x *notices.Webhook) []*int64 { return []*int64{&x.ChangedMs, &x.DisabledMs} })
 	redate(s, s.DeliveryTable, nil, func(x *notices.Delivery) []*int64 {
-		return []*int64{&x.SinceMs, &x.NextMs, &x.DoneMs}
+		return []*int64{&x.SinceMs, &x.NextAttemptMs, &x.DoneMs}
 	})
 	for _, list := range []store.Table[uint64, *tokens.Token]{s.TokenTable, s.RevokedTokenTable} {
-		redate(s, list, nil, func(x *tokens.Token) []*int64 { return []*int64{&x.CreatedMs, &x.UsedMs, &x.RevokedMs} })
+		redate(
+			s,
+			list,
+			nil,
+			func(x *tokens.Token) []*int64 { return []*int64{&x.CreatedMs, &x.LastUsedMs, &x.RevokedMs} },
+		)
 	}
 }
 
@@ -110,15 +117,15 @@ func (s *State) dropFutureDenials() {
 func (s *State) redateMeta() {
 	now := s.Now.WallMs
 	m := store.Edit(s.Meta)
-	m.MeteredMs = min(m.MeteredMs, now)
-	m.DetailedMs = min(m.DetailedMs, now)
+	m.PeaksRecordedSinceMs = min(m.PeaksRecordedSinceMs, now)
+	m.SeatHoursRecordedSinceMs = min(m.SeatHoursRecordedSinceMs, now)
 	if m.Erasure.GetWallMs() > now {
 		m.Erasure = store.Clone(m.Erasure)
 		m.Erasure.WallMs = now
 	}
-	if m.Setback.GetWallMs() > now {
-		m.Setback = store.Clone(m.Setback)
-		m.Setback.WallMs = now
+	if m.DataRollback.GetWallMs() > now {
+		m.DataRollback = store.Clone(m.DataRollback)
+		m.DataRollback.WallMs = now
 	}
 	s.base().SetMeta(m)
 }
@@ -167,7 +174,7 @@ func (s *State) mergeFutureUsage() {
 		s.UsageTable.Set(&s.Checksum, merged.Key(), merged)
 		s.IndexUsage(store.Add, merged)
 	}
-	s.Counters.UsageFrom = min(s.Counters.UsageFrom, hour)
+	s.Counters.UsageFromHour = min(s.Counters.UsageFromHour, hour)
 	s.clearCachedHighWater()
 }
 
@@ -227,8 +234,8 @@ func (s *State) clearCachedMonthlyPeaks() {
 	for _, key := range s.Draws.Keys() {
 		draw, _ := s.Draws.Get(key)
 		draw = store.Edit(draw)
-		draw.MonthEnds = 0
-		draw.Peak = 0
+		draw.CachedMonthEndMs = 0
+		draw.CachedPeak = 0
 		s.Draws.Set(key, draw)
 	}
 }

@@ -29,9 +29,9 @@ func (s *State) setClock(cmd *fsmpb.SetClock) (fsmpb.Result, *fsmpb.Refusal) {
 		// The entry's timestamp has already moved the clock forward.
 		result.FromMs = s.Stamp.PreviousWallMs
 		result.Contracts = s.contractsChangingBetween(s.Stamp.PreviousWallMs, now, base.MaxClockContracts)
-	case !cmd.Forward && s.Stamp.Ms > 0 && now-s.Stamp.Ms >= base.ClockTolerance.Milliseconds():
+	case !cmd.Forward && s.Stamp.LeaderMs > 0 && now-s.Stamp.LeaderMs >= base.ClockTolerance.Milliseconds():
 		var setback *fsmpb.ClockSetback
-		result, setback = s.setClockBack(s.Stamp.Ms)
+		result, setback = s.setClockBack(s.Stamp.LeaderMs)
 		s.base().RecordClockSetback(setback)
 	}
 	return &fsmpb.Outcome_ClockSet{ClockSet: result}, nil
@@ -52,7 +52,7 @@ func (t *tables) contractsChangingBetween(fromMs, toMs int64, limit int) []strin
 
 // JumpAffectsContract reports whether a jump of the wall clock would end a contract or start its next
 // revision (rule D3). The times are in Unix milliseconds.
-func (v *View) EndsContract(fromMs, toMs int64) bool {
+func (v *View) JumpAffectsContract(fromMs, toMs int64) bool {
 	return len(v.contractsChangingBetween(fromMs, toMs, 1)) > 0
 }
 

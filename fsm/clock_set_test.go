@@ -82,7 +82,7 @@ func TestSetbackBringsBackTheFormerRevision(t *testing.T) {
 		c, _ := r.State.View().Contract("acme")
 		return c.Doc.Revision
 	}
-	if !r.State.View().EndsContract(r.Now.UnixMilli(), next.Start.UnixMilli()) {
+	if !r.State.View().JumpAffectsContract(r.Now.UnixMilli(), next.Start.UnixMilli()) {
 		t.Error("a jump to the start of the renewal ends nothing")
 	}
 	r.JumpClock(Epoch.AddDate(5, 0, 0))
@@ -153,7 +153,7 @@ func TestSetbackLimits(t *testing.T) {
 	}
 	list := r.State.View().ClockSetbacks()
 	Equal(t, "setbacks that are kept", len(list), base.MaxClockSetbacks)
-	last := r.State.View().WritesAfter(r.State.Counters.LastWrite-1, 1)[0]
+	last := r.State.View().WritesAfter(r.State.Counters.LastAuditRow-1, 1)[0]
 	SameMessage(t, "the last one", last.ClockSetback(), list[len(list)-1])
 }
 

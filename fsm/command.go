@@ -24,9 +24,9 @@ const entryFormat = 1
 // MaxBody is the maximum size of a command body, in bytes.
 const MaxBody = 512 << 10
 
-// Known returns the command kinds that this build can apply, as the protobuf field numbers of Body, in the order of
-// their declaration.
-func Known() []int32 {
+// KnownCommandKinds returns the command kinds that this build can apply, as the protobuf field numbers of Body, in the
+// order of their declaration.
+func KnownCommandKinds() []int32 {
 	fields := (&fsmpb.Body{}).ProtoReflect().Descriptor().Fields()
 	kinds := make([]int32, 0, fields.Len())
 	for i := range fields.Len() {

@@ -53,32 +53,35 @@ func init() {
 
 	// Accounts.
 	register((*body).GetCreateAccount, (*accounts.State).CreateAccount).
-		requires(roles.MayKeepAccounts, instanceTarget)
+		requires(roles.MayManageAccounts, instanceTarget)
 	register((*body).GetBlockAccount, (*accounts.State).BlockAccount).
-		requires(roles.MayKeepAccounts, instanceTarget).checksRevision(replacedAccount).recordsDiff(accountVersion)
+		requires(roles.MayManageAccounts, instanceTarget).checksRevision(replacedAccount).recordsDiff(accountVersion)
 	register((*body).GetUnblockAccount, (*accounts.State).UnblockAccount).
-		requires(roles.MayKeepAccounts, instanceTarget).checksRevision(replacedAccount).recordsDiff(accountVersion)
+		requires(roles.MayManageAccounts, instanceTarget).checksRevision(replacedAccount).recordsDiff(accountVersion)
 	register((*body).GetMoveAccount, (*accounts.State).MoveAccount).
-		requires(roles.MayKeepAccounts, instanceTarget).checksRevision(replacedAccount).recordsDiff(accountVersion)
+		requires(roles.MayManageAccounts, instanceTarget).checksRevision(replacedAccount).recordsDiff(accountVersion)
 	register((*body).GetRenameAccount, (*accounts.State).RenameAccount).
-		requires(roles.MayKeepAccounts, instanceTarget).checksRevision(replacedAccount).
+		requires(roles.MayManageAccounts, instanceTarget).checksRevision(replacedAccount).
 		recordsDiff(renamedAccountVersion)
 	register((*body).GetDeleteAccount, (*accounts.State).DeleteAccount).
-		requires(roles.MayKeepAccounts, instanceTarget)
-	register((*body).GetPutProfile, (*accounts.State).PutProfile).requires(roles.MayKeepAccounts, instanceTarget)
+		requires(roles.MayManageAccounts, instanceTarget)
+	register((*body).GetPutProfile, (*accounts.State).PutProfile).requires(roles.MayManageAccounts, instanceTarget)
 	register((*body).GetImportAccounts, (*accounts.State).ImportAccounts).
-		requires(roles.MayKeepAccounts, instanceTarget)
+		requires(roles.MayManageAccounts, instanceTarget)
 	register((*body).GetStageAccounts, (*accounts.State).StageAccounts).
-		requires(roles.MayKeepAccounts, instanceTarget)
-	registerRaw((*body).GetDropStaged, (*accounts.State).CancelStaging).requires(roles.MayKeepAccounts, instanceTarget)
+		requires(roles.MayManageAccounts, instanceTarget)
+	registerRaw(
+		(*body).GetDropStaged,
+		(*accounts.State).CancelStaging,
+	).requires(roles.MayManageAccounts, instanceTarget)
 	register((*body).GetSyncAccounts, (*accounts.State).SyncAccounts).
-		requires(roles.MayKeepAccounts, instanceTarget).checksRevision(replacedAccounts)
+		requires(roles.MayManageAccounts, instanceTarget).checksRevision(replacedAccounts)
 	register((*body).GetBlockDormant, (*accounts.State).BlockDormant).
-		requires(roles.MayKeepAccounts, instanceTarget).minRules(rules.Revision4)
+		requires(roles.MayManageAccounts, instanceTarget).minRules(rules.Revision4)
 	register((*body).GetExemptAccount, (*accounts.State).ExemptAccount).
-		requires(roles.MayKeepAccounts, instanceTarget).minRules(rules.Revision5).checksRevision(replacedAccount)
+		requires(roles.MayManageAccounts, instanceTarget).minRules(rules.Revision5).checksRevision(replacedAccount)
 	register((*body).GetPutDormancyRule, (*accounts.State).PutDormancyRule).
-		requires(roles.MayKeepAccounts, instanceTarget).minRules(rules.Revision4).
+		requires(roles.MayManageAccounts, instanceTarget).minRules(rules.Revision4).
 		checksRevision(replacedInstance).recordsDiff(instanceVersion)
 
 	// Instances.
@@ -108,7 +111,7 @@ func init() {
 	register((*body).GetPutPools, (*seats.State).PutPools).minRulesFunc(rulesForPutPools)
 	register((*body).GetMoveSeats, (*seats.State).MoveSeats).minRules(rules.Revision4)
 	register((*body).GetChangeGroup, (*seats.State).ChangeGroup).
-		requires(roles.MayKeepGroups, groupTarget).minRulesFunc(rulesForGroup).checksRevision(replacedGroup)
+		requires(roles.MayManageGroups, groupTarget).minRulesFunc(rulesForGroup).checksRevision(replacedGroup)
 	register((*body).GetPutShare, (*State).putSiteQuota).requires(roles.MayAdminister, nil).
 		minRules(rules.Revision3).checksRevision(replacedSiteQuota).recordsDiff(siteQuotaVersion)
 	register((*body).GetDeclareDark, (*seats.State).MarkSiteDown).
@@ -138,9 +141,9 @@ func init() {
 
 	// Tokens, keys and people.
 	register((*body).GetCreateToken, (*State).createToken).
-		requires(roles.MayMakeTokens, newTokenTarget).minRulesFunc(rulesForToken)
-	register((*body).GetRevokeToken, (*tokens.State).RevokeToken).requires(roles.MayMakeTokens, revokeTokenTarget)
-	register((*body).GetLimitToken, (*State).limitToken).requires(roles.MayMakeTokens, limitTokenTarget).
+		requires(roles.MayManageTokens, newTokenTarget).minRulesFunc(rulesForToken)
+	register((*body).GetRevokeToken, (*tokens.State).RevokeToken).requires(roles.MayManageTokens, revokeTokenTarget)
+	register((*body).GetLimitToken, (*State).limitToken).requires(roles.MayManageTokens, limitTokenTarget).
 		minRulesFunc(rulesForLimits).checksRevision(replacedToken).recordsDiff(tokenVersion)
 	register((*body).GetAddSigningKey, (*base.State).AddSigningKey).requires(roles.MayAdminister, nil)
 	register((*body).GetRetireSigningKey, (*base.State).RetireSigningKey).requires(roles.MayAdminister, nil)

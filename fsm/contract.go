@@ -64,7 +64,7 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 		s.replaceContract(present, next)
 	}
 	s.contracts().SetBacklog(next.Key(), backlog)
-	outcomeListsChanges := s.seats().Recorder.Out != nil
+	outcomeListsChanges := s.seats().Recorder.Outcome != nil
 	if exists && outcomeListsChanges {
 		o.Before, o.After = store.Difference(previous.Version(), reported.Version())
 	}
@@ -133,7 +133,7 @@ func (s *State) scheduleRevision(
 		}
 		presentStays = inForce.Document == present.Document
 	}
-	if len(inForce.Waiting()) > contracts.MaxWaiting {
+	if len(inForce.PendingRevisions()) > contracts.MaxWaiting {
 		return nil, refusals.BadInput(fmt.Errorf("contract %s has reached its limit of %d pending revisions; "+
 			"apply this one after the first of them has started", next.Key(), contracts.MaxWaiting))
 	}
@@ -152,7 +152,7 @@ func (s *State) scheduleRevision(
 // renewalsAtStake returns the renewals that may be cancelled when the revision inForce takes effect. These are the
 // pending revisions, and present itself if it covers a period after inForce has expired.
 func (s *State) renewalsAtStake(present, inForce *contracts.Contract) []*contracts.Contract {
-	renewals := present.Waiting()
+	renewals := present.PendingRevisions()
 	if s.Follows(rules.RevisionsMayArriveLate) && inForce.ExpiresBeforeRenewal(present, s.Now) {
 		return slices.Insert(renewals, 0, present)
 	}
@@ -205,7 +205,7 @@ func (s *State) endContractNow(c *contracts.Contract) *contracts.Contract {
 func (s *State) replaceContract(old, next *contracts.Contract) {
 	next.InheritTrial(old, s.Now.WallMs)
 	if len(next.Doc.Extra) > 0 {
-		next.ApplyExtras(s.Now.WallMs)
+		next.ApplyExtraSeats(s.Now.WallMs)
 	}
 	s.contracts().AssignCustomer(old, next)
 	contracts.InheritGroup(old, next)
@@ -235,7 +235,7 @@ func (s *State) carryOverContractHistory(old, next *contracts.Contract) {
 	s.contracts().RememberHighestRevision(old, next)
 	s.rememberFormerRevision(old, next)
 	s.contracts().NoteReductions(old, next)
-	s.seats().CloseMonths(old, next)
+	s.seats().FreezePastOverdrafts(old, next)
 	next.Backlog = old.Backlog
 	next.DateChanges = old.DateChanges
 	// New dates make the contract's license keys outdated. That doesn't apply to a contract that shares its named
@@ -265,7 +265,7 @@ func (s *State) applyContractToPools(c *contracts.Contract) {
 func (s *State) putSiteQuota(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal) {
 	areas, areasErr := base.ParseAreas("areas", cmd.Share.GetAreas())
 	products, productsErr := base.ParseAreas("products", cmd.Share.GetProducts())
-	quota := &contracts.Share{
+	quota := &contracts.SiteQuota{
 		Contract: cmd.Share.GetContract(),
 		Site:     cmd.Share.GetSite(),
 		Areas:    areas,

@@ -99,7 +99,7 @@ func (v *View) nameOfFirstVendorContract(p roles.Principal, id string) string {
 func (v *View) soleVendor(p roles.Principal) (id string, ok bool) {
 	if p.Role == roles.Vendor {
 		// A scope that names no vendor stands for the first vendor.
-		id, _ = v.VendorNamed(cmp.Or(p.Scope.Vendor, contracts.FirstVendor))
+		id, _ = v.VendorIDByName(cmp.Or(p.Scope.Vendor, contracts.FirstVendor))
 		return id, true
 	}
 	if i, ok := v.InstanceTable.Get(p.Scope.Instance); ok {

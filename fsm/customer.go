@@ -38,7 +38,7 @@ func (s *State) deleteCustomerRecords() {
 func (s *State) recordCustomersOfRevokedTokens() {
 	for _, token := range s.RevokedTokenTable.Rows.Values() {
 		id := token.Scope.Customer
-		contractKeys := store.NamesIn(s.ContractsByCustomer, id)
+		contractKeys := store.NamesOwnedBy(s.ContractsByCustomer, id)
 		if token.Scope.Site != "" || len(contractKeys) == 0 {
 			continue
 		}
@@ -138,11 +138,11 @@ func (s *State) dropCorrespondence(id string) {
 	}
 }
 
-// Suspension returns the message that tells users that their customer is suspended or removed. scope is the scope of
-// their credentials. It returns "" if the scope has no customer, or an active one.
-func (v *View) Suspension(scope roles.Scope) string {
+// SuspensionMessage returns the message that tells users that their customer is suspended or removed. scope is the
+// scope of their credentials. It returns "" if the scope has no customer, or an active one.
+func (v *View) SuspensionMessage(scope roles.Scope) string {
 	customer := cmp.Or(scope.Customer, v.CustomerOfScope(scope))
-	keys := store.NamesIn(v.ContractsByCustomer, customer)
+	keys := store.NamesOwnedBy(v.ContractsByCustomer, customer)
 	if len(keys) == 0 {
 		return ""
 	}
@@ -155,7 +155,7 @@ func (v *View) Suspension(scope roles.Scope) string {
 }
 
 // OwnerOfPoolName returns the customer who has a pool of this name, or had it last (rule M2). It is "" for a free name.
-func (v *View) OwnerOfName(pool string) string {
+func (v *View) OwnerOfPoolName(pool string) string {
 	if p, ok := v.PoolTable.Get(pool); ok {
 		return v.CustomerOf(p.Contract)
 	}

@@ -50,7 +50,7 @@ func (v *View) Renewals() (list []Renewal) {
 			list = append(list, v.RenewalOf(customer))
 		}
 		afterCustomer := store.OwnedName{Owner: customer + "\x00"} // sorts directly after all of the customer's keys
-		key, ok = v.ContractsByCustomer.From(afterCustomer)
+		key, ok = v.ContractsByCustomer.FirstFrom(afterCustomer)
 	}
 	return list
 }
@@ -90,7 +90,7 @@ func (t *tables) hasLapsed(r Renewal) bool {
 // contractRenewals returns a contract's renewals. Each pool has one, because a contract for seats is of no use once all
 // its pools have ended. A trial that was followed by a purchase has none.
 func (t *tables) contractRenewals(c *contracts.Contract) (list []Renewal) {
-	if t.IsSuperseded(c) {
+	if t.IsSupersededTrial(c) {
 		return nil
 	}
 	contractRenewal := Renewal{Contract: c, Due: c.Expires(), Ended: c.HasEnded(t.Now)}

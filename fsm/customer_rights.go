@@ -103,7 +103,7 @@ func (v *View) MayKnowOfPool(users []string, pool string) bool {
 	if !isPrivate {
 		return true
 	}
-	return exists && slices.ContainsFunc(seats.NormalList(users), func(user string) bool {
+	return exists && slices.ContainsFunc(seats.NormaliseList(users), func(user string) bool {
 		return v.IsOnePerson(user) && (v.poolNamesUser(p, user) || v.userHoldsOrWaits(p, user))
 	})
 }
@@ -111,7 +111,7 @@ func (v *View) MayKnowOfPool(users []string, pool string) bool {
 // poolNamesUser reports whether an include list of a pool, or of one of its products, matches a user.
 func (v *View) poolNamesUser(p *seats.Pool, user string) bool {
 	// Logins lets ann and ann@example.org match each other. Without a login domain, ann would match at any domain.
-	requester := &seats.Requester{Tables: &v.Tables, Pool: p, User: user, Logins: p.LoginDomain != ""}
+	requester := &seats.Requester{Tables: &v.Tables, Pool: p, User: user, LoginsMatchEmails: p.LoginDomain != ""}
 	includes := func(r *fsmpb.Restriction) bool {
 		return requester.IsOneOf(r.GetIncludeEmails()) || requester.Matches(seats.Included(r))
 	}

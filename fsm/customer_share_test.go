@@ -77,7 +77,7 @@ func TestShareOfAccounts(t *testing.T) {
 	r := CustomersReplica(t, "a", "b", "plain")
 	r.Must(InstanceBody("a", "reporting", Primary(0)))
 	r.Must(ActivateBody(r.LicenseKey(4), true, Primary(7)))
-	list := ManyListed("primary", "u", contracts.CustomerAccounts+contracts.AccountsPerUser+1)
+	list := ManyListed("primary", "u", contracts.BaseCustomerAccounts+contracts.AccountsPerUser+1)
 	list[1].ExternalId = "id"
 	r.MustFail(refusals.CustomerLimitReached, SyncBody(1, list))
 	r.Must(SyncBody(3, list))
@@ -95,7 +95,7 @@ func TestShareOfAccounts(t *testing.T) {
 // M6, H1
 func TestShareOfSessions(t *testing.T) {
 	r := CustomersReplica(t, "a", "generous", "plain")
-	for range contracts.CustomerSessions {
+	for range contracts.MaxCustomerSessions {
 		for _, pool := range []string{"a", "generous", "plain"} {
 			r.Must(SeatOrTicket(pool, "ann"))
 		}
@@ -112,7 +112,7 @@ func TestShareOfSessions(t *testing.T) {
 func TestShareOfTickets(t *testing.T) {
 	r := CustomersReplica(t, "a", "b")
 	r.OpenPoolOfOne("a", "a2")
-	for n := range contracts.CustomerTickets + 2 {
+	for n := range contracts.MaxCustomerTickets + 2 {
 		r.Must(SeatOrTicket([]string{"a", "a2"}[n%2], fmt.Sprint("u", n)))
 	}
 	Equal(t, "refusal", refusals.Detail(r.MustFail(refusals.QueueFull, SeatOrTicket("a", "ann"))),
@@ -130,7 +130,7 @@ func TestShareOfNotices(t *testing.T) {
 			if x := r.Notices().AddNotice(&notices.Notice{
 				Kind: notices.AreaLimit, Contract: contract, Address: contract + "@example.com",
 			}); post {
-				r.State.Counters.LastPosted = x.ID
+				r.State.Counters.LastPostedNotice = x.ID
 				r.Notices().PostNotice(x)
 			}
 		}
@@ -225,7 +225,7 @@ func TestShareOfReasons(t *testing.T) {
 	r.Revoke(r.Must(SeatOrTicket("b", "ann")).GetLease().GetLease().GetId(), "theirs")
 	r.OpenPoolOfOne("a", "a2")
 	r.Must(SeatOrTicket("a2", "ann"))
-	for range contracts.CustomerEndings {
+	for range contracts.MaxCustomerEndings {
 		r.Revoke(r.Must(SeatOrTicket("a", "ann")).GetLease().GetLease().GetId(), "hers")
 	}
 	r.Now = r.Now.Add(time.Second)

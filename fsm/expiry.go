@@ -19,8 +19,8 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 	s.accounts().BlockDueDormantAccounts(result)
 	s.accounts().DropExpiredStagings() // deletes abandoned uploads of account lists
 	s.dropExpiredRestorationParts()
-	s.continueErasure()                        // goes on erasing a person's name
-	s.seats().ExpireSightings(s.Now.LeaseMs()) // marks monitored pools without a recent observation as stale
+	s.continueErasure()                           // goes on erasing a person's name
+	s.seats().ExpireObservations(s.Now.LeaseMs()) // marks monitored pools without a recent observation as stale
 
 	s.applyDueDeadlines(result)
 	// The deadlines may have changed contracts. Update their instances, and then "review" the instances, which gives
@@ -95,14 +95,14 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 	case base.ExtraSeatsChange:
 		old, _ := s.ContractTable.Get(deadline.Name)
 		c := store.Edit(old)
-		c.ApplyExtras(deadline.Ms)
+		c.ApplyExtraSeats(deadline.Ms)
 		s.contracts().SetContract(c)
 		s.applyContractToPools(c)
 		result.Lines = append(result.Lines, deadline.Name)
 	case base.StockChanges: // one of a pool's contracts starts or ends
 		p, _ := s.PoolTable.Get(deadline.Name)
 		s.seats().SettleStock(p, result)
-		s.seats().MarkFollowers(seats.FollowMark{Contract: p.Contract})
+		s.seats().SchedulePoolUpdate(seats.FollowMark{Contract: p.Contract})
 	case base.PoolEnds:
 		old, _ := s.PoolTable.Get(deadline.Name)
 		p := store.Edit(old)
@@ -134,7 +134,7 @@ func (s *State) applyContractEnd(key string) {
 		s.UpdateEndingPools(p)   // if none remains, drainEndedPools will empty the pool
 	}
 	// Pools whose size follows their contracts are resized at the end of the command.
-	s.seats().MarkFollowers(seats.FollowMark{Contract: key})
+	s.seats().SchedulePoolUpdate(seats.FollowMark{Contract: key})
 }
 
 // nextExpireMs returns the wall time at which an Expire command next has work to do.

@@ -6,13 +6,13 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// Losses previews a command that loads a contract or defines pools. It runs the command on a copy of the state at wall
-// time nowMs, and returns the seats that pools would lose (rule K7).
+// PreviewLosses previews a command that loads a contract or defines pools. It runs the command on a copy of the state
+// at wall time nowMs, and returns the seats that pools would lose (rule K7).
 //
 // For a contract revision that starts later, it compares the pools just before and at that start, assuming that the
 // same seats are in use as now. If the command itself makes a pool smaller, that counts as a loss only if more seats
 // are in use than the new definition allows.
-func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) []seats.Loss {
+func (v *View) PreviewLosses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) []seats.Loss {
 	before := v.copyForForecast(nowMs)
 	after := v.copyForForecast(nowMs)
 	outcome := after.Step(c, body)

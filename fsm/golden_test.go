@@ -372,7 +372,7 @@ func goldenNotices(t TB) []goldenEntry {
 		})},
 		{"note_delivery", time.Second, note(notices.Attempt{Delivered: true}, 1)},
 		{"note_delivery", 0, note(notices.Attempt{Reason: "no answer"}, 2)},
-		{"note_delivery", time.Second, note(notices.Attempt{Hopeless: true, Reason: "no such address"}, 3)},
+		{"note_delivery", time.Second, note(notices.Attempt{FailedPermanently: true, Reason: "no such address"}, 3)},
 		{"resend_delivery", 0, ResendBody(3)},
 		{"delete_webhook", 0, &fsmpb.Body{Kind: &fsmpb.Body_DeleteWebhook{DeleteWebhook: &fsmpb.DeleteWebhook{Name: "nodes"}}}},
 	}
@@ -387,7 +387,11 @@ func goldenEnds() []goldenEntry {
 		{"test_notice", 0, SendTestBody("", "ends")},
 		{"post_notices", 0, PostBody(new(fsmpb.PostNotices))},
 		{"note_delivery", 0, notices.Attempt{Reason: "busy", PauseMs: 120_000}.Command(15)},
-		{"note_delivery", 2 * time.Minute, notices.Attempt{Hopeless: true, Reason: "gone", Gone: url}.Command(15)},
+		{
+			"note_delivery",
+			2 * time.Minute,
+			notices.Attempt{FailedPermanently: true, Reason: "gone", UnsubscribedURL: url}.Command(15),
+		},
 	}
 }
 
@@ -466,7 +470,7 @@ func TestGoldenEntries(t *testing.T) {
 		covered[g.kind] = true
 	}
 	fields := (&fsmpb.Body{}).ProtoReflect().Descriptor().Fields()
-	for _, kind := range fsm.Known() {
+	for _, kind := range fsm.KnownCommandKinds() {
 		if name := string(fields.ByNumber(protoreflect.FieldNumber(kind)).Name()); !covered[name] {
 			t.Errorf("kind %d, %s, has no golden entry: append one to goldenLog", kind, name)
 		}

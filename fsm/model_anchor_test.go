@@ -26,11 +26,12 @@ func (x *mixedStep) anchors() string {
 		if _, kept := x.now.LeaseTable.Get(l.ID); kept || x.body.GetCheckIn().GetLease() == l.ID {
 			continue
 		}
-		isHolder := func(h []byte) bool { return string(h) == string(l.Holder[:]) }
+		isHolder := func(h []byte) bool { return string(h) == string(l.HandleHash[:]) }
 		if slices.ContainsFunc(x.body.GetKeepStandby().GetRelease(), isHolder) {
 			continue
 		}
-		if cmd := x.body.GetRevoke(); cmd.GetForce() && cmd.Lease == l.ID && contracts.IsOwn(x.was.PoolByID(l.PoolID).Contract) {
+		if cmd := x.body.GetRevoke(); cmd.GetForce() && cmd.Lease == l.ID &&
+			contracts.IsResourceContract(x.was.PoolByID(l.PoolID).Contract) {
 			continue
 		}
 		for _, a := range l.HomeNodes.GetAnchors() {

@@ -108,7 +108,7 @@ func (x *mixedStep) laptopFor(l *fsmpb.LeaseRecord) *laptop {
 // soldAt returns what the documents of a contract sell of a line at a time.
 func soldAt(c *contracts.Contract, line string, at time.Time) uint64 {
 	doc := c.Doc
-	for _, next := range c.Waiting() {
+	for _, next := range c.PendingRevisions() {
 		if !at.Before(next.Doc.Start) {
 			doc = next.Doc
 		}
@@ -156,7 +156,7 @@ func (x *mixedStep) outlasts(l *laptop) string {
 	for _, row := range l.seats {
 		c := x.contract(row.contract)
 		times := []time.Time{now}
-		for _, revision := range append(c.Waiting(), c) {
+		for _, revision := range append(c.PendingRevisions(), c) {
 			times = append(times, revision.Doc.Start)
 			for _, extra := range revision.Doc.Extra {
 				times = append(times, extra.Expiry)
@@ -177,7 +177,7 @@ func (x *mixedStep) outlasts(l *laptop) string {
 func (x *mixedStep) moves() string {
 	x.returned = append(x.returned, x.givenUp...)
 	for _, row := range x.givenUp {
-		if contracts.IsOwn(row.contract) {
+		if contracts.IsResourceContract(row.contract) {
 			continue // it has no terms, and goes with its pool
 		}
 		var n uint64

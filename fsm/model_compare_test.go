@@ -116,7 +116,7 @@ func (m *modelRun) compareContract(v *fsm.View, c *naiveContract) {
 	for _, x := range v.Products(status.Contract) {
 		promised, used := m.n.promised(c.doc.ID, x.Name), m.n.drawn(c.doc.ID, x.Name, false)
 		over, overdrawn := promised-min(promised, x.Quantity), used-min(used, x.Quantity)
-		if x.Promised != promised || x.Used != used || x.Over != over || x.Overdrawn != overdrawn {
+		if x.Promised != promised || x.Used != used || x.Overpromised != over || x.Overdrawn != overdrawn {
 			m.tb.Fatalf("P1, C4: contract %s, product %s is %+v instead of %d, %d, %d, %d", c.doc.ID, x.Name, x,
 				promised, used, over, overdrawn)
 		}
@@ -148,7 +148,7 @@ func (m *modelRun) compareAccounts(v *fsm.View) {
 			}
 			got = append(got, naiveAccount{
 				a.Name, a.Area, a.Blocked, a.BlockedSeq, a.Profile.GetDisplayName(), a.Profile.GetExternalId(),
-				a.CreatedMs / base.DayMs, max(a.LoginMs, a.ActivatedMs) / base.DayMs, a.LoginMs != 0,
+				a.CreatedMs / base.DayMs, max(a.LastLoginDayMs, a.ActivatedMs) / base.DayMs, a.LastLoginDayMs != 0,
 			})
 		}
 		Equal(m.tb, "accounts", got, slices.SortedFunc(slices.Values(i.accounts), func(a, b naiveAccount) int {
@@ -173,8 +173,8 @@ func (m *modelRun) compareSeats(v *fsm.View) {
 	}
 	sameList(m.tb, "leases", v.Leases(seats.LeaseFilter{Limit: 1000}), leases)
 	for _, l := range m.n.leases {
-		if got, _ := v.LeaseTable.Get(l.Id); !bytes.Equal(got.Holder[:], l.Holder) {
-			m.tb.Fatalf("K6: lease %d has handle %x instead of %x", l.Id, got.Holder, l.Holder)
+		if got, _ := v.LeaseTable.Get(l.Id); !bytes.Equal(got.HandleHash[:], l.Holder) {
+			m.tb.Fatalf("K6: lease %d has handle %x instead of %x", l.Id, got.HandleHash, l.Holder)
 		}
 	}
 	Equal(m.tb, "number of pools", len(v.Pools("", "", 100)), len(m.n.pools))
@@ -187,7 +187,8 @@ func (m *modelRun) compareSeats(v *fsm.View) {
 		}
 	}
 	Equal(m.tb, "numbers of leases, waiting tickets and projects",
-		[]int{v.LeaseCount(), v.WaitingCount(), v.ProjectCount()}, []int{len(leases) - lingering, waiting, len(m.n.openProjects())})
+		[]int{v.LeaseCount(), v.WaitingTicketCount(), v.ProjectCount()},
+		[]int{len(leases) - lingering, waiting, len(m.n.openProjects())})
 	m.compareUsage()
 }
 
@@ -195,8 +196,14 @@ func (m *modelRun) comparePool(v *fsm.View, p *naivePool) {
 	got, _ := v.Pool(p.Name)
 	SameMessage(m.tb, "pool "+p.Name, got.Pool.Proto(), m.n.poolRecord(p))
 	SameMessage(m.tb, "use of pool "+p.Name, got.Use, m.n.poolUse(p))
-	if got.Ends.UnixMilli() != m.n.ends(p) || got.Over != m.n.over(p) {
-		m.tb.Fatalf("P3, C5: pool %s ends at %d (over: %t) instead of %d", p.Name, got.Ends.UnixMilli(), got.Over, m.n.ends(p))
+	if got.Ends.UnixMilli() != m.n.ends(p) || got.HasEnded != m.n.over(p) {
+		m.tb.Fatalf(
+			"P3, C5: pool %s ends at %d (over: %t) instead of %d",
+			p.Name,
+			got.Ends.UnixMilli(),
+			got.HasEnded,
+			m.n.ends(p),
+		)
 	}
 	var tickets []*fsmpb.TicketStatus
 	for _, t := range m.n.tickets {

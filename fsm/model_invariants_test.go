@@ -82,12 +82,12 @@ func (x *transition) refusals() string {
 		return "" // Staging first drops the lists that have expired.
 	}
 	was, now := x.was.Counters, x.now.Counters
-	was.LastWrite = now.LastWrite
+	was.LastAuditRow = now.LastAuditRow
 	was.ChainHead = now.ChainHead
 	was.ChainBase = now.ChainBase
 	was.LastNotice = now.LastNotice
 	was.KeepOutcomesUntilMs = now.KeepOutcomesUntilMs // This counter follows the clock, so a refusal may change it.
-	was.UsageFrom = now.UsageFrom                     // Counting a refusal can push the oldest hour out.
+	was.UsageFromHour = now.UsageFromHour             // Counting a refusal can push the oldest hour out.
 	if was != now || LicensingDigest(x.was.Fork()) != LicensingDigest(x.now.Fork()) {
 		return fmt.Sprint(x.outcomes)
 	}
@@ -99,7 +99,7 @@ func (x *transition) allocations() string {
 		if was, ok := x.was.Contract(
 			now.Doc.ID,
 		); ok && was.Doc.Revision == now.Doc.Revision &&
-			len(now.Overallocated.Above(was.Overallocated)) > 0 {
+			len(now.Overallocated.ExcessOver(was.Overallocated)) > 0 {
 			return "contract " + now.Doc.ID
 		}
 	}
@@ -178,7 +178,7 @@ func (x *transition) told() string {
 	for _, l := range x.was.LeaseTable.Rows.Values() {
 		was, refusal := x.was.Lease(l.ID)
 		p, gone := x.now.Pool(l.Pool)
-		if refusal != nil || gone != nil || p.Over || x.named[l.ID] || x.redefines() {
+		if refusal != nil || gone != nil || p.HasEnded || x.named[l.ID] || x.redefines() {
 			continue
 		}
 		until := was.EndsMs
@@ -217,7 +217,7 @@ func (x *transition) expiry() string {
 		}
 	}
 	for _, t := range x.now.TicketTable.Rows.Values() {
-		if p, _ := x.now.Pool(t.Ask.Pool); p.Over || t.EndsMs <= x.now.Now.LeaseMs() {
+		if p, _ := x.now.Pool(t.Ask.Pool); p.HasEnded || t.EndsMs <= x.now.Now.LeaseMs() {
 			return "ticket of " + t.Ask.User
 		}
 	}

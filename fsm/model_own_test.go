@@ -37,12 +37,12 @@ func naiveSeats(v *fsm.View, p *seats.Pool) (list []naiveSeat) {
 			x.OwnSeat = p.Seats[i]
 		}
 		for _, l := range v.LeaseTable.Rows.Values() {
-			if l.Pool == p.Name && slices.Contains(l.Numbers(), x.Number) {
+			if l.Pool == p.Name && slices.Contains(l.ResourceNumbers(), x.Number) {
 				x.holders++
 			}
 		}
 		for _, t := range v.TicketTable.Rows.Values() {
-			if t.Ask.Pool == p.Name && t.Number == x.Number {
+			if t.Ask.Pool == p.Name && t.ResourceNumber == x.Number {
 				x.holders++
 			}
 		}
@@ -57,7 +57,7 @@ func countSeats(list []naiveSeat, has func(naiveSeat) bool) uint64 {
 
 func ownPools(v *fsm.View) []*seats.Pool {
 	return slices.DeleteFunc(v.PoolTable.Rows.Values(), func(p *seats.Pool) bool {
-		return !contracts.IsOwn(p.Contract) || p.Monitoring != nil
+		return !contracts.IsResourceContract(p.Contract) || p.Monitoring != nil
 	})
 }
 
@@ -80,11 +80,11 @@ func (x *mixedStep) numbers() string {
 	}
 	for _, was := range x.was.LeaseTable.Rows.Values() {
 		now, stays := x.now.LeaseTable.Get(was.ID)
-		if !stays || len(was.Numbers()) == 0 {
+		if !stays || len(was.ResourceNumbers()) == 0 {
 			continue
 		}
 		names := x.was.StatusOfLease(was).SeatNames
-		if !slices.Equal(was.Numbers(), now.Numbers()) ||
+		if !slices.Equal(was.ResourceNumbers(), now.ResourceNumbers()) ||
 			len(names) > 0 && names[0] != "" && !slices.Contains(x.now.StatusOfLease(now).SeatNames, names[0]) {
 			return fmt.Sprint("lease ", was.ID, " has other seats than before")
 		}
@@ -95,23 +95,23 @@ func (x *mixedStep) numbers() string {
 func (x *mixedStep) stopping() string {
 	for _, l := range x.was.LeaseTable.Rows.Values() {
 		_, stays := x.now.LeaseTable.Get(l.ID)
-		if stays || len(l.Numbers()) == 0 || l.Borrow || l.Lingering || x.now.Now.LeaseMs() >= l.EndsMs {
+		if stays || len(l.ResourceNumbers()) == 0 || l.Borrow || l.Lingering || x.now.Now.LeaseMs() >= l.EndsMs {
 			continue
 		}
 		returned := x.body.GetCheckIn().GetLease() == l.ID && !x.body.GetCheckIn().ByPerson
 		x.reached("returned after a revocation", returned && l.Withdrawn())
 		// The job goes on under the lease that replaces its own (rule K9), so that one must have the same seats.
 		kept := x.body.GetCheckout().GetReplaces().GetLease() == l.ID &&
-			slices.Equal(x.outcome.GetLease().GetLease().GetSeatNumbers(), l.Numbers())
+			slices.Equal(x.outcome.GetLease().GetLease().GetSeatNumbers(), l.ResourceNumbers())
 		x.reached("kept its seats under a new lease", kept)
 		forced := x.body.GetRevoke().GetForce() && x.body.GetRevoke().GetLease() == l.ID
 		if !returned && !kept && !forced {
-			return fmt.Sprint("the job of lease ", l.ID, " may still run on ", l.Numbers())
+			return fmt.Sprint("the job of lease ", l.ID, " may still run on ", l.ResourceNumbers())
 		}
 	}
 	if cmd := x.body.GetRevoke(); cmd.GetForce() && x.outcome.GetRefusal() == nil {
-		if l, stays := x.now.LeaseTable.Get(cmd.Lease); stays && len(l.Numbers()) > 0 {
-			return fmt.Sprint("lease ", l.ID, " was revoked by force, and keeps ", l.Numbers())
+		if l, stays := x.now.LeaseTable.Get(cmd.Lease); stays && len(l.ResourceNumbers()) > 0 {
+			return fmt.Sprint("lease ", l.ID, " was revoked by force, and keeps ", l.ResourceNumbers())
 		}
 	}
 	return ""

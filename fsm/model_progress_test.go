@@ -93,7 +93,7 @@ func (r *progressRun) String() (text string) {
 		text += fmt.Sprintln("pool", p.Pool)
 	}
 	for _, l := range r.s.LeaseTable.Rows.Values() {
-		text += fmt.Sprintln("lease", l.ID, l.Numbers(), briefAsk(r.asks[l.ID]))
+		text += fmt.Sprintln("lease", l.ID, l.ResourceNumbers(), briefAsk(r.asks[l.ID]))
 	}
 	for _, x := range r.s.TicketTable.Rows.Values() {
 		text += fmt.Sprintln("ticket", x.ID, x.Offered, briefAsk(x.Ask))

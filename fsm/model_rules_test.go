@@ -151,7 +151,8 @@ func (x *mixedStep) covers(id string, ask *fsmpb.Checkout) bool {
 func (x *mixedStep) serving(p *seats.Pool, ask *fsmpb.Checkout) []string {
 	first := slices.IndexFunc(p.Contracts(), func(id string) bool { return x.covers(id, &fsmpb.Checkout{Product: ask.Product}) })
 	list := slices.DeleteFunc(p.Contracts(), func(id string) bool {
-		return !x.covers(id, ask) || !seats.SameSeat(x.contract(id), x.contract(p.Contracts()[first]), ask.Product)
+		return !x.covers(id, ask) ||
+			!seats.SameSeatDefinition(x.contract(id), x.contract(p.Contracts()[first]), ask.Product)
 	})
 	bound := slices.DeleteFunc(slices.Clone(list), func(id string) bool {
 		return x.contract(id).Binding == ""
@@ -381,7 +382,7 @@ func (x *mixedStep) losses() string {
 		if id == old.Key() && old.EndsMs() < from.StartMs() {
 			continue // One late Expire has both ended the contract and, after a gap, begun its renewal.
 		}
-		if seats.SameSeat(x.contract(id), from, l.Product) && x.hasRoom(x.after, p, id, x.asks[l.ID], true) {
+		if seats.SameSeatDefinition(x.contract(id), from, l.Product) && x.hasRoom(x.after, p, id, x.asks[l.ID], true) {
 			return fmt.Sprintf("lease %d has ended, and %s has room", l.ID, id)
 		}
 	}
@@ -390,11 +391,14 @@ func (x *mixedStep) losses() string {
 
 // couldUse reports whether a waiting ticket could have seats of a contract that a request wants in a pool.
 func (x *mixedStep) couldUse(t *seats.Ticket, p *seats.Pool, id string) bool {
-	return t.IsWaiting() && slices.ContainsFunc(t.Queues(), func(in uint64) bool {
+	return t.IsWaiting() && slices.ContainsFunc(t.PoolIDs(), func(in uint64) bool {
 		its := x.was.PoolByID(in)
 		if its.ID == p.ID {
 			// It may wait for the pool's size.
-			_, short := x.was.FitSeats(its, x.was.ClaimantOf(its, t.Ask, x.was.Lane(its, its.Product(t.Ask.Product), t.Ask)))
+			_, short := x.was.FitSeats(
+				its,
+				x.was.ClaimantOf(its, t.Ask, x.was.ReservationFor(its, its.Product(t.Ask.Product), t.Ask)),
+			)
 			if short == nil || short.Code != refusals.QuantityReached || len(p.MoreContracts) == 0 {
 				return true
 			}
@@ -468,7 +472,7 @@ func (x *mixedStep) granted(ask *fsmpb.Checkout) bool {
 
 func (x *mixedStep) waiting() string {
 	for _, t := range x.now.TicketTable.Rows.Values() {
-		for _, in := range t.Queues() {
+		for _, in := range t.PoolIDs() {
 			if t.IsWaiting() && x.settled && x.granted(t.AskIn(x.now.PoolByID(in))) {
 				return fmt.Sprint("ticket ", t.ID)
 			}

@@ -31,7 +31,7 @@ func (m *mixedRun) observe(t *rapid.T, server string) {
 		})
 	}
 	for _, l := range m.State.LeaseTable.Rows.Values() {
-		if l.Pool == seats.MonitoredPoolName(server, "rig") && len(l.Lines()) == 0 {
+		if l.Pool == seats.MonitoredPoolName(server, "rig") && len(l.StatusLines()) == 0 {
 			add(seats.LoginOf(l.User), Pick(t, "machine", l.Client, "h7"))
 		}
 	}
@@ -70,7 +70,7 @@ func (m *mixedRun) drawLog(t *rapid.T, server string) *fsmpb.ObservedLog {
 // regain has a job whose lease has run out ask for its seats again. It never has to wait (rule O4).
 func (m *mixedRun) regain(t *rapid.T) {
 	for _, l := range m.State.LeaseTable.Rows.Values() {
-		if _, ended := m.State.FindLease(l.ID - 1); l.IsExternal() && l.Holder != [seats.HolderSize]byte{} &&
+		if _, ended := m.State.FindLease(l.ID - 1); l.IsExternal() && l.HandleHash != [seats.HandleHashSize]byte{} &&
 			ended != nil {
 			o := m.step(CheckoutBody(&fsmpb.Checkout{
 				Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: 3, Queue: true,
@@ -92,7 +92,7 @@ func (x *mixedStep) mirrors() string {
 		var outside, filled uint64
 		for _, l := range x.now.PoolLeases(p, seats.MaxQueue) {
 			count := uint64(0)
-			for _, line := range l.Lines() {
+			for _, line := range l.StatusLines() {
 				count += line.Seats
 			}
 			if count > l.Count() || l.IsExternal() && count != l.Count() {

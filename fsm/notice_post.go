@@ -39,7 +39,7 @@ func (s *State) queueNewDeliveries() {
 		if notice == nil {
 			return
 		}
-		s.Counters.LastPosted = notice.ID
+		s.Counters.LastPostedNotice = notice.ID
 		if s.Now.WallMs-notice.WallMs < notices.RetryPeriodMs {
 			s.notices().PostNotice(notice)
 		}

@@ -344,7 +344,7 @@ func (t *tables) checkOffer(id uint64) noticeCheck {
 func (t *tables) checkTokenExpiry(id uint64) noticeCheck {
 	subject := &sentNotice{Kind: notices.TokenExpires, Serial: id}
 	if token, ok := t.TokenTable.Get(id); ok && t.Meta.Rules >= rules.Revision3 {
-		if from, warns := token.WarnsFrom(); warns && t.Now.WallMs >= from {
+		if from, warns := token.ExpiryWarningsFromMs(); warns && t.Now.WallMs >= from {
 			return t.checkReminder(subject, token.ExpiryMs, t.tokenNotice(token))
 		}
 	}

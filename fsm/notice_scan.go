@@ -204,7 +204,7 @@ func walkBatch[K cmp.Ordered, R store.Row](t store.Table[K, R], after K, visit f
 
 // NotifiedNodes returns the sorted names of the nodes about which a notification of this kind still applies.
 func (v *View) NotifiedNodes(kind notices.NoticeKind) (list []string) {
-	for x := range store.RowsUnder(v.sentNotices, store.NameKey(string(kind), "")) {
+	for x := range store.RowsWithPrefix(v.sentNotices, store.NameKey(string(kind), "")) {
 		list = append(list, x.Name)
 	}
 	return list

@@ -72,7 +72,7 @@ func (t *tables) checkServerDown(server string, pools []*seats.Pool) noticeCheck
 // serverLastSeenMs returns the time of the latest status of any of a server's pools.
 func (t *tables) serverLastSeenMs(pools []*seats.Pool) (ms int64) {
 	for _, p := range pools {
-		ms = max(ms, t.SightingOf(p).GetSeenMs())
+		ms = max(ms, t.LastObservation(p).GetSeenMs())
 	}
 	return ms
 }
@@ -111,7 +111,7 @@ func licenseExpirySubject(server string, endMs int64) *sentNotice {
 func (t *tables) appendReminderCleanup(checks []noticeCheck, server string) []noticeCheck {
 	// The keys of the records begin with "KIND\x00SERVER\x00".
 	prefix := store.NameKey(string(notices.LicensesExpire), store.NameKey(server, ""))
-	for sent := range store.RowsUnder(t.sentNotices, prefix) {
+	for sent := range store.RowsWithPrefix(t.sentNotices, prefix) {
 		checks = append(checks, noticeCheck{previous: sent, previousObsolete: sent.EndMs <= t.Now.WallMs})
 	}
 	return checks

@@ -49,7 +49,7 @@ func (s *State) placeOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) *fsmpb.Refu
 		return contracts.RefuseDocument(refusals.DocumentInvalid, err)
 	}
 	old := s.ContractNamed(next.Key()) // nil for a new contract
-	alreadyPlaced := old != nil && old.HasRevision(next.Doc.Revision) && old.Pooled
+	alreadyPlaced := old != nil && old.HasRevision(next.Doc.Revision) && old.UsedByPool
 	if alreadyPlaced {
 		// The shop has sent the order again. Leave the pools alone: administrators may have changed them since.
 		s.putContract(o, cmd)

@@ -22,7 +22,7 @@ const (
 	// maxClusterBlocks limits the blocks that apply to the whole cluster.
 	maxClusterBlocks = 100_000
 	// MaxCustomerBlocks limits the blocks of each customer.
-	CustomerBlocks = 2000
+	MaxCustomerBlocks = 2000
 	// maxSpellings bounds the other spellings in one BlockPerson.
 	maxSpellings = 16
 )
@@ -41,11 +41,11 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 	}
 	// Refuse a sender who is blocked, because their node may not know of that block yet. Without this check, two
 	// administrators could lock each other out.
-	if sender := s.Command.GetActorName(); s.BlockedAt(s.Command.GetCustomer(), sender) {
+	if sender := s.Command.GetActorName(); s.IsBlockedAtCustomer(s.Command.GetCustomer(), sender) {
 		return nil, refusals.New(refusals.PersonBlocked, "user", sender)
 	}
 	pass := &blockPass{State: s, customer: cmd.Customer, result: new(fsmpb.BlockChanged)}
-	pass.spellings = seats.NormalList(append([]string{cmd.User}, cmd.Users...))
+	pass.spellings = seats.NormaliseList(append([]string{cmd.User}, cmd.Users...))
 	user := plain.Lower(cmd.User)
 	var refusal *fsmpb.Refusal
 	if cmd.Lift {
@@ -110,10 +110,10 @@ func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 	}
 	limit := maxClusterBlocks
 	if b.customer != "" {
-		limit = CustomerBlocks
+		limit = MaxCustomerBlocks
 	}
 	keyPrefix := accounts.BlockKey(b.customer, "") // selects the customer's blocks, or else the cluster-wide ones
-	blocks := store.RowsUnder(b.BlockTable, keyPrefix)
+	blocks := store.RowsWithPrefix(b.BlockTable, keyPrefix)
 	// The first comparison is only a shortcut, which usually saves collecting the blocks.
 	if b.BlockTable.Len() > limit && len(slices.Collect(blocks)) > limit {
 		return refusals.New(refusals.BlockLimitReached, "max", int64(limit))
@@ -135,7 +135,7 @@ func (b *blockPass) liftBlock(user string) *fsmpb.Refusal {
 	for _, name := range b.spellings {
 		b.BlockTable.Delete(&b.Checksum, b.blockKey(name))
 	}
-	b.result.StillBlocked = b.BlockedAt(b.customer, user) // by another block, such as a cluster-wide one
+	b.result.StillBlocked = b.IsBlockedAtCustomer(b.customer, user) // by another block, such as a cluster-wide one
 	return nil
 }
 

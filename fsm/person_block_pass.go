@@ -91,7 +91,7 @@ func (b *blockPass) dropTicketsIn(p *seats.Pool) {
 // endLeases ends the blocked users' leases in all pools.
 func (b *blockPass) endLeases() {
 	// Scan all leases. The index by user is no help, because the login jdoe matches jdoe@ at any domain.
-	filter := seats.LeaseFilter{Named: b.mayCover, Limit: math.MaxInt}
+	filter := seats.LeaseFilter{MatchesUserOrHost: b.mayCover, Limit: math.MaxInt}
 	for _, status := range b.View().ForCustomer(b.customer).Leases(filter) {
 		if l, ok := b.LeaseTable.Get(status.Lease.Id); ok && b.coversPoolUser(b.PoolByID(l.PoolID), l.User) {
 			b.endLease(l)
@@ -135,16 +135,16 @@ func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool
 	}
 	next := store.Edit(p)
 	next.Pool = store.Clone(p.Pool)
-	next.Revision = s.Counters.LastWrite + 1 // the number of this command's audit row
+	next.Revision = s.Counters.LastAuditRow + 1 // the number of this command's audit row
 	seats.Unreserve(next.Pool, isLeaving)
 	s.seats().ReplacePool(p, next)
 	// Update what depends on the reservations: the pool's limits and queue, and its size if licet manages that.
 	s.seats().RematchGroups([]*seats.Pool{next}, new(fsmpb.PoolChanged))
-	s.seats().MarkFollowers(seats.FollowMark{Pool: p.Name})
+	s.seats().SchedulePoolUpdate(seats.FollowMark{Pool: p.Name})
 	// Record the new definition in the audit trail, because usage reports need each definition that a pool has had.
 	record := next.Proto()
 	record.FormerSize = p.Size
-	s.seats().Recorder.AddFollowed(record)
+	s.seats().Recorder.AddResizedPool(record)
 	return true
 }
 
@@ -167,7 +167,10 @@ func (b *blockPass) candidateAccounts(serial uint64) (list []*accounts.Account) 
 		return slices.Collect(b.InstanceAccounts(serial))
 	}
 	for _, name := range b.spellings {
-		list = slices.AppendSeq(list, store.RowsUnder(b.AccountTable, accounts.AccountKey(serial, seats.LoginOf(name))))
+		list = slices.AppendSeq(
+			list,
+			store.RowsWithPrefix(b.AccountTable, accounts.AccountKey(serial, seats.LoginOf(name))),
+		)
 		const skipNone = 0
 		list = slices.AppendSeq(list, b.FindAccounts(serial, accounts.WithEmail, name, skipNone))
 	}

@@ -60,6 +60,6 @@ func TestWhomABlockMatches(t *testing.T) {
 	} {
 		r := SmallReplica(t, SeatPool("p0", 2, &fsmpb.PoolProduct{Name: "f"}))
 		r.Do(BlockPersonBody(&fsmpb.BlockPerson{User: x.blocked}))
-		Equal(t, fmt.Sprint(x), r.State.BlockedIn(&fsmpb.Pool{LoginDomain: x.loginDomain}, x.user), x.want)
+		Equal(t, fmt.Sprint(x), r.State.IsBlockedInPool(&fsmpb.Pool{LoginDomain: x.loginDomain}, x.user), x.want)
 	}
 }

@@ -37,7 +37,7 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusals.BadInput(err)
 	}
 	person := &trail.Forgotten{ForgottenRecord: &fsmpb.ForgottenRecord{
-		Row:    s.Counters.LastWrite + 1, // the audit row that this command will get
+		Row:    s.Counters.LastAuditRow + 1, // the audit row that this command will get
 		Marks:  cmd.Marks,
 		Words:  cmd.Words,
 		Within: cmd.Within,

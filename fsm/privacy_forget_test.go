@@ -89,7 +89,7 @@ func TestForgetInSteps(t *testing.T) {
 		t.Errorf("a repeat was carried out again: %v", o)
 	}
 	r.Must(BlockedPrimaryAccountBody(1, "zoe.quist"))
-	back := r.State.Counters.LastWrite
+	back := r.State.Counters.LastAuditRow
 	r.Must(ForgetBody("other-1"))
 	r.FinishErasure()
 	if r.State.View().WritesAfter(back-1, 1)[0].Erased() {
@@ -165,7 +165,7 @@ func TestRetention(t *testing.T) {
 		r.Now = time.UnixMilli(due)
 		r.Must(ExpireBody())
 		if has := bytes.Contains(SnapshotBytes(t, r.State.View()), []byte("quist")); has != (day <= 2) ||
-			r.State.View().Erased() != r.State.LastIndex {
+			r.State.View().LastErasureIndex() != r.State.LastIndex {
 			t.Errorf("day %d: the state has the name: %t", day, has)
 		}
 	}
@@ -220,7 +220,7 @@ func TestForgottenMarksOfACustomer(t *testing.T) {
 func TestErasingLateGivesTheSameRows(t *testing.T) {
 	r := ThemisReplica(t)
 	r.Must(BlockedPrimaryAccountBody(1, "quist"))
-	row := r.State.Counters.LastWrite
+	row := r.State.Counters.LastAuditRow
 	original, _ := r.State.WriteTable.Get(row)
 	hers := ForgetBody("quist")
 	hers.GetForgetPerson().Within = &fsmpb.Belongings{Customer: "ProMyze customer", Instances: []uint64{1}}

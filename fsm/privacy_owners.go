@@ -209,7 +209,7 @@ func (x *Owners) Belongings(customer string) *fsmpb.Belongings {
 	}
 	belongings := &fsmpb.Belongings{Customer: customer}
 	// ShelfTable holds the contracts of removed vendors, for all customers.
-	keys := slices.Concat(store.NamesIn(x.tables.ContractsByCustomer, customer), x.tables.ShelfTable.Rows.Keys())
+	keys := slices.Concat(store.NamesOwnedBy(x.tables.ContractsByCustomer, customer), x.tables.ShelfTable.Rows.Keys())
 	belongings.Contracts = slices.DeleteFunc(keys, func(key string) bool { return x.contractOwner(key) != customer })
 	serials := slices.Sorted(maps.Keys(x.instances))
 	belongings.Instances = slices.DeleteFunc(serials, func(serial uint64) bool {

@@ -224,7 +224,7 @@ func (f *erasurePass) eraseInPools() {
 			normaliseErasedUserLists(spec)
 			next := store.Edit(p)
 			next.Pool = spec
-			next.Revision = f.Counters.LastWrite + 1 // the audit row of the current command
+			next.Revision = f.Counters.LastAuditRow + 1 // the audit row of the current command
 			f.seats().SetPool(next)
 			if f.Follows(rules.LeaversLoseReservations) {
 				f.freeReservations(next, base.IsErased)
@@ -238,21 +238,21 @@ func (f *erasurePass) eraseInPools() {
 func normaliseErasedUserLists(spec *fsmpb.Pool) {
 	normalise := func(r *fsmpb.Restriction) {
 		if r != nil {
-			r.IncludeEmails = seats.NormalList(r.IncludeEmails)
-			r.ExcludeEmails = seats.NormalList(r.ExcludeEmails)
-			r.IncludeUsers = seats.NormalList(r.IncludeUsers)
-			r.ExcludeUsers = seats.NormalList(r.ExcludeUsers)
+			r.IncludeEmails = seats.NormaliseList(r.IncludeEmails)
+			r.ExcludeEmails = seats.NormaliseList(r.ExcludeEmails)
+			r.IncludeUsers = seats.NormaliseList(r.IncludeUsers)
+			r.ExcludeUsers = seats.NormaliseList(r.ExcludeUsers)
 		}
 	}
 	normalise(spec.Restriction)
 	for _, x := range spec.Limits {
-		x.Users = seats.NormalList(x.Users)
+		x.Users = seats.NormaliseList(x.Users)
 	}
 	for _, x := range spec.Products {
 		normalise(x.Restriction)
 		normalise(x.BorrowRestriction)
 		for _, r := range x.Reservations {
-			r.Users = seats.NormalList(r.Users)
+			r.Users = seats.NormaliseList(r.Users)
 		}
 	}
 }

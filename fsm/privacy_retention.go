@@ -26,7 +26,7 @@ func (t *tables) nextErasureMs() (ms int64, ok bool) {
 }
 
 // RetainedFromMs returns the wall time before which history is deleted.
-func (t *tables) RetainedFrom() int64 {
+func (t *tables) RetainedFromMs() int64 {
 	if t.Meta.Settings.RetentionDays == base.ForEver {
 		return 0
 	}
@@ -34,8 +34,9 @@ func (t *tables) RetainedFrom() int64 {
 	return t.Now.WallMs - days*base.DayMs
 }
 
-// Erased returns the log index at which the last erasure finished. It returns 0 if there was none or one is running.
-func (v *View) Erased() uint64 {
+// LastErasureIndex returns the log index at which the last erasure finished. It returns 0 if there was none or one is
+// running.
+func (v *View) LastErasureIndex() uint64 {
 	if v.Meta.Erasure.GetRunning() {
 		return 0
 	}
@@ -84,7 +85,7 @@ func (s *State) eraseNamesAfterRow(after uint64) (lastSearched uint64, more bool
 func (s *State) dropOldAuditRows() (more bool) {
 	for range erasureBatch {
 		_, oldest, ok := s.WriteTable.Rows.Min()
-		if !ok || s.CorrectedWallMs(oldest) >= s.RetainedFrom() {
+		if !ok || s.CorrectedWallMs(oldest) >= s.RetainedFromMs() {
 			return false
 		}
 		s.trail().DropWrite(oldest)
@@ -109,7 +110,7 @@ func (s *State) replaceAuditRow(old, next *trail.Write) {
 // dropOldRecords applies the retention period to denials, notices, revoked tokens, closed requests and
 // backups. These tables are bounded, so it scans them whole.
 func (s *State) dropOldRecords() {
-	cutoffMs := s.RetainedFrom()
+	cutoffMs := s.RetainedFromMs()
 	s.seats().DropDenials(func(d *seats.Denial) bool { return d.LastMs < cutoffMs })
 	for _, x := range s.NoticeTable.Rows.Values() {
 		if x.WallMs < cutoffMs {

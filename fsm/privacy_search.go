@@ -82,7 +82,7 @@ func (v *View) HasAccount(name string) bool {
 }
 
 // TokensIncludingRevoked returns the view's tokens in force and the revoked ones that the state still knows.
-func (v *View) TokensEver() []*tokens.Token {
+func (v *View) TokensIncludingRevoked() []*tokens.Token {
 	all := slices.Concat(v.TokenTable.Rows.Values(), v.RevokedTokenTable.Rows.Values())
 	return slices.DeleteFunc(all, func(x *tokens.Token) bool {
 		return v.OnlyCustomer != "" && v.locationOfToken(x).Customer != v.OnlyCustomer
@@ -92,7 +92,7 @@ func (v *View) TokensEver() []*tokens.Token {
 // VisitListedMachines visits the entries of groups and pools that name one of the machines, with or without a domain.
 // Forgetting a person doesn't erase these entries, because the machine's next user would then escape an exclusion or a
 // limit. visit gets the entry as it is written, the kind of its owner ("group" or "pool"), and the owner's name.
-func (v *View) ListedMachines(machines []string, visit func(entry, kind, name string)) {
+func (v *View) VisitListedMachines(machines []string, visit func(entry, kind, name string)) {
 	search := func(kind, name string, entries []string) {
 		for _, entry := range entries {
 			host := strings.TrimSuffix(entry, "*") // an entry may end with a wildcard

@@ -135,7 +135,7 @@ func (v *View) WouldMiscount(c *fsmpb.Command) bool {
 	if err != nil {
 		return false
 	}
-	spec, err := seats.NormalPool(body.GetPutPool().GetPool())
+	spec, err := seats.NormalisePool(body.GetPutPool().GetPool())
 	if err != nil {
 		return false
 	}

@@ -165,7 +165,7 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 
 	// backupRow is the last row of this cluster's audit trail that the backup includes. Read it before continueTrail
 	// overwrites the counter.
-	backupRow := s.Counters.LastWrite
+	backupRow := s.Counters.LastAuditRow
 	if otherCluster {
 		backupRow = 0
 	}
@@ -189,7 +189,7 @@ func (s *State) repeatIrreversibleChanges(present *View, otherCluster bool, back
 		s.seats().CatchUpWith(&present.Tables) // ends the leases that have ended since, and adds the later borrows
 	}
 	s.seats().KeepDenialsOf(&present.Tables)
-	presentContinuesBackup := !otherCluster && present.Counters.LastWrite >= backupRow
+	presentContinuesBackup := !otherCluster && present.Counters.LastAuditRow >= backupRow
 	s.carryOverBlocks(present, presentContinuesBackup)
 	s.repeatErasures(present, backupRow)
 	s.enforceBlocks()
@@ -230,7 +230,7 @@ func (s *State) carryOverTokensAndCustomers(present *View, otherCluster bool) {
 // of leases, the observations of monitored servers, and the positions in those servers' logs.
 func (s *State) dropOutsideKnowledge() {
 	s.seats().DropAllHomeNodes()
-	s.seats().ExpireSightings(math.MaxInt64) // all observations, however recent
+	s.seats().ExpireObservations(math.MaxInt64) // all observations, however recent
 	s.seats().ClearLogCursors()
 }
 
@@ -250,7 +250,7 @@ func (s *State) mergeIdentity(present *View, signing ed25519.PublicKey) error {
 	meta := store.Edit(present.Meta)
 	meta.Settings = s.Meta.Settings
 	meta.Prices = s.Meta.Prices
-	meta.Forgotten = s.Meta.Forgotten
+	meta.LostLeases = s.Meta.LostLeases
 	if meta.ClusterID == s.Meta.ClusterID {
 		// The present audit trail continues, so its privacy settings stay too.
 		meta.Settings.RetentionDays = present.Meta.Settings.RetentionDays
@@ -259,8 +259,9 @@ func (s *State) mergeIdentity(present *View, signing ed25519.PublicKey) error {
 	meta.Rules = max(meta.Rules, s.Meta.Rules)
 	if rules.MetersHaveDetails.In(meta.Rules) {
 		// The usage statistics of both states are kept, so metering began at the earlier of their two times.
-		meta.MeteredMs = s.seats().EarlierTime(meta.MeteredMs, s.Meta.MeteredMs)
-		meta.DetailedMs = s.seats().EarlierTime(meta.DetailedMs, s.Meta.DetailedMs)
+		meta.PeaksRecordedSinceMs = s.seats().EarlierTime(meta.PeaksRecordedSinceMs, s.Meta.PeaksRecordedSinceMs)
+		meta.SeatHoursRecordedSinceMs = s.seats().
+			EarlierTime(meta.SeatHoursRecordedSinceMs, s.Meta.SeatHoursRecordedSinceMs)
 	}
 	var err error
 	if meta.VendorKeys, err = s.mergeVendorKeys(meta.VendorKeys, s.Meta.VendorKeys); err != nil {
@@ -298,7 +299,7 @@ func (s *State) dropUnverifiedPending(c *contracts.Contract) *contracts.Contract
 
 // mergeContract does the work of mergeContracts for one contract of the backup.
 func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) error {
-	if fromBackup.Own != nil { // such a contract has no signature
+	if fromBackup.SharedResources != nil { // such a contract has no signature
 		return nil
 	}
 	signatureErr := s.verifyAgain(fromBackup)
@@ -335,7 +336,7 @@ func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) err
 func (s *State) supersedes(fromPresent, fromBackup *contracts.Contract) bool {
 	// The higher top revision wins. If both have the same, the contract that has skipped fewer revisions wins.
 	order := cmp.Or(
-		cmp.Compare(s.TopRevision(fromPresent), s.TopRevision(fromBackup)),
+		cmp.Compare(s.HighestRevisionNumber(fromPresent), s.HighestRevisionNumber(fromBackup)),
 		cmp.Compare(fromBackup.MissingRevisionCount(), fromPresent.MissingRevisionCount()))
 	return order > 0 && !s.SignerRevoked(fromPresent)
 }
@@ -350,7 +351,7 @@ func (s *State) carryOverContract(fromBackup, fromPresent *contracts.Contract) {
 // trials and refunded orders be loaded again.
 func (s *State) carryOverLaterContracts(present *View) {
 	for _, c := range present.contractsIncludingShelved() {
-		if _, known := s.ContractOrShelved(c.Key()); !known && c.Own == nil {
+		if _, known := s.ContractOrShelved(c.Key()); !known && c.SharedResources == nil {
 			s.carryOverContract(nil, c)
 		}
 	}
@@ -378,7 +379,7 @@ func (s *State) continueTrail(present *View) {
 	for i, n := range s.Counters.IDCounters() {
 		*n = max(*n, *otherCounters[i])
 	}
-	s.Counters.LastWrite = presentCounters.LastWrite
+	s.Counters.LastAuditRow = presentCounters.LastAuditRow
 	s.Counters.ChainHead = presentCounters.ChainHead
 	s.Counters.ChainBase = presentCounters.ChainHead
 }

@@ -123,13 +123,13 @@ func TestRestorationIsRefusedWhole(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r.State.DropRestoration()
-			before, last := LicensingDigest(r.State), r.State.Counters.LastWrite
+			before, last := LicensingDigest(r.State), r.State.Counters.LastAuditRow
 			for _, body := range c.log[:len(c.log)-1] {
 				r.Must(body)
 			}
 			r.MustFail(c.want, c.log[len(c.log)-1])
 			r.State.DropRestoration()
-			if LicensingDigest(r.State) != before || r.State.Counters.LastWrite != last {
+			if LicensingDigest(r.State) != before || r.State.Counters.LastAuditRow != last {
 				t.Error("the state was changed")
 			}
 		})

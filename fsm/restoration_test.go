@@ -147,7 +147,7 @@ func TestRestoringContractsOfAnotherVendor(t *testing.T) {
 
 // No command may use the kind number that marks restorations.
 func TestNoCommandRestores(t *testing.T) {
-	if slices.Contains(fsm.Known(), int32(trail.KindRestore)) {
+	if slices.Contains(fsm.KnownCommandKinds(), int32(trail.KindRestore)) {
 		t.Errorf("a command has kind %d", trail.KindRestore)
 	}
 }

@@ -26,7 +26,7 @@ func (s *State) mergeVendorKeys(present, backup base.VendorKeys) (base.VendorKey
 		if !k.Revoked() && backup.Revoked(k.ID()) {
 			keys[i].RevokedMs = s.Now.WallMs
 			keys[i].RevokedBy = s.Actor
-			keys[i].RevokedWith = backup[backup.IndexOf(k.ID())].RevokedWith
+			keys[i].RevokedWithKeyID = backup[backup.IndexOf(k.ID())].RevokedWithKeyID
 		}
 	}
 	if len(keys.Active()) == 0 {

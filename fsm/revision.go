@@ -37,7 +37,7 @@ func (t *tables) AccountsRevision(serial uint64) uint64 {
 // RecommendationInputsHash returns a hash that shows whether the recommendations of how many seats to buy need
 // computing again. It covers all their inputs apart from the usage history: pools, contracts, settings and prices. It
 // is never 0.
-func (v *View) RecommendationInputs() uint64 {
+func (v *View) RecommendationInputsHash() uint64 {
 	const prime = 1099511628211 // the 64-bit FNV prime
 	hash := store.RevisionOf(&fsmpb.Settings{Prices: v.Meta.Prices.Proto()}) + v.Meta.Settings.Revision()
 	for _, p := range v.PoolDefinitions() {
@@ -53,9 +53,9 @@ func (v *View) RecommendationInputs() uint64 {
 	return max(hash, 1)
 }
 
-// Outdated returns a refusal if the object that a command replaces doesn't have the expected revision (rule E4). It
-// returns nil for an unknown object (revision 0), which the command's handler then refuses.
-func (t *tables) Outdated(body *fsmpb.Body, expected uint64) *fsmpb.Refusal {
+// OutdatedRefusal returns a refusal if the object that a command replaces doesn't have the expected revision (rule E4).
+// It returns nil for an unknown object (revision 0), which the command's handler then refuses.
+func (t *tables) OutdatedRefusal(body *fsmpb.Body, expected uint64) *fsmpb.Refusal {
 	findReplaced := kindFor(body).describeReplaced
 	if findReplaced == nil {
 		return nil // this kind of command checks no revision

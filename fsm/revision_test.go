@@ -29,10 +29,10 @@ func TestRevisionsStayTheSame(t *testing.T) {
 	five := base.Quantities{{Name: "primary", N: 5}}
 	Equal(t, "revisions", fmt.Sprint(
 		(&accounts.Instance{Serial: 1, Allocation: five, Site: "lyon", Note: "lab", DormantDays: 90, ActivatedMs: 7}).Revision(),
-		(&accounts.Account{Serial: 1, Name: "ann", Area: "primary", LoginMs: 7}).Revision(),
-		(&tokens.Token{ID: 1, MaxLeases: 2, MaxTickets: 3, UsedMs: 7}).Revision(),
-		(&contracts.Share{Contract: "acme", Site: "lyon", Areas: five}).Revision(),
-		(&notices.Webhook{Name: "ops", URL: "https://hooks.example/secret", ChangedMs: 5, EndedMs: 7}).Revision(),
+		(&accounts.Account{Serial: 1, Name: "ann", Area: "primary", LastLoginDayMs: 7}).Revision(),
+		(&tokens.Token{ID: 1, MaxLeases: 2, MaxTickets: 3, LastUsedMs: 7}).Revision(),
+		(&contracts.SiteQuota{Contract: "acme", Site: "lyon", Areas: five}).Revision(),
+		(&notices.Webhook{Name: "ops", URL: "https://hooks.example/secret", ChangedMs: 5, DisabledMs: 7}).Revision(),
 		base.DefaultSettings.Revision(), group.Revision(), fsm.AddressRevision("it@acme.example"),
 		fsm.VendorRevision("north"),
 	), "687659174897 857908507201 770543730863 594390156533 351715693391 616581495998 328521814089 502163374483 285700205825")

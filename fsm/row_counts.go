@@ -36,7 +36,7 @@ func (v *View) LeaseCount() int {
 
 // WaitingTicketCount returns the number of tickets that wait for an offer. A ticket that waits in several pools has an
 // extra queue entry for each further pool, but counts once.
-func (v *View) WaitingCount() int { return v.WaitingTickets.Keys.Len() - v.ExtraQueueEntries }
+func (v *View) WaitingTicketCount() int { return v.WaitingTickets.Keys.Len() - v.ExtraQueueEntries }
 
 // ProjectCount returns the number of open projects.
 func (v *View) ProjectCount() int { return v.OpenProjects }

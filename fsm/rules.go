@@ -117,10 +117,10 @@ func (s *State) adoptRules(revision uint32) {
 	}
 	meta := store.Edit(s.Meta)
 	if meta.Rules == 0 {
-		meta.MeteredMs = s.Now.WallMs
+		meta.PeaksRecordedSinceMs = s.Now.WallMs
 	}
 	if !rules.MetersHaveDetails.In(meta.Rules) && rules.MetersHaveDetails.In(revision) {
-		meta.DetailedMs = s.Now.WallMs
+		meta.SeatHoursRecordedSinceMs = s.Now.WallMs
 	}
 	meta.Rules = revision
 	s.SetMetaAndRules(meta)

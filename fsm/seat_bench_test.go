@@ -42,7 +42,7 @@ var seatViews = map[int]*fsm.View{}
 func benchPool(n int) string { return fmt.Sprintf("pool-%05d", n) }
 
 func benchHolder(n int) []byte {
-	h := make([]byte, seats.HolderSize)
+	h := make([]byte, seats.HandleHashSize)
 	binary.BigEndian.PutUint64(h, uint64(n)+1)
 	return h
 }

@@ -226,7 +226,7 @@ func (s *State) load(r *fsmpb.Record) error {
 	case *fsmpb.Record_RestorationPart:
 		s.setRestorationPart(k.RestorationPart)
 	case *fsmpb.Record_Sighting:
-		return s.seats().LoadSighting(k.Sighting)
+		return s.seats().LoadObservation(k.Sighting)
 	case *fsmpb.Record_FormerPool:
 		s.seats().SetFormerPool(k.FormerPool)
 	case *fsmpb.Record_Customer:
@@ -236,7 +236,11 @@ func (s *State) load(r *fsmpb.Record) error {
 	case *fsmpb.Record_Group:
 		s.seats().SetGroup(k.Group)
 	case *fsmpb.Record_Share:
-		s.ShareTable.Set(&s.Checksum, store.NameKey(k.Share.Contract, k.Share.Site), contracts.ShareFromProto(k.Share))
+		s.ShareTable.Set(
+			&s.Checksum,
+			store.NameKey(k.Share.Contract, k.Share.Site),
+			contracts.SiteQuotaFromProto(k.Share),
+		)
 	case *fsmpb.Record_RevokedToken:
 		s.tokens().SetRevokedToken(tokens.TokenFromProto(k.RevokedToken))
 	case *fsmpb.Record_Backup:

@@ -45,7 +45,7 @@ func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome
 	}
 	recalled := new(fsmpb.StandbyRecalled)
 	for _, l := range leases[:needed] {
-		s.seats().Recall(l)
+		s.seats().RecallStandby(l)
 		recalled.Leases = append(recalled.Leases, l.ID)
 	}
 	result := &fsmpb.Outcome_StandbyRecalled{StandbyRecalled: recalled}
@@ -59,12 +59,12 @@ func (s *State) standbyRecallCandidates(body *fsmpb.Body) []*seats.Lease {
 		if !s.seats().LacksPurchasedSeats(checkout) {
 			return nil // the checkout succeeds without an overdraft, or fails for another reason than a lack of seats
 		}
-		return s.StandbyNear(checkout.Pool, checkout.Product)
+		return s.StandbyToRecallFor(checkout.Pool, checkout.Product)
 	}
 	if deletion := body.GetDeletePool(); deletion != nil {
-		return s.StandbyNear(deletion.Pool, anyProduct)
+		return s.StandbyToRecallFor(deletion.Pool, anyProduct)
 	}
-	return s.StandbyNear(anyPool, anyProduct)
+	return s.StandbyToRecallFor(anyPool, anyProduct)
 }
 
 // forkWithoutLeases returns a fork in which some standby leases have been released.

@@ -56,9 +56,9 @@ func (s *State) View() *View {
 	return v
 }
 
-// Waits returns the waiting times of the tickets that got an offer in the last log entry, in wall clock
+// OfferWaitsMs returns the waiting times of the tickets that got an offer in the last log entry, in wall clock
 // milliseconds. It is meant for metrics. The result is valid until the next entry and is not part of snapshots.
-func (s *State) Waits() []int64 {
+func (s *State) OfferWaitsMs() []int64 {
 	if len(s.seatState.OfferWaits) == 0 {
 		return nil
 	}

@@ -19,8 +19,8 @@ type tables struct {
 // Each visits all tables and indexes.
 func (t *tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
-	visit(store.Primary("sentNotices", &t.sentNotices))
-	visit(store.Primary("restoration", &t.restoration))
+	visit(store.PrimaryTable("sentNotices", &t.sentNotices))
+	visit(store.PrimaryTable("restoration", &t.restoration))
 }
 
 // eachDerived visits the data that snapshots don't hold. Restore rebuilds it, and View.Miscounted checks it.

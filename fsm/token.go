@@ -58,7 +58,7 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 	}
 	copy(token.Hash[:], cmd.Hash)
 	if s.Meta.Rules >= rules.Revision3 {
-		token.Maker = s.Actor // older rules don't record who created a token
+		token.CreatedBy = s.Actor // older rules don't record who created a token
 	}
 	s.tokens().SetToken(token)
 	s.contracts().EnsureCustomerRecord(scope.Customer)

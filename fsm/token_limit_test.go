@@ -71,7 +71,7 @@ func TestLimitsOfARestoredBackup(t *testing.T) {
 		}); err != nil {
 			t.Fatal(err)
 		}
-		leases, _ := r.s.View().HeldBy(2)
+		leases, _ := r.s.View().HeldByToken(2)
 		if want := map[bool]uint64{false: 1, true: 0}[foreign]; leases != want {
 			t.Errorf("foreign %v: %d leases of token 2", foreign, leases)
 		}

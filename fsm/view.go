@@ -124,10 +124,10 @@ func (v *View) WithoutCredentials() *View {
 	s := v.Fork()
 	for _, old := range v.Webhooks() {
 		webhook := store.Edit(old)
-		host := notices.HostsOnly(old.URL)
+		host := notices.StripURLPaths(old.URL)
 		maxHostLength := notices.MaxWebhookURL - len(notices.WithheldPath)
 		webhook.URL = host[:min(len(host), maxHostLength)] + notices.WithheldPath
-		webhook.EndedMs = max(old.EndedMs, v.Now.WallMs)
+		webhook.DisabledMs = max(old.DisabledMs, v.Now.WallMs)
 		s.WebhookTable.Set(&s.Checksum, webhook.Name, webhook)
 	}
 	return s.View()

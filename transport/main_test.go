@@ -113,7 +113,7 @@ func openPort(t *testing.T, certificates *Certificates, edit func(*Options)) (*P
 	rejections := make(chan rejection, 256)
 	options := Options{
 		Certificates: certificates,
-		Rejected:     func(remote net.Addr, err error) { rejections <- rejection{remote, err} },
+		OnRejected:   func(remote net.Addr, err error) { rejections <- rejection{remote, err} },
 	}
 	if edit != nil {
 		edit(&options)

@@ -23,7 +23,7 @@ type Options struct {
 	MaxHandshakes int
 	// Rejected, if set, is called with the reason for every rejected connection. remote is nil if Accept itself
 	// failed. It is called concurrently, must not block, and must not call Port.Close.
-	Rejected func(remote net.Addr, err error)
+	OnRejected func(remote net.Addr, err error)
 	// Welcome, if set, answers machines that want to join the cluster. They have no node certificate yet, and present
 	// an invitation instead. The exchange must end within HandshakeTimeout.
 	Welcome Welcome
@@ -55,8 +55,8 @@ func NewPort(listener net.Listener, options Options) *Port {
 	if options.MaxHandshakes <= 0 {
 		options.MaxHandshakes = defaultMaxHandshakes
 	}
-	if options.Rejected == nil {
-		options.Rejected = func(net.Addr, error) {}
+	if options.OnRejected == nil {
+		options.OnRejected = func(net.Addr, error) {}
 	}
 	port := &Port{
 		listener:       listener,
@@ -116,7 +116,7 @@ func (p *Port) acceptAll() {
 		if p.ctx.Err() != nil {
 			return
 		}
-		p.options.Rejected(nil, fmt.Errorf("accept: %w", err))
+		p.options.OnRejected(nil, fmt.Errorf("accept: %w", err))
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
@@ -131,7 +131,7 @@ func (p *Port) acceptAll() {
 // closeBacklogs tells both servers that no more connections will arrive.
 func (p *Port) closeBacklogs() {
 	if err := errors.Join(p.raftBacklog.Close(), p.rpcBacklog.Close()); err != nil {
-		p.options.Rejected(nil, err)
+		p.options.OnRejected(nil, err)
 	}
 }
 
@@ -159,7 +159,7 @@ func (p *Port) handleConn(raw net.Conn) {
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("handshake timed out after %s: %w", p.options.HandshakeTimeout, err)
 	}
-	p.options.Rejected(raw.RemoteAddr(), err)
+	p.options.OnRejected(raw.RemoteAddr(), err)
 }
 
 // dispatch queues a node's connection for Raft or the gRPC server to accept.

@@ -320,7 +320,7 @@ func TestPortBoundsConcurrentHandshakes(t *testing.T) {
 		Certificates:     nodeCertificates(t, newAuthority(t), "paris"),
 		HandshakeTimeout: time.Hour,
 		MaxHandshakes:    2,
-		Rejected:         func(net.Addr, error) { listener.events <- "rejected" },
+		OnRejected:       func(net.Addr, error) { listener.events <- "rejected" },
 	})
 	closeAtEnd(t, port)
 	ours := make([]net.Conn, 2)
@@ -346,7 +346,7 @@ func TestPortSurvivesFailureToAccept(t *testing.T) {
 	rejections := make(chan rejection, 8)
 	port := NewPort(listener, Options{
 		Certificates: nodeCertificates(t, newAuthority(t), "paris"),
-		Rejected:     func(remote net.Addr, err error) { rejections <- rejection{remote, err} },
+		OnRejected:   func(remote net.Addr, err error) { rejections <- rejection{remote, err} },
 	})
 	closeAtEnd(t, port)
 	full := errors.New("too many open files")

@@ -21,7 +21,7 @@ func releasedCertificates(t *testing.T, now time.Time) *Certificates {
 	t.Helper()
 	c, err := LoadCertificates(Files{
 		CA:   shutOutDir + "ca.pem",
-		Self: &SelfIssue{AuthorityKey: shutOutDir + "ca-key.pem", Identity: Identity{Role: RoleNode, Name: "lyon"}},
+		Self: &SelfIssue{AuthorityKeyFile: shutOutDir + "ca-key.pem", Identity: Identity{Role: RoleNode, Name: "lyon"}},
 		Now:  func() time.Time { return now },
 	})
 	must(t, err)

@@ -13,9 +13,9 @@ import (
 // SelfIssue describes the certificate that a node issues for itself. The certificate and its key
 // exist only in memory, so a node that was off for any time starts with a valid one.
 type SelfIssue struct {
-	// AuthorityKey is the file with the private key of one of the authorities in Files.CA.
-	AuthorityKey string
-	Identity     Identity
+	// AuthorityKeyFile is the file with the private key of one of the authorities in Files.CA.
+	AuthorityKeyFile string
+	Identity         Identity
 	// Hosts are the names and addresses at which clients reach the API.
 	Hosts []string
 }
@@ -24,9 +24,9 @@ const (
 	// selfIssuedLifetime is long enough that a self-issued certificate never triggers an expiry warning.
 	selfIssuedLifetime = 180 * 24 * time.Hour
 	reissueAfter       = 24 * time.Hour
-	// Leeway is how far back such certificates are dated, because the clocks of desktops can be
+	// ClientClockLeeway is how far back such certificates are dated, because the clocks of desktops can be
 	// days behind.
-	Leeway = 7 * 24 * time.Hour
+	ClientClockLeeway = 7 * 24 * time.Hour
 )
 
 // renewedState returns the certificates for a handshake. It first renews a self-issued certificate that is due.
@@ -79,11 +79,11 @@ func (s *certState) issueOwnCertificates() (err error) {
 func (s *certState) issueBy(a *Authority) (tls.Certificate, error) {
 	// Never start before the CA does. If the clock is earlier than that, the certificate is not valid yet and
 	// the node waits. Issue subtracts backdating from the start, so it is added here.
-	from := s.issuedAt.Add(-Leeway)
+	from := s.issuedAt.Add(-ClientClockLeeway)
 	if first := a.certificate.NotBefore.Add(backdating); from.Before(first) {
 		from = first
 	}
-	validity := Validity{From: from, For: Leeway + selfIssuedLifetime}
+	validity := Validity{From: from, For: ClientClockLeeway + selfIssuedLifetime}
 	pair, err := a.Issue(s.selfIssue.Identity, validity, s.selfIssue.Hosts...)
 	if err != nil {
 		return tls.Certificate{}, err
@@ -91,8 +91,8 @@ func (s *certState) issueBy(a *Authority) (tls.Certificate, error) {
 	return tls.X509KeyPair(pair.Certificate, pair.Key)
 }
 
-// HasKey reports whether a private key belongs to one of the CA certificates in authorities. Both are PEM.
-func HasKey(authorities, key []byte) bool {
+// KeyMatchesCA reports whether a private key belongs to one of the CA certificates in authorities. Both are PEM.
+func KeyMatchesCA(authorities, key []byte) bool {
 	for block, rest := pem.Decode(text.PEM(authorities)); block != nil; block, rest = pem.Decode(rest) {
 		if _, err := authorityFromPEM(pem.EncodeToMemory(block), key); err == nil {
 			return true
@@ -104,12 +104,12 @@ func HasKey(authorities, key []byte) bool {
 // readAuthorityKey reads the CA's private key, and finds the trusted CA that it belongs to. authorities names
 // the CA file in errors.
 func (s *certState) readAuthorityKey(authorities string) error {
-	key, err := text.ReadPEM(s.selfIssue.AuthorityKey)
+	key, err := text.ReadPEM(s.selfIssue.AuthorityKeyFile)
 	if err != nil {
 		return fmt.Errorf("read the CA's private key: %w", err)
 	}
 	if s.formerCAs, err = parseFormerCAs(key); err != nil {
-		return fmt.Errorf("%s: %w", s.selfIssue.AuthorityKey, err)
+		return fmt.Errorf("%s: %w", s.selfIssue.AuthorityKeyFile, err)
 	}
 	for _, certificate := range s.trustedCAs {
 		encoded := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw})
@@ -117,5 +117,5 @@ func (s *certState) readAuthorityKey(authorities string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s is not the private key of any CA in %s", s.selfIssue.AuthorityKey, authorities)
+	return fmt.Errorf("%s is not the private key of any CA in %s", s.selfIssue.AuthorityKeyFile, authorities)
 }

@@ -27,9 +27,9 @@ const (
 // ErrTooManyFormerCAs says that MaxFormerCAs is reached.
 var ErrTooManyFormerCAs = errors.New("too many previous CAs are still kept for clients")
 
-// Successor creates a new CA, and returns the contents of its certificate file and key file. The key file also
+// NewSuccessorCA creates a new CA, and returns the contents of its certificate file and key file. The key file also
 // contains this node's current and former CAs.
-func (c *Certificates) Successor(name string, validity Validity) (Pair, error) {
+func (c *Certificates) NewSuccessorCA(name string, validity Validity) (Pair, error) {
 	state := c.current.Load()
 	switch {
 	case state.issuingCA == nil:
@@ -80,7 +80,7 @@ func parseFormerCAs(keyFile []byte) (list []*Authority, _ error) {
 // expired.
 func (s *certState) issueAPICertificate() (tls.Certificate, error) {
 	// Leave out the CAs that a desktop with a fast clock would take for expired.
-	expiresSoon := func(a *Authority) bool { return s.issuedAt.Add(Leeway).After(a.certificate.NotAfter) }
+	expiresSoon := func(a *Authority) bool { return s.issuedAt.Add(ClientClockLeeway).After(a.certificate.NotAfter) }
 	former := slices.DeleteFunc(slices.Clone(s.formerCAs), expiresSoon)
 	if len(former) == 0 {
 		return s.nodeCert, nil // the node's ordinary certificate, from the current CA
@@ -95,8 +95,8 @@ func (s *certState) issueAPICertificate() (tls.Certificate, error) {
 		bridge, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{
 			RawSubject:            oldest.RawSubject,
 			SubjectKeyId:          oldest.SubjectKeyId,
-			NotBefore:             s.issuedAt.Add(-Leeway),
-			NotAfter:              s.issuedAt.Add(Leeway),
+			NotBefore:             s.issuedAt.Add(-ClientClockLeeway),
+			NotAfter:              s.issuedAt.Add(ClientClockLeeway),
 			KeyUsage:              x509.KeyUsageCertSign,
 			ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 			BasicConstraintsValid: true,

@@ -11,18 +11,19 @@ import (
 
 // Anybody can fetch the bridge from the API. It must not make the stolen authority's certificates a node's.
 func TestBridgeVouchesForNoNode(t *testing.T) {
-	year, dir := Validity{From: time.Now().Add(-Leeway), For: 365 * 24 * time.Hour}, t.TempDir()
+	year, dir := Validity{From: time.Now().Add(-ClientClockLeeway), For: 365 * 24 * time.Hour}, t.TempDir()
 	issuing := func(authority Pair) *Certificates {
 		files := install(t, dir, authority.Certificate, authority)
 		c, err := LoadCertificates(Files{
-			CA: files.CA, Self: &SelfIssue{AuthorityKey: files.Key, Identity: Identity{Role: RoleNode, Name: "lyon"}},
+			CA:   files.CA,
+			Self: &SelfIssue{AuthorityKeyFile: files.Key, Identity: Identity{Role: RoleNode, Name: "lyon"}},
 		})
 		must(t, err)
 		return c
 	}
 	stolen, err := NewAuthority("stolen", year)
 	must(t, err)
-	next, err := issuing(stolen.Pair()).Successor("next", year)
+	next, err := issuing(stolen.Pair()).NewSuccessorCA("next", year)
 	must(t, err)
 	c := issuing(next)
 	chain, err := x509.ParseCertificates(slices.Concat(c.APICertificate().Certificate...))

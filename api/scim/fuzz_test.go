@@ -99,7 +99,7 @@ func FuzzBodies(f *testing.F) {
 					t.Error(err)
 				}
 			}
-			if err == nil && trimProfile(asked.profile).SizeVT() > accounts.MaxProfile {
+			if err == nil && trimProfile(asked.profile).SizeVT() > accounts.MaxProfileBytes {
 				t.Errorf("a profile of %d bytes", asked.profile.SizeVT())
 			}
 		}

@@ -209,7 +209,7 @@ func (d *directory) applyChange(account *accounts.Account, requested *userChange
 	if account, err = d.renameAccount(account, requested.name); err != nil {
 		return nil, err
 	}
-	if account.Dormant() && account.BelongsToAnother(requested.externalID()) {
+	if account.Dormant() && account.HasOtherExternalID(requested.externalID()) {
 		// The account passes to a new person, but licet has blocked it for lack of logins. The provider can't see
 		// that block and would never lift it, so lift it here.
 		const noScimArea = "" // the command comes from licet itself, not from an area's provider
@@ -230,7 +230,7 @@ func (d *directory) applyDeactivation(account *accounts.Account, requested *user
 	if err != nil {
 		return nil, err
 	}
-	if len(account.EnabledBesides(d.area)) > 0 {
+	if len(account.AreasEnabledBesides(d.area)) > 0 {
 		// The user has moved to another area, from which their name and profile now come.
 		return account, nil
 	}

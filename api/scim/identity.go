@@ -47,7 +47,7 @@ func duplicateIDError(existing *accounts.Account) error {
 // account that the request changes, or nil.
 func (d *directory) deletePreviousNameHolder(requested *userChange, target *accounts.Account) error {
 	earlier := d.findByName(requested.name)
-	if earlier == nil || earlier == target || !earlier.BelongsToAnother(requested.externalID()) {
+	if earlier == nil || earlier == target || !earlier.HasOtherExternalID(requested.externalID()) {
 		return nil
 	}
 	waitsForLicense := earlier.Blocked == accounts.BlockedByLimit && earlier.AssignedTo(earlier.Area)

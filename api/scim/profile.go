@@ -170,7 +170,7 @@ func readEmails(value any) (emails []*fsmpb.Email) {
 
 // trimProfile drops e-mail addresses until the state machine accepts the size of the profile.
 func trimProfile(p *fsmpb.Profile) *fsmpb.Profile {
-	for len(p.Emails) > 0 && p.SizeVT() > accounts.MaxProfile {
+	for len(p.Emails) > 0 && p.SizeVT() > accounts.MaxProfileBytes {
 		p.Emails = p.Emails[:len(p.Emails)-1]
 	}
 	return p

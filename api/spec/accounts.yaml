@@ -10,7 +10,7 @@ routes:
 
   - route: POST /v1/instances/{serial}/accounts
     operationId: createAccount
-    kinds: [write, MayKeepAccounts, scoped]
+    kinds: [write, MayManageAccounts, scoped]
     summary: Creates a named user.
     description: The user is active and uses a named-user license, unless you create them as blocked (rules A1, A2).
     parameters: [Serial]
@@ -36,7 +36,7 @@ routes:
 
   - route: PATCH /v1/instances/{serial}/accounts/{account}
     operationId: changeAccount
-    kinds: [replace, MayKeepAccounts, scoped]
+    kinds: [replace, MayManageAccounts, scoped]
     summary: Blocks, unblocks, moves or renames a named user, or exempts them from being blocked as dormant.
     description: >-
       Blocking keeps the user's data and frees their license. Unblocking a user, or moving an active user to another
@@ -51,7 +51,7 @@ routes:
 
   - route: DELETE /v1/instances/{serial}/accounts/{account}
     operationId: deleteAccount
-    kinds: [write, MayKeepAccounts, scoped]
+    kinds: [write, MayManageAccounts, scoped]
     summary: Deletes a named user permanently (rule A4).
     parameters: [Serial, AccountName]
     responses:
@@ -61,7 +61,7 @@ routes:
 
   - route: POST /v1/instances/{serial}/dormant/block
     operationId: blockDormant
-    kinds: [write, MayKeepAccounts, scoped]
+    kinds: [write, MayManageAccounts, scoped]
     summary: Blocks the named users who haven't logged in for a given number of days.
     description: >-
       The users are marked as `dormant`, and become active again at their next login if a license is free (rule A9). The
@@ -78,7 +78,7 @@ routes:
 
   - route: PUT /v1/instances/{serial}/dormant/rule
     operationId: setDormancyRule
-    kinds: [replace, MayKeepAccounts, scoped]
+    kinds: [replace, MayManageAccounts, scoped]
     summary: Sets a rule that blocks dormant users automatically, starting now.
     description: >-
       The instance shows the rule as `dormant_days`. Users become dormant at midnight UTC. The rule blocks nobody until
@@ -95,7 +95,7 @@ routes:
 
   - route: DELETE /v1/instances/{serial}/dormant/rule
     operationId: removeDormancyRule
-    kinds: [replace, MayKeepAccounts, scoped]
+    kinds: [replace, MayManageAccounts, scoped]
     summary: Removes the rule that blocks dormant users automatically (rule A9).
     description: Users who are already blocked stay blocked until their next login.
     parameters: [Serial]
@@ -131,7 +131,7 @@ routes:
 
   - route: POST /v1/instances/{serial}/imports
     operationId: importAccounts
-    kinds: [write, MayKeepAccounts, scoped]
+    kinds: [write, MayManageAccounts, scoped]
     summary: Imports named users from a CSV file.
     description: >-
       Either all users are created or none is (rule A2). The file can be an unmodified export from a directory, or have
@@ -146,7 +146,7 @@ routes:
 
   - route: POST /v1/instances/{serial}/imports/staged
     operationId: importStaged
-    kinds: [write, MayKeepAccounts, scoped]
+    kinds: [write, MayManageAccounts, scoped]
     summary: Imports named users from a staged list.
     description: Either all users are created or none is (rule A2). Upload the list with `stageAccounts` first.
     parameters: [Serial]
@@ -161,7 +161,7 @@ routes:
 
   - route: DELETE /v1/instances/{serial}/stagings/{staging}
     operationId: dropStaged
-    kinds: [write, MayKeepAccounts, scoped]
+    kinds: [write, MayManageAccounts, scoped]
     summary: Deletes a staged list that you no longer need.
     description: >-
       A staged list is kept after a dry run, and after errors that you can correct, so that you can send the request
@@ -173,7 +173,7 @@ routes:
 
   - route: PUT /v1/instances/{serial}/stagings/{staging}/{part}
     operationId: stageAccounts
-    kinds: [write, MayKeepAccounts, scoped]
+    kinds: [write, MayManageAccounts, scoped]
     summary: Uploads one part of a list of named users that is too large for one request.
     description: >-
       If you send a part again, it replaces the earlier upload. The staged list is deleted once it has been used, or an
@@ -186,7 +186,7 @@ routes:
 
   - route: POST /v1/instances/{serial}/syncs
     operationId: syncAccounts
-    kinds: [replace, MayKeepAccounts, scoped]
+    kinds: [replace, MayManageAccounts, scoped]
     summary: Synchronises the named users of an instance with a list from a directory, in one atomic step.
     description: >-
       A sync doesn't fail for lack of licenses. Users who get no license are created as blocked, and later syncs
@@ -201,7 +201,7 @@ routes:
 
   - route: POST /v1/instances/{serial}/syncs/staged
     operationId: syncStaged
-    kinds: [replace, MayKeepAccounts, scoped]
+    kinds: [replace, MayManageAccounts, scoped]
     summary: Synchronises the named users of an instance with a staged list, in one atomic step (rule A3).
     parameters: [Serial, BlockMissing, EmptiedAreas]
     body: {schema: StagedList}

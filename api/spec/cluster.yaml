@@ -11,7 +11,7 @@ routes:
 
   - route: GET /v1/cluster/endpoints
     operationId: listEndpoints
-    kinds: [cluster, MayMakeTokens]
+    kinds: [cluster, MayManageTokens]
     summary: Lists the API addresses of the members, for use in a connection file.
     description: >-
       This route is for a customer's administrator, who may not list the members. A member that doesn't respond may be

@@ -47,7 +47,7 @@ routes:
 
   - route: GET /v1/contracts/{id}/shares
     operationId: listShares
-    kinds: [read, MayReadShares, scoped]
+    kinds: [read, MayReadSiteQuotas, scoped]
     summary: Lists the site quotas of a contract, and how much of each is used.
     parameters: [ContractID]
     responses:

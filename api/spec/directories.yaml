@@ -87,7 +87,7 @@ routes:
   - route: POST /scim/v2/instances/{serial}/{area}/Users
     operationId: createScimUser
     handler: scimHandler(scim.CreateUser)
-    kinds: [write, scim, MayKeepAccounts, scoped]
+    kinds: [write, scim, MayManageAccounts, scoped]
     summary: Creates a named user.
     description: >-
       If no license is free, the user waits for one. A user in another area is moved (rule A10). If a user
@@ -113,7 +113,7 @@ routes:
   - route: PUT /scim/v2/instances/{serial}/{area}/Users/{user}
     operationId: replaceScimUser
     handler: scimHandler(scim.ReplaceUser)
-    kinds: [write, scim, MayKeepAccounts, scoped]
+    kinds: [write, scim, MayManageAccounts, scoped]
     summary: Replaces the attributes of a named user, which can block, unblock or rename them.
     description: >-
       A different `userName` renames the user, whose id stays the same. If you activate a user while no license is free,
@@ -127,7 +127,7 @@ routes:
   - route: PATCH /scim/v2/instances/{serial}/{area}/Users/{user}
     operationId: changeScimUser
     handler: scimHandler(scim.PatchUser)
-    kinds: [write, scim, MayKeepAccounts, scoped]
+    kinds: [write, scim, MayManageAccounts, scoped]
     summary: Changes individual attributes of a named user (RFC 7644, section 3.5.2).
     description: This works like `replaceScimUser`, but changes only the attributes that you name.
     parameters: [Serial, ScimArea, ScimID, ScimAttributes, ScimExcluded]
@@ -139,7 +139,7 @@ routes:
   - route: DELETE /scim/v2/instances/{serial}/{area}/Users/{user}
     operationId: deleteScimUser
     handler: scimHandler(scim.DeleteUser)
-    kinds: [write, scim, MayKeepAccounts, scoped]
+    kinds: [write, scim, MayManageAccounts, scoped]
     summary: Deletes a named user permanently (rule A4).
     description: Repeating the request returns 404.
     parameters: [Serial, ScimArea, ScimID]

@@ -19,7 +19,7 @@ routes:
 
   - route: PUT /v1/groups/{group}
     operationId: putGroup
-    kinds: [replace, MayKeepGroups]
+    kinds: [replace, MayManageGroups]
     summary: Creates a group, or replaces its members (rule W2).
     description: Existing leases continue. Queued tickets that can no longer be served are dropped.
     parameters: [GroupName, OfCustomer]
@@ -31,7 +31,7 @@ routes:
 
   - route: PATCH /v1/groups/{group}
     operationId: editGroup
-    kinds: [replace, MayKeepGroups]
+    kinds: [replace, MayManageGroups]
     summary: Removes members from a group, and then adds others.
     parameters: [GroupName, OfCustomer]
     body: {schema: GroupEdit}
@@ -42,7 +42,7 @@ routes:
 
   - route: DELETE /v1/groups/{group}
     operationId: deleteGroup
-    kinds: [replace, MayKeepGroups]
+    kinds: [replace, MayManageGroups]
     summary: Deletes a group that no pool refers to.
     parameters: [GroupName, OfCustomer]
     responses:

@@ -59,7 +59,7 @@ routes:
 
   - route: GET /metrics
     operationId: getMetrics
-    kinds: [local, MayMeasure, whileDraining]
+    kinds: [local, MayReadMetrics, whileDraining]
     summary: Returns this node's metrics for Prometheus.
     description: >-
       The response is in the Prometheus text format, version 0.0.4, and docs/reference/metrics.md lists the metrics. The node

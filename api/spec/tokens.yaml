@@ -16,7 +16,7 @@ routes:
 
   - route: POST /v1/tokens
     operationId: createToken
-    kinds: [write, MayMakeTokens]
+    kinds: [write, MayManageTokens]
     summary: Creates an API token.
     description: >-
       The cluster stores only a hash of the secret. If you repeat the request with the same `Idempotency-Key`, you get
@@ -71,7 +71,7 @@ routes:
 
   - route: DELETE /v1/tokens/{token}
     operationId: revokeToken
-    kinds: [write, MayMakeTokens]
+    kinds: [write, MayManageTokens]
     summary: Revokes a token.
     description: >-
       Each node rejects the token as soon as it learns of the revocation, which takes at most one heartbeat if it is
@@ -87,7 +87,7 @@ routes:
 
   - route: PATCH /v1/tokens/{token}
     operationId: limitToken
-    kinds: [replace, MayMakeTokens]
+    kinds: [replace, MayManageTokens]
     summary: Changes the pools or limits of a client token, without changing its secret.
     description: >-
       If the token already holds more than a new limit, those leases and tickets continue. Anything that it took while

@@ -59,7 +59,7 @@ func Activate(ctx context.Context, r Request) (*Seat, error) {
 		cancel(err)
 		return nil, err
 	}
-	tracker := store.Follow(held, request)
+	tracker := store.Track(held, request)
 	stopExtending := store.StartExtending(held, request, r.connect)
 	seat := &Seat{Seat: held.Seat, released: make(chan struct{})}
 	go func() {
@@ -177,9 +177,9 @@ func (r Request) prepare() (desktop.Store, desktop.Request, error) {
 		}
 	}
 	request := desktop.Request{
-		Checkout:   checkout,
-		VendorKeys: keys,
-		Child:      true,
+		Checkout:       checkout,
+		VendorKeys:     keys,
+		ForApplication: true,
 	}
 	return desktop.Open(os.Getenv), request, err
 }

@@ -90,11 +90,11 @@ func openNode(dir string) (*node, error) {
 	limits := config.Defaults().Audit
 	trail := auditdir.Directory(dir)
 	n.packer.Options = auditdir.Options{
-		Dir:        trail,
-		Node:       inspection.Node,
-		FileBytes:  int64(limits.FileBytes),
-		TotalBytes: int64(limits.TotalBytes),
-		Seal:       n.signCheckpoint,
+		Dir:           trail,
+		Node:          inspection.Node,
+		MaxFileBytes:  int64(limits.FileBytes),
+		MaxTotalBytes: int64(limits.TotalBytes),
+		SignPack:      n.signCheckpoint,
 	}
 	n.stats = report.NewHourlyStats(trail)
 	pem, err := os.ReadFile(filepath.Join(dir, "signing.key"))
@@ -157,10 +157,10 @@ func (n *node) writeHistory() (err error) {
 func (n *node) writeDayRecords() error {
 	lastEntry, _, _ := n.view.Chain()
 	return report.UpdateDayRecords(report.Source{
-		Path:  n.packer.Dir,
-		Last:  lastEntry,
-		Now:   n.view.Clock().Wall(),
-		Yield: func(int) error { return nil },
+		Path:       n.packer.Dir,
+		LastSeq:    lastEntry,
+		Now:        n.view.Clock().Wall(),
+		OnProgress: func(int) error { return nil },
 	})
 }
 
@@ -168,7 +168,7 @@ func (n *node) writeDayRecords() error {
 func (n *node) maintainFiles() error {
 	neverPause := func() error { return nil }
 	lastEntry, _, _ := n.view.Chain()
-	_, saveErr := audit.SaveSeats(n.packer.Dir, n.view, neverPause)
+	_, saveErr := audit.SaveSeatSnapshot(n.packer.Dir, n.view, neverPause)
 	packErr := n.packer.Pack(n.view.Clock().WallMs, neverPause)
 	statsErr := n.stats.Update(n.view, lastEntry, nil, neverPause)
 	return errors.Join(saveErr, packErr, statsErr)

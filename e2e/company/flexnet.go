@@ -161,7 +161,7 @@ func (s *flexNet) submitFeatureJob(f *Feature) {
 		Count:   1 + s.demand.Uint64N(maxSeatsPerFeatureJob),
 		Ttl:     seats.DefaultTTLMax,
 		Queue:   true,
-		Holder:  s.randomBytes(seats.HolderSize),
+		Holder:  s.randomBytes(seats.HandleHashSize),
 	}
 	delay := s.randomDuration(10 * time.Second)
 	duration := s.randomDuration(2 * time.Hour)
@@ -246,7 +246,7 @@ func (s *flexNet) observe() {
 	// Each batch of log lines is sent with the status. Without a log, there is one empty batch.
 	for _, batch := range s.readNewLogLines(status, &options) {
 		options.Log = batch
-		parts, _ := status.Parts(options) // such a small status has only one part
+		parts, _ := status.ObservationParts(options) // such a small status has only one part
 		s.sendAndClaimOffers(serverstatus.Command(parts[0]))
 	}
 	s.scheduleAfter(interval, s.observe)

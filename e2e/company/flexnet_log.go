@@ -70,6 +70,6 @@ func (s *flexNet) readNewLogLines(status serverstatus.Status, o *serverstatus.Op
 		s.fail(err)
 		return nil
 	}
-	o.Logged = update.Daemons()
-	return status.Logs(Server, update)
+	o.LoggedDaemons = update.Daemons()
+	return status.LogBatches(Server, update)
 }

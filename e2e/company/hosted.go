@@ -79,7 +79,7 @@ func (c *company) holdSeatForDay(pool string, person int) {
 		User:    fmt.Sprint("user-", person),
 		Client:  fmt.Sprint("ws-", person),
 		Ttl:     base.MaxTTL,
-		Holder:  c.randomBytes(seats.HolderSize),
+		Holder:  c.randomBytes(seats.HandleHashSize),
 	}
 	outcome := c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
 	checkIn := &fsmpb.CheckIn{Lease: outcome.GetLease().GetLease().GetId(), Holder: checkout.Holder}

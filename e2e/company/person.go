@@ -217,7 +217,7 @@ func (c *company) startForgottenProgram() {
 // newCheckout builds a request with a new handle. Programs send renewals (heartbeats) only in the last part of the
 // history. Before that, a lease must last for the whole run.
 func (c *company) newCheckout(run *program) *fsmpb.Checkout {
-	run.holder = c.randomBytes(seats.HolderSize)
+	run.holder = c.randomBytes(seats.HandleHashSize)
 	checkout := &fsmpb.Checkout{
 		Pool: run.Pool.Name, Product: run.Pool.Product, User: run.User, Client: run.machine, Count: run.Count,
 		CostCentre: run.CostCentre, BorrowDays: run.borrowDays, Holder: run.holder,

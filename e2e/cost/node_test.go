@@ -69,7 +69,7 @@ func startNode(t *testing.T) *node {
 	certificates, err := transport.LoadCertificates(files)
 	check(t, err)
 	running, err := cluster.Start(cluster.Options{
-		ID: "lyon", DataDir: filepath.Join(dir, "lyon"), Advertise: address, Peers: []string{address}, Expect: 1,
+		ID: "lyon", DataDir: filepath.Join(dir, "lyon"), Advertise: address, Peers: []string{address}, ExpectedNodes: 1,
 		Certificates: certificates,
 		Port: transport.NewPort(network.New(rand.New(rand.NewPCG(0, 0))).Listen(address),
 			transport.Options{Certificates: certificates}),
@@ -77,7 +77,7 @@ func startNode(t *testing.T) *node {
 		HeartbeatTimeout: d.Raft.HeartbeatTimeout, ElectionTimeout: d.Raft.ElectionTimeout,
 		SnapshotThreshold: d.Raft.SnapshotThreshold, SnapshotInterval: d.Raft.SnapshotInterval, TrailingLogs: d.Raft.TrailingLogs,
 		TrailFileBytes: int64(d.Audit.FileBytes), TrailTotalBytes: int64(d.Audit.TotalBytes),
-		Queue: d.Limits.Queue, BatchCommands: d.Limits.BatchCommands, BatchBytes: int(d.Limits.BatchBytes),
+		QueueLimit: d.Limits.Queue, BatchCommands: d.Limits.BatchCommands, BatchBytes: int(d.Limits.BatchBytes),
 		RequestTimeout: d.Limits.RequestTimeout, MaxClockSkew: d.Limits.MaxClockSkew, Metrics: measured, Log: hclog.NewNullLogger(),
 		OpenStore: func() (cluster.Store, error) {
 			store, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, "raft.db"), NoSync: true})
@@ -89,8 +89,8 @@ func startNode(t *testing.T) *node {
 	// The budgets are looked at, but never used up.
 	ample := api.Rate{PerSecond: 1_000_000, Burst: 1_000_000}
 	handler, err := api.New(api.Options{
-		Node: server.Node{Node: running}, Tokens: []api.Token{api.NewToken("operator", operator)}, Meter: measured,
-		Rates: api.Rates{Principal: ample, Address: ample, Unknown: ample},
+		Node: server.Node{Node: running}, Tokens: []api.Token{api.NewRootToken("operator", operator)}, Meter: measured,
+		Rates: api.Rates{Principal: ample, Address: ample, Unauthenticated: ample},
 	})
 	check(t, err)
 	for began := time.Now(); running.Ready() != nil; pace.Sleep(t.Context(), 10*time.Millisecond) {

@@ -167,7 +167,7 @@ const listLimit = 1000
 // holderOf returns the hash of a secret, as the state stores it.
 func holderOf(name string) []byte {
 	sum := sha256.Sum256([]byte(name))
-	return sum[:seats.HolderSize]
+	return sum[:seats.HandleHashSize]
 }
 
 // Body returns the command for a write operation. token is needed only to return a borrow.

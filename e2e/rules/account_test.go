@@ -96,7 +96,7 @@ func (p *player) staged(ts *testscript.TestScript, args []string) (serial uint64
 			rows = append(rows, &fsmpb.ListedAccount{Name: row.Name, Area: row.Area, Blocked: row.Blocked})
 		}
 	}
-	sum := accounts.ListedSum(rows)
+	sum := accounts.AccountListChecksum(rows)
 	return p.serialOf(ts, args[0]), apiv1.StagedList{
 		Staging: args[1], Parts: uint32(rules.Number(ts, args[2])), Sha256: hex.EncodeToString(sum[:]),
 	}

@@ -114,7 +114,7 @@ func startSites(t testing.TB, telling bool, edits ...func(*cluster.Options)) *si
 			DataDir:          filepath.Join(dir, id),
 			Advertise:        address,
 			HTTPAdvertise:    fmt.Sprint("http://127.0.0.1:", 7001+i),
-			Expect:           3,
+			ExpectedNodes:    3,
 			Dial:             func(ctx context.Context, to string) (net.Conn, error) { return s.network.Dial(ctx, address, to) },
 			VendorKeys:       []ed25519.PublicKey{vendorKey.Public().(ed25519.PublicKey)},
 			HeartbeatTimeout: raftTimeout,
@@ -125,7 +125,7 @@ func startSites(t testing.TB, telling bool, edits ...func(*cluster.Options)) *si
 			TrailingLogs:      4,
 			TrailFileBytes:    1 << 20,
 			TrailTotalBytes:   16 << 20,
-			Queue:             4096,
+			QueueLimit:        4096,
 			BatchCommands:     512,
 			BatchBytes:        1 << 20,
 			RequestTimeout:    10 * time.Second,
@@ -134,7 +134,7 @@ func startSites(t testing.TB, telling bool, edits ...func(*cluster.Options)) *si
 			Log:               quietLog(id),
 		}
 		if telling {
-			x.options.Deliver = func(context.Context, *notices.Letter, ed25519.PrivateKey) notices.Attempt {
+			x.options.DeliverNotification = func(context.Context, *notices.Letter, ed25519.PrivateKey) notices.Attempt {
 				return notices.Attempt{Delivered: true}
 			}
 		}
@@ -207,7 +207,7 @@ func (x *site) start() error {
 	}
 	var tokens []api.Token
 	for _, actor := range append(actors, timekeeper) {
-		tokens = append(tokens, api.NewToken(actor, tokenOf(actor)))
+		tokens = append(tokens, api.NewRootToken(actor, tokenOf(actor)))
 	}
 	handler, err := api.New(api.Options{
 		Node: server.Node{
@@ -222,7 +222,7 @@ func (x *site) start() error {
 	if err != nil {
 		return err
 	}
-	x.server = api.Server(handler, api.DefaultTimeouts(o.RequestTimeout), nil)
+	x.server = api.NewServer(handler, api.DefaultTimeouts(o.RequestTimeout), nil)
 	listener := x.network.Listen(strings.TrimPrefix(x.url(), "http://"))
 	x.serving.Go(func() { _ = x.server.Serve(listener) })
 	return nil

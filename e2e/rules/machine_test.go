@@ -68,7 +68,7 @@ func newMachine(t testing.TB, _ string) target {
 	m := &machine{t: t, clock: newDriven(), state: fsm.New(), term: 1}
 	var tokens []api.Token
 	for _, actor := range actors {
-		tokens = append(tokens, api.NewToken(actor, tokenOf(actor)))
+		tokens = append(tokens, api.NewRootToken(actor, tokenOf(actor)))
 	}
 	var err error
 	m.handler, err = api.New(api.Options{Node: m, TrustedProxies: proxies, Tokens: tokens, RequestTimeout: patience})
@@ -263,7 +263,7 @@ func (m *machine) View() *fsm.View {
 	return m.state.View()
 }
 
-func (m *machine) Read(context.Context, api.Read) (*fsm.View, time.Duration, error) {
+func (m *machine) Read(context.Context, api.ReadConsistency) (*fsm.View, time.Duration, error) {
 	return m.View(), 0, nil
 }
 

@@ -58,7 +58,7 @@ func newShop(h *hosting) *shop {
 	for _, x := range h.list {
 		handler, err := api.New(api.Options{
 			Node:           unluckyNode{server.Node{Node: x.node, OnLeave: func() {}}},
-			Tokens:         []api.Token{api.NewToken("shop", tokenOf("shop"))},
+			Tokens:         []api.Token{api.NewRootToken("shop", tokenOf("shop"))},
 			RequestTimeout: patience,
 		})
 		check(h.t, err)

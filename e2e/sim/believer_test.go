@@ -146,7 +146,7 @@ func (h *believer) poolToAsk() string {
 	name := ""
 	for _, p := range n.View().Pools("", "", 2) {
 		switch {
-		case p.Over || !p.Active:
+		case p.HasEnded || !p.Active:
 		case p.Free[0].Seats > 0:
 			return p.Name
 		case h.habit == queues && name == "":

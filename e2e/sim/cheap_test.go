@@ -222,7 +222,8 @@ func TestReadsPassASlowVoter(t *testing.T) {
 			w.network.SetLatency(silent.id, w.load.heartbeat/3)
 			for range 3 {
 				began := time.Now()
-				if _, _, err := leader.node().Read(t.Context(), cluster.Read{}); err != nil || time.Since(began) > quick {
+				if _, _, err := leader.node().Read(t.Context(), cluster.Consistency{}); err != nil ||
+					time.Since(began) > quick {
 					t.Errorf("while %s is slow, a read took %s: %v", silent.id, time.Since(began), err)
 				}
 			}

@@ -40,7 +40,7 @@ func newClient(w *world, name string) *client {
 var errGivenUp = errors.New("given up")
 
 // holder is the client's secret, as the state keeps it.
-func (c *client) holder() []byte { return []byte(fmt.Sprintf("%-16s", c.name))[:seats.HolderSize] }
+func (c *client) holder() []byte { return []byte(fmt.Sprintf("%-16s", c.name))[:seats.HandleHashSize] }
 
 // run asks until the run ends.
 func (c *client) run() {
@@ -68,9 +68,9 @@ func (c *client) step() {
 	case x < 82:
 		c.joinOrLeave()
 	case x < 95:
-		c.read(cluster.Read{})
+		c.read(cluster.Consistency{})
 	default:
-		c.read(cluster.Read{Stale: true})
+		c.read(cluster.Consistency{Stale: true})
 	}
 }
 
@@ -133,7 +133,7 @@ func (c *client) through(s *site, n *cluster.Node, body *fsmpb.Body) error {
 	}
 	c.world.witness.acknowledged(s.id, c.name+"/"+id, floor, o)
 	floor = c.world.witness.atLeast()
-	v, _, err := n.Read(ctx, cluster.Read{})
+	v, _, err := n.Read(ctx, cluster.Consistency{})
 	if err != nil {
 		return err
 	}
@@ -397,7 +397,7 @@ func poolBody(name string, size uint64, create bool) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: p, Create: create}}}
 }
 
-func (c *client) read(r cluster.Read) {
+func (c *client) read(r cluster.Consistency) {
 	s, n := c.node()
 	if n == nil {
 		return

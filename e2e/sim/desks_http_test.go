@@ -27,14 +27,14 @@ func (s *site) serveAPI(p *process) {
 	const timeout = 3 * time.Second
 	handler, err := api.New(api.Options{
 		Node:           server.Node{Node: p.node, OnLeave: func() {}},
-		Tokens:         []api.Token{api.NewToken("desks", deskToken)},
+		Tokens:         []api.Token{api.NewRootToken("desks", deskToken)},
 		RequestTimeout: timeout,
 	})
 	if err != nil {
 		s.world.violate("the API of %s: %v", s.id, err)
 		return
 	}
-	web := api.Server(handler, api.DefaultTimeouts(timeout), nil)
+	web := api.NewServer(handler, api.DefaultTimeouts(timeout), nil)
 	listener := s.world.network.Listen(s.apiHost())
 	go func() { _ = web.Serve(listener) }()
 	go func() {

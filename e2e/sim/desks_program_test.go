@@ -69,7 +69,7 @@ func (d *desk) spawn() *program {
 
 func (p *program) request() desktop.Request {
 	ask := apiv1.Checkout{Pool: deskPool, Product: "f", User: p.desk.user, Client: p.desk.user + "-pc"}
-	return desktop.Request{Checkout: ask, Endpoints: p.client.Endpoints(), Child: true}
+	return desktop.Request{Checkout: ask, Endpoints: p.client.Endpoints(), ForApplication: true}
 }
 
 // start starts a program. The user kills it if it has no seat within a time.
@@ -102,7 +102,7 @@ func (p *program) take() (err error) {
 		return err
 	}
 	if p.seat, err = p.store.Take(ctx, p.client, r); err == nil {
-		p.note = p.store.Follow(p.seat, r)
+		p.note = p.store.Track(p.seat, r)
 	}
 	return err
 }

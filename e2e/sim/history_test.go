@@ -209,7 +209,7 @@ func (c *chronicler) read(call *history.Call, in history.Input) history.Output {
 	ctx, cancel := context.WithTimeout(c.world.ctx, 2*time.Second)
 	defer cancel()
 	floor := c.world.witness.atLeast()
-	v, _, err := n.Read(ctx, cluster.Read{})
+	v, _, err := n.Read(ctx, cluster.Consistency{})
 	if err != nil {
 		call.Drop()
 		return history.Output{}

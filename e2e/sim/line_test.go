@@ -8,7 +8,7 @@ import (
 // checkLines: no seat is free that somebody waits for whose turn it is (rules Q1, Q2, Q6, Q7).
 func (x *witness) checkLines() {
 	for _, p := range x.view.Pools("", "", 100) {
-		if p.Active && !p.Over && p.Name != mixPool {
+		if p.Active && !p.HasEnded && p.Name != mixPool {
 			x.checkLine(p)
 		}
 	}

@@ -77,7 +77,7 @@ func (w *world) backup() ([]byte, error) {
 	}
 	ctx, cancel := context.WithTimeout(w.ctx, 2*time.Second)
 	defer cancel()
-	v, _, err := n.Read(ctx, cluster.Read{})
+	v, _, err := n.Read(ctx, cluster.Consistency{})
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,11 @@ func (w *world) restoreAt(s *site, backup []byte, id string) error {
 	ctx, cancel := context.WithTimeout(w.ctx, 5*time.Second)
 	defer cancel()
 	floor := w.witness.atLeast()
-	r, err := n.Restore(ctx, bytes.NewReader(backup), cluster.Restore{Into: n.Status().View.ClusterID(), Actor: "operator", RequestID: id})
+	r, err := n.Restore(
+		ctx,
+		bytes.NewReader(backup),
+		cluster.RestoreRequest{TargetCluster: n.Status().View.ClusterID(), Actor: "operator", RequestID: id},
+	)
 	w.note("%s restores: %v", s.id, err)
 	if err != nil {
 		if fault, ok := errors.AsType[*cluster.Error](err); ok && fault.Code() == string(cluster.BackupInvalid) {
@@ -102,7 +106,7 @@ func (w *world) restoreAt(s *site, backup []byte, id string) error {
 		}
 		return err
 	}
-	w.witness.read(s.id, floor, r.Now)
+	w.witness.read(s.id, floor, r.View)
 	return nil
 }
 

@@ -84,7 +84,7 @@ func (s *site) options(p *process) cluster.Options {
 	w := s.world
 	return cluster.Options{
 		ID: s.id, Site: s.id, Version: "sim", DataDir: s.dir, Advertise: s.id, HTTPAdvertise: "http://" + s.id,
-		Expect: w.nodes, Peers: w.founders, CreateAfter: cluster.DefaultCreateAfter,
+		ExpectedNodes: w.nodes, Peers: w.founders, CreateAfter: cluster.DefaultCreateAfter,
 		Port:         transport.NewPort(w.network.Listen(s.id), transport.Options{Certificates: s.certificates}),
 		Certificates: s.certificates,
 		Dial:         func(ctx context.Context, to string) (net.Conn, error) { return w.network.Dial(ctx, s.id, to) },
@@ -92,12 +92,12 @@ func (s *site) options(p *process) cluster.Options {
 			p.store = s.disk.open(w.witness.look)
 			return p.store, s.followLogFile()
 		},
-		Clock: s.clock, FreeSpace: s.disk.free, Deliver: s.deliver,
+		Clock: s.clock, FreeSpace: s.disk.free, DeliverNotification: s.deliver,
 		VendorKeys:       []ed25519.PublicKey{vendor.Public().(ed25519.PublicKey)},
 		HeartbeatTimeout: w.load.heartbeat, ElectionTimeout: w.load.heartbeat,
 		SnapshotThreshold: snapshotAfter, TrailingLogs: 120, SnapshotInterval: snapshotEvery,
 		TrailFileBytes: 64 << 10, TrailTotalBytes: 64 << 20,
-		Queue: 256, BatchCommands: 64, BatchBytes: 1 << 20, RequestTimeout: 3 * time.Second, MaxClockSkew: maxSkew,
+		QueueLimit: 256, BatchCommands: 64, BatchBytes: 1 << 20, RequestTimeout: 3 * time.Second, MaxClockSkew: maxSkew,
 		Policy: policy(s.rejoins.Load()),
 		Log: hclog.New(&hclog.LoggerOptions{
 			Name: s.id, Level: hclog.Info, Output: w.journal, IndependentLevels: true,

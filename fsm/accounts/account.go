@@ -46,7 +46,7 @@ type Account struct {
 	// CreatedMs and ChangedMs are wall clock milliseconds.
 	CreatedMs, ChangedMs int64
 	// LastLoginDayMs is the start of the day (UTC) of the last login, or 0 if none is recorded (rule A8).
-	LoginMs int64
+	LastLoginDayMs int64
 	// ActivatedMs is when the account last got a license after its creation, or 0 if that is not known (rule A9).
 	ActivatedMs int64
 	// ExemptUntilMs is when its exemption from being blocked as dormant ends or ended, or 0 if it never had one.
@@ -107,7 +107,7 @@ func (a *Account) Proto() *fsmpb.AccountRecord {
 		EnabledIn:     a.scimEnabledAreas,
 		BlockedByHand: a.blockedByHand,
 		AfterTrial:    a.waitsAfterTrial,
-		LoginMs:       a.LoginMs,
+		LoginMs:       a.LastLoginDayMs,
 		ActivatedMs:   a.ActivatedMs,
 		ExemptUntilMs: a.ExemptUntilMs,
 	}
@@ -130,7 +130,7 @@ func AccountFromProto(r *fsmpb.AccountRecord) *Account {
 		scimEnabledAreas: r.GetEnabledIn(),
 		blockedByHand:    r.GetBlockedByHand(),
 		waitsAfterTrial:  r.GetAfterTrial(),
-		LoginMs:          r.GetLoginMs(),
+		LastLoginDayMs:   r.GetLoginMs(),
 		ActivatedMs:      r.GetActivatedMs(),
 		ExemptUntilMs:    r.GetExemptUntilMs(),
 	}
@@ -229,12 +229,12 @@ func (t *Tables) Accounts(serial uint64, after string, limit int) ([]*Account, *
 
 // InstanceAccounts yields the accounts of an instance in name order.
 func (t *Tables) InstanceAccounts(serial uint64) iter.Seq[*Account] {
-	return store.RowsUnder(t.AccountTable, AccountKey(serial, ""))
+	return store.RowsWithPrefix(t.AccountTable, AccountKey(serial, ""))
 }
 
 // AddressesOfLogin yields the accounts of an instance that are named "login@DOMAIN", with any domain.
 func (t *Tables) AddressesOfLogin(serial uint64, login string) iter.Seq[*Account] {
-	return store.RowsUnder(t.AccountTable, AccountKey(serial, login+"@"))
+	return store.RowsWithPrefix(t.AccountTable, AccountKey(serial, login+"@"))
 }
 
 // NewAccount stores a new account. The caller has already validated it.
@@ -279,8 +279,8 @@ func (s *State) setBlockReason(a *Account, reason fsmpb.BlockReason) {
 			a.ActivatedMs = s.Now.WallMs
 		}
 	case newlyBlocked || (startsWaiting && tracksChanges):
-		s.Counters.LastBlock++
-		a.BlockedSeq = s.Counters.LastBlock
+		s.Counters.LastBlockedSeq++
+		a.BlockedSeq = s.Counters.LastBlockedSeq
 	}
 	a.Blocked = reason
 	if reason != BlockedByAdmin {

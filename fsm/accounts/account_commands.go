@@ -142,7 +142,7 @@ func (s *State) DeleteAccount(cmd *fsmpb.DeleteAccount) (fsmpb.Result, *fsmpb.Re
 		return nil, refusal
 	}
 	// otherAreas is always empty for a command without a ScimArea.
-	if otherAreas := a.EnabledBesides(cmd.ScimArea); len(otherAreas) > 0 {
+	if otherAreas := a.AreasEnabledBesides(cmd.ScimArea); len(otherAreas) > 0 {
 		// The identity provider still has the user enabled in another area, so the account only leaves this one.
 		a = s.setScimAreas(i, a, withoutArea(a.scimListedAreas, cmd.ScimArea), otherAreas)
 		a = s.leaveArea(i, a, cmd.ScimArea)
@@ -158,13 +158,13 @@ func (s *State) DeleteAccount(cmd *fsmpb.DeleteAccount) (fsmpb.Result, *fsmpb.Re
 }
 
 // MaxProfileBytes is the maximum size of an encoded account profile, in bytes.
-const MaxProfile = 4 << 10
+const MaxProfileBytes = 4 << 10
 
 // PutProfile replaces an account's directory profile. It needs no license, so it works in a full area too.
 func (s *State) PutProfile(cmd *fsmpb.PutProfile) (fsmpb.Result, *fsmpb.Refusal) {
 	size := cmd.GetProfile().SizeVT()
-	if size > MaxProfile {
-		return nil, refusals.BadInput(fmt.Errorf("profile: %d bytes exceed the limit of %d", size, MaxProfile))
+	if size > MaxProfileBytes {
+		return nil, refusals.BadInput(fmt.Errorf("profile: %d bytes exceed the limit of %d", size, MaxProfileBytes))
 	}
 	i, a, refusal := s.findInstanceAndAccount(cmd.Serial, cmd.Name)
 	if refusal != nil {

@@ -35,7 +35,7 @@ func (t *Tables) contractStatus(c *contracts.Contract) ContractStatus {
 	return ContractStatus{
 		Contract:        c,
 		Allocated:       allocated,
-		Overallocated:   allocated.Above(c.Users),
+		Overallocated:   allocated.ExcessOver(c.Users),
 		Ended:           c.HasEnded(t.Now),
 		KeyRevoked:      t.SignerRevoked(c),
 		NotStarted:      t.Now.WallMs < c.StartMs(),
@@ -72,7 +72,7 @@ func (t *Tables) Contract(id string) (ContractStatus, bool) {
 func (t *Tables) Contracts(after string, limit int) []ContractStatus {
 	vendorContracts := func(yield func(ContractStatus) bool) {
 		t.AscendContracts(after, func(c *contracts.Contract) bool {
-			if c.Own != nil {
+			if c.SharedResources != nil {
 				return true // skip the built-in contract
 			}
 			return yield(t.contractStatus(c))

@@ -90,14 +90,14 @@ func (s *State) rememberActiveAccounts(contract string) {
 		return
 	}
 	sameContract := func(x base.AccountsBefore) bool { return x.Contract == contract }
-	if slices.ContainsFunc(s.RecountedContracts, sameContract) {
+	if slices.ContainsFunc(s.AccountCountsBefore, sameContract) {
 		return // this command has already saved the numbers
 	}
 	group := s.GroupOf(contract)
 	active := s.chargeableAccounts(group)
 	for _, c := range group {
 		before := base.AccountsBefore{Contract: c.Key(), Active: group.Charge(c.Key(), active)}
-		s.RecountedContracts = append(s.RecountedContracts, before)
+		s.AccountCountsBefore = append(s.AccountCountsBefore, before)
 	}
 }
 

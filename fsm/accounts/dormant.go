@@ -28,7 +28,7 @@ const MaxDormantDays = 3650
 // or was exempt. The state keeps only the day of a login, so it counts whole days.
 func (a *Account) idleSinceMs() int64 {
 	lastExemptMs := a.ExemptUntilMs - 1
-	lastMs := max(a.CreatedMs, a.ActivatedMs, a.LoginMs, lastExemptMs)
+	lastMs := max(a.CreatedMs, a.ActivatedMs, a.LastLoginDayMs, lastExemptMs)
 	return startOfNextDay(lastMs)
 }
 

@@ -27,7 +27,7 @@ type renaming struct {
 
 // HasOtherExternalID reports whether the account has a permanent id that differs from id. The two are
 // then different people, even if they have the same name (rule A3).
-func (a *Account) BelongsToAnother(id string) bool {
+func (a *Account) HasOtherExternalID(id string) bool {
 	storedID := a.Profile.GetExternalId()
 	if id == "" || storedID == "" || storedID == base.ErasedName {
 		return false // one of the ids is unknown
@@ -38,7 +38,7 @@ func (a *Account) BelongsToAnother(id string) bool {
 
 // belongsToPredecessor reports whether the account belongs to a different person who had the entry's name before.
 func (t *Tables) belongsToPredecessor(a *Account, entry *fsmpb.ListedAccount) bool {
-	return t.Follows(rules.IdsTellPeopleApart) && a.BelongsToAnother(entry.ExternalId)
+	return t.Follows(rules.IdsTellPeopleApart) && a.HasOtherExternalID(entry.ExternalId)
 }
 
 // collectRenamed uses permanent ids to find the accounts that are listed under a new name (rule A3).
@@ -112,7 +112,7 @@ func (r *syncRun) reassignNames() {
 		next := store.Edit(a)
 		next.Profile = nil
 		next.ExemptUntilMs = 0
-		next.LoginMs = 0
+		next.LastLoginDayMs = 0
 		next.ActivatedMs = r.state.Now.WallMs
 		next.ChangedMs = r.state.Now.WallMs
 		r.state.SetAccount(next)

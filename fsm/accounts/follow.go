@@ -112,7 +112,7 @@ func (t *Tables) firstGrant(c *contracts.Contract) *fsmpb.UserGrant {
 	allocated, _ := t.Allocated.Get(c.Key())
 	// Before the upgrade, reducing a contract changed neither allocations nor license keys. The instances may thus have
 	// more users than the contract grants, and these count towards the total that was last applied.
-	overallocated := allocated.Above(c.Users)
+	overallocated := allocated.ExcessOver(c.Users)
 	grant := &fsmpb.UserGrant{
 		Total:      c.Users.Plus(overallocated).Proto(),
 		ExpiryMs:   c.Doc.Expiry.UnixMilli(),
@@ -218,7 +218,7 @@ func (s *State) applyGroupTotal(group contracts.Group, total base.Quantities, la
 			s.storeWithRevisedKey(old, next, c.UserGrant, lastToEnd)
 		}
 		// An episode is a period in which an area denies new users for lack of licenses. More licenses end it.
-		grownAreas := total.Above(oldTotal)
+		grownAreas := total.ExcessOver(oldTotal)
 		for _, area := range grownAreas {
 			s.EndEpisodeIfLicenseFree(next, area.Name)
 		}
@@ -240,7 +240,7 @@ func (s *State) storeWithRevisedKey(old, next *Instance, applied *fsmpb.UserGran
 // I9). If the instance had all licenses of an area, it gets the area's new total. If it had all licenses of every
 // area, it also gets any new area.
 func (t *Tables) soleInstanceAllocation(i *Instance, oldTotal, total base.Quantities) base.Quantities {
-	unallocated := oldTotal.Above(i.Allocation)
+	unallocated := oldTotal.ExcessOver(i.Allocation)
 	hadEverything := len(unallocated) == 0
 	quota := t.totalSiteQuota(i.Contract, i.Site)
 	next := i.Allocation

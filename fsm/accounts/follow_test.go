@@ -118,7 +118,12 @@ func TestOnlyInstanceFollowsItsContracts(t *testing.T) {
 	w.MustFail(refusals.KeyStale, ActivateBody(stale, false, nil))
 	w.wantKey(10, 200)
 	Equal(t, "before the second contract", w.list(1, 50), 10)
-	Equal(t, "kept apart", fmt.Sprint(w.State.SeparateFrom("unnamed"), w.State.SeparateFrom("other")), "[a] []")
+	Equal(
+		t,
+		"kept apart",
+		fmt.Sprint(w.State.UnintentionallySeparateFrom("unnamed"), w.State.UnintentionallySeparateFrom("other")),
+		"[a] []",
+	)
 	w.onDay(50)
 	Equal(t, "with both", w.list(1, 50), 15)
 	w.onDay(100)
@@ -308,5 +313,5 @@ func TestSiteQuotaCoversContractsThatAddUp(t *testing.T) {
 	limit("b", 3)
 	w.MustFail(refusals.ShareExceeded, inLyon("b", 4))
 	w.Must(inLyon("b", 3))
-	Equal(t, "use of the second quota", w.State.QuotaUsedByInstances(w.State.Shares("b")[0]).Sum(), 3)
+	Equal(t, "use of the second quota", w.State.QuotaUsedByInstances(w.State.SiteQuotasOfContract("b")[0]).Sum(), 3)
 }

@@ -199,19 +199,19 @@ type InstanceStatus struct {
 	GraceDays   uint32
 	// Ended is true if all its contracts are past expiry and grace (rule C5).
 	Ended bool
-	// Adjusted holds the user limit of each area in which that limit differs from the allocation, for example because
-	// the contract has shrunk (rules C4, I15).
-	Adjusted base.Quantities
+	// AdjustedLimits holds the user limit of each area in which that limit differs from the allocation, for example
+	// because the contract has shrunk (rules C4, I15).
+	AdjustedLimits base.Quantities
 	// keyLimits holds the contracts' total for each area in which that total is below the allocation. The license key
 	// states these limits and not AdjustedLimits, which can change whenever another instance gains a user.
 	keyLimits base.Quantities
 }
 
 // Limits returns how many users may be active in each area.
-func (x InstanceStatus) Limits() base.Quantities { return x.Allocation.With(x.Adjusted) }
+func (x InstanceStatus) Limits() base.Quantities { return x.Allocation.With(x.AdjustedLimits) }
 
 // Excess returns the number of active accounts above the limit, by area (rule I5).
-func (x InstanceStatus) Excess() base.Quantities { return x.Active.Above(x.Limits()) }
+func (x InstanceStatus) Excess() base.Quantities { return x.Active.ExcessOver(x.Limits()) }
 
 // LicenseKey returns the unsigned content of the current license key (rule I4).
 func (x InstanceStatus) LicenseKey(cluster string) *signed.LicenseKey {
@@ -230,13 +230,13 @@ func (t *Tables) instanceStatus(i *Instance) InstanceStatus {
 	c, _ := t.ContractTable.Get(i.Contract)
 	leadingContract := t.GroupOf(i.Contract).Leading(t.Now)
 	status := InstanceStatus{
-		Instance:    i,
-		Active:      i.Active,
-		KeyRevision: i.keyRevision(c),
-		Expiry:      c.Doc.Expiry,
-		GraceDays:   c.Doc.GraceDays,
-		Ended:       leadingContract.HasEnded(t.Now),
-		Adjusted:    adjustedLimits(i.Allocation, t.Limits(i)),
+		Instance:       i,
+		Active:         i.Active,
+		KeyRevision:    i.keyRevision(c),
+		Expiry:         c.Doc.Expiry,
+		GraceDays:      c.Doc.GraceDays,
+		Ended:          leadingContract.HasEnded(t.Now),
+		AdjustedLimits: adjustedLimits(i.Allocation, t.Limits(i)),
 	}
 	if grant := c.UserGrant; grant != nil {
 		// The named users of several contracts can add up. The grant has the totals and dates of that whole group.
@@ -256,15 +256,15 @@ func (t *Tables) instanceStatus(i *Instance) InstanceStatus {
 func InstanceStatusFromProto(p *fsmpb.InstanceStatus) InstanceStatus {
 	i := instanceFromProto(p.GetInstance())
 	return InstanceStatus{
-		Instance:    i,
-		Active:      i.Active,
-		Blocked:     base.QuantitiesFromProto(p.GetBlocked()),
-		KeyRevision: p.GetKeyRevision(),
-		Expiry:      time.UnixMilli(p.GetExpiryMs()).UTC(),
-		GraceDays:   p.GetGraceDays(),
-		Ended:       p.GetEnded(),
-		Adjusted:    base.QuantitiesFromProto(p.GetLimits()),
-		keyLimits:   base.QuantitiesFromProto(p.GetKeyLimits()),
+		Instance:       i,
+		Active:         i.Active,
+		Blocked:        base.QuantitiesFromProto(p.GetBlocked()),
+		KeyRevision:    p.GetKeyRevision(),
+		Expiry:         time.UnixMilli(p.GetExpiryMs()).UTC(),
+		GraceDays:      p.GetGraceDays(),
+		Ended:          p.GetEnded(),
+		AdjustedLimits: base.QuantitiesFromProto(p.GetLimits()),
+		keyLimits:      base.QuantitiesFromProto(p.GetKeyLimits()),
 	}
 }
 
@@ -289,7 +289,7 @@ func (t *Tables) Instances(contract string, after uint64, limit int) []InstanceS
 
 // InstancesInGroupOf is like Instances, but includes the instances of all contracts in the given one's group. The
 // contracts of a group combine their named-user licenses.
-func (t *Tables) InstancesUsing(contract string, after uint64, limit int) []InstanceStatus {
+func (t *Tables) InstancesInGroupOf(contract string, after uint64, limit int) []InstanceStatus {
 	if contract == "" || after >= t.Counters.LastSerial {
 		return t.Instances(contract, after, limit)
 	}
@@ -311,7 +311,7 @@ func rowsOfContract[R store.Row](
 	case contract != "":
 		return store.RowsOwned(table, index, []string{contract}, after, limit)
 	case t.OnlyCustomer != "":
-		keys := store.NamesIn(t.ContractsByCustomer, t.OnlyCustomer)
+		keys := store.NamesOwnedBy(t.ContractsByCustomer, t.OnlyCustomer)
 		return store.RowsOwned(table, index, keys, after, limit)
 	}
 	return store.RowsAfter(table, after, limit)

@@ -150,7 +150,7 @@ func (s *State) ResizeInstance(cmd *fsmpb.ResizeInstance) (fsmpb.Result, *fsmpb.
 // checkEnlargement refuses a larger allocation if it exceeds the contract or the contract has ended. A
 // reduction always passes (rule I2).
 func (s *State) checkEnlargement(c *contracts.Contract, from, to base.Quantities) *fsmpb.Refusal {
-	if len(to.Above(from)) == 0 {
+	if len(to.ExcessOver(from)) == 0 {
 		return nil
 	}
 	if _, refusal := s.contracts().UnendedContract(s.leadingContractKey(c.Key())); refusal != nil {
@@ -227,7 +227,7 @@ func (s *State) denyInvalidActivation(i *Instance, key *signed.LicenseKey, activ
 
 // denyReportedGrowth refuses a report in which an area's active users exceed both the allocation and the last report.
 func (s *State) denyReportedGrowth(i *Instance, active base.Quantities) *fsmpb.Refusal {
-	for _, excess := range active.Above(i.Allocation) {
+	for _, excess := range active.ExcessOver(i.Allocation) {
 		reported := active.Get(excess.Name)
 		before := i.Active.Get(excess.Name)
 		if reported > before {
@@ -258,7 +258,7 @@ func (s *State) instanceResult(i *Instance) *fsmpb.Outcome_Instance {
 		GraceDays:   current.GraceDays,
 		Ended:       current.Ended,
 		Blocked:     current.Blocked.Proto(),
-		Limits:      current.Adjusted.Proto(),
+		Limits:      current.AdjustedLimits.Proto(),
 		KeyLimits:   current.keyLimits.Proto(),
 	}
 	// The audit trail keeps the outcome, so leave out what it doesn't need: the reported counts of each sender, which

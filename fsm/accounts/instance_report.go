@@ -59,14 +59,14 @@ func (s *State) updateReportedCounts(i *Instance, before base.Quantities) {
 	s.indexPromises(i)
 	s.indexReviewCandidate(i)
 	s.trackDispute(i) // notifies the contact address if the senders keep disagreeing
-	for _, shrunkArea := range before.Above(i.Active) {
+	for _, shrunkArea := range before.ExcessOver(i.Active) {
 		s.EndEpisodeIfLicenseFree(i, shrunkArea.Name)
 	}
 }
 
 // indexPromises updates the index of the instances whose last report is below their promised counts.
 func (t *Tables) indexPromises(i *Instance) {
-	unconfirmed := len(i.promisedTotals.Above(i.Active)) > 0
+	unconfirmed := len(i.promisedTotals.ExcessOver(i.Active)) > 0
 	store.UpdateIndex(&t.withPromises, store.AddIf(unconfirmed), store.OwnedID{Owner: i.Contract, ID: i.Serial})
 }
 

@@ -132,7 +132,7 @@ func (s *State) UpdateRestoredGroups(present []*contracts.Contract) {
 // For example, a customer buys more users, but the new contract lands in a group without instances, where nobody can
 // use them. The result lists the customer's contracts that do have instances, and have an area in common with the given
 // one. If the vendor has named an application in both contracts, they are separate on purpose.
-func (t *Tables) SeparateFrom(contract string) (keys []string) {
+func (t *Tables) UnintentionallySeparateFrom(contract string) (keys []string) {
 	c := t.ContractNamed(contract)
 	if c == nil || len(c.Users) == 0 || t.hasInstances(t.GroupOf(contract)) {
 		return nil

@@ -128,7 +128,7 @@ func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quan
 	}
 	for _, other := range store.RowsOwned(t.InstanceTable, t.withPromises, g.Keys(), 0, math.MaxInt) {
 		if other.Serial != i.Serial {
-			unreported := t.unexpiredPromises(other).Above(other.Active)
+			unreported := t.unexpiredPromises(other).ExcessOver(other.Active)
 			sum = sum.Plus(unreported)
 		}
 	}
@@ -195,7 +195,7 @@ func (s *State) denyAddition(i *Instance, area string, active uint64) *fsmpb.Ref
 // loweredLimits returns the limits that are below the allocation.
 func loweredLimits(allocation, limits base.Quantities) base.Quantities {
 	// ExcessOver selects the right areas, but returns the differences. Replace each difference with the limit.
-	lowered := allocation.Above(limits)
+	lowered := allocation.ExcessOver(limits)
 	for n, area := range lowered {
 		lowered[n].N = limits.Get(area.Name)
 	}

@@ -65,7 +65,7 @@ func (s *State) EndSharedEpisodes() {
 	if s.EpisodeTable.Len() == 0 || !s.Follows(rules.InstancesFollowContracts) {
 		return
 	}
-	for _, before := range s.RecountedContracts {
+	for _, before := range s.AccountCountsBefore {
 		s.endEpisodesOfGroup(before.Contract, before.Active)
 	}
 }
@@ -74,7 +74,7 @@ func (s *State) EndSharedEpisodes() {
 // instances of the contract's group, which consists of the contracts whose named users add up.
 func (s *State) endEpisodesOfGroup(contract string, activeBefore base.Quantities) {
 	c := s.ContractNamed(contract)
-	freed := activeBefore.Above(s.ActiveAccounts(contract)) // by how much each area's count has fallen
+	freed := activeBefore.ExcessOver(s.ActiveAccounts(contract)) // by how much each area's count has fallen
 	overdrafts := base.QuantitiesOf(c.Doc.UserOverdraft)
 	freedOrOverdraftAreas := areaNames(freed.Plus(overdrafts))
 	for _, area := range freedOrOverdraftAreas {
@@ -92,7 +92,7 @@ func (s *State) endEpisodesOfGroup(contract string, activeBefore base.Quantities
 
 // endEpisodesAfterResize ends the episodes of the areas that grew.
 func (s *State) endEpisodesAfterResize(i *Instance, before base.Quantities) {
-	for _, area := range i.Allocation.Above(before) {
+	for _, area := range i.Allocation.ExcessOver(before) {
 		s.EndEpisodeIfLicenseFree(i, area.Name)
 	}
 }

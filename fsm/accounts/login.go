@@ -41,7 +41,7 @@ func (t *Tables) instanceDenial(serial uint64, nowMs int64) signed.Denial {
 		// A revision with fewer users denies no logins. A revision without any users is a refund, and counts as the
 		// contract's end (rule C4).
 		return signed.DeniedEnded
-	case t.StoppedCustomer(i.Contract) != nil:
+	case t.InactiveCustomer(i.Contract) != nil:
 		return signed.DeniedSuspended
 	case i.ActivatedMs == 0:
 		return signed.DeniedNotActivated
@@ -92,8 +92,8 @@ func (t *Tables) hasFreeLicenseFor(a *Account) bool {
 }
 
 // HasLoginOnDay reports whether a login is already recorded for the day (UTC) of nowMs, or for a later day.
-func (a *Account) LoginNoted(nowMs int64) bool {
-	endOfLoginDayMs := a.LoginMs + base.DayMs
+func (a *Account) HasLoginOnDay(nowMs int64) bool {
+	endOfLoginDayMs := a.LastLoginDayMs + base.DayMs
 	return nowMs < endOfLoginDayMs
 }
 
@@ -125,12 +125,12 @@ func (s *State) NoteLogin(o *fsmpb.Outcome, cmd *fsmpb.NoteLogin) {
 		o.Result = s.accountResult(i, a)
 	}
 	next := store.Edit(a)
-	next.LoginMs = s.Now.WallMs - s.Now.WallMs%base.DayMs // the start of the day
+	next.LastLoginDayMs = s.Now.WallMs - s.Now.WallMs%base.DayMs // the start of the day
 	ruleAwaitsFirstLogin := i.DormantDays != 0 && !s.dormancyRuleApplies(i)
 	if ruleAwaitsFirstLogin {
 		// The instance makes accounts dormant after DormantDays, but only once it is known to report logins.
 		i = store.Edit(i)
-		i.FirstLoginMs = next.LoginMs
+		i.FirstLoginMs = next.LastLoginDayMs
 		s.SetInstanceAndDormancy(i)
 	}
 	s.SetAccount(next)

@@ -17,7 +17,7 @@ func (s *State) Notify(notice *notices.Notice) {
 		notice.Kind == notices.GraceBegun ||
 		notice.Kind == notices.ContractOver
 	if aboutEnd {
-		remainingUsers, replaced := s.UsersAfter(notice.Contract)
+		remainingUsers, replaced := s.UsersAfterEndOf(notice.Contract)
 		if replaced {
 			return
 		}
@@ -33,7 +33,7 @@ func (s *State) Notify(notice *notices.Notice) {
 
 // UsersAfterEndOf returns how many named users the rest of a contract's group grants once the contract has ended.
 // replaced is true if the customer then loses nothing, so that the contract needs no renewal.
-func (t *Tables) UsersAfter(contract string) (users uint64, replaced bool) {
+func (t *Tables) UsersAfterEndOf(contract string) (users uint64, replaced bool) {
 	group := t.GroupOf(contract)
 	if len(group) < 2 {
 		return 0, false // there is no other contract
@@ -48,7 +48,7 @@ func (t *Tables) UsersAfter(contract string) (users uint64, replaced bool) {
 	if len(remaining) == 0 {
 		return 0, false
 	}
-	missing := needed.Above(remaining)
+	missing := needed.ExcessOver(remaining)
 	// The group replaces only named users. Any seats of products end with the contract.
 	losesProducts := len(c.Doc.Products) > 0
 	return remaining.Sum(), len(missing) == 0 && !losesProducts

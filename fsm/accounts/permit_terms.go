@@ -20,9 +20,9 @@ func (t *Tables) PermitTerms(
 	}
 	group := t.GroupOf(instance.Contract)
 	now := t.Now.Tick(nowMs, 0) // a copy of the state's clock, advanced to nowMs
-	overdraft := instance.Limits().Above(instance.Allocation)
+	overdraft := instance.Limits().ExcessOver(instance.Allocation)
 	terms := &signed.PermitTerms{Purchase: group.Purchase(now), Overdraft: overdraft.Map()}
-	if customer := t.StoppedCustomer(instance.Contract); customer != nil {
+	if customer := t.InactiveCustomer(instance.Contract); customer != nil {
 		terms.Contact = t.VendorContact(customer)
 	}
 	for _, area := range slices.Sorted(maps.Keys(byArea)) {

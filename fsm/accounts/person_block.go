@@ -88,7 +88,7 @@ func (t *Tables) BlocksOn(customer, loginDomain, hash string) (list []*Block) {
 	}
 	loginHash := hash[:min(len(hash), hashLen)]
 	for _, owner := range owners {
-		for b := range store.RowsUnder(t.BlockTable, BlockKey(owner, loginHash)) {
+		for b := range store.RowsWithPrefix(t.BlockTable, BlockKey(owner, loginHash)) {
 			anyDomain := loginDomain == "" && t.blocksMatchAcrossDomains(owner, customer)
 			isAddressOfLogin := func(addressHash string) bool {
 				return anyDomain || addressHash == loginHash+hashOf(loginDomain)
@@ -127,12 +127,12 @@ func (t *Tables) blocksMatchAcrossDomains(owner, customer string) bool {
 }
 
 // IsBlockedAtCustomer reports whether a user is blocked in the whole cluster or at a customer.
-func (t *Tables) BlockedAt(customer, user string) bool {
+func (t *Tables) IsBlockedAtCustomer(customer, user string) bool {
 	return t.BlockTable.Len() > 0 && t.BlocksOn(customer, "", NameHash(user)) != nil
 }
 
 // IsBlockedInPool reports whether a block keeps a user out of a pool.
-func (t *Tables) BlockedIn(p *fsmpb.Pool, user string) bool {
+func (t *Tables) IsBlockedInPool(p *fsmpb.Pool, user string) bool {
 	return t.BlockTable.Len() > 0 && t.BlocksOn(t.CustomerOf(p.Contract), p.LoginDomain, NameHash(user)) != nil
 }
 

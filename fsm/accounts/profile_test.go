@@ -40,8 +40,8 @@ func TestProfiles(t *testing.T) {
 	}
 	r.MustFail(refusals.AccountNotFound, ProfileBody(1, "ann", nil))
 	r.Must(AccountBody(1, "ann", "primary"))
-	r.Must(ProfileBody(1, "ann", &fsmpb.Profile{DisplayName: strings.Repeat("x", accounts.MaxProfile-3)}))
+	r.Must(ProfileBody(1, "ann", &fsmpb.Profile{DisplayName: strings.Repeat("x", accounts.MaxProfileBytes-3)}))
 	r.MustFail(refusals.Invalid, ProfileBody(1, "ann", &fsmpb.Profile{
-		DisplayName: strings.Repeat("x", accounts.MaxProfile-2),
+		DisplayName: strings.Repeat("x", accounts.MaxProfileBytes-2),
 	}))
 }

@@ -64,7 +64,7 @@ func (a *Account) EnabledAt(area string) bool {
 // AreasEnabledBesides returns the areas in which the account stays enabled after a deactivation at an area's SCIM
 // address. If that address doesn't list the account, the deactivation can't be part of a move, so it applies to all
 // areas.
-func (a *Account) EnabledBesides(area string) []string {
+func (a *Account) AreasEnabledBesides(area string) []string {
 	if !a.ListedAt(area) {
 		return nil
 	}
@@ -152,7 +152,7 @@ func (s *State) disableInArea(i *Instance, a *Account, area string) (fsmpb.Resul
 	if refusal := checkArea(i, area); refusal != nil {
 		return nil, refusal
 	}
-	a = s.setScimAreas(i, a, withAreaLast(a.scimListedAreas, area), a.EnabledBesides(area))
+	a = s.setScimAreas(i, a, withAreaLast(a.scimListedAreas, area), a.AreasEnabledBesides(area))
 	a = s.leaveArea(i, a, area)
 	return s.accountResult(i, a), nil
 }

@@ -32,7 +32,7 @@ func (s *State) checkInstanceQuota(contract string) *fsmpb.Refusal {
 		return nil
 	}
 	count := len(s.instancesInQuota(contract))
-	return s.contracts().CustomerQuotaRefusal("instances", count, count+1, contracts.CustomerInstances)
+	return s.contracts().CustomerQuotaRefusal("instances", count, count+1, contracts.MaxCustomerInstances)
 }
 
 // checkAccountQuota refuses a list whose new accounts would exceed the customer's quota (rule M6).
@@ -46,7 +46,7 @@ func (s *State) checkAccountQuota(i *Instance, renamed []renaming, list ...*fsmp
 		return nil
 	}
 	// The quota is a fixed allowance, plus some accounts for each named user that the customer has bought.
-	quota := uint64(contracts.CustomerAccounts)
+	quota := uint64(contracts.BaseCustomerAccounts)
 	for _, key := range keys {
 		c, _ := s.ContractTable.Get(key)
 		quota += contracts.AccountsPerUser * c.Users.Sum()
@@ -84,29 +84,29 @@ func (s *State) countAddedAccounts(i *Instance, renamed []renaming, list []*fsmp
 // siteQuotas returns a site's quotas in a contract's group, which is the set of contracts whose named users add up.
 // Normally only the quotas of the contracts in force count. If those have none, Current falls back to a future or
 // ended contract that has a quota. So a site stays limited when its contract ends and a new one has no quota yet.
-func (t *Tables) siteQuotas(contract, site string) []*contracts.Share {
+func (t *Tables) siteQuotas(contract, site string) []*contracts.SiteQuota {
 	if t.ShareTable.Len() == 0 {
 		return nil
 	}
 	withQuota := slices.DeleteFunc(t.GroupOf(contract), func(c *contracts.Contract) bool {
-		return !t.HasShare(c.Key(), site)
+		return !t.HasSiteQuota(c.Key(), site)
 	})
 	if len(withQuota) == 0 {
 		return nil
 	}
-	return lists.Map(withQuota.Current(t.Now), func(c *contracts.Contract) *contracts.Share {
+	return lists.Map(withQuota.Current(t.Now), func(c *contracts.Contract) *contracts.SiteQuota {
 		quota, _ := t.ShareTable.Get(store.NameKey(c.Key(), site))
 		return quota
 	})
 }
 
 // totalSiteQuota returns the sum of siteQuotas, or nil if the site has no quota.
-func (t *Tables) totalSiteQuota(contract, site string) *contracts.Share {
+func (t *Tables) totalSiteQuota(contract, site string) *contracts.SiteQuota {
 	quotas := t.siteQuotas(contract, site)
 	if len(quotas) == 0 {
 		return nil
 	}
-	sum := &contracts.Share{Contract: quotas[0].Contract, Site: site}
+	sum := &contracts.SiteQuota{Contract: quotas[0].Contract, Site: site}
 	for _, quota := range quotas {
 		sum.Areas = sum.Areas.Plus(quota.Areas)
 	}
@@ -116,17 +116,17 @@ func (t *Tables) totalSiteQuota(contract, site string) *contracts.Share {
 // QuotaUsedByInstances returns how much of a site's quota its instances use, by area (rule P8). If the site has quotas
 // of several contracts that add up, its use fills them in order, and the last quota takes any excess. With
 // quotas of 10 and 5, for example, 18 users count as 10 and 8.
-func (t *Tables) QuotaUsedByInstances(quota *contracts.Share) base.Quantities {
+func (t *Tables) QuotaUsedByInstances(quota *contracts.SiteQuota) base.Quantities {
 	remaining := t.usedAtSite(quota)
 	quotas := t.siteQuotas(quota.Contract, quota.Site)
 	for index, current := range quotas {
 		if current.Contract != quota.Contract {
 			// This quota is filled before the one in question.
-			remaining = remaining.Above(current.Areas)
+			remaining = remaining.ExcessOver(current.Areas)
 			continue
 		}
 		if isLast := index == len(quotas)-1; !isLast {
-			forLaterQuotas := remaining.Above(quota.Areas)
+			forLaterQuotas := remaining.ExcessOver(quota.Areas)
 			return remaining.Minus(forLaterQuotas)
 		}
 	}
@@ -134,7 +134,7 @@ func (t *Tables) QuotaUsedByInstances(quota *contracts.Share) base.Quantities {
 }
 
 // usedAtSite returns what a site's instances use of all contracts that add up with a quota's contract.
-func (t *Tables) usedAtSite(quota *contracts.Share) (areas base.Quantities) {
+func (t *Tables) usedAtSite(quota *contracts.SiteQuota) (areas base.Quantities) {
 	for _, i := range t.InstancesOf(t.GroupOf(quota.Contract), math.MaxInt) {
 		areas = areas.Plus(t.quotaUsedByInstance(quota, i))
 	}
@@ -143,12 +143,12 @@ func (t *Tables) usedAtSite(quota *contracts.Share) (areas base.Quantities) {
 
 // quotaUsedByInstance returns how much of a site's quota one instance uses: its allocation, or its active
 // accounts in the areas where they exceed it. i may be nil.
-func (t *Tables) quotaUsedByInstance(quota *contracts.Share, i *Instance) base.Quantities {
+func (t *Tables) quotaUsedByInstance(quota *contracts.SiteQuota, i *Instance) base.Quantities {
 	if i == nil || i.Site != quota.Site {
 		return nil
 	}
 	counts, _ := t.AccountCounts.Get(i.Serial)
-	excess := counts.Active.Above(i.Allocation)
+	excess := counts.Active.ExcessOver(i.Allocation)
 	return i.Allocation.Plus(excess)
 }
 
@@ -160,6 +160,6 @@ func (t *Tables) checkSiteQuota(old, next *Instance) *fsmpb.Refusal {
 		return nil
 	}
 	used := t.usedAtSite(quota)
-	growth := t.quotaUsedByInstance(quota, next).Above(t.quotaUsedByInstance(quota, old))
+	growth := t.quotaUsedByInstance(quota, next).ExcessOver(t.quotaUsedByInstance(quota, old))
 	return quota.ExceededRefusal(quota.Areas, used, growth)
 }

@@ -92,7 +92,7 @@ func mergeAccounts(into, from *Account) *Account {
 	inDirectory := directoryAccount(from, into)
 	next.Profile = inDirectory.Profile
 	next.CreatedMs = min(into.CreatedMs, from.CreatedMs)
-	next.LoginMs = max(into.LoginMs, from.LoginMs)
+	next.LastLoginDayMs = max(into.LastLoginDayMs, from.LastLoginDayMs)
 	next.ActivatedMs = max(into.ActivatedMs, from.ActivatedMs)
 	next.ExemptUntilMs = max(into.ExemptUntilMs, from.ExemptUntilMs)
 	next.blockedNameHash = cmp.Or(into.blockedNameHash, from.blockedNameHash)

@@ -71,7 +71,7 @@ func (s *State) ScheduleReviews() {
 	if s.reviewCandidates.Keys.Len() == 0 || !s.Follows(rules.ProvidersAssignAreas) {
 		return
 	}
-	for _, changed := range s.RecountedContracts {
+	for _, changed := range s.AccountCountsBefore {
 		for _, i := range s.instancesInIndex(s.reviewCandidates, changed.Contract) {
 			s.scheduleReview(i)
 		}

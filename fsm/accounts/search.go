@@ -87,7 +87,7 @@ func (a *Account) appendSearchEntries(entries []searchEntry, key string) []searc
 		idleEntry.accountKey = key
 		entries = append(entries, idleEntry)
 	}
-	if a.LoginMs != 0 {
+	if a.LastLoginDayMs != 0 {
 		entries = append(entries, entry(withLogin, "", unordered))
 	}
 	if id := a.Profile.GetExternalId(); id != "" {
@@ -148,7 +148,7 @@ func (t *Tables) CountAccounts(serial uint64, term Term, area string) uint64 {
 
 // hasAccountsWith reports whether any account of an instance matches a term.
 func (t *Tables) hasAccountsWith(serial uint64, term Term) bool {
-	first, ok := t.searchIndex.From(searchEntry{serial: serial, term: term})
+	first, ok := t.searchIndex.FirstFrom(searchEntry{serial: serial, term: term})
 	return ok && first.serial == serial && first.term == term
 }
 

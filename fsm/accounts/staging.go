@@ -69,14 +69,14 @@ func partKey(listKey string, part uint32) string {
 	return string(binary.BigEndian.AppendUint32([]byte(listKey), part))
 }
 
-// Staging holds the totals over all parts of a staged list.
-type Staging struct {
+// StagingTotals holds the totals over all parts of a staged list.
+type StagingTotals struct {
 	Parts, Accounts, Bytes int
-	LastMs                 int64
+	LastPartMs             int64
 }
 
 // expiresMs returns the wall time at which the list is deleted, unless another part arrives.
-func (x Staging) expiresMs() int64 { return x.LastMs + stagingTTLSeconds*1000 }
+func (x StagingTotals) expiresMs() int64 { return x.LastPartMs + stagingTTLSeconds*1000 }
 
 func checkPart(part uint32) error { return plain.CheckRange("part", uint64(part), 1, MaxParts) }
 
@@ -204,7 +204,7 @@ func (s *State) putStagedPart(part *StagedPart) {
 	totals.Parts++
 	totals.Accounts += len(part.Accounts)
 	totals.Bytes += part.size
-	totals.LastMs = max(totals.LastMs, part.StagedMs)
+	totals.LastPartMs = max(totals.LastPartMs, part.StagedMs)
 	s.StageTable.Set(&s.Checksum, part.key(), part)
 	s.Stagings.Set(part.StagingKey(), totals)
 }
@@ -222,7 +222,7 @@ func (t *Tables) stagedParts(key string) []*StagedPart {
 	if _, ok := t.Stagings.Get(key); !ok {
 		return nil
 	}
-	return slices.Collect(store.RowsUnder(t.StageTable, key))
+	return slices.Collect(store.RowsWithPrefix(t.StageTable, key))
 }
 
 // StagedAccounts returns the accounts that have been staged so far, in the order of the parts.
@@ -237,7 +237,7 @@ func (t *Tables) StagedAccounts(serial uint64, staging string) (list []*fsmpb.Li
 func (s *State) CancelStaging(o *fsmpb.Outcome, cmd *fsmpb.DropStaged) {
 	key := stagingKey(cmd.Serial, cmd.Staging)
 	if _, ok := s.Stagings.Get(key); !ok {
-		o.Refusal = NotStaged(cmd.Staging)
+		o.Refusal = NotStagedRefusal(cmd.Staging)
 		return
 	}
 	s.DropStaging(key)
@@ -245,19 +245,19 @@ func (s *State) CancelStaging(o *fsmpb.Outcome, cmd *fsmpb.DropStaged) {
 
 // DropExpiredStagings deletes the lists that have received no part for stagingTTLSeconds.
 func (s *State) DropExpiredStagings() {
-	s.DropStagingsWhere(func(_ string, totals Staging) bool { return totals.expiresMs() <= s.Now.WallMs })
+	s.DropStagingsWhere(func(_ string, totals StagingTotals) bool { return totals.expiresMs() <= s.Now.WallMs })
 }
 
 // dropStagingsOf deletes the lists of a removed instance if its customer has quotas. A list counts towards a quota only
 // through its instance, so the customer could otherwise evade the quota by removing instances.
 func (s *State) dropStagingsOf(i *Instance) {
-	s.DropStagingsWhere(func(key string, _ Staging) bool {
+	s.DropStagingsWhere(func(key string, _ StagingTotals) bool {
 		return serialOfStaging(key) == i.Serial && s.contracts().QuotaContracts(i.Contract) != nil
 	})
 }
 
 // DropStagingsWhere deletes the staged lists for which shouldDrop returns true.
-func (s *State) DropStagingsWhere(shouldDrop func(key string, totals Staging) bool) {
+func (s *State) DropStagingsWhere(shouldDrop func(key string, totals StagingTotals) bool) {
 	for _, key := range s.Stagings.Keys() {
 		totals, _ := s.Stagings.Get(key)
 		if shouldDrop(key, totals) {
@@ -304,7 +304,7 @@ func (s *State) accountList(
 func (s *State) stagedList(key string, staged *fsmpb.StagedList) ([]*fsmpb.ListedAccount, *fsmpb.Refusal) {
 	parts := s.stagedParts(key)
 	if len(parts) == 0 {
-		return nil, NotStaged(staged.Staging)
+		return nil, NotStagedRefusal(staged.Staging)
 	}
 	var list []*fsmpb.ListedAccount
 	for n := range staged.Parts {
@@ -317,7 +317,7 @@ func (s *State) stagedList(key string, staged *fsmpb.StagedList) ([]*fsmpb.Liste
 		list = append(list, parts[n].Accounts...)
 	}
 	hasExtraParts := len(parts) > int(staged.Parts)
-	if hasExtraParts || ListedSum(list) != [sha256.Size]byte(staged.Sha256) {
+	if hasExtraParts || AccountListChecksum(list) != [sha256.Size]byte(staged.Sha256) {
 		return nil, refusals.New(refusals.StagingMismatch,
 			"staging", staged.Staging, "accounts", uint64(len(list)), "parts", uint64(len(parts)))
 	}
@@ -325,7 +325,7 @@ func (s *State) stagedList(key string, staged *fsmpb.StagedList) ([]*fsmpb.Liste
 }
 
 // AccountListChecksum returns the SHA-256 checksum of a staged list; see fsmpb.StagedList for the format.
-func ListedSum(list []*fsmpb.ListedAccount) [sha256.Size]byte {
+func AccountListChecksum(list []*fsmpb.ListedAccount) [sha256.Size]byte {
 	hash := sha256.New()
 	for _, a := range list {
 		active := "Yes"
@@ -354,6 +354,6 @@ func (t *Tables) maxListed() int {
 }
 
 // NotStagedRefusal returns the refusal for a staged list that doesn't exist.
-func NotStaged(staging string) *fsmpb.Refusal {
+func NotStagedRefusal(staging string) *fsmpb.Refusal {
 	return refusals.New(refusals.StagingNotFound, "staging", staging)
 }

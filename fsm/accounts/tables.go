@@ -55,7 +55,7 @@ type Tables struct {
 	// accounts need no entry, because their id is derived from their name.
 	fixedIDs store.Ordered[string, string]
 	// Stagings holds the totals of each staged list.
-	Stagings store.Ordered[string, Staging]
+	Stagings store.Ordered[string, StagingTotals]
 	// RequestsByContract lists the ids of each contract's license requests.
 	RequestsByContract store.Index[store.OwnedID]
 	// Unnotified holds the ids of the license requests whose answer still needs a notification.
@@ -65,28 +65,28 @@ type Tables struct {
 // Each visits all tables and indexes, beginning with the embedded ones.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
-	visit(store.Primary("blockTable", &t.BlockTable))
-	visit(store.Primary("instanceTable", &t.InstanceTable))
-	visit(store.Primary("accountTable", &t.AccountTable))
-	visit(store.Primary("stageTable", &t.StageTable))
-	visit(store.Primary("requestTable", &t.RequestTable))
-	visit(store.Primary("episodeTable", &t.EpisodeTable))
-	visit(store.Values("allocated", &t.Allocated))
-	visit(store.Keys("instancesByContract", &t.InstancesByContract, store.OwnedID.Less))
-	visit(store.Values("instancesByName", &t.InstancesByName))
-	visit(store.Keys("withPromises", &t.withPromises, store.OwnedID.Less))
-	visit(store.Keys("reviewCandidates", &t.reviewCandidates, store.OwnedID.Less))
-	visit(store.Keys("reviewsDue", &t.reviewsDue, base.Deadline.Less))
-	visit(store.Keys("accountTerms", &t.searchIndex, searchEntry.less))
-	visit(store.Values("dormancies", &t.Dormancies))
-	visit(store.Keys("dormancyDue", &t.dormancyDue, base.Deadline.Less))
-	visit(store.Values("accountCounts", &t.AccountCounts))
-	visit(store.Values("contractCounts", &t.ContractCounts))
-	visit(store.Values("orphans", &t.Orphans))
-	visit(store.Values("fixedIDs", &t.fixedIDs))
-	visit(store.Values("stagings", &t.Stagings))
-	visit(store.Keys("requestsByContract", &t.RequestsByContract, store.OwnedID.Less))
-	visit(store.Values("unnotified", &t.Unnotified))
+	visit(store.PrimaryTable("blockTable", &t.BlockTable))
+	visit(store.PrimaryTable("instanceTable", &t.InstanceTable))
+	visit(store.PrimaryTable("accountTable", &t.AccountTable))
+	visit(store.PrimaryTable("stageTable", &t.StageTable))
+	visit(store.PrimaryTable("requestTable", &t.RequestTable))
+	visit(store.PrimaryTable("episodeTable", &t.EpisodeTable))
+	visit(store.DerivedMap("allocated", &t.Allocated))
+	visit(store.DerivedIndex("instancesByContract", &t.InstancesByContract, store.OwnedID.Less))
+	visit(store.DerivedMap("instancesByName", &t.InstancesByName))
+	visit(store.DerivedIndex("withPromises", &t.withPromises, store.OwnedID.Less))
+	visit(store.DerivedIndex("reviewCandidates", &t.reviewCandidates, store.OwnedID.Less))
+	visit(store.DerivedIndex("reviewsDue", &t.reviewsDue, base.Deadline.Less))
+	visit(store.DerivedIndex("accountTerms", &t.searchIndex, searchEntry.less))
+	visit(store.DerivedMap("dormancies", &t.Dormancies))
+	visit(store.DerivedIndex("dormancyDue", &t.dormancyDue, base.Deadline.Less))
+	visit(store.DerivedMap("accountCounts", &t.AccountCounts))
+	visit(store.DerivedMap("contractCounts", &t.ContractCounts))
+	visit(store.DerivedMap("orphans", &t.Orphans))
+	visit(store.DerivedMap("fixedIDs", &t.fixedIDs))
+	visit(store.DerivedMap("stagings", &t.Stagings))
+	visit(store.DerivedIndex("requestsByContract", &t.RequestsByContract, store.OwnedID.Less))
+	visit(store.DerivedMap("unnotified", &t.Unnotified))
 }
 
 // State applies commands to the tables. It is not safe for concurrent use.

@@ -139,7 +139,7 @@ func withoutTrialUsers(g contracts.Group, active base.Quantities) base.Quantitie
 			continue
 		}
 		grantedByGroup := appliedTotal(c)
-		for _, excess := range active.Above(grantedByGroup) {
+		for _, excess := range active.ExcessOver(grantedByGroup) {
 			if slices.Contains(c.UserGrant.TrialAreas, excess.Name) {
 				active = active.Minus(base.Quantities{excess})
 			}

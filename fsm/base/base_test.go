@@ -93,7 +93,7 @@ func TestQuantities(t *testing.T) {
 	for name, x := range map[string]struct{ got, want base.Quantities }{
 		"Plus":       {a.Plus(b), base.Quantities{{"a", 1}, {"b", 2}, {"c", 4}}},
 		"Minus":      {a.Plus(b).Minus(b), a},
-		"ExcessOver": {a.Above(b), base.Quantities{{"a", 1}, {"c", 2}}},
+		"ExcessOver": {a.ExcessOver(b), base.Quantities{{"a", 1}, {"c", 2}}},
 		"With":       {a.With(base.Quantities{{"b", 0}, {"c", 0}}), base.Quantities{{"a", 1}, {"c", 0}}},
 	} {
 		if !slices.Equal(x.got, x.want) {

@@ -56,8 +56,8 @@ func (c Clock) Tick(stampMs, pauseMs int64) Clock {
 // Stamp describes the log entry that is being applied. SetClock, the command with which an operator corrects the wall
 // clock, reads the correct time and the former time from it.
 type Stamp struct {
-	// Ms is the leader's timestamp of the entry. It may be earlier than the wall clock.
-	Ms int64
+	// LeaderMs is the leader's timestamp of the entry. It may be earlier than the wall clock.
+	LeaderMs int64
 	// PreviousWallMs is the wall clock before the entry.
 	PreviousWallMs int64
 }
@@ -65,7 +65,7 @@ type Stamp struct {
 // Tick advances the state's clock to the timestamp of a log entry, as Clock.Tick does.
 func (s *State) Tick(stampMs, pauseMs int64) {
 	before := s.Now
-	s.Stamp = Stamp{Ms: stampMs, PreviousWallMs: before.WallMs}
+	s.Stamp = Stamp{LeaderMs: stampMs, PreviousWallMs: before.WallMs}
 	s.Now = before.Tick(stampMs, pauseMs)
 
 	pausedMs := s.Now.PauseMs - before.PauseMs

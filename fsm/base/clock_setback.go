@@ -20,7 +20,7 @@ func (t *Tables) ClockSetbacks() ClockSetbacks { return t.Meta.ClockSetbacks }
 // RecordClockSetback records a setback under the number of the next audit row. If the list is full, it drops
 // the oldest setback.
 func (s *State) RecordClockSetback(setback *fsmpb.ClockSetback) {
-	setback.Row = s.Counters.LastWrite + 1
+	setback.Row = s.Counters.LastAuditRow + 1
 	m := store.Edit(s.Meta)
 	excess := max(0, len(m.ClockSetbacks)+1-MaxClockSetbacks)
 	m.ClockSetbacks = append(slices.Clone(m.ClockSetbacks[excess:]), setback)

@@ -14,10 +14,10 @@ type Counters struct {
 	// These are the last ids that were issued. LastSerial numbers instances.
 	// LastBlockedSeq numbers the blocked named users, in the order in which they wait for a license.
 	LastSerial         uint64
-	LastWrite          uint64
+	LastAuditRow       uint64
 	LastLease          uint64
 	LastTicket         uint64
-	LastBlock          uint64
+	LastBlockedSeq     uint64
 	LastLicenseRequest uint64
 	LastNotice         uint64
 	LastPool           uint64
@@ -25,9 +25,9 @@ type Counters struct {
 	LastDelivery       uint64
 
 	// LastPostedNotice is the last notification whose deliveries have been created.
-	LastPosted uint64
+	LastPostedNotice uint64
 	// UsageFromHour is the first hour from which the usage rows are complete.
-	UsageFrom int64
+	UsageFromHour int64
 	// KeepOutcomesUntilMs keeps the outcomes of commands from expiring after an outage or a clock jump, so that retries
 	// still find them. It is in milliseconds on the lease clock, which stops while the cluster has no leader.
 	KeepOutcomesUntilMs int64
@@ -40,17 +40,17 @@ type Counters struct {
 func (c *Counters) Message() (store.RecordKind, store.Message) {
 	return store.KindCounters, &fsmpb.CountersRecord{
 		LastSerial:         c.LastSerial,
-		LastWrite:          c.LastWrite,
+		LastWrite:          c.LastAuditRow,
 		LastLease:          c.LastLease,
 		LastTicket:         c.LastTicket,
-		LastBlock:          c.LastBlock,
+		LastBlock:          c.LastBlockedSeq,
 		LastLicenseRequest: c.LastLicenseRequest,
 		LastNotice:         c.LastNotice,
 		LastPool:           c.LastPool,
 		LastToken:          c.LastToken,
 		LastDelivery:       c.LastDelivery,
-		LastPosted:         c.LastPosted,
-		UsageFrom:          c.UsageFrom,
+		LastPosted:         c.LastPostedNotice,
+		UsageFrom:          c.UsageFromHour,
 		RememberUntilMs:    c.KeepOutcomesUntilMs,
 		Chain:              c.ChainHead[:],
 		ChainBase:          c.ChainBase[:],
@@ -64,17 +64,17 @@ func (c *Counters) Load(r *fsmpb.CountersRecord) error {
 	}
 	*c = Counters{
 		LastSerial:          r.LastSerial,
-		LastWrite:           r.LastWrite,
+		LastAuditRow:        r.LastWrite,
 		LastLease:           r.LastLease,
 		LastTicket:          r.LastTicket,
-		LastBlock:           r.LastBlock,
+		LastBlockedSeq:      r.LastBlock,
 		LastLicenseRequest:  r.LastLicenseRequest,
 		LastNotice:          r.LastNotice,
 		LastPool:            r.LastPool,
 		LastToken:           r.LastToken,
 		LastDelivery:        r.LastDelivery,
-		LastPosted:          r.LastPosted,
-		UsageFrom:           r.UsageFrom,
+		LastPostedNotice:    r.LastPosted,
+		UsageFromHour:       r.UsageFrom,
 		KeepOutcomesUntilMs: r.RememberUntilMs,
 		ChainHead:           [sha256.Size]byte(r.Chain),
 		ChainBase:           [sha256.Size]byte(r.ChainBase),
@@ -86,7 +86,7 @@ func (c *Counters) Load(r *fsmpb.CountersRecord) error {
 // It leaves out LastAuditRow, because audit rows are numbered without gaps.
 func (c *Counters) IDCounters() []*uint64 {
 	return []*uint64{
-		&c.LastSerial, &c.LastLease, &c.LastTicket, &c.LastBlock, &c.LastLicenseRequest,
+		&c.LastSerial, &c.LastLease, &c.LastTicket, &c.LastBlockedSeq, &c.LastLicenseRequest,
 		&c.LastNotice, &c.LastPool, &c.LastToken, &c.LastDelivery,
 	}
 }

@@ -24,18 +24,18 @@ type Meta struct {
 	Prices     Quantities
 	// Rules is the revision of the state machine's behaviour (see package rules) that the cluster has adopted.
 	Rules uint32
-	// Setback is the last report that the cluster went back to an older copy of its data, or nil.
-	Setback *fsmpb.Setback
+	// DataRollback is the last report that the cluster went back to an older copy of its data, or nil.
+	DataRollback *fsmpb.Setback
 	// PeaksRecordedSinceMs is when the cluster began to record monthly peaks.
-	MeteredMs int64
+	PeaksRecordedSinceMs int64
 	// SeatHoursRecordedSinceMs is when the cluster began to record seat hours and the peaks of named users.
-	DetailedMs int64
+	SeatHoursRecordedSinceMs int64
 	// Erasure is the progress of erasing people's names and old history. It is nil before the first erasure.
 	Erasure *fsmpb.Erasure
 	// ClockSetbacks lists the most recent occasions on which the wall clock was set back.
 	ClockSetbacks ClockSetbacks
-	// Forgotten describes the leases and tickets that a restore or a recovery has lost, or is nil (rule K14).
-	Forgotten *fsmpb.Forgotten
+	// LostLeases describes the leases and tickets that a restore or a recovery has lost, or is nil (rule K14).
+	LostLeases *fsmpb.Forgotten
 	store.Hashed
 }
 
@@ -49,12 +49,12 @@ func (m *Meta) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		Successors:         m.successorDocuments(),
 		Settings:           m.Settings.Proto(),
 		Rules:              m.Rules,
-		Setback:            m.Setback,
-		MeteredMs:          m.MeteredMs,
-		DetailedMs:         m.DetailedMs,
+		Setback:            m.DataRollback,
+		MeteredMs:          m.PeaksRecordedSinceMs,
+		DetailedMs:         m.SeatHoursRecordedSinceMs,
 		Erasure:            m.Erasure,
 		ClockSetbacks:      m.ClockSetbacks,
-		Forgotten:          m.Forgotten,
+		Forgotten:          m.LostLeases,
 	}
 	r.Settings.Prices = m.Prices.Proto()
 	m.VendorKeys.writeTo(r)
@@ -68,16 +68,16 @@ func MetaFromRecord(r *fsmpb.MetaRecord) (*Meta, error) {
 		return nil, fmt.Errorf("rules revision %d: %w", r.Rules, store.ErrUnknown)
 	}
 	m := &Meta{
-		ClusterID:     r.ClusterId,
-		Settings:      SettingsFromProto(r.Settings),
-		Prices:        QuantitiesFromProto(r.Settings.GetPrices()),
-		Rules:         r.Rules,
-		Setback:       r.Setback,
-		MeteredMs:     r.MeteredMs,
-		DetailedMs:    r.DetailedMs,
-		Erasure:       r.Erasure,
-		ClockSetbacks: r.ClockSetbacks,
-		Forgotten:     r.Forgotten,
+		ClusterID:                r.ClusterId,
+		Settings:                 SettingsFromProto(r.Settings),
+		Prices:                   QuantitiesFromProto(r.Settings.GetPrices()),
+		Rules:                    r.Rules,
+		DataRollback:             r.Setback,
+		PeaksRecordedSinceMs:     r.MeteredMs,
+		SeatHoursRecordedSinceMs: r.DetailedMs,
+		Erasure:                  r.Erasure,
+		ClockSetbacks:            r.ClockSetbacks,
+		LostLeases:               r.Forgotten,
 	}
 	var err error
 	if m.VendorKeys, err = VendorKeysFromRecord(r); err != nil {
@@ -119,16 +119,16 @@ func (t *Tables) Follows(change rules.Change) bool { return change.In(t.Meta.Rul
 // Seats that the cluster does not know about may then be in use. cmd.Seen is the highest log index that the client
 // had seen, and cmd.Met is the lower index that the cluster gave it afterwards.
 func (s *State) RecordDataRollback(_ *fsmpb.Outcome, cmd *fsmpb.NoteSetback) {
-	if last := s.Meta.Setback; last != nil && cmd.Seen <= last.Seen {
+	if last := s.Meta.DataRollback; last != nil && cmd.Seen <= last.Seen {
 		return // the stored report already covers this one
 	}
 	m := store.Edit(s.Meta)
-	m.Setback = &fsmpb.Setback{Seen: cmd.Seen, Met: cmd.Met, WallMs: s.Now.WallMs}
+	m.DataRollback = &fsmpb.Setback{Seen: cmd.Seen, Met: cmd.Met, WallMs: s.Now.WallMs}
 	s.SetMeta(m)
 }
 
-// Setback returns the last report that the cluster went back to an older state, or nil.
-func (t *Tables) Setback() *fsmpb.Setback { return t.Meta.Setback }
+// DataRollback returns the last report that the cluster went back to an older state, or nil.
+func (t *Tables) DataRollback() *fsmpb.Setback { return t.Meta.DataRollback }
 
 // RunErasureAfterRow starts or continues the search of the audit trail for names to erase. Index and WallMs, which say
 // when the previous erasure finished, are kept.

@@ -124,8 +124,8 @@ func (q Quantities) cutFirst(name string) (n uint64, rest Quantities) {
 	return q[0].N, q[1:]
 }
 
-// Above returns the excess of q over limit, for the names that have one.
-func (q Quantities) Above(limit Quantities) Quantities {
+// ExcessOver returns the excess of q over limit, for the names that have one.
+func (q Quantities) ExcessOver(limit Quantities) Quantities {
 	var over Quantities
 	for _, x := range q {
 		if maximum := limit.Get(x.Name); x.N > maximum {

@@ -30,7 +30,7 @@ type Tables struct {
 
 // Each visits all tables and indexes.
 func (t *Tables) Each(visit func(store.Named)) {
-	visit(store.Keys("deadlines", &t.Deadlines, Deadline.Less))
+	visit(store.DerivedIndex("deadlines", &t.Deadlines, Deadline.Less))
 }
 
 // EachCollection is a function that visits the tables and indexes of all packages. This package can't know them, so
@@ -91,7 +91,7 @@ type Current struct {
 	// ChangedContracts lists the contracts whose instances have yet to be updated.
 	ChangedContracts []string
 	// AccountCountsBefore has the earlier counts of the contracts whose named users change, for the usage statistics.
-	RecountedContracts []AccountsBefore
+	AccountCountsBefore []AccountsBefore
 	// RevisedContracts lists the contracts that the command replaces with another revision.
 	RevisedContracts []string
 }

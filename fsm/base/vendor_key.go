@@ -21,8 +21,8 @@ type VendorKey struct {
 	Name string
 	// AddedMs and RevokedMs are wall clock milliseconds. AddedBy and RevokedBy are the actors who
 	// submitted the records. AddedWithKeyID and RevokedWithKeyID are the ids of the keys that signed them.
-	AddedMs, RevokedMs                         int64
-	AddedBy, AddedWith, RevokedBy, RevokedWith string
+	AddedMs, RevokedMs                                   int64
+	AddedBy, AddedWithKeyID, RevokedBy, RevokedWithKeyID string
 	// LimitsDocument is the text of the key rotation record that restricts what the key may sign, or "" for an
 	// unlimited key.
 	LimitsDocument string
@@ -36,14 +36,14 @@ type VendorKey struct {
 func (k VendorKey) ID() string { return signed.KeyID(k.Key) }
 
 // Revoked reports whether the key was revoked. The cluster accepts no new documents from a revoked key.
-func (k VendorKey) Revoked() bool { return k.RevokedWith != "" }
+func (k VendorKey) Revoked() bool { return k.RevokedWithKeyID != "" }
 
 // CanRotateKeys reports whether the key may sign key rotation records, which takes an active key without limits.
 func (k VendorKey) CanRotateKeys() bool { return !k.Revoked() && k.LimitsStatement == nil }
 
 // isInitial reports whether this is an unchanged initial key, which has no data besides the key itself.
 func (k VendorKey) isInitial() bool {
-	return k.AddedWith == "" && !k.Revoked() && k.Endorsements == nil
+	return k.AddedWithKeyID == "" && !k.Revoked() && k.Endorsements == nil
 }
 
 // Proto converts the key for a snapshot or outcome.
@@ -53,10 +53,10 @@ func (k VendorKey) Proto() *fsmpb.VendorKeyRecord {
 		Name:         k.Name,
 		AddedMs:      k.AddedMs,
 		AddedBy:      k.AddedBy,
-		AddedWith:    k.AddedWith,
+		AddedWith:    k.AddedWithKeyID,
 		RevokedMs:    k.RevokedMs,
 		RevokedBy:    k.RevokedBy,
-		RevokedWith:  k.RevokedWith,
+		RevokedWith:  k.RevokedWithKeyID,
 		Limits:       k.LimitsDocument,
 		Endorsements: k.Endorsements,
 	}
@@ -65,16 +65,16 @@ func (k VendorKey) Proto() *fsmpb.VendorKeyRecord {
 // VendorKeyFromProto converts the key record of a snapshot or outcome.
 func VendorKeyFromProto(p *fsmpb.VendorKeyRecord) VendorKey {
 	k := VendorKey{
-		Key:            p.GetKey(),
-		Name:           p.GetName(),
-		AddedMs:        p.GetAddedMs(),
-		AddedBy:        p.GetAddedBy(),
-		AddedWith:      p.GetAddedWith(),
-		RevokedMs:      p.GetRevokedMs(),
-		RevokedBy:      p.GetRevokedBy(),
-		RevokedWith:    p.GetRevokedWith(),
-		LimitsDocument: p.GetLimits(),
-		Endorsements:   p.GetEndorsements(),
+		Key:              p.GetKey(),
+		Name:             p.GetName(),
+		AddedMs:          p.GetAddedMs(),
+		AddedBy:          p.GetAddedBy(),
+		AddedWithKeyID:   p.GetAddedWith(),
+		RevokedMs:        p.GetRevokedMs(),
+		RevokedBy:        p.GetRevokedBy(),
+		RevokedWithKeyID: p.GetRevokedWith(),
+		LimitsDocument:   p.GetLimits(),
+		Endorsements:     p.GetEndorsements(),
 	}
 	// An unlimited key has no record to parse, so this fails and leaves LimitsStatement nil.
 	if s, err := signed.ReadStatement(k.LimitsDocument); err == nil {

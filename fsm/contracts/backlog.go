@@ -109,7 +109,11 @@ func (t *Tables) copyOrStartBacklog(c *Contract) *fsmpb.Backlog {
 	if c.MissingRevisionCount() > 0 && !t.hasRevokedBacklog(c) {
 		return store.Clone(c.Backlog)
 	}
-	b := &fsmpb.Backlog{Floor: t.TopRevision(c), Abandoned: highestMissingRevision(c.Backlog), TrialMs: c.TrialStartMs}
+	b := &fsmpb.Backlog{
+		Floor:     t.HighestRevisionNumber(c),
+		Abandoned: highestMissingRevision(c.Backlog),
+		TrialMs:   c.TrialStartMs,
+	}
 	for x := c; x != nil; x = x.Next {
 		b.Base = append(b.Base, x.asBacklogEntry())
 	}
@@ -271,12 +275,12 @@ func (c *Contract) covers(lower *Contract, now base.Clock) bool {
 
 func (t *Tables) staleRefusal(present, next *Contract) *fsmpb.Refusal {
 	return refusals.New(refusals.RevisionStale,
-		"contract", next.Key(), "revision", next.Doc.Revision, "current", t.TopRevision(present))
+		"contract", next.Key(), "revision", next.Doc.Revision, "current", t.HighestRevisionNumber(present))
 }
 
 // conflictRefusal refuses an overtaken revision that may or may not have been cancelled.
 func (t *Tables) conflictRefusal(present, next *Contract) *fsmpb.Refusal {
-	top := t.TopRevision(present)
+	top := t.HighestRevisionNumber(present)
 	return refusals.New(refusals.RevisionConflict,
 		"contract", next.Key(), "revision", next.Doc.Revision, "current", top, "next", top+1)
 }

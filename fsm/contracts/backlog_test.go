@@ -49,7 +49,7 @@ func TestShuffledRevisions(t *testing.T) {
 				Equal(t, "refusal", refusal.Code, string(refusals.RevisionStale))
 			}
 			backups = append(backups, SnapshotBytes(t, r.State.View()))
-			if r.State.TopRevision(r.State.ContractNamed("acme")) == uint64(len(all)) {
+			if r.State.HighestRevisionNumber(r.State.ContractNamed("acme")) == uint64(len(all)) {
 				day += rapid.IntRange(0, 1).Draw(t, "delay")
 			}
 			if OneIn(t, 4, "restore") {

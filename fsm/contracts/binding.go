@@ -21,7 +21,7 @@ import (
 
 // BoundKeyID returns the id of the cluster key that the vendor bound the contract to, or "" for an
 // unbound contract (rule C6).
-func (c *Contract) BoundTo() string {
+func (c *Contract) BoundKeyID() string {
 	if c.Binding == "" {
 		return ""
 	}
@@ -43,19 +43,23 @@ func (s *State) checkBinding(old, next *Contract) *fsmpb.Refusal {
 	return nil
 }
 
-// Origin returns the binding of a contract's current revision, and the default chain of documents, which includes the
-// binding. There are no documents unless the contract is bound to this cluster.
-func (t *Tables) Origin(contract string) (binding string, documents []string) {
+// BindingAndChain returns the binding of a contract's current revision, and the default chain of documents, which
+// includes the binding. There are no documents unless the contract is bound to this cluster.
+func (t *Tables) BindingAndChain(contract string) (binding string, documents []string) {
 	const (
 		untilMs      = 0 // the current revision always lasts long enough
 		allRotations = false
 	)
-	return t.OriginUntil(contract, untilMs, allRotations)
+	return t.BindingAndChainUntil(contract, untilMs, allRotations)
 }
 
 // BindingAndChainUntil is like Origin, for a proof that must stay valid until untilMs. If allRotations is true, the
 // chain has all key rotation records, which only newer programs can read (rule C9).
-func (t *Tables) OriginUntil(contract string, untilMs int64, allRotations bool) (binding string, documents []string) {
+func (t *Tables) BindingAndChainUntil(
+	contract string,
+	untilMs int64,
+	allRotations bool,
+) (binding string, documents []string) {
 	c, ok := t.ContractOrShelved(contract) // also finds the contracts of a removed vendor
 	if !ok {
 		return "", nil

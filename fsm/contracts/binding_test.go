@@ -11,7 +11,7 @@ import (
 
 func checkOrigin(t TB, s *fsm.State, contract string, links int) {
 	t.Helper()
-	if _, got := s.View().Origin(contract); len(got) != links {
+	if _, got := s.View().BindingAndChain(contract); len(got) != links {
 		t.Fatalf("%d documents lead from the vendor to the cluster's key instead of %d", len(got), links)
 	}
 	CheckRestored(t, s)
@@ -72,8 +72,8 @@ func TestSuccessorsLeadToTheCurrentKey(t *testing.T) {
 	r.Must(RetireKeyBody(signed.KeyID(PublicKey(ClusterKey))))
 	checkOrigin(t, r.State, "acme", 0)
 	if x, _ := r.State.View().Contract("acme"); !x.BindingUnproven ||
-		x.BoundTo() != signed.KeyID(PublicKey(ClusterKey)) {
-		t.Errorf("the contract should say that nothing leads from %s: %+v", x.BoundTo(), x)
+		x.BoundKeyID() != signed.KeyID(PublicKey(ClusterKey)) {
+		t.Errorf("the contract should say that nothing leads from %s: %+v", x.BoundKeyID(), x)
 	}
 	checkOrigin(t, r.State, "late", 2)
 	// The proof is already broken, so an unbound revision is accepted.

@@ -27,9 +27,9 @@ type Contract struct {
 	Vendor string
 	// CachedKey caches the result of Key, to save a concatenation in each checkout. It is empty for the first vendor.
 	CachedKey string
-	// Own describes the company's shared resources, such as test rigs. Their contract has no signed Document
-	// (rule V4). It is nil in a vendor's contract.
-	Own *fsmpb.OwnSeats
+	// SharedResources describes the company's shared resources, such as test rigs. Their contract has no signed
+	// Document (rule V4). It is nil in a vendor's contract.
+	SharedResources *fsmpb.OwnSeats
 	// Users is Doc.Users as a sorted list: the number of named users in each area (a class of users).
 	Users base.Quantities
 	// ChosenGroup links a hosted customer's contracts that name no application. The named users of contracts with the
@@ -65,14 +65,14 @@ type Contract struct {
 	Backlog *fsmpb.Backlog
 	// ReducedAfterLease maps each product whose quantity a revision has reduced to the id of the last lease that was
 	// granted before the reduction (rule C4).
-	ReducedAfter base.Quantities
+	ReducedAfterLease base.Quantities
 	// Former is the last revision with an earlier start, or nil. A clock setback may bring it back (rule D5).
 	Former *fsmpb.ContractRecord
 	// customerID is the id of the hosted customer. It is empty if the id equals Doc.Customer.
 	customerID string
-	// Pooled is set once a pool has used the contract. If a shop then repeats its order, the seats are not put into a
-	// pool again, even if the first pool has been deleted.
-	Pooled bool
+	// UsedByPool is set once a pool has used the contract. If a shop then repeats its order, the seats are not put into
+	// a pool again, even if the first pool has been deleted.
+	UsedByPool bool
 	// Order is the latest order of a hosted customer that brought a revision, or nil (rule M11).
 	Order *fsmpb.Order
 	store.Hashed

@@ -18,7 +18,7 @@ func (t *Tables) Customer() string { return t.OnlyCustomer }
 
 // CustomerContracts returns a customer's contracts, sorted by key.
 func (t *Tables) CustomerContracts(customer string) (list []*Contract) {
-	for _, key := range store.NamesIn(t.ContractsByCustomer, customer) {
+	for _, key := range store.NamesOwnedBy(t.ContractsByCustomer, customer) {
 		c, _ := t.ContractTable.Get(key)
 		list = append(list, c)
 	}

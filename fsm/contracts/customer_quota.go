@@ -17,10 +17,10 @@ import (
 
 // The quotas for what a customer's own administrators create (rule M6). An operator can create more for them.
 const (
-	CustomerPools   = 100
-	CustomerTokens  = 100
-	CustomerGroups  = 100
-	CustomerMembers = 5000
+	MaxCustomerPools   = 100
+	MaxCustomerTokens  = 100
+	MaxCustomerGroups  = 100
+	MaxCustomerMembers = 5000
 	// MaxCustomers is how many customers can use up these quotas at the same time.
 	MaxCustomers = 1000
 )
@@ -28,19 +28,19 @@ const (
 // The quotas below apply no matter who sends the command, because an application's token need not name its customer.
 // MaxCustomerInstances is the exception.
 const (
-	CustomerInstances = 100
+	MaxCustomerInstances = 100
 	// MaxCustomerStagings and MaxCustomerStagedBytes limit the number and the total size of the account lists that a
 	// customer is uploading in parts.
 	MaxCustomerStagings    = 2
 	MaxCustomerStagedBytes = 8 << 20
 	// A customer may have BaseCustomerAccounts accounts, plus AccountsPerUser for each named user that their contracts
 	// grant. Blocked accounts count too.
-	CustomerAccounts = 10_000
-	AccountsPerUser  = 10
+	BaseCustomerAccounts = 10_000
+	AccountsPerUser      = 10
 	// MaxCustomerSessions limits the sessions on one shared seat or project token, unless its contract sets a limit.
-	CustomerSessions = 250
+	MaxCustomerSessions = 250
 	// MaxCustomerTickets limits a customer's tickets in all queues together.
-	CustomerTickets = 10_000
+	MaxCustomerTickets = 10_000
 	// CustomerUsageDivisor is a divisor: one customer's usage statistics may fill a twentieth of Settings.UsageLimit.
 	CustomerUsageDivisor = 20
 )
@@ -49,8 +49,8 @@ const (
 const (
 	MaxCustomerNotices       = 500
 	MaxCustomerRevokedTokens = 200
-	CustomerEndings          = 500 // reasons why leases were revoked
-	CustomerDenials          = 1000
+	MaxCustomerEndings       = 500 // reasons why leases were revoked
+	MaxCustomerDenials       = 1000
 )
 
 // SentByOperator reports whether the current command's sender is limited to neither a customer nor a site.
@@ -80,7 +80,7 @@ func ScaledQuota(quota, total, usedByOthers int) int {
 // customer's keys, the oldest first. full is true if there are at least quota of them. A new record must then displace
 // oldest.
 func OldestBetween[T any](index store.Index[T], from, to T, quota int) (oldest T, full bool) {
-	oldest, _ = index.From(from)
+	oldest, _ = index.FirstFrom(from)
 	count := 0
 	index.Keys.Ascend(from, func(k T) bool {
 		if !index.Less(k, to) {
@@ -117,7 +117,7 @@ func (t *Tables) hasOtherCustomer(customer string) bool {
 	k, ok := t.ContractsByCustomer.Keys.Min()
 	for ok && (k.Owner == customer || k.Owner == OwnVendor) {
 		// Skip to the next owner: appending a zero byte gives the lowest name after this one.
-		k, ok = t.ContractsByCustomer.From(store.OwnedName{Owner: k.Owner + "\x00"})
+		k, ok = t.ContractsByCustomer.FirstFrom(store.OwnedName{Owner: k.Owner + "\x00"})
 	}
 	return ok
 }
@@ -136,7 +136,7 @@ func (s *State) QuotaCustomer(contract string) string {
 // one, or nil if no quotas apply.
 func (s *State) QuotaContracts(contract string) []string {
 	if customer := s.QuotaCustomer(contract); customer != "" {
-		return store.NamesIn(s.ContractsByCustomer, customer)
+		return store.NamesOwnedBy(s.ContractsByCustomer, customer)
 	}
 	return nil
 }

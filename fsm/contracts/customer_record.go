@@ -82,7 +82,7 @@ func (t *Tables) CustomerID(name string) string {
 		return name
 	}
 	// In this index, Owner is the customer's name and Name is their id.
-	if k, ok := t.customerNames.From(store.OwnedName{Owner: name}); ok && k.Owner == name {
+	if k, ok := t.customerNames.FirstFrom(store.OwnedName{Owner: name}); ok && k.Owner == name {
 		return k.Name
 	}
 	return name
@@ -111,7 +111,7 @@ func (s *State) AssignCustomer(old, next *Contract) {
 	}
 	// Even without old, next may have an owner, because a restore copies contracts from the state that it replaces.
 	owner := next.Customer()
-	next.Pooled = old != nil && old.Pooled
+	next.UsedByPool = old != nil && old.UsedByPool
 	if old != nil {
 		owner = old.Customer()
 		next.Order = cmp.Or(next.Order, old.Order)

@@ -13,7 +13,7 @@ import (
 // has suspended or removed them, and whether they have gone from a trial to a purchase.
 
 // InactiveCustomer returns a contract's customer if it is suspended or removed, and otherwise nil.
-func (t *Tables) StoppedCustomer(contract string) *Customer {
+func (t *Tables) InactiveCustomer(contract string) *Customer {
 	if t.stoppedCustomers == 0 {
 		return nil // the usual case, which needs no lookup
 	}
@@ -26,7 +26,7 @@ func (t *Tables) StoppedCustomer(contract string) *Customer {
 
 // CustomerRefusal denies the seats of a contract whose customer is suspended or removed.
 func (t *Tables) CustomerRefusal(contract string) *fsmpb.Refusal {
-	customer := t.StoppedCustomer(contract)
+	customer := t.InactiveCustomer(contract)
 	switch {
 	case customer == nil:
 		return nil
@@ -49,7 +49,7 @@ func (c *Contract) isPurchased() bool { return c.Doc.TrialDays == 0 }
 
 // IsSupersededTrial reports whether a contract is a trial that a purchase takes over from without a gap (rule U3). The
 // purchase starts no later than the trial's end, and lasts beyond it.
-func (t *Tables) IsSuperseded(c *Contract) bool {
+func (t *Tables) IsSupersededTrial(c *Contract) bool {
 	if c.isPurchased() || !t.IsHosted(c.Customer()) {
 		return false
 	}
@@ -61,11 +61,11 @@ func (t *Tables) IsSuperseded(c *Contract) bool {
 
 // IsConvertedTrial reports whether a contract is a trial that has led to a purchase, with or without a gap. Either the
 // trial is superseded, or it has ended and a matching purchase is in force now.
-func (t *Tables) IsConverted(c *Contract) bool {
+func (t *Tables) IsConvertedTrial(c *Contract) bool {
 	if c.isPurchased() || !t.IsHosted(c.Customer()) {
 		return false
 	}
-	if t.IsSuperseded(c) {
+	if t.IsSupersededTrial(c) {
 		return true
 	}
 	replacesTrial := func(x *Contract) bool { return x.isPurchased() && x.InForce(t.Now) && grantsOverlap(x, c) }

@@ -97,7 +97,7 @@ func (t *Tables) PreviewContract(document, binding string, nowMs int64) (*Contra
 		return nil, err
 	}
 	c.BeginTrial(max(preview.Now.WallMs, c.StartMs())) // has no effect unless the contract is a trial
-	c.ApplyExtras(preview.Now.WallMs)
+	c.ApplyExtraSeats(preview.Now.WallMs)
 	return c, nil
 }
 

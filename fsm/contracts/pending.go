@@ -14,8 +14,8 @@ import (
 // MaxWaiting is the maximum number of revisions of one contract that can wait for their start (rule C3).
 const MaxWaiting = 8
 
-// Waiting lists the revisions that wait behind c, by their start.
-func (c *Contract) Waiting() (list []*Contract) {
+// PendingRevisions lists the revisions that wait behind c, by their start.
+func (c *Contract) PendingRevisions() (list []*Contract) {
 	for w := c.Next; w != nil; w = w.Next {
 		list = append(list, w)
 	}
@@ -61,7 +61,7 @@ func revisionsAround(present, next *Contract, nextWaits bool) (earlier, later []
 		earlier = append(earlier, present)
 	}
 	predecessor := present // the revision that next follows or replaces
-	for _, pending := range present.Waiting() {
+	for _, pending := range present.PendingRevisions() {
 		replacedByNext := pending.Doc.Revision == next.Doc.Revision || pending.StartMs() == next.StartMs()
 		switch {
 		case replacedByNext:
@@ -108,7 +108,7 @@ func (s *State) SetNextRevision(old, next *Contract) {
 
 // FilterPending drops the pending revisions of c for which keep returns false. It returns the stored contract.
 func (s *State) FilterPending(c *Contract, keep func(*Contract) bool) *Contract {
-	pending := c.Waiting()
+	pending := c.PendingRevisions()
 	oldCount := len(pending)
 	pending = slices.DeleteFunc(pending, func(w *Contract) bool { return !keep(w) })
 	if len(pending) < oldCount {

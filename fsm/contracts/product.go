@@ -27,7 +27,7 @@ func (c *Contract) ProductLine(product string) (signed.Product, bool) {
 }
 
 // ApplyExtraSeats sets the extra seats to those in force at wall time ms.
-func (c *Contract) ApplyExtras(ms int64) {
+func (c *Contract) ApplyExtraSeats(ms int64) {
 	c.ExtrasAppliedMs = ms
 	c.extraSeats = c.Doc.ExtraAt(time.UnixMilli(ms))
 }
@@ -85,7 +85,7 @@ func (s *State) NoteReductions(old, next *Contract) {
 	if !s.Follows(rules.BorrowsSurviveReductions) {
 		return
 	}
-	next.ReducedAfter = nil
+	next.ReducedAfterLease = nil
 	for _, name := range slices.Sorted(maps.Keys(next.Doc.Products)) {
 		oldLine, _ := old.ProductLine(name)
 		newLine, _ := next.ProductLine(name)
@@ -101,13 +101,13 @@ func (s *State) NoteReductions(old, next *Contract) {
 
 // lastLeaseBeforeReduction returns the id of the last lease that was granted before a product lost seats, or 0.
 func (c *Contract) lastLeaseBeforeReduction(product string) uint64 {
-	return c.ReducedAfter.Get(product)
+	return c.ReducedAfterLease.Get(product)
 }
 
 // noteLastLeaseBeforeReduction adds an entry to ReducedAfterLease, which serves as a sorted map from products to lease
 // ids. Products must be added in the order of their names.
 func (c *Contract) noteLastLeaseBeforeReduction(product string, leaseID uint64) {
-	c.ReducedAfter = append(c.ReducedAfter, base.Quantity{Name: product, N: leaseID})
+	c.ReducedAfterLease = append(c.ReducedAfterLease, base.Quantity{Name: product, N: leaseID})
 }
 
 // UnitsSuffix marks the usage meter that counts a product's units instead of its seats, as in "solver/units". No

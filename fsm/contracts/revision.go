@@ -58,7 +58,7 @@ func (s *State) notAboveHighestRefusal(present, incoming *Contract) *fsmpb.Refus
 	}
 	reusesNumber := revision == highest.Number && highest.contentHash != incoming.contentHash()
 	if reusesNumber {
-		nextFree := s.TopRevision(present) + 1
+		nextFree := s.HighestRevisionNumber(present) + 1
 		return refusals.New(refusals.RevisionConflict,
 			"contract", incoming.Key(), "revision", revision, "next", nextFree)
 	}
@@ -121,7 +121,7 @@ func (t *Tables) revisionToExceed(c *Contract) *Contract {
 }
 
 // HighestRevisionNumber returns the highest revision number of a contract, whether in effect, pending or replaced.
-func (t *Tables) TopRevision(c *Contract) uint64 {
+func (t *Tables) HighestRevisionNumber(c *Contract) uint64 {
 	return max(t.revisionToExceed(c).Doc.Revision, c.HighestReplaced.Number)
 }
 
@@ -136,7 +136,8 @@ func (s *State) RememberHighestRevision(old, incoming *Contract) {
 		replaced.contentHash = old.contentHash()
 	}
 	for _, candidate := range []signedRevision{old.HighestReplaced, replaced} {
-		if candidate.Number > s.TopRevision(incoming) && !s.VendorKeysOf(incoming.Vendor).Revoked(candidate.signer) {
+		if candidate.Number > s.HighestRevisionNumber(incoming) &&
+			!s.VendorKeysOf(incoming.Vendor).Revoked(candidate.signer) {
 			incoming.HighestReplaced = candidate
 		}
 	}

@@ -13,22 +13,22 @@ import (
 // maxShares is the maximum number of sites with a quota of one contract.
 const maxShares = 1000
 
-// Share is a site's quota of a contract, stored as a "share". It limits the named users that the
+// SiteQuota is a site's quota of a contract, stored as a "share". It limits the named users that the
 // site's instances may have in each area (a class of users), and the seats that its pools may have of each product
 // (rule P8). The limit is 0 for areas and products that it does not list. It is immutable.
-type Share struct {
+type SiteQuota struct {
 	Contract, Site  string
 	Areas, Products base.Quantities
 	store.Hashed
 }
 
 // Message implements store.Row.
-func (x *Share) Message(*store.Encoder) (store.RecordKind, store.Message) {
+func (x *SiteQuota) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindSiteQuota, x.Proto()
 }
 
 // Proto converts the quota to its record.
-func (x *Share) Proto() *fsmpb.ShareRecord {
+func (x *SiteQuota) Proto() *fsmpb.ShareRecord {
 	return &fsmpb.ShareRecord{
 		Contract: x.Contract,
 		Site:     x.Site,
@@ -38,8 +38,8 @@ func (x *Share) Proto() *fsmpb.ShareRecord {
 }
 
 // SiteQuotaFromProto converts the quota record of an outcome or snapshot.
-func ShareFromProto(r *fsmpb.ShareRecord) *Share {
-	return &Share{
+func SiteQuotaFromProto(r *fsmpb.ShareRecord) *SiteQuota {
+	return &SiteQuota{
 		Contract: r.GetContract(),
 		Site:     r.GetSite(),
 		Areas:    base.QuantitiesFromProto(r.GetAreas()),
@@ -49,21 +49,21 @@ func ShareFromProto(r *fsmpb.ShareRecord) *Share {
 
 // Revision returns a hash of the quota, by which a caller can detect a concurrent change. A nil quota has
 // store.AbsentRevision.
-func (x *Share) Revision() uint64 {
+func (x *SiteQuota) Revision() uint64 {
 	if x == nil {
 		return store.AbsentRevision
 	}
 	return store.RevisionOf(x.Proto())
 }
 
-// Shares returns the sites' quotas of a contract, sorted by site.
-func (t *Tables) Shares(contract string) []*Share {
+// SiteQuotasOfContract returns the sites' quotas of a contract, sorted by site.
+func (t *Tables) SiteQuotasOfContract(contract string) []*SiteQuota {
 	keyPrefix := store.NameKey(contract, "")
-	return slices.Collect(store.RowsUnder(t.ShareTable, keyPrefix))
+	return slices.Collect(store.RowsWithPrefix(t.ShareTable, keyPrefix))
 }
 
 // HasSiteQuota reports whether a site has a quota of a contract.
-func (t *Tables) HasShare(contract, site string) bool {
+func (t *Tables) HasSiteQuota(contract, site string) bool {
 	if t.ShareTable.Len() == 0 {
 		return false // this saves building the key
 	}
@@ -73,7 +73,7 @@ func (t *Tables) HasShare(contract, site string) bool {
 
 // CheckSiteQuota checks that a site's quota names only areas and products of contract c, and that c would not have more
 // than maxShares quotas.
-func (s *State) CheckSiteQuota(c *Contract, quota *Share) error {
+func (s *State) CheckSiteQuota(c *Contract, quota *SiteQuota) error {
 	for _, area := range quota.Areas {
 		if !c.Users.Has(area.Name) {
 			return fmt.Errorf("areas: contract %s has no area %s", quota.Contract, area.Name)
@@ -85,7 +85,7 @@ func (s *State) CheckSiteQuota(c *Contract, quota *Share) error {
 		}
 	}
 	_, known := s.ShareTable.Get(store.NameKey(quota.Contract, quota.Site))
-	if !known && len(s.Shares(quota.Contract)) >= maxShares {
+	if !known && len(s.SiteQuotasOfContract(quota.Contract)) >= maxShares {
 		return fmt.Errorf("site: this contract has reached its limit of %d sites with a quota", maxShares)
 	}
 	return nil
@@ -93,7 +93,7 @@ func (s *State) CheckSiteQuota(c *Contract, quota *Share) error {
 
 // ExceededRefusal refuses an increase that would take the site above its quota. Pass x.Areas as limits to check named
 // users, or x.Products to check seats. used is what the site has before the increase.
-func (x *Share) ExceededRefusal(limits, used, increase base.Quantities) *fsmpb.Refusal {
+func (x *SiteQuota) ExceededRefusal(limits, used, increase base.Quantities) *fsmpb.Refusal {
 	for _, added := range increase {
 		requested := used.Get(added.Name) + added.N
 		limit := limits.Get(added.Name)

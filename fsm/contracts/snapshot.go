@@ -20,11 +20,11 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		LinesMs:      c.ExtrasAppliedMs,
 		Former:       c.Former,
 		Backlog:      c.Backlog,
-		Own:          c.Own,
+		Own:          c.SharedResources,
 		Customer:     c.customerID,
-		Pooled:       c.Pooled,
+		Pooled:       c.UsedByPool,
 		Order:        c.Order,
-		ReducedAfter: c.ReducedAfter.Proto(),
+		ReducedAfter: c.ReducedAfterLease.Proto(),
 		Joined:       c.ChosenGroup,
 		UserGrant:    c.UserGrant,
 	}
@@ -43,7 +43,7 @@ func (c *Contract) savePending(r *fsmpb.ContractRecord) {
 	}
 	r.NextDocument = c.Next.Document
 	r.NextBinding = c.Next.Binding
-	for _, w := range c.Next.Waiting() {
+	for _, w := range c.Next.PendingRevisions() {
 		r.Later = append(r.Later, &fsmpb.ContractRecord{Document: w.Document, Binding: w.Binding})
 	}
 }
@@ -65,7 +65,7 @@ func (s *State) LoadContract(r *fsmpb.ContractRecord, put func(*Contract)) error
 // ContractFromRecord rebuilds a contract with its pending revisions, and verifies their documents again.
 func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	if r.Own != nil {
-		return NewOwnContract(r.Own), nil // the company's shared resources have no signed document
+		return NewResourceContract(r.Own), nil // the company's shared resources have no signed document
 	}
 	c, err := s.VerifyContract(r.Document, r.Binding)
 	if err != nil {
@@ -77,11 +77,11 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	c.Ended = r.Ended
 	c.Former = r.Former
 	c.Backlog = r.Backlog
-	c.ReducedAfter = base.QuantitiesFromProto(r.ReducedAfter)
+	c.ReducedAfterLease = base.QuantitiesFromProto(r.ReducedAfter)
 	c.customerID = r.Customer
-	c.Pooled = r.Pooled
+	c.UsedByPool = r.Pooled
 	c.Order = r.Order
-	c.ApplyExtras(r.LinesMs)
+	c.ApplyExtraSeats(r.LinesMs)
 	if r.TrialMs != 0 {
 		c.BeginTrial(r.TrialMs)
 	}

@@ -17,7 +17,7 @@ type Tables struct {
 	// ContractTable is keyed by Contract.Key.
 	ContractTable store.Table[string, *Contract]
 	// ShareTable holds the quotas that limit a site's use of a contract. It is keyed by contract and site.
-	ShareTable store.Table[string, *Share]
+	ShareTable store.Table[string, *SiteQuota]
 	// CustomerTable holds the hosted customers, whom a vendor serves from its own cluster. It is keyed by customer id.
 	CustomerTable store.Table[string, *Customer]
 
@@ -44,18 +44,18 @@ type Tables struct {
 // Each visits all tables and indexes, beginning with those of the embedded Tables.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
-	visit(store.Primary("vendorTable", &t.VendorTable))
-	visit(store.Primary("shelfTable", &t.ShelfTable))
-	visit(store.Primary("contractTable", &t.ContractTable))
-	visit(store.Primary("shareTable", &t.ShareTable))
-	visit(store.Primary("customerTable", &t.CustomerTable))
-	visit(store.Values("keyOwners", &t.KeyOwners))
-	visit(store.Keys("contractsByCustomer", &t.ContractsByCustomer, store.OwnedName.Less))
-	visit(store.Values("contractsByGroup", &t.contractsByGroup))
-	visit(store.Values("trials", &t.Trials))
-	visit(store.Keys("customerNames", &t.customerNames, store.OwnedName.Less))
-	visit(store.Values("customerRefs", &t.CustomerRefs))
-	visit(store.Total("stoppedCustomers", &t.stoppedCustomers))
+	visit(store.PrimaryTable("vendorTable", &t.VendorTable))
+	visit(store.PrimaryTable("shelfTable", &t.ShelfTable))
+	visit(store.PrimaryTable("contractTable", &t.ContractTable))
+	visit(store.PrimaryTable("shareTable", &t.ShareTable))
+	visit(store.PrimaryTable("customerTable", &t.CustomerTable))
+	visit(store.DerivedMap("keyOwners", &t.KeyOwners))
+	visit(store.DerivedIndex("contractsByCustomer", &t.ContractsByCustomer, store.OwnedName.Less))
+	visit(store.DerivedMap("contractsByGroup", &t.contractsByGroup))
+	visit(store.DerivedMap("trials", &t.Trials))
+	visit(store.DerivedIndex("customerNames", &t.customerNames, store.OwnedName.Less))
+	visit(store.DerivedMap("customerRefs", &t.CustomerRefs))
+	visit(store.DerivedValue("stoppedCustomers", &t.stoppedCustomers))
 }
 
 // State applies commands to the tables. It is not safe for concurrent use.

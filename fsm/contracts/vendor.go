@@ -162,7 +162,7 @@ func (t *Tables) HasVendorRecords() bool { return t.VendorTable.Len() > 0 }
 
 // VendorIDByName returns the id of the vendor with the given name, which may be OwnVendor. If there is
 // none, it returns the name and false.
-func (t *Tables) VendorNamed(name string) (id string, ok bool) {
+func (t *Tables) VendorIDByName(name string) (id string, ok bool) {
 	if vendor, ok := t.FindVendor(name); ok {
 		return vendor.ID, true
 	}

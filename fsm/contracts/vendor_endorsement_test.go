@@ -57,7 +57,7 @@ func TestEndorsementsModel(t *testing.T) {
 		if r.Do(BoundContractBody(t, doc, keys[signer], ClusterKey)).Refusal != nil {
 			return
 		}
-		binding, documents := CheckRestored(t, r.State).View().OriginUntil("acme", 0, true)
+		binding, documents := CheckRestored(t, r.State).View().BindingAndChainUntil("acme", 0, true)
 		for program := range keys {
 			if got := accepts(t, keys[program], binding, documents); got != leads[program][signer] {
 				t.Fatalf("the program with key %d accepts key %d: %v", program, signer, got)
@@ -74,7 +74,13 @@ func TestStolenKeyEndorsesItsReplacement(t *testing.T) {
 	r.Must(BoundContractBody(t, NewContract("acme", 1, map[string]uint64{"primary": 1}), fresh, ClusterKey))
 	r.MustFail(refusals.VendorKeyRevoked, RotationBody(t, KeyRotation(r.Now, NewKey(13), nil), stolen))
 	r.MustFail(refusals.VendorKeyRevoked, RotationBody(t, KeyRotation(r.Now, VendorKey, fresh), stolen))
-	if binding, documents := r.State.View().OriginUntil("acme", 0, true); accepts(t, stolen, binding, documents) {
+	if binding, documents := r.State.View().
+		BindingAndChainUntil("acme", 0, true); accepts(
+		t,
+		stolen,
+		binding,
+		documents,
+	) {
 		t.Fatal("nothing leads from the stolen key to the new one")
 	}
 
@@ -89,7 +95,7 @@ func TestStolenKeyEndorsesItsReplacement(t *testing.T) {
 	}{{plain, 1}, {older, 2}, {plain, 2}, {later, 1}, {older, 1}} {
 		r.Must(RotationBody(t, step.statement, stolen))
 		checkOrigin(t, r.State, "acme", step.links)
-		binding, documents := r.State.View().OriginUntil("acme", 0, true)
+		binding, documents := r.State.View().BindingAndChainUntil("acme", 0, true)
 		if !accepts(t, stolen, binding, documents) || !accepts(t, fresh, binding, documents) {
 			t.Fatalf("a program is locked out by %v", documents)
 		}

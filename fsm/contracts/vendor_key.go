@@ -154,7 +154,7 @@ func (s *State) markVendorKeyRevoked(key *base.VendorKey, signer string) {
 	if !key.Revoked() {
 		key.RevokedMs = s.Now.WallMs
 		key.RevokedBy = s.Actor
-		key.RevokedWith = signer
+		key.RevokedWithKeyID = signer
 	}
 }
 
@@ -163,7 +163,13 @@ func (s *State) markVendorKeyRevoked(key *base.VendorKey, signer string) {
 func (s *State) newVendorKeyEntry(
 	key ed25519.PublicKey, document string, statement *signed.Statement, signer string,
 ) base.VendorKey {
-	entry := base.VendorKey{Key: key, Name: statement.Name, AddedMs: s.Now.WallMs, AddedBy: s.Actor, AddedWith: signer}
+	entry := base.VendorKey{
+		Key:            key,
+		Name:           statement.Name,
+		AddedMs:        s.Now.WallMs,
+		AddedBy:        s.Actor,
+		AddedWithKeyID: signer,
+	}
 	if statement.Limits != nil {
 		entry.LimitsDocument = strings.TrimSpace(document)
 		entry.LimitsStatement = statement

@@ -178,8 +178,8 @@ func TestVendorKeysTellWhoChangedThem(t *testing.T) {
 	keys := r.State.View().VendorKeys()
 	keys[0].Endorsements = nil
 	want := []base.VendorKey{
-		{Key: PublicKey(NewKey(5)), Name: "added", AddedMs: r.Now.UnixMilli(), AddedBy: Actor, AddedWith: id},
-		{Key: PublicKey(VendorKey), RevokedMs: r.Now.UnixMilli(), RevokedBy: Actor, RevokedWith: id},
+		{Key: PublicKey(NewKey(5)), Name: "added", AddedMs: r.Now.UnixMilli(), AddedBy: Actor, AddedWithKeyID: id},
+		{Key: PublicKey(VendorKey), RevokedMs: r.Now.UnixMilli(), RevokedBy: Actor, RevokedWithKeyID: id},
 	}
 	if fmt.Sprint(keys) != fmt.Sprint(want) {
 		t.Errorf("%v\ninstead of %v", keys, want)

@@ -54,7 +54,7 @@ func (j *job) matchedSeats() uint64 { return j.Held.Count - j.unmatchedSeats }
 // syncLeases brings a pool's leases up to date with a feature's status lines and log events. It returns the sorted
 // keys of the lines.
 func (s *State) syncLeases(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb.LogEvent) (keys []uint64) {
-	all, known, newLines := classifyLines(f.Lines, s.SightingOf(p).GetLines())
+	all, known, newLines := classifyLines(f.Lines, s.LastObservation(p).GetLines())
 	jobs, expired, external := s.leasesByKind(p)
 
 	// Match the lines with licet's own leases.
@@ -127,7 +127,7 @@ func (s *State) leasesByKind(p *seats.Pool) (jobs, expired []*job, external []*s
 		switch {
 		case !l.IsExternal():
 			jobs = append(jobs, &job{Lease: l, requester: s.HolderOf(p, l), unmatchedSeats: l.Held.Count})
-		case l.Holder != [seats.HolderSize]byte{}:
+		case l.HandleHash != [seats.HandleHashSize]byte{}:
 			expired = append(expired, &job{Lease: l, unmatchedSeats: l.Held.Count})
 		default:
 			external = append(external, l)
@@ -146,7 +146,7 @@ func matchKnownLines(jobs []*job, known map[uint64][]*statusLine) {
 	}
 	var withSeatsLeft []pair
 	for _, j := range jobs {
-		for _, previous := range j.Lines() {
+		for _, previous := range j.StatusLines() {
 			line := j.rematch(previous, known)
 			if line != nil {
 				withSeatsLeft = append(withSeatsLeft, pair{j, line})
@@ -181,16 +181,16 @@ func (j *job) rematch(previous *fsmpb.LineSeats, known map[uint64][]*statusLine)
 func (s *State) matchLeftoverLines(p *seats.Pool, jobs []*job, all []*statusLine, external []*seats.Lease) {
 	if !s.Follows(rules.ObservationsSayMore) {
 		// Earlier revisions of the rules give leftover lines only to jobs that have lost a line.
-		keptItsLines := func(j *job) bool { return seats.SeatsOfLines(j.Lines()) <= j.matchedSeats() }
+		keptItsLines := func(j *job) bool { return seats.SeatsOfLines(j.StatusLines()) <= j.matchedSeats() }
 		jobs = slices.DeleteFunc(slices.Clone(jobs), keptItsLines)
 	}
 	if s.Follows(rules.OldLinesFillNoNewJobs) {
-		lastLease := s.SightingOf(p).GetLastLease()
+		lastLease := s.LastObservation(p).GetLastLease()
 		jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *job) bool { return j.ID > lastLease })
 	}
 	wasExternal := map[uint64]bool{}
 	for _, l := range external {
-		wasExternal[l.Lines()[0].Key] = true // each of these leases has exactly one line
+		wasExternal[l.StatusLines()[0].Key] = true // each of these leases has exactly one line
 	}
 	leftover := slices.DeleteFunc(slices.Clone(all), func(x *statusLine) bool {
 		return x.unmatchedSeats == 0 || wasExternal[x.Key]
@@ -280,7 +280,7 @@ func (s *State) shrinkExpiredJob(p *seats.Pool, j *job, limit uint64) uint64 {
 	}
 	s.RemoveLease(p, j.Lease, seats.CauseReturned)
 	if count > 0 {
-		s.AddExternalLease(p, &seats.Lease{User: j.User, Client: j.Client, Holder: j.Holder}, lines...)
+		s.AddExternalLease(p, &seats.Lease{User: j.User, Client: j.Client, HandleHash: j.HandleHash}, lines...)
 	}
 	return count
 }
@@ -289,11 +289,11 @@ func (s *State) shrinkExpiredJob(p *seats.Pool, j *job, limit uint64) uint64 {
 func (s *State) storeLines(j *job) {
 	lines := j.mergedLines(j.Held.Count)
 	equal := func(a, b *fsmpb.LineSeats) bool { return a.Key == b.Key && a.Seats == b.Seats }
-	if slices.EqualFunc(lines, j.Lines(), equal) {
+	if slices.EqualFunc(lines, j.StatusLines(), equal) {
 		return
 	}
 	next := store.Edit(j.Lease)
-	next.SetLines(lines)
+	next.SetStatusLines(lines)
 	s.ReplaceLease(j.Lease, next)
 }
 
@@ -315,7 +315,7 @@ func diffExternalLeases(
 		missing[holder]++
 	}
 	for _, l := range old {
-		holder := externalHolder{key: l.Lines()[0].Key, seats: l.Held.Count, user: l.User, client: l.Client}
+		holder := externalHolder{key: l.StatusLines()[0].Key, seats: l.Held.Count, user: l.User, client: l.Client}
 		if missing[holder] > 0 {
 			missing[holder]--
 		} else {

@@ -136,7 +136,7 @@ func (s *State) logReadUntilMs(cmd *fsmpb.Observe) int64 {
 // program that checks out from licet as well as from the server.
 func (s *State) jobLogins(p *seats.Pool) map[uint64]bool {
 	logins := map[uint64]bool{}
-	for _, login := range s.SightingOf(p).GetJobs() {
+	for _, login := range s.LastObservation(p).GetJobs() {
 		logins[login] = true
 	}
 	for _, l := range s.LeasesByAge(p) {

@@ -205,7 +205,10 @@ func TestMonitoredPoolIsChosenLast(t *testing.T) {
 	x.do(x.observation(""))
 	alone := chosen()
 	own := &fsmpb.Pool{
-		Name: "fem", Contract: contracts.OwnContract("fem"), Size: 1, Products: []*fsmpb.PoolProduct{{Name: "fem"}},
+		Name:     "fem",
+		Contract: contracts.ResourceContractKey("fem"),
+		Size:     1,
+		Products: []*fsmpb.PoolProduct{{Name: "fem"}},
 	}
 	x.do(PoolBody(own, true))
 	if got := fmt.Sprint(alone, chosen()); got != "[cae.fem] [fem]" {

@@ -184,14 +184,14 @@ func (s *State) storeObservation(p *seats.Pool, f *fsmpb.ObservedFeature, validF
 		SeenMs:  s.Now.WallMs,
 		UntilMs: s.Now.LeaseMs() + int64(validFor)*1000,
 		Lines:   lineKeys,
-		Cursor:  s.SightingOf(p).GetCursor(),
+		Cursor:  s.LastObservation(p).GetCursor(),
 	}
 	if s.Follows(rules.OldLinesFillNoNewJobs) {
 		// Remember the newest lease, because a job that starts later can't own any of these status lines.
 		next.LastLease = s.Counters.LastLease
 	}
 	next.CountsSessions = s.Follows(rules.LoggedSessionsShareSeats) && s.usesSeatPerSession(p, f)
-	s.SetSighting(p, next)
+	s.SetObservation(p, next)
 }
 
 // ignorePool stops monitoring a pool, and keeps its settings in case the feature is monitored again (rule O10).

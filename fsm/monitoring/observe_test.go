@@ -62,7 +62,12 @@ func TestJobCountsOnce(t *testing.T) {
 	s := newState()
 	observe(t, s, status(0))
 	ask := &fsmpb.Checkout{
-		Pool: "flex.cad", Product: "cad", User: "ann", Client: "pc", Count: 1, Holder: make([]byte, seats.HolderSize),
+		Pool:    "flex.cad",
+		Product: "cad",
+		User:    "ann",
+		Client:  "pc",
+		Count:   1,
+		Holder:  make([]byte, seats.HandleHashSize),
 	}
 	outcome := new(fsmpb.Outcome)
 	s.Checkout(outcome, ask)

@@ -30,7 +30,7 @@ func (s *State) usesSeatPerSession(p *seats.Pool, f *fsmpb.ObservedFeature) bool
 	}
 	if len(holders) == len(f.GetLines()) {
 		// Nobody has two sessions on one host, so this report can't tell. Keep the previous answer.
-		return s.SightingOf(p).GetCountsSessions()
+		return s.LastObservation(p).GetCountsSessions()
 	}
 	return listedSeats <= f.InUse
 }

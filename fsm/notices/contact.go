@@ -61,7 +61,7 @@ func (t *Tables) contactOf(contract string) (address string, overridden bool) {
 	if r, ok := t.ContactTable.Get(contract); ok {
 		return r.Address, true
 	}
-	if contracts.IsOwn(contract) {
+	if contracts.IsResourceContract(contract) {
 		// The contract stands for the company's own shared resources, such as test rigs, and comes from no vendor.
 		return t.Meta.Settings.OperatorAddress, false
 	}

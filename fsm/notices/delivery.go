@@ -51,11 +51,11 @@ type Delivery struct {
 	Attempts uint64
 	SinceMs  int64
 	// NextAttemptMs is the earliest time for the next attempt. DoneMs is when the delivery succeeded or was given up.
-	NextMs, DoneMs int64
+	NextAttemptMs, DoneMs int64
 	// Reason says why the last attempt failed.
 	Reason string
-	// Test is true if the notification is a test. Snapshots don't store it.
-	Test bool
+	// IsTest is true if the notification is a test. Snapshots don't store it.
+	IsTest bool
 	store.Hashed
 }
 
@@ -74,7 +74,7 @@ func (d *Delivery) Proto() *fsmpb.DeliveryRecord {
 		State:    d.State,
 		Attempts: d.Attempts,
 		SinceMs:  d.SinceMs,
-		NextMs:   d.NextMs,
+		NextMs:   d.NextAttemptMs,
 		DoneMs:   d.DoneMs,
 		Reason:   d.Reason,
 	}
@@ -83,16 +83,16 @@ func (d *Delivery) Proto() *fsmpb.DeliveryRecord {
 // DeliveryFromProto converts the delivery record of an outcome or snapshot.
 func DeliveryFromProto(r *fsmpb.DeliveryRecord) *Delivery {
 	return &Delivery{
-		ID:       r.GetId(),
-		Notice:   r.GetNotice(),
-		Address:  r.GetAddress(),
-		Webhook:  r.GetWebhook(),
-		State:    r.GetState(),
-		Attempts: r.GetAttempts(),
-		SinceMs:  r.GetSinceMs(),
-		NextMs:   r.GetNextMs(),
-		DoneMs:   r.GetDoneMs(),
-		Reason:   r.GetReason(),
+		ID:            r.GetId(),
+		Notice:        r.GetNotice(),
+		Address:       r.GetAddress(),
+		Webhook:       r.GetWebhook(),
+		State:         r.GetState(),
+		Attempts:      r.GetAttempts(),
+		SinceMs:       r.GetSinceMs(),
+		NextAttemptMs: r.GetNextMs(),
+		DoneMs:        r.GetDoneMs(),
+		Reason:        r.GetReason(),
 	}
 }
 
@@ -114,7 +114,7 @@ func (d *Delivery) Receiver() string {
 	if d.Webhook != "" {
 		name = "webhook " + d.Webhook
 	}
-	if d.Test {
+	if d.IsTest {
 		return "test of " + name
 	}
 	return name
@@ -122,7 +122,7 @@ func (d *Delivery) Receiver() string {
 
 // countsAsDead reports whether the delivery counts in DeadDeliveries. Tests don't count, because their sender has
 // already seen the failure.
-func (d *Delivery) countsAsDead() bool { return d.State == DeliveryDead && !d.Test }
+func (d *Delivery) countsAsDead() bool { return d.State == DeliveryDead && !d.IsTest }
 
 // setDelivery stores a delivery, and updates Outbox and DeadDeliveries.
 func (s *State) setDelivery(d *Delivery) {
@@ -202,7 +202,7 @@ func checkReceiver(address, webhook string) error {
 
 // NextUnpostedNotice returns the first notification whose deliveries have not been created, or nil.
 func (t *Tables) NextUnpostedNotice() (next *Notice) {
-	t.NoticeTable.Rows.Ascend(t.Counters.LastPosted+1, func(_ uint64, n *Notice) bool {
+	t.NoticeTable.Rows.Ascend(t.Counters.LastPostedNotice+1, func(_ uint64, n *Notice) bool {
 		next = n
 		return false
 	})
@@ -234,14 +234,14 @@ func (s *State) PostNotice(n *Notice) {
 func (s *State) addDelivery(n *Notice, address, webhook string) {
 	s.Counters.LastDelivery++
 	s.setDelivery(&Delivery{
-		ID:      s.Counters.LastDelivery,
-		Notice:  n.ID,
-		Address: address,
-		Webhook: webhook,
-		State:   DeliveryWaiting,
-		SinceMs: s.Now.WallMs,
-		NextMs:  s.Now.WallMs,
-		Test:    n.Kind == NoticeTest,
+		ID:            s.Counters.LastDelivery,
+		Notice:        n.ID,
+		Address:       address,
+		Webhook:       webhook,
+		State:         DeliveryWaiting,
+		SinceMs:       s.Now.WallMs,
+		NextAttemptMs: s.Now.WallMs,
+		IsTest:        n.Kind == NoticeTest,
 	})
 }
 
@@ -272,7 +272,7 @@ func (s *State) NoteDelivery(o *fsmpb.Outcome, cmd *fsmpb.NoteDelivery) {
 		// A receiver may ask for a longer pause, but not beyond the end of RetryPeriodMs.
 		remainingMs := d.SinceMs + RetryPeriodMs - s.Now.WallMs
 		requestedMs := min(cmd.PauseMs, remainingMs)
-		d.NextMs = s.Now.WallMs + max(pauseAfter(d.Attempts), requestedMs)
+		d.NextAttemptMs = s.Now.WallMs + max(pauseAfter(d.Attempts), requestedMs)
 	}
 	s.setDelivery(d)
 }
@@ -297,7 +297,7 @@ func (s *State) ResendDelivery(o *fsmpb.Outcome, cmd *fsmpb.ResendDelivery) {
 	d.State = DeliveryWaiting
 	d.Attempts = 0
 	d.SinceMs = s.Now.WallMs
-	d.NextMs = s.Now.WallMs
+	d.NextAttemptMs = s.Now.WallMs
 	d.DoneMs = 0
 	d.Reason = ""
 	s.setDelivery(d)
@@ -327,7 +327,7 @@ func (s *State) LoadDelivery(r *fsmpb.DeliveryRecord) error {
 	if err != nil || !known || d.ID > s.Counters.LastDelivery {
 		return store.Damaged(fmt.Errorf("delivery %d (notification %d exists: %t): %w", d.ID, d.Notice, known, err))
 	}
-	d.Test = n.Kind == NoticeTest
+	d.IsTest = n.Kind == NoticeTest
 	s.setDelivery(d)
 	return nil
 }

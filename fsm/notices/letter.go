@@ -43,7 +43,7 @@ func (t *Tables) DueLetters(nowMs int64, limit int, inFlight ...*Letter) []*Lett
 		if first == nil {
 			break
 		}
-		if first.NextMs <= nowMs {
+		if first.NextAttemptMs <= nowMs {
 			notice, _ := t.NoticeTable.Get(first.Notice)
 			webhook, _ := t.WebhookTable.Get(first.Webhook)
 			letter := &Letter{Delivery: first, Cluster: t.Meta.ClusterID, Notice: notice, To: webhook}
@@ -74,7 +74,7 @@ func (l *Letter) canSendWith(others []*Letter, limit int) bool {
 	sameCustomer := 0
 	for _, other := range others {
 		// Tests count as going to a receiver of their own, so that they don't wait for real notifications.
-		sameReceiver := other.Address == l.Address && other.Webhook == l.Webhook && other.Test == l.Test
+		sameReceiver := other.Address == l.Address && other.Webhook == l.Webhook && other.IsTest == l.IsTest
 		if sameReceiver {
 			return false
 		}
@@ -93,12 +93,12 @@ func (l *Letter) canSendWith(others []*Letter, limit int) bool {
 
 // Attempt is the result of one attempt to send a delivery.
 type Attempt struct {
-	Delivered bool
-	Hopeless  bool
+	Delivered         bool
+	FailedPermanently bool
 	// PauseMs is the pause that the receiver asked for, or 0.
 	PauseMs int64
-	// Gone is the webhook's URL if the webhook answered that it wants no more notifications.
-	Gone string
+	// UnsubscribedURL is the webhook's URL if the webhook answered that it wants no more notifications.
+	UnsubscribedURL string
 	// Reason tells people what went wrong and what to do about it. It may contain text from the receiver.
 	Reason string
 }
@@ -119,9 +119,9 @@ func (a Attempt) Command(delivery uint64) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_NoteDelivery{NoteDelivery: &fsmpb.NoteDelivery{
 		Delivery:  delivery,
 		Delivered: a.Delivered,
-		Hopeless:  a.Hopeless,
+		Hopeless:  a.FailedPermanently,
 		Reason:    reason,
 		PauseMs:   a.PauseMs,
-		Gone:      a.Gone,
+		Gone:      a.UnsubscribedURL,
 	}}}
 }

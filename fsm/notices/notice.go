@@ -318,7 +318,7 @@ func (t *Tables) IsNoticeIrrelevant(n *Notice) bool {
 		return false
 	}
 	c := t.ContractNamed(n.Contract)
-	if t.IsSuperseded(c) {
+	if t.IsSupersededTrial(c) {
 		return true
 	}
 	return c.Doc.TrialDays > 0 && n.Days > trialReminderDays

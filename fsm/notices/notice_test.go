@@ -67,7 +67,7 @@ func TestTestsAndRealNotificationsDoNotWaitForEachOther(t *testing.T) {
 	r.Must(PostBody(&fsmpb.PostNotices{Nodes: []*fsmpb.NodeSubject{{Node: "n2", LostMs: 1}}}))
 	r.Restart()
 	WantNotices(t, "due", dueDeliveries(r), "1 webhook ops", "2 webhook ops")
-	r.Must(notices.Attempt{Reason: "403", Hopeless: true}.Command(1))
+	r.Must(notices.Attempt{Reason: "403", FailedPermanently: true}.Command(1))
 	r.Must(notices.Attempt{Reason: "403"}.Command(2))
 	r.Must(SendTestBody("", "ops"))
 	r.PostNotices()
@@ -114,17 +114,25 @@ func TestWebhookEnds(t *testing.T) {
 	}
 	ended := func(want bool) {
 		t.Helper()
-		if w := r.State.View().Webhooks()[0]; (w.EndedMs != 0) != want {
-			t.Errorf("ended: %d, want %t", w.EndedMs, want)
+		if w := r.State.View().Webhooks()[0]; (w.DisabledMs != 0) != want {
+			t.Errorf("ended: %d, want %t", w.DisabledMs, want)
 		}
 		CheckRestored(t, r.State)
 	}
 	r.Must(WebhookBody("ops", url))
 	lost("n2")
-	r.Must(notices.Attempt{Hopeless: true, Reason: "gone", Gone: "https://other.example.com/"}.Command(1))
+	r.Must(
+		notices.Attempt{
+			FailedPermanently: true,
+			Reason:            "gone",
+			UnsubscribedURL:   "https://other.example.com/",
+		}.Command(
+			1,
+		),
+	)
 	ended(false)
 	lost("n3")
-	r.Must(notices.Attempt{Hopeless: true, Reason: "gone", Gone: url}.Command(2))
+	r.Must(notices.Attempt{FailedPermanently: true, Reason: "gone", UnsubscribedURL: url}.Command(2))
 	ended(true)
 	lost("n4")
 	WantNotices(t, "due of a webhook that has ended", dueDeliveries(r))
@@ -134,7 +142,7 @@ func TestWebhookEnds(t *testing.T) {
 	r.Must(notices.Attempt{Delivered: true}.Command(3))
 	ended(false)
 	lost("n5")
-	r.Must(notices.Attempt{Hopeless: true, Reason: "gone", Gone: url}.Command(4))
+	r.Must(notices.Attempt{FailedPermanently: true, Reason: "gone", UnsubscribedURL: url}.Command(4))
 	ended(true)
 	r.Must(WebhookBody("ops", url))
 	ended(false)
@@ -154,7 +162,7 @@ func TestDeliveriesAreGivenUp(t *testing.T) {
 			t.Fatal("it is never given up")
 		}
 		r.Must(notices.Attempt{Reason: "no answer"}.Command(1))
-		pause := time.UnixMilli(one().NextMs).Sub(r.Now)
+		pause := time.UnixMilli(one().NextAttemptMs).Sub(r.Now)
 		pauses = append(pauses, pause)
 		r.Now = r.Now.Add(max(pause, 0))
 	}
@@ -169,7 +177,14 @@ func TestDeliveriesAreGivenUp(t *testing.T) {
 	WantNotices(t, "due of what is dead", dueDeliveries(r))
 	r.Must(ResendBody(1))
 	WantNotices(t, "due of what is sent again", dueDeliveries(r), "1 mail a@example.com")
-	r.Must(notices.Attempt{Hopeless: true, Reason: "no such\naddress" + strings.Repeat("é", plain.MaxNote)}.Command(1))
+	r.Must(
+		notices.Attempt{
+			FailedPermanently: true,
+			Reason:            "no such\naddress" + strings.Repeat("é", plain.MaxNote),
+		}.Command(
+			1,
+		),
+	)
 	if d := one(); d.State != notices.DeliveryDead || d.Attempts != 1 ||
 		!strings.HasPrefix(d.Reason, "no such address") || len(d.Reason) > plain.MaxNote {
 		t.Errorf("after a refusal: %+v", d)

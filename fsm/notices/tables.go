@@ -32,13 +32,13 @@ type Tables struct {
 // them.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
-	visit(store.Primary("noticeTable", &t.NoticeTable))
-	visit(store.Primary("contactTable", &t.ContactTable))
-	visit(store.Primary("webhookTable", &t.WebhookTable))
-	visit(store.Primary("deliveryTable", &t.DeliveryTable))
-	visit(store.Keys("noticesOf", &t.noticesOf, store.OwnedID.Less))
-	visit(store.Keys("outbox", &t.Outbox, store.OwnedID.Less))
-	visit(store.Total("deadDeliveries", &t.DeadDeliveries))
+	visit(store.PrimaryTable("noticeTable", &t.NoticeTable))
+	visit(store.PrimaryTable("contactTable", &t.ContactTable))
+	visit(store.PrimaryTable("webhookTable", &t.WebhookTable))
+	visit(store.PrimaryTable("deliveryTable", &t.DeliveryTable))
+	visit(store.DerivedIndex("noticesOf", &t.noticesOf, store.OwnedID.Less))
+	visit(store.DerivedIndex("outbox", &t.Outbox, store.OwnedID.Less))
+	visit(store.DerivedValue("deadDeliveries", &t.DeadDeliveries))
 }
 
 // State applies commands to the tables. It is not safe for concurrent use.

@@ -32,7 +32,7 @@ type Webhook struct {
 	Kinds []NoticeKind
 	// ChangedMs and DisabledMs are wall clock milliseconds. DisabledMs is when licet disabled the webhook, because it
 	// answered that it wants no more notifications. It is 0 while the webhook is enabled.
-	ChangedMs, EndedMs int64
+	ChangedMs, DisabledMs int64
 	store.Hashed
 }
 
@@ -44,17 +44,17 @@ func (w *Webhook) Message(*store.Encoder) (store.RecordKind, store.Message) {
 // Proto converts the webhook for an outcome or snapshot.
 func (w *Webhook) Proto() *fsmpb.WebhookRecord {
 	kinds := lists.Map(w.Kinds, func(kind NoticeKind) string { return string(kind) })
-	return &fsmpb.WebhookRecord{Name: w.Name, Url: w.URL, Kinds: kinds, ChangedMs: w.ChangedMs, EndedMs: w.EndedMs}
+	return &fsmpb.WebhookRecord{Name: w.Name, Url: w.URL, Kinds: kinds, ChangedMs: w.ChangedMs, EndedMs: w.DisabledMs}
 }
 
 // WebhookFromProto converts the webhook record of an outcome or snapshot.
 func WebhookFromProto(r *fsmpb.WebhookRecord) *Webhook {
 	return &Webhook{
-		Name:      r.GetName(),
-		URL:       r.GetUrl(),
-		Kinds:     sortedKinds(r.GetKinds()),
-		ChangedMs: r.GetChangedMs(),
-		EndedMs:   r.GetEndedMs(),
+		Name:       r.GetName(),
+		URL:        r.GetUrl(),
+		Kinds:      sortedKinds(r.GetKinds()),
+		ChangedMs:  r.GetChangedMs(),
+		DisabledMs: r.GetEndedMs(),
 	}
 }
 
@@ -67,7 +67,7 @@ func (w *Webhook) Revision() uint64 {
 	r := w.Proto()
 	// Leave out the URL's secret path, or an auditor could test guesses against the hash. A new path still changes the
 	// hash, through ChangedMs.
-	r.Url = HostsOnly(w.URL)
+	r.Url = StripURLPaths(w.URL)
 	r.EndedMs = 0 // being disabled doesn't count as being replaced
 	return store.RevisionOf(r)
 }
@@ -78,7 +78,7 @@ func (w *Webhook) receives(n *Notice) bool {
 		// A test or an addressed notification goes only to the webhook that it names, even a disabled one.
 		return n.Webhook == w.Name
 	}
-	if w.EndedMs != 0 {
+	if w.DisabledMs != 0 {
 		return false
 	}
 	return len(w.Kinds) == 0 || slices.Contains(w.Kinds, n.Kind)
@@ -162,13 +162,13 @@ func (s *State) updateWebhookAfterAttempt(name string, cmd *fsmpb.NoteDelivery) 
 		return
 	}
 	w := store.Edit(old)
-	enabled := old.EndedMs == 0
+	enabled := old.DisabledMs == 0
 	unsubscribedURL := cmd.Gone // empty unless the receiver answered that it wants no more
 	switch {
 	case enabled && unsubscribedURL == old.URL:
-		w.EndedMs = s.Now.WallMs
+		w.DisabledMs = s.Now.WallMs
 	case !enabled && cmd.Delivered:
-		w.EndedMs = 0
+		w.DisabledMs = 0
 	default:
 		return
 	}
@@ -191,21 +191,21 @@ func (t *Tables) Webhooks() []*Webhook { return t.WebhookTable.Rows.Values() }
 // WithheldPath replaces the secret part of a webhook's URL in a backup.
 const WithheldPath = "/withheld-from-backup"
 
-// Withheld reports whether the webhook was restored from a backup without its full URL.
-func (w *Webhook) Withheld() bool { return strings.HasSuffix(w.URL, WithheldPath) }
+// HasWithheldURL reports whether the webhook was restored from a backup without its full URL.
+func (w *Webhook) HasWithheldURL() bool { return strings.HasSuffix(w.URL, WithheldPath) }
 
 // webhookResult builds the outcome. It cuts the URL down to its host, to keep the secret part out of the audit trail.
 func (s *State) webhookResult(w *Webhook) *fsmpb.Outcome_Webhook {
 	shown := w.Proto()
 	if s.Meta.Rules >= rules.Revision3 {
-		shown.Url = HostsOnly(shown.Url)
+		shown.Url = StripURLPaths(shown.Url)
 	}
 	return &fsmpb.Outcome_Webhook{Webhook: shown}
 }
 
 // StripURLPaths cuts each https URL in a text down to its host. The rest of a webhook's URL is secret,
 // because anybody who knows it can post there.
-func HostsOnly(text string) string {
+func StripURLPaths(text string) string {
 	const schemeAndHost = "$1"
 	return base.URLWithPath.ReplaceAllString(text, schemeAndHost)
 }

@@ -54,7 +54,7 @@ func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 	update.resizeFollowing(pools)
 	for _, name := range update.changedPools {
 		p, _ := s.PoolTable.Get(name)
-		s.CheckQueuesAround(p)
+		s.DropImpossibleTicketsAround(p)
 		update.recordChange(p)
 	}
 	s.FollowMarks = nil
@@ -66,11 +66,11 @@ func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 func collectMarkedPurchases(t *seats.Tables, marks []seats.FollowMark, added map[string][]string) (customers []string) {
 	for _, mark := range marks {
 		c := t.ContractNamed(mark.Contract)
-		if c == nil || c.Own != nil {
+		if c == nil || c.SharedResources != nil {
 			continue // the mark names a pool, or the built-in contract of shared resources, which nobody has bought
 		}
 		customers = append(customers, c.Customer())
-		added[mark.Contract] = append(added[mark.Contract], mark.Added...)
+		added[mark.Contract] = append(added[mark.Contract], mark.AddedProducts...)
 	}
 	return customers
 }
@@ -143,8 +143,10 @@ func (u *poolUpdate) pruneContracts(next *seats.Pool) {
 func (u *poolUpdate) poolNeedsContract(p *seats.Pool, c *contracts.Contract) bool {
 	// A new revision may count a product's seats in a way that this pool can't serve. The contract then stays in this
 	// pool until the product has another pool.
-	withoutPool := Unpooled(u.Tables, c)
-	belongsHere := func(product string) bool { return u.Serves(p, c, product) || slices.Contains(withoutPool, product) }
+	withoutPool := UnpooledProducts(u.Tables, c)
+	belongsHere := func(product string) bool {
+		return u.TakesProductFrom(p, c, product) || slices.Contains(withoutPool, product)
+	}
 	if !c.HasEnded(u.Now) && slices.ContainsFunc(productNames(p), belongsHere) {
 		return true
 	}
@@ -155,8 +157,8 @@ func (u *poolUpdate) poolNeedsContract(p *seats.Pool, c *contracts.Contract) boo
 // replacePool stores next as a new revision of old.
 func (u *poolUpdate) replacePool(old, next *seats.Pool) {
 	u.noteChange(old.Name, old)
-	next.Revision = u.Counters.LastWrite + 1 // the number of this command's audit entry
-	u.Redefine(old, next)
+	next.Revision = u.Counters.LastAuditRow + 1 // the number of this command's audit entry
+	u.RedefinePool(old, next)
 }
 
 // noteChange remembers a pool as it was before the command first changed it. old is nil for a new pool.
@@ -172,12 +174,12 @@ func (u *poolUpdate) noteChange(name string, old *seats.Pool) {
 func (u *poolUpdate) recordChange(p *seats.Pool) {
 	old := u.formerVersions[p.Name]
 	if old == nil {
-		u.Recorder.AddFollowed(p.Proto())
+		u.Recorder.AddResizedPool(p.Proto())
 		return
 	}
 	known := func(x *fsmpb.PoolProduct) bool { return old.Product(x.Name) != nil }
 	addedProducts := slices.DeleteFunc(slices.Clone(p.Products), known)
-	u.Recorder.AddFollowed(&fsmpb.PoolRecord{FormerSize: old.Size, Stock: p.Stock, Pool: &fsmpb.Pool{
+	u.Recorder.AddResizedPool(&fsmpb.PoolRecord{FormerSize: old.Size, Stock: p.Stock, Pool: &fsmpb.Pool{
 		Name:          p.Name,
 		Size:          p.Size,
 		ValidUntilMs:  p.ValidUntilMs,
@@ -192,13 +194,13 @@ func (u *poolUpdate) recordChange(p *seats.Pool) {
 // a pool no longer has all their seats once they have grown.
 func StartFollowing(s *seats.State, customer string) {
 	for _, p := range s.CustomerPools(customer) {
-		if p.Follow == nil && !p.Deleting && !contracts.IsOwn(p.Contract) && hasAllSeats(s.Tables, p) {
+		if p.Follow == nil && !p.Deleting && !contracts.IsResourceContract(p.Contract) && hasAllSeats(s.Tables, p) {
 			next := editableCopy(p)
 			next.Follow = new(true)
 			// Unlike replacePool, keep the pool's revision. This also runs when the cluster adopts new rules, which can
 			// be part of a command that edits this pool and expects the old revision (rule E4).
-			s.Redefine(p, next)
-			s.MarkFollowers(seats.FollowMark{Pool: p.Name})
+			s.RedefinePool(p, next)
+			s.SchedulePoolUpdate(seats.FollowMark{Pool: p.Name})
 		}
 	}
 }
@@ -212,7 +214,7 @@ func hasAllSeats(t *seats.Tables, p *seats.Pool) bool {
 	}
 	var granted uint64
 	for _, c := range counted {
-		if len(Unpooled(t, c)) > 0 {
+		if len(UnpooledProducts(t, c)) > 0 {
 			return false
 		}
 		// Products that are paid for with the same units share one line of the contract, which counts only once.

@@ -101,7 +101,7 @@ func currentProductLimit(p *seats.Pool, product string) uint64 {
 // boughtFor returns how much of a product has been bought with a pool's contracts.
 func boughtFor(t *seats.Tables, p *seats.Pool, product string) (n uint64) {
 	for _, c := range t.ContractsOfPool(p) {
-		if t.Serves(p, c, product) {
+		if t.TakesProductFrom(p, c, product) {
 			n += boughtAt(c, product, t.Now.WallMs)
 		}
 	}

@@ -27,7 +27,7 @@ import (
 // MarkRevision tells Settle that a new revision of a contract has come into force, and which products the revision
 // adds. old is the previous revision, or nil for a new contract.
 func MarkRevision(s *seats.State, old, next *contracts.Contract) {
-	mark := seats.FollowMark{Contract: next.Key(), Added: Products(next.Doc), Order: next.Order}
+	mark := seats.FollowMark{Contract: next.Key(), AddedProducts: Products(next.Doc), Order: next.Order}
 	if old != nil {
 		wasOrdered := next.Order.GetRevision() >= next.Doc.Revision // the shop has sent this revision or a later one
 		mark.EndsTrial = isTrial(old) && !isTrial(next) && wasOrdered
@@ -41,9 +41,12 @@ func MarkRevision(s *seats.State, old, next *contracts.Contract) {
 	// If the previous revision had ended, all products count as added.
 	if old != nil && !old.HasEnded(s.Now) {
 		oldProducts := Products(old.Doc)
-		mark.Added = slices.DeleteFunc(mark.Added, func(name string) bool { return slices.Contains(oldProducts, name) })
+		mark.AddedProducts = slices.DeleteFunc(
+			mark.AddedProducts,
+			func(name string) bool { return slices.Contains(oldProducts, name) },
+		)
 	}
-	s.MarkFollowers(mark)
+	s.SchedulePoolUpdate(mark)
 }
 
 // MarkOrder records the order whose revision has just been loaded, and marks it for delivery. old is the contract as
@@ -62,7 +65,7 @@ func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Ord
 	current.Order.Pool = lastNamedPool
 	s.ContractState(s.Current).SetContract(current)
 	endsTrial := old != nil && isTrial(old) && !isTrial(current)
-	s.MarkFollowers(seats.FollowMark{Contract: current.Key(), Order: order, EndsTrial: endsTrial})
+	s.SchedulePoolUpdate(seats.FollowMark{Contract: current.Key(), Order: order, EndsTrial: endsTrial})
 }
 
 // yieldToLaterOrder changes an order that has arrived after a later one, whose size and expiry take precedence. loaded
@@ -101,7 +104,7 @@ func (u *poolUpdate) deliverOrder(mark seats.FollowMark, added []string) *fsmpb.
 	if refusal := pl.applyOrderToCurrentPools(mark.EndsTrial); refusal != nil {
 		return refusal
 	}
-	hasNoPool := len(Unpooled(u.Tables, c)) == len(Products(c.Doc))
+	hasNoPool := len(UnpooledProducts(u.Tables, c)) == len(Products(c.Doc))
 	if hasNoPool {
 		added = Products(c.Doc) // every product needs a pool, and not only the new ones
 	}
@@ -142,7 +145,7 @@ func (pl *placement) applyOrderToCurrentPools(endsTrial bool) *fsmpb.Refusal {
 			pl.liftSizeAndExpiry(p, next)
 		}
 		applyOrder(next, pl.order)
-		if _, err := seats.NormalPool(next.Pool); err != nil {
+		if _, err := seats.NormalisePool(next.Pool); err != nil {
 			return refusals.BadInput(err)
 		}
 		pl.replacePool(p, next)
@@ -154,7 +157,7 @@ func (pl *placement) applyOrderToCurrentPools(endsTrial bool) *fsmpb.Refusal {
 // It prefers the pool that the order names.
 func (pl *placement) currentPools() (own []*seats.Pool) {
 	for _, product := range Products(pl.contract.Doc) {
-		lacksContract := func(p *seats.Pool) bool { return !pl.Serves(p, pl.contract, product) }
+		lacksContract := func(p *seats.Pool) bool { return !pl.TakesProductFrom(p, pl.contract, product) }
 		pools := slices.DeleteFunc(pl.candidatePools(product), lacksContract)
 		named := slices.IndexFunc(pools, func(p *seats.Pool) bool { return p.Name == pl.order.Pool })
 		if named >= 0 {

@@ -57,7 +57,7 @@ func (u *poolUpdate) placeContracts(customer string, added map[string][]string) 
 		}
 		pl := u.newPlacement(c)
 		pl.joinPools()
-		wasPooledOrOrdered := c.Pooled || c.Order != nil
+		wasPooledOrOrdered := c.UsedByPool || c.Order != nil
 		if u.IsHosted(customer) && wasPooledOrOrdered {
 			// There is no caller to return an error to. The function Shortfalls reports seats that got no pool.
 			_ = pl.createPools(pl.productsNeedingPool(added[c.Key()]))
@@ -66,12 +66,12 @@ func (u *poolUpdate) placeContracts(customer string, added map[string][]string) 
 }
 
 func (u *poolUpdate) needsPools(c *contracts.Contract) bool {
-	isFromVendor := c.Own == nil // Own is set for the company's shared resources
+	isFromVendor := c.SharedResources == nil // Own is set for the company's shared resources
 	return isFromVendor && !c.HasEnded(u.Now) && !customerIsRemoved(u.Tables, c)
 }
 
 func customerIsRemoved(t *seats.Tables, c *contracts.Contract) bool {
-	stopped := t.StoppedCustomer(c.Key())
+	stopped := t.InactiveCustomer(c.Key())
 	return stopped != nil && stopped.State == contracts.Removed
 }
 
@@ -81,7 +81,7 @@ func customerIsRemoved(t *seats.Tables, c *contracts.Contract) bool {
 //   - An administrator has removed it from its pool. It is left out.
 func (pl *placement) productsNeedingPool(added []string) []string {
 	pools := pl.ContractPools(pl.contract.Key())
-	return slices.DeleteFunc(Unpooled(pl.Tables, pl.contract), func(product string) bool {
+	return slices.DeleteFunc(UnpooledProducts(pl.Tables, pl.contract), func(product string) bool {
 		isNeeded := slices.Contains(added, product) || len(poolsWithProduct(pools, product)) > 0
 		return !isNeeded
 	})
@@ -129,12 +129,12 @@ func (pl *placement) compareCandidates(a, b *seats.Pool) int {
 // joinPools puts the contract's products into existing pools where it can. The first pass places the products that
 // some pool already lists. The second pass places the others, which then prefer the pools of the first pass.
 func (pl *placement) joinPools() {
-	for _, product := range Unpooled(pl.Tables, pl.contract) {
+	for _, product := range UnpooledProducts(pl.Tables, pl.contract) {
 		if pools := pl.candidatePools(product); len(poolsWithProduct(pools, product)) > 0 {
 			pl.joinBestPool(pools, product)
 		}
 	}
-	for _, product := range Unpooled(pl.Tables, pl.contract) {
+	for _, product := range UnpooledProducts(pl.Tables, pl.contract) {
 		if pools := pl.candidatePools(product); len(poolsWithProduct(pools, product)) == 0 {
 			pl.joinBestPool(pools, product)
 		}
@@ -143,7 +143,10 @@ func (pl *placement) joinPools() {
 
 // isPooled reports whether any pool takes seats of a product from contract c.
 func (pl *placement) isPooled(c *contracts.Contract, product string) bool {
-	return slices.ContainsFunc(pl.ContractPools(c.Key()), func(p *seats.Pool) bool { return pl.Serves(p, c, product) })
+	return slices.ContainsFunc(
+		pl.ContractPools(c.Key()),
+		func(p *seats.Pool) bool { return pl.TakesProductFrom(p, c, product) },
+	)
 }
 
 // joinBestPool adds the contract to the first pool that can take the product. It also adds the contract to that pool's
@@ -228,10 +231,10 @@ func (pl *placement) poolWithContract(p *seats.Pool, product string) (*seats.Poo
 		return nil, refusal
 	}
 	pl.pruneContracts(next)
-	if _, err := seats.NormalPool(next.Pool); err != nil {
+	if _, err := seats.NormalisePool(next.Pool); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	if !pl.Serves(next, pl.contract, product) {
+	if !pl.TakesProductFrom(next, pl.contract, product) {
 		return nil, refusals.BadInput(fmt.Errorf("pool: %s counts the seats of %s differently", p.Name, product))
 	}
 	return next, nil

@@ -24,11 +24,11 @@ func Products(doc *signed.Contract) []string {
 	return slices.DeleteFunc(names, isCurrency)
 }
 
-// Unpooled returns the products of a contract that no pool takes from it.
-func Unpooled(t *seats.Tables, c *contracts.Contract) []string {
+// UnpooledProducts returns the products of a contract that no pool takes from it.
+func UnpooledProducts(t *seats.Tables, c *contracts.Contract) []string {
 	pools := t.ContractPools(c.Key())
 	hasPool := func(product string) bool {
-		return slices.ContainsFunc(pools, func(p *seats.Pool) bool { return t.Serves(p, c, product) })
+		return slices.ContainsFunc(pools, func(p *seats.Pool) bool { return t.TakesProductFrom(p, c, product) })
 	}
 	return slices.DeleteFunc(Products(c.Doc), hasPool)
 }

@@ -35,7 +35,7 @@ func ShortfallsAt(t *seats.Tables, customer string, ms int64) (list []Shortfall)
 	// purchases lists the contracts by "VENDOR PRODUCT". Built-in contracts (Own) are not purchases.
 	purchases := map[string][]*contracts.Contract{}
 	for _, c := range t.CustomerContracts(customer) {
-		if c.Own != nil || customerIsRemoved(t, c) || c.HasEnded(t.Now) {
+		if c.SharedResources != nil || customerIsRemoved(t, c) || c.HasEnded(t.Now) {
 			continue
 		}
 		for _, product := range Products(c.Doc) {
@@ -86,7 +86,7 @@ func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product strin
 		bought := boughtAt(c, product, ms)
 		shortfall.Bought += bought
 		shortfall.Contracts = append(shortfall.Contracts, c.Key())
-		unrelated := func(p *seats.Pool) bool { return !t.Serves(p, c, product) }
+		unrelated := func(p *seats.Pool) bool { return !t.TakesProductFrom(p, c, product) }
 		pools := slices.DeleteFunc(t.ContractPools(c.Key()), unrelated)
 		if len(pools) == 0 {
 			shortfall.Unpooled = append(shortfall.Unpooled, c.Key())

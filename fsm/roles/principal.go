@@ -63,7 +63,7 @@ func LicenseeOf(serial uint64) Principal {
 
 // DenialReason returns the reason why the principal lacks a right, or "" if it has the right. It doesn't check whether
 // a particular object, such as a pool, is within the principal's scope.
-func (p Principal) WhyNot(r Right) string {
+func (p Principal) DenialReason(r Right) string {
 	switch {
 	case r == MaySeeNames && p.Scope.Names:
 		return "" // --names adds this right, whatever the role
@@ -109,7 +109,7 @@ func (p Principal) Scoped() bool {
 func (p Principal) MayRevoke() bool {
 	// A client token that isn't bound to one user can claim any user's name.
 	isSharedClient := p.Role == Client && p.Scope.User == ""
-	return p.WhyNot(MayEndSeats) == "" && !isSharedClient
+	return p.DenialReason(MayEndSeats) == "" && !isSharedClient
 }
 
 // MayChoose reports whether a Choice is within the principal's scope. A checkout that names no pool has a Choice,

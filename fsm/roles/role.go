@@ -43,18 +43,18 @@ const (
 	// the caller's own token.
 	MaySelf Right = "self"
 	// MayReadMetrics reads metrics.
-	MayMeasure Right = "measure"
+	MayReadMetrics Right = "measure"
 	// MayRead reads cluster-wide data: members, settings, the audit trail, notifications and backups.
 	MayRead Right = "read"
 	// MayAdminister changes cluster-wide data: members, settings, gossip keys and contact
 	// addresses. It also restores backups and profiles a node.
 	MayAdminister Right = "administer"
 	// MayReadGroups reads groups and the list of blocked people, and MayManageGroups changes groups (scoped).
-	MayReadGroups Right = "read-groups"
-	MayKeepGroups Right = "keep-groups"
+	MayReadGroups   Right = "read-groups"
+	MayManageGroups Right = "keep-groups"
 	// MayReadTokens lists API tokens, and MayManageTokens creates and revokes them (scoped).
-	MayReadTokens Right = "read-tokens"
-	MayMakeTokens Right = "tokens"
+	MayReadTokens   Right = "read-tokens"
+	MayManageTokens Right = "tokens"
 	// MayReadPeople collects all that is stored about a person, and MayForget erases it (scoped).
 	MayReadPeople Right = "read-people"
 	MayForget     Right = "forget"
@@ -83,7 +83,7 @@ const (
 	// MayManageInstances creates, resizes and removes instances (scoped).
 	MayManageInstances Right = "manage-instances"
 	// MayManageAccounts changes an instance's named users (scoped).
-	MayKeepAccounts Right = "keep-accounts"
+	MayManageAccounts Right = "keep-accounts"
 	// MayActivate activates an instance and reports its counts (scoped).
 	MayActivate Right = "activate"
 	// MayReadPool reads a pool (scoped).
@@ -108,7 +108,7 @@ const (
 	// MayReadVendorKeys lists the vendors and their keys (scoped).
 	MayReadVendorKeys Right = "read-vendor-keys"
 	// MayReadSiteQuotas reads the sites' quotas of a contract (scoped).
-	MayReadShares Right = "read-shares"
+	MayReadSiteQuotas Right = "read-shares"
 	// MaySell places the orders of hosted customers, and suspends and resumes them.
 	MaySell Right = "sell"
 )
@@ -116,37 +116,37 @@ const (
 // rights lists the rights of each role. Root has all rights.
 var rights = map[Role][]Right{
 	Operator: {
-		MaySelf, MayMeasure, MayRead, MayAdminister, MayList,
-		MayReadGroups, MayKeepGroups, MayReadTokens, MayMakeTokens, MayReadPeople, MayForget, MayBlockPeople,
-		MayReadContracts, MayLoadContracts, MayReadVendorKeys, MayReadShares, MaySell,
+		MaySelf, MayReadMetrics, MayRead, MayAdminister, MayList,
+		MayReadGroups, MayManageGroups, MayReadTokens, MayManageTokens, MayReadPeople, MayForget, MayBlockPeople,
+		MayReadContracts, MayLoadContracts, MayReadVendorKeys, MayReadSiteQuotas, MaySell,
 		MayReadRequests, MayOpenRequests, MayCloseRequests,
-		MayReadInstance, MayReadKey, MayReadPermit, MayLogIn, MayManageInstances, MayKeepAccounts, MayActivate,
+		MayReadInstance, MayReadKey, MayReadPermit, MayLogIn, MayManageInstances, MayManageAccounts, MayActivate,
 		MayReadPool, MayReadUse, MayManagePools, MayObserve,
 		MayListSeats, MayReadSeats, MayHaveSeats, MayEndSeats,
 		MayReport, MaySeeNames,
 	},
 	SiteOperator: {
-		MaySelf, MayList, MayReadShares, MayReport,
-		MayReadInstance, MayReadKey, MayReadPermit, MayLogIn, MayManageInstances, MayKeepAccounts, MayActivate,
+		MaySelf, MayList, MayReadSiteQuotas, MayReport,
+		MayReadInstance, MayReadKey, MayReadPermit, MayLogIn, MayManageInstances, MayManageAccounts, MayActivate,
 		MayReadPool, MayReadUse, MayManagePools,
 		MayListSeats, MayReadSeats, MayHaveSeats, MayEndSeats,
 	},
 	Auditor: {
-		MaySelf, MayMeasure, MayRead, MayList,
+		MaySelf, MayReadMetrics, MayRead, MayList,
 		MayReadGroups, MayReadTokens, MayReadPeople,
-		MayReadContracts, MayReadVendorKeys, MayReadShares, MayReadRequests,
+		MayReadContracts, MayReadVendorKeys, MayReadSiteQuotas, MayReadRequests,
 		MayReadInstance, MayReadPermit,
 		MayReadPool, MayReadUse, MayListSeats, MayReadSeats,
 		MayReport, MaySeeNames,
 	},
-	Instance: append([]Right{MayReadKey, MayKeepAccounts, MayActivate, MayOpenRequests}, readOnlyRights...),
+	Instance: append([]Right{MayReadKey, MayManageAccounts, MayActivate, MayOpenRequests}, readOnlyRights...),
 	Licensee: {MayReadKey, MayReadPermit, MayActivate, MayOpenRequests, MayReadRequests},
 	Client:   {MaySelf, MayReadPool, MayReadSeats, MayHaveSeats, MayEndSeats},
 	Vendor: {
 		MaySelf, MayReadVendorKeys, MayChangeVendorKeys, MayReadContracts, MayLoadContracts,
 		MayReadRequests, MayCloseRequests,
 	},
-	Scraper: {MayMeasure},
+	Scraper: {MayReadMetrics},
 }
 
 // readOnlyRights lists the rights of a read-only instance token. It lacks MayReadKey, because the license
@@ -184,7 +184,7 @@ var CustomerRights = []Right{MayReadContracts, MayReadRequests, MayOpenRequests,
 // WholeCustomerRights lists the further rights of such a site operator, unless they are also limited to a site
 // (rules M3, M4, R4).
 var WholeCustomerRights = []Right{
-	MayReadGroups, MayKeepGroups, MayReadTokens, MayMakeTokens, MayReadPeople, MayForget, MayBlockPeople,
+	MayReadGroups, MayManageGroups, MayReadTokens, MayManageTokens, MayReadPeople, MayForget, MayBlockPeople,
 }
 
 // Has reports whether the role has a right, within its scope.

@@ -20,13 +20,13 @@ func TestScopeChangesRights(t *testing.T) {
 		{Instance, Scope{Instance: 1, ReadOnly: true}, MayReadKey, false},
 		{SiteOperator, Scope{Site: "lyon"}, MayReadContracts, false},
 		{SiteOperator, Scope{Site: "lyon", Customer: "acme"}, MayReadContracts, true},
-		{SiteOperator, Scope{Site: "lyon", Customer: "acme"}, MayMakeTokens, false},
-		{SiteOperator, Scope{Customer: "acme"}, MayMakeTokens, true},
+		{SiteOperator, Scope{Site: "lyon", Customer: "acme"}, MayManageTokens, false},
+		{SiteOperator, Scope{Customer: "acme"}, MayManageTokens, true},
 		{SiteOperator, Scope{Customer: "acme"}, MayReadPeople, false}, // R5
 		{SiteOperator, Scope{Customer: "acme", Names: true}, MayReadPeople, true},
 	} {
 		p := Principal{Role: x.role, Scope: x.scope}
-		if reason := p.WhyNot(x.right); (reason == "") != x.want {
+		if reason := p.DenialReason(x.right); (reason == "") != x.want {
 			t.Errorf("%+v: the reason is %q", x, reason)
 		}
 	}

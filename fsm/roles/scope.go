@@ -15,7 +15,7 @@ import (
 const MaxTokenPools = 64
 
 // MaxRequestGroups is the maximum number of groups in a request or in a token.
-const MaxGroupsAsked = 64
+const MaxRequestGroups = 64
 
 // Scope limits what a role can access. Each role uses only some of the fields, and the others must be empty.
 type Scope struct {
@@ -151,7 +151,7 @@ func (s Scope) CheckTexts() error {
 		)
 	}
 	errs = append(errs,
-		plain.CheckRange("number of groups", uint64(len(s.Groups)), 0, MaxGroupsAsked),
+		plain.CheckRange("number of groups", uint64(len(s.Groups)), 0, MaxRequestGroups),
 		plain.CheckList("groups", s.Groups, plain.CheckGroup),
 		plain.CheckOptional(plain.CheckLine, "user", s.User),
 	)

@@ -176,7 +176,7 @@ func (t *Tables) borrowFitsAt(c *contracts.Contract, needed base.Quantity, ms in
 	if !limited {
 		return true
 	}
-	inUseNow := t.ContractDraw(c.Key(), needed.Name).Used
+	inUseNow := t.UseOfLine(c.Key(), needed.Name).Used
 	if inUseNow+needed.N <= allowed {
 		return true // it fits even if all seats stay in use, so the borrows needn't be counted
 	}

@@ -62,7 +62,7 @@ func (t *Tables) endIsRecorded(l *Lease) bool {
 func (t *Tables) borrowerHasEndingSince(l *Lease, user string) bool {
 	borrower := hashBorrower(l.Pool, l.Product, user, l.machineKey())
 	// The index is sorted by borrower and then by lease id. From returns the first key at or after its argument.
-	first, ok := t.endedBorrows.From(PoolKey{group: borrower, ID: l.ID})
+	first, ok := t.endedBorrows.FirstFrom(PoolKey{group: borrower, ID: l.ID})
 	return ok && first.group == borrower
 }
 
@@ -224,7 +224,7 @@ func (r *Request) findSeatsForForgotten(token *signed.Borrow) bool {
 	if refusal != nil || r.pool.Monitoring != nil {
 		return false
 	}
-	isResourcePool := r.contract.Own != nil
+	isResourcePool := r.contract.SharedResources != nil
 	if isResourcePool && !r.canKeepResources() {
 		return false
 	}
@@ -246,7 +246,7 @@ func (r *Request) canKeepResources() bool {
 	numbers := lists.SortedSet(slices.Clone(r.Ask.Replaces.GetSeatNumbers()))
 	var replacedNumbers []uint32
 	if r.reusedLease != nil {
-		replacedNumbers = r.reusedLease.Numbers()
+		replacedNumbers = r.reusedLease.ResourceNumbers()
 	}
 	for _, n := range numbers {
 		seat := r.pool.resourceNumbered(n)

@@ -53,7 +53,7 @@ func (r *Request) extendAfterReduction() bool {
 // lineExceedsLimit reports whether more of a contract's line is in use than the contract allows now.
 func (t *Tables) lineExceedsLimit(c *contracts.Contract, line string) bool {
 	allowed, limited := c.LimitAt(line, t.Now.WallMs)
-	return limited && t.ContractDraw(c.Key(), line).Used > allowed
+	return limited && t.UseOfLine(c.Key(), line).Used > allowed
 }
 
 // onlyExtends reports whether the request asks for the very seats that its machine has borrowed, on the same terms.
@@ -68,7 +68,7 @@ func (r *Request) onlyExtends() bool {
 		return false
 	}
 	preventsExtension := func(c *contracts.Contract) bool {
-		if c.Own != nil {
+		if c.SharedResources != nil {
 			return true // this is the built-in contract of shared resources, and not a vendor's
 		}
 		unitsPerSeatChanged := c.Doc.Terms[old.Product].Cost != old.Held.Charge.GetCost()
@@ -86,7 +86,10 @@ func (r *Request) extensionEndsMs(c *contracts.Contract, line base.Quantity, unt
 	old := r.reusedLease
 	// ReducedAfter has the id of the last lease that was granted before a line was reduced. Lease ids only grow.
 	// The reduced line may be the product, or the units that its seats cost.
-	lastIDBeforeReduction := max(c.ReducedAfter.Get(old.Product), c.ReducedAfter.Get(old.Held.Charge.GetUnits()))
+	lastIDBeforeReduction := max(
+		c.ReducedAfterLease.Get(old.Product),
+		c.ReducedAfterLease.Get(old.Held.Charge.GetUnits()),
+	)
 	competes := func(l *Lease) bool { return l.ID > lastIDBeforeReduction && l.ID != old.ID }
 	lastMs := old.EndsMs - 1 // the last moment of the present borrow
 	if !r.poolHasRoomForExtension(lastMs, competes) {

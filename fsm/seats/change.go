@@ -52,12 +52,12 @@ const (
 // ChangeRecorder adds what a command does to seats to its outcome, for the audit trail and for reports. The zero
 // value records nothing.
 type ChangeRecorder struct {
-	// Out is the outcome of the command, or of the current item of a bulk command. It is nil if recording is off.
-	Out *fsmpb.Outcome
+	// Outcome is the outcome of the command, or of the current item of a bulk command. It is nil if recording is off.
+	Outcome *fsmpb.Outcome
 	// Bytes estimates the size of the changes so far.
 	Bytes int
-	// BodyLost is true if the command is too long for its audit entry.
-	BodyLost bool
+	// CommandTooLong is true if the command is too long for its audit entry.
+	CommandTooLong bool
 	// queueReason is the code of the denial for which a request is about to get a ticket.
 	queueReason string
 	// checkedInMs is set while a lease of a monitored license server is being ended. It is the time of the check-in
@@ -67,8 +67,8 @@ type ChangeRecorder struct {
 
 // SwitchTo records further changes in the outcome of an item of a bulk command, if recording is on.
 func (x *ChangeRecorder) SwitchTo(item *fsmpb.Outcome) {
-	if x.Out != nil {
-		x.Out = item
+	if x.Outcome != nil {
+		x.Outcome = item
 	}
 }
 
@@ -86,28 +86,28 @@ func (x *ChangeRecorder) add() *fsmpb.SeatChange {
 	})
 	switch {
 	case x.Bytes >= maxChangeBytes:
-		x.Out.SeatChangesOmitted++
-	case x.Out.SeatChanges == nil:
+		x.Outcome.SeatChangesOmitted++
+	case x.Outcome.SeatChanges == nil:
 		storage.list[0] = &storage.change
-		x.Out.SeatChanges = storage.list[:]
+		x.Outcome.SeatChanges = storage.list[:]
 	default:
-		x.Out.SeatChanges = append(x.Out.SeatChanges, &storage.change)
+		x.Outcome.SeatChanges = append(x.Outcome.SeatChanges, &storage.change)
 	}
 	return &storage.change
 }
 
-// AddFollowed records a pool that was changed automatically to match its contracts, if recording is on.
-func (x *ChangeRecorder) AddFollowed(p *fsmpb.PoolRecord) {
-	if x.Out == nil {
+// AddResizedPool records a pool that was changed automatically to match its contracts, if recording is on.
+func (x *ChangeRecorder) AddResizedPool(p *fsmpb.PoolRecord) {
+	if x.Outcome == nil {
 		return
 	}
 	size := p.SizeVT()
 	if x.Bytes+size > maxChangeBytes {
-		x.Out.SeatChangesOmitted++
+		x.Outcome.SeatChangesOmitted++
 		return
 	}
 	x.Bytes += size
-	x.Out.Followed = append(x.Out.Followed, p)
+	x.Outcome.Followed = append(x.Outcome.Followed, p)
 }
 
 // addSize adds an estimate of a change's size to Bytes, which is cheaper than encoding the change.
@@ -119,7 +119,7 @@ func (x *ChangeRecorder) addSize(c *fsmpb.SeatChange) {
 
 // recordGrant records a new lease. It leaves out the names, which are in the command's result.
 func (s *State) recordGrant(r *Request, l *Lease) {
-	if s.Recorder.Out == nil {
+	if s.Recorder.Outcome == nil {
 		return
 	}
 	c := s.Recorder.add()
@@ -136,7 +136,7 @@ func (s *State) recordGrant(r *Request, l *Lease) {
 // recordLease records what happens to a lease after its grant. taken is negative if seats are freed. It skips
 // standby leases, which don't count as usage.
 func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lease, taken int64) {
-	if s.Recorder.Out == nil || l.Standby() != nil {
+	if s.Recorder.Outcome == nil || l.Standby() != nil {
 		return
 	}
 	c := s.Recorder.add()
@@ -159,7 +159,7 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lea
 
 // recordTicketChange records a new ticket, or an offer that was made or withdrawn.
 func (s *State) recordTicketChange(old, next *Ticket, taken int64) {
-	if s.Recorder.Out == nil {
+	if s.Recorder.Outcome == nil {
 		return
 	}
 	switch {
@@ -175,7 +175,7 @@ func (s *State) recordTicketChange(old, next *Ticket, taken int64) {
 }
 
 func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticket *Ticket, taken int64) {
-	if s.Recorder.Out != nil {
+	if s.Recorder.Outcome != nil {
 		c := s.Recorder.add()
 		c.Event = event
 		c.Cause = cause
@@ -187,7 +187,7 @@ func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticke
 
 // recordTicketMove records that a ticket belongs to another pool from now on.
 func (s *State) recordTicketMove(ticket *Ticket) {
-	if o := s.Recorder.Out; o.GetTicket() != nil && s.Follows(rules.QueuesAreServedLast) {
+	if o := s.Recorder.Outcome; o.GetTicket() != nil && s.Follows(rules.QueuesAreServedLast) {
 		// An abbreviated change takes its pool from the result, which is about to name the new pool. Fill in the
 		// change's names now, so that it keeps the old pool.
 		o.SeatChanges = SeatChanges(o)
@@ -197,7 +197,7 @@ func (s *State) recordTicketMove(ticket *Ticket) {
 
 // recordConversion records that a project frees the token of one product and takes that of another.
 func (s *State) recordConversion(r *Request, from *Holding) {
-	if s.Recorder.Out == nil {
+	if s.Recorder.Outcome == nil {
 		return
 	}
 	record := func(product string, taken int64) {
@@ -219,8 +219,8 @@ func (s *State) recordConversion(r *Request, from *Holding) {
 
 // recordRequest copies a request into the outcome. It is for requests that the audit entry's command doesn't show.
 func (s *State) recordRequest(ask *fsmpb.Checkout) {
-	if s.Recorder.Out != nil && s.Recorder.Out.Ask == nil {
-		s.Recorder.Out.Ask = PublicAsk(ask)
+	if s.Recorder.Outcome != nil && s.Recorder.Outcome.Ask == nil {
+		s.Recorder.Outcome.Ask = PublicAsk(ask)
 	}
 }
 
@@ -317,7 +317,7 @@ func AskOf(body *fsmpb.Body, o *fsmpb.Outcome) *fsmpb.Checkout {
 // its lease says all that it asked for.
 func (s *State) recordLongRequest(ask *fsmpb.Checkout, granted bool) {
 	leaseShowsRequest := granted && !ask.GetQueue() && ask.GetBorrowDays() == 0
-	if s.Recorder.BodyLost && !leaseShowsRequest {
+	if s.Recorder.CommandTooLong && !leaseShowsRequest {
 		s.recordRequest(ask)
 	}
 }

@@ -20,9 +20,9 @@ import (
 // The rules have revisions, so that old log entries keep their outcomes. Current rules offer free seats to the queues
 // at the end of each command. Earlier rules do so at each call of WakePool, which otherwise does nothing.
 
-// HolderSize is the length of a checkout's Holder field, in bytes. A program proves that a lease is its own with a
+// HandleHashSize is the length of a checkout's Holder field, in bytes. A program proves that a lease is its own with a
 // secret, the handle. Holder is the truncated SHA-256 of that handle (rule K6).
-const HolderSize = 16
+const HandleHashSize = 16
 
 // normaliseCheckout validates a checkout and returns a normalised copy.
 func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
@@ -42,7 +42,7 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 		plain.CheckLine("user", normal.User),
 		plain.CheckLine("client", normal.Client),
 		plain.CheckRange("count", normal.Count, 1, signed.MaxQuantity),
-		plain.CheckRange("number of groups", uint64(len(normal.Groups)), 0, roles.MaxGroupsAsked),
+		plain.CheckRange("number of groups", uint64(len(normal.Groups)), 0, roles.MaxRequestGroups),
 		plain.CheckRange("number of seat_numbers", uint64(len(normal.Replaces.GetSeatNumbers())), 0, MaxListedSeats),
 		checkHandleHash(normal.Holder),
 		plain.CheckOptional(plain.CheckLine, "project", normal.Project),
@@ -69,8 +69,8 @@ const MaxCostCentre = 64
 func CheckCostCentre(field, text string) error { return signed.CheckText(field, text, MaxCostCentre) }
 
 func checkHandleHash(holder []byte) error {
-	if len(holder) != HolderSize {
-		return fmt.Errorf("holder: it has %d bytes instead of %d", len(holder), HolderSize)
+	if len(holder) != HandleHashSize {
+		return fmt.Errorf("holder: it has %d bytes instead of %d", len(holder), HandleHashSize)
 	}
 	return nil
 }

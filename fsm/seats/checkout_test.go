@@ -22,7 +22,7 @@ func stateWithOneRig(t *testing.T) *State {
 	s.Now.WallMs = time.Date(2026, 3, 2, 9, 0, 0, 0, time.UTC).UnixMilli()
 	o := new(fsmpb.Outcome)
 	s.PutAnyPool(o, &fsmpb.PutPool{Create: true, Pool: &fsmpb.Pool{
-		Name: "lab", Contract: contracts.OwnContract("lab"), Size: 1, QueueLimit: 5,
+		Name: "lab", Contract: contracts.ResourceContractKey("lab"), Size: 1, QueueLimit: 5,
 		Products: []*fsmpb.PoolProduct{{Name: "rig"}},
 	}})
 	if o.Refusal != nil {
@@ -32,7 +32,7 @@ func stateWithOneRig(t *testing.T) *State {
 }
 
 // holderOfUser stands in for the hash of a user's secret handle.
-func holderOfUser(user string) []byte { return bytes.Repeat([]byte(user[:1]), HolderSize) }
+func holderOfUser(user string) []byte { return bytes.Repeat([]byte(user[:1]), HandleHashSize) }
 
 // checkOutRig asks for a rig in any pool, and then serves the queues, as package fsm does after each command.
 func checkOutRig(s *State, user string, queue bool) *fsmpb.Outcome {

@@ -27,7 +27,7 @@ func TestMaxChoices(t *testing.T) {
 	Equal(t, "pool", r.Must(ChoiceCheckout("", 1)).GetLease().GetLease().GetPool(),
 		fmt.Sprintf("p%03d", seats.MaxChoices-1))
 	x, _ := r.State.TicketTable.Get(r.Must(ChoiceCheckout("", 1)).GetTicket().GetTicket().GetId())
-	Equal(t, "queues", len(x.Queues()), seats.MaxChoices)
+	Equal(t, "queues", len(x.PoolIDs()), seats.MaxChoices)
 }
 
 // Q6: with more different counts than one search tries, no seat stays idle that a ticket could use.
@@ -146,7 +146,7 @@ func TestChoicePrefersPoolsThatProve(t *testing.T) {
 	id := proving().GetTicket().GetTicket().GetId()
 	r.Restart()
 	r.OpenPool(&fsmpb.Pool{Name: "more", Size: 5}, "a")
-	if x, ok := r.State.TicketTable.Get(id); !ok || x.Offered || len(x.Queues()) != 1 {
+	if x, ok := r.State.TicketTable.Get(id); !ok || x.Offered || len(x.PoolIDs()) != 1 {
 		t.Errorf("the ticket: %+v", x)
 	}
 }

@@ -32,8 +32,8 @@ type ticketChoice struct {
 	nextContractStartMs int64
 }
 
-// Queues returns the ids of the pools in which a ticket waits, its home pool first.
-func (t *Ticket) Queues() []uint64 {
+// PoolIDs returns the ids of the pools in which a ticket waits, its home pool first.
+func (t *Ticket) PoolIDs() []uint64 {
 	if t.choice == nil {
 		return []uint64{t.PoolID}
 	}
@@ -128,9 +128,9 @@ func (s *State) UpdateTicketQueues(t *Ticket) {
 // to the first one otherwise. If pools is empty, the ticket stays where it is until its pools reject it.
 func (s *State) requeue(old *Ticket, scope *fsmpb.Choice, pools []uint64, nextStartMs int64) *Ticket {
 	if len(pools) == 0 {
-		pools = old.Queues()
+		pools = old.PoolIDs()
 	}
-	oldQueues := old.Queues()
+	oldQueues := old.PoolIDs()
 	next := store.Edit(old)
 	oldHome := s.PoolByID(old.PoolID)
 	newHome := oldHome

@@ -229,7 +229,7 @@ func (r *Request) resolveProduct() *fsmpb.Refusal {
 		return refusals.New(refusals.ProductNotGranted, "contract", r.contract.Key(), "product", r.Ask.Product)
 	}
 	r.model = line.Model
-	r.reservation = r.Tables.Lane(r.pool, r.product, r.Ask)
+	r.reservation = r.Tables.ReservationFor(r.pool, r.product, r.Ask)
 	return nil
 }
 
@@ -373,7 +373,7 @@ func (r *Request) shortageRefusal(shortage *Shortage) *fsmpb.Refusal {
 		return shortage.resourceRefusal(r.pool)
 	}
 	if shortage.Code == refusals.PoolStale {
-		seen := time.UnixMilli(r.Tables.SightingOf(r.pool).GetSeenMs()).UTC().Format(time.RFC3339)
+		seen := time.UnixMilli(r.Tables.LastObservation(r.pool).GetSeenMs()).UTC().Format(time.RFC3339)
 		return refusals.New(refusals.PoolStale, "pool", r.pool.Name, "server", r.pool.Monitoring.Server, "seen", seen)
 	}
 	r.unitsPerSeat = shortage.unitsPerSeat
@@ -542,7 +542,7 @@ func (r *Request) checkQueueLimitPerUser() *fsmpb.Refusal {
 // checkSessionQuota limits how many of a hosted customer's leases share one holding, unless the contract has its own
 // limit. A request that replaces a lease in the same holding adds none, and passes.
 func (r *Request) checkSessionQuota() *fsmpb.Refusal {
-	atQuota := r.joinedHolding != nil && r.joinedHolding.Connections >= contracts.CustomerSessions
+	atQuota := r.joinedHolding != nil && r.joinedHolding.Connections >= contracts.MaxCustomerSessions
 	if !atQuota || r.contract.Doc.Terms[r.Ask.Product].Sessions != 0 {
 		return nil
 	}
@@ -552,14 +552,14 @@ func (r *Request) checkSessionQuota() *fsmpb.Refusal {
 		return nil
 	}
 	return refusals.New(refusals.CustomerLimitReached, "what", refusals.SessionsQuota,
-		"asked", r.joinedHolding.Connections+1, "max", uint64(contracts.CustomerSessions))
+		"asked", r.joinedHolding.Connections+1, "max", uint64(contracts.MaxCustomerSessions))
 }
 
 // checkCustomerTickets limits the total length of a customer's queues. A ticket counts in each queue in which it
 // waits. The denial is that of a full queue, so that jobs try again and reports count the request.
 func (r *Request) checkCustomerTickets() *fsmpb.Refusal {
 	customer := r.contract.Customer()
-	wholeClusterIsBelowQuota := r.Tables.WaitingTickets.Keys.Len() < contracts.CustomerTickets
+	wholeClusterIsBelowQuota := r.Tables.WaitingTickets.Keys.Len() < contracts.MaxCustomerTickets
 	if wholeClusterIsBelowQuota || !r.Tables.QuotasApplyTo(customer, roles.Scope{}) {
 		return nil
 	}
@@ -567,10 +567,10 @@ func (r *Request) checkCustomerTickets() *fsmpb.Refusal {
 	for _, p := range r.Tables.CustomerPools(customer) {
 		waiting += r.Tables.UseOf(p).Waiting
 	}
-	if waiting < contracts.CustomerTickets {
+	if waiting < contracts.MaxCustomerTickets {
 		return nil
 	}
-	return r.queueFullRefusal(waiting, contracts.CustomerTickets, "of", "customer")
+	return r.queueFullRefusal(waiting, contracts.MaxCustomerTickets, "of", "customer")
 }
 
 // checkLeaseLimits checks the lease limits of the customer and the API token. A claimed offer counts for the

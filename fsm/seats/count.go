@@ -161,8 +161,8 @@ type LineUse struct {
 	// unitsInUse counts the units of another product that the product's seats use (rule U2).
 	unitsInUse uint64
 	// These copy the latest meter row, to save a lookup.
-	MonthEnds int64
-	Peak      uint64
+	CachedMonthEndMs int64
+	CachedPeak       uint64
 }
 
 func (d *LineUse) inUse() uint64 { return d.Used - d.standby }
@@ -198,8 +198,8 @@ func (d *LineUse) beyondPromiseCounter(p *Pool) *uint64 {
 // Equal compares the counts, and not the cache.
 func (d *LineUse) Equal(other *LineUse) bool {
 	counts := *d
-	counts.MonthEnds = other.MonthEnds
-	counts.Peak = other.Peak
+	counts.CachedMonthEndMs = other.CachedMonthEndMs
+	counts.CachedPeak = other.CachedPeak
 	return counts == *other
 }
 
@@ -226,8 +226,8 @@ func (t *Tables) PoolByID(id uint64) *Pool {
 	return u.Pool
 }
 
-// ContractDraw returns the counts of a product over all pools of a contract. They are all zero if it is unused.
-func (t *Tables) ContractDraw(contract, product string) *LineUse {
+// UseOfLine returns the counts of a product over all pools of a contract. They are all zero if it is unused.
+func (t *Tables) UseOfLine(contract, product string) *LineUse {
 	if d, ok := store.LookUp(t.Draws, store.NameKey(contract, product)); ok {
 		return d
 	}
@@ -333,7 +333,7 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 		after := before
 		store.AddSigned(&after, change)
 
-		lineUse := store.Edit(t.ContractDraw(contract, line))
+		lineUse := store.Edit(t.UseOfLine(contract, line))
 		lineUse.add(change, delta.isStandby)
 		// Replace this pool's part of the total that pools use beyond their promises.
 		beyondPromise := lineUse.beyondPromiseCounter(p)
@@ -346,7 +346,7 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 
 		// A product that takes units from another line is also counted under its own name, in units and in seats.
 		if line != product {
-			productLineUse := store.Edit(t.ContractDraw(contract, product))
+			productLineUse := store.Edit(t.UseOfLine(contract, product))
 			if !delta.isStandby {
 				store.AddSigned(&productLineUse.unitsInUse, change)
 			}
@@ -360,7 +360,7 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 // countSharedQueue adds to the tickets that wait for a product in the shared pools of a contract.
 func (t *Tables) countSharedQueue(p *Pool, product string, delta int64) {
 	if p.Shared && p.Stock == nil {
-		lineUse := store.Edit(t.ContractDraw(p.Contract, product))
+		lineUse := store.Edit(t.UseOfLine(p.Contract, product))
 		store.AddSigned(&lineUse.sharedPoolTickets, delta)
 		t.setLineUse(p.Contract, product, lineUse)
 	}
@@ -368,7 +368,7 @@ func (t *Tables) countSharedQueue(p *Pool, product string, delta int64) {
 
 // poolsCompete reports whether p competes with the contract's other pools for seats of a product.
 func (t *Tables) poolsCompete(p *Pool, product string) bool {
-	lineUse := t.ContractDraw(p.Contract, product)
+	lineUse := t.UseOfLine(p.Contract, product)
 	if p.Stock != nil || lineUse.poolsWithStock > 0 {
 		return true // pools are always assumed to compete if one of them has a stock
 	}
@@ -447,7 +447,7 @@ func (s *State) markUseChange(p *Pool, product string, delta useDelta) {
 	if delta.used < 0 {
 		s.markFreedContracts(p, product)
 		if p.Oversized {
-			s.MarkFollowers(FollowMark{Pool: p.Name})
+			s.SchedulePoolUpdate(FollowMark{Pool: p.Name})
 		}
 	}
 }
@@ -463,9 +463,9 @@ func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
 	}
 	contractsBefore := make([]contractCounts, 0, 1)
 	for _, part := range p.ChargedTo(delta.charge, 0) { // only the names matter here, not the amounts
-		before := contractCounts{contract: part.Name, productDraw: s.ContractDraw(part.Name, product)}
+		before := contractCounts{contract: part.Name, productDraw: s.UseOfLine(part.Name, product)}
 		if unitLine != "" {
-			before.unitDraw = s.ContractDraw(part.Name, unitLine)
+			before.unitDraw = s.UseOfLine(part.Name, unitLine)
 		}
 		contractsBefore = append(contractsBefore, before)
 	}
@@ -483,7 +483,7 @@ func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
 			// Meter the units of the whole line, and also this product's part of them.
 			s.meterUse(before.contract, unitLine, before.unitDraw.inUse())
 			inUnits := &Meter{Contract: before.contract, Product: product + contracts.UnitsSuffix}
-			s.updateMeter(inUnits, before.productDraw.unitsInUse, s.ContractDraw(before.contract, product).unitsInUse)
+			s.updateMeter(inUnits, before.productDraw.unitsInUse, s.UseOfLine(before.contract, product).unitsInUse)
 		}
 	}
 }

@@ -44,14 +44,14 @@ func (s *State) retirePoolName(p *Pool) {
 	}
 	customer := s.CustomerOf(p.Contract)
 	s.freePoolName(p.Name)
-	if names := store.NamesIn(s.formerPoolsOf, customer); len(names) >= MaxFormerPools {
+	if names := store.NamesOwnedBy(s.formerPoolsOf, customer); len(names) >= MaxFormerPools {
 		oldest := s.earliestDeletedPool(names)
 		s.freePoolName(oldest)
 		s.deletePoolUsage(oldest)
 	}
 	s.SetFormerPool(&fsmpb.FormerPoolRecord{
 		Name: p.Name, Customer: customer, Site: p.Site, Vendor: contracts.VendorOf(p.Contract),
-		Row: s.Counters.LastWrite + 1, // the audit entry that the current command will get
+		Row: s.Counters.LastAuditRow + 1, // the audit entry that the current command will get
 	})
 }
 
@@ -169,7 +169,7 @@ func (s *State) newCustomerPoolRefusal(owner string, p *Pool) *fsmpb.Refusal {
 		return nil
 	}
 	poolCount := len(s.CustomerPools(owner))
-	return s.contracts().CustomerQuotaRefusal("pools", poolCount, poolCount+1, contracts.CustomerPools)
+	return s.contracts().CustomerQuotaRefusal("pools", poolCount, poolCount+1, contracts.MaxCustomerPools)
 }
 
 // resolvePrivateGroups fills in next.privateGroups: the group names that the customer, and not an operator, has added
@@ -258,7 +258,7 @@ func hasMoreThan(a, b *Pool) bool {
 
 // CustomerPools returns a customer's pools, sorted by name.
 func (t *Tables) CustomerPools(customer string) (list []*Pool) {
-	for _, key := range store.NamesIn(t.ContractsByCustomer, customer) {
+	for _, key := range store.NamesOwnedBy(t.ContractsByCustomer, customer) {
 		// A pool can have several contracts. List it only under its first, p.Contract.
 		list = append(list, slices.DeleteFunc(t.ContractPools(key), func(p *Pool) bool { return p.Contract != key })...)
 	}

@@ -163,7 +163,7 @@ func (s *State) makeRoomForDenial(customer string) {
 	if s.IsHosted(customer) {
 		from := denialAge{customer: customer}
 		to := denialAge{customer: customer + "\x00"} // sorts directly after all of the customer's keys
-		if own, full := contracts.OldestBetween(s.denialAge, from, to, contracts.CustomerDenials); full {
+		if own, full := contracts.OldestBetween(s.denialAge, from, to, contracts.MaxCustomerDenials); full {
 			s.dropDenial(own.key)
 		}
 	}
@@ -189,7 +189,7 @@ func (t *Tables) unservedDenials(p *Pool, product, user string) (list []*fsmpb.D
 	// Depending on its pool, an entry has the user's name with or without the login domain.
 	spellings := slices.Compact([]string{user, t.personIn(p, user)})
 	for _, name := range spellings {
-		for d := range store.RowsUnder(t.DenialTable, denialPrefix(product, name)) {
+		for d := range store.RowsWithPrefix(t.DenialTable, denialPrefix(product, name)) {
 			if d.ServedMs == 0 && !t.isOfOtherCompany(d, p) {
 				list = append(list, store.Clone(d.DenialRecord))
 			}

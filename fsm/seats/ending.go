@@ -94,7 +94,7 @@ func (s *State) rememberEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 	}
 	customer := s.CallerQuotaCustomer(roles.Scope{Pools: []string{l.Pool}})
 	r := &fsmpb.EndingRecord{
-		Lease: l.ID, Holder: l.Holder[:], EndedMs: s.Now.LeaseMs(), Reason: reason, Customer: customer,
+		Lease: l.ID, Holder: l.HandleHash[:], EndedMs: s.Now.LeaseMs(), Reason: reason, Customer: customer,
 	}
 	if cause == causeIdle {
 		r.Idle = l.Idleness().seconds
@@ -102,7 +102,7 @@ func (s *State) rememberEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 	if l.Borrow {
 		// A borrower asks with the borrow token, and not with the lease's secret handle (rule K15). So the record is
 		// found by Borrower, and Holder, which is for checking the handle, is blanked.
-		r.Holder = make([]byte, HolderSize)
+		r.Holder = make([]byte, HandleHashSize)
 		r.Reason = ""
 		r.Borrower = l.borrowerHash()
 	}
@@ -120,7 +120,7 @@ func (s *State) addEnding(r *fsmpb.EndingRecord) {
 	from := customerEnding{customer: r.Customer}
 	// Appending a zero byte gives the first key after all of this customer's keys.
 	to := customerEnding{customer: r.Customer + "\x00"}
-	oldestOfCustomer, quotaFull := contracts.OldestBetween(s.endingsOf, from, to, contracts.CustomerEndings)
+	oldestOfCustomer, quotaFull := contracts.OldestBetween(s.endingsOf, from, to, contracts.MaxCustomerEndings)
 	switch {
 	case quotaFull:
 		s.dropEnding(oldestOfCustomer.age.TaggedID)
@@ -149,9 +149,9 @@ func (t *Tables) findEndingRecord(id uint64) *fsmpb.EndingRecord {
 	// No command has removed the lease yet, so derive the reason from the lease itself.
 	switch {
 	case t.licenseEnded(l):
-		return &fsmpb.EndingRecord{Holder: l.Holder[:], LicenseEnded: true}
+		return &fsmpb.EndingRecord{Holder: l.HandleHash[:], LicenseEnded: true}
 	case l.Idleness().Warned: // its last renewal didn't extend it, because the program was idle
-		return &fsmpb.EndingRecord{Holder: l.Holder[:], Idle: l.Idleness().seconds}
+		return &fsmpb.EndingRecord{Holder: l.HandleHash[:], Idle: l.Idleness().seconds}
 	}
 	return nil
 }

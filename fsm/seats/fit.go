@@ -334,7 +334,7 @@ func (t *Tables) contractShortage(p *Pool, group sources, claimant Claimant) *Sh
 // describeSingleContract replaces the numbers in a shortage with those of the pool's only contract. They are more
 // informative, because they include the contract's other pools.
 func (t *Tables) describeSingleContract(shortage *Shortage, contract, line string) {
-	usage := t.ContractDraw(contract, line)
+	usage := t.UseOfLine(contract, line)
 	shortage.used = usage.Used
 	shortage.limit = t.contractQuantity(contract, line)
 	if shortage.onlyUnpromised {

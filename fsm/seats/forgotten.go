@@ -24,7 +24,7 @@ func (t *Tables) isForgotten(lease uint64) bool {
 		return false
 	}
 	covers := func(r *fsmpb.LeaseRange) bool { return r.After < lease && lease <= r.Last }
-	return slices.ContainsFunc(t.Meta.Forgotten.GetLeases(), covers)
+	return slices.ContainsFunc(t.Meta.LostLeases.GetLeases(), covers)
 }
 
 // NoteForgotten marks the leases with ids above lastKnown as forgotten, and the standby leases too. The caller has
@@ -33,7 +33,7 @@ func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 	if !s.Follows(rules.HoldersLearnOfRestores) {
 		return
 	}
-	ranges := slices.Clone(s.Meta.Forgotten.GetLeases())
+	ranges := slices.Clone(s.Meta.LostLeases.GetLeases())
 	if lastKnown < s.Counters.LastLease {
 		ranges = append(ranges, &fsmpb.LeaseRange{After: lastKnown, Last: s.Counters.LastLease})
 	}
@@ -44,7 +44,7 @@ func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 	standbyRanges := s.forgetStandby()
 	ranges = append(standbyRanges, ranges...)
 	m := store.Edit(s.Meta)
-	m.Forgotten = &fsmpb.Forgotten{Leases: ranges, LastTicket: s.Counters.LastTicket, WallMs: nowMs}
+	m.LostLeases = &fsmpb.Forgotten{Leases: ranges, LastTicket: s.Counters.LastTicket, WallMs: nowMs}
 	s.BaseState(s.Current).SetMeta(m)
 }
 
@@ -72,7 +72,7 @@ func (r *Request) supersededLease() *Lease {
 	if !t.isForgotten(replaced.Lease) || r.Ask.BorrowDays > 0 {
 		return nil
 	}
-	restoredAtMs := t.Meta.Forgotten.WallMs
+	restoredAtMs := t.Meta.LostLeases.WallMs
 	for _, number := range replaced.SeatNumbers {
 		id, _ := t.holderOfResource(r.pool.ID, number)
 		l, taken := t.LeaseTable.Get(id)

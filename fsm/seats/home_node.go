@@ -175,7 +175,7 @@ func (s *State) overrideHomeNodes(l *Lease) *Lease {
 	if l.HomeNodes == nil || !s.Follows(rules.ForceOverridesHomeNodes) {
 		return l
 	}
-	isResourcePool := contracts.IsOwn(s.PoolByID(l.PoolID).Contract)
+	isResourcePool := contracts.IsResourceContract(s.PoolByID(l.PoolID).Contract)
 	if !isResourcePool {
 		return l
 	}
@@ -242,10 +242,10 @@ func (t *Tables) homeNodeStatus(p *Pool, l *Lease) *fsmpb.AnchorStatus {
 
 // firstHomeNodeKeys yields the first key of each home node, which is the one that is due first.
 func (t *Tables) firstHomeNodeKeys(yield func(homeNodeKey) bool) {
-	k, ok := t.leasesByHomeNode.From(homeNodeKey{})
+	k, ok := t.leasesByHomeNode.FirstFrom(homeNodeKey{})
 	for ok && yield(k) {
 		// Skip to the next node: appending a zero byte gives the lowest name after k.node.
-		k, ok = t.leasesByHomeNode.From(homeNodeKey{node: k.node + "\x00"})
+		k, ok = t.leasesByHomeNode.FirstFrom(homeNodeKey{node: k.node + "\x00"})
 	}
 }
 
@@ -262,7 +262,7 @@ func (t *Tables) DueHomeNodes(nowMs int64) (nodes []string) {
 
 // ConfirmationHasEffect reports whether a confirmation would remove its node from any lease.
 func (t *Tables) ConfirmationHasEffect(c *fsmpb.Confirmation) bool {
-	k, ok := t.leasesByHomeNode.From(homeNodeKey{node: c.Node})
+	k, ok := t.leasesByHomeNode.FirstFrom(homeNodeKey{node: c.Node})
 	hasWithdrawn := ok && k.node == c.Node && !k.running
 	if hasWithdrawn && uint64(k.position) <= c.Index { //nolint:gosec // G115: it is a log index
 		return true
@@ -279,6 +279,6 @@ func (t *Tables) HomeNodeLeaseExpires(node string, untilMs int64) bool {
 
 // homeNodeLeaseEndsBetween reports whether a running lease of a home node ends between two times, inclusive.
 func (t *Tables) homeNodeLeaseEndsBetween(node string, fromMs, toMs int64) bool {
-	k, ok := t.leasesByHomeNode.From(runningHomeNodeKey(node, fromMs))
+	k, ok := t.leasesByHomeNode.FirstFrom(runningHomeNodeKey(node, fromMs))
 	return ok && k.node == node && k.position <= toMs
 }

@@ -47,7 +47,7 @@ func confirmAll(r *Replica, node string) {
 
 func wantUsed(r *Replica, want uint64) {
 	r.T.Helper()
-	if used := r.State.ContractDraw("acme", "f").Used; used != want {
+	if used := r.State.UseOfLine("acme", "f").Used; used != want {
 		r.T.Fatalf("%d seats are in use instead of %d", used, want)
 	}
 }

@@ -221,7 +221,7 @@ func (sim *idleSimulation) endSessions(l *Lease) {
 		list = sim.sessionsOf(key, sim.leaseBudget)
 	}
 	outcome := new(fsmpb.Outcome)
-	sim.Recorder = ChangeRecorder{Out: outcome}
+	sim.Recorder = ChangeRecorder{Outcome: outcome}
 	for _, lease := range list {
 		if _, ok := sim.LeaseTable.Get(lease.ID); ok && sim.leaseBudget > 0 {
 			sim.leaseBudget--

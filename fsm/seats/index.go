@@ -247,7 +247,7 @@ func (t *Tables) waiterKeyOf(p *Pool, ticket *Ticket) waiterKey {
 	if product := p.Product(ticket.Ask.Product); product != nil {
 		// Use the pool's copy of the name: strings with the same pointer compare faster.
 		w.product = product.Name
-		w.reservation = t.Lane(p, product, ticket.Ask)
+		w.reservation = t.ReservationFor(p, product, ticket.Ask)
 	}
 	return w
 }

@@ -35,9 +35,9 @@ type Lease struct {
 	// Held is the lease's seats. It is empty if the lease shares its seats with others, because a Holding
 	// then has them.
 	Held SeatCount
-	// Holder is the hash of the secret handle with which the lease is renewed and checked in.
-	Holder  [HolderSize]byte
-	SinceMs int64
+	// HandleHash is the hash of the secret handle with which the lease is renewed and checked in.
+	HandleHash [HandleHashSize]byte
+	SinceMs    int64
 	// EndsMs is on the lease clock, or on the wall clock for a borrow.
 	EndsMs int64
 	// TTL is the lease time in seconds, or 0 for a borrow. It is next to the flags to keep a Lease at 256 bytes.
@@ -115,7 +115,7 @@ func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		Reserved:    l.Held.reserved,
 		Reservation: l.Held.reservation,
 		Project:     l.Project,
-		Holder:      l.Holder[:],
+		Holder:      l.HandleHash[:],
 		SinceMs:     l.SinceMs,
 		Ttl:         l.TTL,
 		EndsMs:      l.EndsMs,
@@ -180,7 +180,7 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 			fingerprint: r.Fingerprint, locked: r.Locked, otherLogins: r.OtherLogins,
 		}),
 	}
-	copy(l.Holder[:], r.Holder)
+	copy(l.HandleHash[:], r.Holder)
 	l.session = sessionFromProto(r)
 	if r.Seat != "" {
 		// The lease shares a person's or machine's seat, which its holding counts.
@@ -229,7 +229,7 @@ func (s *State) newLease(r *Request, held SeatCount) *Lease {
 		TTL:      r.Ask.Ttl,
 		apiToken: r.apiToken.IDOrZero(),
 	}
-	copy(l.Holder[:], r.Ask.Holder)
+	copy(l.HandleHash[:], r.Ask.Holder)
 	if s.Follows(rules.LeasesKeepTheirOrigin) {
 		l.Details = leaseDetailsOf(r)
 	}
@@ -258,8 +258,8 @@ func (s *State) addLease(r *Request, held SeatCount) *Lease {
 	switch monitored := r.pool.Monitoring != nil; {
 	case monitored && r.replacedLeases != nil:
 		// The new lease takes over the lines of the lease that it replaces.
-		l.SetLines(r.replacedLeases[0].Lines())
-	case !monitored && r.contract.Own != nil:
+		l.SetStatusLines(r.replacedLeases[0].StatusLines())
+	case !monitored && r.contract.SharedResources != nil:
 		// The seats are shared resources, such as test rigs, so choose which ones the lease gets.
 		s.assignResources(r, l)
 	}
@@ -343,7 +343,7 @@ func (t *Tables) leaseOfHolder(id uint64, holder []byte) (*Lease, *fsmpb.Refusal
 	}
 	l, refusal := t.FindLease(id)
 	switch {
-	case refusal == nil && (l.IsExternal() || !bytes.Equal(l.Holder[:], holder)):
+	case refusal == nil && (l.IsExternal() || !bytes.Equal(l.HandleHash[:], holder)):
 		return nil, refusals.New(refusals.NotHolder, "lease", id)
 	case refusal.GetCode() == string(refusals.LeaseEnded) && !t.isForgotten(id):
 		return nil, t.WhyEnded(id, holder)
@@ -471,10 +471,10 @@ func (s *State) releaseLease(l *Lease) {
 	}
 	next := store.Edit(l)
 	next.Lingering = true
-	next.Holder = [HolderSize]byte{}
+	next.HandleHash = [HandleHashSize]byte{}
 	next.HomeNodes = nil
 	next.setIdleness(Idleness{})
-	next.SetLines(nil)
+	next.SetStatusLines(nil)
 	next.EndsMs = s.Now.LeaseMs() + int64(p.Linger)*1000
 	s.setLastHeard(next)
 	s.ReplaceLease(l, next)

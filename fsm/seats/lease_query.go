@@ -65,7 +65,7 @@ func (t *Tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {
 		t.summariseHomeNodes(status, p, l)
 	}
 	if hasNamedSeats := len(p.Seats) > 0; hasNamedSeats {
-		for _, n := range l.Numbers() {
+		for _, n := range l.ResourceNumbers() {
 			status.SeatNames = append(status.SeatNames, p.resourceNumbered(n).GetName())
 		}
 	}
@@ -181,7 +181,7 @@ func (t *Tables) leasesByName(name string, after uint64) iter.Seq[*Lease] {
 	return func(yield func(*Lease) bool) {
 		want := newLeaseNameKey(name, after+1)
 		for {
-			k, found := t.leaseTerms.From(want) // the first key at or after want
+			k, found := t.leaseTerms.FirstFrom(want) // the first key at or after want
 			if !found {
 				return
 			}

@@ -50,7 +50,7 @@ func lingerWaitKey(pool, user uint64) PoolKey { return PoolKey{Pool: pool, group
 // nextLingerWait returns the key of the next person in lingerWaits.
 func (t *Tables) nextLingerWait(after PoolKey) (PoolKey, bool) {
 	after.ID++ // the lowest possible key after the given one
-	return t.lingerWaits.From(after)
+	return t.lingerWaits.FirstFrom(after)
 }
 
 // updateLingerWaits adds a person to lingerWaits or removes them, after their leases or tickets have changed.
@@ -59,8 +59,8 @@ func (t *Tables) updateLingerWaits(pool, user uint64) {
 		return // there is nobody to add or remove
 	}
 	// From returns the first key at or after the given one, which may belong to somebody else.
-	lease, _ := t.LingeringLeases.From(lingerKey{pool: pool, loginHash: user})
-	ticket, _ := t.ticketUsers.From(ticketKey{pool: pool, nameHash: user})
+	lease, _ := t.LingeringLeases.FirstFrom(lingerKey{pool: pool, loginHash: user})
+	ticket, _ := t.ticketUsers.FirstFrom(ticketKey{pool: pool, nameHash: user})
 	hasLease := lease.pool == pool && lease.loginHash == user
 	hasTicket := ticket.pool == pool && ticket.nameHash == user
 	store.UpdateIndex(&t.lingerWaits, store.AddIf(hasLease && hasTicket), lingerWaitKey(pool, user))
@@ -113,7 +113,8 @@ func (s *State) offerLingering(p *Pool) bool {
 	suited := func(ticket *Ticket) bool {
 		return ticket.IsWaiting() && !s.ticketExpired(ticket) && s.lingeringLeaseFor(p, ticket.Ask) != nil
 	}
-	for key, ok := s.lingerWaits.From(PoolKey{Pool: p.ID}); ok && key.Pool == p.ID; key, ok = s.nextLingerWait(key) {
+	for key, ok := s.lingerWaits.FirstFrom(PoolKey{Pool: p.ID}); ok &&
+		key.Pool == p.ID; key, ok = s.nextLingerWait(key) {
 		user := key.group
 		tickets := lists.Where(s.ticketsUnder(s.ticketUsers, p, user), suited)
 		for _, ticket := range lists.UpTo(MaxPassing, tickets) {
@@ -150,7 +151,7 @@ func (t *Tables) lingerWouldStarve(p *Pool) bool {
 	if t.UseOf(p).Waiting == 0 || !t.Follows(rules.LingeringYieldsToOldTickets) {
 		return false
 	}
-	first, _ := t.WaitingTickets.From(ticketKey{pool: p.ID})
+	first, _ := t.WaitingTickets.FirstFrom(ticketKey{pool: p.ID})
 	ticket, ok := t.TicketTable.Get(first.id)
 	return ok && t.Now.WallMs-ticket.SinceMs >= maxWaitBesideLingerMs
 }

@@ -15,8 +15,8 @@ import (
 
 // LeaseFilter selects leases. An empty field matches every lease.
 type LeaseFilter struct {
-	// Named selects a lease if it returns true for the name of the lease's user or host.
-	Named func(string) bool
+	// MatchesUserOrHost selects a lease if it returns true for the name of the lease's user or host.
+	MatchesUserOrHost func(string) bool
 	// InPool must return true for the lease's pool. It is called for every lease that is read.
 	InPool        func(string) bool
 	Pool, Project string
@@ -35,7 +35,7 @@ func (f *LeaseFilter) matches(l *Lease) bool {
 		(f.Pool == "" || l.Pool == f.Pool) &&
 		(len(f.Users) == 0 || slices.Contains(f.Users, l.User)) &&
 		(f.Project == "" || l.Project == f.Project) &&
-		(f.Named == nil || f.Named(l.User) || f.Named(l.Client))
+		(f.MatchesUserOrHost == nil || f.MatchesUserOrHost(l.User) || f.MatchesUserOrHost(l.Client))
 }
 
 // MaxSortedLeases is the maximum number of a pool's leases that a listing collects and sorts. For a bigger pool, a scan
@@ -114,7 +114,7 @@ func (t *Tables) ascendTickets(visit func(*Ticket) bool) {
 // Leases returns the leases that match the filter in id order. It includes lingering leases, which have been checked in
 // but keep their seats for a while.
 func (t *Tables) Leases(f LeaseFilter) []*fsmpb.LeaseStatus {
-	f.Users = NormalList(f.Users)
+	f.Users = NormaliseList(f.Users)
 	// One index finds leases by the name of their user or of their project.
 	indexedNames := f.Users
 	if len(indexedNames) == 0 && f.Project != "" {
@@ -162,7 +162,7 @@ func (t *Tables) Seats(yield func(*fsmpb.Outcome) bool) {
 func (t *Tables) SeatsOf(users []string, inPool func(pool string) bool, limit int) (
 	leases []*fsmpb.LeaseStatus, tickets []*fsmpb.TicketStatus,
 ) {
-	f := LeaseFilter{Users: NormalList(users), InPool: inPool, Limit: limit}
+	f := LeaseFilter{Users: NormaliseList(users), InPool: inPool, Limit: limit}
 	endedOrLingering := func(status *fsmpb.LeaseStatus) bool {
 		_, refusal := t.FindLease(status.Lease.Id)
 		return refusal != nil
@@ -188,7 +188,7 @@ func (t *Tables) UserTicketStatuses(p *Pool, user string, limit int) []*fsmpb.Ti
 // handle.
 func (t *Tables) HandleHash(leaseID, ticketID uint64) []byte {
 	if l, ok := t.LeaseTable.Get(leaseID); ok {
-		return l.Holder[:]
+		return l.HandleHash[:]
 	}
 	if ticket, ok := t.TicketTable.Get(ticketID); ok {
 		return ticket.Ask.Holder

@@ -32,8 +32,8 @@ const UnnamedUser = "(unnamed)"
 // IsExternal reports whether the lease stands for a checkout at a monitored server.
 func (l *Lease) IsExternal() bool { return l.Details != nil && l.Details.external }
 
-// Lines returns the monitored server's status lines that were matched with the lease (rule O3).
-func (l *Lease) Lines() []*fsmpb.LineSeats {
+// StatusLines returns the monitored server's status lines that were matched with the lease (rule O3).
+func (l *Lease) StatusLines() []*fsmpb.LineSeats {
 	if l.Details == nil {
 		return nil
 	}
@@ -73,7 +73,7 @@ func (s *State) AddExternalLease(p *Pool, l *Lease, lines ...*fsmpb.LineSeats) {
 // remembered in any case.
 func (s *State) keepLinesAsExternal(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	s.rememberEndedJob(p, l)
-	if len(l.Lines()) == 0 || l.IsExternal() || s.PoolHasEnded(p) {
+	if len(l.StatusLines()) == 0 || l.IsExternal() || s.PoolHasEnded(p) {
 		return
 	}
 	switch cause {
@@ -82,10 +82,10 @@ func (s *State) keepLinesAsExternal(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	case CauseRanOut:
 		// The lease has only expired, so its handle stays with the lines. A suspended job can then take them back
 		// when it wakes, instead of waiting for seats that it occupies itself.
-		s.AddExternalLease(p, &Lease{User: l.User, Client: l.Client, Holder: l.Holder}, l.Lines()...)
+		s.AddExternalLease(p, &Lease{User: l.User, Client: l.Client, HandleHash: l.HandleHash}, l.StatusLines()...)
 	default:
 		// The lease was taken from the job, so each line becomes an external lease without a handle.
-		for _, line := range l.Lines() {
+		for _, line := range l.StatusLines() {
 			s.AddExternalLease(p, &Lease{User: l.User, Client: l.Client}, line)
 		}
 	}
@@ -99,15 +99,16 @@ func (r *Request) leaseWithExpiredLines() *Lease {
 		return nil
 	}
 	hasItsLines := func(l *Lease) bool {
-		return l.PoolID == r.pool.ID && len(l.Lines()) > 0 && !l.Withdrawn() && bytes.Equal(l.Holder[:], expired.Holder)
+		return l.PoolID == r.pool.ID && len(l.StatusLines()) > 0 && !l.Withdrawn() &&
+			bytes.Equal(l.HandleHash[:], expired.Holder)
 	}
 	// Search the user's leases from the expired one on. leasesByName starts after the id that it is given.
 	afterID := expired.Lease - 1
 	return lists.First(lists.Where(r.Tables.leasesByName(r.Ask.User, afterID), hasItsLines))
 }
 
-// SetLines replaces a lease's status lines. The lease must be new, or a copy.
-func (l *Lease) SetLines(lines []*fsmpb.LineSeats) {
+// SetStatusLines replaces a lease's status lines. The lease must be new, or a copy.
+func (l *Lease) SetStatusLines(lines []*fsmpb.LineSeats) {
 	var details LeaseDetails
 	if l.Details != nil {
 		details = *l.Details
@@ -131,12 +132,12 @@ func (s *State) rememberEndedJob(p *Pool, l *Lease) {
 	if !logIsRead || l.IsExternal() {
 		return
 	}
-	last := s.SightingOf(p)
+	last := s.LastObservation(p)
 	login := store.Hash64(LoginOf(l.User))
 	if len(last.Jobs) < maxEndedJobs && !slices.Contains(last.Jobs, login) {
 		next := store.Clone(last)
 		next.Jobs = append(slices.Clip(last.Jobs), login)
-		s.SetSighting(p, next)
+		s.SetObservation(p, next)
 	}
 }
 
@@ -153,7 +154,7 @@ func (s *State) RecordLoggedRequest(p *Pool, e *fsmpb.LogEvent, event fsmpb.Seat
 	case fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:
 		s.markDenialsQueued(p, ask.Product, ask.User)
 	}
-	if s.Recorder.Out == nil {
+	if s.Recorder.Outcome == nil {
 		return // seat changes are not being recorded
 	}
 	change := s.Recorder.add()
@@ -168,7 +169,7 @@ func (s *State) RecordLoggedRequest(p *Pool, e *fsmpb.LogEvent, event fsmpb.Seat
 // the log has never been read, and the pool is nil if the server has no pools.
 func (t *Tables) FindLogCursor(server string) (*fsmpb.LogCursor, *Pool) {
 	for p := range t.PoolsOfServer(server) {
-		if cursor := t.SightingOf(p).GetCursor(); cursor != nil {
+		if cursor := t.LastObservation(p).GetCursor(); cursor != nil {
 			return cursor, p
 		}
 	}
@@ -183,9 +184,9 @@ func (t *Tables) LogCursor(server string) string {
 
 // SetLogCursor stores in a pool how far its server's log has been read.
 func (s *State) SetLogCursor(p *Pool, cursor *fsmpb.LogCursor) {
-	next := store.Clone(s.SightingOf(p))
+	next := store.Clone(s.LastObservation(p))
 	next.Cursor = cursor
-	s.SetSighting(p, next)
+	s.SetObservation(p, next)
 }
 
 // ClearLogCursors deletes the log cursors of a restored backup, because the audit trail may already have the events

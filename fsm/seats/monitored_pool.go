@@ -23,7 +23,7 @@ import (
 
 // PoolsOfServer yields the monitored pools of a server, by name.
 func (t *Tables) PoolsOfServer(server string) iter.Seq[*Pool] {
-	withPrefix := store.RowsUnder(t.PoolTable, MonitoredPoolName(server, ""))
+	withPrefix := store.RowsWithPrefix(t.PoolTable, MonitoredPoolName(server, ""))
 	return lists.Where(withPrefix, func(p *Pool) bool { return p.Monitoring.GetServer() == server })
 }
 
@@ -31,9 +31,9 @@ func (t *Tables) PoolsOfServer(server string) iter.Seq[*Pool] {
 func (s *State) AddMonitoredPool(server string, f *fsmpb.ObservedFeature, watch *fsmpb.Watch) *Pool {
 	name := MonitoredPoolName(server, f.Name)
 	// Package monitoring has checked all that can be wrong here.
-	spec, _ := NormalPool(&fsmpb.Pool{
+	spec, _ := NormalisePool(&fsmpb.Pool{
 		Name:              name,
-		Contract:          contracts.OwnContract(name),
+		Contract:          contracts.ResourceContractKey(name),
 		Size:              f.Issued,
 		QueueLimit:        MaxQueue,
 		TrustCallerGroups: new(false),
@@ -45,7 +45,7 @@ func (s *State) AddMonitoredPool(server string, f *fsmpb.ObservedFeature, watch 
 		ID:         s.Counters.LastPool,
 		Active:     true,
 		CreatedMs:  s.Now.WallMs,
-		Revision:   s.Counters.LastWrite + 1, // the number of this command's audit entry
+		Revision:   s.Counters.LastAuditRow + 1, // the number of this command's audit entry
 		Monitoring: watch,
 	}
 	// nil means that there is no earlier contract or pool to replace.
@@ -62,7 +62,7 @@ func (s *State) UpdateMonitoredPool(old *Pool, size uint64, watch *fsmpb.Watch) 
 	p.Monitoring = watch
 	if size != old.Size {
 		p.Pool = store.Clone(old.Pool)
-		p.Revision = s.Counters.LastWrite + 1
+		p.Revision = s.Counters.LastAuditRow + 1
 		p.Size = size
 		s.swapContract(s.LastContract(old), builtInContractOf(p.Pool))
 	}
@@ -79,20 +79,20 @@ func (s *State) UpdateMonitoredPool(old *Pool, size uint64, watch *fsmpb.Watch) 
 
 // recordMonitoredPool adds a new or changed monitored pool to the command's outcome.
 func (s *State) recordMonitoredPool(x *fsmpb.PoolRecord) {
-	if o := s.Recorder.Out; o != nil {
+	if o := s.Recorder.Outcome; o != nil {
 		o.Watched = append(o.Watched, x)
 	}
 }
 
 // MarkPoolStale stops a monitored pool's grants and offers until its next observation (rule O5).
 func (s *State) MarkPoolStale(p *Pool) {
-	last := s.SightingOf(p)
+	last := s.LastObservation(p)
 	if last.GetUntilMs() == 0 {
 		return // the pool is already stale
 	}
 	next := store.Clone(last)
 	next.UntilMs = 0
-	s.SetSighting(p, next)
+	s.SetObservation(p, next)
 	p = s.UpdateMonitoredPool(p, p.Size, &fsmpb.Watch{
 		Server: p.Monitoring.Server, Reserved: p.Monitoring.Reserved,
 		Expiries: p.Monitoring.Expiries, Logged: p.Monitoring.Logged,
@@ -101,8 +101,8 @@ func (s *State) MarkPoolStale(p *Pool) {
 	s.withdrawOffers(p, new(fsmpb.PoolChanged))
 }
 
-// ExpireSightings marks as stale the pools whose last observation has expired by a time on the lease clock.
-func (s *State) ExpireSightings(ms int64) {
+// ExpireObservations marks as stale the pools whose last observation has expired by a time on the lease clock.
+func (s *State) ExpireObservations(ms int64) {
 	for {
 		next, ok := s.StaleDue.Keys.Min()
 		if !ok || next.Ms > ms {
@@ -152,17 +152,17 @@ func (x *observation) Message(*store.Encoder) (store.RecordKind, store.Message) 
 	return store.KindSighting, x.SightingRecord
 }
 
-// SightingOf returns the last observation of a pool, or nil if the pool is not monitored.
-func (t *Tables) SightingOf(p *Pool) *fsmpb.SightingRecord {
+// LastObservation returns the last observation of a pool, or nil if the pool is not monitored.
+func (t *Tables) LastObservation(p *Pool) *fsmpb.SightingRecord {
 	if x, ok := t.SightingTable.Get(p.ID); ok {
 		return x.SightingRecord
 	}
 	return nil
 }
 
-// SetSighting replaces a pool's observation, or removes it if next is nil.
-func (s *State) SetSighting(p *Pool, next *fsmpb.SightingRecord) {
-	s.StaleDue.Keys.Delete(staleDueKey(p, s.SightingOf(p).GetUntilMs()))
+// SetObservation replaces a pool's observation, or removes it if next is nil.
+func (s *State) SetObservation(p *Pool, next *fsmpb.SightingRecord) {
+	s.StaleDue.Keys.Delete(staleDueKey(p, s.LastObservation(p).GetUntilMs()))
 	if next == nil {
 		s.SightingTable.Delete(&s.Checksum, p.ID)
 		return
@@ -173,13 +173,13 @@ func (s *State) SetSighting(p *Pool, next *fsmpb.SightingRecord) {
 	}
 }
 
-// LoadSighting stores an observation from a snapshot. It fails unless the pool is loaded already, and is monitored.
-func (s *State) LoadSighting(r *fsmpb.SightingRecord) error {
+// LoadObservation stores an observation from a snapshot. It fails unless the pool is loaded already, and is monitored.
+func (s *State) LoadObservation(r *fsmpb.SightingRecord) error {
 	u, ok := s.PoolUses.Get(r.Pool)
 	if !ok || u.Pool.Monitoring == nil {
 		return store.Damaged(fmt.Errorf("an observation of pool %d, which is not monitored", r.Pool))
 	}
-	s.SetSighting(u.Pool, r)
+	s.SetObservation(u.Pool, r)
 	return nil
 }
 
@@ -193,5 +193,5 @@ func (t *Tables) MonitoredPools(yield func(*Pool, time.Time) bool) {
 // PoolIsStale reports whether a monitored pool's last observation has expired (rule O5), even if no Expire command
 // has marked the pool yet.
 func (t *Tables) PoolIsStale(p *Pool) bool {
-	return p.Monitoring != nil && t.Now.LeaseMs() >= t.SightingOf(p).GetUntilMs()
+	return p.Monitoring != nil && t.Now.LeaseMs() >= t.LastObservation(p).GetUntilMs()
 }

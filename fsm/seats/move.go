@@ -348,7 +348,7 @@ func canTakeOver(c, from *contracts.Contract, product, units string) bool {
 		return false
 	}
 	_, stillGranted := from.Doc.Products[product]
-	return !stillGranted || SameSeat(c, from, product)
+	return !stillGranted || SameSeatDefinition(c, from, product)
 }
 
 // moveOnRenewal tries to move the seats of a renewed lease if their contract ends before the lease would, is overdrawn,
@@ -366,7 +366,7 @@ func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
 			return true
 		}
 		bought, _ := c.ProductLine(line)
-		if overdrawn := s.ContractDraw(c.Key(), line).Used > bought.Quantity; overdrawn {
+		if overdrawn := s.UseOfLine(c.Key(), line).Used > bought.Quantity; overdrawn {
 			return true
 		}
 		wouldDeny := s.Follows(rules.SeatsMoveAsRequests) && s.fitness(c, ask) != servesRequest
@@ -416,7 +416,7 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 			p = s.setStockDue(p, s.nextContractStartMs(p))
 		}
 	}
-	s.CheckQueuesAround(p)
+	s.DropImpossibleTicketsAround(p)
 	s.WakeContracts(p.Contracts()...)
 }
 

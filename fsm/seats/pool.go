@@ -141,15 +141,15 @@ func (s *State) putPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 // definePool stores a pool's definition, or refuses it and returns nil. serveQueues adjusts the queues and completes
 // the outcome. It is a separate step so that a batch can define all its pools before any of them offers seats.
 func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues func()) {
-	spec, err := NormalPool(s.withFollowedSize(cmd.Pool))
+	spec, err := NormalisePool(s.withFollowedSize(cmd.Pool))
 	if err != nil {
 		o.Refusal = refusals.BadInput(err)
 		return nil
 	}
 	// Blocked people get no reservations.
-	Unreserve(spec, func(user string) bool { return s.BlockedIn(spec, user) })
+	Unreserve(spec, func(user string) bool { return s.IsBlockedInPool(spec, user) })
 	old, exists := s.PoolTable.Get(spec.Name)
-	next := &Pool{Pool: spec, CreatedMs: s.Now.WallMs, Revision: s.Counters.LastWrite + 1}
+	next := &Pool{Pool: spec, CreatedMs: s.Now.WallMs, Revision: s.Counters.LastAuditRow + 1}
 	if exists {
 		next.Active = old.Active
 		next.CreatedMs = old.CreatedMs
@@ -209,16 +209,16 @@ func (s *State) storeCheckedPool(old, next *Pool, changed *fsmpb.PoolChanged) {
 		s.markPoolsForResize(old)
 	}
 	if next.GetFollow() {
-		s.MarkFollowers(FollowMark{Contract: next.Contract})
+		s.SchedulePoolUpdate(FollowMark{Contract: next.Contract})
 	}
 }
 
 func (s *State) noteContractsHavePool(p *Pool) {
 	for _, c := range s.ContractsOfPool(p) {
-		isFromVendor := c.Own == nil
-		if !c.Pooled && isFromVendor && s.Follows(rules.CustomersHaveRecords) {
+		isFromVendor := c.SharedResources == nil
+		if !c.UsedByPool && isFromVendor && s.Follows(rules.CustomersHaveRecords) {
 			next := store.Edit(c)
-			next.Pooled = true
+			next.UsedByPool = true
 			s.contracts().SetContract(next)
 		}
 	}
@@ -227,8 +227,8 @@ func (s *State) noteContractsHavePool(p *Pool) {
 // moveUseToNewContract moves the seats of a pool without a stock from its old contract to its new one.
 func (s *State) moveUseToNewContract(from string, p *Pool) {
 	for _, counts := range s.UseOf(p).Products {
-		source := store.Edit(s.ContractDraw(from, counts.Product))
-		target := store.Edit(s.ContractDraw(p.Contract, counts.Product))
+		source := store.Edit(s.UseOfLine(from, counts.Product))
+		target := store.Edit(s.UseOfLine(p.Contract, counts.Product))
 		source.Used -= counts.Used
 		target.Used += counts.Used
 		source.standby -= counts.standby

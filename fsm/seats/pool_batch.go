@@ -57,7 +57,7 @@ func (s *State) defineAllOrNone(defineAll func(*State, *poolBatch) *fsmpb.Refusa
 	if refusal := defineAll(trial, new(poolBatch)); refusal != nil {
 		return nil, refusal
 	}
-	batchOutcome := s.Recorder.Out
+	batchOutcome := s.Recorder.Outcome
 	batch := new(poolBatch)
 	_ = defineAll(s, batch) // it has just succeeded on the copy
 	// Serve the queues last. Otherwise a shared pool would take the seats before their new pool has them.
@@ -149,7 +149,7 @@ func (s *State) defineTogether(batch *poolBatch, puts []*fsmpb.PutPool) *fsmpb.R
 
 // defineActive is definePool for any kind of pool, and activates a new one.
 func (s *State) defineActive(o *fsmpb.Outcome, put *fsmpb.PutPool) (serve func()) {
-	if contracts.IsOwn(put.Pool.Contract) || len(put.Pool.Seats) > 0 {
+	if contracts.IsResourceContract(put.Pool.Contract) || len(put.Pool.Seats) > 0 {
 		// A resource pool shares no seats, so its queue needn't wait for the other pools.
 		s.PutAnyPool(o, put)
 		return func() {}
@@ -169,8 +169,8 @@ func (s *State) defineActive(o *fsmpb.Outcome, put *fsmpb.PutPool) (serve func()
 // pool. It must not release more, because definePool always lets a pool keep what it has (rule C4).
 func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	old, exists := t.PoolTable.Get(put.Pool.Name)
-	spec, err := NormalPool(t.withFollowedSize(put.Pool))
-	if !exists || err != nil || contracts.IsOwn(old.Contract) {
+	spec, err := NormalisePool(t.withFollowedSize(put.Pool))
+	if !exists || err != nil || contracts.IsResourceContract(old.Contract) {
 		// A new pool has no seats yet, an invalid definition will be refused, and a resource pool shares no seats.
 		return old
 	}
@@ -231,7 +231,7 @@ func (t *Tables) maxDemandOn(p *Pool, key contractLine) (n uint64) {
 func (t *Tables) coversPromises(key contractLine) bool {
 	c := t.ContractNamed(key.contract)
 	line, _ := c.ProductLine(key.line)
-	return !c.HasEnded(t.Now) && t.ContractDraw(key.contract, key.line).promised <= line.Quantity
+	return !c.HasEnded(t.Now) && t.UseOfLine(key.contract, key.line).promised <= line.Quantity
 }
 
 // swapPool stores p in place of the pool with the same name, updates the counts of promised seats, and returns the

@@ -53,7 +53,7 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 	var freeOfLine uint64
 	for _, src := range poolSources {
 		key := src.Key()
-		allPools := t.ContractDraw(key, supply.line)
+		allPools := t.UseOfLine(key, supply.line)
 		granted := t.contractQuantity(key, supply.line)
 		supply.granted += granted
 		supply.free += src.free[overdraftTier] // all free seats, including the overdraft
@@ -91,7 +91,7 @@ func (t *Tables) usedOfLine(p *Pool, product, line string) (used uint64) {
 // exceedsOwnQuantity reports whether a contract gives a product a quantity of its own, and more than that is in use.
 func (t *Tables) exceedsOwnQuantity(contract, product string) bool {
 	quantity := t.contractQuantity(contract, product)
-	return quantity > 0 && t.ContractDraw(contract, product).inUse() > quantity
+	return quantity > 0 && t.UseOfLine(contract, product).inUse() > quantity
 }
 
 // lineOf returns the line to which a pool charges a product's seats.
@@ -228,7 +228,7 @@ type Loss struct {
 // PoolsOfContracts returns the names of the pools that draw on any of the contracts, sorted.
 func (s *State) PoolsOfContracts(keys []string) (names []string) {
 	for _, key := range keys {
-		names = append(names, store.NamesIn(s.poolsOf, key)...)
+		names = append(names, store.NamesOwnedBy(s.poolsOf, key)...)
 	}
 	return lists.SortedSet(names)
 }
@@ -236,7 +236,7 @@ func (s *State) PoolsOfContracts(keys []string) (names []string) {
 // PendingRevisionStart returns when a contract's revision will take effect, or 0 if it is not pending.
 func (t *Tables) PendingRevisionStart(x *fsmpb.ContractStatus) int64 {
 	c, _ := t.ContractTable.Get(x.Id)
-	for _, w := range c.Waiting() {
+	for _, w := range c.PendingRevisions() {
 		if w.Doc.Revision == x.Revision {
 			return w.StartMs()
 		}

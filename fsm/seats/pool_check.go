@@ -41,7 +41,7 @@ func (s *State) existsRefusal(p *Pool) *fsmpb.Refusal {
 	switch customer := s.Command.GetCustomer(); {
 	case customer != "" && customer != s.CustomerOf(p.Contract):
 		return PoolNameTaken(p.Name)
-	case p.Deleting && contracts.IsOwn(p.Contract) && s.Follows(rules.ResourcesAwaitHolders):
+	case p.Deleting && contracts.IsResourceContract(p.Contract) && s.Follows(rules.ResourcesAwaitHolders):
 		// A deleted pool of shared resources, such as test rigs, remains until the jobs on them have stopped.
 		return refusals.New(refusals.PoolExists, "pool", p.Name, "contract", p.Contract, "stopping", s.UseOf(p).Used)
 	}
@@ -103,7 +103,7 @@ func (s *State) productMoveRefusal(to, from *contracts.Contract, counts *product
 	if !granted || modelDiffers {
 		return refusals.New(refusals.ProductNotGranted, "contract", to.Key(), "product", counts.Product)
 	}
-	taken := s.ContractDraw(to.Key(), counts.Product).Used
+	taken := s.UseOfLine(to.Key(), counts.Product).Used
 	limit := line.Quantity + line.Overdraft
 	if taken+counts.Used > limit {
 		return refusals.New(refusals.ContractExhausted, "contract", to.Key(),
@@ -149,7 +149,7 @@ func (s *State) promiseRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Re
 		}
 		had := old.PromiseIn(c.Key(), product.Name)
 		wants := next.PromiseIn(c.Key(), product.Name)
-		promised := s.ContractDraw(c.Key(), product.Name).promised
+		promised := s.UseOfLine(c.Key(), product.Name).promised
 		byOthers := promised - had
 		if wants > had && byOthers+wants > line.Quantity {
 			return refusals.New(refusals.ContractExhausted, "contract", c.Key(),

@@ -126,7 +126,7 @@ func (s *State) removeDrainedPool(p *Pool) {
 	s.PoolTable.Delete(&s.Checksum, p.Name)
 	s.PoolUses.Delete(p.ID)
 	s.PaceTable.Delete(&s.Checksum, p.ID)
-	s.SetSighting(p, nil)
+	s.SetObservation(p, nil)
 }
 
 // DrainFully ends all remaining leases and tickets of an ended pool before the pool is extended, so

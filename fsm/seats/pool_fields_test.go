@@ -39,7 +39,7 @@ func TestPoolFieldsAreEnforced(t *testing.T) {
 			continue // The field's type has no larger value.
 		}
 		want := fmt.Sprintf("%s: %d is not between %d and %d", f.name, f.most+1, f.least, f.most)
-		if _, err := NormalPool(tooLarge); err == nil || err.Error() != want {
+		if _, err := NormalisePool(tooLarge); err == nil || err.Error() != want {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}

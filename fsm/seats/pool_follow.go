@@ -28,7 +28,7 @@ func (t *Tables) FollowedSize(old, next *Pool) (granted, excess uint64) {
 	current, upcoming := t.seatsAvailableToFollower(old, next)
 	if old != nil {
 		inUse := t.UseOf(old).usedByLine()
-		excess = inUse.Above(current).Sum()
+		excess = inUse.ExcessOver(current).Sum()
 	}
 	granted = current.Sum()
 	if granted == 0 {
@@ -146,9 +146,9 @@ func (p *Pool) HasContractsOf(other *Pool) bool {
 	return slices.Equal(lists.SortedSet(p.Contracts()), lists.SortedSet(other.Contracts()))
 }
 
-// Serves reports whether a pool takes seats of a product from contract c, while c is valid. One of the pool's
+// TakesProductFrom reports whether a pool takes seats of a product from contract c, while c is valid. One of the pool's
 // contracts, the lead, defines what counts as a seat of the product. The pool takes none from c if c disagrees.
-func (t *Tables) Serves(p *Pool, c *contracts.Contract, product string) bool {
+func (t *Tables) TakesProductFrom(p *Pool, c *contracts.Contract, product string) bool {
 	_, granted := c.Doc.Products[product]
 	listed := granted && !p.Deleting && p.DrawsOn(c.Key()) && p.Product(product) != nil
 	return listed && t.conflictingLead(p, c, product) == nil
@@ -160,9 +160,10 @@ func (t *Tables) UsesContract(p *Pool, key string) (found bool) {
 	return found
 }
 
-// Redefine stores a pool that the state machine itself has changed. next is an edited copy of old, and must keep every
-// contract that has seats in use. If the contracts can't cover the pool's size, the pool gets the seats that they have.
-func (s *State) Redefine(old, next *Pool) {
+// RedefinePool stores a pool that the state machine itself has changed. next is an edited copy of old, and must keep
+// every contract that has seats in use. If the contracts can't cover the pool's size, the pool gets the seats that they
+// have.
+func (s *State) RedefinePool(old, next *Pool) {
 	next.Ended = next.ValidUntilMs != 0 && s.Now.WallMs >= next.ValidUntilMs
 	if s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
 		// The pool is being extended after its end. Its old leases and tickets must not become valid again.
@@ -172,16 +173,16 @@ func (s *State) Redefine(old, next *Pool) {
 	// than its size, or its site has a quota (a share).
 	stock, demands := s.allot(old, next)
 	next.Stock = nil
-	if s.NeedsStock(old, next) || fallsShort(next, demands) || s.HasShare(next.Contract, next.Site) {
+	if s.NeedsStock(old, next) || fallsShort(next, demands) || s.HasSiteQuota(next.Contract, next.Site) {
 		next.Stock = stock
 	}
 	s.ReplacePool(old, next)
 	s.noteContractsHavePool(next)
 }
 
-// CheckQueuesAround is called after a pool has changed. It drops the tickets that can now never be served, in that pool
-// and in the pools that share its contracts.
-func (s *State) CheckQueuesAround(p *Pool) {
+// DropImpossibleTicketsAround is called after a pool has changed. It drops the tickets that can now never be served, in
+// that pool and in the pools that share its contracts.
+func (s *State) DropImpossibleTicketsAround(p *Pool) {
 	for _, pool := range append(s.competingPoolsWithQueue(p), p) {
 		s.DropImpossibleTickets(pool, new(fsmpb.PoolChanged))
 	}
@@ -191,16 +192,16 @@ func (s *State) CheckQueuesAround(p *Pool) {
 // has changed, or a single pool whose size may be out of date.
 type FollowMark struct {
 	Contract, Pool string
-	// Added lists the products that the contract did not grant before.
-	Added []string
+	// AddedProducts lists the products that the contract did not grant before.
+	AddedProducts []string
 	// Order is set if the contract's seats have just been ordered.
 	Order *fsmpb.Order
 	// EndsTrial is true if the contract was a trial before this order.
 	EndsTrial bool
 }
 
-// MarkFollowers schedules an update of the pools that follow their contracts, for the end of the command.
-func (s *State) MarkFollowers(m FollowMark) {
+// SchedulePoolUpdate schedules an update of the pools that follow their contracts, for the end of the command.
+func (s *State) SchedulePoolUpdate(m FollowMark) {
 	if s.Follows(rules.PoolsFollowContracts) { // has the cluster adopted this feature?
 		s.FollowMarks = append(s.FollowMarks, m)
 	}
@@ -214,7 +215,7 @@ func (s *State) markPoolsForResize(changed *Pool) {
 	}
 	for _, name := range s.PoolsOfContracts(changed.Contracts()) {
 		if p, _ := s.PoolTable.Get(name); p.GetFollow() && !p.Shared {
-			s.MarkFollowers(FollowMark{Pool: name})
+			s.SchedulePoolUpdate(FollowMark{Pool: name})
 		}
 	}
 }

@@ -124,7 +124,7 @@ func (t *Tables) countFreeReservedSeats(p *Pool, sign int64) {
 //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
 func (t *Tables) countPoolInContracts(p *Pool, sign int64) {
 	for key, allotted := range p.allotments {
-		lineUse := store.Edit(t.ContractDraw(key.contract, key.line))
+		lineUse := store.Edit(t.UseOfLine(key.contract, key.line))
 		if p.Stock != nil {
 			store.AddSigned(&lineUse.poolsWithStock, sign)
 		}
@@ -134,7 +134,7 @@ func (t *Tables) countPoolInContracts(p *Pool, sign int64) {
 		t.setLineUse(key.contract, key.line, lineUse)
 	}
 	t.UseOf(p).eachUsedLine(func(contract, line string, used uint64) {
-		lineUse := store.Edit(t.ContractDraw(contract, line))
+		lineUse := store.Edit(t.UseOfLine(contract, line))
 		unpromised := contracts.Excess(used, p.PromiseIn(contract, line))
 		store.AddSigned(lineUse.beyondPromiseCounter(p), sign*int64(unpromised))
 		t.setLineUse(contract, line, lineUse)

@@ -13,7 +13,7 @@ import (
 // UsedOfQuota returns how much of a site's quota is taken: named users by area, and seats by product. A pool counts
 // with its allotment, or with its seats in use if those are more, and likewise an instance. Otherwise a site could fill
 // a pool, shrink it while the seats stay in use, and open another pool with the freed quota.
-func (t *Tables) UsedOfQuota(quota *contracts.Share) (areas, products base.Quantities) {
+func (t *Tables) UsedOfQuota(quota *contracts.SiteQuota) (areas, products base.Quantities) {
 	for _, p := range t.ContractPools(quota.Contract) {
 		products = products.Plus(t.usedOfQuotaByPool(quota, p))
 	}
@@ -22,7 +22,7 @@ func (t *Tables) UsedOfQuota(quota *contracts.Share) (areas, products base.Quant
 
 // usedOfQuotaByPool returns the most seats that a pool could grant, or its current use if that is higher.
 // This applies to shared pools too, although the contract sets no seats aside for them. p may be nil.
-func (t *Tables) usedOfQuotaByPool(quota *contracts.Share, p *Pool) (total base.Quantities) {
+func (t *Tables) usedOfQuotaByPool(quota *contracts.SiteQuota, p *Pool) (total base.Quantities) {
 	if p == nil || !p.DrawsOn(quota.Contract) || p.Site != quota.Site {
 		return nil
 	}
@@ -42,7 +42,7 @@ func (t *Tables) usedOfQuotaByPool(quota *contracts.Share, p *Pool) (total base.
 		if contract == quota.Contract || allSeatsCount {
 			// Raise the line's total to the number in use, if that is higher.
 			inUse := base.Quantities{{Name: line, N: used}}
-			beyondAllotment := inUse.Above(total)
+			beyondAllotment := inUse.ExcessOver(total)
 			total = total.Plus(beyondAllotment)
 		}
 	})
@@ -56,7 +56,7 @@ func (t *Tables) poolQuotaRefusal(old, next *Pool) *fsmpb.Refusal {
 			_, taken := t.UsedOfQuota(quota)
 			after := t.usedOfQuotaByPool(quota, next)
 			before := t.usedOfQuotaByPool(quota, old)
-			growth := after.Above(before)
+			growth := after.ExcessOver(before)
 			if refusal := quota.ExceededRefusal(quota.Products, taken, growth); refusal != nil {
 				return refusal
 			}

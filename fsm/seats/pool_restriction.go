@@ -42,7 +42,7 @@ func normalRestriction(field string, r *fsmpb.Restriction) (*fsmpb.Restriction, 
 	in, includeErr := Included(r).normalised(field + ".include_")
 	out, excludeErr := excluded(r).normalised(field + ".exclude_")
 	next := &fsmpb.Restriction{
-		IncludeEmails: NormalList(r.IncludeEmails), ExcludeEmails: NormalList(r.ExcludeEmails),
+		IncludeEmails: NormaliseList(r.IncludeEmails), ExcludeEmails: NormaliseList(r.ExcludeEmails),
 		IncludeUsers: in.Users, ExcludeUsers: out.Users,
 		IncludeDomains: in.domains, ExcludeDomains: out.domains,
 		IncludeGroups: in.Groups, ExcludeGroups: out.Groups,
@@ -66,7 +66,7 @@ func normalRestriction(field string, r *fsmpb.Restriction) (*fsmpb.Restriction, 
 // checkIncludedNotExcluded returns an error if a normalised restriction both includes and excludes an entry.
 func checkIncludedNotExcluded(field string, r *fsmpb.Restriction) error {
 	includedPeople := slices.Concat(r.IncludeEmails, r.IncludeUsers)
-	excludedPeople := NormalList(slices.Concat(r.ExcludeEmails, r.ExcludeUsers))
+	excludedPeople := NormaliseList(slices.Concat(r.ExcludeEmails, r.ExcludeUsers))
 	for _, pair := range []struct{ includes, excludes []string }{
 		{r.IncludeDomains, r.ExcludeDomains},
 		{includedPeople, excludedPeople},
@@ -83,8 +83,8 @@ func checkIncludedNotExcluded(field string, r *fsmpb.Restriction) error {
 	return nil
 }
 
-// NormalList returns a list in lower case, sorted and without duplicates.
-func NormalList(list []string) []string { return lists.SortedSet(lists.Map(list, plain.Lower)) }
+// NormaliseList returns a list in lower case, sorted and without duplicates.
+func NormaliseList(list []string) []string { return lists.SortedSet(lists.Map(list, plain.Lower)) }
 
 func sortedContains(sorted []string, entry string) bool {
 	_, found := slices.BinarySearch(sorted, entry)
@@ -167,7 +167,7 @@ func (a *Requester) ExcludedBy(r *fsmpb.Restriction) string {
 
 // checkRestriction denies a user who is blocked, or whom the pool or the product excludes (rules P5, R7).
 func (r *Request) checkRestriction() *fsmpb.Refusal {
-	if r.Tables.BlockedIn(r.pool.Pool, r.Ask.User) {
+	if r.Tables.IsBlockedInPool(r.pool.Pool, r.Ask.User) {
 		return refusals.New(refusals.PersonBlocked, "user", r.Ask.User)
 	}
 	if r.pool.Restriction == nil && r.product.Restriction == nil {

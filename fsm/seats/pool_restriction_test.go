@@ -72,7 +72,7 @@ func TestBarred(t *testing.T) {
 		}
 		for user, want := range c.want {
 			if got := (&Requester{
-				Pool: &Pool{Pool: new(fsmpb.Pool)}, User: plain.Lower(user), Logins: true,
+				Pool: &Pool{Pool: new(fsmpb.Pool)}, User: plain.Lower(user), LoginsMatchEmails: true,
 			}).ExcludedBy(r); got != want {
 				t.Errorf("%s: %s is excluded by %q instead of %q", name, user, got, want)
 			}

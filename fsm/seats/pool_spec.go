@@ -20,8 +20,8 @@ import (
 // This file validates and normalises the definition of a pool. It also works out which revision of the state machine's
 // rules a definition needs, because a cluster with older rules doesn't know the newer settings.
 
-// NormalPool validates a pool definition and returns a copy with the defaults filled in.
-func NormalPool(cmd *fsmpb.Pool) (*fsmpb.Pool, error) {
+// NormalisePool validates a pool definition and returns a copy with the defaults filled in.
+func NormalisePool(cmd *fsmpb.Pool) (*fsmpb.Pool, error) {
 	if cmd == nil {
 		return nil, fmt.Errorf("pool: the value is missing")
 	}

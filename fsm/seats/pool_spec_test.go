@@ -80,23 +80,23 @@ func TestRefusedPools(t *testing.T) {
 	} {
 		p := &fsmpb.Pool{Name: "design", Contract: "acme", Size: 10, Products: []*fsmpb.PoolProduct{{Name: "a"}}}
 		change(p)
-		if _, err := NormalPool(p); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := NormalisePool(p); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v is refused with %v instead of %s", p, err, want)
 		}
 	}
-	if _, err := NormalPool(nil); err == nil {
+	if _, err := NormalisePool(nil); err == nil {
 		t.Error("no pool at all passes")
 	}
 }
 
 func reserve(p *fsmpb.Pool, list ...*fsmpb.Reservation) { p.Products[0].Reservations = list }
 
-// NormalPool fills in defaults and does not change its argument.
+// NormalisePool fills in defaults and does not change its argument.
 func TestPoolDefaults(t *testing.T) {
 	unsorted := []*fsmpb.PoolProduct{{Name: "b"}, {Name: "a"}}
 	given := &fsmpb.Pool{Name: "design", Contract: "acme", Size: 10, Products: unsorted}
 	before := store.Clone(given)
-	p, err := NormalPool(given)
+	p, err := NormalisePool(given)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +111,7 @@ func TestPoolDefaults(t *testing.T) {
 		t.Errorf("got %v, want %v", p, want)
 	}
 	for _, bounds := range [][3]uint32{{30, 60, 60}, {600, 0, 600}, {0, 0, 300}} {
-		p, err := NormalPool(&fsmpb.Pool{
+		p, err := NormalisePool(&fsmpb.Pool{
 			Name: "x", Contract: "acme", Size: 1, TtlMin: bounds[0], TtlMax: bounds[1],
 			Products: []*fsmpb.PoolProduct{{Name: "a"}},
 		})

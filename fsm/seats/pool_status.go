@@ -24,40 +24,40 @@ type PoolStatus struct {
 	// Expiry is when the pool's last contract expires, not counting its grace period.
 	Expiry time.Time
 	// Ends is the latest time at which the pool's leases end.
-	Ends time.Time
-	Over bool
+	Ends     time.Time
+	HasEnded bool
 	// Supplies says what each contract gives to the pool. Like the next two fields, it is set only for a pool with
 	// several contracts (rules U1, U3).
 	Supplies []Supply
-	// Has is the number of seats that the contracts supply now.
-	Has uint64
-	// Shrinks is the next loss of seats at the end of a contract, or nil. The end of a trial that was converted to a
-	// purchase doesn't count.
-	Shrinks *Shrinking
-	// Seen is when the other license server behind a monitored pool was last observed.
-	Seen   time.Time
-	tables *Tables
+	// SuppliedSeats is the number of seats that the contracts supply now.
+	SuppliedSeats uint64
+	// NextShrinking is the next loss of seats at the end of a contract, or nil. The end of a trial that was converted
+	// to a purchase doesn't count.
+	NextShrinking *Shrinking
+	// ObservedAt is when the other license server behind a monitored pool was last observed.
+	ObservedAt time.Time
+	tables     *Tables
 }
 
 // PoolStatus works out a pool's current use and free seats.
 func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 	last := t.LastContract(p)
 	status := PoolStatus{
-		Pool:   p,
-		Use:    t.poolUseProto(p),
-		Free:   t.freeSeats(p),
-		Expiry: last.Expires(),
-		Ends:   time.UnixMilli(p.endsMs(last)).UTC(),
-		Over:   t.PoolHasEnded(p),
-		tables: t,
+		Pool:     p,
+		Use:      t.poolUseProto(p),
+		Free:     t.freeSeats(p),
+		Expiry:   last.Expires(),
+		Ends:     time.UnixMilli(p.endsMs(last)).UTC(),
+		HasEnded: t.PoolHasEnded(p),
+		tables:   t,
 	}
 	if p.Monitoring != nil {
-		status.Seen = time.UnixMilli(t.SightingOf(p).GetSeenMs()).UTC()
+		status.ObservedAt = time.UnixMilli(t.LastObservation(p).GetSeenMs()).UTC()
 	}
 	if len(p.MoreContracts) > 0 {
 		status.Supplies = t.supplies(p)
-		status.Has = t.CurrentSupply(p)
-		status.Shrinks = t.nextShrinkingWithout(p, t.IsConverted)
+		status.SuppliedSeats = t.CurrentSupply(p)
+		status.NextShrinking = t.nextShrinkingWithout(p, t.IsConvertedTrial)
 	}
 	return status
 }
@@ -88,7 +88,7 @@ func (x PoolStatus) UnderPressure() bool {
 	if x.Use.GetUsed() >= x.Size || x.Use.GetWaiting() > 0 {
 		return true
 	}
-	return x.Active && !x.Over && slices.ContainsFunc(x.Free, Free.isShortage)
+	return x.Active && !x.HasEnded && slices.ContainsFunc(x.Free, Free.isShortage)
 }
 
 // isShortage reports whether the product lacks free seats. It is no shortage if the contracts have dropped the product
@@ -179,9 +179,9 @@ type ProductStatus struct {
 	signed.Product
 	// Promised is the number of seats that are set aside for pools (rule P1). Used is the number in use.
 	Promised, Used uint64
-	// Over is by how much Promised exceeds the bought quantity (rule C4). Overdrawn is by how much Used exceeds that
-	// quantity (rule P7).
-	Over, Overdrawn uint64
+	// Overpromised is by how much Promised exceeds the bought quantity (rule C4). Overdrawn is by how much Used exceeds
+	// that quantity (rule P7).
+	Overpromised, Overdrawn uint64
 }
 
 // Products returns the products of a contract, sorted by name. It includes products that a revision
@@ -199,10 +199,11 @@ func (t *Tables) Products(c *contracts.Contract) []ProductStatus {
 	})
 	return lists.Map(lists.SortedSet(names), func(name string) ProductStatus {
 		line, _ := c.ProductLine(name)
-		lineUse := t.ContractDraw(c.Key(), name)
+		lineUse := t.UseOfLine(c.Key(), name)
 		return ProductStatus{
 			Name: name, Product: line, Promised: lineUse.promised, Used: lineUse.inUse(),
-			Over: contracts.Excess(lineUse.promised, line.Quantity), Overdrawn: c.Overdrawn(name, lineUse.inUse()),
+			Overpromised: contracts.Excess(lineUse.promised, line.Quantity),
+			Overdrawn:    c.Overdrawn(name, lineUse.inUse()),
 		}
 	})
 }

@@ -134,7 +134,7 @@ type demand struct {
 	// allotted is covered plus the pool's earlier promises that the contracts no longer cover.
 	allotted uint64
 	// exceededQuota is the site's quota if that was too small, or nil.
-	exceededQuota *contracts.Share
+	exceededQuota *contracts.SiteQuota
 }
 
 // demands returns what a pool wants of each line, in the order of its products. Products with the same
@@ -163,7 +163,7 @@ func (t *Tables) addContractsToDemand(d *demand, p *Pool, product string, defini
 	request := &fsmpb.Checkout{Product: product}
 	for _, wanted := range []fitness{servesRequest, hasNotBegun} {
 		for _, c := range t.ContractsOfPool(p) {
-			suitable := t.fitness(c, request) == wanted && SameSeat(c, defining, product)
+			suitable := t.fitness(c, request) == wanted && SameSeatDefinition(c, defining, product)
 			if suitable && !slices.Contains(d.contracts, c) {
 				d.contracts = append(d.contracts, c)
 			}
@@ -242,7 +242,7 @@ func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand)
 	// A shared pool may use the whole line. Any other pool gets only what no other pool has promised.
 	free := min(d.wanted, line.Quantity+line.Overdraft)
 	if !next.Shared {
-		promisedByOthers := t.ContractDraw(c.Key(), d.line).promised - old.PromiseIn(c.Key(), d.line)
+		promisedByOthers := t.UseOfLine(c.Key(), d.line).promised - old.PromiseIn(c.Key(), d.line)
 		free = min(d.wanted-d.covered, contracts.Excess(line.Quantity, promisedByOthers))
 	}
 	quota, limited := t.ShareTable.Get(store.NameKey(c.Key(), next.Site))
@@ -263,7 +263,7 @@ func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand)
 // as it is stored then.
 func (s *State) Restock(old *Pool) *Pool {
 	if old.GetFollow() {
-		s.MarkFollowers(FollowMark{Pool: old.Name}) // the pool is resized at the end of the command
+		s.SchedulePoolUpdate(FollowMark{Pool: old.Name}) // the pool is resized at the end of the command
 	}
 	if old.Stock == nil && !s.NeedsStock(old, old) {
 		return old
@@ -314,7 +314,7 @@ func (t *Tables) stockIsDue(p *Pool) bool {
 }
 
 // RestockSite restocks the pools that a changed quota limits.
-func (s *State) RestockSite(quota *contracts.Share) {
+func (s *State) RestockSite(quota *contracts.SiteQuota) {
 	for _, p := range s.ContractPools(quota.Contract) {
 		if p.Stock != nil && p.Site == quota.Site {
 			p = s.Restock(p)

@@ -194,7 +194,7 @@ func (s *State) uncoveredDemandRefusal(next *Pool, d *demand) *fsmpb.Refusal {
 	var promised, quantity uint64
 	for _, c := range d.contracts {
 		line, _ := c.ProductLine(d.line)
-		promised += s.ContractDraw(c.Key(), d.line).promised
+		promised += s.UseOfLine(c.Key(), d.line).promised
 		quantity += line.Quantity
 	}
 	return refusals.New(refusals.ContractExhausted, "contract", strings.Join(next.Contracts(), " + "),

@@ -15,7 +15,7 @@ import (
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
-func usedIn(m *Purchases, contract string) uint64 { return m.State.ContractDraw(contract, "cad").Used }
+func usedIn(m *Purchases, contract string) uint64 { return m.State.UseOfLine(contract, "cad").Used }
 
 // U1: each page of usage has the seats of its own contract, before and after they move.
 func TestPagesOfPurchases(t *testing.T) {
@@ -87,7 +87,7 @@ func TestSharesOfPurchases(t *testing.T) {
 	m.MustFail(refusals.QuantityReached, BriefCheckout("bob", 1))
 	share(2)
 	m.Must(BriefCheckout("bob", 1))
-	_, taken := m.State.UsedOfQuota(m.State.Shares("b")[0])
+	_, taken := m.State.UsedOfQuota(m.State.SiteQuotasOfContract("b")[0])
 	Equal(t, "what the site has", taken, base.Quantities{{Name: "cad", N: 2}})
 	CheckRestored(t, m.State)
 }

@@ -33,10 +33,10 @@ func (t *Tables) contractSupplyAt(p *Pool, c *contracts.Contract, line string, a
 		return 0
 	}
 	purchased, _ := revision.ProductLine(line)
-	unpromised := contracts.Excess(purchased.Quantity, t.ContractDraw(key, line).promised)
+	unpromised := contracts.Excess(purchased.Quantity, t.UseOfLine(key, line).promised)
 	// A revision may have reduced the quantity to less than was promised.
 	supply := min(p.PromiseIn(key, line)+unpromised, purchased.Quantity)
-	if t.HasShare(key, p.Site) {
+	if t.HasSiteQuota(key, p.Site) {
 		// The pool's site has a quota of the contract, so count only on the seats already assigned to the pool.
 		return min(supply, p.allotted(key, line))
 	}
@@ -93,9 +93,9 @@ type Supply struct {
 	Allotted base.Quantities
 	// Used counts the seats in use, by line.
 	Used base.Quantities
-	// Unlike lists the products for which the contract adds no seats, because it defines a seat differently from the
-	// lead contract.
-	Unlike []string
+	// IncompatibleProducts lists the products for which the contract adds no seats, because it defines a seat
+	// differently from the lead contract.
+	IncompatibleProducts []string
 }
 
 // CurrentSupply returns how many seats or units a pool with several contracts has now.
@@ -109,10 +109,10 @@ func (t *Tables) supplies(p *Pool) (list []Supply) {
 	for _, c := range t.ContractsOfPool(p) {
 		list = append(list, Supply{
 			Contract: c.Key(), StartMs: c.StartMs(), EndsMs: c.EndsMs(), Expiry: c.Expires(),
-			Proven:   t.ProofChain(c) != nil,
-			Allotted: p.allottedByLine(c.Key()),
-			Used:     t.usedByLine(p, c.Key()),
-			Unlike:   t.productsCountedDifferently(p, c),
+			Proven:               t.ProofChain(c) != nil,
+			Allotted:             p.allottedByLine(c.Key()),
+			Used:                 t.usedByLine(p, c.Key()),
+			IncompatibleProducts: t.productsCountedDifferently(p, c),
 		})
 	}
 	return list
@@ -156,7 +156,7 @@ func (t *Tables) conflictingLead(p *Pool, c *contracts.Contract, product string)
 	lead := t.leadContract(p, ask)
 	fit := t.fitness(c, ask)
 	grantsProduct := fit != lacksProduct && fit != hasEnded
-	if grantsProduct && !SameSeat(c, lead, product) {
+	if grantsProduct && !SameSeatDefinition(c, lead, product) {
 		return lead
 	}
 	return nil

@@ -103,7 +103,8 @@ func (t *Tables) appendHeads(p *Pool, list []laneHead, queue *scannedQueue) []la
 // contracts and shared resources (an "own" contract) can each split them into several.
 func (p *Pool) hasSingleLane(productName string) bool {
 	product := p.Product(productName)
-	return product != nil && len(product.Reservations) == 0 && len(p.MoreContracts) == 0 && !contracts.IsOwn(p.Contract)
+	return product != nil && len(product.Reservations) == 0 && len(p.MoreContracts) == 0 &&
+		!contracts.IsResourceContract(p.Contract)
 }
 
 // laneHead is the first ticket of a lane, with its pool's queue.
@@ -361,7 +362,7 @@ func (s *State) makeOffer(p *Pool, ticket *Ticket, seats SeatCount) *Ticket {
 	next := store.Edit(ticket)
 	next.Offered = true
 	next.Held = seats
-	next.Number = p.findResource(ticket.Ask.Seat).GetNumber()
+	next.ResourceNumber = p.findResource(ticket.Ask.Seat).GetNumber()
 	next.EndsMs = s.Now.LeaseMs() + int64(p.OfferTtl)*1000
 	s.setTicket(p, ticket, next)
 	if !next.IsInvited() {

@@ -66,7 +66,7 @@ func (r *Request) checkPriority() *fsmpb.Refusal {
 // priorityRefusal checks a ticket's priority before the ticket also joins the queue of pool p. If the ticket already
 // waits in that queue, it keeps its priority.
 func (t *Tables) priorityRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
-	if ticket.Ask.HeadStart == 0 || slices.Contains(ticket.Queues(), p.ID) {
+	if ticket.Ask.HeadStart == 0 || slices.Contains(ticket.PoolIDs(), p.ID) {
 		return nil
 	}
 	token, _ := t.TokenTable.Get(ticket.apiToken)

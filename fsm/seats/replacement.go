@@ -79,7 +79,7 @@ func (r *Request) replaceLeaseOrOwnBorrow(l *Lease) *fsmpb.Refusal {
 // pool).
 func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 	t := r.Tables
-	listedByMonitoredServer := len(l.Lines()) > 0
+	listedByMonitoredServer := len(l.StatusLines()) > 0
 	if listedByMonitoredServer && (l.PoolID != r.pool.ID || r.Ask.Count < l.Count()) {
 		return notReplacedRefusal(l.ID,
 			"the other server counts its seats, so the new lease needs as many in the same pool")
@@ -164,7 +164,7 @@ func (r *Request) whyNotReplace(l *Lease) string {
 		return "the connections of a project can't be replaced"
 	case l.Borrow && r.Ask.BorrowDays == 0:
 		return "only a borrow can replace a borrow"
-	case len(l.Numbers()) > 0 && (p.ID != r.pool.ID || !p.resourcesStillSuit(l, r.Ask)):
+	case len(l.ResourceNumbers()) > 0 && (p.ID != r.pool.ID || !p.resourcesStillSuit(l, r.Ask)):
 		// The lease's job may still be using its shared resources, so it can't be given others.
 		return "its seat is out of service, has left the pool, or is not the one that was asked for"
 	}
@@ -175,7 +175,7 @@ func (r *Request) whyNotReplace(l *Lease) string {
 // asked for.
 func (p *Pool) resourcesStillSuit(l *Lease, ask *fsmpb.Checkout) bool {
 	removed := func(n uint32) bool { return p.resourceNumbered(n) == nil }
-	return p.canReuse(l, ask) && !slices.ContainsFunc(l.Numbers(), removed)
+	return p.canReuse(l, ask) && !slices.ContainsFunc(l.ResourceNumbers(), removed)
 }
 
 // coverReplacedBorrow refuses a borrow that would free the seats of the borrow that it replaces any sooner, because

@@ -30,7 +30,7 @@ const (
 // findResource returns the seat of a resource pool that has this name or number, or nil. The caller must not change it.
 // Pools with a vendor's contract and monitored pools have no such seats.
 func (p *Pool) findResource(name string) *fsmpb.OwnSeat {
-	if name == "" || !contracts.IsOwn(p.Contract) || p.Monitoring != nil {
+	if name == "" || !contracts.IsResourceContract(p.Contract) || p.Monitoring != nil {
 		return nil
 	}
 	if seat := p.lookup.resources[name]; seat != nil {

@@ -32,8 +32,8 @@ func (a resourceKey) less(b resourceKey) bool {
 	return a.pool < b.pool || a.pool == b.pool && a.number < b.number
 }
 
-// Numbers returns the numbers of the lease's shared resources in ascending order, or nil (rule V5).
-func (l *Lease) Numbers() []uint32 {
+// ResourceNumbers returns the numbers of the lease's shared resources in ascending order, or nil (rule V5).
+func (l *Lease) ResourceNumbers() []uint32 {
 	if l.Details == nil {
 		return nil
 	}
@@ -70,7 +70,7 @@ func (t *Tables) assignResources(r *Request, l *Lease) {
 		takeIfFree(p.resourceNumbered(n))
 	}
 	if r.reusedLease != nil && t.Follows(rules.ResourcesHaveNames) {
-		for _, n := range r.reusedLease.Numbers() {
+		for _, n := range r.reusedLease.ResourceNumbers() {
 			takeIfFree(p.resourceNumbered(n))
 		}
 	}
@@ -92,7 +92,7 @@ func (t *Tables) lowestFreeResource(pool uint64) uint32 {
 		return 1
 	}
 	// The search always succeeds, because the number after the highest taken one is a gap.
-	gap, _ := t.SeatNumberGaps.From(resourceKey{pool: pool, number: 1})
+	gap, _ := t.SeatNumberGaps.FirstFrom(resourceKey{pool: pool, number: 1})
 	return gap.number
 }
 
@@ -112,8 +112,8 @@ func (t *Tables) indexResource(d store.Direction, x resourceKey) {
 
 // indexOfferedResource marks the resource that is offered to a ticket, if any, as taken or free. x may be nil.
 func (t *Tables) indexOfferedResource(d store.Direction, x *Ticket) {
-	if x != nil && x.Number != 0 {
-		t.indexResource(d, resourceKey{pool: x.PoolID, number: x.Number})
+	if x != nil && x.ResourceNumber != 0 {
+		t.indexResource(d, resourceKey{pool: x.PoolID, number: x.ResourceNumber})
 	}
 }
 
@@ -251,7 +251,7 @@ func (x *Shortage) resourceRefusal(p *Pool) *fsmpb.Refusal {
 // canReuse reports whether a request can use the seats of a lingering lease, which was checked in but is still kept for
 // its user (rule K3).
 func (p *Pool) canReuse(l *Lease, ask *fsmpb.Checkout) bool {
-	inLease := func(x *fsmpb.OwnSeat) bool { return slices.Contains(l.Numbers(), x.GetNumber()) }
+	inLease := func(x *fsmpb.OwnSeat) bool { return slices.Contains(l.ResourceNumbers(), x.GetNumber()) }
 	hasWantedResource := ask.Seat == "" || inLease(p.findResource(ask.Seat))
 	return hasWantedResource && !slices.ContainsFunc(p.lookup.outOfService, inLease)
 }
@@ -259,7 +259,7 @@ func (p *Pool) canReuse(l *Lease, ask *fsmpb.Checkout) bool {
 // WithdrawOffersWithoutSeat withdraws the offers for which a changed pool no longer has a seat, the latest first.
 // It applies to pools of shared resources and monitored pools.
 func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
-	if !contracts.IsOwn(p.Contract) || !s.Follows(rules.ResourcesHaveNames) {
+	if !contracts.IsResourceContract(p.Contract) || !s.Follows(rules.ResourcesHaveNames) {
 		return
 	}
 	for _, ticket := range slices.Backward(s.PoolTickets(p, math.MaxInt)) {
@@ -276,7 +276,7 @@ func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
 // renumbered or taken out of service.
 func (p *Pool) lostOfferedResource(ticket *Ticket) bool {
 	seat := p.findResource(ticket.Ask.Seat)
-	return seat.GetNumber() != ticket.Number || seat.GetOutOfService() != ""
+	return seat.GetNumber() != ticket.ResourceNumber || seat.GetOutOfService() != ""
 }
 
 // exceedsSizeInService reports whether more of a pool's seats are taken than are in service. In a pool that monitors

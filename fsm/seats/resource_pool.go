@@ -24,15 +24,15 @@ import (
 const MaxSharedResources = plain.MaxSharedResources
 
 func builtInContractOf(p *fsmpb.Pool) *contracts.Contract {
-	return contracts.NewOwnContract(&fsmpb.OwnSeats{Pool: p.Name, Product: p.Products[0].Name, Seats: p.Size})
+	return contracts.NewResourceContract(&fsmpb.OwnSeats{Pool: p.Name, Product: p.Products[0].Name, Seats: p.Size})
 }
 
 // checkBuiltInContractAndProduct checks that a definition has only its built-in contract, and exactly one product.
 func checkBuiltInContractAndProduct(p *fsmpb.Pool) error {
 	switch {
-	case p.Contract != contracts.OwnContract(p.Name) || len(p.MoreContracts) > 0:
+	case p.Contract != contracts.ResourceContractKey(p.Name) || len(p.MoreContracts) > 0:
 		return fmt.Errorf("contract: resource pool %s can only use its built-in contract %s",
-			p.Name, contracts.OwnContract(p.Name))
+			p.Name, contracts.ResourceContractKey(p.Name))
 	case len(p.Products) != 1:
 		return errors.New("products: a resource pool has exactly one product; create a separate pool for each product")
 	}
@@ -71,9 +71,9 @@ func checkResourcePool(p *fsmpb.Pool) error {
 func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	supportsResourcePools := s.Follows(rules.VendorsAreMany)
 	switch {
-	case cmd.Pool.GetFollow() && contracts.IsOwn(cmd.Pool.Contract):
+	case cmd.Pool.GetFollow() && contracts.IsResourceContract(cmd.Pool.Contract):
 		o.Refusal = refusals.BadInput(errors.New("follow: this pool has no vendor's contract; give it a size"))
-	case supportsResourcePools && contracts.IsOwn(cmd.Pool.GetContract()):
+	case supportsResourcePools && contracts.IsResourceContract(cmd.Pool.GetContract()):
 		s.putResourcePool(o, cmd)
 	case len(cmd.Pool.GetSeats()) > 0:
 		o.Refusal = refusals.BadInput(errors.New("seats: only a resource pool can list its seats, " +
@@ -86,7 +86,7 @@ func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 // putResourcePool creates or changes a resource pool together with its built-in contract. A new pool is
 // active at once.
 func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
-	spec, err := NormalPool(cmd.Pool)
+	spec, err := NormalisePool(cmd.Pool)
 	if err != nil {
 		o.Refusal = refusals.BadInput(err)
 		return
@@ -141,7 +141,7 @@ func (s *State) swapContract(old, next *contracts.Contract) {
 // dropBuiltInContract deletes the contract of a deleted resource pool, and the contract's usage meters, since no vendor
 // bills for them. It does nothing if p still exists, or has a vendor's contract.
 func (s *State) dropBuiltInContract(p *Pool) {
-	if _, exists := s.PoolTable.Get(p.Name); !exists && contracts.IsOwn(p.Contract) {
+	if _, exists := s.PoolTable.Get(p.Name); !exists && contracts.IsResourceContract(p.Contract) {
 		c, _ := s.ContractTable.Get(p.Contract)
 		s.swapContract(c, nil)
 		store.DeleteWithPrefix(&s.Checksum, s.MeterTable, store.NameKey(p.Contract, ""))

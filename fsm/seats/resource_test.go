@@ -105,7 +105,8 @@ func TestOwnPool(t *testing.T) {
 	borrowed.GetPutPool().Pool.Contract = "own:rigs"
 	r.MustFail(refusals.Invalid, borrowed)
 	r.Restart()
-	if _, proof := r.State.View().Origin("own:rigs"); proof != nil || len(r.State.View().Contracts("", 10)) != 0 {
+	if _, proof := r.State.View().BindingAndChain("own:rigs"); proof != nil ||
+		len(r.State.View().Contracts("", 10)) != 0 {
 		t.Error("own seats pass for a vendor's")
 	}
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "rigs", Force: true}}})

@@ -154,7 +154,7 @@ func (s *State) MarkSiteDown(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refus
 // meterFreedBySiteDown records in the vendor's usage meter that MarkSiteDown has freed a lease's seats. The company's
 // own contracts have no vendor, and are skipped.
 func (s *State) meterFreedBySiteDown(l *Lease, held SeatCount) {
-	if held.Count > 0 && !contracts.IsOwn(s.PoolByID(l.PoolID).Contract) {
+	if held.Count > 0 && !contracts.IsResourceContract(s.PoolByID(l.PoolID).Contract) {
 		s.meterSeats(l, held, func(row *Meter, n uint64) { row.FreedSiteDown += n })
 	}
 }
@@ -189,13 +189,13 @@ func (t *Tables) HomeNodesToMarkDown(name string) []string {
 	return all
 }
 
-// SiteGroup is the prefix of the name of a group that lists the networks of a site (rule S6).
-const SiteGroup = "site-"
+// SiteGroupPrefix is the prefix of the name of a group that lists the networks of a site (rule S6).
+const SiteGroupPrefix = "site-"
 
 // sites yields each site whose group has networks.
 func (t *Tables) sites(yield func(site string, networks []string) bool) {
-	t.GroupTable.Rows.Ascend(SiteGroup, func(name string, group *Group) bool {
-		site, isSiteGroup := strings.CutPrefix(name, SiteGroup)
+	t.GroupTable.Rows.Ascend(SiteGroupPrefix, func(name string, group *Group) bool {
+		site, isSiteGroup := strings.CutPrefix(name, SiteGroupPrefix)
 		if !isSiteGroup {
 			return false // the groups are sorted by name, so no more sites follow
 		}
@@ -229,10 +229,10 @@ type Exposure struct {
 	Safe uint64
 	// NoPartitionGrace seats would be lost because their pool has no partition grace period.
 	NoPartitionGrace uint64
-	// Unanchored seats would be lost because their program asks for no home node.
-	Unanchored uint64
-	// Away seats would be lost because their home node is at another site.
-	Away uint64
+	// NoHomeNode seats would be lost because their program asks for no home node.
+	NoHomeNode uint64
+	// RemoteHomeNode seats would be lost because their home node is at another site.
+	RemoteHomeNode uint64
 	// Sites are those whose networks are known.
 	Sites []string
 }
@@ -253,9 +253,9 @@ func (t *Tables) Exposure() (exposure Exposure) {
 		case t.PoolByID(l.PoolID).RideOut == 0:
 			exposure.NoPartitionGrace += n
 		case l.HomeNodes == nil:
-			exposure.Unanchored += n
+			exposure.NoHomeNode += n
 		case l.HomeNodes.Anchors[0].Away:
-			exposure.Away += n
+			exposure.RemoteHomeNode += n
 		default:
 			exposure.Safe += n
 		}

@@ -59,7 +59,7 @@ func (s *State) LoadLease(r *fsmpb.LeaseRecord) error {
 	if err != nil {
 		return err
 	}
-	if len(r.Holder) != HolderSize {
+	if len(r.Holder) != HandleHashSize {
 		return store.Damaged(fmt.Errorf("the holder of lease %d has %d bytes", r.Id, len(r.Holder)))
 	}
 	if r.Count == 0 && r.Project == "" {

@@ -88,7 +88,7 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 	}
 	best := lacksProduct
 	for _, c := range t.ContractsOfPool(p) {
-		if seatDefiner != nil && !SameSeat(c, seatDefiner, ask.Product) {
+		if seatDefiner != nil && !SameSeatDefinition(c, seatDefiner, ask.Product) {
 			continue
 		}
 		f := t.fitness(c, ask)
@@ -110,9 +110,9 @@ func (t *Tables) definingContract(p *Pool, product string) *contracts.Contract {
 	return t.leadContract(p, &fsmpb.Checkout{Product: product})
 }
 
-// SameSeat reports whether a seat of a product means the same in two contracts. Only such seats
+// SameSeatDefinition reports whether a seat of a product means the same in two contracts. Only such seats
 // add up.
-func SameSeat(a, b *contracts.Contract, product string) bool {
+func SameSeatDefinition(a, b *contracts.Contract, product string) bool {
 	x, y := a.Doc.Terms[product], b.Doc.Terms[product]
 	return a.Doc.Products[product].Model == b.Doc.Products[product].Model &&
 		x.Seat == y.Seat && x.Sessions == y.Sessions && x.Uses == y.Uses
@@ -123,7 +123,7 @@ func SameSeat(a, b *contracts.Contract, product string) bool {
 func (t *Tables) wouldGrant(c, lead *contracts.Contract, ask *fsmpb.Checkout) bool {
 	// The contract must be able to serve, and may lack a proof only if the lead contract does no better.
 	required := max(t.fitness(lead, ask), lacksProof)
-	return t.fitness(c, ask) >= required && SameSeat(c, lead, ask.Product)
+	return t.fitness(c, ask) >= required && SameSeatDefinition(c, lead, ask.Product)
 }
 
 // describeGrantingContracts names the contracts of a pool that would grant a request, or returns "" if all would.
@@ -215,12 +215,12 @@ func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost 
 func (t *Tables) countSourceLine(src *source, p *Pool, lineName string) {
 	key := src.Key()
 	line, _ := src.ProductLine(lineName)
-	allPools := t.ContractDraw(key, lineName)
+	allPools := t.UseOfLine(key, lineName)
 	promised := p.PromiseIn(key, lineName)
 	used := t.UseOf(p).usedOfLine(key, lineName)
 	// At a site with a quota, the pool has no more than it was allotted (rule P8).
 	quota := uint64(math.MaxInt64)
-	if t.HasShare(key, p.Site) {
+	if t.HasSiteQuota(key, p.Site) {
 		quota = p.allotted(key, lineName)
 	}
 	withOverdraft := line.Quantity + line.Overdraft
@@ -250,7 +250,7 @@ func (t *Tables) capSourceAtProductSeats(src *source, product string) {
 	}
 	const maxSeats = math.MaxInt32 // keeps the multiplication from overflowing
 	inUnits := func(seats uint64) uint64 { return min(seats, maxSeats) * src.cost }
-	used := t.ContractDraw(src.Key(), product).Used
+	used := t.UseOfLine(src.Key(), product).Used
 	withOverdraft := line.Quantity + line.Overdraft
 	byTier := [tierCount]uint64{promisedTier: line.Quantity, boughtTier: line.Quantity, overdraftTier: withOverdraft}
 	for tier, quantity := range byTier {

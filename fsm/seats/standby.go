@@ -26,9 +26,9 @@ import (
 const (
 	// maxStandby is the maximum number of standby seats in a cluster.
 	maxStandby = 1000
-	// StandbyMs is how long a standby lease lasts without a renewal. It is short, because a node that has crashed
+	// StandbyTTLMs is how long a standby lease lasts without a renewal. It is short, because a node that has crashed
 	// can't release the leases of its former process.
-	StandbyMs = 15_000
+	StandbyTTLMs = 15_000
 	// When a contract ends, its leases move to the pool's other contracts, and need free seats there.
 	// standbyReleaseLeadMs is how long before that the pool gives up its standby seats.
 	standbyReleaseLeadMs = 60_000
@@ -146,7 +146,7 @@ func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusa
 	// Waiting requests get the released seats before any new standby lease does.
 	s.ServeQueues()
 	for _, seat := range cmd.Keep {
-		if pending[string(seat.GetHolder())] && len(seat.GetHolder()) == HolderSize {
+		if pending[string(seat.GetHolder())] && len(seat.GetHolder()) == HandleHashSize {
 			s.takeStandby(node, seat)
 			delete(pending, string(seat.Holder))
 		}
@@ -162,7 +162,7 @@ func (s *State) renewOrReleaseStandby(node string, pending map[string]bool, rele
 		released[string(holder)] = true
 	}
 	for _, l := range s.StandbyAt(node) {
-		holder := string(l.Holder[:])
+		holder := string(l.HandleHash[:])
 		switch {
 		case l.Withdrawn():
 			// The lease ends when the node confirms that it has stopped extending it (rule S4).
@@ -182,7 +182,7 @@ func (s *State) renewStandby(l *Lease, hasHandle bool) {
 	next := l.editStandby()
 	next.Standby().Abandoned = !hasHandle
 	if hasHandle {
-		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+StandbyMs)
+		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+StandbyTTLMs)
 		s.addHomeNode(s.PoolByID(l.PoolID), next)
 	}
 	s.ReplaceLease(l, next)
@@ -208,7 +208,7 @@ func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
 	// The lease never shares its seat with another (rule H1), because each standby seat may go to a different person.
 	l := s.newLease(r, r.seats)
 	l.Details = &LeaseDetails{standby: &fsmpb.Standby{Node: node}}
-	l.EndsMs = s.Now.LeaseMs() + StandbyMs
+	l.EndsMs = s.Now.LeaseMs() + StandbyTTLMs
 	l.HomeNodes = nil // newLease set these before EndsMs was changed
 	s.addHomeNode(r.pool, l)
 	s.storeLease(r.pool, l)

@@ -102,7 +102,7 @@ func (s *State) AssignStandby(request *fsmpb.OutageRequest) {
 	}
 	// An external lease, which mirrors a seat on another license server, can have UnnamedUser too.
 	awaitsReport := old.User == UnnamedUser && !old.IsExternal()
-	sameHandle := bytes.Equal(old.Holder[:], request.Ask.Holder)
+	sameHandle := bytes.Equal(old.HandleHash[:], request.Ask.Holder)
 	if awaitsReport && sameHandle {
 		next := store.Edit(old)
 		s.copyReportedUse(next, request)
@@ -146,7 +146,7 @@ func (s *State) storeReportedStandby(request *fsmpb.OutageRequest, old, next *Le
 		countedFromMs = old.SinceMs
 	}
 	s.meterOutage(request, next, countedFromMs)
-	if s.BlockedIn(p.Pool, next.User) {
+	if s.IsBlockedInPool(p.Pool, next.User) {
 		// Revoke can't fail, because the lease has just been stored.
 		_, _ = s.Revoke(&fsmpb.Revoke{Lease: next.ID, Reason: "an administrator has blocked this user"})
 	}
@@ -174,7 +174,7 @@ func (s *State) meterOutage(request *fsmpb.OutageRequest, l *Lease, countedFromM
 			s.addPastUseToMeter(contract, l.Product+contracts.UnitsSuffix, charged.N, usedMs)
 		}
 	}
-	if changes := s.Recorder.Out.GetSeatChanges(); len(changes) > 0 {
+	if changes := s.Recorder.Outcome.GetSeatChanges(); len(changes) > 0 {
 		grant := changes[len(changes)-1]
 		seatsOrUnits := max(request.Charge.GetCost(), oneSeat)
 		grant.EarlierSeatMs = seatsOrUnits * usedMs

@@ -39,10 +39,10 @@ func (t *Tables) RecallableStandby() []*Lease {
 	return slices.Collect(lists.Where(t.standbyLeases(), responds))
 }
 
-// StandbyNear returns the recallable leases whose release may free a seat for a request, the most promising first.
-// These are the leases of the requested product, and those whose pool shares a contract with the requested pool.
+// StandbyToRecallFor returns the recallable leases whose release may free a seat for a request, the most promising
+// first. These are the leases of the requested product, and those whose pool shares a contract with the requested pool.
 // Either name may be empty. Without a pool, all recallable leases are returned.
-func (t *Tables) StandbyNear(pool, product string) []*Lease {
+func (t *Tables) StandbyToRecallFor(pool, product string) []*Lease {
 	p := t.PoolDefinition(pool)
 	list := t.RecallableStandby()
 	if p != nil {
@@ -77,8 +77,8 @@ func recallPenalty(l *Lease, pool, product string) (penalty int) {
 	return penalty
 }
 
-// Recall asks a standby lease's node to release it. A repeated recall keeps the time of the first.
-func (s *State) Recall(l *Lease) {
+// RecallStandby asks a standby lease's node to release it. A repeated recall keeps the time of the first.
+func (s *State) RecallStandby(l *Lease) {
 	next := l.editStandby()
 	if l.Standby().RecalledMs == 0 {
 		next.Standby().RecalledMs = s.Now.LeaseMs()
@@ -116,7 +116,7 @@ func (t *Tables) IsOverdrawn(l *fsmpb.LeaseRecord) bool {
 	// A line is an item of a contract: the product itself, unless that is paid for in units of another line.
 	line := cmp.Or(charge.GetUnits(), l.GetProduct())
 	for _, contract := range charge.GetContracts() {
-		inUse := t.ContractDraw(contract.Name, line).inUse()
+		inUse := t.UseOfLine(contract.Name, line).inUse()
 		if t.ContractNamed(contract.Name).Overdrawn(line, inUse) > 0 {
 			return true
 		}

@@ -61,9 +61,9 @@ func TestStandbySeatsAreNotUsage(t *testing.T) {
 	r := standbyReplica(t)
 	r.Take("p", 1, 1)
 	advance(r, 10*time.Second)
-	rows := r.State.Counters.LastWrite
+	rows := r.State.Counters.LastAuditRow
 	wantStandby(r, AtLyon, 3)
-	Equal(t, "the audit entries after a renewal", r.State.Counters.LastWrite, rows)
+	Equal(t, "the audit entries after a renewal", r.State.Counters.LastAuditRow, rows)
 	v := r.State.View()
 	pool, _ := v.Pool("p")
 	meter := v.Metered(v.ContractNamed("acme"), base.MonthOf(r.Now), r.Now)[0]
@@ -171,7 +171,7 @@ func TestIsolatedSiteKeepsItsStandbySeats(t *testing.T) {
 func TestOutageIsRecorded(t *testing.T) {
 	r := standbyReplica(t)
 	own := r.State.StandbyAt(AtLyon)
-	r.Must(CheckInBody(own[1].ID, own[1].Holder[:]))
+	r.Must(CheckInBody(own[1].ID, own[1].HandleHash[:]))
 	r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "cid"}))
 	denied := r.OutageGrant(own[0], "dan")
 	denied.Lease = 0
@@ -184,7 +184,7 @@ func TestOutageIsRecorded(t *testing.T) {
 	Equal(t, "the history", story, "ann STANDBY_GRANTED 1, bob STANDBY_GRANTED 0, bob LEASE_ENDED 0, "+
 		"cid STANDBY_GRANTED 1, cid LEASE_WITHDRAWN 0, dan OUTAGE_DENIAL 0, ")
 	Equal(t, "the denials", len(listDenials(r)), 1)
-	r.Must(RenewalBody(own[0].ID, own[0].Holder[:]))
+	r.Must(RenewalBody(own[0].ID, own[0].HandleHash[:]))
 	CheckDerived(t, r.State)
 }
 
@@ -195,7 +195,7 @@ func TestStandbySeatHoursCountFromTheGrant(t *testing.T) {
 	ann, bob := r.OutageGrant(own[0], "ann"), r.OutageGrant(own[1], "bob")
 	advance(r, 30*time.Minute)
 	ann.HeardMs = r.Now.UnixMilli() - 1000
-	r.Must(CheckInBody(own[1].ID, own[1].Holder[:]))
+	r.Must(CheckInBody(own[1].ID, own[1].HandleHash[:]))
 	r.Must(OutageBody(ann, bob))
 	Equal(t, "the seat time", r.State.Metered(r.State.ContractNamed("acme"), base.MonthOf(r.Now), r.Now)[0].SeatMs,
 		31*60_000)
@@ -207,9 +207,9 @@ func TestUnreportedStandbySeatBecomesUsage(t *testing.T) {
 	l := r.State.StandbyAt(AtLyon)[0]
 	r.MustVia(AtLyon, KeepStandbyBody(new(fsmpb.KeepStandby)))
 	ann := roles.Principal{Role: roles.Client, Scope: roles.Scope{Pools: []string{"p"}, User: "ann"}}
-	verdict, _ := r.State.View().Authorise(ann, RenewalBody(l.ID, l.Holder[:]))
+	verdict, _ := r.State.View().Authorise(ann, RenewalBody(l.ID, l.HandleHash[:]))
 	Equal(t, "the verdict on a personal token's renewal", verdict, fsm.Granted)
-	r.MustVia(AtLyon, RenewalBody(l.ID, l.Holder[:]))
+	r.MustVia(AtLyon, RenewalBody(l.ID, l.HandleHash[:]))
 	advance(r, 15*time.Second)
 	confirmAll(r, AtLyon)
 	wantUsed(r, 1)
@@ -227,7 +227,7 @@ func TestRestoreForgetsStandbySeats(t *testing.T) {
 		r.RestoreBackup(backup)
 		r.Restart()
 		for i, want := range []string{"forgotten", "revoked", "forgotten"} {
-			refusal := r.MustFail(refusals.LeaseEnded, RenewalBody(own[i].ID, own[i].Holder[:]))
+			refusal := r.MustFail(refusals.LeaseEnded, RenewalBody(own[i].ID, own[i].HandleHash[:]))
 			Equal(t, fmt.Sprint("the cause of lease ", own[i].ID), refusals.Fact(refusal, "cause").GetText(), want)
 		}
 		wantUsed(r, 0)

@@ -36,8 +36,8 @@ type Ticket struct {
 	Offered bool
 	// Held is the seats that are kept for the offer.
 	Held SeatCount
-	// Number is the shared resource that is kept for the offer, or 0 if any will do (rule V6).
-	Number uint32
+	// ResourceNumber is the shared resource that is kept for the offer, or 0 if any will do (rule V6).
+	ResourceNumber uint32
 	// PoolID is the pool that the ticket belongs to, even if it also waits in others.
 	PoolID uint64
 	// apiToken is the id of the API token that created the ticket, or 0 if that token has no limits.
@@ -68,7 +68,7 @@ func (t *Ticket) record(into *fsmpb.TicketRecord) *fsmpb.TicketRecord {
 		Charge:      t.Held.Charge,
 		ApiToken:    t.apiToken,
 		Joins:       t.IsInvited(),
-		SeatNumber:  t.Number,
+		SeatNumber:  t.ResourceNumber,
 	}
 	if c := t.choice; c != nil {
 		into.Choice = c.scope
@@ -80,15 +80,15 @@ func (t *Ticket) record(into *fsmpb.TicketRecord) *fsmpb.TicketRecord {
 
 func ticketFromProto(r *fsmpb.TicketRecord, p *Pool) *Ticket {
 	ticket := &Ticket{
-		ID:       r.Id,
-		PoolID:   p.ID,
-		Ask:      r.Ask,
-		SinceMs:  r.SinceMs,
-		TurnMs:   r.TurnMs,
-		EndsMs:   r.EndsMs,
-		Offered:  r.Offered,
-		Number:   r.SeatNumber,
-		apiToken: r.ApiToken,
+		ID:             r.Id,
+		PoolID:         p.ID,
+		Ask:            r.Ask,
+		SinceMs:        r.SinceMs,
+		TurnMs:         r.TurnMs,
+		EndsMs:         r.EndsMs,
+		Offered:        r.Offered,
+		ResourceNumber: r.SeatNumber,
+		apiToken:       r.ApiToken,
 	}
 	if r.Choice != nil {
 		ticket.choice = &ticketChoice{scope: r.Choice, otherPoolIDs: r.OtherPools, nextContractStartMs: r.WakeMs}
@@ -269,7 +269,7 @@ func (s *State) withdrawOffer(p *Pool, ticket *Ticket) *Ticket {
 	next := store.Edit(ticket)
 	next.Offered = false
 	next.Held = SeatCount{}
-	next.Number = 0
+	next.ResourceNumber = 0
 	next.EndsMs = s.newTicketEndMs(p)
 	s.setTicket(p, ticket, next)
 	return next
@@ -296,7 +296,7 @@ func (t *Tables) FindTicket(id uint64) (*Ticket, *fsmpb.Refusal) {
 	if ok && !t.ticketExpired(ticket) {
 		return ticket, nil
 	}
-	if !ok && id != 0 && id <= t.Meta.Forgotten.GetLastTicket() {
+	if !ok && id != 0 && id <= t.Meta.LostLeases.GetLastTicket() {
 		// A restore or a recovery has lost the ticket (rule K14).
 		return nil, refusals.New(refusals.TicketGone, "ticket", id, "cause", "forgotten")
 	}

@@ -40,9 +40,9 @@ func (s *State) ClearAPITokens() {
 	}
 }
 
-// HeldBy returns the number of leases and tickets that an API token holds. licet counts them only for tokens with
+// HeldByToken returns the number of leases and tickets that an API token holds. licet counts them only for tokens with
 // limits.
-func (t *Tables) HeldBy(token uint64) (leases, tickets uint64) {
+func (t *Tables) HeldByToken(token uint64) (leases, tickets uint64) {
 	leases, _ = t.TokenLeases.Get(token)
 	tickets, _ = t.tokenTickets.Get(token)
 	return leases, tickets
@@ -84,8 +84,8 @@ func (t *Tables) ScopeCoversPool(scope roles.Scope, name string) bool {
 	return t.coversPoolName(scope.Pools, name)
 }
 
-// PoolsListed expands the wildcards in a token's list of pools. It returns at most MaxTokenPools names.
-func (t *Tables) PoolsListed(pools []string) []string {
+// ExpandTokenPools expands the wildcards in a token's list of pools. It returns at most MaxTokenPools names.
+func (t *Tables) ExpandTokenPools(pools []string) []string {
 	if !roles.HasWildcard(pools) {
 		return pools
 	}
@@ -100,8 +100,8 @@ func (t *Tables) PoolsListed(pools []string) []string {
 	return lists.UpTo(roles.MaxTokenPools, coveredNames)
 }
 
-// HasClient reports whether any unexpired client token may use a pool. The pool need not exist yet.
-func (t *Tables) HasClient(p *fsmpb.Pool) bool {
+// HasClientToken reports whether any unexpired client token may use a pool. The pool need not exist yet.
+func (t *Tables) HasClientToken(p *fsmpb.Pool) bool {
 	customer := t.CustomerOf(p.GetContract())
 	mayUse := func(token *tokens.Token) bool {
 		customerFits := token.Scope.Customer == "" || token.Scope.Customer == customer
@@ -147,9 +147,9 @@ func (t *Tables) resolveTokenPoolEntry(entry string) (string, *fsmpb.Refusal) {
 	return entry, nil
 }
 
-// ShownPools returns a token's list of pools for display. It replaces "first:*" with a wildcard that has the first
-// vendor's present name, unless that would be longer than a name may be.
-func (t *Tables) ShownPools(pools []string) []string {
+// TokenPoolsForDisplay returns a token's list of pools for display. It replaces "first:*" with a wildcard that has the
+// first vendor's present name, unless that would be longer than a name may be.
+func (t *Tables) TokenPoolsForDisplay(pools []string) []string {
 	const firstVendorID = ""
 	shown := t.VendorName(firstVendorID) + roles.AllOfVendor
 	i := slices.Index(pools, contracts.FirstVendor+roles.AllOfVendor)

@@ -154,7 +154,7 @@ func (s *State) DeleteUsage(rows ...*Usage) {
 // evictCustomerUsage evicts the oldest row of the customer's pool with the most rows, if the customer has used up
 // their quota of rows (rule M6).
 func (s *State) evictCustomerUsage(customer string) {
-	names := store.NamesIn(s.formerPoolsOf, customer) // deleted pools may still have rows
+	names := store.NamesOwnedBy(s.formerPoolsOf, customer) // deleted pools may still have rows
 	for _, p := range s.CustomerPools(customer) {
 		names = append(names, p.Name)
 	}
@@ -225,7 +225,7 @@ func (s *State) evictOldestUsage() {
 		row, _ := s.UsageTable.Get(oldest.key)
 		s.evictUsageRow(row)
 		if s.Meta.Rules >= rules.Revision3 {
-			s.Counters.UsageFrom = max(s.Counters.UsageFrom, oldest.hour+1)
+			s.Counters.UsageFromHour = max(s.Counters.UsageFromHour, oldest.hour+1)
 		}
 	}
 }
@@ -283,7 +283,7 @@ func (t *Tables) oldestUsagePerProduct(pool string) (rows []*Usage) {
 // UsageFrom returns the first hour from which a pool's usage rows are complete. Before it, a missing row
 // may have been evicted.
 func (t *Tables) UsageFrom(pool string) int64 {
-	from := t.Counters.UsageFrom
+	from := t.Counters.UsageFromHour
 	// Before rules.Revision3, evictions didn't set the counter. If the table is full, assume that there were some.
 	if oldest, ok := t.usageAge.Keys.Min(); ok && from == 0 && t.usageIsFull() {
 		from = oldest.hour + 1

@@ -100,15 +100,15 @@ func (s *State) meterUse(contract, product string, before uint64) {
 		s.meterPeakOnly(contract, product, before)
 		return
 	}
-	after := s.ContractDraw(contract, product).inUse()
+	after := s.UseOfLine(contract, product).inUse()
 	s.updateMeter(&Meter{Contract: contract, Product: product}, before, after)
 }
 
 // meterPeakOnly is meterUse for the older rules without seat hours, under which only a new month or a new peak changes
 // the row. To save looking up the row, it caches the month's end and peak beside the product's counts of seats.
 func (s *State) meterPeakOnly(contract, product string, before uint64) {
-	counts := s.ContractDraw(contract, product)
-	if s.Now.WallMs < counts.MonthEnds && counts.inUse() <= counts.Peak {
+	counts := s.UseOfLine(contract, product)
+	if s.Now.WallMs < counts.CachedMonthEndMs && counts.inUse() <= counts.CachedPeak {
 		return
 	}
 	row := s.updateMeter(&Meter{Contract: contract, Product: product}, before, counts.inUse())
@@ -116,8 +116,8 @@ func (s *State) meterPeakOnly(contract, product string, before uint64) {
 		return // an unused product has no stored counts to hold the cache
 	}
 	counts = store.Edit(counts)
-	counts.MonthEnds = MonthBegins(row.Month + 1).UnixMilli()
-	counts.Peak = row.Peak
+	counts.CachedMonthEndMs = MonthBegins(row.Month + 1).UnixMilli()
+	counts.CachedPeak = row.Peak
 	s.setLineUse(contract, product, counts)
 }
 
@@ -204,7 +204,7 @@ func (t *Tables) CountSeatTime(row *Meter, used uint64, ms int64) {
 }
 
 func (t *Tables) seatTimeStartMs(month int64) int64 {
-	return max(t.Meta.DetailedMs, MonthBegins(month).UnixMilli())
+	return max(t.Meta.SeatHoursRecordedSinceMs, MonthBegins(month).UnixMilli())
 }
 
 // RewindMeter returns a corrected copy of a row whose seat hours were counted beyond the present, by a clock that ran
@@ -230,7 +230,7 @@ func (s *State) RewindMeter(row *Meter) *Meter {
 // rows, because a reporting instance can invent any number of others.
 func (s *State) MeterAccounts() {
 	// RecountedContracts has the earlier numbers of active accounts of each contract that the command has touched.
-	for _, before := range s.RecountedContracts {
+	for _, before := range s.AccountCountsBefore {
 		c, _ := s.ContractTable.Get(before.Contract)
 		now := s.ActiveAccounts(before.Contract)
 		// An area that is in both lists is measured twice, and the second time changes nothing.
@@ -334,9 +334,9 @@ func (t *Tables) meteredUse(meter *Meter) uint64 {
 		return t.ActiveAccounts(meter.Contract).Get(meter.Product)
 	}
 	if product, ok := meter.UnitsOf(); ok {
-		return t.ContractDraw(meter.Contract, product).unitsInUse
+		return t.UseOfLine(meter.Contract, product).unitsInUse
 	}
-	return t.ContractDraw(meter.Contract, meter.Product).inUse()
+	return t.UseOfLine(meter.Contract, meter.Product).inUse()
 }
 
 // EarlierTime returns the earlier of two times, where 0 stands for the present.
@@ -380,11 +380,11 @@ func (t *Tables) meterOfMonth(c *contracts.Contract, meter *Meter, month int64) 
 
 // MeteredSince returns when the cluster began to record peaks, or false if it has not begun.
 func (t *Tables) MeteredSince() (time.Time, bool) {
-	return time.UnixMilli(t.Meta.MeteredMs).UTC(), t.Meta.MeteredMs != 0
+	return time.UnixMilli(t.Meta.PeaksRecordedSinceMs).UTC(), t.Meta.PeaksRecordedSinceMs != 0
 }
 
 // DetailedSince returns when the cluster began to record seat hours and the peaks of accounts, or
 // false if it has not begun.
 func (t *Tables) DetailedSince() (time.Time, bool) {
-	return time.UnixMilli(t.Meta.DetailedMs).UTC(), t.Follows(rules.MetersHaveDetails)
+	return time.UnixMilli(t.Meta.SeatHoursRecordedSinceMs).UTC(), t.Follows(rules.MetersHaveDetails)
 }

@@ -59,7 +59,7 @@ func (t *Tables) openingOverdraft(c *contracts.Contract, line *Meter, month int6
 	if used == 0 {
 		return 0
 	}
-	meteringBeganMs := t.Meta.MeteredMs
+	meteringBeganMs := t.Meta.PeaksRecordedSinceMs
 	startMs := max(MonthBegins(month).UnixMilli(), meteringBeganMs)
 	revision := c
 	for revision.Next != nil && revision.Next.StartMs() <= startMs {
@@ -74,7 +74,7 @@ func (t *Tables) openingOverdraft(c *contracts.Contract, line *Meter, month int6
 	// together with the contract would turn into overdraft.
 	lastValidMs := revision.Doc.Ends().UnixMilli() - 1
 	withExtras := store.Edit(revision)
-	withExtras.ApplyExtras(min(startMs, lastValidMs))
+	withExtras.ApplyExtraSeats(min(startMs, lastValidMs))
 	return line.overdraftOf(withExtras, used)
 }
 
@@ -87,9 +87,9 @@ func (t *Tables) lastOverdraftBefore(line *Meter, month int64) uint64 {
 	return rows[len(rows)-1].Overdraft
 }
 
-// CloseMonths keeps a new revision of a contract from changing past overdrafts, and notes the contract for
+// FreezePastOverdrafts keeps a new revision of a contract from changing past overdrafts, and notes the contract for
 // MeterRevised. It must be called before next replaces old.
-func (s *State) CloseMonths(old, next *contracts.Contract) {
+func (s *State) FreezePastOverdrafts(old, next *contracts.Contract) {
 	if !s.Follows(rules.MetersFollowContracts) {
 		return
 	}
@@ -102,7 +102,7 @@ func (s *State) CloseMonths(old, next *contracts.Contract) {
 // storeAffectedMonths stores a row, as computed from old, for each month that would be reported differently under next.
 func (s *State) storeAffectedMonths(old, next *contracts.Contract, thisMonth int64) {
 	oldestKeptMonth := thisMonth - base.MeteredMonths + 1
-	firstMeteredMonth := base.MonthOf(time.UnixMilli(s.Meta.MeteredMs))
+	firstMeteredMonth := base.MonthOf(time.UnixMilli(s.Meta.PeaksRecordedSinceMs))
 	for _, line := range s.meteredLines(old) {
 		for month := max(oldestKeptMonth, firstMeteredMonth); month <= thisMonth; month++ {
 			row, _ := s.meterOfMonth(old, line, month)

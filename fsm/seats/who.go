@@ -45,10 +45,10 @@ func (w Who) Len() int {
 // The names of the lists in an error begin with prefix.
 func (w Who) normalised(prefix string) (Who, error) {
 	next := Who{
-		Users:    NormalList(w.Users),
-		domains:  NormalList(w.domains),
+		Users:    NormaliseList(w.Users),
+		domains:  NormaliseList(w.domains),
 		Groups:   slices.Sorted(slices.Values(w.Groups)),
-		Machines: NormalList(w.Machines),
+		Machines: NormaliseList(w.Machines),
 		networks: normalNetworks(w.networks),
 	}
 	return next, cmp.Or(
@@ -111,23 +111,27 @@ type Requester struct {
 	// ip and vouchedGroups were observed or verified by the receiving node. ip is empty if the address is unknown.
 	ip            string
 	vouchedGroups []string
-	// Logins is true if a login (ann) can match an e-mail address (ann@example.org). It is false before
+	// LoginsMatchEmails is true if a login (ann) can match an e-mail address (ann@example.org). It is false before
 	// rules.Revision4.
-	Logins bool
+	LoginsMatchEmails bool
 }
 
 // RequesterOf returns who is behind a request.
 func (t *Tables) RequesterOf(p *Pool, ask *fsmpb.Checkout) *Requester {
 	return &Requester{
 		Tables: t, Pool: p, User: ask.User, machine: machineOf(ask), claimedGroups: ask.Groups,
-		ip: ask.Ip, vouchedGroups: ask.VouchedGroups, Logins: ask.Logins,
+		ip: ask.Ip, vouchedGroups: ask.VouchedGroups, LoginsMatchEmails: ask.Logins,
 	}
 }
 
 // HolderOf returns who holds a lease, as far as the lease has recorded it.
 func (t *Tables) HolderOf(p *Pool, l *Lease) *Requester {
 	requester := &Requester{
-		Tables: t, Pool: p, User: l.User, machine: plain.Lower(l.Client), Logins: t.Follows(rules.PoolsKnowWhoAsks),
+		Tables:            t,
+		Pool:              p,
+		User:              l.User,
+		machine:           plain.Lower(l.Client),
+		LoginsMatchEmails: t.Follows(rules.PoolsKnowWhoAsks),
 	}
 	if details := l.Details; details != nil {
 		requester.claimedGroups = details.Groups
@@ -184,7 +188,7 @@ func (a *Requester) IsOneOf(users []string) bool {
 	if sortedContains(users, a.User) {
 		return true
 	}
-	if len(users) == 0 || !a.Logins {
+	if len(users) == 0 || !a.LoginsMatchEmails {
 		return false
 	}
 	loginDomain := a.Pool.LoginDomain
@@ -274,8 +278,8 @@ func (a *Requester) reservationFor(product *fsmpb.PoolProduct) string {
 	return ""
 }
 
-// Lane is like Requester.reservationFor, but costs nothing for a product without reservations.
-func (t *Tables) Lane(p *Pool, product *fsmpb.PoolProduct, ask *fsmpb.Checkout) string {
+// ReservationFor is like Requester.reservationFor, but costs nothing for a product without reservations.
+func (t *Tables) ReservationFor(p *Pool, product *fsmpb.PoolProduct, ask *fsmpb.Checkout) string {
 	if len(product.GetReservations()) == 0 {
 		return ""
 	}

@@ -78,8 +78,8 @@ func (t *Tables) groupTotals(customer string) (count *groupCount, limit groupCou
 		return &t.clusterGroups, groupCount{MaxGroups, maxAllMembers}
 	}
 	return &t.customerGroups, groupCount{
-		groups:  contracts.MaxCustomers * contracts.CustomerGroups,
-		members: contracts.MaxCustomers * contracts.CustomerMembers,
+		groups:  contracts.MaxCustomers * contracts.MaxCustomerGroups,
+		members: contracts.MaxCustomers * contracts.MaxCustomerMembers,
 	}
 }
 
@@ -121,8 +121,8 @@ func mergeMembers(m *fsmpb.Members, existing Who) (Who, error) {
 		plain.CheckEach("networks", m.GetNetworks(), CheckNetwork),
 	)
 	return Who{
-		Users:    NormalList(slices.Concat(m.GetUsers(), existing.Users)),
-		Machines: NormalList(slices.Concat(m.GetMachines(), existing.Machines)),
+		Users:    NormaliseList(slices.Concat(m.GetUsers(), existing.Users)),
+		Machines: NormaliseList(slices.Concat(m.GetMachines(), existing.Machines)),
 		networks: normalNetworks(slices.Concat(m.GetNetworks(), existing.networks)),
 	}, err
 }
@@ -249,9 +249,9 @@ func (s *State) customerGroupQuotaRefusal(customer string, growth groupCount) *f
 	}
 	return cmp.Or(
 		s.contracts().CustomerQuotaRefusal("groups",
-			total.groups, total.groups+growth.groups, contracts.CustomerGroups),
+			total.groups, total.groups+growth.groups, contracts.MaxCustomerGroups),
 		s.contracts().CustomerQuotaRefusal("members in all groups",
-			total.members, total.members+growth.members, contracts.CustomerMembers),
+			total.members, total.members+growth.members, contracts.MaxCustomerMembers),
 	)
 }
 
@@ -357,7 +357,7 @@ func (t *Tables) GroupIsNamed(group string) bool {
 	group = plain.Lower(group)
 	// The index has a key for each group name (Owner) and pool. From returns the first key at or after its
 	// argument.
-	first, _ := t.groupPools.From(store.OwnedID{Owner: group})
+	first, _ := t.groupPools.FirstFrom(store.OwnedID{Owner: group})
 	return first.Owner == group
 }
 

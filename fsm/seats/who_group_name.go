@@ -47,7 +47,7 @@ func (t *Tables) FindGroup(customer, name string) *Group {
 	}
 	// No group has this exact spelling, so take the first one that differs only in case.
 	lowerKey := groupKey(customer, plain.Lower(name))
-	first, _ := t.groupSpellings.From(store.OwnedName{Owner: lowerKey})
+	first, _ := t.groupSpellings.FirstFrom(store.OwnedName{Owner: lowerKey})
 	if first.Owner == lowerKey {
 		g, _ = t.GroupTable.Get(groupKey(customer, first.Name))
 	}

@@ -347,7 +347,7 @@ func (t *Tables) ticketExceedsLimit(p *Pool, ticket *Ticket, joinedHolding holdi
 
 // limitWeightOfAsk is limitWeight for a request without an offer.
 func (t *Tables) limitWeightOfAsk(p *Pool, ask *fsmpb.Checkout, joinedHolding holdingRef) uint64 {
-	reservation := t.Lane(p, p.Product(ask.Product), ask)
+	reservation := t.ReservationFor(p, p.Product(ask.Product), ask)
 	claimant := t.ClaimantOf(p, ask, reservation)
 	return t.limitWeight(p, claimant, joinedHolding, nil)
 }

@@ -12,8 +12,8 @@ import (
 // A request's "origin" is what the receiving node knows about the caller: their IP address, and the groups that the
 // node has verified ("vouched" groups), as opposed to those that the client merely claims.
 
-// MaxVouched bounds the groups that a node vouches for in one command.
-const MaxVouched = plain.MaxEntries
+// MaxVouchedGroups bounds the groups that a node vouches for in one command.
+const MaxVouchedGroups = plain.MaxEntries
 
 // AddObservedOrigin adds to a normalised request what the receiving node observed of the caller, such as their IP
 // address and verified groups (rule W1). These facts are in the command but outside its body, so that a retry from
@@ -45,7 +45,7 @@ func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 		ask.Ip = strings.Clone(ask.Ip)
 	}
 	for _, name := range c.GetGroups() {
-		if len(ask.VouchedGroups) < MaxVouched && s.AcceptsGroup(name) {
+		if len(ask.VouchedGroups) < MaxVouchedGroups && s.AcceptsGroup(name) {
 			ask.VouchedGroups = append(ask.VouchedGroups, strings.Clone(name))
 		}
 	}
@@ -63,7 +63,7 @@ func (s *State) prepareExplain(ask, cmd *fsmpb.Checkout, nowMs int64) {
 // recordOrigin adds to the outcome the address and the groups by which a pool judged a request, so that a
 // report can replay it. It records nothing for a pool whose rules use neither.
 func (s *State) recordOrigin(p *Pool, ask *fsmpb.Checkout) {
-	outcome := s.Recorder.Out // nil if the details of this command are not recorded
+	outcome := s.Recorder.Outcome // nil if the details of this command are not recorded
 	if p == nil || !p.lookup.needsOrigin || outcome == nil {
 		return
 	}
@@ -72,7 +72,7 @@ func (s *State) recordOrigin(p *Pool, ask *fsmpb.Checkout) {
 	recorded.Ip = ask.Ip
 	// Of the groups that the pool's rules mention, record those that the requester is in.
 	for _, name := range p.lookup.groups {
-		if requester.InGroup(name) && len(recorded.VouchedGroups) < MaxVouched {
+		if requester.InGroup(name) && len(recorded.VouchedGroups) < MaxVouchedGroups {
 			recorded.VouchedGroups = append(recorded.VouchedGroups, name)
 		}
 	}

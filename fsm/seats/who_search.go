@@ -50,7 +50,7 @@ func (t *Tables) GroupsOf(spellings []string) (list []string) {
 	poolWithoutDomain := &Pool{Pool: new(fsmpb.Pool)}
 	for _, g := range t.Groups("", math.MaxInt) {
 		isMember := func(user string) bool {
-			requester := &Requester{Pool: poolWithoutDomain, User: user, Logins: true}
+			requester := &Requester{Pool: poolWithoutDomain, User: user, LoginsMatchEmails: true}
 			return requester.IsOneOf(g.Members.GetUsers())
 		}
 		if slices.ContainsFunc(spellings, isMember) {

@@ -89,7 +89,7 @@ func (s *State) endOrWithdrawLease(p *Pool, l *Lease, done *fsmpb.Expired) (free
 
 // mayStillRun reports whether a job may still be using a lease's shared resources, and will check them in.
 func (t *Tables) mayStillRun(l *Lease) bool {
-	if len(l.Numbers()) == 0 || !t.Follows(rules.ResourcesAwaitHolders) {
+	if len(l.ResourceNumbers()) == 0 || !t.Follows(rules.ResourcesAwaitHolders) {
 		return false
 	}
 	if l.Borrow || l.Lingering {
@@ -116,7 +116,7 @@ func (s *State) checkInWithdrawn(cmd *fsmpb.CheckIn) {
 		return
 	}
 	// A person can check a lease in while its program is still running.
-	sentByProgram := !cmd.ByPerson && bytes.Equal(l.Holder[:], cmd.Holder)
+	sentByProgram := !cmd.ByPerson && bytes.Equal(l.HandleHash[:], cmd.Holder)
 	if sentByProgram {
 		s.endWithdrawn(l)
 	}

@@ -41,8 +41,10 @@ type Named struct {
 	Collection
 }
 
-// Primary returns the Named entry for a table of rows. Its collection implements Stored.
-func Primary[K cmp.Ordered, R Row](name string, t *Table[K, R]) Named { return Named{name, Rows(t)} }
+// PrimaryTable returns the Named entry for a table of rows. Its collection implements Stored.
+func PrimaryTable[K cmp.Ordered, R Row](name string, t *Table[K, R]) Named {
+	return Named{name, Rows(t)}
+}
 
 // sameEntries compares entries with their method Equal, or else with ==.
 func sameEntries[T any](a, b []T) bool {
@@ -73,8 +75,8 @@ func (x *tableCollection[K, R]) Scan(visit func(Row) bool) {
 // indexCollection adapts an Index to Derived.
 type indexCollection[T any] Index[T]
 
-// Keys sets the order of an index, and returns the Named entry for it. Its collection implements Derived.
-func Keys[T any](name string, x *Index[T], less func(a, b T) bool) Named {
+// DerivedIndex sets the order of an index, and returns the Named entry for it. Its collection implements Derived.
+func DerivedIndex[T any](name string, x *Index[T], less func(a, b T) bool) Named {
 	x.Less = less
 	return Named{name, (*indexCollection[T])(x)}
 }
@@ -92,8 +94,8 @@ func (x *indexCollection[T]) Entries() any { return x.Keys.Items() }
 // mapCollection adapts an Ordered map to Derived.
 type mapCollection[K cmp.Ordered, V any] struct{ target *Ordered[K, V] }
 
-// Values returns the Named entry for a map of derived data. Its collection implements Derived.
-func Values[K cmp.Ordered, V any](name string, target *Ordered[K, V]) Named {
+// DerivedMap returns the Named entry for a map of derived data. Its collection implements Derived.
+func DerivedMap[K cmp.Ordered, V any](name string, target *Ordered[K, V]) Named {
 	return Named{name, mapCollection[K, V]{target}}
 }
 
@@ -111,8 +113,8 @@ func (x mapCollection[K, V]) Entries() any { return []any{(*x.target).Keys(), (*
 // totalCollection adapts a plain value to Derived.
 type totalCollection[T comparable] struct{ target *T }
 
-// Total returns the Named entry for derived data that is a plain value, such as a count.
-func Total[T comparable](name string, target *T) Named {
+// DerivedValue returns the Named entry for derived data that is a plain value, such as a count.
+func DerivedValue[T comparable](name string, target *T) Named {
 	return Named{name, totalCollection[T]{target}}
 }
 

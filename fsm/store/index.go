@@ -55,8 +55,8 @@ func SetOrDelete[K cmp.Ordered, V any](wanted bool, entries Ordered[K, V], key K
 	}
 }
 
-// From returns the first key that is not before the given one.
-func (x Index[T]) From(key T) (first T, ok bool) {
+// FirstFrom returns the first key that is not before the given one.
+func (x Index[T]) FirstFrom(key T) (first T, ok bool) {
 	x.Keys.Ascend(key, func(k T) bool {
 		first = k
 		ok = true
@@ -122,7 +122,7 @@ func (a OwnedName) Less(b OwnedName) bool {
 }
 
 // NamesOwnedBy returns an owner's names, sorted.
-func NamesIn(x Index[OwnedName], owner string) (list []string) {
+func NamesOwnedBy(x Index[OwnedName], owner string) (list []string) {
 	sameOwner := func(k OwnedName) bool { return k.Owner == owner }
 	for k := range KeysWhile(x, OwnedName{Owner: owner}, sameOwner) {
 		list = append(list, k.Name)

@@ -45,7 +45,7 @@ func RowsAfter[R Row](t Table[uint64, R], after uint64, limit int) []R {
 }
 
 // RowsWithPrefix yields the rows whose keys begin with a prefix, in order.
-func RowsUnder[R Row](t Table[string, R], prefix string) iter.Seq[R] {
+func RowsWithPrefix[R Row](t Table[string, R], prefix string) iter.Seq[R] {
 	return func(yield func(R) bool) {
 		t.Rows.Ascend(prefix, func(key string, r R) bool { return strings.HasPrefix(key, prefix) && yield(r) })
 	}

@@ -56,7 +56,7 @@ func TestDetachedCopyDoesNotChange(t *testing.T) {
 func TestRowsOwnedReturnsOnePageInIDOrder(t *testing.T) {
 	var sum Checksum
 	var index Index[OwnedID]
-	Keys("index", &index, OwnedID.Less).Clear()
+	DerivedIndex("index", &index, OwnedID.Less).Clear()
 	table := newTable()
 	for id, owner := range map[uint64]string{1: "ann", 2: "cy", 3: "bob", 4: "ann", 5: "cy", 6: "ann"} {
 		table.Set(&sum, id, &testRow{name: owner})

@@ -15,8 +15,8 @@ import (
 type Reference struct {
 	Pool, User    string
 	Lease, Ticket uint64
-	// Done is true if the command changed something.
-	Done bool
+	// Changed is true if the command changed something.
+	Changed bool
 }
 
 // References returns everything by which a search can find a row: its seats, the accounts that it names, renames or
@@ -43,11 +43,11 @@ func SeatReferences(decisions []Decision) (refs []Reference) {
 	for _, d := range decisions {
 		changes := seats.SeatChanges(d.Outcome)
 		for _, c := range changes {
-			refs = append(refs, Reference{Pool: c.Pool, User: c.User, Lease: c.Lease, Ticket: c.Ticket, Done: true})
+			refs = append(refs, Reference{Pool: c.Pool, User: c.User, Lease: c.Lease, Ticket: c.Ticket, Changed: true})
 		}
 		// A command can also change monitored pools (Watched), and pools that follow their contracts (Followed).
 		for _, changedPool := range slices.Concat(d.Outcome.GetWatched(), d.Outcome.GetFollowed()) {
-			refs = append(refs, Reference{Pool: changedPool.Pool.GetName(), Done: true})
+			refs = append(refs, Reference{Pool: changedPool.Pool.GetName(), Changed: true})
 		}
 		expired := d.Outcome.GetExpired()
 		switch {
@@ -73,10 +73,10 @@ func SeatReferences(decisions []Decision) (refs []Reference) {
 // have only these ids, and no seat changes.
 func appendExpiredReferences(refs []Reference, expired *fsmpb.Expired) []Reference {
 	for _, id := range expired.Leases {
-		refs = append(refs, Reference{Lease: id, Done: true})
+		refs = append(refs, Reference{Lease: id, Changed: true})
 	}
 	for _, id := range slices.Concat(expired.Offers, expired.Tickets) {
-		refs = append(refs, Reference{Ticket: id, Done: true})
+		refs = append(refs, Reference{Ticket: id, Changed: true})
 	}
 	return refs
 }
@@ -87,7 +87,7 @@ func referenceOf(d Decision) Reference {
 	ref := commandReference(d.Body)
 	o := d.Outcome
 	leaseHadAlreadyEnded := o.GetLeaseEnded().GetAlready()
-	ref.Done = o.GetRefusal() == nil && !leaseHadAlreadyEnded
+	ref.Changed = o.GetRefusal() == nil && !leaseHadAlreadyEnded
 	request := seats.AskOf(d.Body, o)
 	ref.User = request.GetUser()
 	ref.Pool = cmp.Or(request.GetPool(), ref.Pool)

@@ -37,7 +37,7 @@ func withoutSecretURLs(w *trail.Write, text json.RawMessage) json.RawMessage {
 	if text == nil || !hasURLs {
 		return text
 	}
-	return json.RawMessage(notices.HostsOnly(string(text)))
+	return json.RawMessage(notices.StripURLPaths(string(text)))
 }
 
 // CommandJSON returns a row's command as JSON, without the hashes of secrets. Every build that knows the

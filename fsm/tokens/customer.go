@@ -22,7 +22,7 @@ func (s *State) CheckTokenQuota(customer string) *fsmpb.Refusal {
 	}
 	owned := len(s.tokensOwnedBy(customer))
 	requested := owned + 1
-	return s.contracts().CustomerQuotaRefusal("tokens", owned, requested, contracts.CustomerTokens)
+	return s.contracts().CustomerQuotaRefusal("tokens", owned, requested, contracts.MaxCustomerTokens)
 }
 
 func (t *Tables) tokensOwnedBy(customer string) []*Token {
@@ -41,7 +41,7 @@ func (s *State) tokenCountAndLimit(customer string) (count, limit int) {
 	if customer == "" {
 		return all - ofCustomers, MaxTokens
 	}
-	return ofCustomers, contracts.MaxCustomers * contracts.CustomerTokens
+	return ofCustomers, contracts.MaxCustomers * contracts.MaxCustomerTokens
 }
 
 // SeparatesCustomers reports whether the current command must keep two customers apart, so that no contract

@@ -108,7 +108,7 @@ func (t *Tables) TokensCreatedBy(maker *Token) (created []*Token) {
 	slices.SortFunc(later, func(a, b *Token) int { return cmp.Compare(a.ID, b.ID) })
 	descendants := map[string]bool{maker.Principal().Actor(): true}
 	for _, token := range later {
-		isDescendant := descendants[token.Maker]
+		isDescendant := descendants[token.CreatedBy]
 		descendants[token.Principal().Actor()] = isDescendant
 		if isDescendant && token.RevokedMs == 0 {
 			created = append(created, token)

@@ -30,13 +30,13 @@ type Tables struct {
 // them.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
-	visit(store.Primary("tokenTable", &t.TokenTable))
-	visit(store.Primary("revokedTokenTable", &t.RevokedTokenTable))
-	visit(store.Keys("tokensOf", &t.tokensOf, store.OwnedID.Less))
-	visit(store.Keys("revokedOf", &t.revokedOf, store.OwnedID.Less))
-	visit(store.Keys("listedPools", &t.ListedPools, store.OwnedID.Less))
-	visit(store.Values("operators", &t.operators))
-	visit(store.Values("personTokens", &t.PersonTokens))
+	visit(store.PrimaryTable("tokenTable", &t.TokenTable))
+	visit(store.PrimaryTable("revokedTokenTable", &t.RevokedTokenTable))
+	visit(store.DerivedIndex("tokensOf", &t.tokensOf, store.OwnedID.Less))
+	visit(store.DerivedIndex("revokedOf", &t.revokedOf, store.OwnedID.Less))
+	visit(store.DerivedIndex("listedPools", &t.ListedPools, store.OwnedID.Less))
+	visit(store.DerivedMap("operators", &t.operators))
+	visit(store.DerivedMap("personTokens", &t.PersonTokens))
 }
 
 // State applies commands to the tables. It is not safe for concurrent use.

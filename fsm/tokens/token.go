@@ -24,7 +24,7 @@ const (
 	// tokenUsesAtOnce is the maximum number of tokens in one NoteTokenUses command.
 	tokenUsesAtOnce = 1000
 	// TokenUseIntervalMs is the minimum time between two recorded uses of a token, in milliseconds.
-	TokenUseStep = 3600 * 1000
+	TokenUseIntervalMs = 3600 * 1000
 )
 
 // Token is an API token without its secret. It is immutable.
@@ -38,14 +38,14 @@ type Token struct {
 	Hash [sha256.Size]byte
 	// CreatedMs, ExpiryMs and LastUsedMs are wall clock milliseconds. ExpiryMs is 0 if the token never
 	// expires, and LastUsedMs is 0 until a use is recorded.
-	CreatedMs, ExpiryMs, UsedMs int64
+	CreatedMs, ExpiryMs, LastUsedMs int64
 	// MaxLeases and MaxTickets limit how many leases and tickets a client token may hold at once. 0 means no limit.
 	MaxLeases, MaxTickets uint64
 	// MaxPriority is the highest priority that the token may request in a queue, even if the pool allows less. A
 	// request with priority n queues as if it had arrived n seconds earlier (rule Q8).
 	MaxPriority uint32
-	// Maker is the actor who created the token (rule R1). It is empty for tokens created before rules.Revision3.
-	Maker string
+	// CreatedBy is the actor who created the token (rule R1). It is empty for tokens created before rules.Revision3.
+	CreatedBy string
 	// RevokedMs is when the token was revoked, or 0.
 	RevokedMs int64
 	// Person, if set, names the company account that gets the role. The token then has no secret and no Hash.
@@ -74,10 +74,10 @@ func (t *Token) Proto() *fsmpb.TokenRecord {
 		Hash:         t.Hash[:],
 		CreatedMs:    t.CreatedMs,
 		ExpiryMs:     t.ExpiryMs,
-		UsedMs:       t.UsedMs,
+		UsedMs:       t.LastUsedMs,
 		MaxLeases:    t.MaxLeases,
 		MaxTickets:   t.MaxTickets,
-		Maker:        t.Maker,
+		Maker:        t.CreatedBy,
 		RevokedMs:    t.RevokedMs,
 		Person:       t.Person,
 		MaxHeadStart: t.MaxPriority,
@@ -94,10 +94,10 @@ func TokenFromProto(p *fsmpb.TokenRecord) *Token {
 		Scope:       roles.ScopeFromProto(p.GetScope()),
 		CreatedMs:   p.GetCreatedMs(),
 		ExpiryMs:    p.GetExpiryMs(),
-		UsedMs:      p.GetUsedMs(),
+		LastUsedMs:  p.GetUsedMs(),
 		MaxLeases:   p.GetMaxLeases(),
 		MaxTickets:  p.GetMaxTickets(),
-		Maker:       p.GetMaker(),
+		CreatedBy:   p.GetMaker(),
 		RevokedMs:   p.GetRevokedMs(),
 		Person:      p.GetPerson(),
 		MaxPriority: p.GetMaxHeadStart(),
@@ -124,7 +124,7 @@ func (t *Token) Expired(nowMs int64) bool { return t.ExpiryMs != 0 && nowMs >= t
 // ExpiryWarningsFromMs returns when expiry warnings for the token may start, in wall clock milliseconds. That
 // is halfway through its life. warns is false for a token that never expires or lasts a day at
 // most, because its maker expects the end.
-func (t *Token) WarnsFrom() (ms int64, warns bool) {
+func (t *Token) ExpiryWarningsFromMs() (ms int64, warns bool) {
 	life := t.ExpiryMs - t.CreatedMs // negative if the token never expires
 	return t.CreatedMs + life/2, life > base.DayMs
 }
@@ -232,9 +232,9 @@ func (s *State) NoteTokenUses(o *fsmpb.Outcome, cmd *fsmpb.NoteTokenUses) {
 		return
 	}
 	for _, id := range cmd.Tokens {
-		if x, ok := s.TokenTable.Get(id); ok && s.Now.WallMs-x.UsedMs >= TokenUseStep {
+		if x, ok := s.TokenTable.Get(id); ok && s.Now.WallMs-x.LastUsedMs >= TokenUseIntervalMs {
 			next := store.Edit(x)
-			next.UsedMs = s.Now.WallMs
+			next.LastUsedMs = s.Now.WallMs
 			s.SetToken(next)
 		}
 	}

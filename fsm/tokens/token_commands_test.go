@@ -87,8 +87,8 @@ func TestTokenModel(t *testing.T) {
 			"use": func(t *rapid.T) {
 				id := rapid.Uint64Range(0, last+1).Draw(t, "id")
 				r.Do(TokenUsesBody(id, id))
-				if x, ok := list[id]; ok && r.Now.UnixMilli()-x.UsedMs >= tokens.TokenUseStep {
-					x.UsedMs = r.Now.UnixMilli()
+				if x, ok := list[id]; ok && r.Now.UnixMilli()-x.LastUsedMs >= tokens.TokenUseIntervalMs {
+					x.LastUsedMs = r.Now.UnixMilli()
 					list[id] = x
 				}
 			},
@@ -105,7 +105,7 @@ func TestTokenModel(t *testing.T) {
 				for _, x := range v.Tokens(0, tokens.MaxTokens) {
 					want := list[x.ID]
 					if x.Name != want.Name || x.Role != want.Role || x.ExpiryMs != want.ExpiryMs ||
-						x.CreatedMs != want.CreatedMs || x.UsedMs != want.UsedMs {
+						x.CreatedMs != want.CreatedMs || x.LastUsedMs != want.LastUsedMs {
 						t.Fatalf("token %d is %+v instead of %+v", x.ID, x, want)
 					}
 					if x.Role == roles.Operator && !x.Expired(r.Now.AddDate(100, 0, 0).UnixMilli()) {

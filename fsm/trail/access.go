@@ -53,7 +53,7 @@ func (s *State) NoteAccess(o *fsmpb.Outcome, cmd *fsmpb.NoteAccess) {
 // rememberBackup records that the current command's sender took a backup from a node. Backups have a table of their
 // own, because a backup can outlive its audit row.
 func (s *State) rememberBackup(node string) {
-	auditRow := s.Counters.LastWrite + 1 // the number that this command's audit row will get
+	auditRow := s.Counters.LastAuditRow + 1 // the number that this command's audit row will get
 	record := &fsmpb.BackupRecord{Row: auditRow, WallMs: s.Now.WallMs, Actor: s.Actor, Node: node}
 	store.DropOldestIfFull(&s.Checksum, s.BackupTable, MaxBackups)
 	s.BackupTable.Set(&s.Checksum, auditRow, &TakenBackup{BackupRecord: record})

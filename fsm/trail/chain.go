@@ -17,7 +17,7 @@ import (
 // Chain returns the number of the last audit row and the chain value after it. base is the chain
 // value before the oldest row in the state.
 func (t *Tables) Chain() (last uint64, head, base [sha256.Size]byte) {
-	return t.Counters.LastWrite, t.Counters.ChainHead, t.Counters.ChainBase
+	return t.Counters.LastAuditRow, t.Counters.ChainHead, t.Counters.ChainBase
 }
 
 // NextChain returns the chain value after row p. That is the SHA-256 over the previous value and
@@ -83,15 +83,15 @@ func (s *State) LoadWrite(p *fsmpb.WriteRecord) error {
 // and the chain value that the counters expect.
 func (s *State) CheckTrail() error {
 	// Without rows, there is no number to check, and the chain ends where it begins.
-	lastSeq := s.Counters.LastWrite
+	lastSeq := s.Counters.LastAuditRow
 	head := s.Counters.ChainBase
 	if _, last, ok := s.WriteTable.Rows.Max(); ok {
 		lastSeq = last.Seq
 		head = last.Chain
 	}
-	if lastSeq != s.Counters.LastWrite || head != s.Counters.ChainHead {
+	if lastSeq != s.Counters.LastAuditRow || head != s.Counters.ChainHead {
 		return store.Damaged(fmt.Errorf("the audit trail ends with entry %d (expected: %d), or its hash chain differs",
-			lastSeq, s.Counters.LastWrite))
+			lastSeq, s.Counters.LastAuditRow))
 	}
 	return nil
 }

@@ -6,10 +6,10 @@ import "crypto/sha256"
 // heartbeats and repeated refusals out of its audit files. Each node does so independently, so a Fold is not part of
 // the replicated state or of the row's hash.
 type Fold struct {
-	// Rows is how many rows directly before this one were left out. If there are any, PreviousChain is the
+	// OmittedRows is how many rows directly before this one were left out. If there are any, PreviousChain is the
 	// chain value after the last of them.
-	Rows   uint64
-	Before [sha256.Size]byte
+	OmittedRows   uint64
+	PreviousChain [sha256.Size]byte
 	// Repeats is how many copies of this refusal were left out since the last one that was kept.
 	Repeats uint64
 }
@@ -19,7 +19,7 @@ func (w *Write) FirstSeq() uint64 {
 	if w.Fold == nil {
 		return w.Seq
 	}
-	return w.Seq - w.Fold.Rows
+	return w.Seq - w.Fold.OmittedRows
 }
 
 // Occurrences returns how many requests the row stands for: itself and the repeats that were left out.

@@ -263,9 +263,9 @@ func hadPool(owned *fsmpb.Belongings, pool string, row uint64) bool {
 	})
 }
 
-// Within returns a copy of the row with only the parts that belong to one customer, or nil if none do. The copy is
-// only for reading, because it doesn't match the hash chain. If owned is nil, Within returns the row itself.
-func (w *Write) Within(owned *fsmpb.Belongings) *Write {
+// FilterForCustomer returns a copy of the row with only the parts that belong to one customer, or nil if none do. The
+// copy is only for reading, because it doesn't match the hash chain. If owned is nil, Within returns the row itself.
+func (w *Write) FilterForCustomer(owned *fsmpb.Belongings) *Write {
 	if owned == nil {
 		return w
 	}

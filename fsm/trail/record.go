@@ -20,17 +20,17 @@ import (
 // hints of refusals, which are free text whose wording differs between builds.
 func (s *State) RecordWrite(key, actor string, body []byte, o *fsmpb.Outcome, reusedID bool) {
 	kind, _, _ := protowire.ConsumeTag(body) // the number of the body's first field is the kind of command
-	s.Counters.LastWrite++
+	s.Counters.LastAuditRow++
 	w := &Write{
-		Seq:         s.Counters.LastWrite,
-		Index:       s.LastIndex,
-		Position:    s.PositionInEntry,
-		WallMs:      s.Now.WallMs,
-		Kind:        uint32(kind), //nolint:gosec // G115: a field number is not negative
-		Fingerprint: sha256.Sum256(body),
-		Key:         key,
-		actorLen:    uint32(len(actor)), //nolint:gosec // G115: a name is short
-		Stray:       reusedID,
+		Seq:              s.Counters.LastAuditRow,
+		Index:            s.LastIndex,
+		Position:         s.PositionInEntry,
+		WallMs:           s.Now.WallMs,
+		Kind:             uint32(kind), //nolint:gosec // G115: a field number is not negative
+		Fingerprint:      sha256.Sum256(body),
+		Key:              key,
+		actorLen:         uint32(len(actor)), //nolint:gosec // G115: a name is short
+		IgnoredByRetries: reusedID,
 	}
 	// The row keeps only the fingerprint of a body that is long, or that readers of the audit trail must not see.
 	if len(body) > MaxKeptBody || slices.Contains(confidentialKinds(), kind) || s.holdsSecretURL(kind, body) {
@@ -125,7 +125,7 @@ func (t *Tables) WriteCount() int { return t.WriteTable.Len() }
 
 // WritesAfter returns up to limit audit rows, starting after row seq.
 func (t *Tables) WritesAfter(seq uint64, limit int) []*Write {
-	seq = min(seq, t.Counters.LastWrite) // RowsAfter adds 1, which must not overflow
+	seq = min(seq, t.Counters.LastAuditRow) // RowsAfter adds 1, which must not overflow
 	return store.RowsAfter(t.WriteTable, seq, limit)
 }
 
@@ -135,7 +135,7 @@ func (t *Tables) OldestWrite() uint64 {
 	if _, w, ok := t.WriteTable.Rows.Min(); ok {
 		return w.Seq
 	}
-	return t.Counters.LastWrite + 1
+	return t.Counters.LastAuditRow + 1
 }
 
 // CorrectedWallMs returns the wall time of a row in Unix milliseconds, corrected for later setbacks of the clock.

@@ -84,7 +84,7 @@ func (t *Tables) WriteForRequest(actor, requestID string) *Write {
 }
 
 // CanAnswerRetry reports whether the row can answer a repeated request.
-func (w *Write) CanAnswerRetry() bool { return w.RequestID() != "" && !w.Stray }
+func (w *Write) CanAnswerRetry() bool { return w.RequestID() != "" && !w.IgnoredByRetries }
 
 // RequestCount returns the number of remembered request ids (rule E1).
 func (t *Tables) RequestCount() int { return t.RequestIndex.Len() }

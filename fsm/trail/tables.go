@@ -28,11 +28,11 @@ type Tables struct {
 // Each visits all tables and indexes, beginning with those of the embedded Tables.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
-	visit(store.Primary("writeTable", &t.WriteTable))
-	visit(store.Primary("backupTable", &t.BackupTable))
-	visit(store.Primary("forgottenTable", &t.ForgottenTable))
-	visit(store.Values("requestIndex", &t.RequestIndex))
-	visit(store.Total("writeBytes", &t.WriteBytes))
+	visit(store.PrimaryTable("writeTable", &t.WriteTable))
+	visit(store.PrimaryTable("backupTable", &t.BackupTable))
+	visit(store.PrimaryTable("forgottenTable", &t.ForgottenTable))
+	visit(store.DerivedMap("requestIndex", &t.RequestIndex))
+	visit(store.DerivedValue("writeBytes", &t.WriteBytes))
 }
 
 // State applies commands to the tables. It is not safe for concurrent use.

@@ -43,9 +43,9 @@ type Write struct {
 	Key               string
 	BodyAndOutcome    []byte
 	actorLen, bodyLen uint32
-	// Stray is true if the row must not be used to answer a retry, because its request reused another request's id,
-	// or because its actor was erased.
-	Stray bool
+	// IgnoredByRetries is true if the row must not be used to answer a retry, because its request reused another
+	// request's id, or because its actor was erased.
+	IgnoredByRetries bool
 	// erased is nil unless people's names were erased from the row. It holds the row's original hash, which keeps the
 	// chain intact, and a seal: the cluster's signature of the changed row.
 	erased *erasedRow
@@ -127,7 +127,7 @@ func (w *Write) fillRecord(into *fsmpb.WriteRecord) *fsmpb.WriteRecord {
 		Fingerprint: w.Fingerprint[:],
 		Body:        w.Body(),
 		Outcome:     w.Outcome(),
-		Stray:       w.Stray,
+		Stray:       w.IgnoredByRetries,
 	}
 	if w.erased != nil {
 		into.Original = w.erased.originalHash
@@ -150,19 +150,19 @@ func WriteFromProto(p *fsmpb.WriteRecord) (*Write, error) {
 		erased = &erasedRow{p.Original, p.Seal}
 	}
 	return &Write{
-		Seq:            p.Seq,
-		Index:          p.Index,
-		WallMs:         p.WallMs,
-		Position:       p.Position,
-		Kind:           p.Kind,
-		Fingerprint:    [sha256.Size]byte(p.Fingerprint),
-		Chain:          [sha256.Size]byte(p.Chain),
-		Key:            RequestKey(p.Actor, p.RequestId),
-		BodyAndOutcome: slices.Concat(p.Body, p.Outcome),
-		actorLen:       uint32(len(p.Actor)), //nolint:gosec // G115: a record is far smaller than 4 GiB
-		bodyLen:        uint32(len(p.Body)),  //nolint:gosec // G115: a record is far smaller than 4 GiB
-		Stray:          p.Stray,
-		erased:         erased,
+		Seq:              p.Seq,
+		Index:            p.Index,
+		WallMs:           p.WallMs,
+		Position:         p.Position,
+		Kind:             p.Kind,
+		Fingerprint:      [sha256.Size]byte(p.Fingerprint),
+		Chain:            [sha256.Size]byte(p.Chain),
+		Key:              RequestKey(p.Actor, p.RequestId),
+		BodyAndOutcome:   slices.Concat(p.Body, p.Outcome),
+		actorLen:         uint32(len(p.Actor)), //nolint:gosec // G115: a record is far smaller than 4 GiB
+		bodyLen:          uint32(len(p.Body)),  //nolint:gosec // G115: a record is far smaller than 4 GiB
+		IgnoredByRetries: p.Stray,
+		erased:           erased,
 	}, nil
 }
 

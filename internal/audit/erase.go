@@ -20,17 +20,17 @@ import (
 // are to be forgotten.
 type Erasure struct {
 	// DeleteBeforeMs is the start of the retention period (rule R3).
-	BeforeMs int64
+	DeleteBeforeMs int64
 	// SignDeletion returns a signed checkpoint of the last expired entry, which proves that licet itself has deleted
 	// the entries.
-	SignCut func(last *trail.Write) (string, error)
+	SignDeletion func(last *trail.Write) (string, error)
 	// Setbacks are the occasions on which the cluster's clock was set back. They correct the times of entries.
 	Setbacks base.ClockSetbacks
-	// Names erases names from the remaining entries, and SigningKey signs each changed entry (rule R4).
-	Names *trail.Eraser
-	Key   ed25519.PrivateKey
-	// Keys verify the signatures of earlier erasures.
-	Keys []ed25519.PublicKey
+	// NameEraser erases names from the remaining entries, and SigningKey signs each changed entry (rule R4).
+	NameEraser *trail.Eraser
+	SigningKey ed25519.PrivateKey
+	// TrustedKeys verify the signatures of earlier erasures.
+	TrustedKeys []ed25519.PublicKey
 	// Yield is called between entries. Its error ends the work.
 	Yield func() error
 }
@@ -74,7 +74,7 @@ func (e Erasure) deleteExpiredEntries(dir string, list []auditdir.File) (lastDel
 	read := func(after uint64, limit int) ([]*trail.Write, error) { return auditdir.ReadEntries(dir, after, limit) }
 	openFile := list[len(list)-1]
 	lastClosedEntry := openFile.FirstSeq - 1
-	lastExpired, err := auditdir.LastBefore(e.BeforeMs, lastClosedEntry, e.Setbacks, read)
+	lastExpired, err := auditdir.LastEntryBefore(e.DeleteBeforeMs, lastClosedEntry, e.Setbacks, read)
 	if err != nil || lastExpired == nil {
 		return 0, err
 	}
@@ -86,7 +86,7 @@ func (e Erasure) deleteExpiredEntries(dir string, list []auditdir.File) (lastDel
 func (e Erasure) deleteDamagedFiles(damaged []auditdir.File, lastDeleted uint64) (err error) {
 	for _, f := range damaged {
 		// NameEraser.Last is the number of the entry with the newest request to erase a name.
-		if f.FirstSeq <= lastDeleted || f.FirstSeq <= e.Names.Last() {
+		if f.FirstSeq <= lastDeleted || f.FirstSeq <= e.NameEraser.Last() {
 			err = errors.Join(err, auditdir.RemoveIfExists(f.Path))
 		}
 	}
@@ -96,7 +96,7 @@ func (e Erasure) deleteDamagedFiles(damaged []auditdir.File, lastDeleted uint64)
 // deleteUpTo deletes the entries up to lastExpired. It first stores a checkpoint that certifies the deletion, so that
 // no entry is ever missing without one.
 func (e Erasure) deleteUpTo(dir string, list []auditdir.File, lastExpired *trail.Write) error {
-	document, err := e.SignCut(lastExpired)
+	document, err := e.SignDeletion(lastExpired)
 	if err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func (e Erasure) eraseNamesInFiles(dir string) error {
 		return err
 	}
 	for _, file := range withoutOpenFile(list) {
-		if file.FirstSeq >= e.Names.Last() {
+		if file.FirstSeq >= e.NameEraser.Last() {
 			break
 		}
 		var noneExpired *trail.Write
@@ -146,14 +146,14 @@ func (e Erasure) eraseNamesInFiles(dir string) error {
 // eraseNames returns a copy of an entry with its names erased, or the entry itself if it has none to erase. The copy is
 // signed ("sealed"), so that verification can tell the erasure from tampering.
 func (e Erasure) eraseNames(entry *trail.Write) *trail.Write {
-	erased := e.Names.EraseRow(entry)
+	erased := e.NameEraser.EraseRow(entry)
 	if erased == entry {
 		return entry
 	}
 	// If an earlier erasure has no valid signature, a new signature would make that forgery look genuine.
-	mayBeForged := entry.Erased() && !entry.SealedBy(e.Keys)
+	mayBeForged := entry.Erased() && !entry.SealedBy(e.TrustedKeys)
 	if !mayBeForged {
-		erased = erased.Sealed(e.Key)
+		erased = erased.Sealed(e.SigningKey)
 	}
 	// Fold describes the entries before this one that packing has dropped, such as renewals. The copy must keep it.
 	erased.Fold = entry.Fold

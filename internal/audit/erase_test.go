@@ -36,12 +36,12 @@ func TestErase(t *testing.T) {
 		}
 		for range 2 {
 			if _, err := audit.Erase(dir, audit.Erasure{
-				BeforeMs: from,
-				Names:    trail.EraserOf([]string{"quist"}, nil),
-				Key:      x.seals,
-				Keys:     keys,
-				Yield:    t.Context().Err,
-				SignCut: func(w *trail.Write) (string, error) {
+				DeleteBeforeMs: from,
+				NameEraser:     trail.EraserOf([]string{"quist"}, nil),
+				SigningKey:     x.seals,
+				TrustedKeys:    keys,
+				Yield:          t.Context().Err,
+				SignDeletion: func(w *trail.Write) (string, error) {
 					return (&signed.Checkpoint{
 						Cluster: "c", Node: "lyon", Issued: time.Unix(1e9, 0).UTC(), Index: w.Index, Row: w.Seq,
 						Chain: hex.EncodeToString(w.Chain[:]), Cut: true,
@@ -52,18 +52,19 @@ func TestErase(t *testing.T) {
 			}
 		}
 		audittest.WriteView(t, audittest.SmallFileOptions(dir), h.AddDenials(1))
-		sum, err := verify.All([]string{dir}, &verify.Anchors{Keys: keys})
+		sum, err := verify.All([]string{dir}, &verify.TrustAnchors{Keys: keys})
 		if err != nil {
 			t.Fatal(err)
 		}
 		r := sum.Reports[0]
-		if sum.Damaged() == (name == "genuine") || r.Cut != last || r.First != last+1 || r.Rows != 52 || r.Erased != 1 {
+		if sum.Damaged() == (name == "genuine") || r.LastExpiredSeq != last || r.FirstSeq != last+1 ||
+			r.StoredEntries != 52 || r.ErasedEntries != 1 {
 			t.Errorf("%s: got %+v; want a cut at %d, 52 entries, one erased, and damage unless genuine", name, r, last)
 		}
 		if err := os.Remove(filepath.Join(dir, "cut")); err != nil {
 			t.Fatal(err)
 		}
-		if r, err := verify.Check(dir, nil); err != nil || len(r.Damage) == 0 {
+		if r, err := verify.Check(dir, nil); err != nil || len(r.Faults) == 0 {
 			t.Errorf("rows are gone without a checkpoint: %+v, %v", r, err)
 		}
 	}

@@ -21,7 +21,7 @@ func FoldAway(path string, row uint64, seal auditdir.SignPackFunc) error {
 		return err
 	}
 	return auditdir.Replace(path, func(out io.Writer) error {
-		job := &packJob{checker: auditfile.ChainChecker{Next: p.LastSeq + 1, LastHash: p.LastHash}}
+		job := &packJob{checker: auditfile.ChainChecker{NextSeq: p.LastSeq + 1, LastHash: p.LastHash}}
 		if job.out, err = auditfile.NewPackWriter(out, p.Contents); err != nil {
 			return err
 		}
@@ -31,13 +31,13 @@ func FoldAway(path string, row uint64, seal auditdir.SignPackFunc) error {
 			rows, _ := p.ReadEntries(i, 0, p.LastSeq)
 			for _, w := range rows {
 				if w.FirstSeq() < w.Seq {
-					before = w.Fold.Before
+					before = w.Fold.PreviousChain
 				}
 				if w.Seq != row {
 					w.Fold, next = &trail.Fold{
-						Rows:    w.Seq - next,
-						Before:  before,
-						Repeats: w.Occurrences() - 1,
+						OmittedRows:   w.Seq - next,
+						PreviousChain: before,
+						Repeats:       w.Occurrences() - 1,
 					}, w.Seq+1
 					_ = job.writeRecord(auditfile.Record{Entry: w}) // close reports it
 				}

@@ -21,7 +21,7 @@ func FuzzFile(f *testing.F) {
 	f.Add(append(bytes.Clone(text), make([]byte, 100)...))
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, text []byte) {
-		o := auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 8 << 20}
+		o := auditdir.Options{Dir: t.TempDir(), Node: "lyon", MaxFileBytes: 1 << 20, MaxTotalBytes: 8 << 20}
 		if err := os.WriteFile(filepath.Join(o.Dir, auditdir.FileName(1)), text, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -37,7 +37,7 @@ func FuzzFile(f *testing.F) {
 			t.Fatal(err)
 		}
 		r, err := verify.Check(o.Dir, nil)
-		if err != nil || len(r.Damage) > 0 || r.Unfinished != 0 {
+		if err != nil || len(r.Faults) > 0 || r.UnfinishedSeq != 0 {
 			t.Fatalf("after the repair: %+v, %v", r, err)
 		}
 		w, repairs, err := audit.Open(o)

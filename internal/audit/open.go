@@ -15,11 +15,11 @@ import (
 
 // Repair describes a file that Open repaired.
 type Repair struct {
-	Cut  int64
-	File string
+	TruncatedBytes int64
+	File           string
 	// DamagedCopyPath has the file as it was. The copy is made only if the truncation removes complete entries.
-	Aside  string
-	Reason error
+	DamagedCopyPath string
+	Reason          error
 }
 
 // Open returns a Writer that continues after the last complete entry in the directory, which it creates if necessary.
@@ -62,7 +62,7 @@ func (w *Writer) resumeNewestFile(list []auditdir.File) (repairs []Repair, err e
 		if err != nil {
 			return repairs, fmt.Errorf("%s: %w", f.Path, err)
 		}
-		if repair.Cut > 0 {
+		if repair.TruncatedBytes > 0 {
 			repairs = append(repairs, repair)
 		}
 		if resumed := w.file != nil; resumed {
@@ -110,10 +110,10 @@ func (w *Writer) resumeFile(f auditdir.File) (repair Repair, err error) {
 		w.fileSize = valid.endOffset
 		return repair, nil
 	}
-	repair = Repair{Cut: size - valid.endOffset, File: f.Path, Reason: valid.fault}
+	repair = Repair{TruncatedBytes: size - valid.endOffset, File: f.Path, Reason: valid.fault}
 	if valid.entriesFollow {
-		repair.Aside = f.Path + auditdir.DamagedSuffix
-		if err := copyFile(repair.Aside, f.Path); err != nil {
+		repair.DamagedCopyPath = f.Path + auditdir.DamagedSuffix
+		if err := copyFile(repair.DamagedCopyPath, f.Path); err != nil {
 			return repair, err
 		}
 	}
@@ -138,7 +138,7 @@ type validPrefix struct {
 // replayLines reads a file up to its first invalid line, and advances the writer's last entry and hash chain.
 func (w *Writer) replayLines(source io.Reader, first uint64) (validPrefix, error) {
 	var valid validPrefix
-	chain := &auditfile.ChainChecker{Next: first}
+	chain := &auditfile.ChainChecker{NextSeq: first}
 	scanner := auditfile.NewLineScanner(source)
 	for {
 		switch err := scanner.Scan(); {
@@ -158,7 +158,7 @@ func (w *Writer) replayLines(source io.Reader, first uint64) (validPrefix, error
 			return valid, err
 		}
 		valid.endOffset = scanner.NextOffset
-		w.lastSeq = chain.Next - 1
+		w.lastSeq = chain.NextSeq - 1
 		w.lastHash = chain.LastHash
 		w.trackVersionAndDay(record)
 	}

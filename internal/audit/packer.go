@@ -59,7 +59,7 @@ func (p *Packer) Pack(nowMs int64, yield func() error) error {
 // packDueFiles packs closed files, the oldest first, while they are due or the plain (unpacked) files take too much
 // room. due reports whether closed[i] should be packed in any case.
 func (p *Packer) packDueFiles(closed []auditdir.File, yield func() error, due func(i int) bool) error {
-	if p.Seal == nil {
+	if p.SignPack == nil {
 		return nil // packed files can't be signed
 	}
 	needsPacking := func(f auditdir.File) bool { return !f.IsPacked() && !p.damaged[f.FirstSeq] }
@@ -108,7 +108,7 @@ func (p *Packer) packFile(f auditdir.File, previous auditfile.Contents, yield fu
 		return err
 	}
 	defer func() { _ = source.Close() }() // it was only read
-	job := &packJob{checker: auditfile.ChainChecker{Next: f.FirstSeq}, yield: yield}
+	job := &packJob{checker: auditfile.ChainChecker{NextSeq: f.FirstSeq}, yield: yield}
 	if job.checkpointed, err = checkpointedSeqs(p.Dir); err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func (p *Packer) packFile(f auditdir.File, previous auditfile.Contents, yield fu
 		if err := job.readPlainFile(source); err != nil {
 			return err
 		}
-		return job.signAndClose(p.Seal)
+		return job.signAndClose(p.SignPack)
 	}
 	tempName := cmp.Or(p.tempName, auditdir.TempName)
 	if err := auditdir.Supersede(source, f.PackedPath(), tempName, write); err != nil {
@@ -259,11 +259,11 @@ func (j *packJob) writeRecord(record auditfile.Record) error {
 // signAndClose signs the packed file, and finishes writing it.
 func (j *packJob) signAndClose(sign auditdir.SignPackFunc) (err error) {
 	hasHeader := j.out.FirstSeq != 0
-	hasEntries := j.checker.Next > j.out.FirstSeq
+	hasEntries := j.checker.NextSeq > j.out.FirstSeq
 	if !hasHeader || !hasEntries {
 		return fmt.Errorf("%w: it has no entries", auditfile.ErrDamaged)
 	}
-	j.out.LastSeq = j.checker.Next - 1
+	j.out.LastSeq = j.checker.NextSeq - 1
 	j.out.LastHash = j.checker.LastHash
 	raftIndex := max(j.lastRaftIndex, 1) // a file that holds only a gap has no index, but a checkpoint needs one
 	if j.out.SignedCheckpoint, err = sign(j.out.LastSeq, raftIndex, j.checker.LastHash, j.out.KeptHash); err != nil {

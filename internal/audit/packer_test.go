@@ -50,10 +50,10 @@ func TestHeartbeatsAreFolded(t *testing.T) {
 	if renewals, refusals, times := o.WantAllDecisions(options.Dir); renewals != 1 || refusals != 6 || times != 1850 {
 		t.Errorf("%d renewals, and %d refusals that stand for %d", renewals, refusals, times)
 	}
-	if r := audittest.WantIntact(t, options.Dir); r.Rows+r.Folded != uint64(len(o.Entries)) ||
-		r.Signed.Checkpoints != 2 {
+	if r := audittest.WantIntact(t, options.Dir); r.StoredEntries+r.FoldedEntries != uint64(len(o.Entries)) ||
+		r.Certification.Checkpoints != 2 {
 		t.Errorf("verification: got %+v, %+v; want %d kept or folded entries and 2 checkpoints",
-			r, r.Signed, len(o.Entries))
+			r, r.Certification, len(o.Entries))
 	}
 	// A reader who stopped at a folded row goes on with the next one that stayed.
 	for after := uint64(0); after < uint64(len(o.Entries)); after += 7 {
@@ -102,7 +102,7 @@ func TestHeartbeatsStayForAnHour(t *testing.T) {
 // The writer does not wait for anybody else to pack.
 func TestABurstOfHeartbeatsPushesNothingOut(t *testing.T) {
 	o, options := audittest.NewOffice(t, rules.Newest), audittest.PackOptions(t, 64<<10)
-	options.TotalBytes = 512 << 10
+	options.MaxTotalBytes = 512 << 10
 	audittest.WriteView(t, options, o.Work(3000))
 	if _, _, times := o.WantAllDecisions(options.Dir); times != 3000 {
 		t.Errorf("%d refusals", times)
@@ -177,7 +177,7 @@ func TestADecisionCannotPassForAHeartbeat(t *testing.T) {
 	}
 	for name, x := range map[string]struct {
 		seal    auditdir.SignPackFunc
-		anchors *verify.Anchors
+		anchors *verify.TrustAnchors
 		others  []string
 	}{
 		"the seal does not fit": {},
@@ -248,8 +248,8 @@ func TestAnAlteredFileIsNotPacked(t *testing.T) {
 		len(audittest.PackedFiles(t, options.Dir)) != len(audittest.FileNames(t, options.Dir))-3 {
 		t.Errorf("packing again: got %v, %v; want all but three files packed", audittest.FileNames(t, options.Dir), err)
 	}
-	if r := audittest.MustVerify(t, audittest.ClusterAnchors(), options.Dir).Reports[0]; len(r.Damage) != 1 {
-		t.Errorf("got the faults %+v, want one", r.Damage)
+	if r := audittest.MustVerify(t, audittest.ClusterAnchors(), options.Dir).Reports[0]; len(r.Faults) != 1 {
+		t.Errorf("got the faults %+v, want one", r.Faults)
 	}
 }
 
@@ -298,12 +298,12 @@ func TestErasePackedFiles(t *testing.T) {
 	o.PackAll(options)
 	for range 2 {
 		if _, err := audit.Erase(options.Dir, audit.Erasure{
-			BeforeMs: from,
-			Names:    trail.EraserOf([]string{"script"}, nil),
-			Key:      audittest.ClusterKey,
-			Keys:     audittest.ClusterAnchors().Keys,
-			Yield:    t.Context().Err,
-			SignCut: func(w *trail.Write) (string, error) {
+			DeleteBeforeMs: from,
+			NameEraser:     trail.EraserOf([]string{"script"}, nil),
+			SigningKey:     audittest.ClusterKey,
+			TrustedKeys:    audittest.ClusterAnchors().Keys,
+			Yield:          t.Context().Err,
+			SignDeletion: func(w *trail.Write) (string, error) {
 				return (&signed.Checkpoint{
 					Cluster: "c", Node: "lyon", Issued: time.Unix(1e9, 0).UTC(), Index: w.Index, Row: w.Seq,
 					Chain: fmt.Sprintf("%x", w.Chain), Cut: true,
@@ -313,7 +313,8 @@ func TestErasePackedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if r := audittest.WantIntact(t, options.Dir); r.Erased == 0 || r.Cut == 0 || r.First != r.Cut+1 {
+	if r := audittest.WantIntact(t, options.Dir); r.ErasedEntries == 0 || r.LastExpiredSeq == 0 ||
+		r.FirstSeq != r.LastExpiredSeq+1 {
 		t.Errorf("after erasing: got %+v; want erased entries, and a start right after the cut", r)
 	}
 	var times uint64
@@ -334,14 +335,14 @@ func TestErasePackedFiles(t *testing.T) {
 // The writer packs a file while a name is being taken out of it.
 func TestEraseWhileTheWriterPacks(t *testing.T) {
 	o, options := audittest.NewOffice(t, rules.Newest), audittest.PackOptions(t, 64<<10)
-	options.TotalBytes = 256 << 10
+	options.MaxTotalBytes = 256 << 10
 	o.Work(40)
 	o.WriteAndRotate(options)
 	first := filepath.Join(options.Dir, audittest.FileNames(t, options.Dir)[0])
 	if _, err := audit.Erase(options.Dir, audit.Erasure{
-		Names: trail.EraserOf([]string{"person-1"}, nil),
-		Key:   audittest.ClusterKey,
-		Keys:  audittest.ClusterAnchors().Keys,
+		NameEraser:  trail.EraserOf([]string{"person-1"}, nil),
+		SigningKey:  audittest.ClusterKey,
+		TrustedKeys: audittest.ClusterAnchors().Keys,
 		Yield: func() error {
 			if _, err := os.Stat(first); err == nil {
 				audittest.WriteView(t, options, o.Work(100))
@@ -351,7 +352,7 @@ func TestEraseWhileTheWriterPacks(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if r := audittest.WantIntact(t, options.Dir); r.First != 1 || r.Erased != 1 ||
+	if r := audittest.WantIntact(t, options.Dir); r.FirstSeq != 1 || r.ErasedEntries != 1 ||
 		len(audittest.PackedFiles(t, options.Dir)) == 0 {
 		t.Errorf("after erasing: got %+v; want first entry 1, one erased entry, and packed files", r)
 	}
@@ -363,7 +364,7 @@ func TestSavesAreThinned(t *testing.T) {
 	for range 9 {
 		o.Request(5*time.Hour, audittest.ExpireCommand())
 		audittest.WriteView(t, options, o.State.View())
-		x, err := audit.SaveSeats(options.Dir, o.State.View(), t.Context().Err)
+		x, err := audit.SaveSeatSnapshot(options.Dir, o.State.View(), t.Context().Err)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -20,25 +20,37 @@ import (
 // then, and packing them changes no row that it keeps.
 func TestTrailsOfReleases(t *testing.T) {
 	for release, want := range map[string]verify.Report{
-		"1793d1a": {Node: "solo", Rows: 26, Chain: "1449f306627cbeb239b5e31e9fc46b112cf748ee8abcae8d93022387ccab81cd"},
-		"b008f8e": {Node: "solo", Rows: 26, Chain: "85e52e948262a2f35b250fa4ccda8507c6fb44d5fb6624f68d4a1f0895c07298"},
-		"552d427": {Node: "lyon", Rows: 16, Chain: "7d29b555986ea806dcfc0153ec0db17cba99fc66b46e4cca4cc66be790a1e87e"},
+		"1793d1a": {
+			Node: "solo", StoredEntries: 26,
+			LastHashHex: "1449f306627cbeb239b5e31e9fc46b112cf748ee8abcae8d93022387ccab81cd",
+		},
+		"b008f8e": {
+			Node: "solo", StoredEntries: 26,
+			LastHashHex: "85e52e948262a2f35b250fa4ccda8507c6fb44d5fb6624f68d4a1f0895c07298",
+		},
+		"552d427": {
+			Node: "lyon", StoredEntries: 16,
+			LastHashHex: "7d29b555986ea806dcfc0153ec0db17cba99fc66b46e4cca4cc66be790a1e87e",
+		},
 		// Its two files have a hosted customer, an erased name, named seats, observations and a new signing key.
 		// Packing folds the two observations that changed nothing.
 		"a773668": {
-			Node: "lyon", Rows: 46, Folded: 2, Erased: 2,
-			Chain: "e528e8a669a077538dfb8a7fc30513de8d74f62bdab1e73c29d04ead9eccb030",
+			Node: "lyon", StoredEntries: 46, FoldedEntries: 2, ErasedEntries: 2,
+			LastHashHex: "e528e8a669a077538dfb8a7fc30513de8d74f62bdab1e73c29d04ead9eccb030",
 		},
 		// It has a hosted customer's orders, locked borrows, and changes of the customer's record.
-		"bebea40": {Node: "lyon", Rows: 40, Chain: "6e8912218e0593973a28edefc983ca92861c1c88f4839c1567bd93a8ef6f8d7d"},
+		"bebea40": {
+			Node: "lyon", StoredEntries: 40,
+			LastHashHex: "6e8912218e0593973a28edefc983ca92861c1c88f4839c1567bd93a8ef6f8d7d",
+		},
 	} {
 		original, o := filepath.Join("testdata", "released", release), audittest.PackOptions(t, 1<<20)
-		o.TotalBytes = 1 // everything is due
+		o.MaxTotalBytes = 1 // everything is due
 		files, _ := filepath.Glob(filepath.Join(original, "*.jsonl"))
 		next := fmt.Sprintf(`{"licet_audit":2,"node":%q,"first":%d,"before":%q,"oldest":1}`+"\n", want.Node,
-			want.Rows+1, want.Chain)
+			want.StoredEntries+1, want.LastHashHex)
 		err := errors.Join(os.CopyFS(o.Dir, os.DirFS(original)),
-			os.WriteFile(filepath.Join(o.Dir, fmt.Sprintf("%020d.jsonl", want.Rows+1)), []byte(next), 0o600))
+			os.WriteFile(filepath.Join(o.Dir, fmt.Sprintf("%020d.jsonl", want.StoredEntries+1)), []byte(next), 0o600))
 		err = errors.Join(err, (&audit.Packer{Options: o}).Pack(0, t.Context().Err))
 		if err != nil || len(audittest.PackedFiles(t, o.Dir)) != len(files) {
 			t.Fatalf("packing the trail of %s: got %v, %v; want all its files packed", release,
@@ -46,7 +58,8 @@ func TestTrailsOfReleases(t *testing.T) {
 		}
 		sum := audittest.MustVerify(t, nil, original, o.Dir)
 		for _, r := range sum.Reports {
-			complete := r.Rows+r.Folded == want.Rows && r.Erased == want.Erased && r.Chain == want.Chain
+			complete := r.StoredEntries+r.FoldedEntries == want.StoredEntries &&
+				r.ErasedEntries == want.ErasedEntries && r.LastHashHex == want.LastHashHex
 			if sum.Damaged() || sum.Incomplete() || !complete {
 				t.Errorf("trail of %s: got %+v, want it intact with the entries and chain of %+v", release, r, want)
 			}
@@ -58,7 +71,7 @@ func TestTrailsOfReleases(t *testing.T) {
 			}
 		}
 		after, err := auditdir.ReadEntries(o.Dir, 0, 100)
-		if err != nil || uint64(len(after)) != want.Rows-want.Folded {
+		if err != nil || uint64(len(after)) != want.StoredEntries-want.FoldedEntries {
 			t.Fatalf("%s: packing has left %d rows: %v", release, len(after), err)
 		}
 		for _, row := range after {
@@ -75,7 +88,7 @@ func TestAStoredPackedFile(t *testing.T) {
 	dir := filepath.Join("testdata", "packed")
 	r := audittest.WantIntact(t, dir)
 	var index auditindex.Index
-	if err := index.Update(dir, nil, r.Last, t.Context().Err); err != nil || r.Folded == 0 {
+	if err := index.Update(dir, nil, r.LastSeq, t.Context().Err); err != nil || r.FoldedEntries == 0 {
 		t.Fatalf("indexing: got %+v, %v; want folded entries and no error", r, err)
 	}
 	for term, lacks := range map[string]bool{

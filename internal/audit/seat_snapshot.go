@@ -69,9 +69,9 @@ func ListSeatSnapshots(dir string) (list []SeatSnapshot) {
 	return list
 }
 
-// SaveSeats writes a snapshot of a view, and deletes the snapshots whose entries are gone. It calls yield after
+// SaveSeatSnapshot writes a snapshot of a view, and deletes the snapshots whose entries are gone. It calls yield after
 // each message, so that the caller can pause or stop the work. It must not run at the same time as Erase.
-func SaveSeats(dir string, view *fsm.View, yield func() error) (SeatSnapshot, error) {
+func SaveSeatSnapshot(dir string, view *fsm.View, yield func() error) (SeatSnapshot, error) {
 	snapshot := SeatSnapshot{WallMs: view.Clock().WallMs, dir: dir}
 	snapshot.Seq, _, _ = view.Chain() // the number of the last audit entry
 	dropErr := dropOldSnapshots(dir)
@@ -186,12 +186,12 @@ func dropSnapshots(dir string, drop func(SeatSnapshot) bool) error {
 // eraseNamesInSnapshots rewrites the snapshots that were taken before the newest request to erase a name.
 func (e Erasure) eraseNamesInSnapshots(dir string) error {
 	for _, snapshot := range ListSeatSnapshots(dir) {
-		if snapshot.Seq >= e.Names.Last() {
+		if snapshot.Seq >= e.NameEraser.Last() {
 			break
 		}
 		copyWithoutNames := func(put func(*fsmpb.Outcome) error) error {
 			return snapshot.Read(func(outcome *fsmpb.Outcome) error {
-				e.Names.EraseOutcome(outcome, snapshot.Seq)
+				e.NameEraser.EraseOutcome(outcome, snapshot.Seq)
 				return cmp.Or(put(outcome), e.Yield())
 			})
 		}

@@ -47,8 +47,8 @@ type Writer struct {
 
 func dayOf(ms int64) int64 { return ms / (24 * time.Hour).Milliseconds() }
 
-// Last returns the number of the last entry that was written or recorded as part of a gap.
-func (w *Writer) Last() uint64 { return w.lastSeq }
+// LastSeq returns the number of the last entry that was written or recorded as part of a gap.
+func (w *Writer) LastSeq() uint64 { return w.lastSeq }
 
 // Append writes the entries of a view that the files lack. If the view no longer has some of them, Append records a gap
 // and returns it.
@@ -70,9 +70,9 @@ func (w *Writer) Append(view *fsm.View) (gap *auditfile.Gap, err error) {
 			}
 		}
 		for _, entry := range entries {
-			if entry.Erased() && w.Key != nil {
+			if entry.Erased() && w.ErasureKey != nil {
 				// Names were erased from the entry after it was hashed, so a signature must vouch for its content.
-				entry = entry.Sealed(w.Key(view))
+				entry = entry.Sealed(w.ErasureKey(view))
 			}
 			if err := w.appendEntry(entry); err != nil {
 				return gap, err
@@ -135,7 +135,7 @@ func (w *Writer) appendLine(text []byte, last uint64, chain auditfile.Hash) erro
 
 // lacksRoomFor reports whether a line would make the file too large. A file without entries takes a line of any length.
 func (w *Writer) lacksRoomFor(line []byte) bool {
-	return w.fileSize > 0 && w.fileSize+int64(len(line)) > w.FileBytes && w.hasEntries()
+	return w.fileSize > 0 && w.fileSize+int64(len(line)) > w.MaxFileBytes && w.hasEntries()
 }
 
 // hasEntries reports whether the file has more than its header. A file is named after its first entry, so a file that
@@ -147,8 +147,8 @@ func (w *Writer) hasEntries() bool {
 // reportDiscontinuity reports a gap or a restored backup at entry seq. Replaying the entries across that point doesn't
 // show who holds seats.
 func (w *Writer) reportDiscontinuity(seq uint64) {
-	if w.Broken != nil {
-		w.Broken(seq)
+	if w.OnDiscontinuity != nil {
+		w.OnDiscontinuity(seq)
 	}
 }
 
@@ -182,8 +182,8 @@ func (w *Writer) startNextFile() error {
 	if err := w.createNextFile(oldestKept); err != nil {
 		return err
 	}
-	if intactToDelete > 0 && w.Removed != nil {
-		w.Removed(oldestKept - 1)
+	if intactToDelete > 0 && w.OnDeleted != nil {
+		w.OnDeleted(oldestKept - 1)
 	}
 	for _, f := range append(damaged, intact...)[:excess] {
 		if err := f.Delete(); err != nil {

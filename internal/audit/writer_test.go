@@ -24,8 +24,8 @@ func TestFilesFollowEachOther(t *testing.T) {
 	audittest.WriteView(t, o, v)
 	last, head, _ := v.Chain()
 	r := audittest.WantEntries(t, o.Dir, 1, last)
-	if r.Chain != fmt.Sprintf("%x", head) {
-		t.Errorf("the files end with chain %s, the state with %x", r.Chain, head)
+	if r.LastHashHex != fmt.Sprintf("%x", head) {
+		t.Errorf("the files end with chain %s, the state with %x", r.LastHashHex, head)
 	}
 	list := audittest.FileNames(t, o.Dir)
 	if len(list) < 5 || list[0] != "00000000000000000001.jsonl" {
@@ -33,7 +33,7 @@ func TestFilesFollowEachOther(t *testing.T) {
 	}
 	for _, name := range list {
 		info, err := os.Stat(filepath.Join(o.Dir, name))
-		if err != nil || info.Size() > o.FileBytes || info.Mode().Perm() != 0o600 {
+		if err != nil || info.Size() > o.MaxFileBytes || info.Mode().Perm() != 0o600 {
 			t.Errorf("file %s: got %v, %v; want mode 0600 and at most FileBytes", name, info, err)
 		}
 	}
@@ -56,8 +56,8 @@ func TestReplayWritesNothingTwice(t *testing.T) {
 	audittest.WriteView(t, o, h.AddDenials(10))
 	audittest.WriteView(t, o, early)
 	w := audittest.OpenWriter(t, o)
-	if w.Last() != 21 {
-		t.Errorf("it goes on after row %d", w.Last())
+	if w.LastSeq() != 21 {
+		t.Errorf("it goes on after row %d", w.LastSeq())
 	}
 	for _, v := range []*fsm.View{fsm.New().View(), early, h.State.View(), h.AddDenials(5), early, h.AddDenials(5)} {
 		if _, err := w.Append(v); err != nil {
@@ -72,7 +72,7 @@ func TestReplayWritesNothingTwice(t *testing.T) {
 
 func TestTotalIsBounded(t *testing.T) {
 	h, o := audittest.NewHistory(t), audittest.SmallFileOptions(t.TempDir())
-	o.TotalBytes = 4 * o.FileBytes
+	o.MaxTotalBytes = 4 * o.MaxFileBytes
 	w := audittest.OpenWriter(t, o)
 	for range 40 {
 		if _, err := w.Append(h.AddDenials(10)); err != nil {
@@ -86,18 +86,18 @@ func TestTotalIsBounded(t *testing.T) {
 			}
 			total += info.Size()
 		}
-		if total > o.TotalBytes {
-			t.Fatalf("the files take %d bytes of %d", total, o.TotalBytes)
+		if total > o.MaxTotalBytes {
+			t.Fatalf("the files take %d bytes of %d", total, o.MaxTotalBytes)
 		}
 	}
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
 	r, err := verify.Check(o.Dir, nil)
-	if err != nil || r.First < 100 {
+	if err != nil || r.FirstSeq < 100 {
 		t.Fatalf("verification: got %+v, %v; want the entries below 100 deleted", r, err)
 	}
-	audittest.WantEntries(t, o.Dir, r.First, 401)
+	audittest.WantEntries(t, o.Dir, r.FirstSeq, 401)
 }
 
 // What the last write before a crash left is cut off, and written again.
@@ -105,7 +105,7 @@ func TestTornTail(t *testing.T) {
 	h := audittest.NewHistory(t)
 	v := h.AddDenials(20)
 	whole := audittest.SmallFileOptions(t.TempDir())
-	whole.FileBytes = 1 << 20
+	whole.MaxFileBytes = 1 << 20
 	audittest.WriteView(t, whole, v)
 	text, err := os.ReadFile(filepath.Join(whole.Dir, audittest.FileNames(t, whole.Dir)[0]))
 	if err != nil {
@@ -120,14 +120,15 @@ func TestTornTail(t *testing.T) {
 				t.Fatal(err)
 			}
 			if r, err := verify.Check(o.Dir, nil); err != nil ||
-				filler == "" && tail > 1 && tail < 300 && (r.Unfinished != 21 || len(r.Damage) > 0) {
+				filler == "" && tail > 1 && tail < 300 && (r.UnfinishedSeq != 21 || len(r.Faults) > 0) {
 				t.Errorf("before, %d bytes cut: %+v %v", tail, r, err)
 			}
 			w, repairs, err := audit.Open(o)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if len(repairs) != 1 && tail+len(filler) != len(text) || len(repairs) == 1 && repairs[0].Aside != "" {
+			if len(repairs) != 1 && tail+len(filler) != len(text) || len(repairs) == 1 &&
+				repairs[0].DamagedCopyPath != "" {
 				t.Errorf("%d bytes cut: %+v", tail, repairs)
 			}
 			if _, err := w.Append(v); err != nil {
@@ -144,7 +145,7 @@ func TestTornTail(t *testing.T) {
 // Damage in front of whole rows is not what a crash leaves: a copy is kept before it is repaired.
 func TestDamageIsKeptAside(t *testing.T) {
 	h, o := audittest.NewHistory(t), audittest.SmallFileOptions(t.TempDir())
-	o.FileBytes = 1 << 20
+	o.MaxFileBytes = 1 << 20
 	v := h.AddDenials(20)
 	audittest.WriteView(t, o, v)
 	path := filepath.Join(o.Dir, audittest.FileNames(t, o.Dir)[0])
@@ -153,12 +154,12 @@ func TestDamageIsKeptAside(t *testing.T) {
 		return lines
 	})
 	w, repairs, err := audit.Open(o)
-	if err != nil || len(repairs) != 1 || repairs[0].Aside != path+".damaged" ||
+	if err != nil || len(repairs) != 1 || repairs[0].DamagedCopyPath != path+".damaged" ||
 		!strings.Contains(repairs[0].Reason.Error(), "entry 10") {
 		t.Fatalf("repairs: got %+v, %v; want one for entry 10, with a copy of the damaged file", repairs, err)
 	}
-	if w.Last() != 9 {
-		t.Errorf("it goes on after row %d", w.Last())
+	if w.LastSeq() != 9 {
+		t.Errorf("it goes on after row %d", w.LastSeq())
 	}
 	if _, err := w.Append(v); err != nil {
 		t.Fatal(err)
@@ -166,7 +167,7 @@ func TestDamageIsKeptAside(t *testing.T) {
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if r := audittest.WantEntries(t, o.Dir, 1, 21); len(r.Aside) != 1 {
+	if r := audittest.WantEntries(t, o.Dir, 1, 21); len(r.DamagedCopies) != 1 {
 		t.Errorf("verification: got %+v, want one copy of a damaged file", r)
 	}
 }
@@ -187,7 +188,7 @@ func TestGap(t *testing.T) {
 		t.Errorf("a second gap %+v", gap)
 	}
 	r, err := verify.Check(o.Dir, nil)
-	if err != nil || len(r.Damage) > 0 || len(r.Gaps) != 1 || r.Gaps[0].From != 7 || r.Gaps[0].To != oldest-1 {
+	if err != nil || len(r.Faults) > 0 || len(r.Gaps) != 1 || r.Gaps[0].From != 7 || r.Gaps[0].To != oldest-1 {
 		t.Fatalf("verification: got %+v, %v; want no damage, and one gap from 7 up to the state's oldest entry",
 			r, err)
 	}

@@ -33,9 +33,9 @@ func (s Stored) SameWriter(other Stored) bool {
 	return s.Cluster == other.Cluster && s.Node == other.Node
 }
 
-// Name returns the file name of a backup in a directory. It holds the cluster's id, so a backup
+// FileName returns the file name of a backup in a directory. It holds the cluster's id, so a backup
 // never replaces that of another cluster.
-func Name(h signed.BackupHeader) string {
+func FileName(h signed.BackupHeader) string {
 	return h.Created.UTC().Format("20060102T150405Z") + "-" + h.Cluster + "-" + h.Node + ".backup"
 }
 
@@ -83,7 +83,7 @@ func List(dir string) ([]Stored, error) {
 func Prune(dir string, selects func(Stored) bool) error {
 	list, err := List(dir)
 	list = slices.DeleteFunc(list, func(s Stored) bool {
-		return !selects(s) || filepath.Base(s.Path) != Name(s.BackupHeader)
+		return !selects(s) || filepath.Base(s.Path) != FileName(s.BackupHeader)
 	})
 	kept := map[string]bool{}
 	keepFirstOfPeriods := func(period time.Duration, count int) {

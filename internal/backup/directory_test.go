@@ -20,7 +20,7 @@ func TestGenerations(t *testing.T) {
 		if err := Write(&text, v, h, testKey(2), false); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(filepath.Join(dir, name+Name(h)), text.Bytes(), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name+FileName(h)), text.Bytes(), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}

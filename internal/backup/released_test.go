@@ -33,7 +33,7 @@ func TestBackupsOfReleases(t *testing.T) {
 				digest, withKey := digests.scheduled, filepath.Base(stored.Path) == "with-key.backup"
 				if withKey {
 					digest = digests.withKey
-				} else if name := Name(stored.BackupHeader); name != filepath.Base(stored.Path) {
+				} else if name := FileName(stored.BackupHeader); name != filepath.Base(stored.Path) {
 					t.Errorf("Prune would keep %s for ever, because it looks for %s", stored.Path, name)
 				}
 				text, err := os.ReadFile(stored.Path)

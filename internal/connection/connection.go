@@ -29,7 +29,7 @@ type File struct {
 // Read reads a connection file, in whichever encoding an editor has saved it. Its errors name the
 // file, and never quote it. A connection string can take the place of the path, or of the file's content.
 func Read(path string) (File, error) {
-	if IsLine(path) {
+	if IsConnectionString(path) {
 		return parseLine(path)
 	}
 	return readWith(path, text.ReadFile)
@@ -44,7 +44,7 @@ func readWith(path string, readFile reader) (File, error) {
 		return f, fmt.Errorf("the connection file can't be read: %w", err)
 	}
 	saved = text.Decode(saved)
-	if IsLine(string(saved)) {
+	if IsConnectionString(string(saved)) {
 		if f, err = parseLine(string(saved)); err != nil {
 			err = fmt.Errorf("%s: %w", path, err)
 		}
@@ -61,8 +61,8 @@ func readWith(path string, readFile reader) (File, error) {
 	return f, nil
 }
 
-// Authority returns CA, or nil for the system's authorities.
-func (f File) Authority() []byte {
+// CACertificates returns CA, or nil for the system's authorities.
+func (f File) CACertificates() []byte {
 	if f.CA == "" {
 		return nil
 	}
@@ -83,7 +83,7 @@ func New(known []string, members []apiv1.Member, ca []byte, token string) File {
 			f.Endpoints = append(f.Endpoints, endpoint)
 		}
 	}
-	if !f.Local() {
+	if !f.IsLoopbackOnly() {
 		f.Endpoints = slices.DeleteFunc(f.Endpoints, isLoopback)
 	}
 	return f
@@ -100,8 +100,9 @@ func hasTLS(endpoint string) bool {
 	return err == nil && u.Scheme == "https"
 }
 
-// Local reports whether all endpoints are loopback addresses, so that the file works only on the nodes' machine.
-func (f File) Local() bool {
+// IsLoopbackOnly reports whether all endpoints are loopback addresses, so that the file works only on the nodes'
+// machine.
+func (f File) IsLoopbackOnly() bool {
 	return !slices.ContainsFunc(f.Endpoints, func(endpoint string) bool { return !isLoopback(endpoint) })
 }
 

@@ -82,10 +82,11 @@ func TestNewLeavesOutWhatMustNotReachADesktop(t *testing.T) {
 	made := New([]string{"https://localhost:1", "https://c:1"}, members, append(key, ca...), "t")
 	f, err := Read(write(t, filepath.Join(t.TempDir(), DefaultName), string(made.Text())))
 	if err != nil || !slices.Equal(f.Endpoints, []string{"https://c:1", "https://a:1"}) || f.CA != string(ca) ||
-		f.Token != "t" || f.Local() {
+		f.Token != "t" || f.IsLoopbackOnly() {
 		t.Errorf("Read = %+v, %v; want the endpoints c:1 and a:1, the CA and the token", f, err)
 	}
-	if f := New([]string{"http://127.0.0.1:1"}, nil, nil, "t"); !f.Local() || len(f.Endpoints) != 1 || f.Authority() != nil {
+	if f := New([]string{"http://127.0.0.1:1"}, nil, nil, "t"); !f.IsLoopbackOnly() || len(f.Endpoints) != 1 ||
+		f.CACertificates() != nil {
 		t.Errorf("New = %+v, want one local endpoint and no CA", f)
 	}
 }

@@ -15,16 +15,16 @@ const linePrefix = "licet-connection-v1."
 
 var errDamagedLine = errors.New("the connection string is incomplete or damaged; copy all of it again")
 
-// Line returns the connection as one line that people can paste.
-func (f File) Line() string {
+// ConnectionString returns the connection as one line that people can paste.
+func (f File) ConnectionString() string {
 	content, _ := json.Marshal(f) // texts can always be encoded
 	return linePrefix + base64.RawURLEncoding.EncodeToString(content) + "." + checksum(content)
 }
 
 func checksum(content []byte) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE(content)) }
 
-// IsLine reports whether a text is meant as a connection string, even a damaged one.
-func IsLine(text string) bool { return strings.HasPrefix(cleanPasted(text), linePrefix) }
+// IsConnectionString reports whether a text is meant as a connection string, even a damaged one.
+func IsConnectionString(text string) bool { return strings.HasPrefix(cleanPasted(text), linePrefix) }
 
 // cleanPasted removes what mail programs add to a long line, and the quotes that people copy with it.
 func cleanPasted(text string) string {

@@ -13,7 +13,7 @@ import (
 func TestFileOfReleases(t *testing.T) {
 	f, err := Read("testdata/released/552d427/desk.licet")
 	if err != nil || !slices.Equal(f.Endpoints, []string{"https://127.0.0.1:17001"}) ||
-		!strings.Contains(string(f.Authority()), "\nMp4UUZtkhSxQ8mgZs+yJPDU7zPSNfjM=\n") ||
+		!strings.Contains(string(f.CACertificates()), "\nMp4UUZtkhSxQ8mgZs+yJPDU7zPSNfjM=\n") ||
 		f.Token != "licet_1_944be861b3afdc6ce77f5c5f7c261f5fbbfface543eb25ad8f645935efa6261490953c99" {
 		t.Errorf("read %+v with error %v, want the released file's endpoint, CA and token", f, err)
 	}
@@ -52,7 +52,7 @@ func TestMembersOfReleases(t *testing.T) {
 		Endpoints:       []string{"https://lyon.example:7001", "https://nice.example:7001"},
 		FormerEndpoints: []string{"https://paris.example:7001"},
 	}
-	path := MembersFile("testdata/released/bebea40/members", f.Endpoints, f.Authority())
+	path := MembersFile("testdata/released/bebea40/members", f.Endpoints, f.CACertificates())
 	if got := ReadMembers(path, f.Endpoints); !got.Equal(want) {
 		t.Errorf("%s has %+v", path, got)
 	}

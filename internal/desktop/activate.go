@@ -212,7 +212,7 @@ func (x *extender) attempt(ctx context.Context) error {
 func (s Store) removeRevokedBorrows(ctx context.Context, c *client.Client, r Request) error {
 	borrowsOfThisMachine := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isTiedToOtherMachine)
 	for _, e := range borrowsOfThisMachine {
-		state := e.Confirm(ctx, c)
+		state := e.ConfirmWithCluster(ctx, c)
 		// stateMissing comes from an older cluster, which lacks the borrow but can't say whether it has ended.
 		isGone := state == apiv1.BorrowStateEnded || state == stateMissing
 		if !isGone {

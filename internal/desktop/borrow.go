@@ -127,7 +127,7 @@ func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, 
 		case other.path == old.path: // it was removed above
 		case other.Lease.Pool != e.Lease.Pool: // the user keeps a borrow from another pool
 		case other.isMissingInCluster(): // there is nothing to return
-		case other.Lease.ID == e.Lease.Replaced && other.IsFrom(e.Endpoints):
+		case other.Lease.ID == e.Lease.Replaced && other.IsFromCluster(e.Endpoints):
 			other.Remove() // the cluster has already ended this lease by replacing it
 		case !other.isTiedToOtherMachine():
 			_ = returnAndRemove(ctx, c, other) // on failure, the borrow expires
@@ -143,7 +143,7 @@ func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string
 		Vendor:         old.Vendor,
 		MachineDigest:  r.machineDigest(lease.Handle),
 		Groups:         r.replacementFor(old).Groups,
-		ForCurrentUser: r.Child || r.UserOmitted || old.ForCurrentUser,
+		ForCurrentUser: r.ForApplication || r.UserOmitted || old.ForCurrentUser,
 	}
 	if lock := old.siblingPath(".lock"); old.CanSwitchToBorrow && isFileLocked(lock) {
 		// The program with the replaced lease is still running. Reserve its seats until it switches to the borrow.
@@ -164,7 +164,7 @@ func (s Store) updateBorrowEndpoints(ctx context.Context, c *client.Client, r Re
 	anyCluster := r
 	anyCluster.Endpoints = nil
 	for _, e := range s.productEntries(anyCluster) {
-		if !e.Lease.Borrow || e.IsFrom(c.Endpoints()) || time.Now().After(e.Lease.Ends) {
+		if !e.Lease.Borrow || e.IsFromCluster(c.Endpoints()) || time.Now().After(e.Lease.Ends) {
 			continue
 		}
 		briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)

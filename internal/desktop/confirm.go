@@ -23,9 +23,9 @@ const (
 	stateMissing apiv1.BorrowState = "missing"
 )
 
-// Confirm asks the cluster for the state of the entry's borrow. A borrow is "counted" if it occupies a seat in its
-// pool. A cluster that has lost the borrow counts it again if it can, and otherwise reports it as "uncounted".
-func (e Entry) Confirm(ctx context.Context, c *client.Client) apiv1.BorrowState {
+// ConfirmWithCluster asks the cluster for the state of the entry's borrow. A borrow is "counted" if it occupies a seat
+// in its pool. A cluster that has lost the borrow counts it again if it can, and otherwise reports it as "uncounted".
+func (e Entry) ConfirmWithCluster(ctx context.Context, c *client.Client) apiv1.BorrowState {
 	briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
 	// A read is enough for nearly all borrows, and leaves no audit entry.
@@ -42,7 +42,7 @@ func (e Entry) Confirm(ctx context.Context, c *client.Client) apiv1.BorrowState 
 	}
 	// Without a confirmation, only the read can show that the lease is gone. It must come from the cluster that granted
 	// the borrow, because another cluster of the vendor may have had a lease of the same number.
-	leaseIsGone := client.CodeOf(readErr) == apiv1.CodeLeaseEnded && e.IsFrom(c.Endpoints())
+	leaseIsGone := client.CodeOf(readErr) == apiv1.CodeLeaseEnded && e.IsFromCluster(c.Endpoints())
 	switch {
 	case !leaseIsGone:
 		return stateUnknown
@@ -83,7 +83,7 @@ func (r Request) confirmBorrows(ctx context.Context, c *client.Client, earlier [
 	}
 	for i := range earlier {
 		e := &earlier[i]
-		e.stateInCluster = e.Confirm(ctx, c)
+		e.stateInCluster = e.ConfirmWithCluster(ctx, c)
 		if slices.Contains(usable, e.stateInCluster) && r.isMetBy(*e) {
 			return &e.Lease
 		}

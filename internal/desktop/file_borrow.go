@@ -45,7 +45,7 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 	}
 	// Lock the borrow to this machine, even if the request has another host name.
 	r.Checkout.Portable = false
-	request := requestFile{Checkout: r.Checkout, ForCurrentUser: r.Child || r.UserOmitted}
+	request := requestFile{Checkout: r.Checkout, ForCurrentUser: r.ForApplication || r.UserOmitted}
 	borrowsHere := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isTiedToOtherMachine)
 	if len(borrowsHere) > 0 {
 		current := borrowsHere[0]
@@ -68,8 +68,9 @@ func (s Store) unexpiredBorrows(r *Request) []Entry {
 
 func (e Entry) hasExpired() bool { return time.Now().After(e.Lease.Ends) }
 
-// Respond borrows what a request file asks for, and returns the response file. Repeating it takes no second seat.
-func Respond(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, []byte, error) {
+// RespondToRequestFile borrows what a request file asks for, and returns the response file. Repeating it takes no
+// second seat.
+func RespondToRequestFile(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, []byte, error) {
 	var request requestFile
 	if err := decodeFile(requestFormat, file, &request); err != nil {
 		return apiv1.Lease{}, nil, err

@@ -89,7 +89,7 @@ func SendReturn(ctx context.Context, c *client.Client, file []byte) (returned, e
 	}
 	for _, l := range content.Leases {
 		// Ask the cluster what has become of the borrow since the file was written.
-		state := Entry{Lease: l}.Confirm(ctx, c)
+		state := Entry{Lease: l}.ConfirmWithCluster(ctx, c)
 		if state == apiv1.BorrowStateExtended {
 			// A newer borrow has replaced this one, and keeps the seat.
 			ended = append(ended, l)

@@ -70,7 +70,7 @@ func (s Store) ensureFingerprint(r *Request) error {
 // addFingerprint adds this machine's fingerprint to the request for a borrow.
 func (s Store) addFingerprint(r *Request) {
 	r.Checkout.Fingerprint = s.fingerprint(r.Checkout.Product)
-	r.Checkout.Portable = !r.IsForHere()
+	r.Checkout.Portable = !r.IsForThisMachine()
 }
 
 // fingerprint returns this machine's fingerprint for a stored seat, which is normally the store's. But earlier releases
@@ -83,8 +83,10 @@ func (e Entry) fingerprint(product string) string {
 	return e.store().fingerprint(product)
 }
 
-// IsForHere reports whether the request's client is this machine.
-func (r Request) IsForHere() bool { return names.Machine(r.Checkout.Client) == names.Machine(Host()) }
+// IsForThisMachine reports whether the request's client is this machine.
+func (r Request) IsForThisMachine() bool {
+	return names.Machine(r.Checkout.Client) == names.Machine(Host())
+}
 
 func (e Entry) store() Store { return Store{filepath.Dir(e.path)} }
 

@@ -81,5 +81,5 @@ func (r Request) matchesOwner(e Entry) bool {
 	if e.MachineDigest != "" && e.MachineDigest == r.machineDigest(e.Lease.Handle) {
 		return true
 	}
-	return r.IsForHere() && e.isTiedToThisMachine()
+	return r.IsForThisMachine() && e.isTiedToThisMachine()
 }

@@ -44,7 +44,7 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 // recoverSuccessor restores the borrow that has replaced an entry's borrow, and reports whether there was one.
 // Extending a borrow replaces it, so the store lacks the successor if the response to the extension was lost.
 func (s Store) recoverSuccessor(ctx context.Context, c *client.Client, r Request, e Entry) (bool, error) {
-	stillHoldsSeat := e.Confirm(ctx, c) == apiv1.BorrowStateCounted
+	stillHoldsSeat := e.ConfirmWithCluster(ctx, c) == apiv1.BorrowStateCounted
 	if stillHoldsSeat || !e.isTiedToThisMachine() {
 		return false, nil
 	}

@@ -23,8 +23,8 @@ type Request struct {
 	VendorKeys []byte
 	// Endpoints identify the cluster. For borrows, the vendor keys identify it too. Nil means any cluster.
 	Endpoints []string
-	// Child is false for a job of `licet run`. An application notices at once if this process dies.
-	Child bool
+	// ForApplication is false for a job of `licet run`. An application notices at once if this process dies.
+	ForApplication bool
 	// UserOmitted is true if no user name was given, so that the checkout has the login instead.
 	UserOmitted bool
 	// NoConnectionFile means that only a borrow can be used.
@@ -70,7 +70,7 @@ func (r Request) filterByProduct(entries []Entry) (found []Entry) {
 		otherVendor := r.Checkout.Vendor != "" && e.Vendor != "" && e.Vendor != r.Checkout.Vendor
 		// The vendor keys verify a borrow below, so its endpoints needn't match.
 		identifiedByKeys := r.VendorKeys != nil && e.Lease.Borrow
-		otherCluster := !identifiedByKeys && r.Endpoints != nil && !e.IsFrom(r.Endpoints)
+		otherCluster := !identifiedByKeys && r.Endpoints != nil && !e.IsFromCluster(r.Endpoints)
 		if e.Lease.Product != r.Checkout.Product || otherVendor || otherCluster {
 			continue
 		}

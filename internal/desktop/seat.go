@@ -199,7 +199,7 @@ func (e Entry) filterInService(
 	}
 	ctx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
-	switch e.Confirm(ctx, c) {
+	switch e.ConfirmWithCluster(ctx, c) {
 	case apiv1.BorrowStateEnded, stateMissing:
 		e.Remove()
 		return nil, errors.New("it is no longer valid on the license server")

@@ -76,8 +76,8 @@ type Entry struct {
 	stateInCluster apiv1.BorrowState
 }
 
-// IsFrom reports whether the seat is from the cluster with these addresses.
-func (e Entry) IsFrom(endpoints []string) bool {
+// IsFromCluster reports whether the seat is from the cluster with these addresses.
+func (e Entry) IsFromCluster(endpoints []string) bool {
 	return slices.ContainsFunc(
 		endpoints,
 		func(x string) bool { return slices.Contains(e.Endpoints, strings.TrimSuffix(x, "/")) },

@@ -110,7 +110,7 @@ func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request,
 	ctx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
 	for _, e := range s.borrows(r) {
-		state := e.Confirm(ctx, c)
+		state := e.ConfirmWithCluster(ctx, c)
 		if state == stateUnknown || state == stateMissing || state == apiv1.BorrowStateEnded {
 			continue
 		}
@@ -125,7 +125,7 @@ func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request,
 
 // holdStoredBorrow is like HoldOffline. If the request is a job's, it also asks the cluster briefly about the borrow.
 func (s Store) holdStoredBorrow(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
-	if r.Child {
+	if r.ForApplication {
 		return s.HoldOffline(ctx, r)
 	}
 	briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
@@ -186,7 +186,7 @@ func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries 
 // attachToBorrow acquires the shared resources and the program slot that a seat needs from a valid borrow.
 func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, seat *Seat) error {
 	switch {
-	case !r.IsForHere() && !r.matchesOwner(e):
+	case !r.IsForThisMachine() && !r.matchesOwner(e):
 		return fmt.Errorf("%w: %s", client.ErrOtherClient, e.Lease.Client)
 	case r.wantsOtherResource(e):
 		return errors.New("it is not seat " + r.Checkout.Seat)

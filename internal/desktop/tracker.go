@@ -35,8 +35,8 @@ type Tracker struct {
 	stopped       bool
 }
 
-// Follow starts tracking a seat. r is the request that got the seat.
-func (s Store) Follow(seat *Seat, r Request) *Tracker {
+// Track starts tracking a seat. r is the request that got the seat.
+func (s Store) Track(seat *Seat, r Request) *Tracker {
 	t := &Tracker{store: s, request: r, seat: seat, returned: make(chan struct{})}
 	if lease := seat.Lease(); lease.Borrow {
 		t.entry.Lease = lease // in case the store doesn't have the borrow
@@ -147,7 +147,7 @@ func (t *Tracker) storeNewLease(lease apiv1.Lease) {
 	}
 	hasResources := lease.SeatNumbers != nil // the numbers identify shared resources, such as test rigs
 	// A job of `licet run` with resources never switches to a borrow, which could be returned while the job runs.
-	isJobWithResources := !t.request.Child && hasResources
+	isJobWithResources := !t.request.ForApplication && hasResources
 	t.entry = Entry{
 		Endpoints:          t.request.Endpoints,
 		Lease:              lease,

@@ -16,7 +16,7 @@ const RecoverAdvice = "Stop a node that still has its data, and run `licet clust
 
 // ConditionalRecoverAdvice completes the next step for a cluster without a leader. Unlike RecoverAdvice it is
 // conditional, because nodes that don't respond may only be isolated.
-const IfGoneForGood = "If the missing nodes are gone for good, stop a node that still has its data, and run " +
+const ConditionalRecoverAdvice = "If the missing nodes are gone for good, stop a node that still has its data, and run " +
 	"`licet cluster recover --config FILE` on it, as described in docs/backup.md."
 
 // joinAdvice is the next step for a node that has never received the cluster's data.
@@ -66,7 +66,7 @@ func (s *Snapshot) Diagnose() Diagnosis {
 
 	diagnosis := s.summarise(inconsistent)
 	diagnosis.Problems = problems
-	if s.IsBrief() {
+	if s.DetailsWithheld() {
 		// The caller is a customer on a cluster that a vendor hosts, so the nodes have said only whether they are
 		// ready.
 		diagnosis.Summary = fmt.Sprintf("The license server is ready at %d of its %d addresses. "+
@@ -78,7 +78,7 @@ func (s *Snapshot) Diagnose() Diagnosis {
 
 // checkNodeResponse adds the problems that a node reports about itself, or its failure to respond.
 func (p *Problems) checkNodeResponse(node Node) {
-	status := node.Value
+	status := node.Status
 	if status == nil {
 		p.add(cmp.Or(node.Failure.Next, "Start the node, or check its log."), "%s", node.Failure.Detail)
 		return
@@ -98,8 +98,12 @@ func (s *Snapshot) summarise(inconsistent bool) Diagnosis {
 	statuses := s.Statuses()
 	responded := fmt.Sprintf("%d of %d nodes responded; ", len(statuses), s.ExpectedNodes)
 	switch leader := s.leader(); {
-	case s.Rejection() != nil:
-		return Diagnosis{State: Rejected, Summary: "All nodes rejected the request.", Next: s.Rejection().Failure.Next}
+	case s.UnanimousRejection() != nil:
+		return Diagnosis{
+			State:   Rejected,
+			Summary: "All nodes rejected the request.",
+			Next:    s.UnanimousRejection().Failure.Next,
+		}
 	case len(statuses) == 0:
 		return Diagnosis{
 			State: Unreachable, Summary: "No node responded.",
@@ -115,7 +119,7 @@ func (s *Snapshot) summarise(inconsistent bool) Diagnosis {
 			responded += fmt.Sprintf("the cluster reports %d more as healthy; ", len(s.IndirectEndpoints))
 		}
 		return Diagnosis{State: Working, Summary: responded + leader + " is the leader."}
-	case QuorumLost(s.Nodes) != nil:
+	case NodeReportingLostQuorum(s.Nodes) != nil:
 		return Diagnosis{
 			State: NoLeader, Summary: responded + "the cluster has lost its quorum for good.", Next: RecoverAdvice,
 		}
@@ -128,7 +132,7 @@ func (s *Snapshot) summarise(inconsistent bool) Diagnosis {
 	return Diagnosis{
 		State: NoLeader, Summary: responded + "no leader is known.",
 		Next: "Start more nodes, or repair the network between them: " +
-			"the cluster needs a quorum (more than half of the voters). " + IfGoneForGood,
+			"the cluster needs a quorum (more than half of the voters). " + ConditionalRecoverAdvice,
 	}
 }
 
@@ -147,9 +151,9 @@ func (s *Snapshot) leader() (id string) {
 	return id
 }
 
-// Rejection checks whether every node has rejected the request, because of the caller's token or an overload. If so, it
-// returns the last node as an example, and otherwise nil.
-func (s *Snapshot) Rejection() (last *Node) {
+// UnanimousRejection checks whether every node has rejected the request, because of the caller's token or an overload.
+// If so, it returns the last node as an example, and otherwise nil.
+func (s *Snapshot) UnanimousRejection() (last *Node) {
 	for i, node := range s.Nodes {
 		code := client.CodeOf(node.Err)
 		if code != apiv1.CodeUnauthorized && code != apiv1.CodeForbidden && code != apiv1.CodeOverloaded {
@@ -160,11 +164,11 @@ func (s *Snapshot) Rejection() (last *Node) {
 	return last
 }
 
-// QuorumLost returns a node which knows that the cluster needs a recovery, or nil.
-func QuorumLost(nodes []Node) *apiv1.NodeStatus {
-	i := slices.IndexFunc(nodes, func(node Node) bool { return node.Value != nil && node.Value.QuorumLost })
+// NodeReportingLostQuorum returns a node which knows that the cluster needs a recovery, or nil.
+func NodeReportingLostQuorum(nodes []Node) *apiv1.NodeStatus {
+	i := slices.IndexFunc(nodes, func(node Node) bool { return node.Status != nil && node.Status.QuorumLost })
 	if i < 0 {
 		return nil
 	}
-	return nodes[i].Value
+	return nodes[i].Status
 }

@@ -66,7 +66,8 @@ func (r *Report) checkSiteNetworks(exposure *apiv1.Exposure, sites []string) {
 	problems.CheckExposure(exposure)
 	for _, site := range subtractSites(exposure.Sites, sites) {
 		problems.add("Correct the group's name, or install a node at that site.",
-			"group %s%s lists networks, but no node responds at site %[2]s; the sites are %s", seats.SiteGroup, site,
+			"group %s%s lists networks, but no node responds at site %[2]s; the sites are %s",
+			seats.SiteGroupPrefix, site,
 			strings.Join(sites, ", "))
 	}
 	detail := "no seats are in use"
@@ -77,7 +78,7 @@ func (r *Report) checkSiteNetworks(exposure *apiv1.Exposure, sites []string) {
 	}
 	if unlisted := subtractSites(sites, exposure.Sites); len(unlisted) > 0 {
 		detail += caveat + "list the networks of " + strings.Join(unlisted, ", ") +
-			": `licet group create " + seats.SiteGroup + unlisted[0] + " --network NETWORK`"
+			": `licet group create " + seats.SiteGroupPrefix + unlisted[0] + " --network NETWORK`"
 	}
 	r.warnOrOK(partitionCheck, problems, "%s", detail)
 }

@@ -22,14 +22,14 @@ const (
 // checkNodes reports each queried node's own status.
 func (r *Report) checkNodes(s *Snapshot) {
 	for _, node := range s.Nodes {
-		if node.Value == nil {
+		if node.Status == nil {
 			r.Fail("node", node.Failure.Next, "%s", node.Failure.Detail)
 			continue
 		}
 		var problems Problems
-		problems.checkReadiness(node.Value)
-		problems.checkResources(node.Value)
-		r.warnOrOK("node", problems, "%s", describeHealthyNode(node.Value))
+		problems.checkReadiness(node.Status)
+		problems.checkResources(node.Status)
+		r.warnOrOK("node", problems, "%s", describeHealthyNode(node.Status))
 	}
 }
 
@@ -70,12 +70,14 @@ func hasJoined(status *apiv1.NodeStatus) bool {
 	return status.Role != apiv1.RoleStarting || status.LostData
 }
 
-// Unapplied returns the number of committed log entries that a node has yet to apply.
-func Unapplied(c apiv1.Consensus) uint64 { return c.CommitIndex - min(c.CommitIndex, c.AppliedIndex) }
+// UnappliedEntries returns the number of committed log entries that a node has yet to apply.
+func UnappliedEntries(c apiv1.Consensus) uint64 {
+	return c.CommitIndex - min(c.CommitIndex, c.AppliedIndex)
+}
 
 // checkResources reports a node that is slow, is short of disk space, or has a certificate that expires soon.
 func (p *Problems) checkResources(status *apiv1.NodeStatus) {
-	if behind := Unapplied(status.Consensus); behind > maxLagEntries {
+	if behind := UnappliedEntries(status.Consensus); behind > maxLagEntries {
 		p.add("If the node has just started, wait. Otherwise check its CPU and its disk.",
 			"%s has %d committed entries still to apply", status.ID, behind)
 	}

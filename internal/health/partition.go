@@ -50,7 +50,7 @@ func (p *Problems) checkOngoingPartitions(s *Snapshot) {
 			p.add("If the programs that used the old node have stopped, "+markDown,
 				"a node at site %s was removed or replaced: its leases block %s until %s",
 				site, humanize.Plural(report.Seats, "seat"), humanize.FormatTime(report.Until))
-		case QuorumLost(s.Nodes) != nil:
+		case NodeReportingLostQuorum(s.Nodes) != nil:
 			p.add("Recover the cluster before then. Tell users to keep their programs open.",
 				"programs at site %s keep %s without a quorum, until %s",
 				site, humanize.Plural(report.Seats, "seat"), humanize.FormatTime(report.Until))

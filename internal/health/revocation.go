@@ -23,16 +23,16 @@ const (
 	RevocationFinished = "shut-out-finished"
 )
 
-// RevocationDone returns the name that the marker has after a node was revoked, until the operator runs the command
+// RevocationDoneName returns the name that the marker has after a node was revoked, until the operator runs the command
 // with --finish. For an empty node, it returns the prefix of all such names.
-func RevocationDone(node string) string {
+func RevocationDoneName(node string) string {
 	return strings.TrimSuffix(fmt.Sprintf("shut-out-done-%.48s", node), "-")
 }
 
 // IsRevocationMarker reports whether a token is a marker of `licet cluster revoke-node`.
 func IsRevocationMarker(token apiv1.Token) bool {
 	hasMarkerName := token.Name == RevocationBegun || token.Name == RevocationFinished ||
-		strings.HasPrefix(token.Name, RevocationDone(""))
+		strings.HasPrefix(token.Name, RevocationDoneName(""))
 	return string(token.Role) == string(roles.Operator) && hasMarkerName
 }
 

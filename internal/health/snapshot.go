@@ -24,14 +24,14 @@ const (
 type Node struct {
 	Endpoint string
 	// Status is nil if the request failed. RawStatus is the same status as the node sent it.
-	Value *apiv1.NodeStatus
-	Raw   json.RawMessage
+	Status    *apiv1.NodeStatus
+	RawStatus json.RawMessage
 	// Err is why the request failed, and Failure explains that to the user.
 	Err     error
 	Failure Problem
 }
 
-func (n Node) hasStatus() bool { return n.Value != nil }
+func (n Node) hasStatus() bool { return n.Status != nil }
 
 // Snapshot is what the nodes of a cluster reported at one moment.
 type Snapshot struct {
@@ -91,9 +91,9 @@ func (s *Snapshot) listsHealthyMemberAt(endpoint string) bool {
 	return slices.ContainsFunc(s.Members, func(m apiv1.Member) bool { return m.Healthy && m.HTTP == endpoint })
 }
 
-// ExcuseIndirect removes the members in IndirectEndpoints from Nodes, so that their silence doesn't count as a
+// DropIndirectNodes removes the members in IndirectEndpoints from Nodes, so that their silence doesn't count as a
 // failure.
-func (s *Snapshot) ExcuseIndirect() {
+func (s *Snapshot) DropIndirectNodes() {
 	isIndirect := func(node Node) bool { return slices.Contains(s.IndirectEndpoints, node.Endpoint) }
 	s.Nodes = slices.DeleteFunc(s.Nodes, isIndirect)
 	if len(s.IndirectEndpoints) > 0 {
@@ -106,15 +106,15 @@ func (s *Snapshot) ExcuseIndirect() {
 func (s *Snapshot) Statuses() (statuses []*apiv1.NodeStatus) {
 	for _, node := range s.Nodes {
 		if node.hasStatus() {
-			statuses = append(statuses, node.Value)
+			statuses = append(statuses, node.Status)
 		}
 	}
 	return statuses
 }
 
-// IsBrief reports whether the nodes have withheld their details, and said only whether they are ready. They do
+// DetailsWithheld reports whether the nodes have withheld their details, and said only whether they are ready. They do
 // so if the caller is a customer on a cluster that a vendor hosts (rule M7).
-func (s *Snapshot) IsBrief() bool {
+func (s *Snapshot) DetailsWithheld() bool {
 	return slices.ContainsFunc(s.Statuses(), func(status *apiv1.NodeStatus) bool { return status.Brief })
 }
 
@@ -123,7 +123,7 @@ func (s *Snapshot) hasResponded(id string) bool {
 }
 
 func readyNodes(nodes []Node) []Node {
-	notReady := func(node Node) bool { return !node.hasStatus() || !node.Value.Ready }
+	notReady := func(node Node) bool { return !node.hasStatus() || !node.Status.Ready }
 	return slices.DeleteFunc(slices.Clone(nodes), notReady)
 }
 
@@ -158,7 +158,7 @@ func queryNode(ctx context.Context, c *client.Client, endpoint string) Node {
 	if err != nil {
 		return failedNode(endpoint, err)
 	}
-	return Node{Endpoint: endpoint, Value: &response.Value, Raw: response.Raw}
+	return Node{Endpoint: endpoint, Status: &response.Value, RawStatus: response.Raw}
 }
 
 func failedNode(endpoint string, err error) Node {
@@ -185,7 +185,7 @@ func queryAnyNode[T any](
 		nodes = ready
 	}
 	for _, node := range nodes {
-		if !node.hasStatus() || node.Value.Leader == "" {
+		if !node.hasStatus() || node.Status.Leader == "" {
 			continue
 		}
 		nodeClient, err := c.At(node.Endpoint)

@@ -21,7 +21,7 @@ func (r *Report) checkTokens(ctx context.Context, c *client.Client) {
 			continue
 		}
 		lifetime := &tokens.Token{CreatedMs: token.Created.UnixMilli(), ExpiryMs: token.Expires.UnixMilli()}
-		warnFromMs, warns := lifetime.WarnsFrom()
+		warnFromMs, warns := lifetime.ExpiryWarningsFromMs()
 		if warns && time.Now().UnixMilli() >= warnFromMs && time.Until(*token.Expires) < tokenWarningPeriod {
 			r.Warn("tokens", "Create a new token with `licet token create`, distribute it, and revoke this one.",
 				"token %d (%s) expires at %s", token.ID, token.Name, humanize.FormatTime(*token.Expires))

@@ -212,14 +212,14 @@ type Sample struct {
 	Store                                  Store
 	// AuditLastSeq is the last entry in the node's audit files. AuditCoverage is how far back the files will reach, and
 	// WantedAuditCoverage how far back they should.
-	TrailLast               uint64
-	TrailReach, TrailWanted time.Duration
-	// Copies are the running copies of the audit trail, by target.
-	Copies       map[string]Copy
-	Certificates map[string]time.Time
-	Backup       time.Time
-	BackupEvery  time.Duration
-	BackupCopy   time.Time
+	AuditLastSeq                       uint64
+	AuditCoverage, WantedAuditCoverage time.Duration
+	// AuditCopies are the running copies of the audit trail, by target.
+	AuditCopies         map[string]Copy
+	CertificateExpiries map[string]time.Time
+	LastBackupAt        time.Time
+	BackupInterval      time.Duration
+	LastBackupCopyAt    time.Time
 	// CopiesBackups is set if the node is configured to copy its backups off its machine.
 	CopiesBackups bool
 	// GraceLeft is the time until each isolated site loses its first seat.
@@ -378,8 +378,8 @@ func (e emitter) emitRaft(s *Sample) {
 // entry, which the names of the metrics call a row.
 func (e emitter) emitAuditProgress(s *Sample) {
 	lastAuditEntry, _, _ := s.View.Chain()
-	e.gauge("licet_trail_lag_rows", lag(lastAuditEntry, s.TrailLast))
-	for target, c := range s.Copies {
+	e.gauge("licet_trail_lag_rows", lag(lastAuditEntry, s.AuditLastSeq))
+	for target, c := range s.AuditCopies {
 		e.gauge("licet_audit_copy_lag_rows", lag(lastAuditEntry, c.Sent), target)
 		e.gauge("licet_audit_copy_failing", boolToFloat(c.Failing), target)
 		e.counter("licet_audit_copy_lost_rows_total", float64(c.Lost), target)
@@ -402,14 +402,14 @@ func (e emitter) emitStorage(s *Sample) {
 	e.counter("licet_boltdb_write_seconds_total", s.Store.WriteTime.Seconds())
 	e.counter("licet_boltdb_spill_seconds_total", s.Store.SpillTime.Seconds())
 	e.counter("licet_boltdb_rebalance_seconds_total", s.Store.RebalanceTime.Seconds())
-	e.gauge("licet_trail_last_row", float64(s.TrailLast))
-	e.gauge("licet_trail_reach_seconds", s.TrailReach.Seconds())
-	e.gauge("licet_trail_wanted_seconds", s.TrailWanted.Seconds())
-	e.gauge("licet_backup_timestamp_seconds", unixSecondsOrZero(s.Backup))
-	e.gauge("licet_backup_copy_timestamp_seconds", unixSecondsOrZero(s.BackupCopy))
+	e.gauge("licet_trail_last_row", float64(s.AuditLastSeq))
+	e.gauge("licet_trail_reach_seconds", s.AuditCoverage.Seconds())
+	e.gauge("licet_trail_wanted_seconds", s.WantedAuditCoverage.Seconds())
+	e.gauge("licet_backup_timestamp_seconds", unixSecondsOrZero(s.LastBackupAt))
+	e.gauge("licet_backup_copy_timestamp_seconds", unixSecondsOrZero(s.LastBackupCopyAt))
 	e.gauge("licet_backup_copy_enabled", boolToFloat(s.CopiesBackups))
-	e.gauge("licet_backup_every_seconds", s.BackupEvery.Seconds())
-	for name, ends := range s.Certificates {
+	e.gauge("licet_backup_every_seconds", s.BackupInterval.Seconds())
+	for name, ends := range s.CertificateExpiries {
 		e.gauge("licet_certificate_expiry_timestamp_seconds", float64(ends.Unix()), name)
 	}
 }

@@ -96,7 +96,7 @@ type Requests struct {
 	// These observe the commands in a log entry, the commands in a forwarded batch, and the size of a log entry.
 	EntryCommands, ForwardedCommands, EntryBytes prometheus.Observer
 	// requestFamilies explains these counters.
-	SnapshotFaults, Miscounts, LeaderChanges, Extensions prometheus.Counter
+	SnapshotFaults, Miscounts, LeaderChanges, IsolatedRenewals prometheus.Counter
 
 	httpDurations *prometheus.HistogramVec
 	inFlight      prometheus.Gauge
@@ -122,7 +122,7 @@ func newRequests(registry *prometheus.Registry) Requests {
 		EntryBytes:        create.histogram("licet_batch_bytes", byteBuckets),
 		SnapshotFaults:    create.counter("licet_snapshot_faults_total"),
 		LeaderChanges:     create.counter("licet_leader_changes_total"),
-		Extensions:        create.counter("licet_extensions_total"),
+		IsolatedRenewals:  create.counter("licet_extensions_total"),
 		Miscounts:         create.counter("licet_miscounts_total"),
 		httpDurations:     create.histogramVec("licet_http_request_seconds", latencyBuckets),
 		inFlight:          create.gauge("licet_http_requests_underway"),

@@ -164,7 +164,7 @@ func (e emitter) emitSeats(v *fsm.View) {
 	e.gauge("licet_token_end_timestamp_seconds", float64(nextTokenEnd(v, time.Now().UnixMilli()))/1000)
 	e.gauge("licet_pools", float64(len(pools)))
 	e.gauge("licet_leases", float64(v.LeaseCount()))
-	e.gauge("licet_tickets_waiting", float64(v.WaitingCount()))
+	e.gauge("licet_tickets_waiting", float64(v.WaitingTicketCount()))
 	waiting, dead := v.DeliveryCounts()
 	e.gauge("licet_notice_deliveries", float64(waiting), "waiting")
 	e.gauge("licet_notice_deliveries", float64(dead), "dead")
@@ -228,7 +228,7 @@ func (e emitter) emitContracts(v *fsm.View) {
 			continue
 		}
 		// The end of a trial that was converted to a purchase needs no alert.
-		if !v.IsConverted(c.Contract) {
+		if !v.IsConvertedTrial(c.Contract) {
 			e.gauge("licet_contract_end_timestamp_seconds", float64(c.Ends().Unix()), c.Key())
 		}
 		for _, p := range v.Products(c.Contract) {
@@ -274,7 +274,7 @@ func (e emitter) emitProduct(x productSeats) {
 
 // emitPool emits the metrics about a pool as a whole.
 func (e emitter) emitPool(v *fsm.View, p seats.PoolStatus) {
-	e.gauge("licet_pool_active", boolToFloat(p.Active && !p.Over), p.Name)
+	e.gauge("licet_pool_active", boolToFloat(p.Active && !p.HasEnded), p.Name)
 	e.gauge("licet_pool_full", boolToFloat(isPoolFull(p)), p.Name)
 	if p.Monitoring != nil && !p.Monitoring.Ignored {
 		e.emitMonitoredServer(p)
@@ -299,7 +299,7 @@ func (e emitter) emitMonitoredServer(p seats.PoolStatus) {
 		e.gauge("licet_pool_license_end_timestamp_seconds", float64(expiries[0].EndsMs)/1000, p.Name, server)
 	}
 	e.gauge("licet_pool_stale", boolToFloat(p.Monitoring.Stale), p.Name, server)
-	e.gauge("licet_pool_observed_timestamp_seconds", float64(p.Seen.Unix()), p.Name, server)
+	e.gauge("licet_pool_observed_timestamp_seconds", float64(p.ObservedAt.Unix()), p.Name, server)
 }
 
 // emitPoolQueue emits the age of the first queued request (ticket), and the estimated wait of the first one that has
@@ -319,9 +319,9 @@ func (e emitter) emitPoolQueue(v *fsm.View, p seats.PoolStatus) {
 
 // nextTokenEnd returns the earliest expiry among the API tokens that are due for a warning, or 0.
 func nextTokenEnd(v *fsm.View, nowMs int64) (endMs int64) {
-	const allTokens = tokens.MaxTokens + contracts.MaxCustomers*contracts.CustomerTokens
+	const allTokens = tokens.MaxTokens + contracts.MaxCustomers*contracts.MaxCustomerTokens
 	for _, token := range v.Tokens(0, allTokens) {
-		warnFromMs, warns := token.WarnsFrom()
+		warnFromMs, warns := token.ExpiryWarningsFromMs()
 		if !warns || nowMs < warnFromMs || token.Expired(nowMs) {
 			continue
 		}

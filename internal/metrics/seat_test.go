@@ -91,7 +91,13 @@ func pool(p *fsmpb.Pool, products ...*fsmpb.PoolProduct) []*fsmpb.Body {
 
 func checkout(pool, product, user string, count uint64) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: &fsmpb.Checkout{
-		Pool: pool, Product: product, User: user, Client: "ws", Count: count, Queue: true, Holder: make([]byte, seats.HolderSize),
+		Pool:    pool,
+		Product: product,
+		User:    user,
+		Client:  "ws",
+		Count:   count,
+		Queue:   true,
+		Holder:  make([]byte, seats.HandleHashSize),
 	}}}
 }
 
@@ -187,17 +193,21 @@ func TestWaits(t *testing.T) {
 	m := newMachine(t)
 	m.do(pool(&fsmpb.Pool{Name: "design", Contract: "acme", Size: 2, QueueLimit: 5}, &fsmpb.PoolProduct{Name: "cad"})...)
 	m.do(checkout("design", "cad", "ann", 2))
-	if got := m.state.Waits(); got != nil {
+	if got := m.state.OfferWaitsMs(); got != nil {
 		t.Errorf("nobody waited, and yet %v", got)
 	}
 	// An entry each second.
 	m.do(checkout("design", "cad", "bob", 1), checkout("design", "cad", "cid", 1), checkout("design", "cad", "dan", 1))
-	m.do(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 1, Holder: make([]byte, seats.HolderSize)}}})
-	if got := m.state.Waits(); !slices.Equal(got, []int64{3000, 2000}) {
+	m.do(
+		&fsmpb.Body{
+			Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 1, Holder: make([]byte, seats.HandleHashSize)}},
+		},
+	)
+	if got := m.state.OfferWaitsMs(); !slices.Equal(got, []int64{3000, 2000}) {
 		t.Errorf("two of three got an offer after %v ms", got)
 	}
 	m.do(&fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{RequestTtlSeconds: 3600}}}})
-	if got := m.state.Waits(); got != nil {
+	if got := m.state.OfferWaitsMs(); got != nil {
 		t.Errorf("the next entry tells %v again", got)
 	}
 }

@@ -131,7 +131,7 @@ func TestWebhookFromAnAuditorsBackup(t *testing.T) {
 	l := x.letter()
 	l.To.URL = x.URL + "/withheld-from-backup"
 	a := x.courier().Deliver(t.Context(), l, signing)
-	if !a.Hopeless || !strings.Contains(a.Reason, "licet settings webhook update") || len(x.got) > 0 {
+	if !a.FailedPermanently || !strings.Contains(a.Reason, "licet settings webhook update") || len(x.got) > 0 {
 		t.Errorf("got attempt %+v and %d requests, want a permanent failure with a hint, and none", a, len(x.got))
 	}
 }

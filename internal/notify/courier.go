@@ -21,10 +21,10 @@ type Options struct {
 	// Mail is the SMTP server, or nil if none is configured.
 	Mail *Mail
 	// WebhookCAs is nil to trust the system's CAs.
-	Authorities *x509.CertPool
+	WebhookCAs *x509.CertPool
 	// Encode returns the JSON that webhooks receive for a notification.
-	Encode func(*notices.Notice) ([]byte, error)
-	Agent  string
+	Encode    func(*notices.Notice) ([]byte, error)
+	UserAgent string
 }
 
 // Courier delivers notifications. It is safe for concurrent use.
@@ -36,7 +36,7 @@ type Courier struct {
 
 // New returns a Courier. It opens no connections yet.
 func New(o Options) *Courier {
-	return &Courier{options: o, client: newRestrictedHTTPClient(o.Authorities)}
+	return &Courier{options: o, client: newRestrictedHTTPClient(o.WebhookCAs)}
 }
 
 // Deliver makes one attempt, which takes at most 20 s, and returns the result. It signs requests to
@@ -47,7 +47,7 @@ func (c *Courier) Deliver(ctx context.Context, delivery *notices.Letter, key ed2
 	if delivery.Webhook != "" {
 		attempt := c.callWebhook(ctx, delivery, key)
 		// A webhook's URL may contain a secret, so reduce any URL in the reason to its host.
-		attempt.Reason = notices.HostsOnly(attempt.Reason)
+		attempt.Reason = notices.StripURLPaths(attempt.Reason)
 		return attempt
 	}
 	return c.sendMail(ctx, delivery)
@@ -65,5 +65,5 @@ func temporaryFailure(format string, a ...any) notices.Attempt {
 }
 
 func permanentFailure(format string, a ...any) notices.Attempt {
-	return notices.Attempt{Hopeless: true, Reason: fmt.Sprintf(format, a...)}
+	return notices.Attempt{FailedPermanently: true, Reason: fmt.Sprintf(format, a...)}
 }

@@ -35,9 +35,9 @@ type Mail struct {
 	From string
 	// Hello is this node's name in the SMTP greeting. The default is its full host name, or else its IP address.
 	Hello string
-	// Authorities are the CAs that are trusted for the server and for OAuth.TokenURL. Nil means the
+	// RootCAs are the CAs that are trusted for the server and for OAuth.TokenURL. Nil means the
 	// system's.
-	Authorities *x509.CertPool
+	RootCAs *x509.CertPool
 }
 
 // Check validates the settings without contacting the server.
@@ -50,7 +50,7 @@ func (m *Mail) Check() error {
 }
 
 func (m *Mail) tlsConfig() *tls.Config {
-	return &tls.Config{ServerName: m.Host, RootCAs: m.Authorities, MinVersion: tls.VersionTLS12}
+	return &tls.Config{ServerName: m.Host, RootCAs: m.RootCAs, MinVersion: tls.VersionTLS12}
 }
 
 // dial returns a connection that ends with ctx.
@@ -127,7 +127,7 @@ func (c *Courier) sendMail(ctx context.Context, delivery *notices.Letter) notice
 			"Set mail.server and mail.from on every node, " +
 			"and then run `licet settings notification resend dead`.")
 	}
-	message, err := server.buildMessage(delivery, c.options.Agent)
+	message, err := server.buildMessage(delivery, c.options.UserAgent)
 	if err != nil {
 		return permanentFailure("The e-mail could not be created: %v", err)
 	}

@@ -134,7 +134,7 @@ func (m *Mail) fetchToken(ctx context.Context) (*oauth2.Token, error) {
 		TokenURL: m.OAuth.TokenURL, ClientID: m.OAuth.ClientID, ClientSecret: m.OAuth.Secret,
 		Scopes: strings.Fields(m.OAuth.Scope), AuthStyle: oauth2.AuthStyleInParams,
 	}
-	token, err := grant.Token(context.WithValue(ctx, oauth2.HTTPClient, newRestrictedHTTPClient(m.Authorities)))
+	token, err := grant.Token(context.WithValue(ctx, oauth2.HTTPClient, newRestrictedHTTPClient(m.RootCAs)))
 	// The library's error quotes the whole response body, which could be any web page.
 	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
 		words := strings.Fields(cmp.Or(refused.ErrorCode, refused.Response.Status) + " " + refused.ErrorDescription)

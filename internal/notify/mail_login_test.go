@@ -25,7 +25,7 @@ func TestMailFindsTheLoginThatWorks(t *testing.T) {
 		c := notify.New(notify.Options{Mail: m})
 		for range 2 {
 			a := c.Deliver(t.Context(), letter(), nil)
-			if a.Delivered != (x.reason == "") || a.Hopeless || !strings.Contains(a.Reason, x.reason) {
+			if a.Delivered != (x.reason == "") || a.FailedPermanently || !strings.Contains(a.Reason, x.reason) {
 				t.Errorf("case %+v: got attempt %+v, want reason %q and no permanent failure", x, a, x.reason)
 			}
 		}
@@ -77,7 +77,7 @@ func TestMailWithOAuth(t *testing.T) {
 			answers <- x.answer
 		}
 		a := c.Deliver(t.Context(), letter(), nil)
-		if a.Delivered != (x.reason == "") || a.Hopeless || !strings.Contains(a.Reason, x.reason) ||
+		if a.Delivered != (x.reason == "") || a.FailedPermanently || !strings.Contains(a.Reason, x.reason) ||
 			strings.Contains(a.Reason, "powerless") || len(answers) > 0 {
 			t.Fatalf("%s: %+v, %d answers are left", x.answer, a, len(answers))
 		}

@@ -162,7 +162,7 @@ func (*counter) Logout() error { return nil }
 func (p *postOffice) mail(security string) *notify.Mail {
 	host, port, _ := net.SplitHostPort(p.address)
 	n, _ := net.LookupPort("tcp", port)
-	m := &notify.Mail{Host: host, Port: n, Security: security, From: "licet@acme.example", Authorities: p.authorities}
+	m := &notify.Mail{Host: host, Port: n, Security: security, From: "licet@acme.example", RootCAs: p.authorities}
 	if security != "none" {
 		m.User, m.Password = "licet", "secret"
 	}
@@ -224,9 +224,12 @@ func TestMailThatFails(t *testing.T) {
 		"a mail that is refused": {mail: &smtp.SMTPError{Code: 554, Message: "looks like spam"}, hopeless: true, reason: "looks like spam"},
 		"a mail for later":       {mail: &smtp.SMTPError{Code: 451, Message: "greylisted"}, reason: "greylisted"},
 		"a wrong password":       {change: func(m *notify.Mail) { m.Password = "no" }, reason: "rejected the login"},
-		"an unknown authority":   {change: func(m *notify.Mail) { m.Authorities = x509.NewCertPool() }, reason: "certificate"},
-		"a server without TLS":   {change: func(m *notify.Mail) { m.Port = plain.mail("none").Port }, reason: "STARTTLS"},
-		"nobody at the address":  {change: func(m *notify.Mail) { m.Port = 1 }, reason: "refused"},
+		"an unknown authority": {
+			change: func(m *notify.Mail) { m.RootCAs = x509.NewCertPool() },
+			reason: "certificate",
+		},
+		"a server without TLS":  {change: func(m *notify.Mail) { m.Port = plain.mail("none").Port }, reason: "STARTTLS"},
+		"nobody at the address": {change: func(m *notify.Mail) { m.Port = 1 }, reason: "refused"},
 	} {
 		m := p.mail("starttls")
 		if x.change != nil {
@@ -234,7 +237,8 @@ func TestMailThatFails(t *testing.T) {
 		}
 		p.wrong, p.wrongMail = x.wrong, x.mail
 		a := notify.New(notify.Options{Mail: m}).Deliver(t.Context(), letter(), nil)
-		if a.Delivered || a.Hopeless != x.hopeless || !strings.Contains(a.Reason, x.reason) || strings.Contains(a.Reason, "secret") {
+		if a.Delivered || a.FailedPermanently != x.hopeless || !strings.Contains(a.Reason, x.reason) ||
+			strings.Contains(a.Reason, "secret") {
 			t.Errorf("%s: got attempt %+v, want a failure (permanent: %t) with %q and no password",
 				what, a, x.hopeless, x.reason)
 		}
@@ -243,7 +247,7 @@ func TestMailThatFails(t *testing.T) {
 		t.Errorf("%d mails arrived", n)
 	}
 	a := notify.New(notify.Options{}).Deliver(t.Context(), letter(), nil)
-	if a.Delivered || !a.Hopeless || !strings.Contains(a.Reason, "mail.server") {
+	if a.Delivered || !a.FailedPermanently || !strings.Contains(a.Reason, "mail.server") {
 		t.Errorf("without a server: %+v", a)
 	}
 }
@@ -256,7 +260,7 @@ func TestMailToAStranger(t *testing.T) {
 	for address, want := range map[string]bool{"boss@acme.example": true, p.stranger: false, "ops@acme.example": true} {
 		l := letter()
 		l.Address = address
-		if a := c.Deliver(t.Context(), l, nil); a.Delivered != want || a.Hopeless == want {
+		if a := c.Deliver(t.Context(), l, nil); a.Delivered != want || a.FailedPermanently == want {
 			t.Errorf("mail to %s: got attempt %+v, want Delivered %t and Hopeless %t", address, a, want, !want)
 		}
 	}
@@ -293,7 +297,8 @@ func TestMailAsServersWantIt(t *testing.T) {
 		p.mu.Lock()
 		met := strings.Join(p.met, ", ")
 		p.mu.Unlock()
-		if a.Delivered == x.hopeless || a.Hopeless != x.hopeless || !regexp.MustCompile("^"+x.met+"$").MatchString(met) {
+		if a.Delivered == x.hopeless || a.FailedPermanently != x.hopeless ||
+			!regexp.MustCompile("^"+x.met+"$").MatchString(met) {
 			t.Errorf("%s: %+v, the server met %q", x.name, a, met)
 		}
 	}
@@ -305,7 +310,8 @@ func TestMailAsReceiversWantIt(t *testing.T) {
 	l := letter()
 	l.Notice.Instance = strings.Repeat("Żółć ", 30)
 	l.SinceMs = l.Notice.WallMs + 7*24*3600*1000
-	if a := notify.New(notify.Options{Mail: p.mail("none"), Agent: "licet/test"}).Deliver(t.Context(), l, nil); !a.Delivered {
+	if a := notify.New(notify.Options{Mail: p.mail("none"), UserAgent: "licet/test"}).
+		Deliver(t.Context(), l, nil); !a.Delivered {
 		t.Fatalf("got attempt %+v, want a delivery", a)
 	}
 	text := p.delivered()[0]

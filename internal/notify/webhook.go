@@ -59,12 +59,12 @@ func (c *Courier) callWebhook(ctx context.Context, delivery *notices.Letter, key
 	if delivery.To == nil {
 		return permanentFailure("The webhook %s no longer exists.", delivery.Webhook)
 	}
-	if delivery.To.Withheld() {
+	if delivery.To.HasWithheldURL() {
 		return permanentFailure("The webhook %s was restored from an auditor's backup, "+
 			"which does not contain its URL. "+
 			"Set the URL again with `licet settings webhook update`.", delivery.Webhook)
 	}
-	disabled := delivery.To.EndedMs != 0
+	disabled := delivery.To.DisabledMs != 0
 	if disabled && delivery.Notice.Kind != notices.NoticeTest {
 		return permanentFailure("The webhook %s is disabled, because it responded with HTTP 410. "+
 			"`licet settings webhook test %s` enables it again if the test succeeds.",
@@ -100,7 +100,7 @@ func (c *Courier) callWebhook(ctx context.Context, delivery *notices.Letter, key
 func (c *Courier) setWebhookHeaders(request *http.Request, id string, body []byte, key ed25519.PrivateKey) {
 	timestamp := strconv.FormatInt(time.Now().Unix(), 10)
 	request.Header.Set("Content-Type", "application/json")
-	request.Header.Set("User-Agent", c.options.Agent)
+	request.Header.Set("User-Agent", c.options.UserAgent)
 	request.Header.Set("Webhook-Id", id)
 	request.Header.Set("Webhook-Timestamp", timestamp)
 	request.Header.Set("Webhook-Signature", signWebhook(key, id, timestamp, body))
@@ -114,7 +114,7 @@ func attemptFromResponse(response *http.Response, url string) notices.Attempt {
 	case response.StatusCode == http.StatusGone:
 		attempt := permanentFailure("The webhook responded with HTTP 410 (Gone), so it is now disabled. " +
 			"Set a new URL with `licet settings webhook update`.")
-		attempt.Gone = url // makes the state machine disable the webhook
+		attempt.UnsubscribedURL = url // makes the state machine disable the webhook
 		return attempt
 	}
 	attempt := temporaryFailure("The webhook responded with HTTP %d.", response.StatusCode)

@@ -45,7 +45,7 @@ func startReceiver(t *testing.T, keys ...ed25519.PublicKey) *receiver {
 func (x *receiver) courier() *notify.Courier {
 	pool := x509.NewCertPool()
 	pool.AddCert(x.Certificate())
-	return notify.New(notify.Options{Authorities: pool, Encode: api.EncodeNotice, Agent: "licet/test"})
+	return notify.New(notify.Options{WebhookCAs: pool, Encode: api.EncodeNotification, UserAgent: "licet/test"})
 }
 
 func (x *receiver) letter() *notices.Letter {
@@ -59,11 +59,12 @@ func TestWebhook(t *testing.T) {
 	x := startReceiver(t, other.Public().(ed25519.PublicKey), signing.Public().(ed25519.PublicKey))
 	c := x.courier()
 	for status, want := range map[int]notices.Attempt{
-		200: {Delivered: true}, 204: {Delivered: true}, 302: {}, 400: {}, 410: {Hopeless: true}, 503: {},
+		200: {Delivered: true}, 204: {Delivered: true}, 302: {}, 400: {}, 410: {FailedPermanently: true}, 503: {},
 	} {
 		x.status = status
 		a := c.Deliver(t.Context(), x.letter(), signing)
-		if a.Delivered != want.Delivered || a.Hopeless != want.Hopeless || a.Delivered != (a.Reason == "") {
+		if a.Delivered != want.Delivered || a.FailedPermanently != want.FailedPermanently ||
+			a.Delivered != (a.Reason == "") {
 			t.Errorf("status %d: got attempt %+v, want %+v, with a reason if it failed", status, a, want)
 		}
 	}
@@ -83,10 +84,11 @@ func TestWebhook(t *testing.T) {
 	}
 	gone := x.letter()
 	gone.To = nil
-	if a := c.Deliver(t.Context(), gone, signing); !a.Hopeless || !strings.Contains(a.Reason, "webhook ops no longer exists") {
+	if a := c.Deliver(t.Context(), gone, signing); !a.FailedPermanently ||
+		!strings.Contains(a.Reason, "webhook ops no longer exists") {
 		t.Errorf("got attempt %+v, want a permanent failure because the webhook was deleted", a)
 	}
-	if a := c.Deliver(t.Context(), x.letter(), nil); a.Delivered || a.Hopeless || len(x.got) != 7 {
+	if a := c.Deliver(t.Context(), x.letter(), nil); a.Delivered || a.FailedPermanently || len(x.got) != 7 {
 		t.Errorf("without a key: %+v", a)
 	}
 }
@@ -101,7 +103,7 @@ func TestWebhookThatAsksForAPause(t *testing.T) {
 	} {
 		x.status, x.after = http.StatusServiceUnavailable, after
 		a := x.courier().Deliver(t.Context(), x.letter(), signing)
-		if a.Delivered || a.Hopeless || a.PauseMs < want[0] || a.PauseMs > want[1] {
+		if a.Delivered || a.FailedPermanently || a.PauseMs < want[0] || a.PauseMs > want[1] {
 			t.Errorf("Retry-After %q: got attempt %+v, want a retry in %d to %d ms", after, a, want[0], want[1])
 		}
 	}
@@ -112,11 +114,12 @@ func TestWebhookThatHasEnded(t *testing.T) {
 	x := startReceiver(t, signing.Public().(ed25519.PublicKey))
 	x.status = http.StatusGone
 	l := x.letter()
-	if a := x.courier().Deliver(t.Context(), l, signing); !a.Hopeless || a.Gone != l.To.URL {
+	if a := x.courier().Deliver(t.Context(), l, signing); !a.FailedPermanently || a.UnsubscribedURL != l.To.URL {
 		t.Errorf("got attempt %+v, want a permanent failure that marks %s as gone", a, l.To.URL)
 	}
-	x.status, l.To.EndedMs = http.StatusOK, 1
-	if a := x.courier().Deliver(t.Context(), l, signing); !a.Hopeless || a.Gone != "" || len(x.got) != 1 {
+	x.status, l.To.DisabledMs = http.StatusOK, 1
+	if a := x.courier().Deliver(t.Context(), l, signing); !a.FailedPermanently || a.UnsubscribedURL != "" ||
+		len(x.got) != 1 {
 		t.Errorf("%+v after %d requests", a, len(x.got))
 	}
 	l.Notice.Kind = notices.NoticeTest

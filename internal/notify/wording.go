@@ -326,7 +326,7 @@ func deniedText(n *notices.Notice) Wording {
 	source := " (contract " + n.Contract + ")"
 	next := "Ask users to close programs that they aren't using, " +
 		"ask your license administrator to check the pool's limits, or ask the vendor for more seats."
-	if contracts.IsOwn(n.Contract) { // a pool of shared resources, which has no vendor
+	if contracts.IsResourceContract(n.Contract) { // a pool of shared resources, which has no vendor
 		source = ""
 		next = "Let jobs wait in the queue, or add resources to the pool."
 	}

@@ -22,20 +22,20 @@ type Client struct {
 	// ID is the client's id at the provider. Secret is empty for a public client.
 	ID, Secret string
 	HTTP       *http.Client
-	// Offline asks for a refresh token that outlasts the browser's session at the provider.
-	Offline bool
+	// WantsOfflineAccess asks for a refresh token that outlasts the browser's session at the provider.
+	WantsOfflineAccess bool
 	// Relay is for a provider that demands the client's secret, which only licet's servers have. It sends a request
 	// through one of them, which adds the secret. It may be nil.
 	Relay Sender
-	// Relayed is set once the provider has accepted a relayed request. Relay is then tried first.
-	Relayed bool
+	// RelayHasWorked is set once the provider has accepted a relayed request. Relay is then tried first.
+	RelayHasWorked bool
 }
 
 // Tokens is a response of the token endpoint. Any of the tokens can be missing.
 type Tokens struct {
-	ID      string `json:"id_token"`
-	Access  string `json:"access_token"`
-	Refresh string `json:"refresh_token"`
+	IDToken      string `json:"id_token"`
+	AccessToken  string `json:"access_token"`
+	RefreshToken string `json:"refresh_token"`
 }
 
 // Attempt is one try to sign in, with PKCE.
@@ -60,7 +60,7 @@ func (a *Attempt) Randomise() {
 // optionalScopes returns the scopes that an attempt may omit, beginning with those that providers refuse most often.
 // Dex and Okta send a user's groups only with the scope "groups".
 func (c *Client) optionalScopes() (list []string) {
-	if c.Offline && slices.Contains(c.supportedScopes, gooidc.ScopeOfflineAccess) {
+	if c.WantsOfflineAccess && slices.Contains(c.supportedScopes, gooidc.ScopeOfflineAccess) {
 		list = append(list, gooidc.ScopeOfflineAccess)
 	}
 	if slices.Contains(c.supportedScopes, "groups") {
@@ -80,12 +80,12 @@ func (c *Client) scopesOf(a Attempt) []string {
 	return list
 }
 
-// Retry returns an attempt with other scopes, and reports whether it could fix an error with this OAuth code.
+// NextAttempt returns an attempt with other scopes, and reports whether it could fix an error with this OAuth code.
 //
 // Keycloak advertises the scopes of the whole realm, and refuses those that the client lacks without saying which. So
 // Retry tries the combinations in turn. Keycloak also refuses offline_access, with not_allowed, to a user who
 // lacks that role.
-func (c *Client) Retry(a Attempt, code string) (Attempt, bool) {
+func (c *Client) NextAttempt(a Attempt, code string) (Attempt, bool) {
 	offlineRefused := code == "not_allowed" && slices.Contains(c.scopesOf(a), gooidc.ScopeOfflineAccess)
 	scopeRefused := offlineRefused || code == "invalid_scope"
 	dropped, triedAll := c.nextScopesToDrop(a.Dropped)
@@ -149,7 +149,7 @@ func (c *Client) Refresh(ctx context.Context, token string) (Tokens, error) {
 	if err == nil && t == (Tokens{}) {
 		err = noResponseError(errors.New("it contains no token"))
 	}
-	t.Refresh = cmp.Or(t.Refresh, token)
+	t.RefreshToken = cmp.Or(t.RefreshToken, token)
 	return t, err
 }
 

@@ -101,7 +101,7 @@ func (i *Issuer) revalidate(ctx context.Context, identity *Identity) (*Identity,
 func (i *Issuer) trimClaims(identity *Identity) *Identity {
 	// The claim of groups keeps only the groups that grant a role.
 	var groups []any
-	if findClaim(identity.Claims, i.options.Claim) != nil {
+	if findClaim(identity.Claims, i.options.GroupClaim) != nil {
 		// Keep an empty claim distinct from a missing one, because the two get different error messages.
 		groups = []any{}
 	}
@@ -112,7 +112,7 @@ func (i *Issuer) trimClaims(identity *Identity) *Identity {
 	}
 	trimmed := *identity
 	trimmed.Groups = i.groupsOf(identity)
-	trimmed.Claims = map[string]any{i.options.Claim: groups}
+	trimmed.Claims = map[string]any{i.options.GroupClaim: groups}
 	for _, name := range keptClaims {
 		if value := findClaim(identity.Claims, name); value != nil {
 			trimmed.Claims[name] = value

@@ -28,21 +28,21 @@ const MaxTokenBytes = 12 << 10
 // Options configure the trusted identity provider, and the roles of its users.
 type Options struct {
 	// IssuerURL must be exactly as the provider's tokens and discovery document have it.
-	Name string
+	IssuerURL string
 	// Audience is the client id that tokens must be issued for.
 	Audience string
 	// LoginClientID is the client id of `licet login`, if it differs from Audience. Its tokens are accepted too.
-	LoginClient string
-	// Secret is the client secret for Audience, with which browsers sign in. It is empty for a public
+	LoginClientID string
+	// ClientSecret is the client secret for Audience, with which browsers sign in. It is empty for a public
 	// client.
-	Secret string
+	ClientSecret string
 	// UserClaim names the claim that has the user name for checkouts. An entry of Roles can name a different claim.
 	UserClaim string
-	// Authorities are the CAs that are trusted for the issuer's certificate. Nil means the system's.
-	Authorities *x509.CertPool
-	// Claim names the claim with the user's groups, which is a string or a list of strings. A name with dots can
+	// RootCAs are the CAs that are trusted for the issuer's certificate. Nil means the system's.
+	RootCAs *x509.CertPool
+	// GroupClaim names the claim with the user's groups, which is a string or a list of strings. A name with dots can
 	// also be a path into nested objects.
-	Claim string
+	GroupClaim string
 	// Roles maps groups to roles. The first match applies.
 	Roles []Role
 	// LoginKey returns the key that signs the tokens which licet itself issues after `licet login`. The key is the same
@@ -75,7 +75,7 @@ type Issuer struct {
 
 // New returns an Issuer. It doesn't contact the provider yet.
 func New(o Options) (*Issuer, error) {
-	if o.Name == "" || o.Audience == "" || o.Claim == "" || len(o.Roles) == 0 {
+	if o.IssuerURL == "" || o.Audience == "" || o.GroupClaim == "" || len(o.Roles) == 0 {
 		return nil, errors.New("identity provider: name, audience, claim and roles are required")
 	}
 	if o.Log == nil {
@@ -84,7 +84,7 @@ func New(o Options) (*Issuer, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	return &Issuer{options: o, client: HTTPClient(o.Authorities)}, nil
+	return &Issuer{options: o, client: HTTPClient(o.RootCAs)}, nil
 }
 
 // Error explains why a token or a sign-in was rejected. Its text only quotes claims that have been verified.
@@ -175,12 +175,12 @@ func (i *Issuer) invalidTokenError(err error) *Error {
 	case errors.Is(err, errUnknownKey):
 		return unauthorized(fmt.Sprintf("If the identity provider has just rotated its keys, try again in %s. "+
 			"Otherwise get a new token.", minFetchInterval),
-			"The token is signed with a key that %s does not list.", i.options.Name)
+			"The token is signed with a key that %s does not list.", i.options.IssuerURL)
 	case errors.As(err, &expired):
 		return expiredError(expired.Expiry)
 	}
 	e := unauthorized(newTokenHint, "The token is not a currently valid token issued by %s for %s.",
-		i.options.Name, i.options.Audience)
+		i.options.IssuerURL, i.options.Audience)
 	e.cause = err
 	return e
 }

@@ -358,7 +358,7 @@ func TestHostileIssuer(t *testing.T) {
 	}
 	t.Run("another authority", func(t *testing.T) {
 		p := startProvider(t, gooidc.ES256)
-		i, _ := trusting(t, p, func(o *oidc.Options) { o.Authorities = x509.NewCertPool() })
+		i, _ := trusting(t, p, func(o *oidc.Options) { o.RootCAs = x509.NewCertPool() })
 		if _, err := i.Principal(t.Context(), p.token(gooidc.ES256, nil)); codeOf(err) != "not_ready" {
 			t.Errorf("got %v", err)
 		}

@@ -23,7 +23,11 @@ func TestLoginToken(t *testing.T) {
 	i, clock := trusting(t, p, withLoginKey("ours"))
 	other, _ := trusting(t, p, withLoginKey("theirs"))
 	exchange := func(id string) (string, bool, error) {
-		return i.LoginToken(t.Context(), oidc.Tokens{ID: id, Access: "access"}, func(string) bool { return false })
+		return i.LoginToken(
+			t.Context(),
+			oidc.Tokens{IDToken: id, AccessToken: "access"},
+			func(string) bool { return false },
+		)
 	}
 	if token, _, err := exchange(p.token("ES256", nil)); err != nil || oidc.IsLoginToken(token) {
 		t.Errorf("want a sufficient ID token back, got %q, %v", token, err)
@@ -61,7 +65,7 @@ func TestRelayIsOnlyForLogins(t *testing.T) {
 		{"grant_type=client_credentials", "", false},
 		{"scope=openid", "", false},
 	} {
-		i, _ := trusting(t, p, func(o *oidc.Options) { o.Secret, o.LoginClient = "made-up", x.loginClient })
+		i, _ := trusting(t, p, func(o *oidc.Options) { o.ClientSecret, o.LoginClientID = "made-up", x.loginClient })
 		form, _ := url.ParseQuery(x.form)
 		reply, err := i.Relay(t.Context(), oidc.TokenEndpoint, form)
 		if err != nil || strings.Contains(reply.Body, "doesn't relay") == x.relayed {

@@ -37,7 +37,7 @@ func IsLoginToken(token string) bool { return strings.HasPrefix(token, loginHead
 func (i *Issuer) LoginToken(
 	ctx context.Context, tokens Tokens, usedByPool func(group string) bool,
 ) (token string, complete bool, err error) {
-	identity, failure := i.identifyWithAllClaims(ctx, tokens.ID)
+	identity, failure := i.identifyWithAllClaims(ctx, tokens.IDToken)
 	if failure != nil {
 		return "", false, failure
 	}
@@ -54,8 +54,8 @@ func (i *Issuer) LoginToken(
 	}
 	identity = i.trimClaims(identity)
 	nothingAdded := reflect.DeepEqual(identity, fromIDToken)
-	if nothingAdded && len(tokens.ID) <= MaxTokenBytes {
-		return tokens.ID, complete, nil
+	if nothingAdded && len(tokens.IDToken) <= MaxTokenBytes {
+		return tokens.IDToken, complete, nil
 	}
 	token, failure = i.signLogin(i.loginPayload(identity, usedByPool))
 	if failure != nil {
@@ -66,7 +66,7 @@ func (i *Issuer) LoginToken(
 
 // loginPayload encodes the claims of a login token. If they are too large, it drops the groups that no pool uses.
 func (i *Issuer) loginPayload(identity *Identity, usedByPool func(group string) bool) string {
-	claims := loginClaims{i.options.Name, identity.Subject, identity.Ends, *identity}
+	claims := loginClaims{i.options.IssuerURL, identity.Subject, identity.Ends, *identity}
 	text, _ := json.Marshal(claims) // all of it came from JSON
 	if len(text) > maxLoginClaimsBytes {
 		unused := func(group string) bool { return !usedByPool(group) }
@@ -79,10 +79,10 @@ func (i *Issuer) loginPayload(identity *Identity, usedByPool func(group string) 
 // accessTokenMatches checks the access token against its hash in the ID token, if there is one. Without the check, a
 // person could present their access token for another application, and gain the groups that they have there.
 func (i *Issuer) accessTokenMatches(ctx context.Context, t Tokens) bool {
-	id, failure := i.verifyToken(ctx, t.ID)
+	id, failure := i.verifyToken(ctx, t.IDToken)
 	matches := failure == nil
 	if matches && id.AccessTokenHash != "" {
-		matches = id.VerifyAccessToken(t.Access) == nil
+		matches = id.VerifyAccessToken(t.AccessToken) == nil
 	}
 	if !matches {
 		i.options.Log.Warn("the access token of a login doesn't match the at_hash claim of its ID token")
@@ -114,7 +114,7 @@ func (i *Issuer) verifyLoginToken(token string) (*Identity, *Error) {
 	var claims loginClaims
 	text, _ := base64.RawURLEncoding.DecodeString(payload) // a damaged payload fails the checks below
 	valid := hmac.Equal([]byte(token), []byte(expected)) && json.Unmarshal(text, &claims) == nil
-	if !valid || claims.Issuer != i.options.Name {
+	if !valid || claims.Issuer != i.options.IssuerURL {
 		return nil, unauthorized("Run `licet login` again.", "The token is not a login of this cluster.")
 	}
 	return &claims.Identity, nil

@@ -65,7 +65,7 @@ type metadata struct {
 // fetchMetadata asks the issuer for its discovery document and its keys.
 func (i *Issuer) fetchMetadata(ctx context.Context) (*metadata, error) {
 	started := i.options.Now()
-	provider, err := gooidc.NewProvider(gooidc.ClientContext(ctx, i.client), i.options.Name)
+	provider, err := gooidc.NewProvider(gooidc.ClientContext(ctx, i.client), i.options.IssuerURL)
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +160,7 @@ func (meta *metadata) verify(ctx context.Context, token string, o *Options) (*go
 		algorithmNames[n] = string(a)
 	}
 	checks := &gooidc.Config{SkipClientIDCheck: true, SupportedSigningAlgs: algorithmNames, Now: o.Now}
-	id, err := gooidc.NewVerifier(o.Name, keys, checks).Verify(ctx, token)
+	id, err := gooidc.NewVerifier(o.IssuerURL, keys, checks).Verify(ctx, token)
 	if keys.unknownKey {
 		// go-oidc doesn't wrap the errors of a key set, so the flag carries this one.
 		return nil, errUnknownKey
@@ -170,7 +170,7 @@ func (meta *metadata) verify(ctx context.Context, token string, o *Options) (*go
 	}
 	// licet accepts two audiences, but go-oidc can check for only one. SkipClientIDCheck has turned that check off.
 	accepted := func(audience string) bool {
-		return audience != "" && (audience == o.Audience || audience == o.LoginClient)
+		return audience != "" && (audience == o.Audience || audience == o.LoginClientID)
 	}
 	if !slices.ContainsFunc(id.Audience, accepted) {
 		return nil, fmt.Errorf("expected audience %q, got %q", o.Audience, id.Audience)

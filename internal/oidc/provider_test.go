@@ -141,7 +141,14 @@ func trusting(t *testing.T, p *provider, change func(*oidc.Options)) (*oidc.Issu
 	c := &clock{now: epoch}
 	pool := x509.NewCertPool()
 	pool.AddCert(p.Certificate())
-	o := oidc.Options{Name: p.URL, Audience: audience, Authorities: pool, Claim: "groups", Roles: testRoles, Now: c.Now}
+	o := oidc.Options{
+		IssuerURL:  p.URL,
+		Audience:   audience,
+		RootCAs:    pool,
+		GroupClaim: "groups",
+		Roles:      testRoles,
+		Now:        c.Now,
+	}
 	if change != nil {
 		change(&o)
 	}

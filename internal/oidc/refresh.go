@@ -69,7 +69,7 @@ func (i *Issuer) awaitFetch(ctx context.Context) (*metadata, *Error) {
 func (i *Issuer) unavailableError(retry time.Duration) *Error {
 	return &Error{
 		code: "not_ready",
-		text: "This node can't reach the identity provider " + i.options.Name + ", so it can't verify the token.",
+		text: "This node can't reach the identity provider " + i.options.IssuerURL + ", so it can't verify the token.",
 		nextStep: "Try again, or use another node. The node's log has the cause. " +
 			"API tokens and certificates are not affected.",
 		retryAfter: retry,
@@ -111,10 +111,10 @@ func (i *Issuer) refresh(done chan<- struct{}) {
 	switch {
 	case err != nil && !wasFailing:
 		i.options.Log.Warn("can't fetch the keys of the OpenID Connect identity provider",
-			"issuer", i.options.Name, "reason", truncateError(err))
+			"issuer", i.options.IssuerURL, "reason", truncateError(err))
 	case err == nil && wasFailing:
 		i.options.Log.Info("the OpenID Connect identity provider is reachable again",
-			"issuer", i.options.Name, "keys", len(meta.keys))
+			"issuer", i.options.IssuerURL, "keys", len(meta.keys))
 	}
 	i.fetchDone = nil
 	close(done)

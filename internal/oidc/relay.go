@@ -19,8 +19,8 @@ var loopbackRedirect = lazy.Regexp(`^http://127\.0\.0\.1:\d+/callback$`)
 // Relays reports whether `licet login` must reach the provider through a node. This is so if it uses the console's
 // OAuth client, and that client has a secret, which must not leave the nodes.
 func (i *Issuer) Relays() bool {
-	usesConsoleClient := i.options.LoginClient == "" || i.options.LoginClient == i.options.Audience
-	return usesConsoleClient && i.options.Secret != ""
+	usesConsoleClient := i.options.LoginClientID == "" || i.options.LoginClientID == i.options.Audience
+	return usesConsoleClient && i.options.ClientSecret != ""
 }
 
 // Relay adds the client's secret to a request of `licet login`, and returns the provider's response. Anybody can

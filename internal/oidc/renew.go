@@ -26,9 +26,9 @@ func (i *Issuer) Renew(ctx context.Context, current SignIn) (SignIn, error) {
 	if err != nil {
 		return current, err
 	}
-	current.Refresh = tokens.Refresh
+	current.Refresh = tokens.RefreshToken
 	// The response need not have an ID token (OpenID Connect Core 1.0, section 12.2).
-	if tokens.ID == "" {
+	if tokens.IDToken == "" {
 		identity := *current.Identity
 		identity.Ends = i.Now().Add(RecheckInterval).Unix()
 		current.Identity = &identity

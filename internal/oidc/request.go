@@ -82,7 +82,7 @@ func (c *Client) senders() []Sender {
 		return []Sender{c.directSender(inHeader), c.directSender(inForm)}
 	case c.Relay == nil: // there is no secret, and no node that could add one
 		return []Sender{c.directSender(inForm)}
-	case c.Relayed:
+	case c.RelayHasWorked:
 		return []Sender{c.sendViaRelay, c.directSender(inForm)}
 	}
 	// Try without a secret first. Entra ID has clients that need a secret for the console, and refuse one from the
@@ -94,7 +94,7 @@ func (c *Client) senders() []Sender {
 func (c *Client) sendViaRelay(ctx context.Context, endpoint Endpoint, form url.Values) (Reply, error) {
 	reply, err := c.Relay(ctx, endpoint, form)
 	if reply.Status == http.StatusOK {
-		c.Relayed = true
+		c.RelayHasWorked = true
 	}
 	return reply, err
 }
@@ -149,7 +149,7 @@ func responseError(r Reply, err error) *Error {
 		}
 		return noResponseError(fmt.Errorf("status %d", r.Status))
 	}
-	failure := Rejection(cmp.Or(body.Code, "invalid_request"), body.Description)
+	failure := RejectionError(cmp.Or(body.Code, "invalid_request"), body.Description)
 	temporaryCodes := []string{"authorization_pending", "slow_down", "temporarily_unavailable", "server_error"}
 	busy := r.Status >= http.StatusInternalServerError || r.Status == http.StatusTooManyRequests
 	if busy || slices.Contains(temporaryCodes, body.Code) {
@@ -169,8 +169,8 @@ func (e *Error) markTemporary() { e.retryAfter = firstRetryPause }
 
 func (e *Error) isTemporary() bool { return e.retryAfter > 0 }
 
-// Rejection returns the error for a provider's OAuth error code and description.
-func Rejection(code, description string) *Error {
+// RejectionError returns the error for a provider's OAuth error code and description.
+func RejectionError(code, description string) *Error {
 	failure := unauthorized("Try again. If the problem persists, "+
 		"ask an operator to check oidc.audience and oidc.client_secret_file.",
 		"The identity provider rejected the request: %s.", FormatOAuthError(code, description))

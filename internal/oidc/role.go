@@ -29,7 +29,7 @@ const emailVerifiedClaim = "email_verified"
 // rolesOf returns the first configured role that matches one of the token's groups. If that is a client role, it
 // also returns the other matching client roles for the same user, so that their pools can be combined.
 func (i *Issuer) rolesOf(claims map[string]any) (list []Role) {
-	groups := claimStrings(findClaim(claims, i.options.Claim))
+	groups := claimStrings(findClaim(claims, i.options.GroupClaim))
 	for _, r := range i.options.Roles {
 		// Keycloak writes the path of a group, which begins with a slash.
 		if !slices.Contains(groups, r.Group) && !slices.Contains(groups, "/"+r.Group) {
@@ -61,7 +61,7 @@ func (i *Issuer) principalOfIdentity(identity *Identity) (roles.Principal, *Erro
 		failure.nextStep += " People without a role can see their own seats if oidc.user_claim names a claim that " +
 			"identifies them."
 	}
-	name, err := roles.IssuedID(i.options.Name, identity.Subject)
+	name, err := roles.IssuedID(i.options.IssuerURL, identity.Subject)
 	person := personOf(identity.Claims, i.options.UserClaim)
 	if err != nil || person == "" {
 		return roles.Principal{}, failure
@@ -72,7 +72,7 @@ func (i *Issuer) principalOfIdentity(identity *Identity) (roles.Principal, *Erro
 // explainMissingRole returns the error that says why none of the configured roles matches a token's claims.
 func (i *Issuer) explainMissingRole(claims map[string]any) *Error {
 	switch {
-	case claimOverflowed(claims, i.options.Claim):
+	case claimOverflowed(claims, i.options.GroupClaim):
 		return &Error{
 			code: "forbidden",
 			text: "The token grants no role: " +
@@ -81,13 +81,13 @@ func (i *Issuer) explainMissingRole(claims map[string]any) *Error {
 				"application\", and assign the groups in oidc.roles to the application. " +
 				"Or use app roles, with oidc.group_claim: roles.",
 		}
-	case findClaim(claims, i.options.Claim) == nil:
-		failure := noRoleError("the identity provider sent no %s claim", i.options.Claim)
+	case findClaim(claims, i.options.GroupClaim) == nil:
+		failure := noRoleError("the identity provider sent no %s claim", i.options.GroupClaim)
 		failure.nextStep = "Configure the identity provider to send groups, " +
 			"or set oidc.group_claim to the claim that contains them."
 		return failure
 	default:
-		return noRoleError("none of the groups in its %s claim has a role", i.options.Claim)
+		return noRoleError("none of the groups in its %s claim has a role", i.options.GroupClaim)
 	}
 }
 
@@ -107,7 +107,7 @@ func (i *Issuer) principalWithRole(identity *Identity) (roles.Principal, *Error)
 			return roles.Principal{}, noRoleError("%v", err)
 		}
 	}
-	name, nameErr := roles.IssuedID(i.options.Name, identity.Subject)
+	name, nameErr := roles.IssuedID(i.options.IssuerURL, identity.Subject)
 	principal := roles.Principal{
 		Kind:   roles.ByIssuer,
 		ID:     name,
@@ -136,7 +136,7 @@ func (i *Issuer) groupsOf(identity *Identity) (list []string) {
 	if identity.Groups != nil {
 		return identity.Groups // they were taken from the claims earlier
 	}
-	for _, name := range claimStrings(findClaim(identity.Claims, i.options.Claim)) {
+	for _, name := range claimStrings(findClaim(identity.Claims, i.options.GroupClaim)) {
 		name = names.Person(strings.TrimPrefix(name, "/"))
 		if plain.CheckGroup("group", name) == nil {
 			list = append(list, name)

@@ -108,7 +108,7 @@ func TestTooManyGroups(t *testing.T) {
 // Claims within others are found, and one whose own name has dots goes before.
 func TestNestedClaim(t *testing.T) {
 	p := startProvider(t, gooidc.ES256)
-	i, _ := trusting(t, p, func(o *oidc.Options) { o.Claim = "realm_access.roles" })
+	i, _ := trusting(t, p, func(o *oidc.Options) { o.GroupClaim = "realm_access.roles" })
 	nested := map[string]any{"groups": nil, "realm_access": map[string]any{"roles": []string{"audit"}}}
 	if got, err := i.Principal(t.Context(), p.token(gooidc.ES256, nested)); err != nil || got.Role != roles.Auditor {
 		t.Errorf("a nested claim gave %+v, %v; want an auditor", got, err)

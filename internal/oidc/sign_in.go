@@ -27,7 +27,7 @@ func (i *Issuer) Retry(ctx context.Context, a Attempt, code string) (Attempt, bo
 	if failure != nil {
 		return a, false
 	}
-	return i.consoleClient(meta).Retry(a, code)
+	return i.consoleClient(meta).NextAttempt(a, code)
 }
 
 // SignIn is the result of a successful sign-in at the identity provider.
@@ -58,7 +58,7 @@ func (i *Issuer) Redeem(ctx context.Context, a Attempt, code string) (SignIn, er
 
 // acceptTokens verifies a response of the token endpoint. matchesSignIn checks that it is for this sign-in.
 func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn func(*Identity) bool) (SignIn, *Error) {
-	token := tokens.ID
+	token := tokens.IDToken
 	if token == "" {
 		return SignIn{}, unauthorized(
 			"Ask an operator to allow the openid scope for this client at the identity provider.",
@@ -83,7 +83,7 @@ func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn 
 		}
 		return SignIn{}, failure
 	}
-	return SignIn{Identity: i.trimClaims(identity), Token: token, Refresh: tokens.Refresh}, nil
+	return SignIn{Identity: i.trimClaims(identity), Token: token, Refresh: tokens.RefreshToken}, nil
 }
 
 // FormatOAuthError puts an issuer's error code and description on one line of bounded length.
@@ -113,7 +113,7 @@ func (i *Issuer) addMissingClaims(ctx context.Context, tokens Tokens, identity *
 func (i *Issuer) hasUserAndGroupClaims(identity *Identity) bool {
 	p, failure := i.principalOfIdentity(identity)
 	hasRole := failure == nil
-	hasRoleOrGroups := hasRole || findClaim(identity.Claims, i.options.Claim) != nil
+	hasRoleOrGroups := hasRole || findClaim(identity.Claims, i.options.GroupClaim) != nil
 	return p.Person != "" && hasRoleOrGroups
 }
 
@@ -121,7 +121,7 @@ func (i *Issuer) hasUserAndGroupClaims(identity *Identity) bool {
 func (i *Issuer) addUserInfo(ctx context.Context, meta *metadata, tokens Tokens, identity *Identity) error {
 	ctx, cancel := context.WithTimeout(gooidc.ClientContext(ctx, i.client), fetchTimeout)
 	defer cancel()
-	info, err := meta.provider.UserInfo(ctx, oauth2.StaticTokenSource(&oauth2.Token{AccessToken: tokens.Access}))
+	info, err := meta.provider.UserInfo(ctx, oauth2.StaticTokenSource(&oauth2.Token{AccessToken: tokens.AccessToken}))
 	if err != nil {
 		return err
 	}
@@ -177,11 +177,11 @@ func (i *Issuer) signInMetadata(ctx context.Context) (*metadata, *Error) {
 	if !meta.discovery.supportsSignIn() {
 		return nil, unauthorized("Sign in with a token.",
 			"The identity provider %s lists no HTTPS endpoints for signing in.",
-			i.options.Name)
+			i.options.IssuerURL)
 	}
 	return meta, nil
 }
 
 func (i *Issuer) consoleClient(meta *metadata) *Client {
-	return &Client{Discovery: meta.discovery, ID: i.options.Audience, Secret: i.options.Secret, HTTP: i.client}
+	return &Client{Discovery: meta.discovery, ID: i.options.Audience, Secret: i.options.ClientSecret, HTTP: i.client}
 }

@@ -164,7 +164,7 @@ func FuzzToken(f *testing.F) {
 	pool := x509.NewCertPool()
 	pool.AddCert(p.Certificate())
 	i, err := oidc.New(oidc.Options{
-		Name: p.URL, Audience: audience, Authorities: pool, Claim: "groups", Roles: testRoles,
+		IssuerURL: p.URL, Audience: audience, RootCAs: pool, GroupClaim: "groups", Roles: testRoles,
 		Now: func() time.Time { return epoch },
 	})
 	if err != nil {

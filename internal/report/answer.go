@@ -31,10 +31,10 @@ type Source struct {
 	// On a running node, LastSeq is the number of the newest audit entry, and Now is the node's time. Both are zero for
 	// a report from files alone. Such a report ends where the files end. It prefers the audit entries to the statistics
 	// that were derived from them, because only the entries can be verified.
-	Last uint64
-	Now  time.Time
+	LastSeq uint64
+	Now     time.Time
 	// ClockSetbacks are read from the files if LastSeq is 0.
-	Setbacks base.ClockSetbacks
+	ClockSetbacks base.ClockSetbacks
 	// Stats holds the node's hourly statistics and caches, which make reports fast.
 	Stats *HourlyStats
 	// State is the node's state. It has each lease's last renewal, which the audit trail may have compacted. If it is
@@ -42,16 +42,16 @@ type Source struct {
 	State *fsm.View
 	// MaySeePool reports whether the user may see a pool, as it was defined at a time. If the audit trail lacks the
 	// definition, the pool has only a name.
-	Covers func(pool *fsmpb.Pool, at time.Time) bool
+	MaySeePool func(pool *fsmpb.Pool, at time.Time) bool
 	// UnallocatedSeats returns how many of a contract's seats of a product are in no pool. Only a node knows.
-	Unpooled func(contract, product string) uint64
+	UnallocatedSeats func(contract, product string) uint64
 	// Prices are the prices that the user may see.
 	Prices base.Quantities
 	// DisplayName returns the name or the pseudonym to show for an event at a given time. what is "person" or
 	// "machine".
-	Name func(what, name string, at time.Time) string
+	DisplayName func(what, name string, at time.Time) string
 	// OnProgress is called between small steps, with the progress so far. If it returns an error, the report stops.
-	Yield func(percent int) error
+	OnProgress func(percent int) error
 
 	// customerPools lists the pools of the hosted customer who asked. It is nil for any other user.
 	customerPools core.CustomerPools
@@ -60,14 +60,14 @@ type Source struct {
 // Answer runs a report. It returns a *core.Fault, or the error of OnProgress.
 func (s Source) Answer(question Question) (*Answer, error) {
 	s.customerPools = core.CustomerPoolsOf(s.State)
-	s.Name = withRealNameFallback(s.Name)
+	s.DisplayName = withRealNameFallback(s.DisplayName)
 	question = s.withQuestionDefaults(question)
 	run := &reportRun{
 		source:            s,
 		question:          question,
 		visiblePools:      map[string]bool{},
 		unitPools:         unitPoolsOf(s.State),
-		seesOnlySomePools: s.Covers != nil,
+		seesOnlySomePools: s.MaySeePool != nil,
 		monitored:         new(monitoredSummary),
 	}
 	run.applyFilters()
@@ -116,8 +116,8 @@ func (r *reportRun) answerByKind(kind string) error {
 
 // withQuestionDefaults fills in the time limits and the start of the period, if the question leaves them out.
 func (s Source) withQuestionDefaults(question Question) Question {
-	question.Within = cmp.Or(question.Within, replay.DefaultWithin)
-	question.Idle = cmp.Or(question.Idle, DefaultIdle)
+	question.AllowedWait = cmp.Or(question.AllowedWait, replay.DefaultAllowedWait)
+	question.IdleAfter = cmp.Or(question.IdleAfter, DefaultIdle)
 	defaultsToYear := slices.Contains([]string{"verdict", "what-if", "forecast"}, question.Kind)
 	if end := cmp.Or(question.To, s.Now); defaultsToYear && question.From.IsZero() && !end.IsZero() {
 		question.From = core.YearBefore(end)
@@ -161,11 +161,15 @@ func (r *reportRun) answerUsageForecast() error {
 
 // collectUsageFrom reads the hourly statistics, either for each pool, product or site, or as one total.
 func (r *reportRun) collectUsageFrom(from time.Time) (*stats.Usage, error) {
-	usage := &stats.Usage{Step: r.question.Step(), SinglePoint: r.question.By == "all", Until: r.endTime(r.source.Now)}
+	usage := &stats.Usage{
+		Step:        r.question.Step(),
+		SinglePoint: r.question.GroupBy == "all",
+		Until:       r.endTime(r.source.Now),
+	}
 	// Check the size after every step, so that a report with too many rows stops early.
-	onProgress := r.source.Yield
-	r.source.Yield = func(percent int) error { return cmp.Or(usage.CheckSize(), onProgress(percent)) }
-	if split := cmp.Or(stats.Split(r.question.Per), stats.ByPool); split != stats.Total {
+	onProgress := r.source.OnProgress
+	r.source.OnProgress = func(percent int) error { return cmp.Or(usage.CheckSize(), onProgress(percent)) }
+	if split := cmp.Or(stats.Split(r.question.SplitBy), stats.ByPool); split != stats.Total {
 		return usage, r.visitHours(from, split.Level(), usage.Add)
 	}
 	sums, err := r.sumHours()
@@ -178,14 +182,14 @@ func (r *reportRun) collectUsageFrom(from time.Time) (*stats.Usage, error) {
 // answerDenials makes the report "denials".
 func (r *reportRun) answerDenials() error {
 	groupings := map[string]func(*events.Event) string{
-		"user":    func(e *events.Event) string { return r.source.Name("person", e.User, e.At) },
+		"user":    func(e *events.Event) string { return r.source.DisplayName("person", e.User, e.At) },
 		"pool":    func(e *events.Event) string { return e.Pool },
 		"product": func(e *events.Event) string { return e.Product },
 		"site":    func(e *events.Event) string { return e.Site },
 		"hour":    func(e *events.Event) string { return calc.FormatTime(e.At.Truncate(time.Hour)) },
 		"day":     func(e *events.Event) string { return e.At.Format(time.DateOnly) },
 	}
-	counts := &replay.DenialCounter{GroupOf: groupings[r.question.By]}
+	counts := &replay.DenialCounter{GroupOf: groupings[r.question.GroupBy]}
 	const onlyDenied = true
 	err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
 		return reader.eachPool(onlyDenied, func(pool string) error {
@@ -201,11 +205,11 @@ func (r *reportRun) answerDenials() error {
 func (r *reportRun) answerHolders() error {
 	// Read only the last stretch of the audit trail. A seat that was checked out earlier has been held for longer than
 	// question.IdleAfter, and so counts as idle whatever else happened.
-	start := r.endTime(r.source.Now).Add(-r.question.Idle)
+	start := r.endTime(r.source.Now).Add(-r.question.IdleAfter)
 	if err := r.seek(start); err != nil {
 		return err
 	}
-	holders := &HolderList{Span: r.question.Span, IdleAfter: r.question.Idle}
+	holders := &HolderList{Span: r.question.Span, IdleAfter: r.question.IdleAfter}
 	read := r.readEvents
 	isAboutPresent := !r.isPastEnd(r.source.Now)
 	if r.source.askedByHostedCustomer() && isAboutPresent {
@@ -221,10 +225,10 @@ func (r *reportRun) answerHolders() error {
 	r.Holders = slices.DeleteFunc(holders.List(r.ledger, r.Until), isHidden)
 	for i := range r.Holders {
 		holder := &r.Holders[i]
-		holder.User = r.source.Name("person", holder.User, r.Until)
-		holder.Client = r.source.Name("machine", holder.Client, r.Until)
-		if holder.Elsewhere != "" {
-			holder.Elsewhere = r.source.Name("machine", holder.Elsewhere, r.Until)
+		holder.User = r.source.DisplayName("person", holder.User, r.Until)
+		holder.Client = r.source.DisplayName("machine", holder.Client, r.Until)
+		if holder.OtherHost != "" {
+			holder.OtherHost = r.source.DisplayName("machine", holder.OtherHost, r.Until)
 		}
 	}
 	return nil
@@ -284,7 +288,7 @@ func (r *reportRun) sumHours() ([]*stats.Hour, error) {
 // levelToSum says whether sumHours adds up the stored statistics of pools or those of products.
 func (r *reportRun) levelToSum() stats.Level {
 	// A product's statistics include all of its pools, even those that the user hasn't chosen or may not see.
-	onlySomePools := r.question.Pool != "" || r.source.Covers != nil
+	onlySomePools := r.question.Pool != "" || r.source.MaySeePool != nil
 	usageOfAllProducts := r.question.Product == "" && r.question.Kind == "usage"
 	if onlySomePools || usageOfAllProducts {
 		return stats.PerPool

@@ -77,13 +77,13 @@ func TestSnapshotsChangeNoAnswer(t *testing.T) {
 		r.Flush()
 		from := core.Span{From: r.Now.Add(-20 * time.Hour)}
 		for _, q := range []report.Question{
-			{Kind: "usage", By: "hour", Span: from},
-			{Kind: "usage", By: "hour", Per: "product", Span: from},
+			{Kind: "usage", GroupBy: "hour", Span: from},
+			{Kind: "usage", GroupBy: "hour", SplitBy: "product", Span: from},
 			{Kind: "denials", Span: from},
-			{Kind: "holders", Idle: 2 * time.Hour},
+			{Kind: "holders", IdleAfter: 2 * time.Hour},
 			{Kind: "what-if", SeatChanges: []int64{1}, Span: core.Span{Pool: "design", From: from.From}},
 		} {
-			diff := cmp.Diff(r.Answer(q, 0), r.Answer(q, r.Files.Last()),
+			diff := cmp.Diff(r.Answer(q, 0), r.Answer(q, r.Files.LastSeq()),
 				cmpopts.IgnoreUnexported(replay.DenialCount{}, replay.Scenario{}), cmpopts.EquateApprox(0, 1e-9))
 			if diff != "" {
 				rt.Fatalf("%+v, from the first row and from a save: %s", q, diff)
@@ -99,7 +99,12 @@ func TestDeletedPoolEnds(t *testing.T) {
 	r.Wait(90 * time.Minute)
 	r.Do(reporttest.DeletePool("lab"))
 	r.RunHours(3, true)
-	if a := r.Answer(report.Question{Kind: "usage", By: "hour", Span: core.Span{Pool: "lab"}}, 0); len(a.Points) != 2 ||
+	if a := r.Answer(
+		report.Question{Kind: "usage", GroupBy: "hour", Span: core.Span{Pool: "lab"}},
+		0,
+	); len(
+		a.Points,
+	) != 2 ||
 		a.Notes != nil {
 		t.Errorf("usage of the deleted pool is %+v, want 2 points and no note", a)
 	}
@@ -120,7 +125,7 @@ func TestWeek(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	week := r.Answer(report.Question{Kind: "week", Zone: paris}, r.Files.Last()).Week
+	week := r.Answer(report.Question{Kind: "week", Zone: paris}, r.Files.LastSeq()).Week
 	want := []stats.WeekHour{
 		{Weekday: "Tue", Hour: 8, Hours: 5},
 		{Weekday: "Tue", Hour: 9, Hours: 5, Average: 4.8, Peak: 6, Denials: 4},

@@ -54,7 +54,7 @@ type chargeKey struct {
 func (r *reportRun) answerSeatHours() error {
 	b := &bill{reportRun: r, seatMs: map[chargeKey]float64{}, costCentreSpellings: map[string]string{}}
 	var err error
-	if r.question.By == "" || r.question.By == "site" {
+	if r.question.GroupBy == "" || r.question.GroupBy == "site" {
 		err = b.addFromStatistics()
 	} else {
 		err = r.withDayReader(dayrecord.SeatTimePage, b.addFromDayRecords)
@@ -121,14 +121,14 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 // either the name that it is given or a pseudonym, and decides alike for everybody. So any name will do as a test.
 func (b *bill) hidesNamesAt(at time.Time) bool {
 	const anyName = ""
-	return b.source.Name("person", anyName, at) != anyName
+	return b.source.DisplayName("person", anyName, at) != anyName
 }
 
 // addSeatTime splits a checkout's seat time evenly between its payers.
 func (b *bill) addSeatTime(pool string, checkout *fsmpb.Checkout, ms int64, namesHidden bool) {
 	billedAs := b.billedAs(pool, checkout.Product)
 	var payers []string
-	switch b.question.By {
+	switch b.question.GroupBy {
 	case "user":
 		payers = []string{checkout.User}
 	case "group":
@@ -148,7 +148,7 @@ func (b *bill) addSeatTime(pool string, checkout *fsmpb.Checkout, ms int64, name
 		} else if isPerson {
 			b.hasNames = true
 		}
-		if !key.needsPseudonym && b.question.By == "cost-centre" {
+		if !key.needsPseudonym && b.question.GroupBy == "cost-centre" {
 			key.payer = b.recordSpelling(payer)
 		}
 		b.seatMs[key] += float64(ms) / float64(len(payers))
@@ -188,7 +188,7 @@ func (b *bill) mergeCharges(centsPerSeatMs map[poolProduct]float64) map[chargeKe
 	for key, ms := range b.seatMs {
 		shown := chargeKey{payer: cmp.Or(b.costCentreSpellings[key.payer], key.payer), product: key.product}
 		if key.needsPseudonym {
-			shown.payer = b.source.Name("person", key.payer, b.From)
+			shown.payer = b.source.DisplayName("person", key.payer, b.From)
 		}
 		merged[shown] = Charge{
 			Payer:     shown.payer,

@@ -50,7 +50,7 @@ func payers(t *testing.T) reporttest.Recorder {
 
 func charged(t *testing.T, s report.Source, by string, span core.Span) (string, *report.Answer) {
 	t.Helper()
-	a, err := s.Answer(report.Question{Kind: "seat-hours", By: by, Span: span})
+	a, err := s.Answer(report.Question{Kind: "seat-hours", GroupBy: by, Span: span})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestSeatHours(t *testing.T) {
 	t.Parallel()
 	r := payers(t)
 	rows := r.Source()
-	rows.Last = 0
+	rows.LastSeq = 0
 	for _, tt := range []struct {
 		by   string
 		span core.Span
@@ -120,8 +120,8 @@ func TestSeatHoursKeepToTheReadersRights(t *testing.T) {
 	t.Parallel()
 	r := payers(t)
 	s := r.Source()
-	s.Covers = func(p *fsmpb.Pool, _ time.Time) bool { return p.Name == "paris" }
-	s.Name = func(what, name string, at time.Time) string {
+	s.MaySeePool = func(p *fsmpb.Pool, _ time.Time) bool { return p.Name == "paris" }
+	s.DisplayName = func(what, name string, at time.Time) string {
 		if at.Before(reporttest.Epoch.Add(64 * time.Hour)) {
 			return fmt.Sprint(what, "-", len(name))
 		}
@@ -144,7 +144,7 @@ func TestAGroupNamedAfterItsUserIsHidden(t *testing.T) {
 	}))
 	r.Wait(2 * time.Hour)
 	s := r.Source()
-	s.Name = func(what, _ string, _ time.Time) string { return what }
+	s.DisplayName = func(what, _ string, _ time.Time) string { return what }
 	for by, want := range map[string]string{"group": "person=1 wings=1", "cost-centre": "person=2"} {
 		if got, _ := charged(t, s, by, core.Span{}); got != want {
 			t.Errorf("by %s: %s", by, got)
@@ -185,7 +185,7 @@ func TestKeepingDayRecordsStopsBetweenDays(t *testing.T) {
 		return len(files)
 	}
 	s, stop := r.Source(), errors.New("the node stops")
-	s.Yield = func(int) error {
+	s.OnProgress = func(int) error {
 		if stored() > 0 {
 			return stop
 		}
@@ -230,7 +230,7 @@ func TestSeatHoursAddUp(t *testing.T) {
 		}
 		sums := func(by string) map[string]float64 {
 			sums := map[string]float64{}
-			for _, x := range r.Answer(report.Question{Kind: "seat-hours", By: by}, r.Files.Last()).Charges {
+			for _, x := range r.Answer(report.Question{Kind: "seat-hours", GroupBy: by}, r.Files.LastSeq()).Charges {
 				sums[x.Product] += x.SeatHours
 			}
 			return sums

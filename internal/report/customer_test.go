@@ -29,7 +29,7 @@ func hosting(t *testing.T, others, days int) *node {
 	t.Helper()
 	c, _ := reporttest.NewOffice(t, 90)
 	files, _, err := audit.Open(
-		auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 26, TotalBytes: 1 << 30},
+		auditdir.Options{Dir: t.TempDir(), Node: "lyon", MaxFileBytes: 1 << 26, MaxTotalBytes: 1 << 30},
 	)
 	if err != nil {
 		t.Fatal(err)
@@ -78,19 +78,19 @@ func hosting(t *testing.T, others, days int) *node {
 func (n *node) sourceOf(customer string) report.Source {
 	s, v := n.source(), n.State.View().ForCustomer(customer)
 	pools := v.VisiblePoolNames()
-	s.State, s.Covers = v, func(p *fsmpb.Pool, _ time.Time) bool { return slices.Contains(pools, p.Name) }
+	s.State, s.MaySeePool = v, func(p *fsmpb.Pool, _ time.Time) bool { return slices.Contains(pools, p.Name) }
 	return s
 }
 
 var customerQuestions = []report.Question{
-	{Kind: "usage", By: "all"},
-	{Kind: "usage", By: "hour", Per: "total", Span: core.Span{Product: "cad"}},
+	{Kind: "usage", GroupBy: "all"},
+	{Kind: "usage", GroupBy: "hour", SplitBy: "total", Span: core.Span{Product: "cad"}},
 	{Kind: "week"},
 	{Kind: "forecast"},
 	{Kind: "verdict"},
-	{Kind: "denials", By: "user"},
+	{Kind: "denials", GroupBy: "user"},
 	{Kind: "holders"},
-	{Kind: "seat-hours", By: "user"},
+	{Kind: "seat-hours", GroupBy: "user"},
 	{Kind: "what-if", Span: core.Span{Pool: "hers"}},
 }
 
@@ -109,7 +109,7 @@ func TestCustomerReportsAreAsIfAlone(t *testing.T) {
 		if days > 1 {
 			// Today, east of Greenwich.
 			questions = append(slices.Clip(questions), report.Question{
-				Kind: "seat-hours", By: "user", Span: core.Span{From: alone.Now.Truncate(day).Add(-time.Hour)},
+				Kind: "seat-hours", GroupBy: "user", Span: core.Span{From: alone.Now.Truncate(day).Add(-time.Hour)},
 			})
 		}
 		for _, q := range questions {
@@ -146,7 +146,7 @@ func TestCustomerReportLeavesTheOthersWhole(t *testing.T) {
 }
 
 func TestTheNodeReadsTodaysEntriesForItsCustomers(t *testing.T) {
-	n, q := hosting(t, 1, 3), report.Question{Kind: "seat-hours", By: "user"}
+	n, q := hosting(t, 1, 3), report.Question{Kind: "seat-hours", GroupBy: "user"}
 	q.From = n.Now.Truncate(day)
 	for _, kept := range []bool{false, true} {
 		n.RequestSeats("other-0", "eve", 3)
@@ -233,7 +233,7 @@ func TestCustomerIsToldToDropSeatsOnlyIfTheVendorAllows(t *testing.T) {
 		n.Do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeCustomer{ChangeCustomer: change}})
 		verdicts := answer(t, n.sourceOf("Acme"), report.Question{Kind: "verdict"}).Recommendations
 		drops := slices.ContainsFunc(verdicts, func(x recommend.Recommendation) bool {
-			return x.Drop+x.Unused+x.Pools[0].SpareSeats > 0 || x.Advice == recommend.HardlyUsed
+			return x.SeatsToDrop+x.UnusedSeats+x.Pools[0].SpareSeats > 0 || x.Advice == recommend.HardlyUsed
 		})
 		if drops != allowed {
 			t.Errorf("allowed: %t; %+v", allowed, verdicts)

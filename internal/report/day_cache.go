@@ -70,7 +70,7 @@ func (r *dayReader) canCacheForCustomers(from, to time.Time) bool {
 // once. It also sets the run's remarks and Until, as if the run had read the entries itself.
 func (h *HourlyStats) sharedDayRecords(run *reportRun) ([]*dayrecord.Record, error) {
 	cache := h.periodCache.Load()
-	key := periodKey{run.question.From.UnixMilli(), run.question.To.UnixMilli(), len(run.source.Setbacks)}
+	key := periodKey{run.question.From.UnixMilli(), run.question.To.UnixMilli(), len(run.source.ClockSetbacks)}
 	cached, known := cache.Get(key)
 	if !known {
 		span := core.Span{From: run.question.From, To: run.question.To}
@@ -90,12 +90,12 @@ func (h *HourlyStats) sharedDayRecords(run *reportRun) ([]*dayrecord.Record, err
 // unrestricted returns the source without anything that depends on the user, for results that all users share.
 func (s Source) unrestricted(pauseOrStop func() error) Source {
 	return Source{
-		Path:     s.Path,
-		Last:     s.Last,
-		Now:      s.Now,
-		Setbacks: s.Setbacks,
-		Stats:    s.Stats,
-		Yield:    func(int) error { return pauseOrStop() },
+		Path:          s.Path,
+		LastSeq:       s.LastSeq,
+		Now:           s.Now,
+		ClockSetbacks: s.ClockSetbacks,
+		Stats:         s.Stats,
+		OnProgress:    func(int) error { return pauseOrStop() },
 	}
 }
 
@@ -113,7 +113,7 @@ type currentDays struct {
 }
 
 func newCurrentDays(from time.Time, source Source) *currentDays {
-	return &currentDays{from: from, setbackCount: len(source.Setbacks), semaphore: make(chan struct{}, 1)}
+	return &currentDays{from: from, setbackCount: len(source.ClockSetbacks), semaphore: make(chan struct{}, 1)}
 }
 
 // tryLock waits for the lock up to the given number of times, and stops early if pauseOrStop fails. It doesn't wait for
@@ -150,7 +150,7 @@ func (h *HourlyStats) UpdateToday(source Source) {
 	if current == nil {
 		return // ClearCaches has run in between
 	}
-	isOutdated := current.setbackCount != len(source.Setbacks) || source.Now.Sub(current.from) > maxCachedSpan
+	isOutdated := current.setbackCount != len(source.ClockSetbacks) || source.Now.Sub(current.from) > maxCachedSpan
 	if isOutdated {
 		return // the next report replaces the cache
 	}
@@ -158,7 +158,7 @@ func (h *HourlyStats) UpdateToday(source Source) {
 		return
 	}
 	defer current.unlock()
-	isBehind := current.builder == nil || current.lastEntryRead() < source.Last
+	isBehind := current.builder == nil || current.lastEntryRead() < source.LastSeq
 	// After a failure, the next report tries again and reports the error.
 	if current.lastUpdateFailed || !isBehind {
 		return
@@ -176,10 +176,10 @@ func (h *HourlyStats) WarmCaches(source Source, view *fsm.View) {
 	const noSuchCustomer = "\x00"
 	source.Stats = h
 	source.State = view.ForCustomer(noSuchCustomer)
-	source.Covers = func(*fsmpb.Pool, time.Time) bool { return false }
+	source.MaySeePool = func(*fsmpb.Pool, time.Time) bool { return false }
 	questions := []Question{
-		{Kind: "usage", Per: string(stats.ByPool)},
-		{Kind: "usage", Per: string(stats.ByProduct)},
+		{Kind: "usage", SplitBy: string(stats.ByPool)},
+		{Kind: "usage", SplitBy: string(stats.ByProduct)},
 		{Kind: "denials"},
 	}
 	for _, q := range questions {
@@ -233,7 +233,7 @@ func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
 // currentDaysFrom returns the cached records that start at a time, and replaces the cache if it has others.
 func (h *HourlyStats) currentDaysFrom(from time.Time, source Source) *currentDays {
 	current := h.currentDays.Load()
-	if current == nil || !current.from.Equal(from) || current.setbackCount != len(source.Setbacks) {
+	if current == nil || !current.from.Equal(from) || current.setbackCount != len(source.ClockSetbacks) {
 		current = newCurrentDays(from, source)
 		h.currentDays.Store(current)
 	}
@@ -263,10 +263,10 @@ func (c *currentDays) feedBuilder(source Source) (err error) {
 		if err != nil {
 			return err
 		}
-	} else if source.Last <= c.lastEntryRead()+maxEntriesBehind {
+	} else if source.LastSeq <= c.lastEntryRead()+maxEntriesBehind {
 		// Only a few entries are new. Read them all even if this report is cancelled, because an error discards the
 		// builder, and the next report would have to read the whole day.
-		source.Yield = func(int) error { return nil }
+		source.OnProgress = func(int) error { return nil }
 	}
 	c.builder.source = source
 	return c.builder.readNewEntries()

@@ -28,7 +28,11 @@ const (
 // dayRecordPath returns the file of a day's record. The name includes how often the cluster's clock has been set
 // back. A setback can move audit entries to other days, so the records from before it must no longer be found.
 func (s Source) dayRecordPath(date time.Time) string {
-	return filepath.Join(s.Path, dayRecordDir, fmt.Sprintf("%s.%d.sheet", date.Format(time.DateOnly), len(s.Setbacks)))
+	return filepath.Join(
+		s.Path,
+		dayRecordDir,
+		fmt.Sprintf("%s.%d.sheet", date.Format(time.DateOnly), len(s.ClockSetbacks)),
+	)
 }
 
 // daysWithRecord lists the days that have a stored record, the oldest first. A report without a running node uses

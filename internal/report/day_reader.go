@@ -207,7 +207,9 @@ func (r *dayReader) eachPool(onlyDenied bool, visit func(pool string) error) err
 // visitEvents visits a pool's events from the times at which the user may see the pool. That depends on the pool's
 // definition, such as its site, so each new definition can change it.
 func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) error {
-	isVisible := func(p *fsmpb.Pool, at time.Time) bool { return r.source.Covers == nil || r.source.Covers(p, at) }
+	isVisible := func(p *fsmpb.Pool, at time.Time) bool {
+		return r.source.MaySeePool == nil || r.source.MaySeePool(p, at)
+	}
 	pageDecoder := dayrecord.Decoder{Pool: pool}
 	key := dayrecord.PageKey{Pool: pool, Kind: r.pageKind}
 	site := ""
@@ -256,7 +258,7 @@ func (r *dayReader) loadPage(i int, key dayrecord.PageKey) (err error) {
 func (r *dayReader) readDemand(pool, product string, onlyDenied bool) (*replay.Demand, error) {
 	demand := &replay.Demand{
 		Span:        core.Span{Pool: pool, Product: product, From: r.From, To: r.question.To},
-		AllowedWait: r.question.Within,
+		AllowedWait: r.question.AllowedWait,
 		PauseOrStop: r.reportProgress,
 		StartMs:     r.readFrom.UnixMilli(),
 		OnlyDenied:  onlyDenied,

@@ -12,7 +12,7 @@ import (
 
 // Hours returns copies of the hours that a report reads.
 func (s Source) Hours(span core.Span, levels stats.Level) (list []stats.Hour, err error) {
-	r := &reportRun{source: s, question: Question{Span: span, By: "hour"}}
+	r := &reportRun{source: s, question: Question{Span: span, GroupBy: "hour"}}
 	err = r.visitHours(span.From, levels, func(h *stats.Hour) { list = append(list, *h) })
 	return list, err
 }

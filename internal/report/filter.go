@@ -29,7 +29,7 @@ func (r *reportRun) restrictToVendor(vendor string) {
 	id := r.vendorID(vendor)
 	r.restrictTo(func(p *fsmpb.Pool) bool { return contracts.VendorOf(p.Contract) == id })
 	if view := r.source.State; view != nil && !r.seesOnlySomePools {
-		if _, known := view.VendorNamed(vendor); !known {
+		if _, known := view.VendorIDByName(vendor); !known {
 			r.notef("there is no vendor %s", vendor)
 		}
 	}
@@ -81,8 +81,11 @@ func (r *reportRun) matchesVendor(pool string) bool {
 
 // restrictTo hides all pools that wanted rejects.
 func (r *reportRun) restrictTo(wanted func(*fsmpb.Pool) bool) {
-	covers := r.source.Covers
-	r.source.Covers = func(p *fsmpb.Pool, at time.Time) bool { return wanted(p) && (covers == nil || covers(p, at)) }
+	covers := r.source.MaySeePool
+	r.source.MaySeePool = func(p *fsmpb.Pool, at time.Time) bool {
+		return wanted(p) &&
+			(covers == nil || covers(p, at))
+	}
 }
 
 // vendorID returns the prefix of a vendor's contract IDs (rule V2). The ID of the cluster's first vendor is "", and
@@ -94,7 +97,7 @@ func (r *reportRun) vendorID(name string) string {
 	if r.source.State == nil {
 		return name
 	}
-	id, _ := r.source.State.VendorNamed(name) // an unknown name comes back unchanged
+	id, _ := r.source.State.VendorIDByName(name) // an unknown name comes back unchanged
 	return id
 }
 
@@ -112,11 +115,11 @@ func (r *reportRun) vendorName(id string) string {
 // isVisible reports whether the user may see a pool. The answer is cached, and is based on the name alone until
 // onlyVisible has seen the pool's definition.
 func (r *reportRun) isVisible(pool string, at time.Time) bool {
-	if r.source.Covers == nil {
+	if r.source.MaySeePool == nil {
 		return true
 	}
 	if _, known := r.visiblePools[pool]; !known {
-		r.visiblePools[pool] = r.source.Covers(&fsmpb.Pool{Name: pool}, at)
+		r.visiblePools[pool] = r.source.MaySeePool(&fsmpb.Pool{Name: pool}, at)
 	}
 	return r.visiblePools[pool]
 }
@@ -124,8 +127,8 @@ func (r *reportRun) isVisible(pool string, at time.Time) bool {
 // onlyVisible wraps visit, so that it gets only the events of pools that the user may see.
 func (r *reportRun) onlyVisible(visit func(*events.Event)) func(*events.Event) {
 	return func(event *events.Event) {
-		if event.Kind == events.PoolDefined && r.source.Covers != nil {
-			r.visiblePools[event.Pool] = r.source.Covers(event.Definition.Pool, event.At)
+		if event.Kind == events.PoolDefined && r.source.MaySeePool != nil {
+			r.visiblePools[event.Pool] = r.source.MaySeePool(event.Definition.Pool, event.At)
 		}
 		if r.isVisible(event.Pool, event.At) {
 			visit(event)

@@ -62,7 +62,7 @@ func TestReportsTellVendorsApart(t *testing.T) {
 	verdicts := func() (got []string) {
 		for _, x := range answer(report.Question{Kind: "verdict"}).Recommendations {
 			got = append(got,
-				fmt.Sprintf("%s/%s %s %d of %d %v", x.Product, x.Vendor, x.Advice, x.Peak, x.Seats, x.Units))
+				fmt.Sprintf("%s/%s %s %d of %d %v", x.Product, x.Vendor, x.Advice, x.Peak, x.Seats, x.CountsUnits))
 		}
 		return got
 	}
@@ -75,11 +75,11 @@ func TestReportsTellVendorsApart(t *testing.T) {
 		{"cad", ""}: "7 of 64", {"cad", "first"}: "6 of 14", {"cad", "north"}: "1 of 50", {"tokens", ""}: "7 of 50",
 	} {
 		a := answer(report.Question{
-			Kind:   "usage",
-			By:     "all",
-			Per:    "total",
-			Vendor: of[1],
-			Span:   core.Span{Product: of[0]},
+			Kind:    "usage",
+			GroupBy: "all",
+			SplitBy: "total",
+			Vendor:  of[1],
+			Span:    core.Span{Product: of[0]},
 		})
 		if len(a.Points) != 1 || fmt.Sprint(a.Points[0].Peak, " of ", a.Points[0].Size) != want ||
 			a.Points[0].Product != of[0] {

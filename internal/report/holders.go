@@ -28,7 +28,7 @@ type Holder struct {
 	// Idle is the sign that the seat is idle, or empty if there is none.
 	Idle Idleness `json:"idle,omitempty"`
 	// OtherHost is the host on which the user has since checked out the same product.
-	Elsewhere string `json:"elsewhere,omitempty"`
+	OtherHost string `json:"elsewhere,omitempty"`
 }
 
 // Idleness is a sign that a seat is idle.
@@ -125,7 +125,7 @@ func (r *reportRun) readCustomerSeats(visit func(*events.Event)) error {
 
 // visitRecentCheckouts visits the events in the day records, as far back as a lease may be held before it seems idle.
 func (r *reportRun) visitRecentCheckouts(visit func(*events.Event)) error {
-	span := core.Span{Pool: r.question.Pool, Product: r.question.Product, From: r.Until.Add(-r.question.Idle)}
+	span := core.Span{Pool: r.question.Pool, Product: r.question.Product, From: r.Until.Add(-r.question.IdleAfter)}
 	const donePercent = 100  // the report's progress after this part
 	const onlyDenied = false // also visit the pools without denials
 	return r.runSubreport(span, donePercent, func(part *reportRun) error {
@@ -203,7 +203,7 @@ func (h *HolderList) setIdleness(holder *Holder, lease, newest *events.Lease, at
 		holder.Idle = Unused
 	case movedToOtherHost && !sharesWithNewest:
 		holder.Idle = Elsewhere
-		holder.Elsewhere = latestHost
+		holder.OtherHost = latestHost
 	case !lease.Borrowed && at.Sub(lease.GrantedAt) >= h.IdleAfter:
 		holder.Idle = Unbroken
 	}

@@ -77,7 +77,12 @@ func TestHoldersOfUnitsAndIdleSeats(t *testing.T) {
 			Renew: &fsmpb.Renew{Lease: second.GetId(), Holder: reporttest.CheckIn(0).GetCheckIn().Holder, Idle: 120},
 		},
 	})
-	source := report.Source{Path: r.Files.Dir, Now: r.Now, State: r.State.View(), Yield: func(int) error { return nil }}
+	source := report.Source{
+		Path:       r.Files.Dir,
+		Now:        r.Now,
+		State:      r.State.View(),
+		OnProgress: func(int) error { return nil },
+	}
 	a, err := source.Answer(report.Question{Kind: "holders"})
 	if err != nil {
 		t.Fatal(err)
@@ -111,14 +116,14 @@ func TestHolders(t *testing.T) {
 			Since:       x.Since,
 			LastRenewal: x.LastRenewal,
 			Idle:        x.Idle,
-			Elsewhere:   x.Elsewhere,
+			OtherHost:   x.OtherHost,
 		})
 	}
 	late, now := reporttest.Epoch.Add(11*time.Hour), reporttest.Epoch.Add(12*time.Hour)
 	want := []report.Holder{
 		{Lease: forgotten, User: "ann", Since: reporttest.Epoch, LastRenewal: late, Idle: report.Unbroken},
 		{Lease: 2, User: "bob", Since: reporttest.Epoch, LastRenewal: reporttest.Epoch},
-		{Lease: moved, User: "cho", Since: late, LastRenewal: late, Idle: report.Elsewhere, Elsewhere: "laptop"},
+		{Lease: moved, User: "cho", Since: late, LastRenewal: late, Idle: report.Elsewhere, OtherHost: "laptop"},
 		{Lease: 4, User: "cho", Since: now, LastRenewal: now},
 		{Lease: 5, User: "dan", Since: now, LastRenewal: now, Idle: report.Lingers},
 	}

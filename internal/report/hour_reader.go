@@ -229,7 +229,7 @@ func (r *hourReader) findTrailStart() {
 	for _, snapshot := range audit.ListSeatSnapshots(r.source.Path) {
 		nextEntryExists := snapshot.Seq+1 >= first.FirstSeq()
 		if nextEntryExists && r.entriesFrom.IsZero() {
-			r.entriesFrom = calc.TimeFromMs(snapshot.WithCorrectedTime(r.source.Setbacks).WallMs)
+			r.entriesFrom = calc.TimeFromMs(snapshot.WithCorrectedTime(r.source.ClockSetbacks).WallMs)
 		}
 	}
 }
@@ -243,7 +243,7 @@ func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 	aggregator := &stats.Aggregator{
 		Span:         part.question.Span,
 		Levels:       r.storedLevels,
-		IncludesPool: r.source.Covers,
+		IncludesPool: r.source.MaySeePool,
 		AfterHour:    func(time.Time) error { return r.reportProgress() },
 	}
 	inRecentChanges := r.recent.Covers(r.visitedUntil) && !part.isPastEnd(r.recent.From)
@@ -293,7 +293,7 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggre
 			r.emit(hour)
 		}
 	}
-	part.source.Yield = func(percent int) error {
+	part.source.OnProgress = func(percent int) error {
 		r.percentDone = max(r.percentDone, percent)
 		return cmp.Or(r.reportProgress(), aggregator.Err)
 	}
@@ -333,7 +333,7 @@ var errSumHasHiddenPools = errors.New("the sum includes other pools")
 // if they may see all pools in it.
 func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
 	levels := r.storedLevels
-	maySeePool := r.source.Covers       // nil if the user may see all pools
+	maySeePool := r.source.MaySeePool   // nil if the user may see all pools
 	onlyPools := r.source.customerPools // nil reads all pools
 	if maySeePool != nil && levels&stats.SumLevels != 0 {
 		// A stored sum doesn't list its pools. To find them, also look at the label of every single pool, including the

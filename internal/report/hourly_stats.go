@@ -92,7 +92,12 @@ func (h *HourlyStats) Update(view *fsm.View, last uint64, setbacks base.ClockSet
 	if last <= h.lastCountedSeq.Load() {
 		return nil
 	}
-	source := Source{Path: h.dir, Last: last, Setbacks: setbacks, Yield: func(int) error { return pauseOrStop() }}
+	source := Source{
+		Path:          h.dir,
+		LastSeq:       last,
+		ClockSetbacks: setbacks,
+		OnProgress:    func(int) error { return pauseOrStop() },
+	}
 	if err := h.catchUp(source, view); err != nil {
 		h.run = nil
 		h.lastCountedSeq.Store(0)
@@ -103,7 +108,7 @@ func (h *HourlyStats) Update(view *fsm.View, last uint64, setbacks base.ClockSet
 
 // catchUp counts the source's new entries. It first starts a run if there is none, or if the clock was set back.
 func (h *HourlyStats) catchUp(source Source, view *fsm.View) error {
-	if h.run == nil || h.setbackSeq != newestSetbackSeq(source.Setbacks) {
+	if h.run == nil || h.setbackSeq != newestSetbackSeq(source.ClockSetbacks) {
 		if err := h.startRun(source); err != nil {
 			return err
 		}
@@ -126,9 +131,9 @@ func newestSetbackSeq(list base.ClockSetbacks) uint64 {
 func (h *HourlyStats) startRun(source Source) error {
 	h.run = nil
 	h.todayUnsaved = false
-	h.setbackSeq = newestSetbackSeq(source.Setbacks)
+	h.setbackSeq = newestSetbackSeq(source.ClockSetbacks)
 	h.lastCountedSeq.Store(0)
-	if err := h.loadNewestDay(source.Setbacks); err != nil {
+	if err := h.loadNewestDay(source.ClockSetbacks); err != nil {
 		return err
 	}
 	// Begin a little earlier, so that a report of the last hour finds its changes in memory.
@@ -226,8 +231,8 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 	snapshotsListed := false
 	run.source = source
 	var failure error
-	err := auditdir.Follow(h.dir, view, h.lastCountedSeq.Load(), func(entry *trail.Write) bool {
-		if entry.Seq > source.Last {
+	err := auditdir.WalkWithView(h.dir, view, h.lastCountedSeq.Load(), func(entry *trail.Write) bool {
+		if entry.Seq > source.LastSeq {
 			return false
 		}
 		// After a gap or a restored backup, only a snapshot can say which seats are in use.
@@ -241,14 +246,14 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 				return false
 			}
 		}
-		entry = auditdir.WithCorrectedTime(entry, source.Setbacks)
+		entry = auditdir.WithCorrectedTime(entry, source.ClockSetbacks)
 		failure = run.applyEntry(entry)
 		if failure == nil {
 			h.advance(calc.TimeFromMs(entry.WallMs))
 			h.lastCountedSeq.Store(entry.Seq)
 		}
 		failure = cmp.Or(failure, h.aggregator.Err)
-		return failure == nil && entry.Seq < source.Last
+		return failure == nil && entry.Seq < source.LastSeq
 	})
 	if err := cmp.Or(failure, err); err != nil {
 		return err
@@ -295,7 +300,7 @@ func (h *HourlyStats) finishHour(end time.Time) error {
 	h.run.gaps = nil
 	h.run.ledger.ForgetDeletedPools()
 	const percentDone = 0 // Update's pauseOrStop function ignores the progress
-	return cmp.Or(h.aggregator.Err, h.run.source.Yield(percentDone))
+	return cmp.Or(h.aggregator.Err, h.run.source.OnProgress(percentDone))
 }
 
 // copyRemarksToDay adds the run's remarks about the current day up to end, unless the day has them already.
@@ -326,16 +331,16 @@ func (h *HourlyStats) saveToday() error {
 // recentChangesOf returns the recent changes of one pool, or of all if pool is empty, at least up to the source's last
 // audit entry. It returns nil if the statistics are too far behind. h may be nil.
 func (h *HourlyStats) recentChangesOf(source Source, pool string) *stats.RecentChanges {
-	if h == nil || source.Last > h.lastCountedSeq.Load()+maxEntriesBehind {
+	if h == nil || source.LastSeq > h.lastCountedSeq.Load()+maxEntriesBehind {
 		return nil
 	}
-	err := h.Update(source.stateOfAllCustomers(), source.Last, source.Setbacks, func() error { return nil })
+	err := h.Update(source.stateOfAllCustomers(), source.LastSeq, source.ClockSetbacks, func() error { return nil })
 	if err != nil {
 		return nil // the node's upkeep logs the error
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.run == nil || h.lastCountedSeq.Load() < source.Last {
+	if h.run == nil || h.lastCountedSeq.Load() < source.LastSeq {
 		return nil
 	}
 	recent := h.recent.CopyFor(pool, source.customerPools)

@@ -53,7 +53,7 @@ func (n *node) restart() { n.figures = report.NewHourlyStats(n.Files.Dir) }
 func (n *node) upkeep() {
 	n.T.Helper()
 	n.Flush()
-	if err := n.figures.Update(n.State.View(), n.Files.Last(), n.State.View().ClockSetbacks(),
+	if err := n.figures.Update(n.State.View(), n.Files.LastSeq(), n.State.View().ClockSetbacks(),
 		context.Background().Err); err != nil {
 		n.T.Fatal(err)
 	}
@@ -61,19 +61,19 @@ func (n *node) upkeep() {
 
 func (n *node) source() report.Source {
 	return report.Source{
-		Path:     n.Files.Dir,
-		Last:     n.Files.Last(),
-		Now:      n.Now,
-		Setbacks: n.State.View().ClockSetbacks(),
-		Stats:    n.figures,
-		Yield:    func(int) error { return nil },
+		Path:          n.Files.Dir,
+		LastSeq:       n.Files.LastSeq(),
+		Now:           n.Now,
+		ClockSetbacks: n.State.View().ClockSetbacks(),
+		Stats:         n.figures,
+		OnProgress:    func(int) error { return nil },
 	}
 }
 
 // rowsAlone reads every audit entry, and neither saves nor statistics.
 func (n *node) rowsAlone() report.Source {
 	s := n.source()
-	s.Last, s.Stats = 0, nil
+	s.LastSeq, s.Stats = 0, nil
 	return s
 }
 
@@ -228,7 +228,12 @@ func TestUsageOutlivesTheEntries(t *testing.T) {
 	n.RequestSeats("nowhere", "ann", 1)
 	n.upkeep()
 	n.Wait(time.Minute)
-	questions := []report.Question{{}, {By: "hour", Per: "site"}, {By: "all", Per: "product"}, {Kind: "forecast"}}
+	questions := []report.Question{
+		{},
+		{GroupBy: "hour", SplitBy: "site"},
+		{GroupBy: "all", SplitBy: "product"},
+		{Kind: "forecast"},
+	}
 	var want []*report.Answer
 	for _, q := range questions {
 		want = append(want, answer(t, n.rowsAlone(), q))
@@ -238,7 +243,7 @@ func TestUsageOutlivesTheEntries(t *testing.T) {
 	for i, q := range questions {
 		for _, s := range []report.Source{n.source(), n.rowsAlone()} {
 			if diff := gocmp.Diff(want[i], answer(t, s, q), cmpopts.IgnoreFields(report.Answer{}, "Rows")); diff != "" {
-				t.Errorf("%+v, up to row %d: %s", q, s.Last, diff)
+				t.Errorf("%+v, up to row %d: %s", q, s.LastSeq, diff)
 			}
 		}
 	}
@@ -276,7 +281,7 @@ func TestSiteCountsFromItsFirstPool(t *testing.T) {
 	n.Wait(3 * time.Hour)
 	n.RequestSeats("lab", "ann", 2)
 	n.Wait(time.Hour)
-	a := answer(t, n.source(), report.Question{Per: "site"})
+	a := answer(t, n.source(), report.Question{SplitBy: "site"})
 	if p := a.Points[len(a.Points)-1]; p.Site != "lyon" || p.Average != 0.5 {
 		t.Errorf("points are %+v, want the last for lyon with an average of 0.5", a.Points)
 	}
@@ -292,7 +297,11 @@ func TestLastHourReadsNoEntries(t *testing.T) {
 	n.upkeep()
 	n.remove("*.jsonl", 0)
 	n.remove("seats-*", 0)
-	a := answer(t, n.source(), report.Question{By: "all", Span: core.Span{Pool: "lab", From: n.Now.Add(-time.Hour)}})
+	a := answer(
+		t,
+		n.source(),
+		report.Question{GroupBy: "all", Span: core.Span{Pool: "lab", From: n.Now.Add(-time.Hour)}},
+	)
 	if len(a.Points) != 1 || a.Points[0].Average != 1.0/6 || a.Notes != nil {
 		t.Errorf("usage is %+v, want one point with an average of 1/6, and no note", a)
 	}
@@ -311,9 +320,9 @@ func TestStatisticsShowAReaderItsOwnPools(t *testing.T) {
 	n.RequestSeats("other", "cho", 3)
 	n.workdays("lab", 4)
 	s := n.source()
-	s.Covers = func(p *fsmpb.Pool, _ time.Time) bool { return p.Name == "lab" && p.Site == "lyon" }
+	s.MaySeePool = func(p *fsmpb.Pool, _ time.Time) bool { return p.Name == "lab" && p.Site == "lyon" }
 	for _, per := range []string{"pool", "site"} {
-		a := answer(t, s, report.Question{By: "all", Per: per})
+		a := answer(t, s, report.Question{GroupBy: "all", SplitBy: per})
 		if len(a.Points) != 1 || a.Points[0].Peak != 2 || a.Points[0].Denials != 7 ||
 			!a.Points[0].From.Equal(reporttest.Epoch.Add(2*day)) || a.Notes != nil {
 			t.Errorf("per %s: %+v", per, a)
@@ -321,7 +330,7 @@ func TestStatisticsShowAReaderItsOwnPools(t *testing.T) {
 	}
 	// Without audit entries, the site's sum is there for the days on which it had no other pool.
 	n.loseRows()
-	a := answer(t, s, report.Question{Per: "site", Span: core.Span{To: reporttest.Epoch.Add(7 * day)}})
+	a := answer(t, s, report.Question{SplitBy: "site", Span: core.Span{To: reporttest.Epoch.Add(7 * day)}})
 	if len(a.Points) != 3 || a.Points[2].Peak != 2 || !strings.Contains(fmt.Sprint(a.Notes), "may not see") {
 		t.Errorf("usage is %+v, want 3 points, the last with a peak of 2, and a note on hidden pools", a)
 	}
@@ -362,7 +371,7 @@ func TestStatisticsRememberAGap(t *testing.T) {
 	if _, err := n.Files.Append(n.State.View()); err != nil {
 		t.Fatal(err)
 	}
-	if err := n.figures.Update(n.State.View(), n.Files.Last(), nil, t.Context().Err); err != nil ||
+	if err := n.figures.Update(n.State.View(), n.Files.LastSeq(), nil, t.Context().Err); err != nil ||
 		n.figures.NeededSnapshot() == 0 {
 		t.Fatal("the figures went on without knowing who has seats", err)
 	}
@@ -371,7 +380,7 @@ func TestStatisticsRememberAGap(t *testing.T) {
 		n.RunHours(1, true)
 	}
 	n.upkeep()
-	q := report.Question{By: "hour"}
+	q := report.Question{GroupBy: "hour"}
 	want := answer(t, n.rowsAlone(), q)
 	n.loseRows()
 	got := answer(t, n.source(), q)
@@ -410,7 +419,7 @@ func TestStatisticsOfAReplacedNode(t *testing.T) {
 	n.PutPool(sited("lab", "lyon", 2))
 	n.workdays("lab", 3)
 	files, _, err := audit.Open(
-		auditdir.Options{Dir: t.TempDir(), Node: "paris", FileBytes: 1 << 20, TotalBytes: 1 << 30},
+		auditdir.Options{Dir: t.TempDir(), Node: "paris", MaxFileBytes: 1 << 20, MaxTotalBytes: 1 << 30},
 	)
 	if err != nil {
 		t.Fatal(err)
@@ -498,7 +507,7 @@ func TestCompactionChangesNoReport(t *testing.T) {
 	if err := n.Files.Rotate(); err != nil {
 		t.Fatal(err)
 	}
-	n.Files.FileBytes = 1 << 20
+	n.Files.MaxFileBytes = 1 << 20
 	for minute := range 200 {
 		n.Do(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: lease, Holder: reporttest.Handle}}})
 		if minute < 50 {
@@ -510,7 +519,7 @@ func TestCompactionChangesNoReport(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.Request("bob", "cad")
-	questions := []report.Question{{By: "hour"}, {Kind: "denials"}, {
+	questions := []report.Question{{GroupBy: "hour"}, {Kind: "denials"}, {
 		Kind:        "what-if",
 		SeatChanges: []int64{1},
 		Span:        core.Span{Pool: "design"},
@@ -520,7 +529,7 @@ func TestCompactionChangesNoReport(t *testing.T) {
 		want = append(want, answer(t, n.rowsAlone(), q))
 	}
 	o := n.Files.Options
-	o.Seal = func(uint64, uint64, auditfile.Hash, auditfile.Hash) (string, error) { return "unsigned", nil }
+	o.SignPack = func(uint64, uint64, auditfile.Hash, auditfile.Hash) (string, error) { return "unsigned", nil }
 	if err := (&audit.Packer{Options: o}).Pack(n.Now.Add(day).UnixMilli(), t.Context().Err); err != nil {
 		t.Fatal(err)
 	}
@@ -579,7 +588,7 @@ func BenchmarkYear(b *testing.B) {
 	if err := report.WriteBusyYear(dir, from, 220); err != nil {
 		b.Fatal(err)
 	}
-	s := report.Source{Path: dir, Last: 1, Now: from.Add(365 * day), Yield: func(int) error { return nil }}
+	s := report.Source{Path: dir, LastSeq: 1, Now: from.Add(365 * day), OnProgress: func(int) error { return nil }}
 	for b.Loop() {
 		if a := answer(b, s, report.Question{}); len(a.Points) != 220*365 {
 			b.Fatal(len(a.Points))

@@ -82,7 +82,7 @@ func (r *reportRun) monitoredServers() map[string]time.Time {
 	}
 	for pool, at := range r.source.State.MonitoredPools {
 		selected := r.question.Matches(pool.Name, pool.Products[0].Name) && !pool.Monitoring.Ignored
-		if selected && (r.source.Covers == nil || r.source.Covers(pool.Pool, at)) {
+		if selected && (r.source.MaySeePool == nil || r.source.MaySeePool(pool.Pool, at)) {
 			lastUpdates[pool.Monitoring.Server] = calc.Later(lastUpdates[pool.Monitoring.Server], at)
 		}
 	}

@@ -38,9 +38,9 @@ func TestStaleTimeIsUnknown(t *testing.T) {
 	for name, source := range map[string]report.Source{"a node": live, "the rows": n.rowsAlone()} {
 		ask := func(kind, by string) *report.Answer {
 			a := reporttest.MustAnswer(t, source, report.Question{
-				Kind: kind,
-				By:   by,
-				Span: core.Span{Pool: "cae.fem", From: reporttest.Epoch, To: n.Now},
+				Kind:    kind,
+				GroupBy: by,
+				Span:    core.Span{Pool: "cae.fem", From: reporttest.Epoch, To: n.Now},
 			})
 			notes := fmt.Sprint(a.Notes)
 			if !strings.Contains(notes, "is unknown") ||
@@ -95,7 +95,7 @@ func TestRecommendationOnAMonitoredPool(t *testing.T) {
 			Kind: "verdict",
 			Span: core.Span{Product: "fem", From: reporttest.Epoch},
 		}).Recommendations[0]
-		if !strings.Contains(v.Sentence, want) || !strings.Contains(v.Why, "is only polled") || v.Drop != 0 {
+		if !strings.Contains(v.Sentence, want) || !strings.Contains(v.Why, "is only polled") || v.SeatsToDrop != 0 {
 			t.Errorf("the recommendation is %+v, want %q, a warning about polling and no seats to drop", v, want)
 		}
 	}
@@ -107,7 +107,7 @@ func TestUnchangedObservationIsAHeartbeat(t *testing.T) {
 	n := newNode(t)
 	for i, want := range []bool{false, true, false, true} {
 		n.see(uint64(i/2), 0)
-		if row := n.State.View().WritesAfter(n.Files.Last()-1, 1)[0]; row.KindName() != "observe" ||
+		if row := n.State.View().WritesAfter(n.Files.LastSeq()-1, 1)[0]; row.KindName() != "observe" ||
 			fold.IsHeartbeat(row) != want {
 			t.Errorf("observation %d: the row of kind %s is a heartbeat: %t", i, row.KindName(), !want)
 		}

@@ -34,16 +34,16 @@ type Question struct {
 	// Server chooses the pools of one monitored server.
 	Server string
 	// GroupBy and SplitBy say how to group the results. Choices lists their values, of which the first is the default.
-	By, Per string
+	GroupBy, SplitBy string
 	// AllowedWait is how soon a request must get a seat to count as served, and IdleAfter is when a held seat counts as
 	// idle.
-	Within, Idle time.Duration
+	AllowedWait, IdleAfter time.Duration
 	// SeatChanges are the changes to the number of seats that the what-if report tries, in addition to 0.
 	SeatChanges []int64
 	// Zone is the time zone of the "week" report; nil means UTC.
 	Zone *time.Location
 	// ShowRealNames asks a cluster for names where it would show pseudonyms.
-	Names bool
+	ShowRealNames bool
 }
 
 // Choices returns the valid values of Question.GroupBy and Question.SplitBy for a report.
@@ -63,7 +63,7 @@ func Choices(kind string) (by, per []string) {
 
 // NamesPeople reports whether the answer can have people in it.
 func (q Question) NamesPeople() bool {
-	return q.Kind == "holders" || q.By == "user" || q.By == "group" || q.By == "cost-centre"
+	return q.Kind == "holders" || q.GroupBy == "user" || q.GroupBy == "group" || q.GroupBy == "cost-centre"
 }
 
 // IsPseudonym reports whether a name in an answer only stands for a person (rule R5).
@@ -75,7 +75,7 @@ func IsPseudonym(name string) bool {
 
 // Step is the length of time that one point of usage covers. With GroupBy "all", hourly steps make up a single point.
 func (q Question) Step() time.Duration {
-	if q.By == "hour" || q.By == "all" {
+	if q.GroupBy == "hour" || q.GroupBy == "all" {
 		return time.Hour
 	}
 	return calc.Day

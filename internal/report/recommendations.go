@@ -55,7 +55,7 @@ func (r *reportRun) answerRecommendations() error {
 		if slices.ContainsFunc(products, product.ClashesWithOtherVendor) {
 			result.Vendor = r.vendorName(product.VendorID)
 		}
-		result.Units = product.SeatOrUnit == "unit"
+		result.CountsUnits = product.SeatOrUnit == "unit"
 		r.Recommendations = append(r.Recommendations, result)
 	}
 	if len(products) == 0 && r.question.Product != "" {
@@ -167,7 +167,7 @@ func (r *reportRun) readPoolUsage() (
 		if usesTotals && r.question.Vendor != "" {
 			// Turn off the filters on pools, so that the products' peaks stay exact. readProductUsage drops the other
 			// vendors' products afterwards.
-			part.source.Covers = nil
+			part.source.MaySeePool = nil
 			part.monitored = nil
 		}
 		err := part.visitHours(r.question.From, levels, func(hour *stats.Hour) {
@@ -263,7 +263,7 @@ func (r *reportRun) simulateDemand(products []*recommend.ProductUsage) error {
 func (r *dayReader) simulatePools(products []*recommend.ProductUsage) error {
 	var replays errgroup.Group
 	var mu sync.Mutex
-	onProgress := r.source.Yield
+	onProgress := r.source.OnProgress
 	target := r.target()
 	until := r.Until
 	// OnProgress reports progress, and blocks while the report is paused. The reader and the replays share it.
@@ -272,7 +272,7 @@ func (r *dayReader) simulatePools(products []*recommend.ProductUsage) error {
 		defer mu.Unlock()
 		return onProgress(percent)
 	}
-	r.source.Yield = lockedProgress
+	r.source.OnProgress = lockedProgress
 	replays.SetLimit(2)
 	for i, product := range products {
 		r.percentDone = max(r.percentDone, 100*i/len(products))
@@ -319,7 +319,10 @@ func (r *reportRun) settings() base.Settings {
 
 // target returns how many unserved requests, and how long a wait, the recommended seats may cause.
 func (r *reportRun) target() replay.Target {
-	return replay.Target{MissedPerThousand: r.settings().MissedPerThousand, JobWaitMinutes: r.settings().JobWaitMinutes}
+	return replay.Target{
+		UnservedPerThousand: r.settings().MissedPerThousand,
+		JobWaitMinutes:      r.settings().JobWaitMinutes,
+	}
 }
 
 // markProtectedPools marks the hosted customers' pools for which the vendor forbids recommending fewer seats (rule
@@ -336,14 +339,14 @@ func (r *reportRun) markProtectedPools(products []*recommend.ProductUsage) {
 // countOwnedSeats finds out how many seats a product's contracts grant, and how many of them are not allocated to a
 // pool.
 func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
-	if r.source.Unpooled == nil {
+	if r.source.UnallocatedSeats == nil {
 		return
 	}
 	product.UnallocatedByContract = map[string]uint64{}
 	for _, pool := range product.PoolUsages {
 		// Shared resources, such as test rigs, have no vendor's contract (IsOwn), and so no unallocated seats.
-		for _, contract := range slices.DeleteFunc(pool.ContractIDs(), contracts.IsOwn) {
-			product.UnallocatedByContract[contract] = r.source.Unpooled(contract, product.Name)
+		for _, contract := range slices.DeleteFunc(pool.ContractIDs(), contracts.IsResourceContract) {
+			product.UnallocatedByContract[contract] = r.source.UnallocatedSeats(contract, product.Name)
 		}
 	}
 	// The state has only today's contracts, so don't use it for a period that ended a day or more ago.

@@ -94,8 +94,8 @@ func TestHistoryOfReleases(t *testing.T) {
 	for release, want := range releasedTrails {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
-			s := report.Source{Path: t.TempDir(), Last: want.last, Now: releasedDay.Add(49 * time.Hour)}
-			s.Yield = func(int) error { return nil }
+			s := report.Source{Path: t.TempDir(), LastSeq: want.last, Now: releasedDay.Add(49 * time.Hour)}
+			s.OnProgress = func(int) error { return nil }
 			if err := os.CopyFS(s.Path, os.DirFS("testdata/released/"+release)); err != nil {
 				t.Fatal(err)
 			}

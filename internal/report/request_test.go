@@ -31,7 +31,7 @@ func TestWhatIfAcrossAResize(t *testing.T) {
 	r.RunWorkdays(1, 3, 0)
 	fewerSeats := report.Question{Kind: "what-if", SeatChanges: []int64{-2, -1}, Span: core.Span{Pool: "lyon"}}
 	for i, x := range r.Answer(fewerSeats,
-		r.Files.Last()).Scenarios {
+		r.Files.LastSeq()).Scenarios {
 		if x.Size != uint64(i+1) || x.Unserved != 3*(3-x.Size) {
 			t.Errorf("the scenario is %+v, want size %d with %d unserved requests", x, i+1, 3*(2-i))
 		}
@@ -65,7 +65,7 @@ func TestDayRecordsTellWhatEntriesDo(t *testing.T) {
 				}
 			}
 			for _, q := range []report.Question{
-				{Kind: "denials", By: "user"}, {Kind: "seat-hours", By: "user"}, {
+				{Kind: "denials", GroupBy: "user"}, {Kind: "seat-hours", GroupBy: "user"}, {
 					Kind: "what-if", SeatChanges: []int64{1}, Span: core.Span{Pool: "design"},
 				},
 			} {
@@ -116,10 +116,10 @@ func TestForgottenPeopleLeaveTheDenials(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := r.Answer(report.Question{
-		Kind: "denials",
-		By:   "user",
-		Span: core.Span{From: reporttest.Epoch.Add(16 * time.Hour), To: reporttest.Epoch.Add(64 * time.Hour)},
-	}, r.Files.Last())
+		Kind:    "denials",
+		GroupBy: "user",
+		Span:    core.Span{From: reporttest.Epoch.Add(16 * time.Hour), To: reporttest.Epoch.Add(64 * time.Hour)},
+	}, r.Files.LastSeq())
 	if len(a.Denials) != 1 || !strings.HasPrefix(a.Denials[0].Group, "forgotten-") || a.Denials[0].TrueDenials != 2 {
 		t.Errorf("denials are %+v, want 2 true denials of one forgotten user", a.Denials)
 	}

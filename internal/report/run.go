@@ -63,7 +63,7 @@ func (r *reportRun) isPastEnd(at time.Time) bool {
 // error.
 func (r *reportRun) reportProgress() error {
 	if r.stopErr == nil {
-		r.stopErr = r.source.Yield(r.percentDone)
+		r.stopErr = r.source.OnProgress(r.percentDone)
 	}
 	return r.stopErr
 }
@@ -124,7 +124,7 @@ func (r *reportRun) runSubreport(span core.Span, donePercent int, read func(*rep
 	}
 	startPercent := r.percentDone
 	part.question.Span = span
-	part.source.Yield = func(percent int) error {
+	part.source.OnProgress = func(percent int) error {
 		r.percentDone = max(r.percentDone, startPercent+(donePercent-startPercent)*percent/100)
 		return r.reportProgress()
 	}

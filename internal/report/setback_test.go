@@ -24,13 +24,13 @@ func TestReportsAcrossASetback(t *testing.T) {
 	r.Flush()
 	r.RunHours(3, true)
 
-	files := report.Source{Path: r.Files.Dir, Yield: func(int) error { return nil }}
+	files := report.Source{Path: r.Files.Dir, OnProgress: func(int) error { return nil }}
 	node := files
-	node.Last, node.Now, node.Setbacks = r.Files.Last(), r.Now, r.State.View().ClockSetbacks()
+	node.LastSeq, node.Now, node.ClockSetbacks = r.Files.LastSeq(), r.Now, r.State.View().ClockSetbacks()
 	for name, source := range map[string]report.Source{"files": files, "node": node} {
 		for from, hours := range map[time.Time]int{reporttest.Epoch: 5, right.Add(2 * time.Hour): 1} {
 			span := core.Span{From: from, To: r.Now, Product: "cad"}
-			a, err := source.Answer(report.Question{Kind: "usage", By: "hour", Span: span})
+			a, err := source.Answer(report.Question{Kind: "usage", GroupBy: "hour", Span: span})
 			if err != nil || len(a.Points) != hours {
 				t.Fatalf("%s, from %s: %+v, %v", name, from, a, err)
 			}

@@ -23,13 +23,13 @@ import (
 // restored backup. The report selects a snapshot as r.pendingSnapshot, and loads it when reading reaches its entry.
 
 // isOfflineReport reports whether the report has only the files, and no running node.
-func (s Source) isOfflineReport() bool { return s.Last == 0 }
+func (s Source) isOfflineReport() bool { return s.LastSeq == 0 }
 
 // listSnapshots lists the seat snapshots, with their times corrected for clock setbacks.
 func (r *reportRun) listSnapshots() {
 	r.snapshots = audit.ListSeatSnapshots(r.source.Path)
 	for i, snapshot := range r.snapshots {
-		r.snapshots[i] = snapshot.WithCorrectedTime(r.source.Setbacks)
+		r.snapshots[i] = snapshot.WithCorrectedTime(r.source.ClockSetbacks)
 	}
 }
 
@@ -44,7 +44,7 @@ func (r *reportRun) firstSnapshotFrom(seq uint64) *audit.SeatSnapshot {
 }
 
 // endsBefore reports whether an audit entry is newer than the last one that the report may read.
-func (s Source) endsBefore(seq uint64) bool { return !s.isOfflineReport() && seq > s.Last }
+func (s Source) endsBefore(seq uint64) bool { return !s.isOfflineReport() && seq > s.LastSeq }
 
 // firstEntry returns the oldest audit entry, or nil if there is none.
 func (s Source) firstEntry() (*trail.Write, error) {
@@ -65,17 +65,17 @@ func (r *reportRun) seek(from time.Time) error {
 	}
 	if r.source.isOfflineReport() {
 		// No node can say when the cluster's clock was set back, so search the files.
-		if r.source.Setbacks, err = auditdir.FindSetbacks(r.source.Path); err != nil {
+		if r.source.ClockSetbacks, err = auditdir.FindSetbacks(r.source.Path); err != nil {
 			return err
 		}
 	}
 	if first == nil {
-		return core.Faultf(core.NoRows, "the audit trail is empty")
+		return core.Faultf(core.NoEntries, "the audit trail is empty")
 	}
-	first = auditdir.WithCorrectedTime(first, r.source.Setbacks)
+	first = auditdir.WithCorrectedTime(first, r.source.ClockSetbacks)
 	trailStart := calc.TimeFromMs(first.WallMs)
 	if r.isPastEnd(trailStart) {
-		return core.Faultf(core.NoRows, "the audit trail has no entries for this period; it begins at %s",
+		return core.Faultf(core.NoEntries, "the audit trail has no entries for this period; it begins at %s",
 			calc.FormatTime(trailStart))
 	}
 	r.From = calc.Later(r.question.From, trailStart)
@@ -98,7 +98,7 @@ func (r *reportRun) seek(from time.Time) error {
 // can be verified, but snapshots can't.
 func (r *reportRun) lastSnapshotBefore(at time.Time) (last *audit.SeatSnapshot) {
 	for i, snapshot := range r.snapshots {
-		inRange := r.startAfterSeq <= snapshot.Seq && snapshot.Seq <= r.source.Last
+		inRange := r.startAfterSeq <= snapshot.Seq && snapshot.Seq <= r.source.LastSeq
 		if inRange && calc.TimeFromMs(snapshot.WallMs).Before(at) {
 			last = &r.snapshots[i]
 		}
@@ -141,7 +141,7 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 		if applyErr != nil || r.source.endsBefore(entry.Seq) {
 			return false
 		}
-		entry = auditdir.WithCorrectedTime(entry, r.source.Setbacks)
+		entry = auditdir.WithCorrectedTime(entry, r.source.ClockSetbacks)
 		entryTime := calc.TimeFromMs(entry.WallMs)
 		if followsCompactedEntries := entry.Fold != nil; followsCompactedEntries {
 			r.lastCompactedAt = entryTime
@@ -207,9 +207,9 @@ func (r *reportRun) applyEntry(entry *trail.Write) error {
 	}
 	r.noteRestoreOrSetback(entry)
 	r.Rows++
-	if r.source.Last > r.startAfterSeq {
+	if r.source.LastSeq > r.startAfterSeq {
 		done := entry.Seq - r.startAfterSeq
-		total := r.source.Last - r.startAfterSeq
+		total := r.source.LastSeq - r.startAfterSeq
 		r.percentDone = int(min(100, 100*done/total))
 	}
 	return cmp.Or(r.loadDueSnapshot(entry.Seq), r.reportProgress())

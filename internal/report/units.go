@@ -77,6 +77,6 @@ func (r *reportRun) answerIncludesPool(name string) bool {
 	if r.question.Pool != "" {
 		return r.question.Pool == name
 	}
-	userSeesAllPools := r.source.Covers == nil
+	userSeesAllPools := r.source.MaySeePool == nil
 	return userSeesAllPools || slices.ContainsFunc(r.Points, func(p stats.Point) bool { return p.Pool == name })
 }

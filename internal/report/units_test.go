@@ -64,8 +64,8 @@ func TestReportsOfUnits(t *testing.T) {
 	}
 	// This report begins with a seat snapshot, while seats are out.
 	a := r.Answer(report.Question{
-		Kind: "usage", By: "all", Per: "product", Span: core.Span{From: r.Now.Add(-22 * time.Hour)},
-	}, r.Files.Last())
+		Kind: "usage", GroupBy: "all", SplitBy: "product", Span: core.Span{From: r.Now.Add(-22 * time.Hour)},
+	}, r.Files.LastSeq())
 	if i := slices.IndexFunc(a.Points, func(p stats.Point) bool { return p.Product == "sim" }); i < 0 ||
 		a.Points[i].Peak != 84 {
 		t.Errorf("usage: %+v", a.Points)
@@ -77,7 +77,7 @@ func TestReportsOfUnits(t *testing.T) {
 		Kind:        "what-if",
 		SeatChanges: []int64{4, 5},
 		Span:        core.Span{Pool: "cae", From: reporttest.Epoch},
-	}, r.Files.Last())
+	}, r.Files.LastSeq())
 	for _, x := range a.Scenarios {
 		if want := map[int64]uint64{0: days, 4: days, 5: 0}[x.SeatChange]; x.Unserved != want || len(a.Scenarios) != 3 {
 			t.Errorf("what-if: %+v", a.Scenarios)
@@ -87,12 +87,12 @@ func TestReportsOfUnits(t *testing.T) {
 		Kind:        "what-if",
 		SeatChanges: replay.DefaultChanges(),
 		Span:        core.Span{Pool: "cae", From: r.Now.Add(-24 * time.Hour)},
-	}, r.Files.Last())
+	}, r.Files.LastSeq())
 	if last := a.Scenarios[len(a.Scenarios)-1]; last.SeatChange != 420 {
 		t.Errorf("what-if does not try whole seats: %+v", a.Scenarios)
 	}
-	a = r.Answer(report.Question{Kind: "verdict", Span: core.Span{From: reporttest.Epoch}}, r.Files.Last())
-	if len(a.Recommendations) != 1 || a.Recommendations[0].Product != "tokens" || a.Recommendations[0].Buy != 5 {
+	a = r.Answer(report.Question{Kind: "verdict", Span: core.Span{From: reporttest.Epoch}}, r.Files.LastSeq())
+	if len(a.Recommendations) != 1 || a.Recommendations[0].Product != "tokens" || a.Recommendations[0].SeatsToBuy != 5 {
 		t.Errorf("verdicts: %+v", a.Recommendations)
 	}
 }
@@ -128,17 +128,18 @@ func TestReportsFollowAChangeOfCost(t *testing.T) {
 			Renew: &fsmpb.Renew{Lease: lease.Id, Holder: reporttest.CheckIn(0).GetCheckIn().Holder, Ttl: base.MaxTTL},
 		},
 	})
-	if row := r.State.View().WritesAfter(r.Files.Last()-1, 1)[0]; row.KindName() != "renew" || fold.IsHeartbeat(row) {
+	if row := r.State.View().WritesAfter(r.Files.LastSeq()-1, 1)[0]; row.KindName() != "renew" ||
+		fold.IsHeartbeat(row) {
 		t.Errorf("the row of %s counts as a heartbeat", row.KindName())
 	}
 	r.Wait(time.Hour)
 	r.Do(reporttest.CheckIn(lease.Id))
 	a := r.Answer(report.Question{
-		Kind: "usage",
-		By:   "all",
-		Per:  "product",
-		Span: core.Span{From: reporttest.Epoch},
-	}, r.Files.Last())
+		Kind:    "usage",
+		GroupBy: "all",
+		SplitBy: "product",
+		Span:    core.Span{From: reporttest.Epoch},
+	}, r.Files.LastSeq())
 	if len(a.Points) != 1 || a.Points[0].Peak != 30 {
 		t.Errorf("usage: %+v", a.Points)
 	}

@@ -48,7 +48,7 @@ func AuditEntry(entry *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
 	row.Folded = entry.Seq - entry.FirstSeq()
 	row.Repeats = entry.Occurrences() - 1
 	if row.Folded > 0 {
-		row.ChainBefore = hex.EncodeToString(entry.Fold.Before[:])
+		row.ChainBefore = hex.EncodeToString(entry.Fold.PreviousChain[:])
 	}
 	if row.Kind == "" {
 		row.Kind = "kind " + strconv.FormatUint(uint64(entry.Kind), 10)

@@ -30,7 +30,7 @@ func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) 
 		Products:         make(map[string]apiv1.Product, len(doc.Products)),
 		VendorKey:        contract.Signer,
 		VendorKeyRevoked: contract.KeyRevoked,
-		ClusterKey:       contract.BoundTo(),
+		ClusterKey:       contract.BoundKeyID(),
 		Unproven:         contract.BindingUnproven,
 		Waits:            contract.NotStarted,
 		TrialDays:        doc.TrialDays,
@@ -45,8 +45,8 @@ func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) 
 	}
 	// A contract counts as replaced if other contracts cover its named users, or if it is a trial that led to a
 	// purchase.
-	_, usersReplaced := v.UsersAfter(out.ID)
-	out.Replaced = usersReplaced || v.IsConverted(contract.Contract)
+	_, usersReplaced := v.UsersAfterEndOf(out.ID)
+	out.Replaced = usersReplaced || v.IsConvertedTrial(contract.Contract)
 	if v.IsHosted(contract.Customer()) {
 		out.CustomerID = contract.Customer()
 	}
@@ -54,11 +54,11 @@ func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) 
 	addContractAreas(&out, contract)
 	for _, p := range v.Products(contract.Contract) {
 		out.Products[p.Name] = contractProductOf(doc, p)
-		out.OverAllocated = out.OverAllocated || p.Over > 0
+		out.OverAllocated = out.OverAllocated || p.Overpromised > 0
 	}
 	if withDocument {
 		out.Document = contract.Document
-		out.SeparateFrom = v.SeparateFrom(out.ID)
+		out.SeparateFrom = v.UnintentionallySeparateFrom(out.ID)
 	}
 	return out
 }
@@ -112,7 +112,7 @@ func contractProductOf(doc *signed.Contract, product seats.ProductStatus) apiv1.
 		Overdraft: product.Overdraft,
 		Promised:  product.Promised,
 		Used:      product.Used,
-		Over:      product.Over,
+		Over:      product.Overpromised,
 		Overdrawn: product.Overdrawn,
 		Terms:     noun.TermsOf(doc.Terms[product.Name]),
 	}
@@ -132,7 +132,7 @@ func contractProductOf(doc *signed.Contract, product seats.ProductStatus) apiv1.
 }
 
 // SiteQuota converts a site's quota of a contract (a share, in the API), and adds how much of it is used.
-func SiteQuota(v *fsm.View, quota *contracts.Share) apiv1.Share {
+func SiteQuota(v *fsm.View, quota *contracts.SiteQuota) apiv1.Share {
 	out := apiv1.Share{
 		Contract: quota.Contract,
 		Site:     quota.Site,

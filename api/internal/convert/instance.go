@@ -77,7 +77,7 @@ func instanceAreas(instance accounts.InstanceStatus, excess base.Quantities) map
 		areas[quantity.Name] = area
 	}
 	// Adjusted has the areas whose effective limit is below or above their allocation.
-	for _, quantity := range instance.Adjusted {
+	for _, quantity := range instance.AdjustedLimits {
 		area := areas[quantity.Name]
 		if quantity.N < area.Allocation {
 			area.Limit = &quantity.N

@@ -60,7 +60,7 @@ func Delivery(delivery *notices.Delivery, v *fsm.View) apiv1.Delivery {
 		Attempts: delivery.Attempts,
 		Since:    time.UnixMilli(delivery.SinceMs).UTC(),
 		Done:     OptionalTime(delivery.DoneMs),
-		Reason:   notices.HostsOnly(delivery.Reason),
+		Reason:   notices.StripURLPaths(delivery.Reason),
 	}
 	// Look up the notification: it is the first one after the preceding id.
 	if found := v.Notices(delivery.Notice-1, 1); len(found) == 1 {
@@ -68,7 +68,7 @@ func Delivery(delivery *notices.Delivery, v *fsm.View) apiv1.Delivery {
 		out.Subject = notify.Compose(found[0]).Subject
 	}
 	if delivery.State == notices.DeliveryWaiting {
-		out.Next = OptionalTime(delivery.NextMs)
+		out.Next = OptionalTime(delivery.NextAttemptMs)
 	}
 	return out
 }
@@ -77,10 +77,10 @@ func Delivery(delivery *notices.Delivery, v *fsm.View) apiv1.Delivery {
 func Webhook(w *notices.Webhook) apiv1.Webhook {
 	out := apiv1.Webhook{
 		Name:     w.Name,
-		URL:      notices.HostsOnly(w.URL),
+		URL:      notices.StripURLPaths(w.URL),
 		Changed:  time.UnixMilli(w.ChangedMs).UTC(),
 		Revision: w.Revision(),
-		Ended:    OptionalTime(w.EndedMs),
+		Ended:    OptionalTime(w.DisabledMs),
 	}
 	for _, kind := range w.Kinds {
 		out.Kinds = append(out.Kinds, string(kind))

@@ -20,7 +20,7 @@ func PoolStatus(status seats.PoolStatus) apiv1.Pool {
 	record := &fsmpb.PoolRecord{
 		Pool:      status.Pool.Pool,
 		Active:    status.Active,
-		Ended:     status.Over,
+		Ended:     status.HasEnded,
 		CreatedMs: status.CreatedMs,
 		Deleting:  status.Deleting,
 		Revision:  status.Revision,
@@ -29,7 +29,7 @@ func PoolStatus(status seats.PoolStatus) apiv1.Pool {
 	}
 	out := Pool(record, status.Use)
 	if out.Watch != nil {
-		out.Watch.Seen = &status.Seen
+		out.Watch.Seen = &status.ObservedAt
 	}
 	out.Ends = &status.Ends
 	out.Expiry = &status.Expiry
@@ -115,7 +115,7 @@ func supplyOf(status seats.PoolStatus) *apiv1.PoolSupply {
 	if len(status.Supplies) == 0 {
 		return nil
 	}
-	out := &apiv1.PoolSupply{Now: status.Has}
+	out := &apiv1.PoolSupply{Now: status.SuppliedSeats}
 	for _, supply := range status.Supplies {
 		out.Contracts = append(out.Contracts, apiv1.PoolContract{
 			Contract: supply.Contract,
@@ -125,10 +125,11 @@ func supplyOf(status seats.PoolStatus) *apiv1.PoolSupply {
 			Proven:   supply.Proven,
 			Allotted: supply.Allotted.Map(),
 			Used:     supply.Used.Map(),
-			Unlike:   supply.Unlike, // products whose seats this contract defines differently, and so doesn't supply
+			// products whose seats this contract defines differently, and so doesn't supply
+			Unlike: supply.IncompatibleProducts,
 		})
 	}
-	if reduction := status.Shrinks; reduction != nil {
+	if reduction := status.NextShrinking; reduction != nil {
 		out.Shrinks = &apiv1.PoolShrinking{
 			Contract: reduction.Contract,
 			Product:  reduction.Line,

@@ -72,7 +72,7 @@ func markUsageSetback(report *signed.Usage, v *fsm.View, from, until time.Time) 
 	for _, setback := range v.ClockSetbacks().InMonth(base.MonthOf(from)) {
 		report.SetBack = new(time.UnixMilli(setback.ToMs).UTC().Truncate(time.Second))
 	}
-	if stateSetback := v.Setback(); stateSetback != nil {
+	if stateSetback := v.DataRollback(); stateSetback != nil {
 		at := time.UnixMilli(stateSetback.WallMs).UTC().Truncate(time.Second)
 		if !at.Before(from) && at.Before(until) {
 			report.SetBack = &at

@@ -71,9 +71,9 @@ func VendorKey(key base.VendorKey) (*apiv1.VendorKey, error) {
 		State:       apiv1.VendorKeyStateInForce,
 		Name:        key.Name,
 		AddedBy:     key.AddedBy,
-		AddedWith:   key.AddedWith,
+		AddedWith:   key.AddedWithKeyID,
 		RevokedBy:   key.RevokedBy,
-		RevokedWith: key.RevokedWith,
+		RevokedWith: key.RevokedWithKeyID,
 	}
 	if limits := key.SigningLimits(); limits != nil {
 		out.Limits = &apiv1.VendorKeyLimits{
@@ -83,7 +83,7 @@ func VendorKey(key base.VendorKey) (*apiv1.VendorKey, error) {
 			Until:     limits.Until,
 		}
 	}
-	if key.AddedWith != "" {
+	if key.AddedWithKeyID != "" {
 		at := time.UnixMilli(key.AddedMs).UTC()
 		out.Added = &at
 	}

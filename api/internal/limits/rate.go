@@ -29,9 +29,9 @@ type Rates struct {
 	// Address applies to each IPv4 address or IPv6 /64, whoever the caller is. Loopback addresses
 	// are exempt.
 	Address Rate
-	// Unknown applies to the requests from one address that fail authentication. Over this limit, the node
+	// Unauthenticated applies to the requests from one address that fail authentication. Over this limit, the node
 	// stops checking tokens that could be guessed, such as those in its configuration.
-	Unknown Rate
+	Unauthenticated Rate
 	// WritesPerSeat is how many writes a day a hosted customer may send for each seat or named user
 	// that they have bought. If it is 0, there is no limit.
 	WritesPerSeat int
@@ -54,7 +54,7 @@ func NewRateLimiter(r Rates) *RateLimiter {
 		Rates:          r,
 		ByPrincipal:    Buckets[string]{rate: r.Principal},
 		ByAddress:      Buckets[netip.Prefix]{rate: r.Address},
-		AuthFailures:   Buckets[netip.Prefix]{rate: r.Unknown},
+		AuthFailures:   Buckets[netip.Prefix]{rate: r.Unauthenticated},
 		CustomerWrites: Buckets[string]{rate: Rate{PerSecond: 1, Burst: math.MaxInt32}},
 	}
 }

@@ -45,7 +45,7 @@ func ReadBody(w http.ResponseWriter, reader io.ReadCloser, limit int64) ([]byte,
 	case errors.Is(err, intake.ErrFull):
 		p := problems.Newf(apiv1.CodeOverloaded,
 			"The node is receiving too many large requests: it accepts %d MiB at a time, and at most %d MiB from one "+
-				"token or customer. Nothing was changed.", intake.Total>>20, intake.Each>>20)
+				"token or customer. Nothing was changed.", intake.MaxTotalBytes>>20, intake.MaxSenderBytes>>20)
 		p.Next = "Try again in a moment, or use another node."
 		p.RetryAfter = time.Second
 		return nil, p

@@ -145,7 +145,7 @@ func (s *Search) examineEntry(entry *trail.Write) {
 		// EraseRow leaves the entry unchanged. Only what the tracker records matters, so the erased copy is discarded.
 		s.CustomerTracker.EraseRow(entry)
 	}
-	entry = entry.Within(s.Belongings)
+	entry = entry.FilterForCustomer(s.Belongings)
 	if entry == nil {
 		return // no part of the entry belongs to the customer
 	}
@@ -232,7 +232,7 @@ func (s *Search) Hosts() (list []string) {
 func (s *Search) TokenNames() (list []string) {
 	separators := strings.NewReplacer("_", "-", ".", "-")
 	usedByOthers := map[string]bool{}
-	for _, token := range s.View.TokensEver() {
+	for _, token := range s.View.TokensIncludingRevoked() {
 		name := names.LowerASCII(token.Name)
 		isNamedAfter := func(person string) bool {
 			// Match whole words only: "ann" is in "ann_laptop", but not in "planning".

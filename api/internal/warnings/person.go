@@ -83,7 +83,7 @@ func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list Sent
 	isAlsoBlocked := func(other string) bool {
 		// A block of ann@example.com also covers the login ann, and the other way round.
 		coveredByThisBlock := other == seats.LoginOf(name) || seats.LoginOf(other) == name
-		return coveredByThisBlock || v.BlockedAt(v.Customer(), other)
+		return coveredByThisBlock || v.IsBlockedAtCustomer(v.Customer(), other)
 	}
 	list.addIfAny(slices.DeleteFunc(v.OtherNames(spellings), isAlsoBlocked),
 		"Their user records also have these names, which you may want to block too: %s.")
@@ -99,7 +99,7 @@ func Namesakes(v *fsm.View, login string) (list Sentences) {
 	}
 	var found []string
 	isAddress := func(user string) bool { return strings.HasPrefix(user, login+"@") }
-	for _, x := range v.Leases(seats.LeaseFilter{Named: isAddress, Limit: math.MaxInt}) {
+	for _, x := range v.Leases(seats.LeaseFilter{MatchesUserOrHost: isAddress, Limit: math.MaxInt}) {
 		found = append(found, x.Lease.User)
 	}
 	for _, i := range v.ListedInstances() {
@@ -120,7 +120,7 @@ func relatedTokens(v *fsm.View, revoked []uint64, name string) (list []string) {
 	namedAfterPerson := search.TokenNames()
 	for _, token := range v.Tokens(0, math.MaxInt) {
 		// The block has revoked the person's own tokens, so whatever one of those created is the person's work.
-		creator := v.TokenOfActor(token.Maker)
+		creator := v.TokenOfActor(token.CreatedBy)
 		createdByPerson := creator != nil && slices.Contains(revoked, creator.ID)
 		related := slices.Contains(namedAfterPerson, names.LowerASCII(token.Name)) || createdByPerson
 		if related && !slices.Contains(revoked, token.ID) {
@@ -141,7 +141,7 @@ func AfterUnblock(change *fsmpb.BlockChanged, out apiv1.BlockChange) (list Sente
 
 // BlockedReservations names the blocked people in the reservations of a definition, which may be nil.
 func BlockedReservations(v *fsm.View, pool *fsmpb.Pool) (list Sentences) {
-	isNotBlocked := func(user string) bool { return !v.BlockedIn(pool, user) }
+	isNotBlocked := func(user string) bool { return !v.IsBlockedInPool(pool, user) }
 	blocked := slices.DeleteFunc(seats.Reserved(pool).Users, isNotBlocked)
 	list.addIfAny(blocked, "No seats are reserved for blocked people, so licet leaves out the reservation for %s.")
 	return list
@@ -179,10 +179,13 @@ func groupWarnings(v *fsm.View, spellings []string) (list Sentences) {
 // AfterErasure says how erasing a name changes who gets a seat or a license (rule R4).
 func AfterErasure(v *fsm.View, spellings []string) (list Sentences) {
 	name := names.Key(spellings[0])
-	list.addIf(v.BlockedAt(v.Customer(), name), "The person stays blocked, because licet keeps a hash of the name.")
+	list.addIf(
+		v.IsBlockedAtCustomer(v.Customer(), name),
+		"The person stays blocked, because licet keeps a hash of the name.",
+	)
 	const blockFirst = " To keep them out, block them before you erase it. Use `licet person block`."
 	endsExclusion := func(p *seats.Pool) bool {
-		return !v.BlockedIn(p.Pool, name) && poolExcludesPerson(v, p, spellings)
+		return !v.IsBlockedInPool(p.Pool, name) && poolExcludesPerson(v, p, spellings)
 	}
 	list.addIfAny(poolsWhere(v, endsExclusion), "Erasing the name ends their exclusion from pool %s."+blockFirst)
 	instances := instancesUnblockedByErasure(v, name)
@@ -201,7 +204,8 @@ func AfterErasure(v *fsm.View, spellings []string) (list Sentences) {
 func instancesUnblockedByErasure(v *fsm.View, name string) (instances []string) {
 	for _, instance := range v.ListedInstances() {
 		for _, account := range spelling.AccountsOf(v, instance.Serial, name) {
-			if account.Blocked == accounts.BlockedByAdmin && !v.BlockedAt(v.CustomerOf(instance.Contract), name) {
+			if account.Blocked == accounts.BlockedByAdmin &&
+				!v.IsBlockedAtCustomer(v.CustomerOf(instance.Contract), name) {
 				instances = append(instances, instance.Name)
 			}
 		}

@@ -34,9 +34,9 @@ func (a *Archive) Backup(w io.Writer, v *fsm.View, withKey bool) error {
 // RestoreRequest holds the parameters for restoring a backup.
 type RestoreRequest struct {
 	// TargetCluster is the id of the cluster whose contents are replaced.
-	Into string
+	TargetCluster string
 	// SourceCluster is the id of the cluster that wrote the backup. Empty means the same as TargetCluster.
-	From string
+	SourceCluster string
 	// Actor and RequestID are for the audit trail.
 	Actor, RequestID string
 }
@@ -45,7 +45,7 @@ type RestoreRequest struct {
 type RestoreResult struct {
 	signed.BackupHeader
 	// View is the state after the restore.
-	Now *fsm.View
+	View *fsm.View
 }
 
 // Restore replaces the cluster's contents with a backup. fsm.State.TakeOverFrom says which data is kept. This node
@@ -74,9 +74,9 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, request Restore
 		return nil, fault
 	}
 	currentView := a.core.View()
-	if request.Into != currentView.ClusterID() {
+	if request.TargetCluster != currentView.ClusterID() {
 		return nil, failure.Errorf(failure.WrongCluster, "This is cluster %s, not %s; nothing was changed.",
-			currentView.ClusterID(), request.Into)
+			currentView.ClusterID(), request.TargetCluster)
 	}
 	b, err := readBackupToRestore(source, request, currentView)
 	if err != nil {
@@ -93,15 +93,16 @@ func readBackupToRestore(source io.Reader, request RestoreRequest, currentView *
 		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 	case err != nil:
 		return nil, err
-	case b.Cluster != request.Into && b.Cluster != request.From:
+	case b.Cluster != request.TargetCluster && b.Cluster != request.SourceCluster:
 		return nil, failure.Errorf(failure.WrongCluster,
-			"The backup is from cluster %s, but this is cluster %s. Nothing was changed.", b.Cluster, request.Into)
-	case request.From != "" && request.From != b.Cluster:
+			"The backup is from cluster %s, but this is cluster %s. Nothing was changed.", b.Cluster,
+			request.TargetCluster)
+	case request.SourceCluster != "" && request.SourceCluster != b.Cluster:
 		return nil, failure.Errorf(failure.WrongCluster,
-			"The backup is from cluster %s, not from %s. Nothing was changed.", b.Cluster, request.From)
+			"The backup is from cluster %s, not from %s. Nothing was changed.", b.Cluster, request.SourceCluster)
 	}
 	// This cluster's keys can verify only the backups that it wrote itself.
-	if b.Cluster == request.Into {
+	if b.Cluster == request.TargetCluster {
 		if err := b.Verify(currentView.SigningKeys()); err != nil {
 			return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 		}
@@ -171,7 +172,7 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Re
 		return nil, fault
 	}
 	a.core.Log.Warn("backup restored", "index", restoredView.Index(), "digest", restoredView.Digest())
-	return &RestoreResult{BackupHeader: b.BackupHeader, Now: restoredView}, nil
+	return &RestoreResult{BackupHeader: b.BackupHeader, View: restoredView}, nil
 }
 
 // findEarlierResult returns the result if this request was already carried out, or else nil (rule E1). It finds out
@@ -193,7 +194,7 @@ func (a *Archive) findEarlierResult(
 	case err != nil:
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	case outcome.Repeated:
-		return &RestoreResult{BackupHeader: b.BackupHeader, Now: currentView}, nil
+		return &RestoreResult{BackupHeader: b.BackupHeader, View: currentView}, nil
 	case refusals.Code(outcome.Refusal.GetCode()) == refusals.IdempotencyMismatch:
 		return nil, failure.Errorf(failure.IdempotencyMismatch, "%s Nothing was changed.",
 			refusals.Detail(outcome.Refusal))

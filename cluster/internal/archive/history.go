@@ -54,12 +54,12 @@ func New(
 func (a *Archive) OpenTrail() (err error) {
 	o := a.core.Options
 	a.Trail, err = history.Start(auditdir.Options{
-		Dir:        auditdir.Directory(o.DataDir),
-		Node:       o.ID,
-		FileBytes:  o.TrailFileBytes,
-		TotalBytes: o.TrailTotalBytes,
-		Key:        a.keys.SigningKeyOrNil,
-		Removed: func(upTo uint64) {
+		Dir:           auditdir.Directory(o.DataDir),
+		Node:          o.ID,
+		MaxFileBytes:  o.TrailFileBytes,
+		MaxTotalBytes: o.TrailTotalBytes,
+		ErasureKey:    a.keys.SigningKeyOrNil,
+		OnDeleted: func(upTo uint64) {
 			a.core.Log.Warn("deleted the oldest audit entries because the audit trail reached its size limit; "+
 				"raise audit.total_bytes to keep more", "up_to_row", upTo, "total_bytes", o.TrailTotalBytes)
 		},

@@ -22,19 +22,19 @@ type Source interface {
 type Status struct {
 	// Offsets maps each other node to how far its clock was ahead at the last comparison. It omits
 	// nodes that didn't answer in time, and is nil before the first comparison.
-	Others map[string]time.Duration
+	Offsets map[string]time.Duration
 	// Age is the time since the last comparison.
 	Age time.Duration
 	// MaxSkew is the largest allowed difference.
-	Limit time.Duration
+	MaxSkew time.Duration
 	// Fault is an *Error that says why this node's clock is not trusted, or nil.
 	Fault error
 }
 
-// Worst returns the node whose clock differs most, and how far that clock is ahead. node is empty
+// LargestOffset returns the node whose clock differs most, and how far that clock is ahead. node is empty
 // if no clocks were compared.
-func (s Status) Worst() (node string, ahead time.Duration) {
-	for id, offset := range s.Others {
+func (s Status) LargestOffset() (node string, ahead time.Duration) {
+	for id, offset := range s.Offsets {
 		winsTie := offset.Abs() == ahead.Abs() && id < node
 		if node == "" || offset.Abs() > ahead.Abs() || winsTie {
 			node = id
@@ -142,11 +142,11 @@ func (c *Clock) AgreesWith(node string) bool {
 func (c *Clock) Status() Status {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := Status{Limit: c.maxSkew, Others: maps.Clone(c.offsets)}
+	s := Status{MaxSkew: c.maxSkew, Offsets: maps.Clone(c.offsets)}
 	if c.fault != nil {
 		s.Fault = c.fault
 	}
-	if s.Others != nil {
+	if s.Offsets != nil {
 		_, steady := c.Now()
 		s.Age = steady.Sub(c.comparedSteady)
 	}

@@ -40,10 +40,10 @@ type Options struct {
 	Dial transport.Dial
 	// Gossip configures peer discovery. If it is nil, the node only uses Peers.
 	Gossip *Gossip
-	// Expect is the number of nodes that create a new cluster, or 0 if this node only joins. Peers lists node
+	// ExpectedNodes is the number of nodes that create a new cluster, or 0 if this node only joins. Peers lists node
 	// addresses.
-	Expect int
-	Peers  []string
+	ExpectedNodes int
+	Peers         []string
 	// CreateAfter is how long empty nodes wait for a call from an existing cluster before they create a new one.
 	// Only tests use another value than DefaultCreateAfter.
 	CreateAfter time.Duration
@@ -57,8 +57,8 @@ type Options struct {
 	// TrailFileBytes is the size of one audit file. TrailTotalBytes limits their total size.
 	TrailFileBytes, TrailTotalBytes int64
 
-	// Queue limits the number of waiting writes, and separately of waiting reads.
-	Queue int
+	// QueueLimit limits the number of waiting writes, and separately of waiting reads.
+	QueueLimit int
 	// BatchCommands and BatchBytes limit the size of one Raft entry.
 	BatchCommands, BatchBytes int
 	RequestTimeout            time.Duration
@@ -84,15 +84,16 @@ type Options struct {
 	JoinToken string
 	// Policy is the initial policy. See SetPolicy.
 	Policy Policy
-	// Deliver makes one attempt to deliver a notification, signed with the cluster's key, and returns the result.
-	// The leader calls it for up to 16 receivers at a time. If it is nil, notifications are stored but not sent.
-	Deliver func(context.Context, *notices.Letter, ed25519.PrivateKey) notices.Attempt
+	// DeliverNotification makes one attempt to deliver a notification, signed with the cluster's key, and returns the
+	// result. The leader calls it for up to 16 receivers at a time. If it is nil, notifications are stored but not
+	// sent.
+	DeliverNotification func(context.Context, *notices.Letter, ed25519.PrivateKey) notices.Attempt
 	// CertificateEnds returns when the first of the node's certificates expires, for notifications. Safeguards
 	// returns the status of the node's backups and recovery file. Both may be nil.
 	CertificateEnds func() time.Time
 	Safeguards      func() Safeguards
-	// Files keeps the secrets that the configuration names. It may be nil.
-	Files SecretFiles
+	// SecretFiles keeps the secrets that the configuration names. It may be nil.
+	SecretFiles SecretFiles
 	// Log should give its sub-loggers independent levels, because a stopping node silences those of
 	// Raft and gossip.
 	Log hclog.Logger

@@ -10,16 +10,16 @@ import (
 // time means never.
 type Safeguards struct {
 	// BackupFault and CopyFault say why the last attempt failed.
-	Backup      time.Time
-	BackupEvery time.Duration
-	BackupFault string
+	LastBackupAt time.Time
+	BackupEvery  time.Duration
+	BackupFault  string
 	// CopiesEnabled is set if the node is configured to copy its backups off the machine.
-	Copies               bool
-	Copy                 time.Time
-	CopyFault            string
-	RecoveryFile         time.Time
-	RecoveryFileOutdated bool
-	HasAuthority         bool
+	CopiesEnabled         bool
+	LastCopyAt            time.Time
+	CopyFault             string
+	RecoveryFileWrittenAt time.Time
+	RecoveryFileOutdated  bool
+	HasCAKey              bool
 }
 
 // Safeguards returns the status of the node's backups and recovery file, for a probe reply. It may be nil.
@@ -29,15 +29,15 @@ func (c *Core) Safeguards() *clusterpb.Safeguards {
 	}
 	s := c.Options.Safeguards()
 	return &clusterpb.Safeguards{
-		BackupMs:             unixMilliOrZero(s.Backup),
+		BackupMs:             unixMilliOrZero(s.LastBackupAt),
 		BackupEveryMs:        s.BackupEvery.Milliseconds(),
 		BackupFault:          s.BackupFault,
-		Copies:               s.Copies,
-		CopyMs:               unixMilliOrZero(s.Copy),
+		Copies:               s.CopiesEnabled,
+		CopyMs:               unixMilliOrZero(s.LastCopyAt),
 		CopyFault:            s.CopyFault,
-		RecoveryFileMs:       unixMilliOrZero(s.RecoveryFile),
+		RecoveryFileMs:       unixMilliOrZero(s.RecoveryFileWrittenAt),
 		RecoveryFileOutdated: s.RecoveryFileOutdated,
-		HasAuthority:         s.HasAuthority,
+		HasAuthority:         s.HasCAKey,
 	}
 }
 

@@ -48,7 +48,7 @@ func TestOwnFeatures(t *testing.T) {
 // This build knows every command kind that a silent voter is assumed to know.
 func TestFoundingKinds(t *testing.T) {
 	for _, kind := range baselineKinds {
-		if !slices.Contains(fsm.Known(), kind) {
+		if !slices.Contains(fsm.KnownCommandKinds(), kind) {
 			t.Errorf("this build does not know kind %d", kind)
 		}
 	}
@@ -107,7 +107,7 @@ func TestContractsAreLoadedDuringUpgrades(t *testing.T) {
 
 // A voter that knows the field `rules` still stops at a revision that it lacks.
 func TestGateChecksTheRevision(t *testing.T) {
-	older := Announcement{Version: "1.0.0", CommandKinds: fsm.Known()}
+	older := Announcement{Version: "1.0.0", CommandKinds: fsm.KnownCommandKinds()}
 	for _, f := range ownFeatures() {
 		if f.name != rulesFeatureName(rules.Newest) {
 			older.FeatureHashes = append(older.FeatureHashes, f.hash)

@@ -68,7 +68,7 @@ func (a Announcement) equal(b Announcement) bool {
 func OwnAnnouncement(version string) Announcement {
 	own := Announcement{
 		Version:                  version,
-		CommandKinds:             fsm.Known(),
+		CommandKinds:             fsm.KnownCommandKinds(),
 		MaxSnapshotVersion:       fsm.SnapshotVersion,
 		SupportsAdmissionNumbers: true,
 	}

@@ -89,7 +89,7 @@ const progressSaveInterval = 5 * time.Second
 // understates the progress.
 func (g *Guard) SaveProgressPeriodically() {
 	saved := ""
-	for pace.Beat(g.core.Ctx, progressSaveInterval) {
+	for pace.SleepUntilBeat(g.core.Ctx, progressSaveInterval) {
 		term := g.core.Raft.CurrentTerm()
 		text := fmt.Sprintf("%d %d\n", term, g.core.View().Index())
 		// Save nothing while the cluster is being created. The creation may have to begin again with an empty log,

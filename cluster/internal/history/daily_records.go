@@ -32,25 +32,31 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 	now := time.UnixMilli(view.Clock().WallMs)
 	inputs := dailyInputs{
 		hour:              now.Unix() / secondsPerHour,
-		lastErasureIndex:  view.Erased(),
+		lastErasureIndex:  view.LastErasureIndex(),
 		clockSetbackCount: len(view.ClockSetbacks()),
 		hasCustomers:      view.HostsSeveralCustomers(),
 	}
 	if !view.Follows(rules.HistoryIsPacked) {
 		return nil // the upgrade is not finalised
 	}
-	filesAreBehind := k.LastWrittenEntry() < lastEntry || k.LastErasureIndex() != view.Erased()
+	filesAreBehind := k.LastWrittenEntry() < lastEntry || k.LastErasureIndex() != view.LastErasureIndex()
 	if filesAreBehind {
 		return nil
 	}
 	yieldOrStop := func(int) error {
 		// Processing a year of entries takes a while. The days that are done stay, and a later round does the rest.
-		if node.View().Erased() != inputs.lastErasureIndex {
+		if node.View().LastErasureIndex() != inputs.lastErasureIndex {
 			return errErasurePending
 		}
 		return yield()
 	}
-	source := report.Source{Path: k.dir, Last: lastEntry, Now: now, Setbacks: view.ClockSetbacks(), Yield: yieldOrStop}
+	source := report.Source{
+		Path:          k.dir,
+		LastSeq:       lastEntry,
+		Now:           now,
+		ClockSetbacks: view.ClockSetbacks(),
+		OnProgress:    yieldOrStop,
+	}
 	if inputs == k.maintenance.lastDailyInputs {
 		// The stored records are up to date. Only today's record, which is in memory, can be behind.
 		if inputs.hasCustomers {

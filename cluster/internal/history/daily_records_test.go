@@ -27,7 +27,7 @@ import (
 func TestSheetsAreKeptAndErased(t *testing.T) {
 	k, w, _ := idleKeeper(t)
 	key := ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, ed25519.SeedSize))
-	public, holder := key.Public().(ed25519.PublicKey), make([]byte, seats.HolderSize)
+	public, holder := key.Public().(ed25519.PublicKey), make([]byte, seats.HandleHashSize)
 	k.signingKey = func(*fsm.View) ed25519.PrivateKey { return key }
 	go k.run()
 	defer k.Close()
@@ -88,12 +88,12 @@ func TestSheetsAreKeptAndErased(t *testing.T) {
 	payer := func() string {
 		t.Helper()
 		noYield := func(int) error { return nil }
-		a, err := report.Source{Path: k.dir, Last: k.LastWrittenEntry(), Now: w.now, Yield: noYield}.
+		a, err := report.Source{Path: k.dir, LastSeq: k.LastWrittenEntry(), Now: w.now, OnProgress: noYield}.
 			Answer(
 				report.Question{
-					Kind: "seat-hours",
-					By:   "user",
-					Span: core.Span{From: date, To: date.AddDate(0, 0, 1)},
+					Kind:    "seat-hours",
+					GroupBy: "user",
+					Span:    core.Span{From: date, To: date.AddDate(0, 0, 1)},
 				},
 			)
 		must(err)

@@ -45,7 +45,7 @@ func (k *Keeper) writeErasureProgress(done erasureProgress) error {
 // eraseFromDisk removes the data that the state has erased from the audit files, the snapshots and Raft's
 // log (rules R3, R4). The changed files must be signed, so it does nothing while this node lacks the signing key.
 func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, yield func() error) error {
-	index := view.Erased() // the Raft log index of the state's last erasure, or 0
+	index := view.LastErasureIndex() // the Raft log index of the state's last erasure, or 0
 	signingKey := k.signingKey(view)
 	upToDate := index == 0 || index == k.LastErasureIndex()
 	if upToDate || signingKey == nil {
@@ -60,17 +60,17 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 	nameEraser := view.Eraser(progress.LastPersonEntry)
 	// Each of the next four steps runs, even if an earlier one has failed.
 	lastDeleted, auditErr := audit.Erase(k.dir, audit.Erasure{
-		BeforeMs: view.RetainedFrom(),
-		Setbacks: view.ClockSetbacks(),
-		Names:    nameEraser,
-		Key:      signingKey,
-		Keys:     view.SigningKeys(),
-		Yield:    yield,
-		SignCut: func(w *trail.Write) (string, error) {
+		DeleteBeforeMs: view.RetainedFromMs(),
+		Setbacks:       view.ClockSetbacks(),
+		NameEraser:     nameEraser,
+		SigningKey:     signingKey,
+		TrustedKeys:    view.SigningKeys(),
+		Yield:          yield,
+		SignDeletion: func(w *trail.Write) (string, error) {
 			return k.sign(Checkpoint{Entry: w.Seq, Index: w.Index, Chain: w.Chain, DeletedUpToHere: true})
 		},
 	})
-	dayRecordsErr := report.EraseDayRecords(k.dir, nameEraser, view.RetainedFrom(), yield)
+	dayRecordsErr := report.EraseDayRecords(k.dir, nameEraser, view.RetainedFromMs(), yield)
 	indexErr := k.maintenance.index.Trim(k.dir)
 	logErr := node.EraseRaftDataBefore(index)
 	if err := cmp.Or(auditErr, dayRecordsErr, indexErr, logErr); err != nil {

@@ -90,7 +90,7 @@ func Start(
 ) (*Keeper, error) {
 	if sign != nil {
 		// Seal signs a file after it has been compacted.
-		o.Seal = func(row, index uint64, chain, kept auditfile.Hash) (string, error) {
+		o.SignPack = func(row, index uint64, chain, kept auditfile.Hash) (string, error) {
 			return sign(Checkpoint{Entry: row, Index: index, Chain: chain, KeptEntriesHash: kept[:]})
 		}
 	}
@@ -110,30 +110,30 @@ func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper
 	state.index.Outcomes = &state.outcomes
 	// The files call Broken with the number of an entry that ends a gap or restores a backup. Earlier entries then
 	// no longer show who holds seats, so maintenance must save a new snapshot of the seats.
-	o.Broken = state.seatSnapshotNeededAt.Store
+	o.OnDiscontinuity = state.seatSnapshotNeededAt.Store
 	files, repairs, err := audit.Open(o)
 	if err != nil {
 		return nil, fmt.Errorf("can't open the audit trail: %w", err)
 	}
 	for _, r := range repairs {
-		wasDamaged := r.Aside != "" // Aside is the path of a copy of the damaged file
+		wasDamaged := r.DamagedCopyPath != "" // Aside is the path of a copy of the damaged file
 		if !wasDamaged {
 			log.Info("the last write to the audit trail was incomplete; writing the entry again",
-				"file", r.File, "bytes", r.Cut)
+				"file", r.File, "bytes", r.TruncatedBytes)
 			continue
 		}
 		log.Error("the audit trail was damaged; restoring the entries that the node's state still has",
-			"file", r.File, "bytes", r.Cut, "reason", r.Reason, "copy", r.Aside)
+			"file", r.File, "bytes", r.TruncatedBytes, "reason", r.Reason, "copy", r.DamagedCopyPath)
 	}
 	k := &Keeper{
 		files:          files,
 		dir:            o.Dir,
 		stopNode:       fail,
 		log:            log,
-		signingKey:     o.Key,
+		signingKey:     o.ErasureKey,
 		maintenance:    state,
-		takenUpTo:      files.Last(),
-		writtenUpTo:    files.Last(),
+		takenUpTo:      files.LastSeq(),
+		writtenUpTo:    files.LastSeq(),
 		rotateRequests: make(chan chan error),
 		wake:           make(chan struct{}, 1),
 		stop:           make(chan struct{}),
@@ -146,7 +146,7 @@ func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper
 // Submit hands a view to the keeper, with the outcomes of its last log entry if the caller has them. The view replaces
 // the pending one. If that would lose unwritten entries, Submit waits until the keeper has taken the pending view.
 func (k *Keeper) Submit(v *fsm.View, outcomes ...*fsmpb.Outcome) error {
-	k.maintenance.outcomes.Keep(v.Index(), outcomes)
+	k.maintenance.outcomes.Add(v.Index(), outcomes)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for k.err == nil && k.wouldLoseEntries(v) {

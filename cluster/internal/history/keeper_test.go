@@ -52,7 +52,10 @@ func (w *writer) entry(after time.Duration, n int) *fsm.View {
 func idleKeeper(t *testing.T) (k *Keeper, w *writer, failed *error) {
 	t.Helper()
 	failed = new(error)
-	k, err := openKeeper(auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 4 << 10, TotalBytes: 1 << 20},
+	k, err := openKeeper(auditdir.Options{
+		Dir: t.TempDir(), Node: "lyon", MaxFileBytes: 4 << 10,
+		MaxTotalBytes: 1 << 20,
+	},
 		hclog.NewNullLogger(), func(err error) { *failed = err })
 	if err != nil {
 		t.Fatal(err)
@@ -98,7 +101,7 @@ func TestApplyWaitsForRowsThatWouldBeForgotten(t *testing.T) {
 			t.Fatal(err)
 		}
 		r, err := verify.Check(k.dir, nil)
-		if err != nil || len(r.Gaps) > 0 || len(r.Damage) > 0 || r.First != 1 || r.Last != 23 {
+		if err != nil || len(r.Gaps) > 0 || len(r.Faults) > 0 || r.FirstSeq != 1 || r.LastSeq != 23 {
 			t.Errorf("Check returned %+v, %v; want intact entries 1 to 23", r, err)
 		}
 	})
@@ -263,7 +266,7 @@ func TestStopWritesWhatIsLeft(t *testing.T) {
 		if err := k.Close(); !errors.Is(err, broken) || !errors.Is(*failed, broken) {
 			t.Errorf("stopped with %v, the node was told %v", err, *failed)
 		}
-		if r, err := verify.Check(k.dir, nil); err != nil || r.Last != 5 || len(r.Damage) > 0 {
+		if r, err := verify.Check(k.dir, nil); err != nil || r.LastSeq != 5 || len(r.Faults) > 0 {
 			t.Errorf("Check returned %+v, %v; want 5 intact entries", r, err)
 		}
 	}

@@ -74,7 +74,7 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 	k.loadMaintenanceProgress(node)
 	var lastFullRound, lastBusyRound time.Time
 	pause := maintenanceInterval
-	for pace.Beat(ctx, pause) { // sleeps, and returns false once ctx has ended
+	for pace.SleepUntilBeat(ctx, pause) { // sleeps, and returns false once ctx has ended
 		state := k.maintenance
 		view := node.View()
 		yield := node.Pacer.Job(ctx)
@@ -93,7 +93,7 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 			err = errors.Join(err, k.runFullRound(ctx, node, view, yield))
 		}
 		// Drop the cached outcomes that this round has handled. Their number shows how busy the node is.
-		newOutcomes := state.outcomes.Forget(view.Index())
+		newOutcomes := state.outcomes.DropUpTo(view.Index())
 		if newOutcomes >= busyOutcomes {
 			lastBusyRound = time.Now()
 		}
@@ -116,7 +116,8 @@ func (k *Keeper) runFullRound(ctx context.Context, node Node, view *fsm.View, yi
 		k.eraseFromDisk(ctx, node, view, yield),
 		k.snapshotSeatsIfDue(view, yield),
 		k.compactAndIndex(view, yield),
-		k.maintenance.index.Recall(k.dir, view.Clock().WallMs, yield), // indexes the users that Update skipped
+		// indexes the users that Update skipped
+		k.maintenance.index.BackfillRequesters(k.dir, view.Clock().WallMs, yield),
 		k.saveDailyRecords(node, view, yield))
 }
 
@@ -186,7 +187,7 @@ func (k *Keeper) snapshotSeatsIfDue(v *fsm.View, yield func() error) error {
 	if !manyEntries && !state.needsSeatSnapshot() && !dayHasPassed {
 		return nil
 	}
-	snapshot, err := audit.SaveSeats(k.dir, v, yield)
+	snapshot, err := audit.SaveSeatSnapshot(k.dir, v, yield)
 	if err == nil {
 		state.seatSnapshotEntry.Store(snapshot.Seq)
 		state.seatSnapshotMs = snapshot.WallMs

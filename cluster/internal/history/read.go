@@ -35,7 +35,7 @@ func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit i
 		// which records how many were removed. The view's version lacks the Fold, so add it to a copy.
 		_, _, precedingHash := v.Chain()
 		oldest := *recent[0]
-		oldest.Fold = &trail.Fold{Rows: compacted, Before: precedingHash}
+		oldest.Fold = &trail.Fold{OmittedRows: compacted, PreviousChain: precedingHash}
 		recent[0] = &oldest
 	}
 	return append(entries, recent...), nil

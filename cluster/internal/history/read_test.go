@@ -35,7 +35,7 @@ func (w *writer) ask(after time.Duration, id string, body *fsmpb.Body) *fsm.View
 func TestRowsWhereFoldedFilesMeetTheState(t *testing.T) {
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	public := key.Public().(ed25519.PublicKey)
-	k, err := Start(auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 << 30},
+	k, err := Start(auditdir.Options{Dir: t.TempDir(), Node: "lyon", MaxFileBytes: 1 << 20, MaxTotalBytes: 1 << 30},
 		hclog.NewNullLogger(), func(err error) { t.Error(err) }, func(end Checkpoint) (string, error) {
 			return (&signed.Checkpoint{
 				Cluster: "c", Node: "lyon", Issued: time.Unix(1e9, 0).UTC(), Index: end.Index, Row: end.Entry,
@@ -76,7 +76,7 @@ func TestRowsWhereFoldedFilesMeetTheState(t *testing.T) {
 	if err != nil || len(rows) != 4 {
 		t.Fatalf("Entries returned %v, %v; want 4 entries", rows, err)
 	}
-	if x := rows[2]; x.Seq != 6 || x.FirstSeq() != 3 || trail.NextChain(x.Fold.Before, x.Proto()) != x.Chain ||
+	if x := rows[2]; x.Seq != 6 || x.FirstSeq() != 3 || trail.NextChain(x.Fold.PreviousChain, x.Proto()) != x.Chain ||
 		rows[3].FirstSeq() != 7 {
 		t.Errorf("third entry is %+v, want entries 3 to 6 folded with a valid chain, and 7 next", x)
 	}

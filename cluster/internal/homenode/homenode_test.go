@@ -36,7 +36,7 @@ func newWorld(t *testing.T) *world {
 	w := &world{t: t, dir: t.TempDir(), state: fsm.New(), now: time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)}
 	w.restart()
 	pool := &fsmpb.Pool{
-		Name: "p", Contract: contracts.OwnContract("p"), Size: 2, TtlDefault: 60, RideOut: 3600,
+		Name: "p", Contract: contracts.ResourceContractKey("p"), Size: 2, TtlDefault: 60, RideOut: 3600,
 		Products: []*fsmpb.PoolProduct{{Name: "f"}},
 	}
 	w.commit(&fsmpb.Body{
@@ -55,7 +55,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-var renewal = &fsmpb.Renew{Lease: 1, Holder: make([]byte, seats.HolderSize)}
+var renewal = &fsmpb.Renew{Lease: 1, Holder: make([]byte, seats.HandleHashSize)}
 
 func (w *world) check(err error) {
 	w.t.Helper()

@@ -13,12 +13,12 @@ type Directory struct {
 	Node, Cluster string
 	// Left is true once the node left its cluster or was removed from it.
 	Left bool
-	// Copy is true if the directory was copied from where the node last ran.
-	Copy bool
-	// Unreached is true if a leader has added the node, but no list of members has reached it since.
-	Unreached bool
-	// Former lists the former members that the node knows of.
-	Former []string
+	// IsCopy is true if the directory was copied from where the node last ran.
+	IsCopy bool
+	// JoinIncomplete is true if a leader has added the node, but no list of members has reached it since.
+	JoinIncomplete bool
+	// FormerMembers lists the former members that the node knows of.
+	FormerMembers []string
 }
 
 // DirectoryOf reads a data directory's identity without locking it. It returns the zero value if
@@ -36,12 +36,12 @@ func DirectoryOf(dir string) (Directory, error) {
 	addedByLeader := doc.Cluster != "" && doc.Admission != 0
 	knowsMembers := doc.MembersIndex != 0
 	return Directory{
-		Node:      doc.Node,
-		Cluster:   doc.Cluster,
-		Left:      doc.Left,
-		Copy:      inode != doc.LockInode,
-		Unreached: addedByLeader && !knowsMembers,
-		Former:    append(doc.Removed, doc.DroppedByRecovery...),
+		Node:           doc.Node,
+		Cluster:        doc.Cluster,
+		Left:           doc.Left,
+		IsCopy:         inode != doc.LockInode,
+		JoinIncomplete: addedByLeader && !knowsMembers,
+		FormerMembers:  append(doc.Removed, doc.DroppedByRecovery...),
 	}, err
 }
 

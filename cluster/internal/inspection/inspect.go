@@ -48,8 +48,8 @@ type Inspection struct {
 	View *fsm.View
 	// Entries holds the last entries of the log.
 	Entries []Entry
-	// Broken lists the entries that hit a bug in this version. View and Recover skip them.
-	Broken []Entry
+	// BrokenEntries lists the entries that hit a bug in this version. View and Recover skip them.
+	BrokenEntries []Entry
 
 	// Servers holds Members in Raft's form.
 	Servers []raft.Server
@@ -212,7 +212,7 @@ func (i *Inspection) apply(state *fsm.State, entry *raft.Log) (*fsm.State, error
 	before := state.View()
 	_, err := replica.ApplyEntry(state, entry)
 	if _, broken := errors.AsType[*replica.BrokenEntryError](err); broken {
-		i.Broken = append(i.Broken, inspectEntry(entry))
+		i.BrokenEntries = append(i.BrokenEntries, inspectEntry(entry))
 		// The entry may be half applied, so continue with a copy of the earlier state.
 		return before.Fork(), nil
 	}

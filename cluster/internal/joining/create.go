@@ -31,7 +31,7 @@ const initialAdmission = 0
 // status for the log, or "" if it has created the cluster.
 func (j *Joiner) createIfLowestID(ctx context.Context, emptyNodes []*clusterpb.ProbeReply) string {
 	slices.SortFunc(emptyNodes, func(a, b *clusterpb.ProbeReply) int { return strings.Compare(a.Node, b.Node) })
-	others := emptyNodes[:j.core.Options.Expect-1] // the expected number of nodes includes this one
+	others := emptyNodes[:j.core.Options.ExpectedNodes-1] // the expected number of nodes includes this one
 	if len(others) > 0 && others[0].Node < j.core.Options.ID {
 		return "waiting for " + others[0].Node + " to create the cluster"
 	}
@@ -198,7 +198,7 @@ func (j *Joiner) ServePromise(ctx context.Context, request *clusterpb.PromiseReq
 	case j.core.HasClusterData():
 		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s already has data of cluster %s",
 			j.core.Options.ID, cluster)}, nil
-	case j.core.Options.Expect == 0:
+	case j.core.Options.ExpectedNodes == 0:
 		return &clusterpb.PromiseReply{Reason: fmt.Sprintf(
 			"node %s only joins existing clusters, because its cluster.expect is 0", j.core.Options.ID)}, nil
 	case founder != "" && founder != request.Founder:

@@ -89,7 +89,7 @@ func (j *Joiner) tryToJoin(ctx context.Context) (emptyNodes []*clusterpb.ProbeRe
 		return nil, false, j.join(ctx, *clusterNode)
 	case j.existingClusterMessage() != "":
 		return nil, false, j.existingClusterMessage()
-	case j.core.Options.Expect == 0:
+	case j.core.Options.ExpectedNodes == 0:
 		return nil, false, "waiting for a cluster to join; this node won't create one, because cluster.expect is 0"
 	case j.core.Options.Nonvoter:
 		return nil, false, "waiting for a cluster to join; a non-voting node can't create one"
@@ -100,8 +100,8 @@ func (j *Joiner) tryToJoin(ctx context.Context) (emptyNodes []*clusterpb.ProbeRe
 			len(addresses)-len(unreachable), len(addresses), strings.Join(unreachable, ", "))
 	}
 	present := len(emptyNodes) + 1 // including this node
-	if present < j.core.Options.Expect {
-		return nil, false, fmt.Sprintf("%d of %d expected nodes are reachable", present, j.core.Options.Expect)
+	if present < j.core.Options.ExpectedNodes {
+		return nil, false, fmt.Sprintf("%d of %d expected nodes are reachable", present, j.core.Options.ExpectedNodes)
 	}
 	return emptyNodes, true, ""
 }
@@ -154,12 +154,12 @@ func (j *Joiner) classifyPeers(
 				clusterNode.Reply.Node, clusterNode.Reply.Cluster, reply.Node, reply.Cluster)
 		case reply.HasClusterData():
 			clusterNode = withLaterRecovery(clusterNode, &probe)
-		case reply.Nonvoter || reply.Expect == 0 || j.core.Options.Expect == 0:
+		case reply.Nonvoter || reply.Expect == 0 || j.core.Options.ExpectedNodes == 0:
 			// One of the two nodes only joins existing clusters, so they won't create one together.
-		case int(reply.Expect) != j.core.Options.Expect:
+		case int(reply.Expect) != j.core.Options.ExpectedNodes:
 			conflict = fmt.Sprintf(
 				"%s expects %d nodes, but this node expects %d; set cluster.expect to the same value on both",
-				reply.Node, reply.Expect, j.core.Options.Expect)
+				reply.Node, reply.Expect, j.core.Options.ExpectedNodes)
 		default:
 			emptyNodes = append(emptyNodes, reply)
 		}

@@ -40,7 +40,7 @@ const rejoinTimeout = 15 * time.Second
 func (j *Joiner) Rejoin() (err error) {
 	o := j.core.Options
 	directory, readErr := identity.DirectoryOf(o.DataDir)
-	mustRejoin := directory.Copy || directory.Left
+	mustRejoin := directory.IsCopy || directory.Left
 	if readErr != nil || !mustRejoin {
 		return nil // Open reports any problem
 	}
@@ -65,7 +65,7 @@ func (j *Joiner) Rejoin() (err error) {
 		j.guard.StartWaitingForLongestLog(resumed)
 		return ownIdentity.MarkAsOriginal()
 	}
-	j.core.Log.Info("rejoining as a new member; the audit trail is kept", "copy", directory.Copy)
+	j.core.Log.Info("rejoining as a new member; the audit trail is kept", "copy", directory.IsCopy)
 	if err := ownIdentity.MarkLeft(); err != nil {
 		return err
 	}
@@ -243,7 +243,7 @@ func (j *Joiner) checkLogCanBeDeleted(
 			"this node's log is ahead of the cluster's: it ends at %s, but leader %s is in term %d at entry %d. "+
 				"%s, %s", end, leader.Node, leader.LastTerm, leader.LastIndex, advice, j.core.RejoinAdvice())
 	}
-	if j.core.Options.Expect == 1 {
+	if j.core.Options.ExpectedNodes == 1 {
 		return errors.New("with cluster.expect set to 1, the node could create a second cluster; " +
 			"set it to 3, and list the other nodes in cluster.peers")
 	}

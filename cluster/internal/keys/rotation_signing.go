@@ -204,7 +204,7 @@ const keyCleanupInterval = time.Second
 
 // DeleteObsoleteKeysPeriodically deletes the private keys that the cluster no longer signs with.
 func (ks *Keys) DeleteObsoleteKeysPeriodically() {
-	for pace.Beat(ks.core.Ctx, keyCleanupInterval) {
+	for pace.SleepUntilBeat(ks.core.Ctx, keyCleanupInterval) {
 		deleted, err := ks.core.Identity.DeleteObsoleteKeys(ks.core.View())
 		if err != nil {
 			ks.core.FailAfterWriteError(err)

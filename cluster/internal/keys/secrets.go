@@ -19,7 +19,7 @@ func (ks *Keys) ServePutSecrets(
 	if fault := ks.guard.CheckCallerIsMember(ctx); fault != nil {
 		return nil, fault
 	}
-	files := ks.core.Options.Files
+	files := ks.core.Options.SecretFiles
 	if files == nil {
 		return nil, errors.New("the node has no secret files")
 	}

@@ -33,7 +33,7 @@ func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
 	var inProgress sync.Map
 	var running sync.WaitGroup
 	defer running.Wait()
-	for pace.Beat(ctx, confirmInterval) {
+	for pace.SleepUntilBeat(ctx, confirmInterval) {
 		// Read the time before the view. If a restore sets the clock back in between, the view holds the restored
 		// leases, which have no home nodes, so the outdated time is not used.
 		now := homeNodes.LeaseClockMs()

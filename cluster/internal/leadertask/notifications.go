@@ -171,18 +171,18 @@ func (d *dispatcher) attemptDelivery(ctx context.Context, view *fsm.View, letter
 	if !result.Delivered {
 		d.leader.Log.Warn("failed to deliver a notification",
 			"delivery", letter.ID, "to", loggedReceiver(letter), "attempt", letter.Attempts+1,
-			"hopeless", result.Hopeless, "reason", mailAddresses().ReplaceAllString(result.Reason, "*@"))
+			"hopeless", result.FailedPermanently, "reason", mailAddresses().ReplaceAllString(result.Reason, "*@"))
 	}
 	// A test notification gets one attempt, so that the next test needn't wait for its retries.
-	if letter.Test && !result.Delivered {
-		result.Hopeless = true
+	if letter.IsTest && !result.Delivered {
+		result.FailedPermanently = true
 	}
 	err := d.leader.Propose(result.Command(letter.ID))
 	if errors.Is(err, errors.ErrUnsupported) {
 		// A node with an older version can't record that a receiver wants a pause (PauseMs) or no more notifications
 		// (Gone). Record the attempt without these fields, so that it isn't repeated at once.
 		result.PauseMs = 0
-		result.Gone = ""
+		result.UnsubscribedURL = ""
 		err = d.leader.Propose(result.Command(letter.ID))
 	}
 	if err != nil {

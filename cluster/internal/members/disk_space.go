@@ -22,7 +22,7 @@ const (
 func (mgr *Manager) WatchDiskSpace() {
 	almostFull := false
 	transferred := false
-	for pace.Beat(mgr.core.Ctx, diskCheckInterval) {
+	for pace.SleepUntilBeat(mgr.core.Ctx, diskCheckInterval) {
 		free, err := mgr.core.Options.FreeSpace(mgr.core.Options.DataDir)
 		switch {
 		case err != nil:

@@ -23,18 +23,18 @@ type Member struct {
 	Leader  bool
 	// Reachable is false if the member didn't answer. The fields below are then unset.
 	Reachable bool
-	// Differs is set if the member's data belongs to another cluster, or its state differs from
+	// HasDiverged is set if the member's data belongs to another cluster, or its state differs from
 	// this cluster's.
-	Differs bool
-	// Miscounted names the counters in the member's state that don't match its stored data. It is empty again once
+	HasDiverged bool
+	// WrongCounts names the counters in the member's state that don't match its stored data. It is empty again once
 	// the cluster has recomputed them.
-	Miscounted []string
+	WrongCounts []string
 	// LastIndex is the end of the member's log. AppliedIndex and Digest describe its state.
 	LastIndex, AppliedIndex uint64
 	Digest                  string
-	// Contact is the time since the member last heard from a leader. It is negative if it never
+	// SinceLeaderContact is the time since the member last heard from a leader. It is negative if it never
 	// has.
-	Contact time.Duration
+	SinceLeaderContact time.Duration
 	// ClockDifference is how far the member's clock is ahead of this node's.
 	ClockDifference time.Duration
 	// CertificateEnds, Safeguards and Rollback are unset if the member doesn't report them.
@@ -55,22 +55,22 @@ func (m *Member) setMaintenanceStatus(reply *clusterpb.ProbeReply) {
 	m.CertificateEnds = timeOrZero(reply.CertificateEndsMs)
 	if s := reply.Safeguards; s != nil {
 		m.Safeguards = &core.Safeguards{
-			Backup:               timeOrZero(s.BackupMs),
-			BackupEvery:          time.Duration(s.BackupEveryMs) * time.Millisecond,
-			BackupFault:          s.BackupFault,
-			Copies:               s.Copies,
-			Copy:                 timeOrZero(s.CopyMs),
-			CopyFault:            s.CopyFault,
-			RecoveryFile:         timeOrZero(s.RecoveryFileMs),
-			RecoveryFileOutdated: s.RecoveryFileOutdated,
-			HasAuthority:         s.HasAuthority,
+			LastBackupAt:          timeOrZero(s.BackupMs),
+			BackupEvery:           time.Duration(s.BackupEveryMs) * time.Millisecond,
+			BackupFault:           s.BackupFault,
+			CopiesEnabled:         s.Copies,
+			LastCopyAt:            timeOrZero(s.CopyMs),
+			CopyFault:             s.CopyFault,
+			RecoveryFileWrittenAt: timeOrZero(s.RecoveryFileMs),
+			RecoveryFileOutdated:  s.RecoveryFileOutdated,
+			HasCAKey:              s.HasAuthority,
 		}
 	}
 	if rollback := reply.Rollback; rollback != nil {
 		m.Rollback = &Rollback{
-			Version:  rollback.Version,
-			ClosedBy: upgrade.DisplayReason(rollback.ClosedBy),
-			Closed:   timeOrZero(rollback.ClosedMs),
+			Version:   rollback.Version,
+			Blocker:   upgrade.DisplayReason(rollback.ClosedBy),
+			BlockedAt: timeOrZero(rollback.ClosedMs),
 		}
 	}
 }
@@ -117,16 +117,16 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 func (mgr *Manager) fillMemberFromProbe(m *Member, probe peers.ProbeResult) {
 	m.Reachable = true
 	m.Replica = probe.Reply.Nonvoter
-	m.Differs = mgr.guard.MemberHasDiverged(probe.Reply)
+	m.HasDiverged = mgr.guard.MemberHasDiverged(probe.Reply)
 	m.HTTPAddress = probe.Reply.HttpAddress
 	m.Site = probe.Reply.Site
 	m.Version = probe.Reply.Version
 	m.LastIndex = probe.Reply.LastIndex
 	m.AppliedIndex = probe.Reply.AppliedIndex
 	m.Digest = probe.Reply.Digest
-	m.Contact = time.Duration(probe.Reply.ContactMs) * time.Millisecond
+	m.SinceLeaderContact = time.Duration(probe.Reply.ContactMs) * time.Millisecond
 	m.ClockDifference = probe.ClockOffset(mgr.core.Clock)
-	m.Miscounted = probe.Reply.Miscounted
+	m.WrongCounts = probe.Reply.Miscounted
 	m.Gossip = probe.Reply.Gossip
 	m.setMaintenanceStatus(probe.Reply)
 }
@@ -135,8 +135,8 @@ func (mgr *Manager) fillMemberFromProbe(m *Member, probe peers.ProbeResult) {
 type Rollback struct {
 	Version string
 	// Blocker says what made a rollback impossible, and BlockedAt when. Both are empty while a rollback is possible.
-	ClosedBy string
-	Closed   time.Time
+	Blocker   string
+	BlockedAt time.Time
 }
 
 func timeOrZero(ms int64) time.Time {

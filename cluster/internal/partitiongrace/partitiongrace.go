@@ -65,7 +65,7 @@ func (e *Extender) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 		return nil
 	}
 	if outcome.GetLease() != nil {
-		e.core.Metrics.Extensions.Inc()
+		e.core.Metrics.IsolatedRenewals.Inc()
 		if isFirstExtension {
 			e.core.Log.Warn(
 				"can't commit renewals; this node is extending its own leases locally for the partition grace period")
@@ -80,7 +80,7 @@ func (e *Extender) Open() (err error) {
 	e.HomeNode, err = homenode.Open(e.core.Options.DataDir, homenode.Options{
 		Now:         e.core.Clock.Now,
 		LastApplied: e.core.Replica.LastApplied,
-		MaxSkew:     func() time.Duration { return e.core.Clock.Status().Limit },
+		MaxSkew:     func() time.Duration { return e.core.Clock.Status().MaxSkew },
 	})
 	if err == nil {
 		e.applyCommitted()
@@ -98,7 +98,7 @@ func (e *Extender) applyCommitted() {
 // SavePeriodically saves what the node needs to go on extending leases after a restart.
 func (e *Extender) SavePeriodically() {
 	const whenDue, immediately = false, true
-	for pace.Beat(e.core.Ctx, timekeeper.ContactInterval) {
+	for pace.SleepUntilBeat(e.core.Ctx, timekeeper.ContactInterval) {
 		if e.core.Leader.Address() == "" {
 			// Without a leader, Raft doesn't apply the committed entries.
 			e.applyCommitted()

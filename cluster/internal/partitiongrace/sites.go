@@ -17,10 +17,10 @@ import (
 // Site counts the seats that are kept for a site during its partition grace period.
 type Site struct {
 	seats.IsolatedSite
-	// Gone is set if the seats wait only for nodes that were removed or replaced, so no partition is to blame.
-	Gone bool
-	// Running is set if some member still reaches one of those home nodes.
-	Running bool
+	// HomeNodesGone is set if the seats wait only for nodes that were removed or replaced, so no partition is to blame.
+	HomeNodesGone bool
+	// HasRunningHomeNode is set if some member still reaches one of those home nodes.
+	HasRunningHomeNode bool
 	// FirstLossMs is the wall time at which the first program at the site loses its seat, or 0 if none will.
 	FirstLossMs int64
 }
@@ -61,10 +61,10 @@ func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 		homeNodes := homeNodesBySite[counts.Site]
 		running := slices.ContainsFunc(homeNodes, e.isRunning)
 		sites = append(sites, Site{
-			IsolatedSite: counts,
-			Gone:         len(homeNodes) == 0,
-			Running:      running,
-			FirstLossMs:  firstLossMs(view, homeNodes, leaseClockMs),
+			IsolatedSite:       counts,
+			HomeNodesGone:      len(homeNodes) == 0,
+			HasRunningHomeNode: running,
+			FirstLossMs:        firstLossMs(view, homeNodes, leaseClockMs),
 		})
 	}
 	return sites, selfIsolated

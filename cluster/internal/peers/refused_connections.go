@@ -23,9 +23,9 @@ func NewRefusals(log hclog.Logger) *Refusals {
 	return &Refusals{log: log, Filter: logfilter.NewFilter(time.Now)}
 }
 
-// Add logs a refused incoming connection. Use it as transport.Options.OnRejected. remote is nil if Accept itself
-// failed.
-func (r *Refusals) Add(remote net.Addr, err error) {
+// LogIncoming logs a refused incoming connection. Use it as transport.Options.OnRejected. remote is nil if Accept
+// itself failed.
+func (r *Refusals) LogIncoming(remote net.Addr, err error) {
 	host := ""
 	if address, ok := remote.(*net.TCPAddr); ok {
 		host = address.IP.String()

@@ -47,7 +47,7 @@ func TestRefusals(t *testing.T) {
 	} {
 		now = now.Add(c.after)
 		out.Reset()
-		r.Add(c.remote, c.reason)
+		r.LogIncoming(c.remote, c.reason)
 		if got := out.String(); strings.HasPrefix(got, "[WARN]") != c.told || !c.told && got != "" {
 			t.Errorf("%s: %q, told is %v", c.name, got, c.told)
 		}

@@ -40,7 +40,7 @@ const maxChecksInFlight = 2
 
 // Start opens the queue for reads.
 func (rd *Reader) Start() {
-	queueSize := rd.core.Options.Queue
+	queueSize := rd.core.Options.QueueLimit
 	// One batch may take the whole queue. The batcher also limits a batch's bytes, so each read counts as one byte.
 	maxReads := queueSize
 	maxBytes := queueSize
@@ -132,7 +132,7 @@ func (rd *Reader) awaitReadIndex(ctx context.Context) (uint64, error) {
 		r := &waitingRead{ctx: ctx, done: make(chan readAnswer, 1)}
 		if !rd.queue.TryEnqueue(r) {
 			return 0, failure.Errorf(failure.Overloaded, "%d reads are waiting, which is the maximum.",
-				rd.core.Options.Queue)
+				rd.core.Options.QueueLimit)
 		}
 		select {
 		case answer := <-r.done:

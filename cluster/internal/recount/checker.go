@@ -55,7 +55,7 @@ type checkResult struct {
 // Watch checks the state from time to time, until ctx ends. current returns nil while the node has
 // not caught up with the cluster.
 func (c *Checker) Watch(ctx context.Context, current func() *fsm.View) {
-	for pace.Beat(ctx, time.Second) {
+	for pace.SleepUntilBeat(ctx, time.Second) {
 		if v := current(); v != nil {
 			c.CheckIfDue(ctx, v)
 		}

@@ -126,7 +126,7 @@ func (r *Replica) apply(l *raft.Log) any {
 	}
 	return &Applied{
 		Outcomes: outcomes, Began: began, Ended: ended,
-		TicketWaitsMs: slices.Clone(r.state.Waits()), View: r.view.Load(),
+		TicketWaitsMs: slices.Clone(r.state.OfferWaitsMs()), View: r.view.Load(),
 	}
 }
 

@@ -89,7 +89,7 @@ func (c *Checker) CheckMayAdminister(principal roles.Principal) *failure.Error {
 		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", c.core.Options.ID)
 	}
 	verified, fault := c.VerifiedPrincipal(principal)
-	if fault == nil && verified.WhyNot(roles.MayAdminister) != "" {
+	if fault == nil && verified.DenialReason(roles.MayAdminister) != "" {
 		fault = ForbiddenError(verified, `it lacks the permission "`+string(roles.MayAdminister)+`"`)
 	}
 	if fault != nil && !c.core.IsServingLeader() {

@@ -33,7 +33,7 @@ const (
 	recallCheckEvery = 100 * time.Millisecond
 	// planEvery is how often the keeper compares its seats with the pools' settings.
 	planEvery     = 500 * time.Millisecond
-	renewEvery    = seats.StandbyMs * time.Millisecond / 3
+	renewEvery    = seats.StandbyTTLMs * time.Millisecond / 3
 	commitTimeout = 2 * time.Second
 	// handleLength is the length of a handle, which is the same as for ordinary leases.
 	handleLength = 32
@@ -87,7 +87,7 @@ func New(
 // Run checks out, renews and releases seats until the node stops.
 func (k *Keeper) Run() {
 	pause := planEvery
-	for pace.Beat(k.core.Ctx, pause) { // sleeps for the pause
+	for pace.SleepUntilBeat(k.core.Ctx, pause) { // sleeps for the pause
 		const notClosing = false
 		k.update(notClosing)
 		pause = planEvery
@@ -218,7 +218,7 @@ func (k *Keeper) addSeatsAndBuildCommand(newSeats []*fsmpb.StandbySeat) *fsmpb.K
 	for _, spare := range newSeats {
 		handle := (rand.Text() + rand.Text())[:handleLength] // one random text is too short
 		sum := sha256.Sum256([]byte(handle))
-		spare.Holder = sum[:seats.HolderSize]
+		spare.Holder = sum[:seats.HandleHashSize]
 		k.unusedSeats = append(k.unusedSeats, seat{spare, handle})
 	}
 	cmd := &fsmpb.KeepStandby{Release: k.hashesToRelease}
@@ -231,7 +231,7 @@ func (k *Keeper) addSeatsAndBuildCommand(newSeats []*fsmpb.StandbySeat) *fsmpb.K
 func byHandleHash(list []*seats.Lease) map[string]*seats.Lease {
 	leases := map[string]*seats.Lease{}
 	for _, lease := range list {
-		leases[string(lease.Holder[:])] = lease
+		leases[string(lease.HandleHash[:])] = lease
 	}
 	return leases
 }

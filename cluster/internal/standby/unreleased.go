@@ -42,7 +42,7 @@ func (k *Keeper) saveUnreleased() {
 // loadUnreleased queues the seats in the file for release, and deletes the file.
 func (k *Keeper) loadUnreleased() {
 	if hashes, err := os.ReadFile(k.unreleasedFile()); err == nil {
-		k.hashesToRelease = slices.Collect(slices.Chunk(hashes, seats.HolderSize))
+		k.hashesToRelease = slices.Collect(slices.Chunk(hashes, seats.HandleHashSize))
 		_ = os.Remove(k.unreleasedFile()) // a second release has no effect
 	}
 }

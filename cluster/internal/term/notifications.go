@@ -18,14 +18,14 @@ const lostAfter = 5 * time.Minute
 
 // deliverNotifications delivers notifications until ctx ends. It returns at once if Options.Deliver is nil.
 func (ld *Leader) deliverNotifications(ctx context.Context, term uint64) {
-	if ld.core.Options.Deliver == nil {
+	if ld.core.Options.DeliverNotification == nil {
 		return
 	}
 	leadertask.DeliverNotifications(ctx, ld.taskLeader(term), leadertask.Notifier{
 		MemberChanges:        ld.memberChanges,
 		ExpiringCertificates: ld.expiringCertificates,
 		Deliver: func(ctx context.Context, v *fsm.View, l *notices.Letter) notices.Attempt {
-			return ld.core.Options.Deliver(ctx, l, ld.keys.SigningKeyOrNil(v))
+			return ld.core.Options.DeliverNotification(ctx, l, ld.keys.SigningKeyOrNil(v))
 		},
 	})
 }

@@ -51,7 +51,7 @@ func (t *Timekeeper) ClusterTime() time.Time {
 
 // endsContract reports whether a jump of the cluster's time is large and would end a contract.
 func (t *Timekeeper) endsContract(from, to time.Time) bool {
-	return to.Sub(from) >= minHeldJump && t.core.View().EndsContract(from.UnixMilli(), to.UnixMilli())
+	return to.Sub(from) >= minHeldJump && t.core.View().JumpAffectsContract(from.UnixMilli(), to.UnixMilli())
 }
 
 // ShouldHoldJump reports whether the cluster should hold a jump back and keep its own time (rule D3).
@@ -87,7 +87,7 @@ func (t *Timekeeper) TimeAhead() time.Duration {
 	if clockStatus.Fault != nil {
 		return 0
 	}
-	if ahead > base.ClockTolerance+clockStatus.Limit || t.ShouldHoldJump(clusterTime, wall) {
+	if ahead > base.ClockTolerance+clockStatus.MaxSkew || t.ShouldHoldJump(clusterTime, wall) {
 		return ahead
 	}
 	return 0

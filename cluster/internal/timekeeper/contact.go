@@ -61,7 +61,7 @@ func (c *leaderContact) lastBefore(term uint64) time.Time {
 // TrackLeaderContact records contact with the leader (rule D2), and advances the stopwatches, which measure durations
 // across restarts.
 func (t *Timekeeper) TrackLeaderContact() {
-	for pace.Beat(t.core.Ctx, ContactInterval) {
+	for pace.SleepUntilBeat(t.core.Ctx, ContactInterval) {
 		t.recordContact()
 	}
 }

@@ -29,7 +29,7 @@ type rollbackScan struct {
 
 // WatchRollback searches the log in the background, so that applying an entry costs no extra time.
 func (u *Upgrade) WatchRollback() {
-	for pace.Beat(u.core.Ctx, rollbackScanInterval) {
+	for pace.SleepUntilBeat(u.core.Ctx, rollbackScanInterval) {
 		status := u.UpdateRollbackStatus()
 		if status.GetClosedBy() != "" {
 			return // a rollback never becomes possible again

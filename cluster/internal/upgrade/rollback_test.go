@@ -24,7 +24,10 @@ func selfIssuing(t *testing.T, authority transport.Pair) *transport.Certificates
 	t.Helper()
 	ca, key := filepath.Join(t.TempDir(), "ca.pem"), filepath.Join(t.TempDir(), "ca-key.pem")
 	must(t, authority.Write(ca, key))
-	self := &transport.SelfIssue{AuthorityKey: key, Identity: transport.Identity{Role: transport.RoleNode, Name: "lyon"}}
+	self := &transport.SelfIssue{
+		AuthorityKeyFile: key,
+		Identity:         transport.Identity{Role: transport.RoleNode, Name: "lyon"},
+	}
 	certificates, err := transport.LoadCertificates(transport.Files{CA: ca, Self: self})
 	must(t, err)
 	return certificates
@@ -32,11 +35,11 @@ func selfIssuing(t *testing.T, authority transport.Pair) *transport.Certificates
 
 // Releases before 0.4.0 can't serve the clients that still trust a replaced CA.
 func TestNewAuthorityPreventsRollback(t *testing.T) {
-	year := transport.Validity{From: time.Now().Add(-transport.Leeway), For: 365 * 24 * time.Hour}
+	year := transport.Validity{From: time.Now().Add(-transport.ClientClockLeeway), For: 365 * 24 * time.Hour}
 	stolen, err := transport.NewAuthority("stolen", year)
 	must(t, err)
 	before := selfIssuing(t, stolen.Pair())
-	next, err := before.Successor("next", year)
+	next, err := before.NewSuccessorCA("next", year)
 	must(t, err)
 	for lacks, closes := range map[string]bool{"rules 5": true, "rules 6": false} {
 		c := coretest.New(t)

@@ -42,7 +42,7 @@ func (e *Endpoints) List() (urls []string, digest string) {
 
 // Watch updates the list every second, until the node stops.
 func (e *Endpoints) Watch() {
-	for pace.Beat(e.core.Ctx, time.Second) {
+	for pace.SleepUntilBeat(e.core.Ctx, time.Second) {
 		_, member := e.core.FindMember(e.core.Options.ID)
 		if !member || e.core.Leader.ID() == "" {
 			e.list.Store(nil)

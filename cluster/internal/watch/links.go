@@ -32,7 +32,7 @@ func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 // WatchLinks probes the members while one of them is new or has missed a probe. It waits longer than other probes
 // do, so that a slow link doesn't count as broken.
 func (w *Watcher) WatchLinks() {
-	for pace.Beat(w.core.Ctx, time.Second) {
+	for pace.SleepUntilBeat(w.core.Ctx, time.Second) {
 		var ids, addresses []string
 		for _, m := range w.core.Members() {
 			if string(m.ID) != w.core.Options.ID {

@@ -47,7 +47,7 @@ func (w *Watcher) WatchMembership() {
 	var clocksComparedAt time.Time
 	var outsiders map[string]peers.ProbeResult // the last replies of nodes that are not members
 	warnedOfVoterSetting := false
-	for pace.Beat(w.core.Ctx, time.Second) {
+	for pace.SleepUntilBeat(w.core.Ctx, time.Second) {
 		if w.core.Gossip != nil {
 			w.core.Gossip.JoinSeeds()
 		}

@@ -156,7 +156,7 @@ func (w *Writer) sendToLeader(ctx context.Context, p *proposal) answer {
 	p.mayWait = false
 	if !w.forwardQueue.TryEnqueue(p) {
 		return answer{err: failure.Errorf(failure.Overloaded,
-			"%d writes are waiting to be forwarded, which is the maximum.", w.core.Options.Queue)}
+			"%d writes are waiting to be forwarded, which is the maximum.", w.core.Options.QueueLimit)}
 	}
 	return w.awaitAnswer(ctx, p)
 }
@@ -260,9 +260,9 @@ func (w *Writer) callForwardRPC(
 
 // ServeForward adds a follower's commands to this leader's batches, and never forwards them again.
 func (w *Writer) ServeForward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, error) {
-	if len(request.Commands) > w.core.Options.Queue {
+	if len(request.Commands) > w.core.Options.QueueLimit {
 		return nil, status.Errorf(codes.InvalidArgument, "%d commands in one forwarded batch exceed the limit of %d",
-			len(request.Commands), w.core.Options.Queue)
+			len(request.Commands), w.core.Options.QueueLimit)
 	}
 	// gofail: var forwardReceived struct{}
 	now := time.Now()

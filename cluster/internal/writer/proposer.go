@@ -70,14 +70,14 @@ func (w *Writer) Start() {
 	o := w.core.Options
 	size := (*proposal).size
 	w.commitQueue = batcher.New(
-		o.Queue, maxEntriesInFlight, core.SlowBatchAfter, o.BatchCommands, o.BatchBytes, size, w.proposeBatch)
+		o.QueueLimit, maxEntriesInFlight, core.SlowBatchAfter, o.BatchCommands, o.BatchBytes, size, w.proposeBatch)
 	w.forwardQueue = batcher.New(
-		o.Queue, maxForwardsInFlight, core.SlowBatchAfter, o.BatchCommands, o.BatchBytes, size, w.forwardBatch)
+		o.QueueLimit, maxForwardsInFlight, core.SlowBatchAfter, o.BatchCommands, o.BatchBytes, size, w.forwardBatch)
 	maxRenewals := min(o.BatchCommands, maxRenewalsPerBatch)
 	w.renewalCommitQueue = batcher.NewLingering(
-		o.Queue, renewalDelayAtLeader, maxRenewals, o.BatchBytes, size, w.proposeRenewals)
+		o.QueueLimit, renewalDelayAtLeader, maxRenewals, o.BatchBytes, size, w.proposeRenewals)
 	w.renewalForwardQueue = batcher.NewLingering(
-		o.Queue, renewalDelayAtFollower, min(maxRenewals, o.Queue), o.BatchBytes, size, w.forwardBatch)
+		o.QueueLimit, renewalDelayAtFollower, min(maxRenewals, o.QueueLimit), o.BatchBytes, size, w.forwardBatch)
 }
 
 // Stop closes the queues, if they were opened.
@@ -300,7 +300,11 @@ func (w *Writer) enqueue(p *proposal) *failure.Error {
 		return fault
 	}
 	if !w.commitQueue.TryEnqueue(p) {
-		return failure.Errorf(failure.Overloaded, "%d writes are waiting, which is the maximum.", w.core.Options.Queue)
+		return failure.Errorf(
+			failure.Overloaded,
+			"%d writes are waiting, which is the maximum.",
+			w.core.Options.QueueLimit,
+		)
 	}
 	return nil
 }

@@ -158,7 +158,7 @@ func splitEndpoints(list string) (endpoints []string) {
 // readCertificates loads the CA, the client certificate and its key into the options. For each file, a flag or an
 // environment variable overrides the saved login.
 func (s *Session) readCertificates(options *client.Options, saved *Login) error {
-	options.CA = saved.Authority()
+	options.CA = saved.CACertificates()
 	const noSavedFile = "" // the login has the CA itself, not the name of a file
 	if err := s.loadPEMOption(&options.CA, "ca", "LICET_CA", noSavedFile); err != nil {
 		return err

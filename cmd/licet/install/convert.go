@@ -109,7 +109,7 @@ func (inst *installer) addCAKey(oldConfig config.Config, shared config.Shared) e
 	if err != nil {
 		return err
 	}
-	if !transport.HasKey(shared.Files[server.CASetting], key) {
+	if !transport.KeyMatchesCA(shared.Files[server.CASetting], key) {
 		return command.Usagef("Use the ca-key.pem that belongs to the nodes' ca.pem. "+
 			"If it is lost, first switch to a new CA, as described in docs/tls.md.",
 			"convert: CA-KEY is not the private key of the CA in %s. Nothing was changed.", oldConfig.TLS.CA)
@@ -124,7 +124,7 @@ func (inst *installer) addCAKey(oldConfig config.Config, shared config.Shared) e
 // reach it.
 func (inst *installer) keepNetworkSettings(oldConfig config.Config, shared config.Shared) {
 	if inst.settings["cluster.peers"] == nil { // not given with --set
-		inst.settings["cluster.peers"] = server.Addresses(oldConfig.Cluster.Peers)
+		inst.settings["cluster.peers"] = server.AddressStrings(oldConfig.Cluster.Peers)
 	}
 	if oldConfig.HTTP.Cert == "" && !oldConfig.APIUsesOwnCertificate() {
 		// The node's clients, or a proxy in front of it, use plain HTTP.

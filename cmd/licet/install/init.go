@@ -140,7 +140,7 @@ func printBackupHint(p *command.Page, c config.Config) {
 }
 
 func caValidity() transport.Validity {
-	return transport.Validity{From: time.Now().Add(-transport.Leeway), For: caLifetime}
+	return transport.Validity{From: time.Now().Add(-transport.ClientClockLeeway), For: caLifetime}
 }
 
 // newKey returns a random 256-bit key.

@@ -321,7 +321,7 @@ func TestInvitationsAreCountedAndWithdrawn(t *testing.T) {
 	lyon.want(0, "", slices.Concat([]string{"join", token}, lyon.flags()[:4], []string{"--host", "127.0.0.2"}, lyon.flags()[6:])...)
 	lyon.start()
 	eventually(t, "lyon is admitted", func() error {
-		if is, err := cluster.DirectoryOf(filepath.Join(lyon.dir, "data")); !is.Unreached {
+		if is, err := cluster.DirectoryOf(filepath.Join(lyon.dir, "data")); !is.JoinIncomplete {
 			return fmt.Errorf("%+v: %w", is, err)
 		}
 		return nil

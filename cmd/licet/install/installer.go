@@ -185,7 +185,7 @@ func (inst *installer) inspectDataDir(joining bool) error {
 		return command.Failf(command.ExitRefused, resetHint,
 			"%s has the data of node %s, which is not a member of its cluster any more. Nothing was changed.",
 			inst.dataDir(), existing.Node)
-	case joining && existing.Unreached && existing.Node == inst.nodeID():
+	case joining && existing.JoinIncomplete && existing.Node == inst.nodeID():
 		inst.joinedButUnreached = true
 	case existing.Cluster != "":
 		return command.Failf(command.ExitRefused,

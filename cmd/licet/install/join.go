@@ -129,7 +129,7 @@ func (inst *installer) undoUnreachedJoin(config.Config) error {
 	if err := inst.stopService(); err != nil {
 		return err
 	}
-	if err := cluster.ForgetAdmission(inst.dataDir()); err != nil {
+	if err := cluster.UndoIncompleteJoin(inst.dataDir()); err != nil {
 		return command.Failf(command.ExitRefused, "Stop the node, and run the command again.", "%v", err)
 	}
 	return nil

@@ -24,7 +24,7 @@ func TestPublicAddress(t *testing.T) {
 	file, err := connection.Read(path)
 	check(t, err)
 	c, err := client.New(client.Options{
-		Endpoints: file.Endpoints, CA: file.Authority(), Token: file.Token, Discover: true, Timeout: patience,
+		Endpoints: file.Endpoints, CA: file.CACertificates(), Token: file.Token, Discover: true, Timeout: patience,
 	})
 	check(t, err)
 	defer c.Close()

@@ -120,7 +120,7 @@ func (r *revocation) begin() error {
 	// The order matters. Until the CA is replaced, an attacker can pose as a member and fetch keys. Until the tokens
 	// are replaced, they can export the signing key. So the signing key is rotated last.
 	markBegun := func() error { return r.markAndRevokeTokens(health.RevocationBegun, isStaffToken) }
-	markDone := func() error { return r.markAndRevokeTokens(health.RevocationDone(r.revokedNode), isStaffToken) }
+	markDone := func() error { return r.markAndRevokeTokens(health.RevocationDoneName(r.revokedNode), isStaffToken) }
 	return r.runSteps(
 		r.planToBegin(r.tokens, r.signingKeys),
 		markBegun,
@@ -136,7 +136,7 @@ func (r *revocation) begin() error {
 // revokedAt returns when a node of this name was last revoked, or zero.
 func (r *revocation) revokedAt() time.Time {
 	for _, mark := range slices.Backward(r.markers) {
-		if r.revokedNode != "" && mark.Name == health.RevocationDone(r.revokedNode) {
+		if r.revokedNode != "" && mark.Name == health.RevocationDoneName(r.revokedNode) {
 			return mark.Created
 		}
 	}
@@ -240,7 +240,7 @@ func (r *revocation) switchToNewCA() error {
 	}
 	// Clients look up a CA by its name, so the name must be unique.
 	name := "licet " + humanize.FormatTime(time.Now()) + " " + rand.Text()[:6]
-	newCA, err := certificates.Successor(name, caValidity())
+	newCA, err := certificates.NewSuccessorCA(name, caValidity())
 	if err != nil {
 		return err
 	}

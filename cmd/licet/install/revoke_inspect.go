@@ -94,7 +94,7 @@ func (r *revocation) findMembers() error {
 	if err != nil {
 		return err
 	}
-	if r.revokedNode == "" || r.isStillMember || slices.Contains(identity.Former, r.revokedNode) {
+	if r.revokedNode == "" || r.isStillMember || slices.Contains(identity.FormerMembers, r.revokedNode) {
 		return nil
 	}
 	return command.Failf(command.ExitRefused,

@@ -57,7 +57,7 @@ func work(t *testing.T, dir, file string) (stop func()) {
 	check(t, err)
 	o := client.Options{
 		Endpoints:  f.Endpoints,
-		CA:         f.Authority(),
+		CA:         f.CACertificates(),
 		Token:      f.Token,
 		VendorKeys: vendor,
 		Timeout:    patience,
@@ -263,7 +263,8 @@ func TestShutOutIsInterrupted(t *testing.T) {
 	trusted := [][]byte{first.read("ca.pem")}
 	again := []string{"shut-out", "--no-member", "--config", lyon.config()}
 	for stopsIn := range 4 {
-		next, err := first.as(first.name).Successor(fmt.Sprint("run ", stopsIn), transport.Validity{For: 365 * day})
+		next, err := first.as(first.name).
+			NewSuccessorCA(fmt.Sprint("run ", stopsIn), transport.Validity{For: 365 * day})
 		check(t, err)
 		for step, files := range []map[string][]byte{
 			{server.CASetting: slices.Concat(first.read("ca.pem"), next.Certificate)},

@@ -107,7 +107,7 @@ func newLocalClient(s *command.Session, local connection.File, timeout time.Dura
 	fromFlags, _ := s.ClientOptions() // this may fail for lack of a connection file, which local replaces
 	options := client.Options{
 		Endpoints:   local.Endpoints,
-		CA:          local.Authority(),
+		CA:          local.CACertificates(),
 		Token:       local.Token,
 		Certificate: fromFlags.Certificate,
 		Key:         fromFlags.Key,

@@ -51,9 +51,9 @@ func (login *savedLogin) signIn(s *command.Session, config apiv1.LoginProvider) 
 		return err
 	}
 	login.Provider.TokenURL = c.URLs[oidc.TokenEndpoint]
-	login.Provider.RefreshToken = tokens.Refresh
-	login.Provider.Relayed = c.Relayed
-	if tokens.Refresh == "" {
+	login.Provider.RefreshToken = tokens.RefreshToken
+	login.Provider.Relayed = c.RelayHasWorked
+	if tokens.RefreshToken == "" {
 		s.Note("the identity provider issued no refresh token, " +
 			"so you will have to log in again when this token expires")
 	}
@@ -79,7 +79,7 @@ func runFlows(ctx context.Context, s *command.Session, c *oidc.Client) (oidc.Tok
 	for {
 		attempt.Randomise() // a new state, nonce and PKCE verifier
 		tokens, err := flow(ctx, s, c, attempt)
-		next, retry := c.Retry(attempt, oidc.OAuthCode(err))
+		next, retry := c.NextAttempt(attempt, oidc.OAuthCode(err))
 		switch {
 		case retry:
 			s.Note("trying again with other scopes. %v", err)
@@ -152,7 +152,10 @@ func browserFlow(ctx context.Context, s *command.Session, c *oidc.Client, attemp
 		return oidc.Tokens{}, ctx.Err()
 	case query := <-redirects:
 		if query.Has("error") {
-			return oidc.Tokens{}, oidc.Rejection(cmp.Or(query.Get("error"), "error"), query.Get("error_description"))
+			return oidc.Tokens{}, oidc.RejectionError(
+				cmp.Or(query.Get("error"), "error"),
+				query.Get("error_description"),
+			)
 		}
 		return c.Redeem(ctx, attempt, query.Get("code"))
 	}

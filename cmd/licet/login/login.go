@@ -141,7 +141,7 @@ func parseClusterArg(s *command.Session, argument string) (*savedLogin, error) {
 	case strings.HasPrefix(argument, "licet_"):
 		return nil, s.Usagef("this is a token, not a URL. " +
 			"Other users of this machine may have seen it on the command line, so revoke it")
-	case connection.IsLine(argument):
+	case connection.IsConnectionString(argument):
 		return nil, s.Usagef("this connection string contains a token, which other users of this machine can see on " +
 			"the command line. Save it in a file, and give the file's name")
 	case isFile(argument):
@@ -232,7 +232,12 @@ func (login *savedLogin) connect(s *command.Session) (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	options := client.Options{Endpoints: login.Endpoints, Token: login.Token, CA: login.Authority(), Timeout: timeout}
+	options := client.Options{
+		Endpoints: login.Endpoints,
+		Token:     login.Token,
+		CA:        login.CACertificates(),
+		Timeout:   timeout,
+	}
 	options.Discover = true
 	options.MembersDir = connection.MembersDirectory(s.Getenv)
 	if login.ClientCert != "" {

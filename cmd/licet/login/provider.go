@@ -42,15 +42,15 @@ func (login *savedLogin) providerClient(s *command.Session) *oidc.Client {
 	if err != nil {
 		roots = x509.NewCertPool()
 	}
-	roots.AppendCertsFromPEM(login.Authority())
+	roots.AppendCertsFromPEM(login.CACertificates())
 	c := &oidc.Client{
-		ID:      login.Provider.ClientID,
-		HTTP:    oidc.HTTPClient(roots),
-		Offline: true, // ask for a refresh token that outlasts the browser's session
-		Relayed: login.Provider.Relayed,
+		ID:                 login.Provider.ClientID,
+		HTTP:               oidc.HTTPClient(roots),
+		WantsOfflineAccess: true, // ask for a refresh token that outlasts the browser's session
+		RelayHasWorked:     login.Provider.Relayed,
 	}
 	c.URLs = map[oidc.Endpoint]string{oidc.TokenEndpoint: login.Provider.TokenURL}
-	if c.Relayed {
+	if c.RelayHasWorked {
 		c.Relay = login.relaySender(s)
 	}
 	return c
@@ -77,18 +77,18 @@ func (login *savedLogin) relaySender(s *command.Session) oidc.Sender {
 func (login *savedLogin) exchangeToken(ctx context.Context, s *command.Session, tokens oidc.Tokens) (string, error) {
 	c, err := login.connect(s)
 	if err != nil {
-		return tokens.ID, err
+		return tokens.IDToken, err
 	}
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
 	defer cancel()
-	answer, err := c.CompleteLogin(ctx, apiv1.ProviderTokens{IDToken: tokens.ID, AccessToken: tokens.Access})
+	answer, err := c.CompleteLogin(ctx, apiv1.ProviderTokens{IDToken: tokens.IDToken, AccessToken: tokens.AccessToken})
 	switch code := client.CodeOf(err); {
 	case code == apiv1.CodeRouteNotFound, code == apiv1.CodeUnauthorized:
 		// Earlier releases don't have the route. If the token is invalid, the next request reports that.
-		return tokens.ID, nil
+		return tokens.IDToken, nil
 	case err != nil:
-		return tokens.ID, err
+		return tokens.IDToken, err
 	case answer.Value.Warning != "":
 		return answer.Value.Token, errors.New(answer.Value.Warning)
 	}
@@ -97,7 +97,7 @@ func (login *savedLogin) exchangeToken(ctx context.Context, s *command.Session, 
 
 // checkIDToken fails if the provider has sent no ID token. Every well-formed ID token has an expiry.
 func (login *savedLogin) checkIDToken(t oidc.Tokens) error {
-	if unverifiedClaims(t.ID).Expiry == nil {
+	if unverifiedClaims(t.IDToken).Expiry == nil {
 		return loginNeededError(
 			"the response from %s contains no ID token; licet's client there needs the scope openid",
 			login.Provider.Issuer,
@@ -124,7 +124,7 @@ func (login *savedLogin) refresh(ctx context.Context, s *command.Session) error 
 		return loginNeededError("your login has expired, and %s did not refresh it. %v", login.Provider.Issuer, err)
 	}
 	// The old refresh token is used up, whatever happens next.
-	login.Provider.RefreshToken = tokens.Refresh
+	login.Provider.RefreshToken = tokens.RefreshToken
 	_ = login.save(ctx, login.Path) // if saving fails, this command can still use the new token
 	if err := login.checkIDToken(tokens); err != nil {
 		return err

@@ -53,11 +53,11 @@ func inLab(t *testing.T, test func(*lab)) {
 		const address, token = "127.0.0.1:7001", "the-token-of-the-operator"
 		node := l.startNode(wires)
 		handler, err := api.New(api.Options{
-			Node: server.Node{Node: node, OnLeave: func() {}}, Tokens: []api.Token{api.NewToken("operator", token)},
+			Node: server.Node{Node: node, OnLeave: func() {}}, Tokens: []api.Token{api.NewRootToken("operator", token)},
 			Log: hclog.NewNullLogger(), RequestTimeout: 10 * time.Second,
 		})
 		l.must(nil, err)
-		web := api.Server(handler, api.DefaultTimeouts(10*time.Second), nil)
+		web := api.NewServer(handler, api.DefaultTimeouts(10*time.Second), nil)
 		go func() { _ = web.Serve(wires.Listen(address)) }() // it fails when it is closed
 		t.Cleanup(func() { web.Close() })
 		dial := func(ctx context.Context, _, to string) (net.Conn, error) { return wires.Dial(ctx, "127.0.0.1:1", to) }
@@ -90,14 +90,14 @@ func (l *lab) startNode(wires *network.Network) *cluster.Node {
 	certificates, err := transport.LoadCertificates(files)
 	l.must(nil, err)
 	node, err := cluster.Start(cluster.Options{
-		ID: "lab", Version: "test", DataDir: filepath.Join(dir, "data"), Advertise: address, Expect: 1,
+		ID: "lab", Version: "test", DataDir: filepath.Join(dir, "data"), Advertise: address, ExpectedNodes: 1,
 		HTTPAdvertise: "http://127.0.0.1:7001", Peers: []string{address}, Certificates: certificates,
 		Port:             transport.NewPort(wires.Listen(address), transport.Options{Certificates: certificates}),
 		Dial:             func(ctx context.Context, to string) (net.Conn, error) { return wires.Dial(ctx, address, to) },
 		VendorKeys:       []ed25519.PublicKey{labVendor.Public().(ed25519.PublicKey)},
 		HeartbeatTimeout: 2 * time.Second, ElectionTimeout: 2 * time.Second,
 		SnapshotThreshold: 1 << 20, SnapshotInterval: time.Hour, TrailingLogs: 1024,
-		TrailFileBytes: 1 << 20, TrailTotalBytes: 64 << 20, Queue: 4096, BatchCommands: 512, BatchBytes: 1 << 20,
+		TrailFileBytes: 1 << 20, TrailTotalBytes: 64 << 20, QueueLimit: 4096, BatchCommands: 512, BatchBytes: 1 << 20,
 		RequestTimeout: 10 * time.Second, MaxClockSkew: 5 * time.Second, Log: hclog.NewNullLogger(),
 	})
 	l.must(nil, err)

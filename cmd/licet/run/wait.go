@@ -152,7 +152,7 @@ func (set *seatSet) watchSeat(
 	var ticks <-chan time.Time
 	if set.session.Program.Desktop {
 		request := desktop.Request{Checkout: req.checkout, Endpoints: set.client.Endpoints()}
-		tracker = desktop.Open(set.session.Getenv).Follow(seat, request)
+		tracker = desktop.Open(set.session.Getenv).Track(seat, request)
 		ticks = time.Tick(pollInterval)
 	}
 	defer func() {

@@ -37,7 +37,7 @@ func startAuditExports(
 		}
 		copiers["syslog"] = newAuditCopier(c, "syslog", c.Audit.CopySyslog, receiver, log)
 		// Leave out lease renewals (heartbeats) and repeated denials, unless the configuration asks for them.
-		copiers["syslog"].Folds = !c.Audit.CopySyslogHeartbeats
+		copiers["syslog"].SkipRoutineEntries = !c.Audit.CopySyslogHeartbeats
 	}
 	// The copiers must outlive ctx, because the node writes its last entries during shutdown.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -72,13 +72,13 @@ func awaitCopies(running *sync.WaitGroup) bool {
 func newAuditCopier(c config.Config, name, to string, target export.Target, log hclog.Logger) *export.Copier {
 	return &export.Copier{
 		Dir: auditdir.Directory(c.Node.DataDir), Name: name, Target: target,
-		Failed: func(err error) {
+		OnFailure: func(err error) {
 			log.Warn("the audit trail can't be copied; entries stay in this node's files, "+
 				"and are sent when copying works again", "to", to,
 				"reason", fmt.Sprintf("%.*s", maxLoggedReason, err.Error()))
 		},
-		Recovered: func() { log.Info("copying the audit trail has resumed", "to", to) },
-		Lost: func(from, to uint64) {
+		OnRecovery: func() { log.Info("copying the audit trail has resumed", "to", to) },
+		OnLoss: func(from, to uint64) {
 			log.Error("audit entries were deleted from this node's files before they could be copied; "+
 				"other nodes may still have them", "target", name, "from", from, "to", to)
 		},

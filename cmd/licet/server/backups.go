@@ -72,7 +72,7 @@ func newBackupScheduler(c config.Config, log hclog.Logger) *backupScheduler {
 // awaitBackupPoll sleeps until the next poll, and returns false if ctx ends first. Tests set a short initial delay,
 // which also makes the polls more frequent.
 func awaitBackupPoll(ctx context.Context, initialDelay time.Duration) bool {
-	return pace.Beat(ctx, min(initialDelay, backupPollInterval))
+	return pace.SleepUntilBeat(ctx, min(initialDelay, backupPollInterval))
 }
 
 // start writes backups in the background. stop waits for one that is under way.
@@ -197,7 +197,7 @@ func (b *backupScheduler) writeBackup(
 	if stored, err = backup.Describe(temporary); err != nil {
 		return stored, err
 	}
-	stored.Path = filepath.Join(dir, backup.Name(stored.BackupHeader))
+	stored.Path = filepath.Join(dir, backup.FileName(stored.BackupHeader))
 	if err := atomicfile.Rename(temporary, stored.Path); err != nil {
 		return stored, err
 	}
@@ -228,18 +228,18 @@ func writeAndVerify(path string, node *cluster.Node, v *fsm.View) (err error) {
 func (b *backupScheduler) safeguards() cluster.Safeguards {
 	last := b.last.Load()
 	s := cluster.Safeguards{
-		Backup:       last.Created,
+		LastBackupAt: last.Created,
 		BackupEvery:  b.config.Backup.Every,
-		HasAuthority: b.config.TLS.CaKey != "",
+		HasCAKey:     b.config.TLS.CaKey != "",
 	}
 	if last.failure != nil {
 		s.BackupFault = last.failure.Error()
 	}
 	if copied := b.copier.last.Load(); b.copier.isEnabled() {
-		s.Copies = true
-		s.Copy = copied.CopiedAt
+		s.CopiesEnabled = true
+		s.LastCopyAt = copied.CopiedAt
 		s.CopyFault = copied.failure
 	}
-	s.RecoveryFile, s.RecoveryFileOutdated = recovery.LastWritten(b.config)
+	s.RecoveryFileWrittenAt, s.RecoveryFileOutdated = recovery.LastWritten(b.config)
 	return s
 }

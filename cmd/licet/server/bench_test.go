@@ -167,7 +167,7 @@ func benchCluster(b *testing.B) benchSites {
 		}
 		check(b, pair.Write(files.Certificate, files.Key))
 		list = append(list, startBenchSite(b, cluster.Options{
-			ID: id, DataDir: filepath.Join(dir, id), Advertise: peers[i], Peers: peers, Expect: len(benchNodes),
+			ID: id, DataDir: filepath.Join(dir, id), Advertise: peers[i], Peers: peers, ExpectedNodes: len(benchNodes),
 			VendorKeys: []ed25519.PublicKey{vendor.Public().(ed25519.PublicKey)},
 		}, files, ports[i]))
 	}
@@ -201,15 +201,18 @@ func startBenchSite(b *testing.B, o cluster.Options, files transport.Files, list
 	o.HeartbeatTimeout, o.ElectionTimeout = d.Raft.HeartbeatTimeout, d.Raft.ElectionTimeout
 	o.SnapshotThreshold, o.SnapshotInterval, o.TrailingLogs = d.Raft.SnapshotThreshold, d.Raft.SnapshotInterval, d.Raft.TrailingLogs
 	o.TrailFileBytes, o.TrailTotalBytes = int64(d.Audit.FileBytes), int64(d.Audit.TotalBytes)
-	o.Queue, o.BatchCommands, o.BatchBytes = d.Limits.Queue, d.Limits.BatchCommands, int(d.Limits.BatchBytes)
+	o.QueueLimit, o.BatchCommands, o.BatchBytes = d.Limits.Queue, d.Limits.BatchCommands, int(d.Limits.BatchBytes)
 	o.RequestTimeout, o.MaxClockSkew = d.Limits.RequestTimeout, d.Limits.MaxClockSkew
 	o.Log = hclog.NewNullLogger()
 	s := &benchSite{node: must(cluster.Start(o))}
 	handler := must(
-		api.New(api.Options{Node: Node{Node: s.node}, Tokens: []api.Token{api.NewToken(operatorActor, benchToken)}}))
+		api.New(
+			api.Options{Node: Node{Node: s.node}, Tokens: []api.Token{api.NewRootToken(operatorActor, benchToken)}},
+		),
+	)
 	web := must(net.Listen("tcp", "127.0.0.1:0"))
 	s.url = "http://" + web.Addr().String()
-	server := api.Server(handler, api.DefaultTimeouts(o.RequestTimeout), nil)
+	server := api.NewServer(handler, api.DefaultTimeouts(o.RequestTimeout), nil)
 	go func() { _ = server.Serve(web) }()
 	b.Cleanup(func() {
 		check(b, server.Close())

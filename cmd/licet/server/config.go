@@ -148,9 +148,9 @@ func CertificateFiles(c config.Config) transport.Files {
 		return files
 	}
 	files.Self = &transport.SelfIssue{
-		AuthorityKey: c.TLS.CaKey,
-		Identity:     transport.Identity{Role: transport.RoleNode, Name: c.Node.ID},
-		Hosts:        CertificateHosts(c),
+		AuthorityKeyFile: c.TLS.CaKey,
+		Identity:         transport.Identity{Role: transport.RoleNode, Name: c.Node.ID},
+		Hosts:            CertificateHosts(c),
 	}
 	return files
 }

@@ -23,11 +23,11 @@ func withConsole(
 		return handler
 	}
 	return console.New(console.Options{
-		Basis: func(customer string) uint64 {
-			return node.View().ForCustomer(customer).RecommendationInputs()
+		InputsVersion: func(customer string) uint64 {
+			return node.View().ForCustomer(customer).RecommendationInputsHash()
 		},
 		API:                  handler,
-		Key:                  node.SessionKey,
+		CookieKey:            node.SessionKey,
 		Issuer:               issuer,
 		Stopping:             ctx.Done(),
 		Log:                  log,

@@ -12,9 +12,9 @@ import (
 
 // newNotificationSender creates the sender of this node's notifications. It doesn't connect to anything yet.
 func newNotificationSender(c config.Config, version string) (*notify.Courier, error) {
-	options := notify.Options{Encode: api.EncodeNotice, Agent: "licet/" + version}
+	options := notify.Options{Encode: api.EncodeNotification, UserAgent: "licet/" + version}
 	var err error
-	if options.Authorities, err = readCertPool("webhooks.ca", c.Webhooks.CA); err != nil {
+	if options.WebhookCAs, err = readCertPool("webhooks.ca", c.Webhooks.CA); err != nil {
 		return nil, err
 	}
 	if c.Mail.Server == "" {
@@ -28,7 +28,7 @@ func newNotificationSender(c config.Config, version string) (*notify.Courier, er
 		From:     c.Mail.From,
 		Hello:    c.Mail.Hello,
 	}
-	if mail.Authorities, err = readCertPool("mail.ca", c.Mail.CA); err != nil {
+	if mail.RootCAs, err = readCertPool("mail.ca", c.Mail.CA); err != nil {
 		return nil, err
 	}
 	if c.Mail.OAuthTokenURL != "" {

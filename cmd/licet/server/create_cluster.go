@@ -31,7 +31,7 @@ func (p Process) CreateCluster(
 	}
 	defer func() { err = errors.Join(err, listener.Close()) }()
 	node, err := p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
-		o.Expect = 1
+		o.ExpectedNodes = 1
 		o.Peers = nil
 		o.CreateAfter = discoveryTime
 	})

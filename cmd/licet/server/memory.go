@@ -64,7 +64,7 @@ func tuneGarbageCollector(ctx context.Context) {
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
 	percent := defaultGCPercent
 	var allocatedBefore uint64
-	for pace.Beat(ctx, heapSampleInterval) {
+	for pace.SleepUntilBeat(ctx, heapSampleInterval) {
 		metrics.Read(samples)
 		live := samples[0].Value.Uint64()
 		allocated := samples[1].Value.Uint64()

@@ -32,8 +32,8 @@ type Node struct {
 var _ api.Node = Node{}
 
 // Read implements api.Node.
-func (n Node) Read(ctx context.Context, r api.Read) (*fsm.View, time.Duration, error) {
-	return n.Node.Read(ctx, cluster.Read(r))
+func (n Node) Read(ctx context.Context, r api.ReadConsistency) (*fsm.View, time.Duration, error) {
+	return n.Node.Read(ctx, cluster.Consistency(r))
 }
 
 // SignLicenseKey implements api.Node.
@@ -134,12 +134,16 @@ func (n Node) Restore(
 	backup io.Reader,
 	into, from, actor, requestID string,
 ) (apiv1.Restored, error) {
-	r, err := n.Node.Restore(ctx, backup, cluster.Restore{Into: into, From: from, Actor: actor, RequestID: requestID})
+	r, err := n.Node.Restore(
+		ctx,
+		backup,
+		cluster.RestoreRequest{TargetCluster: into, SourceCluster: from, Actor: actor, RequestID: requestID},
+	)
 	if err != nil {
 		return apiv1.Restored{}, err
 	}
 	return apiv1.Restored{
 		Cluster: r.Cluster, Node: r.Node, Created: r.Created, Index: r.Index, Digest: r.Digest,
-		NowIndex: r.Now.Index(), NowDigest: r.Now.Digest().String(),
+		NowIndex: r.View.Index(), NowDigest: r.View.Digest().String(),
 	}, nil
 }

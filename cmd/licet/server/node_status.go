@@ -32,7 +32,7 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 			AppliedIndex:  s.View.Index(),
 			SnapshotIndex: s.SnapshotIndex,
 		},
-		Queue: apiv1.Queue{Waiting: s.Waiting, Limit: s.QueueLimit},
+		Queue: apiv1.Queue{Waiting: s.QueuedWrites, Limit: s.QueueLimit},
 		State: apiv1.StateSummary{
 			Index:        s.View.Index(),
 			Term:         s.View.Term(),
@@ -44,10 +44,10 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 	}
 	status.Clock = clockStatus(s.Clock)
 	status.TimeAheadMs = s.TimeAhead.Milliseconds() // of the cluster's time, compared with this node's clock
-	status.LostData = s.Lost
+	status.LostData = s.DataLost
 	status.QuorumLost = s.QuorumLost
 	status.Erased = n.Erased() // the index of the last erasure of personal data that is complete on this disk
-	if setback := s.View.Setback(); setback != nil {
+	if setback := s.View.DataRollback(); setback != nil {
 		// The cluster has gone back to an older copy of its data.
 		at := time.UnixMilli(setback.WallMs).UTC()
 		status.SetBack = &at
@@ -59,7 +59,7 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 	status.AloneSeconds = uint64(s.IsolatedFor.Seconds())
 	status.Riding = n.gracePeriodSites()
 	if s.Role != cluster.Leader {
-		sinceLeaderContact := s.Age.Milliseconds()
+		sinceLeaderContact := s.SinceLeaderContact.Milliseconds()
 		status.Consensus.LastContactMs = &sinceLeaderContact
 	}
 	return status
@@ -81,8 +81,8 @@ func (n Node) gracePeriodSites() *[]apiv1.RidingSite {
 			Revoked: site.Revoked,
 			Until:   time.UnixMilli(site.UntilMs).UTC(),
 			Here:    thisNodeIsIsolated,
-			Gone:    site.Gone,
-			Running: site.Running,
+			Gone:    site.HomeNodesGone,
+			Running: site.HasRunningHomeNode,
 		}
 	}
 	return &list
@@ -95,14 +95,14 @@ func (n Node) addVitals(status *apiv1.NodeStatus) {
 		status.Disk = &apiv1.DiskSpace{FreeBytes: vitals.Disk.Free, SizeBytes: vitals.Disk.Size}
 	}
 	// Reach compares how much history the node expects to keep with how much it should keep.
-	if retention := vitals.Reach; retention != nil {
+	if retention := vitals.TrailRetention; retention != nil {
 		status.History = &apiv1.HistoryReach{
-			ReachDays:  uint64(retention.Expected.Hours() / 24),
+			ReachDays:  uint64(retention.ExpectedSpan.Hours() / 24),
 			WantedDays: uint64(retention.Wanted.Hours() / 24),
 		}
-		status.History.KeepsRenewals = !retention.Folds // folding drops renewals from old audit files
-		if !retention.Since.IsZero() {
-			status.History.Since = &retention.Since
+		status.History.KeepsRenewals = !retention.DropsHeartbeats // folding drops renewals from old audit files
+		if !retention.OldestEntryTime.IsZero() {
+			status.History.Since = &retention.OldestEntryTime
 		}
 	}
 	expiry := vitals.CertificateEnds.UTC()
@@ -114,13 +114,13 @@ func (n Node) addVitals(status *apiv1.NodeStatus) {
 
 // clockStatus converts the result of comparing the nodes' clocks. It returns nil before the first comparison.
 func clockStatus(s cluster.ClockStatus) *apiv1.ClockStatus {
-	if s.Others == nil {
+	if s.Offsets == nil {
 		return nil
 	}
-	worstNode, worstOffset := s.Worst()
+	worstNode, worstOffset := s.LargestOffset()
 	c := &apiv1.ClockStatus{
 		Believed: s.Fault == nil,
-		LimitMs:  s.Limit.Milliseconds(),
+		LimitMs:  s.MaxSkew.Milliseconds(),
 		AgeMs:    s.Age.Milliseconds(),
 		Worst:    worstNode,
 		WorstMs:  worstOffset.Milliseconds(),
@@ -166,13 +166,13 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 			Replica:    m.Replica,
 			Leader:     m.Leader,
 			Healthy:    isHealthyMember(m),
-			Miscounted: strings.Join(m.Miscounted, ", "),
+			Miscounted: strings.Join(m.WrongCounts, ", "),
 		}
 		if m.Leader {
 			list.Leader = m.ID
 		}
 		if m.Reachable {
-			contact := max(0, m.Contact.Milliseconds())
+			contact := max(0, m.SinceLeaderContact.Milliseconds())
 			offset := m.ClockDifference.Milliseconds()
 			member.Index = &m.LastIndex
 			member.LastContactMs = &contact
@@ -191,8 +191,8 @@ func isHealthyMember(m cluster.Member) bool {
 	if m.HealthyElsewhere {
 		return true // only this node's link to the member is broken, and other nodes report it as healthy
 	}
-	recentContact := m.Contact >= 0 && m.Contact < unhealthyAfter // negative means never
-	return m.Reachable && !m.Differs && (m.Leader || recentContact)
+	recentContact := m.SinceLeaderContact >= 0 && m.SinceLeaderContact < unhealthyAfter // negative means never
+	return m.Reachable && !m.HasDiverged && (m.Leader || recentContact)
 }
 
 // addMaintenanceStatus fills in what a member says about its certificates, backups, links, gossip and last upgrade.
@@ -206,15 +206,15 @@ func addMaintenanceStatus(member *apiv1.Member, m cluster.Member) {
 	member.CertificateEnds = optional(m.CertificateEnds)
 	if s := m.Safeguards; s != nil {
 		member.Safeguards = &apiv1.Safeguards{
-			Backup:               optional(s.Backup),
+			Backup:               optional(s.LastBackupAt),
 			BackupEverySeconds:   uint64(s.BackupEvery.Seconds()),
 			BackupFault:          s.BackupFault,
-			Copies:               s.Copies,
-			Copy:                 optional(s.Copy),
+			Copies:               s.CopiesEnabled,
+			Copy:                 optional(s.LastCopyAt),
 			CopyFault:            s.CopyFault,
-			RecoveryFile:         optional(s.RecoveryFile),
+			RecoveryFile:         optional(s.RecoveryFileWrittenAt),
 			RecoveryFileOutdated: s.RecoveryFileOutdated,
-			HasAuthority:         s.HasAuthority,
+			HasAuthority:         s.HasCAKey,
 		}
 	}
 	if links := m.Links; links != nil {
@@ -224,7 +224,7 @@ func addMaintenanceStatus(member *apiv1.Member, m cluster.Member) {
 		member.Gossip = &apiv1.MemberGossip{Address: g.Address, NoTCP: g.NoTcp, NoUDP: g.NoUdp}
 	}
 	if r := m.Rollback; r != nil {
-		member.Rollback = &apiv1.Rollback{Version: r.Version, ClosedBy: r.ClosedBy, Closed: optional(r.Closed)}
+		member.Rollback = &apiv1.Rollback{Version: r.Version, ClosedBy: r.Blocker, Closed: optional(r.BlockedAt)}
 	}
 }
 
@@ -232,19 +232,19 @@ func addMaintenanceStatus(member *apiv1.Member, m cluster.Member) {
 func (n Node) Sample() metrics.Sample {
 	sample := n.Node.Sample()
 	if b := n.backups; b != nil {
-		sample.Backup = b.last.Load().Created
-		sample.BackupEvery = b.config.Backup.Every
-		sample.BackupCopy = b.copier.last.Load().CopiedAt
+		sample.LastBackupAt = b.last.Load().Created
+		sample.BackupInterval = b.config.Backup.Every
+		sample.LastBackupCopyAt = b.copier.last.Load().CopiedAt
 		sample.CopiesBackups = b.copier.isEnabled()
 	}
 	for target, auditExporter := range n.AuditCopiers {
-		if sample.Copies == nil {
-			sample.Copies = make(map[string]metrics.Copy)
+		if sample.AuditCopies == nil {
+			sample.AuditCopies = make(map[string]metrics.Copy)
 		}
-		sample.Copies[target] = metrics.Copy(auditExporter.Progress())
+		sample.AuditCopies[target] = metrics.Copy(auditExporter.Progress())
 	}
 	if ends := n.apiCertificateExpiry(); !ends.IsZero() {
-		sample.Certificates["http"] = ends
+		sample.CertificateExpiries["http"] = ends
 	}
 	return sample
 }

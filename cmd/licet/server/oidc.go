@@ -34,7 +34,7 @@ func newIssuer(c config.OIDC, loginKey func() ([]byte, error), log hclog.Logger)
 // withIssuer lets the API use an issuer, if there is one.
 func withIssuer(o api.Options, i *oidc.Issuer) api.Options {
 	if i != nil {
-		o.Issued = i.Principal
+		o.VerifyOIDCToken = i.Principal
 		o.SignIns = i
 		o.LoginProvider.Relays = i.Relays()
 	}
@@ -44,20 +44,20 @@ func withIssuer(o api.Options, i *oidc.Issuer) api.Options {
 // issuerOptions converts the oidc settings. It reads the files that they refer to, and parses the role mappings.
 func issuerOptions(c config.OIDC) (oidc.Options, error) {
 	options := oidc.Options{
-		Name:        c.Issuer,
-		Audience:    c.Audience,
-		LoginClient: c.LoginClientID,
-		Claim:       c.GroupClaim,
-		UserClaim:   c.UserClaim,
+		IssuerURL:     c.Issuer,
+		Audience:      c.Audience,
+		LoginClientID: c.LoginClientID,
+		GroupClaim:    c.GroupClaim,
+		UserClaim:     c.UserClaim,
 	}
 	var err error
 	if c.ClientSecretFile != "" {
 		const minBytes = 1
-		if options.Secret, err = ReadSecret("oidc.client_secret_file", c.ClientSecretFile, minBytes); err != nil {
+		if options.ClientSecret, err = ReadSecret("oidc.client_secret_file", c.ClientSecretFile, minBytes); err != nil {
 			return options, err
 		}
 	}
-	if options.Authorities, err = readCertPool("oidc.ca", c.CA); err != nil {
+	if options.RootCAs, err = readCertPool("oidc.ca", c.CA); err != nil {
 		return options, err
 	}
 	for _, text := range c.Roles {

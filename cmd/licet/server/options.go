@@ -23,8 +23,8 @@ func nodeOptions(c config.Config, log hclog.Logger) (cluster.Options, error) {
 		DataDir:           c.Node.DataDir,
 		Advertise:         c.Node.Advertise.String(),
 		HTTPAdvertise:     c.HTTP.Advertise,
-		Expect:            c.Cluster.Expect,
-		Peers:             Addresses(c.Cluster.Peers),
+		ExpectedNodes:     c.Cluster.Expect,
+		Peers:             AddressStrings(c.Cluster.Peers),
 		CreateAfter:       cluster.DefaultCreateAfter,
 		HeartbeatTimeout:  c.Raft.HeartbeatTimeout,
 		ElectionTimeout:   c.Raft.ElectionTimeout,
@@ -33,7 +33,7 @@ func nodeOptions(c config.Config, log hclog.Logger) (cluster.Options, error) {
 		TrailingLogs:      c.Raft.TrailingLogs,
 		TrailFileBytes:    int64(c.Audit.FileBytes),
 		TrailTotalBytes:   int64(c.Audit.TotalBytes),
-		Queue:             c.Limits.Queue,
+		QueueLimit:        c.Limits.Queue,
 		BatchCommands:     c.Limits.BatchCommands,
 		BatchBytes:        int(c.Limits.BatchBytes),
 		RequestTimeout:    c.Limits.RequestTimeout,
@@ -43,7 +43,7 @@ func nodeOptions(c config.Config, log hclog.Logger) (cluster.Options, error) {
 		Gossip: &cluster.Gossip{
 			Listen:    c.Gossip.Listen.String(),
 			Advertise: c.Gossip.Advertise.String(),
-			Seeds:     Addresses(c.Cluster.GossipSeeds),
+			Seeds:     AddressStrings(c.Cluster.GossipSeeds),
 		},
 		Log: log,
 	}
@@ -100,8 +100,8 @@ func readGossipKeyFile(file string) ([]byte, error) {
 	return key, nil
 }
 
-// Addresses converts configured addresses to strings.
-func Addresses(list []config.HostPort) []string {
+// AddressStrings converts configured addresses to strings.
+func AddressStrings(list []config.HostPort) []string {
 	texts := make([]string, len(list))
 	for i, a := range list {
 		texts[i] = a.String()
@@ -127,7 +127,7 @@ func readTokens(a config.Auth) ([]api.Token, error) {
 	if err != nil {
 		return nil, err
 	}
-	tokens := []api.Token{api.NewToken(operatorActor, token)}
+	tokens := []api.Token{api.NewRootToken(operatorActor, token)}
 	if a.MetricsTokenFile == "" {
 		return tokens, nil
 	}

@@ -101,7 +101,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 		o.Metrics = meter
 		o.Tracer = traces.tracer()
 		o.Safeguards = backups.safeguards
-		o.Files = secrets
+		o.SecretFiles = secrets
 		o.CertificateEnds = func() time.Time { return earliestExpiry(allCertificates) }
 	})
 	if err != nil {
@@ -142,7 +142,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	defer stopReloads()
 	log.Info("started", "version", p.Version, "http", c.HTTP.Advertise, "address", c.Node.Advertise)
 	rootHandler := withConsole(ctx, c, handler, node, certificates, issuer, log.Named("console"))
-	server := api.Server(rootHandler, api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http"))
+	server := api.NewServer(rootHandler, api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http"))
 	return serveUntilStopped(ctx, node, listener, handler, server, log)
 }
 
@@ -225,14 +225,14 @@ func (p Process) startNode(
 	var started atomic.Pointer[cluster.Node]
 	port := transport.NewPort(listener, transport.Options{
 		Certificates: certificates,
-		Rejected:     cluster.NewRefusals(log.Named("port")).Add,
+		OnRejected:   cluster.NewRefusals(log.Named("port")).LogIncoming,
 		Welcome:      newJoinHandler(c, &started),
 	})
 	options.Port = port
 	options.Certificates = certificates
 	options.Clock = p.Clock
 	options.Version = p.Version
-	options.Deliver = courier.Deliver
+	options.DeliverNotification = courier.Deliver
 	customise(&options)
 	node, err := cluster.Start(options)
 	started.Store(node)
@@ -305,24 +305,24 @@ func apiOptions(
 	meter *metrics.Metrics, tracer trace.Tracer, log hclog.Logger,
 ) api.Options {
 	return api.Options{
-		Node:      node,
-		Tokens:    tokens,
-		Certified: certificatePrincipal,
-		Meter:     meter,
-		Tracer:    tracer,
-		PublicURL: c.HTTP.PublicURL,
-		Authority: func() []byte { return apiCAPEM(c) },
+		Node:              node,
+		Tokens:            tokens,
+		VerifyCertificate: certificatePrincipal,
+		Meter:             meter,
+		Tracer:            tracer,
+		PublicURL:         c.HTTP.PublicURL,
+		CACertificate:     func() []byte { return apiCAPEM(c) },
 		LoginProvider: apiv1.LoginProvider{
 			Issuer:   c.OIDC.Issuer,
 			ClientID: cmp.Or(c.OIDC.LoginClientID, c.OIDC.Audience),
 		},
-		Log:            log.Named("api"),
-		MaxBody:        int64(c.Limits.BodyBytes),
-		RequestTimeout: c.Limits.RequestTimeout,
-		Rates:          ratesOf(c.Limits),
-		MaxWaits:       c.Limits.Waits,
-		MaxWaitsEach:   c.Limits.WaitsEach,
-		Profiling:      c.HTTP.Profiling,
-		TrustedProxies: c.HTTP.TrustedProxies,
+		Log:               log.Named("api"),
+		MaxBody:           int64(c.Limits.BodyBytes),
+		RequestTimeout:    c.Limits.RequestTimeout,
+		Rates:             ratesOf(c.Limits),
+		MaxWaits:          c.Limits.Waits,
+		MaxWaitsPerCaller: c.Limits.WaitsEach,
+		Profiling:         c.HTTP.Profiling,
+		TrustedProxies:    c.HTTP.TrustedProxies,
 	}
 }

@@ -31,7 +31,7 @@ func (r *configReloader) Reload() error {
 	if err != nil {
 		return err
 	}
-	reloaded, needRestart := config.Changed(r.current, next)
+	reloaded, needRestart := config.ChangedKeys(r.current, next)
 	if len(needRestart) > 0 {
 		r.log.Warn("configuration changes need a restart to take effect", "keys", strings.Join(needRestart, ", "))
 	}
@@ -74,9 +74,9 @@ func mergeReloadable(current, next config.Config) config.Config {
 
 func ratesOf(l config.Limits) api.Rates {
 	return api.Rates{
-		Principal: api.Rate{PerSecond: l.RatePrincipal, Burst: l.RatePrincipalBurst},
-		Address:   api.Rate{PerSecond: l.RateAddress, Burst: l.RateAddressBurst},
-		Unknown:   api.Rate{PerSecond: l.RateUnknown, Burst: l.RateUnknownBurst},
+		Principal:       api.Rate{PerSecond: l.RatePrincipal, Burst: l.RatePrincipalBurst},
+		Address:         api.Rate{PerSecond: l.RateAddress, Burst: l.RateAddressBurst},
+		Unauthenticated: api.Rate{PerSecond: l.RateUnknown, Burst: l.RateUnknownBurst},
 
 		WritesPerSeat: l.WritesPerSeat,
 	}

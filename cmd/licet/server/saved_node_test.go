@@ -62,7 +62,7 @@ func readNode(t *testing.T, c config.Config) string {
 	add(readPassword("mail.password_file", c.Mail.PasswordFile))
 	add(ReadSecret("mail.oauth_secret_file", c.Mail.OAuthSecretFile, 1))
 	signsIn, err := issuerOptions(c.OIDC)
-	all = append(all, signsIn.Secret)
+	all = append(all, signsIn.ClientSecret)
 	add(nil, err)
 	_, err = newSyslog(c)
 	add(nil, err)

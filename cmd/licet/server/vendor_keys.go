@@ -18,7 +18,7 @@ func warnOfUnknownVendorKeys(ctx context.Context, node Node, files []string, log
 	defer tick.Stop()
 	for len(unknownKeyFiles(node.View(), files)) > 0 {
 		// The local view may be behind, so confirm with an up-to-date read.
-		v, _, err := node.Read(ctx, api.Read{})
+		v, _, err := node.Read(ctx, api.ReadConsistency{})
 		if err == nil && v.ClusterID() != "" {
 			for _, file := range unknownKeyFiles(v, files) {
 				const next = "add a new vendor with `licet vendors add`, " +

@@ -34,9 +34,13 @@ func writeAndReadDayRecord(dir string) error {
 	sampleEnd := time.Date(2026, 3, 5, 1, 0, 0, 0, time.UTC)
 	const lastEntry = 24
 
-	source := report.Source{Path: dir, Last: lastEntry, Now: sampleEnd, Yield: func(int) error { return nil }}
+	source := report.Source{Path: dir, LastSeq: lastEntry, Now: sampleEnd, OnProgress: func(int) error { return nil }}
 	writeErr := report.UpdateDayRecords(source)
-	question := report.Question{Kind: "seat-hours", By: "user", Span: core.Span{From: day, To: day.AddDate(0, 0, 1)}}
+	question := report.Question{
+		Kind:    "seat-hours",
+		GroupBy: "user",
+		Span:    core.Span{From: day, To: day.AddDate(0, 0, 1)},
+	}
 	_, readErr := source.Answer(question)
 	return errors.Join(writeErr, readErr)
 }

@@ -22,7 +22,7 @@ const (
 	// maxCheckpointBytes bounds each of the two files. It is enough for about 2,500 checkpoints.
 	maxCheckpointBytes = 1 << 20
 	// MaxExternalCheckpointBytes bounds a file of checkpoints that was kept elsewhere, in bytes.
-	MaxCheckpointFile = 16 << 20
+	MaxExternalCheckpointBytes = 16 << 20
 )
 
 // AppendCheckpoint adds a signed checkpoint to a directory, and syncs it to disk.

@@ -191,11 +191,11 @@ func ListExcess(options Options) (list, damaged []File, excess int, err error) {
 	defer replaceMu.Unlock()
 	list, damaged, err = ListFiles(options.Dir)
 	all := slices.Concat(damaged, list)
-	total := options.FileBytes // room for the new file
+	total := options.MaxFileBytes // room for the new file
 	for _, f := range all {
 		total += f.Size()
 	}
-	for excess < len(all) && total > options.TotalBytes {
+	for excess < len(all) && total > options.MaxTotalBytes {
 		total -= all[excess].Size()
 		excess++
 	}

@@ -18,17 +18,17 @@ type Options struct {
 	// Node is the node that owns the files.
 	Node string
 	// MaxFileBytes is the size at which a file is followed by the next one; MaxTotalBytes bounds all files together.
-	FileBytes, TotalBytes int64
-	// Key returns the key that signs entries whose names were erased before they were written.
-	Key func(*fsm.View) ed25519.PrivateKey
-	// Seal signs packed files. If it is nil, nothing is packed.
-	Seal SignPackFunc
-	// Removed is called with the last entry of the files that were deleted to stay within MaxTotalBytes.
-	Removed func(upTo uint64)
-	// Broken is called when earlier entries no longer show who holds seats: with the last entry of a gap in the trail,
-	// and with the entry that records the restore of a backup.
-	Broken func(seq uint64)
+	MaxFileBytes, MaxTotalBytes int64
+	// ErasureKey returns the key that signs entries whose names were erased before they were written.
+	ErasureKey func(*fsm.View) ed25519.PrivateKey
+	// SignPack signs packed files. If it is nil, nothing is packed.
+	SignPack SignPackFunc
+	// OnDeleted is called with the last entry of the files that were deleted to stay within MaxTotalBytes.
+	OnDeleted func(upTo uint64)
+	// OnDiscontinuity is called when earlier entries no longer show who holds seats: with the last entry of a gap in
+	// the trail, and with the entry that records the restore of a backup.
+	OnDiscontinuity func(seq uint64)
 }
 
 // MaxUnpackedBytes returns how much space closed files may take before they are packed early.
-func (o Options) MaxUnpackedBytes() int64 { return o.TotalBytes / 8 }
+func (o Options) MaxUnpackedBytes() int64 { return o.MaxTotalBytes / 8 }

@@ -6,10 +6,10 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// LastBefore returns the last entry before the time ms, among the entries numbered up to upTo, or nil if there is
+// LastEntryBefore returns the last entry before the time ms, among the entries numbered up to upTo, or nil if there is
 // none. It corrects the entries' times for the occasions on which the cluster's clock was set back. The corrected times
 // never decrease, which allows a binary search.
-func LastBefore(
+func LastEntryBefore(
 	ms int64, upTo uint64, setbacks base.ClockSetbacks, read func(after uint64, limit int) ([]*trail.Write, error),
 ) (last *trail.Write, err error) {
 	// The entries that remain to be searched have numbers above low, up to and including high.

@@ -62,9 +62,9 @@ func Walk(dir string, after uint64, visit func(w *trail.Write, hashBefore *audit
 	return nil
 }
 
-// Follow is like Walk, for a node's own trail. It takes entries from a view of the state if the view still has them,
-// which saves reading and decoding them. view may be nil.
-func Follow(dir string, view *fsm.View, after uint64, visit func(*trail.Write) bool) error {
+// WalkWithView is like Walk, for a node's own trail. It takes entries from a view of the state if the view still has
+// them, which saves reading and decoding them. view may be nil.
+func WalkWithView(dir string, view *fsm.View, after uint64, visit func(*trail.Write) bool) error {
 	for view != nil && view.OldestWrite() <= after+1 {
 		entries := view.WritesAfter(after, ViewBatchEntries)
 		if len(entries) == 0 {
@@ -140,10 +140,10 @@ func (w *walker) visitEntry(entry *trail.Write, hashBefore *auditfile.Hash) {
 	if entry.FirstSeq() <= w.afterSeq {
 		// Fold.Rows counts the folded entries. The hash chain is stored only after the last of them (Fold.Before), so
 		// it is unknown if the shortened range still includes any.
-		entry.Fold.Rows = entry.Seq - w.afterSeq - 1
+		entry.Fold.OmittedRows = entry.Seq - w.afterSeq - 1
 		hashBefore = nil
-		if entry.Fold.Rows == 0 {
-			hashBefore = &entry.Fold.Before
+		if entry.Fold.OmittedRows == 0 {
+			hashBefore = &entry.Fold.PreviousChain
 		}
 	}
 	w.done = !w.visit(entry, hashBefore)

@@ -15,7 +15,7 @@ import (
 // Long files are searched by halves.
 func TestRowsOfALongFile(t *testing.T) {
 	h, o := audittest.NewHistory(t), audittest.SmallFileOptions(t.TempDir())
-	o.FileBytes = 1 << 30
+	o.MaxFileBytes = 1 << 30
 	v := h.AddDenials(1999)
 	audittest.WriteView(t, o, v)
 	if list := audittest.FileNames(t, o.Dir); len(list) != 1 {
@@ -47,7 +47,7 @@ func TestFollowJoinsViewAndFiles(t *testing.T) {
 	follow := func(dir string, v *fsm.View, after, until uint64) {
 		t.Helper()
 		var got, want []uint64
-		err := auditdir.Follow(dir, v, after, func(w *trail.Write) bool {
+		err := auditdir.WalkWithView(dir, v, after, func(w *trail.Write) bool {
 			got = append(got, w.Seq)
 			return w.Seq < until
 		})

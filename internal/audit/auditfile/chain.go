@@ -10,7 +10,7 @@ import (
 // ChainChecker verifies the hash chain of the audit trail, one line at a time. Each entry stores a hash of its own
 // content and of the previous entry's hash.
 type ChainChecker struct {
-	Next uint64
+	NextSeq uint64
 	// LastHash is the hash of the entry before NextSeq. It is valid only if LastHashKnown is set.
 	LastHash      Hash
 	LastHashKnown bool
@@ -20,11 +20,11 @@ type ChainChecker struct {
 func (c *ChainChecker) Advance(entry *trail.Write) bool {
 	if entry.FirstSeq() < entry.Seq {
 		// Compaction dropped the preceding entries, and recorded in Fold the hash that they ended with.
-		c.LastHash = entry.Fold.Before
+		c.LastHash = entry.Fold.PreviousChain
 		c.LastHashKnown = true
 	}
 	matches := !c.LastHashKnown || trail.NextChain(c.LastHash, entry.Proto()) == entry.Chain
-	c.Next = entry.Seq + 1
+	c.NextSeq = entry.Seq + 1
 	c.LastHash = entry.Chain
 	c.LastHashKnown = true
 	return matches
@@ -32,7 +32,7 @@ func (c *ChainChecker) Advance(entry *trail.Write) bool {
 
 // SkipGap advances past a range of entries that the trail records as missing.
 func (c *ChainChecker) SkipGap(gap *Gap) {
-	c.Next = gap.To + 1
+	c.NextSeq = gap.To + 1
 	c.LastHashKnown = gap.HashAfter != nil
 	if c.LastHashKnown {
 		c.LastHash = *gap.HashAfter
@@ -52,14 +52,18 @@ func (c *ChainChecker) AdvanceLine(scanner *LineScanner, record Record, err erro
 	case isHeader != isFirstLine:
 		return errors.New("the header is missing, or is not on the first line")
 	case isHeader:
-		if record.Header.FirstSeq != c.Next {
+		if record.Header.FirstSeq != c.NextSeq {
 			return fmt.Errorf("the header belongs to a file that starts with entry %d", record.Header.FirstSeq)
 		}
 		c.LastHash = Hash(record.Header.HashBefore)
 		c.LastHashKnown = true
 	case record.Gap != nil:
-		if record.Gap.From != c.Next {
-			return fmt.Errorf("found a gap starting at entry %d where entry %d was expected", record.Gap.From, c.Next)
+		if record.Gap.From != c.NextSeq {
+			return fmt.Errorf(
+				"found a gap starting at entry %d where entry %d was expected",
+				record.Gap.From,
+				c.NextSeq,
+			)
 		}
 		c.SkipGap(record.Gap)
 	default:
@@ -70,8 +74,8 @@ func (c *ChainChecker) AdvanceLine(scanner *LineScanner, record Record, err erro
 
 // advancePlainEntry checks an entry of a file that has not been compacted, and advances past it.
 func (c *ChainChecker) advancePlainEntry(entry *trail.Write) error {
-	if entry.Seq != c.Next {
-		return fmt.Errorf("found entry %d where entry %d was expected", entry.Seq, c.Next)
+	if entry.Seq != c.NextSeq {
+		return fmt.Errorf("found entry %d where entry %d was expected", entry.Seq, c.NextSeq)
 	}
 	claimsCompaction := entry.Fold != nil
 	if claimsCompaction || !c.Advance(entry) {

@@ -100,9 +100,9 @@ func copyFoldFields(entry *trail.Write, fields *entryLine) error {
 	if fields.FoldedEntries == 0 && fields.FoldedRepeats == 0 {
 		return nil
 	}
-	entry.Fold = &trail.Fold{Rows: fields.FoldedEntries, Repeats: fields.FoldedRepeats}
+	entry.Fold = &trail.Fold{OmittedRows: fields.FoldedEntries, Repeats: fields.FoldedRepeats}
 	if hasHash {
-		entry.Fold.Before = *fields.LastFoldedHash
+		entry.Fold.PreviousChain = *fields.LastFoldedHash
 	}
 	return nil
 }

@@ -19,8 +19,8 @@ import (
 type ExportEncoder struct {
 	// Node is the node that the entries come from.
 	Node string
-	// Next is the number of the expected entry, or 0 if any entry may come next.
-	Next uint64
+	// NextSeq is the number of the expected entry, or 0 if any entry may come next.
+	NextSeq uint64
 }
 
 // AppendHeader appends the first line of a file. It has the first entry's number and the chain before that entry, so
@@ -35,10 +35,10 @@ func (c *ExportEncoder) AppendHeader(b []byte, first uint64, hashBefore Hash) []
 // AppendEntry appends the line of an entry, preceded by a gap record if entries are missing. hashBefore is the chain
 // hash before entry.FirstSeq(), or nil if it is not known.
 func (c *ExportEncoder) AppendEntry(b []byte, entry *trail.Write, hashBefore *Hash) ([]byte, error) {
-	if c.Next != 0 && entry.FirstSeq() > c.Next {
-		b = AppendGap(b, Gap{From: c.Next, To: entry.FirstSeq() - 1, HashAfter: hashBefore})
+	if c.NextSeq != 0 && entry.FirstSeq() > c.NextSeq {
+		b = AppendGap(b, Gap{From: c.NextSeq, To: entry.FirstSeq() - 1, HashAfter: hashBefore})
 	}
-	c.Next = entry.Seq + 1
+	c.NextSeq = entry.Seq + 1
 	return appendExportLine(b, entry, subject.Of, nil)
 }
 
@@ -67,7 +67,7 @@ func appendExportLine(
 	fields.FoldedEntries = entry.Seq - entry.FirstSeq()
 	fields.FoldedRepeats = entry.Occurrences() - 1
 	if fields.FoldedEntries > 0 {
-		fields.LastFoldedHash = (*HexHash)(&entry.Fold.Before)
+		fields.LastFoldedHash = (*HexHash)(&entry.Fold.PreviousChain)
 	}
 	fields.Subject, err = subjectOf(entry)
 	if errors.Is(err, store.ErrUnknown) {

@@ -281,11 +281,11 @@ func (e packedRecord) decode() (record Record, err error) {
 		if record.Entry, err = DecodeEntry(e.data); err != nil {
 			return record, err
 		}
-		if e.fold.Rows > 0 || e.fold.Repeats > 0 {
+		if e.fold.OmittedRows > 0 || e.fold.Repeats > 0 {
 			record.Entry.Fold = new(e.fold)
 		}
 		// fold.Rows counts the entries that were dropped before this one, so it must be below the entry's number.
-		if e.fold.Rows >= record.Entry.Seq {
+		if e.fold.OmittedRows >= record.Entry.Seq {
 			return record, ErrDamaged
 		}
 		return record, nil
@@ -306,10 +306,10 @@ func (r *recordParser) next() (record packedRecord) {
 	switch record.tag {
 	case tagGap: // a gap has only its data
 	case tagEntry:
-		record.fold.Rows = r.readVarint()
+		record.fold.OmittedRows = r.readVarint()
 		record.fold.Repeats = r.readVarint()
-		if record.fold.Rows > 0 {
-			copy(record.fold.Before[:], r.readBytes(sha256.Size))
+		if record.fold.OmittedRows > 0 {
+			copy(record.fold.PreviousChain[:], r.readBytes(sha256.Size))
 		}
 	default:
 		r.rest = nil // an unknown tag: the next read sets truncated

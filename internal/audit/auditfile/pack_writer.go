@@ -64,7 +64,7 @@ func (p *PackWriter) appendEntry(entry *trail.Write) {
 	p.blockData = protowire.AppendVarint(p.blockData, repeats)
 	if entry.FirstSeq() < entry.Seq {
 		// Store the value of the hash chain after the last dropped entry.
-		p.blockData = append(p.blockData, entry.Fold.Before[:]...)
+		p.blockData = append(p.blockData, entry.Fold.PreviousChain[:]...)
 	}
 	p.blockData = protowire.AppendBytes(p.blockData, p.entryEncoder.Encode(entry))
 	p.blockTerms.add(entry)

@@ -60,7 +60,7 @@ func (x *Index) Update(dir string, view *fsm.View, upTo uint64, yield func() err
 	}
 	var owners func(pool string) (customer string)
 	if view != nil {
-		owners = view.OwnerOfName
+		owners = view.OwnerOfPoolName
 	}
 	// The list of requesters needs the pools' current owners before the indexing, and the new position afterwards.
 	x.requesters.setProgress(x.lastIndexedSeq, owners)
@@ -74,7 +74,7 @@ func (x *Index) indexPlainFiles(
 ) error {
 	var yieldErr error
 	after := max(x.lastIndexedSeq, plain[0].FirstSeq-1)
-	err := auditdir.Follow(dir, view, after, func(entry *trail.Write) bool {
+	err := auditdir.WalkWithView(dir, view, after, func(entry *trail.Write) bool {
 		previousSeq := max(after, x.lastIndexedSeq) // addTerms advances x.lastIndexedSeq
 		x.requesters.recordGap(previousSeq, entry)
 		// Keep the file that holds this entry at plain[0].
@@ -95,7 +95,7 @@ func (x *Index) addRequesterAndSize(entry *trail.Write, file auditdir.File) {
 	if fold.IsHeartbeatCached(entry, x.Outcomes) {
 		return
 	}
-	outcome, _ := x.Outcomes.Of(entry) // an entry that can't be read is not a repeat, and names nobody
+	outcome, _ := x.Outcomes.OutcomeOf(entry) // an entry that can't be read is not a repeat, and names nobody
 	x.requesters.addEntry(entry, outcome)
 	if !x.repeats.TrackRepeat(entry, outcome) {
 		x.packedSizeEstimates[file.FirstSeq] += estimatePackedBytes(entry)

@@ -18,7 +18,7 @@ import (
 
 func TestSearchesReadLittle(t *testing.T) {
 	h, o := audittest.NewHistory(t), audittest.SmallFileOptions(t.TempDir())
-	o.FileBytes, o.TotalBytes = 1<<20, 1<<30
+	o.MaxFileBytes, o.MaxTotalBytes = 1<<20, 1<<30
 	var index auditindex.Index
 	for range 4 {
 		v := h.AddDenials(1300)
@@ -39,10 +39,11 @@ func TestSearchesReadLittle(t *testing.T) {
 		}
 	}
 	read := 0
-	w, err := auditdir.LastBefore(rows[4321].WallMs, 6000, nil, func(after uint64, limit int) ([]*trail.Write, error) {
-		read += limit
-		return auditdir.ReadEntries(o.Dir, after, limit)
-	})
+	w, err := auditdir.LastEntryBefore(rows[4321].WallMs, 6000, nil,
+		func(after uint64, limit int) ([]*trail.Write, error) {
+			read += limit
+			return auditdir.ReadEntries(o.Dir, after, limit)
+		})
 	if err != nil || w.Seq != rows[4320].Seq || read > 13 {
 		t.Errorf("%v, %v after %d rows", w, err, read)
 	}
@@ -103,10 +104,10 @@ func TestSearchAfterErasing(t *testing.T) {
 	}
 	before, named := count()
 	_, err := audit.Erase(options.Dir, audit.Erasure{
-		Names: trail.EraserOf([]string{"script"}, nil),
-		Key:   audittest.ClusterKey,
-		Keys:  audittest.ClusterAnchors().Keys,
-		Yield: t.Context().Err,
+		NameEraser:  trail.EraserOf([]string{"script"}, nil),
+		SigningKey:  audittest.ClusterKey,
+		TrustedKeys: audittest.ClusterAnchors().Keys,
+		Yield:       t.Context().Err,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -119,7 +120,7 @@ func TestSearchAfterErasing(t *testing.T) {
 // The forecast is compared with what is left once the room has run out.
 func TestReach(t *testing.T) {
 	o, options := audittest.NewOffice(t, rules.Newest), audittest.PackOptions(t, 64<<10)
-	options.TotalBytes = 256 << 10
+	options.MaxTotalBytes = 256 << 10
 	var index auditindex.Index
 	var forecast auditindex.Retention
 	packer, lease := &audit.Packer{Options: options}, o.Leases
@@ -148,11 +149,11 @@ func TestReach(t *testing.T) {
 		if day == 3 {
 			forecast = reach
 		}
-		forecast.Since = reach.Since
+		forecast.OldestEntryTime = reach.OldestEntryTime
 	}
 	if left := time.UnixMilli(o.NowMs).
-		Sub(forecast.Since); left > 35*24*time.Hour ||
-		(left-forecast.Expected).Abs() > left/4 {
-		t.Errorf("%v were expected, and %v are left", forecast.Expected, left)
+		Sub(forecast.OldestEntryTime); left > 35*24*time.Hour ||
+		(left-forecast.ExpectedSpan).Abs() > left/4 {
+		t.Errorf("%v were expected, and %v are left", forecast.ExpectedSpan, left)
 	}
 }

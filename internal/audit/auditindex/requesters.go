@@ -34,7 +34,7 @@ const (
 
 // Requester is a user who requested seats from a pool. User is spelt as in the request, and Pool is empty if no pool
 // matched the request.
-type Requester struct{ User, Client, Pool string }
+type Requester struct{ User, Host, Pool string }
 
 // VisitRequesters visits the people whose seats or requests appear in an audit entry and its outcome. The outcome
 // of a bulk command has one item for each of its commands, and any other outcome is a single item.
@@ -130,7 +130,7 @@ func (r *recentRequesters) largestCustomer() (string, []string) {
 
 // key identifies a requester within a pool. It is a hash, because a map with the names as keys would have to hash
 // them all again whenever it grows. The seed is secret, so in practice the 64 bits never collide.
-func (r Requester) key() uint64 { return maphash.Comparable(termSeed, [2]string{r.User, r.Client}) }
+func (r Requester) key() uint64 { return maphash.Comparable(termSeed, [2]string{r.User, r.Host}) }
 
 // poolRequesters holds the requesters of one pool. The map has only indexes, so that it stays in the processor's cache.
 type poolRequesters struct {
@@ -220,7 +220,7 @@ func (r *recentRequesters) findOrAddRecord(requester Requester) *requesterRecord
 	key := requester.key()
 	i, known := requesters.indexByKey[key]
 	if !known {
-		i = requesters.add(requesterRecord{key: key, user: requester.User, host: requester.Client})
+		i = requesters.add(requesterRecord{key: key, user: requester.User, host: requester.Host})
 		r.requesterCount++
 	}
 	return &requesters.records[i]
@@ -314,10 +314,10 @@ func (x *Index) ForgetRequesters() {
 	x.requesters.backfillUpTo = x.lastIndexedSeq
 }
 
-// Recall adds the requesters of the recent entries that Update did not read. After a start, these are the
+// BackfillRequesters adds the requesters of the recent entries that Update did not read. After a start, these are the
 // entries in compressed files, and after ForgetRequesters, all entries. Only the goroutine that calls Update may call
 // BackfillRequesters. BackfillRequesters calls yield after each entry, and stops if yield returns an error.
-func (x *Index) Recall(dir string, nowMs int64, yield func() error) error {
+func (x *Index) BackfillRequesters(dir string, nowMs int64, yield func() error) error {
 	upTo := x.requesters.backfillUpTo
 	if upTo == 0 {
 		return nil

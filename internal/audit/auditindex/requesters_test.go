@@ -25,7 +25,7 @@ func TestTheIndexKnowsWhoAskedLately(t *testing.T) {
 	recall := func(nowMs int64) {
 		t.Helper()
 		err := errors.Join(index.Update(options.Dir, nil, uint64(len(o.Entries)), t.Context().Err),
-			index.Recall(options.Dir, nowMs, t.Context().Err))
+			index.BackfillRequesters(options.Dir, nowMs, t.Context().Err))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -22,11 +22,11 @@ const (
 // Retention says how much history an audit directory holds, and how much will fit within its size limit.
 type Retention struct {
 	// OldestEntryTime is zero if there are no entries.
-	Since time.Time
-	// Expected is how much history the directory will hold when it is full, at the growth rate of the last week.
-	Expected time.Duration
+	OldestEntryTime time.Time
+	// ExpectedSpan is how much history the directory will hold when it is full, at the growth rate of the last week.
+	ExpectedSpan time.Duration
 	// DropsHeartbeats is false while the cluster follows the rules of an earlier release.
-	Folds bool
+	DropsHeartbeats bool
 }
 
 // estimatePackedBytes estimates what an entry takes in a packed file. Its hashes and its request id do not
@@ -41,22 +41,22 @@ func estimatePackedBytes(entry *trail.Write) int64 {
 func (x *Index) EstimateRetention(options auditdir.Options, nowMs int64) (Retention, error) {
 	list, _, err := auditdir.ListFiles(options.Dir)
 	if err != nil || len(list) == 0 {
-		return Retention{Expected: maxRetention, Folds: true}, err
+		return Retention{ExpectedSpan: maxRetention, DropsHeartbeats: true}, err
 	}
-	retention := Retention{Folds: auditdir.AllowsFolding(list)}
+	retention := Retention{DropsHeartbeats: auditdir.AllowsFolding(list)}
 	if _, ms := list[0].ReadVersionAndStartTime(nil); ms != 0 {
-		retention.Since = time.UnixMilli(ms).UTC()
+		retention.OldestEntryTime = time.UnixMilli(ms).UTC()
 	}
-	finalBytes, unpackedBytes, span := x.measureGrowth(list, retention.Folds, nowMs)
+	finalBytes, unpackedBytes, span := x.measureGrowth(list, retention.DropsHeartbeats, nowMs)
 	// Room is kept for the open file, and for the closed ones that wait to be packed.
-	capacity := options.TotalBytes - options.FileBytes - min(unpackedBytes, options.MaxUnpackedBytes())
+	capacity := options.MaxTotalBytes - options.MaxFileBytes - min(unpackedBytes, options.MaxUnpackedBytes())
 	if finalBytes < capacity/2 {
 		// Don't extrapolate from a trail's first minutes, unless they have already filled half of the space.
 		span = max(span, day)
 	}
 	// If span produced finalBytes, then capacity lasts proportionally longer.
 	expected := float64(span) * float64(capacity) / float64(max(finalBytes, 1))
-	retention.Expected = time.Duration(min(expected, float64(maxRetention)))
+	retention.ExpectedSpan = time.Duration(min(expected, float64(maxRetention)))
 	return retention, nil
 }
 

@@ -40,8 +40,8 @@ func (x *Index) EntriesOfUser(pools []string, user string) UserEntries {
 	return found
 }
 
-// Expect tells a search which entries are known to match, so that it reads them without loading Bloom filters.
-func (s *Search) Expect(known UserEntries) { s.knownMatches = known.seqs }
+// SetKnownMatches tells a search which entries are known to match, so that it reads them without loading Bloom filters.
+func (s *Search) SetKnownMatches(known UserEntries) { s.knownMatches = known.seqs }
 
 // Part returns the range of entries that a search, going from newer to older entries, handles next when it has reached
 // seq. partOf returns the range that the search would handle without the list.

@@ -19,7 +19,7 @@ import (
 
 // SmallFileOptions returns options with which a few entries fill a file.
 func SmallFileOptions(dir string) auditdir.Options {
-	return auditdir.Options{Dir: dir, Node: "lyon", FileBytes: 4 << 10, TotalBytes: 1 << 20}
+	return auditdir.Options{Dir: dir, Node: "lyon", MaxFileBytes: 4 << 10, MaxTotalBytes: 1 << 20}
 }
 
 // OpenWriter opens a directory that must need no repair.
@@ -136,11 +136,11 @@ func SampleFile(t testing.TB) []byte {
 func PackOptions(t testing.TB, fileBytes int64) auditdir.Options {
 	t.Helper()
 	return auditdir.Options{
-		Dir:        t.TempDir(),
-		Node:       "lyon",
-		FileBytes:  fileBytes,
-		TotalBytes: 1 << 30,
-		Seal:       SealWith(ClusterKey),
+		Dir:           t.TempDir(),
+		Node:          "lyon",
+		MaxFileBytes:  fileBytes,
+		MaxTotalBytes: 1 << 30,
+		SignPack:      SealWith(ClusterKey),
 	}
 }
 

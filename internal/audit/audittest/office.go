@@ -115,7 +115,7 @@ func (o *Office) CheckoutCommand(user string) *fsmpb.Body {
 		Kind: &fsmpb.Body_Checkout{
 			Checkout: &fsmpb.Checkout{
 				Pool: "design", Product: "cad", User: user, Client: "pc-" + user, Count: 1,
-				Holder: holder[:seats.HolderSize],
+				Holder: holder[:seats.HandleHashSize],
 			},
 		},
 	}

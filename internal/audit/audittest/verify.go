@@ -22,8 +22,8 @@ func WantEntries(t testing.TB, dir string, first, last uint64) *verify.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	hasFaults := len(r.Damage) > 0 || len(r.Gaps) > 0 || r.Unfinished != 0
-	hasRange := r.First == first && r.Last == last && r.Rows == last-first+1
+	hasFaults := len(r.Faults) > 0 || len(r.Gaps) > 0 || r.UnfinishedSeq != 0
+	hasRange := r.FirstSeq == first && r.LastSeq == last && r.StoredEntries == last-first+1
 	if hasFaults || !hasRange {
 		t.Fatalf("%+v; want rows %d to %d without fault", r, first, last)
 	}
@@ -60,8 +60,11 @@ func AddCheckpoint(t testing.TB, dir, document string) {
 }
 
 // ClusterAnchors returns the trust anchors for a verification: ClusterKey, and the given checkpoints.
-func ClusterAnchors(kept ...string) *verify.Anchors {
-	return &verify.Anchors{Keys: []ed25519.PublicKey{ClusterKey.Public().(ed25519.PublicKey)}, Kept: kept}
+func ClusterAnchors(kept ...string) *verify.TrustAnchors {
+	return &verify.TrustAnchors{
+		Keys:                []ed25519.PublicKey{ClusterKey.Public().(ed25519.PublicKey)},
+		ExternalCheckpoints: kept,
+	}
 }
 
 // SealWith returns a function that signs packed files with a key.
@@ -75,7 +78,7 @@ func SealWith(key ed25519.PrivateKey) auditdir.SignPackFunc {
 }
 
 // MustVerify verifies paths, and fails the test if they cannot be read.
-func MustVerify(t testing.TB, a *verify.Anchors, paths ...string) *verify.Summary {
+func MustVerify(t testing.TB, a *verify.TrustAnchors, paths ...string) *verify.Summary {
 	t.Helper()
 	sum, err := verify.All(paths, a)
 	if err != nil {

@@ -63,14 +63,14 @@ type Copier struct {
 	// Dir is the directory of the entries. Name names the file that holds the position.
 	Dir, Name string
 	Target    Target
-	// Folds makes the copier skip heartbeats and repeated denials, provided that the node's own files are in a format
-	// that allows leaving them out.
-	Folds bool
-	// Failed is called for the first of a series of failures, and OnRecovery once entries sent since then are durable.
-	// OnLoss is called for entries that were deleted before they were copied.
-	Failed    func(error)
-	Recovered func()
-	Lost      func(from, to uint64)
+	// SkipRoutineEntries makes the copier skip heartbeats and repeated denials, provided that the node's own files are
+	// in a format that allows leaving them out.
+	SkipRoutineEntries bool
+	// OnFailure is called for the first of a series of failures, and OnRecovery once entries sent since then are
+	// durable. OnLoss is called for entries that were deleted before they were copied.
+	OnFailure  func(error)
+	OnRecovery func()
+	OnLoss     func(from, to uint64)
 
 	mu       sync.Mutex
 	progress Progress
@@ -114,7 +114,7 @@ func (c *Copier) Run(ctx context.Context) {
 	last, err := c.loadPosition()
 	if err != nil {
 		// Start from the oldest entry: an entry copied twice is better than one never copied.
-		c.Failed(fmt.Errorf(
+		c.OnFailure(fmt.Errorf(
 			"can't read the saved position of the copy, so copying starts again from the oldest entry: %w", err))
 	}
 	c.lastSent = last
@@ -148,7 +148,7 @@ func (c *Copier) drainAndClose(ctx context.Context) {
 		err := c.savePosition()
 		c.Target.Close(stopTimeout)
 		if err = errors.Join(err, c.savePosition()); err != nil {
-			c.Failed(err)
+			c.OnFailure(err)
 		}
 	}
 }
@@ -211,7 +211,7 @@ func (c *Copier) openTarget(ctx context.Context) error {
 // readBatch returns the next entries to send, and whether there may be more.
 func (c *Copier) readBatch() (entries []Outgoing, more bool, err error) {
 	folding := false
-	if c.Folds {
+	if c.SkipRoutineEntries {
 		list, _, _ := auditdir.ListFiles(c.Dir) // Walk reports what is wrong with the directory
 		folding = auditdir.AllowsFolding(list)
 	}
@@ -254,10 +254,14 @@ func (c *Copier) prepareOutgoing(entry *trail.Write, hashBefore *auditfile.Hash)
 	precedingHash := hashBefore
 	if entry.FirstSeq() < entry.Seq {
 		// The node has itself dropped the entries directly before this one, and has kept the hash after them.
-		precedingHash = &entry.Fold.Before
+		precedingHash = &entry.Fold.PreviousChain
 	}
 	if precedingHash != nil {
-		entry.Fold = &trail.Fold{Rows: entry.Seq - first, Before: *precedingHash, Repeats: entry.Occurrences() - 1}
+		entry.Fold = &trail.Fold{
+			OmittedRows:   entry.Seq - first,
+			PreviousChain: *precedingHash,
+			Repeats:       entry.Occurrences() - 1,
+		}
 	}
 	// HashBefore stays nil, because the copier hasn't kept the hash chain from before the run.
 	return Outgoing{Write: entry}
@@ -269,7 +273,7 @@ func (c *Copier) reportLostBefore(first uint64) {
 	from := max(c.lastSent, c.lossCountedUpTo) + 1
 	hasCopiedBefore := c.lastSent != 0
 	if hasCopiedBefore && first > from {
-		c.Lost(from, first-1)
+		c.OnLoss(from, first-1)
 		c.mu.Lock()
 		c.progress.Lost += first - from
 		c.mu.Unlock()
@@ -288,7 +292,7 @@ func (c *Copier) handleFailure(err error) {
 		c.lastSent = last
 	}
 	if !c.failureReported {
-		c.Failed(err)
+		c.OnFailure(err)
 	}
 	c.failureReported = true
 	c.backoff = max(2*c.backoff, minBackoff)
@@ -338,7 +342,7 @@ func (c *Copier) savePosition() error {
 	}
 	if c.failureReported && last >= c.lastSent {
 		c.failureReported = false
-		c.Recovered()
+		c.OnRecovery()
 	}
 	if last == 0 {
 		return nil // nothing is durable yet

@@ -45,9 +45,9 @@ func startCopying(t testing.TB, dir, name string, target export.Target) *copying
 		c.events = append(c.events, fmt.Sprintf(format, args...))
 	}
 	c.Copier = &export.Copier{
-		Dir: dir, Name: name, Target: target, Folds: name == "syslog",
-		Failed: func(err error) { say("failed: %v", err) }, Recovered: func() { say("recovered") },
-		Lost: func(from, to uint64) { say("lost %d to %d", from, to) },
+		Dir: dir, Name: name, Target: target, SkipRoutineEntries: name == "syslog",
+		OnFailure: func(err error) { say("failed: %v", err) }, OnRecovery: func() { say("recovered") },
+		OnLoss: func(from, to uint64) { say("lost %d to %d", from, to) },
 	}
 	go func() { defer close(c.done); c.Run(ctx) }()
 	t.Cleanup(c.end)
@@ -81,8 +81,8 @@ func waitUntil(t testing.TB, what string, is func() bool) {
 func copyOf(t testing.TB, path string, first, last uint64) {
 	t.Helper()
 	r, err := verify.Check(path, nil)
-	if err != nil || len(r.Damage) > 0 || len(r.Gaps) > 0 || r.First != first || r.Last != last ||
-		r.Rows != last-first+1 {
+	if err != nil || len(r.Faults) > 0 || len(r.Gaps) > 0 || r.FirstSeq != first || r.LastSeq != last ||
+		r.StoredEntries != last-first+1 {
 		t.Fatalf("verifying %s: got %+v, %v; want entries %d to %d intact", path, r, err, first, last)
 	}
 }
@@ -193,7 +193,7 @@ func TestCopyTellsOfLostRows(t *testing.T) {
 	c = startCopying(t, o.Dir, "file", &export.FileTarget{Path: path, Node: "lyon"})
 	waitUntil(t, "70 rows", func() bool { return c.Progress().Sent == 70 })
 	r, err := verify.Check(path, nil)
-	if err != nil || len(r.Damage) > 0 || len(r.Gaps) != 1 || r.Gaps[0].From != 11 || r.Last != 70 {
+	if err != nil || len(r.Faults) > 0 || len(r.Gaps) != 1 || r.Gaps[0].From != 11 || r.LastSeq != 70 {
 		t.Fatalf("verification: got %+v, %v; want no damage, one gap from 11, and last entry 70", r, err)
 	}
 	lost := r.Gaps[0].To - 10
@@ -344,7 +344,7 @@ func TestCopyToSyslog(t *testing.T) {
 func TestHungSyslogHoldsUpNobody(t *testing.T) {
 	t.Parallel()
 	h, o := audittest.NewHistory(t), audittest.SmallFileOptions(t.TempDir())
-	o.FileBytes, o.TotalBytes = 1<<20, 64<<20
+	o.MaxFileBytes, o.MaxTotalBytes = 1<<20, 64<<20
 	r := startReceiver(t, "127.0.0.1:0", false)
 	c := startCopying(t, o.Dir, "syslog", syslogTo(r.Addr()))
 	w := audittest.OpenWriter(t, o)

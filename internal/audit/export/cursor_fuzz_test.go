@@ -52,7 +52,7 @@ func FuzzCursor(f *testing.F) {
 		target, faults := new(recordingTarget), 0
 		c := &export.Copier{
 			Dir: dir, Name: "fuzz", Target: target,
-			Failed: func(error) { faults++ }, Recovered: func() {}, Lost: func(uint64, uint64) {},
+			OnFailure: func(error) { faults++ }, OnRecovery: func() {}, OnLoss: func(uint64, uint64) {},
 		}
 		if err := os.WriteFile(c.PositionPath(), text, 0o600); err != nil {
 			t.Fatal(err)

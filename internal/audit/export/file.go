@@ -47,7 +47,7 @@ func (f *FileTarget) Open(context.Context) (uint64, error) {
 	f.encoder = auditfile.ExportEncoder{Node: f.Node}
 	if last != 0 {
 		f.lastWrittenSeq = last
-		f.encoder.Next = last + 1
+		f.encoder.NextSeq = last + 1
 	}
 	return last, nil
 }
@@ -137,7 +137,7 @@ func (f *FileTarget) Write(entries []Outgoing, _ time.Duration) error {
 	// A new file begins with a header, if the hash chain before its first entry is known.
 	if first := entries[0]; info.Size() == 0 && first.HashBefore != nil {
 		text = f.encoder.AppendHeader(text, first.FirstSeq(), *first.HashBefore)
-		f.encoder.Next = first.FirstSeq()
+		f.encoder.NextSeq = first.FirstSeq()
 	}
 	for _, entry := range entries {
 		if text, err = f.encoder.AppendEntry(text, entry.Write, entry.HashBefore); err != nil {
@@ -175,14 +175,14 @@ func (f *FileTarget) reopenIfMoved() error {
 		return err
 	}
 	// Open takes the position from the new file. If that is empty, it must continue where the old one ended.
-	oldNext := f.encoder.Next
+	oldNext := f.encoder.NextSeq
 	oldLast := f.lastWrittenSeq
 	lastInNewFile, err := f.Open(context.Background())
 	if err != nil {
 		return err
 	}
 	if lastInNewFile == 0 {
-		f.encoder.Next = oldNext
+		f.encoder.NextSeq = oldNext
 	}
 	f.lastWrittenSeq = max(f.lastWrittenSeq, oldLast)
 	return nil

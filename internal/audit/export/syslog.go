@@ -146,7 +146,7 @@ func (s *Syslog) writeDatagrams(entries []Outgoing) error {
 // the message or start another.
 func (s *Syslog) formatMessage(entry *trail.Write) ([]byte, error) {
 	// If an entry is not the one that the encoder expects next, it adds a line about the gap. With 0, it accepts any.
-	s.encoder.Next = 0
+	s.encoder.NextSeq = 0
 	text, err := s.encoder.AppendEntry(nil, entry, nil)
 	if err != nil {
 		return nil, err

@@ -22,11 +22,11 @@ func IsHeartbeatCached(entry *trail.Write, outcomes *OutcomeCache) bool {
 	case "renew", "keep_ticket":
 		return auditfile.OutcomeCode(entry) == "ok" && !changesSeats(entry.Outcome())
 	case "observe":
-		outcome, err := outcomes.Of(entry)
+		outcome, err := outcomes.OutcomeOf(entry)
 		return err == nil && outcome.Refusal == nil && len(outcome.SeatChanges)+len(outcome.Watched) == 0
 	case "bulk":
 		// The entry of a long bulk command omits the requests, so renewals are recognised by their outcomes.
-		outcome, err := outcomes.Of(entry)
+		outcome, err := outcomes.OutcomeOf(entry)
 		items := outcome.GetBulk().GetOutcomes()
 		return err == nil && len(items) > 0 && !slices.ContainsFunc(items, isMoreThanRenewal)
 	}

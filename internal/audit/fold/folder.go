@@ -75,7 +75,11 @@ func (f *Folder) Flush() error {
 			continue
 		}
 		if p.entry.Seq > f.NextSeq || p.repeats > 0 {
-			p.entry.Fold = &trail.Fold{Rows: p.entry.Seq - f.NextSeq, Before: p.hashBefore, Repeats: p.repeats}
+			p.entry.Fold = &trail.Fold{
+				OmittedRows:   p.entry.Seq - f.NextSeq,
+				PreviousChain: p.hashBefore,
+				Repeats:       p.repeats,
+			}
 		}
 		f.NextSeq = p.entry.Seq + 1
 		if err := f.Emit(auditfile.Record{Entry: p.entry}); err != nil {

@@ -27,8 +27,8 @@ type logEntryOutcomes struct {
 	size     int
 }
 
-// Keep caches the outcomes of the next Raft log entry, if there is room. Nobody may change them afterwards.
-func (c *OutcomeCache) Keep(index uint64, outcomes []*fsmpb.Outcome) {
+// Add caches the outcomes of the next Raft log entry, if there is room. Nobody may change them afterwards.
+func (c *OutcomeCache) Add(index uint64, outcomes []*fsmpb.Outcome) {
 	e := logEntryOutcomes{index: index, outcomes: outcomes}
 	for _, o := range outcomes {
 		e.size += max(1, len(o.SeatChanges), len(o.GetBulk().GetOutcomes()))
@@ -41,8 +41,8 @@ func (c *OutcomeCache) Keep(index uint64, outcomes []*fsmpb.Outcome) {
 	}
 }
 
-// Forget drops the outcomes of the log entries up to an index. It returns how many there were.
-func (c *OutcomeCache) Forget(index uint64) (dropped int) {
+// DropUpTo drops the outcomes of the log entries up to an index. It returns how many there were.
+func (c *OutcomeCache) DropUpTo(index uint64) (dropped int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.entries = slices.DeleteFunc(c.entries, func(e logEntryOutcomes) bool {
@@ -55,9 +55,9 @@ func (c *OutcomeCache) Forget(index uint64) (dropped int) {
 	return dropped
 }
 
-// Of returns the outcome of an audit entry, and decodes it if it isn't cached or the cache is nil. The caller must not
-// change the result.
-func (c *OutcomeCache) Of(entry *trail.Write) (*fsmpb.Outcome, error) {
+// OutcomeOf returns the outcome of an audit entry, and decodes it if it isn't cached or the cache is nil. The caller
+// must not change the result.
+func (c *OutcomeCache) OutcomeOf(entry *trail.Write) (*fsmpb.Outcome, error) {
 	// A cached outcome still has the names that were erased from its entry.
 	if c != nil && !entry.Erased() {
 		if o := c.lookUp(entry); o != nil {

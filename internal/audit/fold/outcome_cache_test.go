@@ -18,15 +18,15 @@ func TestOutcomes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		o, err := x.Of(w)
+		o, err := x.OutcomeOf(w)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return o.ActorName
 	}
-	x.Keep(3, []*fsmpb.Outcome{{ActorName: "ann"}, {ActorName: "bob"}})
-	x.Keep(5, []*fsmpb.Outcome{{ActorName: "eve", SeatChanges: make([]*fsmpb.SeatChange, maxOutcomes-2)}})
-	x.Keep(6, []*fsmpb.Outcome{{ActorName: "joe"}})
+	x.Add(3, []*fsmpb.Outcome{{ActorName: "ann"}, {ActorName: "bob"}})
+	x.Add(5, []*fsmpb.Outcome{{ActorName: "eve", SeatChanges: make([]*fsmpb.SeatChange, maxOutcomes-2)}})
+	x.Add(6, []*fsmpb.Outcome{{ActorName: "joe"}})
 	got := [...]string{kept(3, 1, nil), kept(3, 2, nil), kept(4, 0, nil), kept(5, 0, nil), kept(6, 0, nil)}
 	if got != [...]string{"bob", "", "", "eve", ""} {
 		t.Errorf("kept are %q", got)
@@ -34,8 +34,8 @@ func TestOutcomes(t *testing.T) {
 	if name := kept(3, 0, hash); name != "" {
 		t.Errorf("an erased row still names %s", name)
 	}
-	dropped := x.Forget(4)
-	x.Keep(7, []*fsmpb.Outcome{{ActorName: "kim"}})
+	dropped := x.DropUpTo(4)
+	x.Add(7, []*fsmpb.Outcome{{ActorName: "kim"}})
 	if got := [...]string{
 		kept(3, 0, nil),
 		kept(5, 0, nil),

@@ -119,17 +119,17 @@ func TestCheckpoints(t *testing.T) {
 			}
 			r := s.Reports[0]
 			var row uint64
-			if r.Signed != nil {
-				row = r.Signed.Row
+			if r.Certification != nil {
+				row = r.Certification.LastSeq
 			}
 			if found := fmt.Sprint(
-				r.Damage,
-			); tt.want == "" && (len(r.Damage) > 0 || row != tt.row) ||
+				r.Faults,
+			); tt.want == "" && (len(r.Faults) > 0 || row != tt.row) ||
 				!strings.Contains(found, tt.want) {
 				t.Errorf("signed up to %d, %s", row, found)
 			}
 			without, err := verify.All([]string{o.Dir}, nil)
-			if err != nil || without.Reports[0].Signed != nil || without.Damaged() != tt.blind {
+			if err != nil || without.Reports[0].Certification != nil || without.Damaged() != tt.blind {
 				t.Errorf("without a key: %+v, %v", without.Reports[0], err)
 			}
 		})
@@ -153,7 +153,7 @@ func TestCheckpointOfAnotherNode(t *testing.T) {
 	kept := audittest.SignCheckpoint(t, late, "lyon", audittest.ClusterKey)
 	audittest.AddCheckpoint(t, lyon.Dir, kept)
 	s, err := verify.All([]string{lyon.Dir, paris.Dir}, audittest.ClusterAnchors(kept))
-	if err != nil || s.Damaged() || s.Reports[0].Signed == nil || s.Reports[1].Signed != nil {
+	if err != nil || s.Damaged() || s.Reports[0].Certification == nil || s.Reports[1].Certification != nil {
 		t.Errorf("verification: got %+v, %v; want no damage, and only lyon certified", s, err)
 	}
 }

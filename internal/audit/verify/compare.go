@@ -18,12 +18,12 @@ import (
 // later hashes differ too, so a binary search finds the first difference.
 func (s *Summary) recordFirstConflict(left, right *Report) error {
 	// low and high bound the entry numbers that both directories cover.
-	low := max(left.First, right.First)
-	high := min(left.Last, right.Last)
+	low := max(left.FirstSeq, right.FirstSeq)
+	high := min(left.LastSeq, right.LastSeq)
 	if low == 0 || low > high {
 		return nil
 	}
-	if left.Folded > 0 || right.Folded > 0 {
+	if left.FoldedEntries > 0 || right.FoldedEntries > 0 {
 		return s.recordFirstConflictInFolded(left, right, low, high)
 	}
 	differ, err := hashesDifferAt(left.Dir, right.Dir, high)
@@ -48,7 +48,7 @@ func (s *Summary) recordFirstConflict(left, right *Report) error {
 
 func (s *Summary) addConflict(left, right *Report, seq uint64) {
 	text := fmt.Sprintf("%s and %s differ from entry %d onwards", left.Dir, right.Dir, seq)
-	s.Conflicts = append(s.Conflicts, Fault{Row: seq, Text: text})
+	s.Conflicts = append(s.Conflicts, Fault{Seq: seq, Text: text})
 }
 
 // recordFirstConflictInFolded is like recordFirstConflict, for directories with folded entries.
@@ -117,21 +117,21 @@ func mayBeAbsent(entry, nextInOther *trail.Write) bool {
 	}
 	// Only the last of the folded entries has left a hash to compare with.
 	isLastFolded := entry.Seq+1 == nextInOther.Seq
-	return !isLastFolded || entry.Chain == nextInOther.Fold.Before
+	return !isLastFolded || entry.Chain == nextInOther.Fold.PreviousChain
 }
 
 // hashesDifferAt reports whether both directories know the chain hash of an entry, and disagree about it.
 func hashesDifferAt(leftDir, rightDir string, seq uint64) (bool, error) {
-	leftHash, known, err := ChainAt(leftDir, seq)
+	leftHash, known, err := ChainHashAt(leftDir, seq)
 	if err != nil || !known {
 		return false, err
 	}
-	rightHash, known, err := ChainAt(rightDir, seq)
+	rightHash, known, err := ChainHashAt(rightDir, seq)
 	return known && leftHash != rightHash, err
 }
 
-// ChainAt returns the chain hash of entry seq in a directory. known is false if the directory lacks that hash.
-func ChainAt(dir string, seq uint64) (chain auditfile.Hash, known bool, err error) {
+// ChainHashAt returns the chain hash of entry seq in a directory. known is false if the directory lacks that hash.
+func ChainHashAt(dir string, seq uint64) (chain auditfile.Hash, known bool, err error) {
 	if seq == 0 {
 		return auditfile.Hash{}, true, nil // every chain starts with the zero hash
 	}
@@ -147,7 +147,7 @@ func ChainAt(dir string, seq uint64) (chain auditfile.Hash, known bool, err erro
 	// If entry seq was folded on its own, the entry after it has its hash.
 	foldedAlone := entry.Seq == seq+1 && entry.FirstSeq() == seq
 	if foldedAlone {
-		return entry.Fold.Before, true, nil
+		return entry.Fold.PreviousChain, true, nil
 	}
 	return auditfile.Hash{}, false, nil
 }

@@ -22,7 +22,7 @@ func TestCopyIsWhole(t *testing.T) {
 	dir := audittest.SampleTrail(t)
 	for _, header := range []bool{true, false} {
 		r, err := verify.Check(audittest.SaveTemp(t, audittest.ExportRange(t, dir, 7, 24, header)), nil)
-		if err != nil || len(r.Damage) > 0 || r.First != 8 || r.Last != 24 || r.Rows != 17 {
+		if err != nil || len(r.Faults) > 0 || r.FirstSeq != 8 || r.LastSeq != 24 || r.StoredEntries != 17 {
 			t.Errorf("header %v: %+v %v", header, r, err)
 		}
 	}
@@ -33,11 +33,12 @@ func TestCopyIsWhole(t *testing.T) {
 		audittest.SaveTemp(t, audittest.ExportRange(t, dir, 10, 20, false)),
 		audittest.SaveTemp(t, audittest.ExportRange(t, dir, 17, 30, true)),
 	}
-	if s, err := verify.All(parts, nil); err != nil || s.Damaged() || s.Incomplete() || s.First != 1 || s.Last != 30 {
+	if s, err := verify.All(parts, nil); err != nil || s.Damaged() || s.Incomplete() || s.FirstSeq != 1 ||
+		s.LastSeq != 30 {
 		t.Errorf("verifying all parts: got %+v, %v; want entries 1 to 30 intact", s, err)
 	}
-	if s, err := verify.All(parts[1:3], nil); err != nil || s.Damaged() || s.Incomplete() || s.First != 1 ||
-		s.Last != 20 {
+	if s, err := verify.All(parts[1:3], nil); err != nil || s.Damaged() || s.Incomplete() || s.FirstSeq != 1 ||
+		s.LastSeq != 20 {
 		t.Errorf("verifying two parts: got %+v, %v; want entries 1 to 20 intact", s, err)
 	}
 	s, err := verify.All([]string{parts[1], audittest.SaveTemp(t, audittest.ExportRange(t, dir, 14, 30, true))}, nil)
@@ -99,7 +100,7 @@ func TestDamageOfCopies(t *testing.T) {
 				t.Fatal("nothing was changed")
 			}
 			r, err := verify.Check(path, nil)
-			if err != nil || len(r.Damage) == 0 || !strings.Contains(r.Damage[0].Text, tt.want) {
+			if err != nil || len(r.Faults) == 0 || !strings.Contains(r.Faults[0].Text, tt.want) {
 				t.Errorf("verification: got %+v, %v; want the fault %q", r, err, tt.want)
 			}
 		})
@@ -118,8 +119,8 @@ func TestDamageOfCopies(t *testing.T) {
 	// A copy that ends in the middle of a row.
 	text := audittest.ExportRange(t, dir, 10, 30, true)
 	if r, err := verify.Check(audittest.SaveTemp(t, text[:len(text)-9]),
-		nil); err != nil || len(r.Damage) > 0 || r.Unfinished != 30 ||
-		r.Last != 29 {
+		nil); err != nil || len(r.Faults) > 0 || r.UnfinishedSeq != 30 ||
+		r.LastSeq != 29 {
 		t.Errorf("truncated copy: got %+v, %v; want entry 29 intact and entry 30 unfinished", r, err)
 	}
 }
@@ -128,7 +129,7 @@ func TestDamageOfCopies(t *testing.T) {
 func TestGapOfACopy(t *testing.T) {
 	dir := audittest.SampleTrail(t)
 	var text []byte
-	c := auditfile.ExportEncoder{Node: "lyon", Next: 5}
+	c := auditfile.ExportEncoder{Node: "lyon", NextSeq: 5}
 	err := auditdir.Walk(dir, 9, func(w *trail.Write, before *auditfile.Hash) (more bool) {
 		var err error
 		if text, err = c.AppendEntry(text, w, before); err != nil {
@@ -145,7 +146,8 @@ func TestGapOfACopy(t *testing.T) {
 	} {
 		path := audittest.SaveTemp(t, text)
 		s, err := verify.All([]string{path}, nil)
-		if err != nil || s.Damaged() || len(s.Gaps) != 1 || s.Gaps[0].From != 5 || s.Gaps[0].To != 9 || s.Last != 30 {
+		if err != nil || s.Damaged() || len(s.Gaps) != 1 || s.Gaps[0].From != 5 || s.Gaps[0].To != 9 ||
+			s.LastSeq != 30 {
 			t.Errorf("the copy alone: got %+v, %v; want no damage, a gap from 5 to 9, and last entry 30", s, err)
 		}
 		if s, err = verify.All([]string{path, dir}, nil); err != nil || s.Damaged() || s.Incomplete() {
@@ -164,7 +166,7 @@ func TestCheckpointsOfACopy(t *testing.T) {
 	late := audittest.SignCheckpoint(t, h.AddDenials(3), "lyon", audittest.ClusterKey)
 	path := audittest.SaveTemp(t, audittest.ExportRange(t, o.Dir, 0, 30, true))
 	s, err := verify.All([]string{path}, audittest.ClusterAnchors(early, late))
-	if err != nil || s.Damaged() || s.Reports[0].Signed == nil || s.Reports[0].Signed.Row != 21 {
+	if err != nil || s.Damaged() || s.Reports[0].Certification == nil || s.Reports[0].Certification.LastSeq != 21 {
 		t.Errorf("verification: got %+v, %v; want the copy certified up to entry 21", s.Reports[0], err)
 	}
 	other := audittest.NewHistory(t)
@@ -208,7 +210,8 @@ func TestCopyIsOneLineARow(t *testing.T) {
 			t.Errorf("a handle: %s", l)
 		}
 	}
-	if r, err := verify.Check(audittest.SaveTemp(t, text), nil); err != nil || len(r.Damage) > 0 || r.Rows != 2 {
+	if r, err := verify.Check(audittest.SaveTemp(t, text), nil); err != nil || len(r.Faults) > 0 ||
+		r.StoredEntries != 2 {
 		t.Errorf("verification: got %+v, %v; want two intact entries", r, err)
 	}
 }

@@ -47,7 +47,7 @@ func (v *verifier) checkPacked(source *os.File, f auditdir.File) error {
 		return err
 	}
 	if complete {
-		v.packs = append(v.packs, packSummary{reader.FirstSeq, v.Next - 1, kept})
+		v.packs = append(v.packs, packSummary{reader.FirstSeq, v.NextSeq - 1, kept})
 		v.checkPackCheckpoint(reader, kept)
 	}
 	return nil
@@ -61,7 +61,7 @@ func (v *verifier) checkBlocks(reader *auditfile.PackReader) (kept auditfile.Hex
 		records, err := reader.ReadBlock(i)
 		if errors.Is(err, auditfile.ErrDamaged) {
 			v.addFaultf(reader.BlockRange(i).From, "%s altered or damaged", rangeWithVerb(reader.BlockRange(i)))
-			v.Next = max(v.Next, reader.BlockRange(i).To+1)
+			v.NextSeq = max(v.NextSeq, reader.BlockRange(i).To+1)
 			v.LastHashKnown = false
 			complete = false
 		} else if err != nil {
@@ -87,7 +87,7 @@ func (v *verifier) checkPackCheckpoint(reader *auditfile.PackReader, kept auditf
 		v.addFaultf(reader.FirstSeq, "the file's signature is invalid: %v", err)
 		return
 	}
-	lastEntryMatches := checkpoint.Row == v.Next-1 && checkpoint.Chain == hex.EncodeToString(v.LastHash[:])
+	lastEntryMatches := checkpoint.Row == v.NextSeq-1 && checkpoint.Chain == hex.EncodeToString(v.LastHash[:])
 	if !lastEntryMatches || checkpoint.Kept != hex.EncodeToString(kept[:]) {
 		v.addFaultf(reader.FirstSeq,
 			"the file's entries don't match its signature: an entry was altered, added or removed")

@@ -11,8 +11,8 @@ const maxFaults = 100
 
 // Fault is a sign that audit files were altered or damaged.
 type Fault struct {
-	// Row is the number of the affected entry, or 0 if it is unknown.
-	Row uint64 `json:"row,omitempty"`
+	// Seq is the number of the affected entry, or 0 if it is unknown.
+	Seq uint64 `json:"row,omitempty"`
 	// File and Line locate the fault, if it has a single location.
 	File string `json:"file,omitempty"`
 	Line int    `json:"line,omitempty"`
@@ -34,30 +34,30 @@ type Report struct {
 	Dir  string `json:"dir"`
 	Node string `json:"node,omitempty"`
 	// FirstSeq and LastSeq are 0 if there are no entries.
-	First uint64 `json:"first"`
-	Last  uint64 `json:"last"`
-	Rows  uint64 `json:"rows"`
-	Chain string `json:"chain,omitempty"`
+	FirstSeq      uint64 `json:"first"`
+	LastSeq       uint64 `json:"last"`
+	StoredEntries uint64 `json:"rows"`
+	LastHashHex   string `json:"chain,omitempty"`
 	// Gaps are the entries that the node never had, according to its own records.
 	Gaps []auditfile.Gap `json:"gaps,omitempty"`
-	// Unfinished is the number of a partly written entry at the end of the last file, or 0. Either the node is still
+	// UnfinishedSeq is the number of a partly written entry at the end of the last file, or 0. Either the node is still
 	// writing the entry, or the node was killed and will complete the entry at its next start.
-	Unfinished uint64 `json:"unfinished,omitempty"`
-	// Aside lists the copies of files that the node found damaged when it started.
-	Aside []string `json:"aside,omitempty"`
-	// Signed says how far checkpoints certify the entries. It is nil if no checkpoint's signature was verified.
-	Signed *Signed `json:"signed,omitempty"`
-	// Folded counts the heartbeats and repeated denials that packing dropped. In a node's files, signatures prove that
-	// nothing else was dropped. For an exported file, only a comparison with a node's files proves it.
-	Folded uint64 `json:"folded,omitempty"`
-	// Erased is how many entries had names taken out. Only the cluster's keys prove what these entries say.
-	Erased uint64 `json:"erased,omitempty"`
-	// Cut is the last entry that was deleted at the end of its retention period, according to a checkpoint.
-	Cut uint64 `json:"cut,omitempty"`
-	// Damage is empty if every entry follows from the one before.
-	Damage []Fault `json:"damage,omitempty"`
+	UnfinishedSeq uint64 `json:"unfinished,omitempty"`
+	// DamagedCopies lists the copies of files that the node found damaged when it started.
+	DamagedCopies []string `json:"aside,omitempty"`
+	// Certification says how far checkpoints certify the entries. It is nil if no checkpoint's signature was verified.
+	Certification *Certification `json:"signed,omitempty"`
+	// FoldedEntries counts the heartbeats and repeated denials that packing dropped. In a node's files, signatures
+	// prove that nothing else was dropped. For an exported file, only a comparison with a node's files proves it.
+	FoldedEntries uint64 `json:"folded,omitempty"`
+	// ErasedEntries is how many entries had names taken out. Only the cluster's keys prove what these entries say.
+	ErasedEntries uint64 `json:"erased,omitempty"`
+	// LastExpiredSeq is the last entry that was deleted at the end of its retention period, according to a checkpoint.
+	LastExpiredSeq uint64 `json:"cut,omitempty"`
+	// Faults is empty if every entry follows from the one before.
+	Faults []Fault `json:"damage,omitempty"`
 	// OmittedFaults counts the faults beyond maxFaults.
-	MoreDamage int `json:"more_damage,omitempty"`
+	OmittedFaults int `json:"more_damage,omitempty"`
 
 	// verifiedRanges are the ranges of entries whose hash chain is intact.
 	verifiedRanges []auditfile.Gap
@@ -69,9 +69,9 @@ type Report struct {
 func (r *Report) IsExported() bool { return r.exported }
 
 func (r *Report) addFault(f Fault) {
-	if len(r.Damage) == maxFaults {
-		r.MoreDamage++
+	if len(r.Faults) == maxFaults {
+		r.OmittedFaults++
 		return
 	}
-	r.Damage = append(r.Damage, f)
+	r.Faults = append(r.Faults, f)
 }

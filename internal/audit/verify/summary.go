@@ -17,8 +17,8 @@ import (
 type Summary struct {
 	Reports []*Report `json:"directories"`
 	// FirstSeq and LastSeq are the first and last entry that any directory has.
-	First uint64 `json:"first"`
-	Last  uint64 `json:"last"`
+	FirstSeq uint64 `json:"first"`
+	LastSeq  uint64 `json:"last"`
 	// Gaps are the entries between FirstSeq and LastSeq that no directory has.
 	Gaps []auditfile.Gap `json:"gaps,omitempty"`
 	// Conflicts tell where directories hold different entries.
@@ -27,13 +27,13 @@ type Summary struct {
 
 // Damaged reports whether an entry is altered, missing, out of order, or not the same everywhere.
 func (s *Summary) Damaged() bool {
-	return len(s.Conflicts) > 0 || slices.ContainsFunc(s.Reports, func(r *Report) bool { return len(r.Damage) > 0 })
+	return len(s.Conflicts) > 0 || slices.ContainsFunc(s.Reports, func(r *Report) bool { return len(r.Faults) > 0 })
 }
 
 // Incomplete reports whether entries are absent, which need not mean that anything is damaged.
 func (s *Summary) Incomplete() bool {
 	// A partly written last entry is absent unless another directory has it.
-	unfinished := func(r *Report) bool { return r.Unfinished != 0 && r.Unfinished > s.Last }
+	unfinished := func(r *Report) bool { return r.UnfinishedSeq != 0 && r.UnfinishedSeq > s.LastSeq }
 	return len(s.Gaps) > 0 || slices.ContainsFunc(s.Reports, unfinished)
 }
 
@@ -42,7 +42,7 @@ func (s *Summary) Incomplete() bool {
 //
 // A checkpoint is a node's signature of the chain up to an entry. anchors has what the user trusts: the keys that
 // verify checkpoints, and checkpoints that were stored elsewhere. It may be nil.
-func All(dirs []string, anchors *Anchors) (*Summary, error) {
+func All(dirs []string, anchors *TrustAnchors) (*Summary, error) {
 	summary := new(Summary)
 	for _, dir := range dirs {
 		report, err := checkWithCheckpoints(dir, anchors)
@@ -50,11 +50,11 @@ func All(dirs []string, anchors *Anchors) (*Summary, error) {
 			return nil, err
 		}
 		summary.Reports = append(summary.Reports, report)
-		startsEarlier := summary.First == 0 || report.First < summary.First
-		if hasEntries := report.First != 0; hasEntries && startsEarlier {
-			summary.First = report.First
+		startsEarlier := summary.FirstSeq == 0 || report.FirstSeq < summary.FirstSeq
+		if hasEntries := report.FirstSeq != 0; hasEntries && startsEarlier {
+			summary.FirstSeq = report.FirstSeq
 		}
-		summary.Last = max(summary.Last, report.Last)
+		summary.LastSeq = max(summary.LastSeq, report.LastSeq)
 	}
 	for i, report := range summary.Reports {
 		for _, other := range summary.Reports[:i] {
@@ -72,10 +72,10 @@ func All(dirs []string, anchors *Anchors) (*Summary, error) {
 // returns the entries between them that neither has.
 func (s *Summary) checkContinuity() (between []auditfile.Gap, err error) {
 	var previous *Report // of the directories so far, the one that reaches furthest
-	byFirstEntry := func(a, b *Report) int { return cmp.Compare(a.First, b.First) }
+	byFirstEntry := func(a, b *Report) int { return cmp.Compare(a.FirstSeq, b.FirstSeq) }
 	sorted := slices.SortedStableFunc(slices.Values(s.Reports), byFirstEntry)
 	for _, report := range sorted {
-		if report.First == 0 {
+		if report.FirstSeq == 0 {
 			continue // the directory has no entries
 		}
 		if previous == nil {
@@ -83,16 +83,16 @@ func (s *Summary) checkContinuity() (between []auditfile.Gap, err error) {
 			continue
 		}
 		switch {
-		case report.First <= previous.Last:
+		case report.FirstSeq <= previous.LastSeq:
 			// The directories overlap, so recordFirstConflict has compared them.
-		case report.First > previous.Last+1:
-			between = append(between, auditfile.Gap{From: previous.Last + 1, To: report.First - 1})
+		case report.FirstSeq > previous.LastSeq+1:
+			between = append(between, auditfile.Gap{From: previous.LastSeq + 1, To: report.FirstSeq - 1})
 		default: // this directory begins exactly where the previous one ends
 			if err := s.checkContinues(previous, report); err != nil {
 				return between, err
 			}
 		}
-		if report.Last > previous.Last {
+		if report.LastSeq > previous.LastSeq {
 			previous = report
 		}
 	}
@@ -101,28 +101,33 @@ func (s *Summary) checkContinuity() (between []auditfile.Gap, err error) {
 
 // checkContinues records a conflict unless the later directory continues the hash chain of the earlier one.
 func (s *Summary) checkContinues(earlier, later *Report) error {
-	lastHash, known, err := ChainAt(earlier.Dir, earlier.Last)
+	lastHash, known, err := ChainHashAt(earlier.Dir, earlier.LastSeq)
 	if err != nil || !known {
 		return err
 	}
-	entries, err := auditdir.ReadEntries(later.Dir, earlier.Last, 1)
+	entries, err := auditdir.ReadEntries(later.Dir, earlier.LastSeq, 1)
 	if err != nil || len(entries) == 0 {
 		return err
 	}
 	// An entry's hash (Chain) is computed from the previous entry's hash and its own content.
 	first := entries[0]
-	if first.Seq == later.First && trail.NextChain(lastHash, first.Proto()) != first.Chain {
-		s.Conflicts = append(s.Conflicts, Fault{Row: later.First, Text: fmt.Sprintf(
-			"entry %d of %s does not follow from entry %d of %s", later.First, later.Dir, earlier.Last, earlier.Dir)})
+	if first.Seq == later.FirstSeq && trail.NextChain(lastHash, first.Proto()) != first.Chain {
+		s.Conflicts = append(s.Conflicts, Fault{Seq: later.FirstSeq, Text: fmt.Sprintf(
+			"entry %d of %s does not follow from entry %d of %s",
+			later.FirstSeq,
+			later.Dir,
+			earlier.LastSeq,
+			earlier.Dir,
+		)})
 	}
 	return nil
 }
 
 // checkWithCheckpoints checks a directory, and compares its entries with checkpoints. It reads the checkpoints first,
 // because a running node may meanwhile sign entries that the check has not seen.
-func checkWithCheckpoints(dir string, anchors *Anchors) (*Report, error) {
+func checkWithCheckpoints(dir string, anchors *TrustAnchors) (*Report, error) {
 	if anchors == nil {
-		anchors = new(Anchors)
+		anchors = new(TrustAnchors)
 	}
 	info, err := os.Stat(dir)
 	isExportedFile := err == nil && !info.IsDir()

@@ -31,7 +31,7 @@ func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
 	}
 	v := &verifier{Report: Report{Dir: dir}, keys: keys, deletion: auditdir.ReadDeletionCheckpoint(dir)}
 	for _, f := range damaged {
-		v.Aside = append(v.Aside, filepath.Base(f.Path))
+		v.DamagedCopies = append(v.DamagedCopies, filepath.Base(f.Path))
 	}
 	for i, f := range list {
 		v.exported = f.Exported
@@ -87,7 +87,7 @@ func (v *verifier) checkFile(f auditdir.File, newest bool) error {
 	v.fileName = filepath.Base(source.Name())
 	if !v.hasOpenedFile {
 		v.hasOpenedFile = true
-		v.Next = f.FirstSeq
+		v.NextSeq = f.FirstSeq
 		v.actualStartSeq = f.FirstSeq
 	}
 	if packed {
@@ -108,7 +108,7 @@ func (v *verifier) checkFile(f auditdir.File, newest bool) error {
 	isEmpty := scanner.NextOffset == 0
 	switch {
 	case isEmpty && newest:
-		v.Unfinished = v.Next
+		v.UnfinishedSeq = v.NextSeq
 	case isEmpty:
 		v.addFaultf(f.FirstSeq, "the file is empty; it should start with entry %d", f.FirstSeq)
 	}
@@ -126,7 +126,7 @@ func (v *verifier) checkPlainLine(scanner *auditfile.LineScanner, f auditdir.Fil
 		return fmt.Errorf("line %d: %w", scanner.LineNumber, err)
 	case f.Exported && len(bytes.TrimSpace(scanner.Text)) == 0: // ignore a blank line
 	case stillBeingWritten:
-		v.Unfinished = v.Next
+		v.UnfinishedSeq = v.NextSeq
 	case err != nil:
 		v.reportUnreadable(auditfile.PeekSeq(scanner.Text), err)
 	case record.Header != nil:
@@ -156,9 +156,9 @@ func (v *verifier) checkPlainRecord(record auditfile.Record, f auditdir.File) {
 // reportUnreadable reports a line that has changed since it was written. seq is the entry number that the line seems
 // to have. If that is the expected entry, the check moves past it, so that it isn't also reported as missing.
 func (v *verifier) reportUnreadable(seq uint64, err error) {
-	if seq == v.Next {
+	if seq == v.NextSeq {
 		v.addFaultf(seq, "entry %d is altered: %v", seq, err)
-		v.Next++
+		v.NextSeq++
 		v.LastHashKnown = false
 		return
 	}
@@ -191,17 +191,17 @@ func (v *verifier) checkHeader(h *auditfile.Header, f auditdir.File) {
 
 // skipTo advances to an entry, and records any skipped entries as missing.
 func (v *verifier) skipTo(seq uint64) {
-	if seq > v.Next {
-		v.missing = append(v.missing, auditfile.Gap{From: v.Next, To: seq - 1})
-		v.Next = seq
+	if seq > v.NextSeq {
+		v.missing = append(v.missing, auditfile.Gap{From: v.NextSeq, To: seq - 1})
+		v.NextSeq = seq
 		v.LastHashKnown = false
 	}
 }
 
 func (v *verifier) checkGap(g *auditfile.Gap) {
 	v.skipTo(g.From)
-	if g.From < v.Next {
-		v.addFaultf(g.From, "a gap starting at entry %d appears after entry %d", g.From, v.Next-1)
+	if g.From < v.NextSeq {
+		v.addFaultf(g.From, "a gap starting at entry %d appears after entry %d", g.From, v.NextSeq-1)
 		return
 	}
 	v.Gaps = append(v.Gaps, *g)
@@ -212,12 +212,12 @@ func (v *verifier) checkGap(g *auditfile.Gap) {
 // dropped ("folded") just before it: if 7 to 9 were folded, the next entry has FirstSeq 7 and Seq 10.
 func (v *verifier) checkEntry(entry *trail.Write) {
 	v.skipTo(entry.FirstSeq())
-	if entry.Seq < v.Next {
+	if entry.Seq < v.NextSeq {
 		v.reportOutOfOrder(entry.Seq)
 		return
 	}
 	// Start at v.NextSeq rather than at FirstSeq, because the ranges may overlap in an export that was sent again.
-	first := v.Next
+	first := v.NextSeq
 	v.addEntryToTotals(entry, first)
 	if entry.Erased() && v.keys != nil && !entry.SealedBy(v.keys) {
 		v.addFaultf(entry.Seq,
@@ -239,16 +239,16 @@ func (v *verifier) checkEntry(entry *trail.Write) {
 
 // addEntryToTotals updates the report's totals with an entry that stands for the numbers from first to its own.
 func (v *verifier) addEntryToTotals(entry *trail.Write, first uint64) {
-	v.Rows++
-	v.Folded += entry.Seq - first
+	v.StoredEntries++
+	v.FoldedEntries += entry.Seq - first
 	if entry.Erased() {
-		v.Erased++
+		v.ErasedEntries++
 	}
-	if v.First == 0 {
-		v.First = first
+	if v.FirstSeq == 0 {
+		v.FirstSeq = first
 	}
-	v.Last = entry.Seq
-	v.Chain = fmt.Sprintf("%x", entry.Chain)
+	v.LastSeq = entry.Seq
+	v.LastHashHex = fmt.Sprintf("%x", entry.Chain)
 }
 
 // markVerified adds entries to verifiedRanges, and extends the last range if they follow it directly.
@@ -266,7 +266,7 @@ func (v *verifier) reportOutOfOrder(seq uint64) {
 		if gap.From <= seq && seq <= gap.To {
 			stillMissing := subtractRange(gap, auditfile.Gap{From: seq, To: seq})
 			v.missing = slices.Replace(v.missing, i, i+1, stillMissing...)
-			v.addFaultf(seq, "entry %d is out of order: it appears after entry %d", seq, v.Next-1)
+			v.addFaultf(seq, "entry %d is out of order: it appears after entry %d", seq, v.NextSeq-1)
 			return
 		}
 	}
@@ -291,7 +291,7 @@ func (v *verifier) finish() {
 	v.line = 0
 	if v.deletion.Cut {
 		lastDeleted := v.deletion.Row
-		v.Cut = lastDeleted
+		v.LastExpiredSeq = lastDeleted
 		v.expectedStartSeq = max(v.expectedStartSeq, lastDeleted+1)
 	}
 	beginsTooLate := v.expectedStartSeq != 0 && v.expectedStartSeq < v.actualStartSeq
@@ -301,7 +301,7 @@ func (v *verifier) finish() {
 	for _, gap := range v.missing {
 		v.addFaultf(gap.From, "%s missing", rangeWithVerb(gap))
 	}
-	slices.SortStableFunc(v.Damage, func(a, b Fault) int { return cmp.Compare(a.Row, b.Row) })
+	slices.SortStableFunc(v.Faults, func(a, b Fault) int { return cmp.Compare(a.Seq, b.Seq) })
 }
 
 // rangeWithVerb begins a sentence: "entry 7 is" or "entries 7 to 9 are".

@@ -27,7 +27,7 @@ func swapRow(t testing.TB, other string) func([]string) []string {
 // Whatever is done to the files, the row is named.
 func TestDamageIsNamed(t *testing.T) {
 	other := audittest.SmallFileOptions(t.TempDir())
-	other.FileBytes = 1 << 20
+	other.MaxFileBytes = 1 << 20
 	elsewhere := audittest.NewHistory(t)
 	elsewhere.NowMs += 5
 	audittest.WriteView(t, other, elsewhere.AddDenials(30))
@@ -92,12 +92,12 @@ func TestDamageIsNamed(t *testing.T) {
 			path := filepath.Join(o.Dir, audittest.FileNames(t, o.Dir)[tt.file])
 			audittest.EditLines(t, path, tt.change)
 			r, err := verify.Check(o.Dir, nil)
-			if err != nil || len(r.Damage) != len(tt.want) {
+			if err != nil || len(r.Faults) != len(tt.want) {
 				t.Fatalf("verification: got %+v, %v; want the faults %q", r, err, tt.want)
 			}
 			for i, want := range tt.want {
-				if !strings.Contains(r.Damage[i].String(), want) {
-					t.Errorf("%q does not say %q", r.Damage[i], want)
+				if !strings.Contains(r.Faults[i].String(), want) {
+					t.Errorf("%q does not say %q", r.Faults[i], want)
 				}
 			}
 		})
@@ -112,7 +112,7 @@ func TestFilesTakenAway(t *testing.T) {
 			t.Fatal(err)
 		}
 		r, err := verify.Check(o.Dir, nil)
-		if err != nil || len(r.Damage) != 1 || !strings.Contains(r.Damage[0].Text, want) {
+		if err != nil || len(r.Faults) != 1 || !strings.Contains(r.Faults[0].Text, want) {
 			t.Errorf("without file %d: %+v %v", file, r, err)
 		}
 	}
@@ -158,7 +158,7 @@ func TestGapsAreFilled(t *testing.T) {
 	}
 	audittest.WriteView(t, late, h.State.View())
 	both, err = verify.All([]string{full.Dir, late.Dir}, nil)
-	if err != nil || both.Damaged() || both.Incomplete() || both.First != 1 {
+	if err != nil || both.Damaged() || both.Incomplete() || both.FirstSeq != 1 {
 		t.Fatalf("both nodes: got %+v, %v; want an intact trail from entry 1", both, err)
 	}
 }
@@ -175,7 +175,7 @@ func TestConflict(t *testing.T) {
 	h.Apply(5, audittest.ExpireCommand())
 	audittest.WriteView(t, other, h.AddDenials(12))
 	s, err := verify.All([]string{one.Dir, other.Dir}, nil)
-	if err != nil || !s.Damaged() || len(s.Conflicts) != 1 || s.Conflicts[0].Row != 12 {
+	if err != nil || !s.Damaged() || len(s.Conflicts) != 1 || s.Conflicts[0].Seq != 12 {
 		t.Errorf("different trails: got %+v, %v; want one conflict at entry 12", s, err)
 	}
 }

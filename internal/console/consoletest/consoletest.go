@@ -60,10 +60,11 @@ func SignIn(
 	site := &url.URL{Scheme: "http", Host: "example.com"}
 	api := &fakeAPI{t: t, handlers: paths}
 	server := console.New(web.Options{
-		API:   api,
-		Basis: func(string) uint64 { return 1 }, // a constant says that the data behind recommendations is unchanged
-		Key:   func() ([]byte, error) { return make([]byte, 32), nil },
-		Log:   hclog.NewNullLogger(),
+		API: api,
+		// a constant says that the data behind recommendations is unchanged
+		InputsVersion: func(string) uint64 { return 1 },
+		CookieKey:     func() ([]byte, error) { return make([]byte, 32), nil },
+		Log:           hclog.NewNullLogger(),
 	})
 	send := func(method, path, body string) *httptest.ResponseRecorder {
 		w := httptest.NewRecorder()

@@ -24,11 +24,11 @@ func (f *Form) addImportOption(option accountlist.Option, into *string) *Field {
 // AddColumnFields adds the fields that override which sheet and columns of a file are read.
 func (f *Form) AddColumnFields(options *accountlist.Options) {
 	f.BeginCollapsedGroup("Columns, if licet doesn't detect them correctly")
-	f.addImportOption(accountlist.OptionName, &options.Name).
+	f.addImportOption(accountlist.OptionName, &options.NameColumn).
 		SetHint("The column's heading, or its number (the first column is 1).")
-	f.addImportOption(accountlist.OptionID, &options.ID).
+	f.addImportOption(accountlist.OptionID, &options.IDColumn).
 		SetHint("The column's heading, or “none”. The ID lets users keep their license when their name changes.")
-	f.addImportOption(accountlist.OptionState, &options.State).SetHint("The column's heading, or “none”. " +
+	f.addImportOption(accountlist.OptionState, &options.StateColumn).SetHint("The column's heading, or “none”. " +
 		"You can add the values that mean active, for example: Status=active,on leave")
 	f.addImportOption(accountlist.OptionSheet, &options.Sheet).
 		SetHint("The sheet's name, if the workbook has several lists.")

@@ -114,7 +114,7 @@ func (req *Request) HasRight(right roles.Right) bool {
 		ReadOnly: req.User.Token != nil && req.User.Token.ReadOnly,
 	}
 	p := roles.Principal{Role: roles.Role(req.User.Role), Scope: scope}
-	return p.WhyNot(right) == ""
+	return p.DenialReason(right) == ""
 }
 
 // IsSelf reports whether a name is the signed-in user's.

@@ -46,7 +46,7 @@ type cacheEntry struct {
 // CachedRecommendations returns the recommendations for a product, or for all products if it is empty. Unless
 // wait is true, they may be slightly old or not ready. If there are none, it explains why on the page.
 func (req *Request) CachedRecommendations(page *ui.Page, product string, wait bool) []recommend.Recommendation {
-	inputsVersion := req.Basis(req.User.Customer)
+	inputsVersion := req.InputsVersion(req.User.Customer)
 	entry := req.recommendationCacheEntry(product)
 	entry.mu.Lock()
 	defer entry.mu.Unlock()

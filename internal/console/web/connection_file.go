@@ -22,7 +22,7 @@ func (req *Request) connectionFile(ctx context.Context, token string) *ui.Downlo
 	}
 	file := connection.New(req.desktopEndpoints(ctx), nil, ca, token)
 	return &ui.Download{
-		Label: "Download the connection file", Name: connection.DefaultName, Line: file.Line(),
+		Label: "Download the connection file", Name: connection.DefaultName, Line: file.ConnectionString(),
 		Hint: "The file contains the token and the addresses to connect to: " +
 			strings.Join(file.Endpoints, ", ") + `. Copy it to each desktop: into C:\ProgramData\licet on Windows, ` +
 			"/Library/Application Support/licet on macOS, /etc/licet on Linux.",

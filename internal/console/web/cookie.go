@@ -33,7 +33,7 @@ type sealedValue struct {
 }
 
 func (req *Request) cookieCipher() (cipher.AEAD, error) {
-	key, err := req.Key()
+	key, err := req.CookieKey()
 	if err != nil {
 		return nil, ui.Errorf(http.StatusServiceUnavailable,
 			"This license server hasn't joined its cluster yet. Try again in a moment, or use another site's server.")

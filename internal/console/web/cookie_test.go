@@ -10,8 +10,9 @@ import (
 func TestCookiesEndAndKeepTheirPurpose(t *testing.T) {
 	w := httptest.NewRecorder()
 	req := &Request{
-		Server: &Server{Options: Options{Key: func() ([]byte, error) { return make([]byte, 32), nil }}}, Writer: w,
-		HTTP: httptest.NewRequest("GET", "/", nil), Now: time.Now(),
+		Server: &Server{Options: Options{CookieKey: func() ([]byte, error) { return make([]byte, 32), nil }}},
+		Writer: w,
+		HTTP:   httptest.NewRequest("GET", "/", nil), Now: time.Now(),
 	}
 	if err := req.setSealedCookie("one", "value", time.Hour); err != nil {
 		t.Fatal(err)

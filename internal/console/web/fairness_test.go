@@ -44,13 +44,13 @@ func TestShareOfTheLine(t *testing.T) {
 func TestShareOfForms(t *testing.T) {
 	c := &Server{}
 	body, release := c.uploadBudget.Count("customer a",
-		io.NopCloser(strings.NewReader(strings.Repeat("x", intake.Free+intake.Each))))
+		io.NopCloser(strings.NewReader(strings.Repeat("x", intake.UncountedBytes+intake.MaxSenderBytes))))
 	defer release()
 	if _, err := io.Copy(io.Discard, body); err != nil {
 		t.Fatal(err)
 	}
 	for customer, want := range map[string]bool{"a": false, "b": true} {
-		r := httptest.NewRequest("POST", "/", strings.NewReader("x="+strings.Repeat("x", intake.Free)))
+		r := httptest.NewRequest("POST", "/", strings.NewReader("x="+strings.Repeat("x", intake.UncountedBytes)))
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 		req, done := &Request{
 			Server: c, Writer: httptest.NewRecorder(), HTTP: r, Ctx: t.Context(),

@@ -77,7 +77,7 @@ func (req *Request) peopleOptions() accountlist.Options {
 		return strings.TrimSpace(req.HTTP.PostForm.Get(string(option)))
 	}
 	return accountlist.Options{
-		Name:        submittedValue(accountlist.OptionName),
+		NameColumn:  submittedValue(accountlist.OptionName),
 		Sheet:       submittedValue(accountlist.OptionSheet),
 		DisplayName: ui.DescribeImportOption,
 	}

@@ -22,8 +22,8 @@ import (
 type Options struct {
 	// API answers the console's calls, and all requests that are not for a page.
 	API http.Handler
-	// Key returns the 32-byte key that encrypts cookies. It is the same on all nodes of a cluster.
-	Key func() ([]byte, error)
+	// CookieKey returns the 32-byte key that encrypts cookies. It is the same on all nodes of a cluster.
+	CookieKey func() ([]byte, error)
 	// CAPEM returns the API's certificate authority as PEM, for connection files. It may be nil.
 	CAPEM func() []byte
 	// IsBrowserOnlyHost reports whether a host name is served with a certificate from another CA than the API's. It may
@@ -33,9 +33,9 @@ type Options struct {
 	Issuer *oidc.Issuer
 	// IsGroupInAccessRules reports whether any pool's access rules refer to the group. It is required with an Issuer.
 	IsGroupInAccessRules func(group string) bool
-	// Basis returns a version number for the inputs of recommendations: the settings, prices, pools and contracts of
-	// one customer, or of all. It is never 0.
-	Basis func(customer string) uint64
+	// InputsVersion returns a version number for the inputs of recommendations: the settings, prices, pools and
+	// contracts of one customer, or of all. It is never 0.
+	InputsVersion func(customer string) uint64
 	// Stopping is closed when the node is about to stop.
 	Stopping <-chan struct{}
 	// Log receives the console's own errors.

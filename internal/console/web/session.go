@@ -93,7 +93,7 @@ func (req *Request) saveSession(sess session) error {
 		identity.Groups = slices.DeleteFunc(slices.Clone(identity.Groups), func(name string) bool {
 			return !req.IsGroupInAccessRules(name)
 		})
-		identity.Groups = identity.Groups[:min(len(identity.Groups), roles.MaxGroupsAsked)]
+		identity.Groups = identity.Groups[:min(len(identity.Groups), roles.MaxRequestGroups)]
 		sess.Identity = &identity
 	}
 	if tooLong() {

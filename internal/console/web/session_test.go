@@ -85,8 +85,8 @@ func startCompany(t *testing.T, p provider) *company {
 	authorities.AddCert(c.issuer.Certificate())
 	log := hclog.New(&hclog.LoggerOptions{Output: &c.log, Mutex: &c.mu})
 	issuer, err := oidc.New(oidc.Options{
-		Name: c.issuer.URL, Audience: "licet", Secret: "made-up", Authorities: authorities,
-		Claim: "groups", UserClaim: "email", Log: log,
+		IssuerURL: c.issuer.URL, Audience: "licet", ClientSecret: "made-up", RootCAs: authorities,
+		GroupClaim: "groups", UserClaim: "email", Log: log,
 		Roles: []oidc.Role{{Group: "admins", Role: roles.Operator}},
 		Now:   func() time.Time { return time.Now().Add(time.Duration(c.ahead.Load())) },
 	})
@@ -105,8 +105,9 @@ func startCompany(t *testing.T, p provider) *company {
 		c.groups = p.Groups
 	}
 	pages := console.New(web.Options{
-		Basis: func(string) uint64 { return 1 }, Key: func() ([]byte, error) { return make([]byte, 32), nil },
-		Log: log, Issuer: issuer, API: http.HandlerFunc(api), IsGroupInAccessRules: func(group string) bool {
+		InputsVersion: func(string) uint64 { return 1 },
+		CookieKey:     func() ([]byte, error) { return make([]byte, 32), nil },
+		Log:           log, Issuer: issuer, API: http.HandlerFunc(api), IsGroupInAccessRules: func(group string) bool {
 			return group == "CAD Users"
 		},
 	})
@@ -379,8 +380,9 @@ func TestSignOutReachesTheIssuer(t *testing.T) {
 
 func TestLinkSignsInOnlyWithoutAProxy(t *testing.T) {
 	h := console.New(web.Options{
-		Basis: func(string) uint64 { return 1 }, Key: func() ([]byte, error) { return make([]byte, 32), nil },
-		Log: hclog.NewNullLogger(), API: consoletest.Respond(200, `{"role":"operator"}`),
+		InputsVersion: func(string) uint64 { return 1 },
+		CookieKey:     func() ([]byte, error) { return make([]byte, 32), nil },
+		Log:           hclog.NewNullLogger(), API: consoletest.Respond(200, `{"role":"operator"}`),
 	})
 	for name, change := range map[string]func(*http.Request){
 		"direct":            func(*http.Request) {},
@@ -406,7 +408,7 @@ func TestLinkSignsInOnlyWithoutAProxy(t *testing.T) {
 
 // M6
 func TestShareOfSignOuts(t *testing.T) {
-	c := web.NewServer(web.Options{Key: func() ([]byte, error) {
+	c := web.NewServer(web.Options{CookieKey: func() ([]byte, error) {
 		return make([]byte, 32), nil
 	}, Log: hclog.NewNullLogger(), API: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		consoletest.Respond(200, fmt.Sprintf(`{"role":"site-operator","customer":%q}`,

@@ -105,7 +105,7 @@ func (s stalled) Read([]byte) (int, error) {
 
 func TestArrivingFormsAreBounded(t *testing.T) {
 	const uploads = 4
-	c, text := &web.Server{}, strings.Repeat("x", intake.Each/uploads)
+	c, text := &web.Server{}, strings.Repeat("x", intake.MaxSenderBytes/uploads)
 	send := func(actor string, rest io.Reader) int {
 		r := httptest.NewRequestWithContext(t.Context(), "POST", "/", io.MultiReader(strings.NewReader(text), rest))
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")

@@ -80,7 +80,7 @@ func readRequest(text string) (request, error) {
 		r.Checkout.User = desktop.Login()
 	}
 	r.Checkout.Client = cmp.Or(r.Checkout.Client, desktop.Host())
-	r.Child = true
+	r.ForApplication = true
 	return r, signed.CheckName("product", r.Checkout.Product)
 }
 

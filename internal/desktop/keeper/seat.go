@@ -200,7 +200,7 @@ func (k *keeper) resumeLease(ctx context.Context, c *client.Client, old *heldSea
 }
 
 func (k *keeper) newHeldSeat(seat *desktop.Seat, c *client.Client) *heldSeat {
-	h := &heldSeat{Seat: seat, client: c, tracker: k.store.Follow(seat, k.Request)}
+	h := &heldSeat{Seat: seat, client: c, tracker: k.store.Track(seat, k.Request)}
 	if k.wantsActivation {
 		h.stopExtending = k.store.StartExtending(seat, k.Request, k.newClient)
 	}

@@ -59,7 +59,7 @@ func (c *Bars) Figure() *Figure {
 	for _, bar := range c.Bars {
 		highest = max(highest, bar.Value, bar.Capacity)
 		if bar.Capacity > 0 {
-			figure.Legend = []Key{{"limit", "capacity"}}
+			figure.Legend = []LegendEntry{{"limit", "capacity"}}
 		}
 	}
 	const maxTicks = 5

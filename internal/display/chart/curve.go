@@ -15,14 +15,14 @@ const curveTop, curveBottom = 22.0, 130.0
 // Curve draws a column for each number of seats that a recommendation has simulated for a pool. It shows the unserved
 // requests, or how long jobs wait if all people's requests are served. measure is "seat" or "unit".
 func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Figure {
-	scenarios := pool.Trial.Curve // the smallest size comes first
+	scenarios := pool.Simulation.Curve // the smallest size comes first
 	metric := chooseCurveMetric(scenarios[0], target)
 	figure := &Figure{
 		Kind:   "curve",
 		Label:  metric.title + ", by number of " + measure + "s",
 		Height: curveBottom + axisHeight,
 		// Each entry has a CSS class, which sets the colour, and a text.
-		Legend: []Key{{"today", "current"}, {"mean", "recommended"}, {"limit", "target"}},
+		Legend: []LegendEntry{{"today", "current"}, {"mean", "recommended"}, {"limit", "target"}},
 	}
 	// highlights has the CSS classes of the highlighted columns, by their change from today's seats.
 	highlights := map[int64]string{0: "today"}
@@ -31,7 +31,7 @@ func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Fig
 		figure.Legend = figure.Legend[1:]
 		delete(highlights, 0)
 	}
-	highlights[pool.Change()] = "mean"
+	highlights[pool.SeatChange()] = "mean"
 	plot := curvePlot{figure: figure, metric: metric}
 	plot.addValueAxis(scenarios)
 	plot.addSizeAxis(scenarios)
@@ -56,14 +56,14 @@ func chooseCurveMetric(smallest replay.Scenario, target replay.Target) curveMetr
 			title:       "Average job wait in minutes",
 			suffix:      " minutes",
 			targetValue: float64(target.JobWaitMinutes),
-			valueOf:     func(s replay.Scenario) float64 { return s.JobWait / 60 },
+			valueOf:     func(s replay.Scenario) float64 { return s.JobWaitSeconds / 60 },
 		}
 	}
 	peopleRequests := smallest.RequestCount - smallest.Jobs - smallest.BlockedByRules
 	return curveMetric{
 		title:       "Unserved requests",
 		suffix:      " unserved",
-		targetValue: float64(target.MissedPerThousand*peopleRequests) / 1000,
+		targetValue: float64(target.UnservedPerThousand*peopleRequests) / 1000,
 		valueOf:     func(s replay.Scenario) float64 { return float64(s.Unserved) },
 	}
 }

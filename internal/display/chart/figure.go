@@ -23,7 +23,7 @@ type Figure struct {
 	// Label is the title. Kind is timeline, week, curve, bars, future or network.
 	Label, Kind string
 	Height      float64
-	Legend      []Key
+	Legend      []LegendEntry
 	Boxes       []Box
 	Lines       []Line
 	Dots        []Dot
@@ -36,8 +36,8 @@ type Percent float64
 
 func (p Percent) String() string { return formatDecimal(float64(p), 2) + "%" }
 
-// Key is an entry of the legend. It says what the marks of a CSS class mean.
-type Key struct{ Class, Text string }
+// LegendEntry is an entry of the legend. It says what the marks of a CSS class mean.
+type LegendEntry struct{ Class, Text string }
 
 // Box is a rectangle. Shade is its opacity, where 0 stands for solid.
 type Box struct {

@@ -92,7 +92,7 @@ func TestWeekLeavesUnknownHoursEmpty(t *testing.T) {
 }
 
 func TestBarsMarkTheirLimits(t *testing.T) {
-	f := Busiest([]stats.Point{{Pool: "lyon", Peak: 5, Size: 5}, {Pool: "paris", Peak: 2, Size: 10}}).Figure()
+	f := PoolPeaks([]stats.Point{{Pool: "lyon", Peak: 5, Size: 5}, {Pool: "paris", Peak: 2, Size: 10}}).Figure()
 	full := slices.DeleteFunc(slices.Clone(f.Boxes), func(x Box) bool { return x.Class != "refused" })
 	if len(full) != 1 || full[0].Width != 50 || f.Lines[1].X1 != 100 || f.Spots[1].Words[1] != "peak: 2 of 10" {
 		t.Errorf("the figure is %+v, want one full bar of half the width, and a bar for 2 of 10", f)
@@ -105,7 +105,7 @@ func TestFutureShowsWhenSeatsRunOut(t *testing.T) {
 	f := ForecastBars([]stats.Point{{From: today}}, []stats.Forecast{
 		{Pool: "new", Outlook: stats.Unknown, Days: 3},
 		{Pool: "roomy", Outlook: stats.Enough, Days: 50},
-		{Pool: "growing", Outlook: stats.Grows, Days: 100, Earliest: &earliest, Exhausted: &exhausted},
+		{Pool: "growing", Outlook: stats.Grows, Days: 100, EarliestRunOut: &earliest, RunsOutAt: &exhausted},
 		{Pool: "tight", Outlook: stats.Full, Days: 100},
 	})
 	var got []string

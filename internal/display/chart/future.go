@@ -43,7 +43,7 @@ func ForecastBars(days []stats.Point, forecasts []stats.Forecast) *Figure {
 	f.axisStart = slices.MaxFunc(days, func(a, b stats.Point) int { return a.From.Compare(b.From) }).From
 	f.Kind = "future"
 	f.Label = "When the seats run out"
-	f.Legend = []Key{
+	f.Legend = []LegendEntry{
 		{forecastClassEnough, "enough seats"},
 		{forecastClassMaybeFull, "may be full"},
 		{forecastClassFull, "full on busy days"},
@@ -75,12 +75,12 @@ func (f *forecastFigure) milestones(forecast stats.Forecast) (maybeFull, full, e
 	}
 	// A date after the end of the forecast is nil.
 	full = end
-	if forecast.Exhausted != nil {
-		full = *forecast.Exhausted
+	if forecast.RunsOutAt != nil {
+		full = *forecast.RunsOutAt
 	}
 	maybeFull = full
-	if forecast.Earliest != nil {
-		maybeFull = *forecast.Earliest
+	if forecast.EarliestRunOut != nil {
+		maybeFull = *forecast.EarliestRunOut
 	}
 	return maybeFull, full, end
 }
@@ -91,10 +91,10 @@ func (f *forecastFigure) byUrgency(a, b stats.Forecast) int {
 	never := f.axisStart.AddDate(100, 0, 0) // later than any forecast
 	runsOut := func(forecast stats.Forecast) time.Time {
 		switch {
-		case forecast.Exhausted != nil:
-			return *forecast.Exhausted
-		case forecast.Earliest != nil:
-			return *forecast.Earliest
+		case forecast.RunsOutAt != nil:
+			return *forecast.RunsOutAt
+		case forecast.EarliestRunOut != nil:
+			return *forecast.EarliestRunOut
 		}
 		return never
 	}

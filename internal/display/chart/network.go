@@ -9,7 +9,7 @@ func Network(sites []string, link func(a, b string) string) *Figure {
 		return nil
 	}
 	figure := &Figure{Kind: "network", Label: "Links between the sites"}
-	figure.Legend = []Key{{"working", "working"}, {"broken", "broken"}, {"unknown", "unknown"}}
+	figure.Legend = []LegendEntry{{"working", "working"}, {"broken", "broken"}, {"unknown", "unknown"}}
 	const (
 		centreX, radiusX       = 50, 35 // in per cent of the width
 		marginY, radiusY       = 36, 90

@@ -36,8 +36,8 @@ func Denials(counts []*replay.DenialCount, by string) *Bars {
 	return bars
 }
 
-// Denied compares how many checkouts each number of seats would have denied.
-func Denied(pool string, list []replay.Scenario) *Bars {
+// DenialsBySeats compares how many checkouts each number of seats would have denied.
+func DenialsBySeats(pool string, list []replay.Scenario) *Bars {
 	bars := &Bars{Label: pool + ": checkouts that would have been denied", Unit: "denials"}
 	for _, scenario := range list {
 		bars.Add(fmt.Sprintf("%d seats (%+d)", scenario.Size, scenario.SeatChange), scenario.Denials, noCapacity)
@@ -45,9 +45,9 @@ func Denied(pool string, list []replay.Scenario) *Bars {
 	return bars
 }
 
-// Unserved compares the unserved requests for each number of seats. Unlike DenialsBySeats, it counts a user who retries
-// only once.
-func Unserved(list []replay.Scenario) *Bars {
+// UnservedBySeats compares the unserved requests for each number of seats. Unlike DenialsBySeats, it counts a user who
+// retries only once.
+func UnservedBySeats(list []replay.Scenario) *Bars {
 	bars := &Bars{Label: "Unserved requests", Unit: "requests"}
 	for _, scenario := range list {
 		bars.Add(humanize.Plural(scenario.Size, "seat"), scenario.Unserved, noCapacity)
@@ -55,8 +55,8 @@ func Unserved(list []replay.Scenario) *Bars {
 	return bars
 }
 
-// Held compares for how long each holder has had their seat at a given time.
-func Held(list []report.Holder, at time.Time) *Bars {
+// HoursHeld compares for how long each holder has had their seat at a given time.
+func HoursHeld(list []report.Holder, at time.Time) *Bars {
 	bars := &Bars{Label: "Hours since checkout", Unit: "hours"}
 	for _, holder := range list {
 		bars.Add(holder.User, uint64(max(0, at.Sub(holder.Since).Hours())), noCapacity)
@@ -64,8 +64,8 @@ func Held(list []report.Holder, at time.Time) *Bars {
 	return bars
 }
 
-// Busiest compares the peaks of pools with their sizes.
-func Busiest(pools []stats.Point) *Bars {
+// PoolPeaks compares the peaks of pools with their sizes.
+func PoolPeaks(pools []stats.Point) *Bars {
 	bars := &Bars{Label: "Peak usage", Unit: "peak"}
 	for _, point := range pools {
 		bars.Add(point.Pool, point.Peak, point.Size)

@@ -136,11 +136,11 @@ func Timeline(hours []stats.Point, zone *time.Location, measure string) *Figure 
 	}
 	t.Kind = "timeline"
 	t.Label = fmt.Sprintf("Usage in %ss, per %s", measure, t.step)
-	t.Legend = []Key{
+	t.Legend = []LegendEntry{
 		{Class: "peak", Text: "peak"}, {Class: "mean", Text: "average"}, {Class: "limit", Text: "capacity"},
 	}
 	if t.maxDenials > 0 {
-		t.Legend = append(t.Legend, Key{Class: "refused", Text: "denials"})
+		t.Legend = append(t.Legend, LegendEntry{Class: "refused", Text: "denials"})
 		t.timeAxisY = stripBottom
 	}
 	t.Height = t.timeAxisY + axisHeight

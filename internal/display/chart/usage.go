@@ -126,11 +126,11 @@ func splitIntoLines(points []stats.Point) (lines [][]stats.Point) {
 func Forecast(days []stats.Point, list []stats.Forecast, split stats.Split) Picture {
 	var soonest stats.Forecast
 	for _, forecast := range list {
-		if forecast.Exhausted != nil && (soonest.Exhausted == nil || forecast.Exhausted.Before(*soonest.Exhausted)) {
+		if forecast.RunsOutAt != nil && (soonest.RunsOutAt == nil || forecast.RunsOutAt.Before(*soonest.RunsOutAt)) {
 			soonest = forecast
 		}
 	}
-	if soonest.Exhausted == nil {
+	if soonest.RunsOutAt == nil {
 		return Usage(days, day, split)
 	}
 	days = slices.DeleteFunc(slices.Clone(days), func(p stats.Point) bool {
@@ -138,19 +138,19 @@ func Forecast(days []stats.Point, list []stats.Forecast, split stats.Split) Pict
 	})
 	chart := Usage(days, day, split).chart
 	chart.Title = reportnoun.SubjectOf(split, days[0]) + ": all seats will be in use around " +
-		soonest.Exhausted.Format(time.DateOnly)
+		soonest.RunsOutAt.Format(time.DateOnly)
 	// An extra point extends the axis to that day.
-	chart.XAxis = timeAxis(append(days, stats.Point{From: *soonest.Exhausted}), day)
+	chart.XAxis = timeAxis(append(days, stats.Point{From: *soonest.RunsOutAt}), day)
 	addForecastTrend(chart, soonest, days[len(days)-1].From)
 	return Picture{chart}
 }
 
 // addForecastTrend draws the pool's size and its growing usage, from the last day with data until the two meet.
 func addForecastTrend(chart *chartdraw.Chart, forecast stats.Forecast, lastDay time.Time) {
-	futureTimes := []float64{float64(lastDay.Unix()), float64(forecast.Exhausted.Unix())}
+	futureTimes := []float64{float64(lastDay.Unix()), float64(forecast.RunsOutAt.Unix())}
 	// The trend reaches the pool's size on the day that the seats run out. Work back from there to its start.
-	growthPerDay := forecast.PerWeek / 7
-	remainingGrowth := growthPerDay * forecast.Exhausted.Sub(lastDay).Hours() / 24
+	growthPerDay := forecast.GrowthPerWeek / 7
+	remainingGrowth := growthPerDay * forecast.RunsOutAt.Sub(lastDay).Hours() / 24
 	size := float64(forecast.Size)
 	chart.Series = append(chart.Series,
 		chartdraw.ContinuousSeries{

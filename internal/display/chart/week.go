@@ -37,10 +37,10 @@ func Week(week []stats.WeekHour, measure string) *Figure {
 		Kind:   "week",
 		Label:  "Average usage in " + measure + "s",
 		Height: weekGridHeight + weekAxisHeight,
-		Legend: []Key{{"idle", "0"}, {"mean", formatDecimal(busiest, digits)}},
+		Legend: []LegendEntry{{"idle", "0"}, {"mean", formatDecimal(busiest, digits)}},
 	}
 	if maxDenials > 0 {
-		figure.Legend = append(figure.Legend, Key{"dot", "denials"})
+		figure.Legend = append(figure.Legend, LegendEntry{"dot", "denials"})
 	}
 	for i, hour := range week {
 		day := i / 24

@@ -25,10 +25,10 @@ var LoggedFeatures = newTable([]column[feature]{
 	{"seats", inList, "You have", func(x feature) any { return showIf(x.Seats > 0, x.Seats) }},
 	{"|needed", inList, "You need", func(x feature) any { return LogNeed(x) }},
 	{"needed|", inList, "", func(x feature) any {
-		if x.Needed == nil {
+		if x.SeatsNeeded == nil {
 			return nil
 		}
-		return *x.Needed
+		return *x.SeatsNeeded
 	}},
 	{"recommendation", inList, "What to do", func(x feature) any { return LogAdvice(x) }},
 })
@@ -41,8 +41,18 @@ var LoggedDetails = newTable([]column[feature]{
 	{"no seat", inList, "", func(x feature) any { return x.ShortageDenials }},
 	{"substituted", inList, "", func(x feature) any { return x.Substituted }},
 	{"queued", inList, "", func(x feature) any { return x.Queued }},
-	{"first", inList, "", func(x feature) any { return showIf(!x.First.IsZero(), x.First.Format(time.DateOnly)) }},
-	{"last", inList, "", func(x feature) any { return showIf(!x.Last.IsZero(), x.Last.Format(time.DateOnly)) }},
+	{
+		"first",
+		inList,
+		"",
+		func(x feature) any { return showIf(!x.FirstLineAt.IsZero(), x.FirstLineAt.Format(time.DateOnly)) },
+	},
+	{
+		"last",
+		inList,
+		"",
+		func(x feature) any { return showIf(!x.LastLineAt.IsZero(), x.LastLineAt.Format(time.DateOnly)) },
+	},
 	{"why", inList, "", func(x feature) any { return humanize.JoinNonEmpty(" ", x.Sentence, x.Why) }},
 })
 
@@ -54,7 +64,7 @@ func LogAdvice(usage feature) string {
 		return "part of " + usage.Package
 	case usage.Advice == recommend.TooEarly:
 		return "too little history"
-	case usage.Needed == nil:
+	case usage.SeatsNeeded == nil:
 		return "can't tell"
 	case usage.Range != nil && usage.Seats > 0 && usage.Range.Lowest > usage.Seats:
 		return fmt.Sprint("buy at least ", usage.Range.Lowest-usage.Seats, " more")
@@ -62,14 +72,14 @@ func LogAdvice(usage feature) string {
 		return fmt.Sprint("drop at least ", usage.Seats-usage.Range.Highest)
 	case usage.Range != nil:
 		return "check " + strings.Join(usage.Range.Topics, " and ") + " first"
-	case usage.Seats == 0, *usage.Needed == usage.Seats:
-		return fmt.Sprint("renew ", *usage.Needed)
-	case *usage.Needed == 0:
+	case usage.Seats == 0, *usage.SeatsNeeded == usage.Seats:
+		return fmt.Sprint("renew ", *usage.SeatsNeeded)
+	case *usage.SeatsNeeded == 0:
 		return "don't renew"
-	case *usage.Needed > usage.Seats:
-		return fmt.Sprint("buy ", *usage.Needed-usage.Seats, " more")
+	case *usage.SeatsNeeded > usage.Seats:
+		return fmt.Sprint("buy ", *usage.SeatsNeeded-usage.Seats, " more")
 	}
-	return fmt.Sprint("drop ", usage.Seats-*usage.Needed)
+	return fmt.Sprint("drop ", usage.Seats-*usage.SeatsNeeded)
 }
 
 // LogPeriod formats the period of a report, such as "1 Jan 2026 to 31 Dec 2026".
@@ -83,16 +93,16 @@ func DescribeLogTarget(t replay.Target) string {
 	return fmt.Sprintf(
 		"licet recommends the fewest seats with which at most %g %% of the requests in the last 12 months "+
 			"would have gone without a seat for more than 10 minutes. The last 13 weeks must meet that target too.",
-		float64(t.MissedPerThousand)/10)
+		float64(t.UnservedPerThousand)/10)
 }
 
 // LogNeed is how many seats a feature needs, such as "12" or "5 to 10". It is empty without a recommendation.
 func LogNeed(usage feature) string {
 	switch {
-	case usage.Needed == nil:
+	case usage.SeatsNeeded == nil:
 		return ""
 	case usage.Range != nil:
 		return usage.Range.String()
 	}
-	return fmt.Sprint(*usage.Needed)
+	return fmt.Sprint(*usage.SeatsNeeded)
 }

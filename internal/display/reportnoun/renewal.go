@@ -34,13 +34,13 @@ var Recommendations = newTable([]column[recommendation]{
 	{"advice|action", inList, "", func(x recommendation) any { return x.Advice }},
 	{"seats", inList, "", func(x recommendation) any { return x.Seats }},
 	{"peak", inList, "", func(x recommendation) any { return x.Peak }},
-	{"buy", inList, "", func(x recommendation) any { return x.Buy }},
+	{"buy", inList, "", func(x recommendation) any { return x.SeatsToBuy }},
 	{"move", inList, "", func(x recommendation) any { return Moves(x.Moves) }},
 	{"verdict|recommendation", inList, "", func(x recommendation) any { return x.Sentence }},
 	{"sure|certainty", inList, "", func(x recommendation) any { return x.Certainty }},
 	{"why", inList, "", func(x recommendation) any { return strings.Join(append(PoolSentences(x), x.Why), " ") }},
-	{"drop", inList, "", func(x recommendation) any { return x.Drop }},
-	{"unused", inList, "", func(x recommendation) any { return x.Unused }},
+	{"drop", inList, "", func(x recommendation) any { return x.SeatsToDrop }},
+	{"unused", inList, "", func(x recommendation) any { return x.UnusedSeats }},
 	{"price", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.Price)) }},
 	{"cost", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.Cost)) }},
 	{"saving", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.Saving)) }},
@@ -75,7 +75,7 @@ func PoolSentence(pool recommend.PoolResult) string {
 func DescribeTarget(t replay.Target) string {
 	return fmt.Sprintf("The target is that at most %g %% of requests wait for more than 10 minutes, "+
 		"and that jobs wait for at most %s on average. The last 13 weeks must meet it too.",
-		float64(t.MissedPerThousand)/10, humanize.Plural(t.JobWaitMinutes, "minute"))
+		float64(t.UnservedPerThousand)/10, humanize.Plural(t.JobWaitMinutes, "minute"))
 }
 
 var pricePattern = lazy.Regexp(`^(\d{1,9})(?:[.,](\d\d?))?$`)
@@ -171,10 +171,10 @@ func Curves(list []recommend.Recommendation) (header []string, rows [][]string) 
 	var leadingCells [][]string
 	for _, product := range list {
 		for _, pool := range product.Pools {
-			if pool.Trial == nil {
+			if pool.Simulation == nil {
 				continue // the pool was not simulated
 			}
-			for _, scenario := range pool.Trial.Curve {
+			for _, scenario := range pool.Simulation.Curve {
 				scenarios = append(scenarios, scenario)
 				leadingCells = append(leadingCells, []string{
 					ProductName(product),
@@ -203,7 +203,7 @@ func scenarioLabel(pool recommend.PoolResult, candidate replay.Scenario, recomme
 	if candidate.SeatChange == 0 {
 		labels = append(labels, "today")
 	}
-	if candidate.SeatChange == pool.Change() {
+	if candidate.SeatChange == pool.SeatChange() {
 		labels = append(labels, recommendedWord)
 	}
 	return strings.Join(labels, ", ")

@@ -127,11 +127,11 @@ func Holders(at time.Time) noun.Table[holder] {
 func idleReasonCell(x holder) any {
 	texts := map[report.Idleness]string{
 		report.Unbroken:  "held for 12 hours without a break",
-		report.Elsewhere: "the user has since checked out a seat on " + x.Elsewhere,
+		report.Elsewhere: "the user has since checked out a seat on " + x.OtherHost,
 		report.Lingers:   "checked in, but still kept for the user",
 		report.Unused:    "the program reports that it is idle",
 	}
-	code := humanize.JoinNonEmpty(": ", string(x.Idle), x.Elsewhere)
+	code := humanize.JoinNonEmpty(": ", string(x.Idle), x.OtherHost)
 	return codeWithText(code, texts[x.Idle])
 }
 
@@ -163,11 +163,11 @@ func Forecasts(split stats.Split) noun.Table[forecast] {
 		{"full days|days at capacity", inList, "Recent days at capacity", func(x forecast) any { return x.FullDays }},
 		{"days|days of data", inList, "", func(x forecast) any { return x.Days }},
 		{"a week|weekly growth", inList, "Weekly growth", weeklyGrowthCell},
-		{"exhausted|runs out on", inList, "Runs out on", func(x forecast) any { return date(x.Exhausted) }},
-		{"earliest", inList, "At the earliest", func(x forecast) any { return date(x.Earliest) }},
-		{"latest", inList, "At the latest", func(x forecast) any { return date(x.Latest) }},
+		{"exhausted|runs out on", inList, "Runs out on", func(x forecast) any { return date(x.RunsOutAt) }},
+		{"earliest", inList, "At the earliest", func(x forecast) any { return date(x.EarliestRunOut) }},
+		{"latest", inList, "At the latest", func(x forecast) any { return date(x.LatestRunOut) }},
 		{"|growth so far", inList, "Growth so far", func(x forecast) any {
-			return showIf(x.Change != 0, fmt.Sprintf("%+.0f %%", x.Change))
+			return showIf(x.GrowthPercent != 0, fmt.Sprintf("%+.0f %%", x.GrowthPercent))
 		}},
 	}))
 }
@@ -183,12 +183,12 @@ func outlookCell(x forecast) any {
 }
 
 func weeklyGrowthCell(x forecast) any {
-	if x.PerWeek != 0 && math.Abs(x.PerWeek) < 0.1 {
+	if x.GrowthPerWeek != 0 && math.Abs(x.GrowthPerWeek) < 0.1 {
 		// Such growth can reach five seats a year, so it must not be rounded to zero.
-		return twoDecimals(x.PerWeek)
+		return twoDecimals(x.GrowthPerWeek)
 	}
 	hasTrend := x.Outlook != stats.Unknown && x.Outlook != stats.Full
-	return showIf(hasTrend, x.PerWeek)
+	return showIf(hasTrend, x.GrowthPerWeek)
 }
 
 // Scenarios are the columns of the what-if report. A scenario has its waiting times in seconds.
@@ -202,16 +202,21 @@ var Scenarios = newTable([]column[scenario]{
 	{"vanished|denials avoided", inList, "", func(x scenario) any { return x.DenialsAvoided }},
 	{"waited|served from queue", inList, "Served from the queue", func(x scenario) any { return x.ServedFromQueue }},
 	{"average wait", inList, "", func(x scenario) any {
-		return time.Duration(x.Wait * float64(time.Second)).Round(time.Second)
+		return time.Duration(x.AverageWaitSeconds * float64(time.Second)).Round(time.Second)
 	}},
-	{"", inConsole, "Average wait in minutes", func(x scenario) any { return x.Wait / 60 }},
-	{"hours lost|hours waited", inList, "Hours that users wait", func(x scenario) any { return x.PeopleWait / 3600 }},
+	{"", inConsole, "Average wait in minutes", func(x scenario) any { return x.AverageWaitSeconds / 60 }},
+	{
+		"hours lost|hours waited",
+		inList,
+		"Hours that users wait",
+		func(x scenario) any { return x.PeopleWaitSeconds / 3600 },
+	},
 	{"held|blocked by rules", inList | ifUsed, "Blocked by rules", func(x scenario) any {
 		return showIf(x.BlockedByRules > 0, x.BlockedByRules)
 	}},
 	{"jobs", inList | ifUsed, "Jobs", func(x scenario) any { return showIf(x.Jobs > 0, x.Jobs) }},
 	{"job minutes|job wait (min)", inList | ifUsed, "Average job wait in minutes", func(x scenario) any {
-		return showIf(x.Jobs > 0, x.JobWait/60)
+		return showIf(x.Jobs > 0, x.JobWaitSeconds/60)
 	}},
 	{"jobs lost|jobs not run", inList | ifUsed, "Jobs that never run", func(x scenario) any {
 		return showIf(x.JobsLost > 0, x.JobsLost)

@@ -22,7 +22,7 @@ func TotalOf(list ...recommend.Recommendation) (total Total) {
 		total.Cost += product.Cost
 		total.Saving += product.Saving
 		total.Currency = product.Currency
-		if product.Buy+product.Drop > 0 && product.Price == 0 {
+		if product.SeatsToBuy+product.SeatsToDrop > 0 && product.Price == 0 {
 			total.Unpriced = true
 		}
 	}

@@ -63,7 +63,7 @@ func (c Cluster) siteLossFindings() (findings []noun.Finding) {
 	sitesByFinding := map[noun.Finding][]string{}
 	for _, site := range noun.Sites(c.Where(IsRunning)) {
 		finding := noun.Finding{Check: "sites"}
-		finding.What, finding.Next = c.Loss(site)
+		finding.What, finding.Next = c.DescribeSiteLoss(site)
 		if sitesByFinding[finding] == nil {
 			findings = append(findings, finding)
 		}
@@ -75,12 +75,13 @@ func (c Cluster) siteLossFindings() (findings []noun.Finding) {
 	return findings
 }
 
-// Loss says what would happen if a site were lost now. next is empty if the other sites would be unaffected.
-func (c Cluster) Loss(site string) (effect, next string) {
+// DescribeSiteLoss says what would happen if a site were lost now. next is empty if the other sites would be
+// unaffected.
+func (c Cluster) DescribeSiteLoss(site string) (effect, next string) {
 	const noQuorum = "the cluster loses its quorum and stops granting seats"
 	const repair = "Bring back the missing nodes or links before you stop any node."
 	voters := c.Voters()
-	remainingVoters := len(voters) - len(voters.At(site))
+	remainingVoters := len(voters) - len(voters.AtSite(site))
 	hasQuorum, stranded := c.simulateSiteLoss(site)
 	switch {
 	case remainingVoters < c.quorumSize():

@@ -32,8 +32,8 @@ func (c Cluster) Where(keep func(apiv1.Member) bool) Cluster {
 	return slices.DeleteFunc(slices.Clone(c), func(m apiv1.Member) bool { return !keep(m) })
 }
 
-// At returns the members at a site. A member without a site counts as a site of its own, named by its id.
-func (c Cluster) At(site string) Cluster {
+// AtSite returns the members at a site. A member without a site counts as a site of its own, named by its id.
+func (c Cluster) AtSite(site string) Cluster {
 	return c.Where(func(m apiv1.Member) bool { return cmp.Or(m.Site, m.ID) == site })
 }
 
@@ -72,13 +72,13 @@ func (c Cluster) possibleLeaders(lost []string) (possible Cluster) {
 // simulateSiteLoss reports whether the cluster would have a quorum without a site. stranded lists the other sites that
 // might then have no node with a link to the leader in both directions, which a node needs to grant seats.
 func (c Cluster) simulateSiteLoss(site string) (hasQuorum bool, stranded []string) {
-	lost := c.At(site).IDs()
+	lost := c.AtSite(site).IDs()
 	leaders := c.possibleLeaders(lost)
 	survivors := c.survivors(lost)
 	for _, other := range noun.Sites(c) {
 		isUnreachable := func(leader apiv1.Member) bool {
 			linked := func(m apiv1.Member) bool { return !IsLinkBroken(leader, m) && !IsLinkBroken(m, leader) }
-			return !slices.ContainsFunc(survivors.At(other), linked)
+			return !slices.ContainsFunc(survivors.AtSite(other), linked)
 		}
 		if other != site && slices.ContainsFunc(leaders, isUnreachable) {
 			stranded = append(stranded, other)
@@ -119,11 +119,11 @@ func (c Cluster) findFatalLoss(lost, candidates []string, count int) []string {
 	return nil
 }
 
-// Link returns the worst state of the links between the nodes of two sites: broken, unknown or working.
-func (c Cluster) Link(site, other string) string {
+// LinkState returns the worst state of the links between the nodes of two sites: broken, unknown or working.
+func (c Cluster) LinkState(site, other string) string {
 	state := "working"
-	for _, a := range c.At(site) {
-		for _, b := range c.At(other) {
+	for _, a := range c.AtSite(site) {
+		for _, b := range c.AtSite(other) {
 			if IsLinkBroken(a, b) || IsLinkBroken(b, a) {
 				return "broken"
 			}

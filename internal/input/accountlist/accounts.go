@@ -44,8 +44,8 @@ func (a Account) Record() []string {
 // List is the result of reading a file. It has 1 to accounts.MaxListed accounts.
 type List struct {
 	Accounts []Account
-	// Columns says in one line which columns were used, and for what.
-	Columns string
+	// ColumnSummary says in one line which columns were used, and for what.
+	ColumnSummary string
 	// Notes say what was assumed about the file or left out of it, for a person to judge.
 	Notes []string
 }

@@ -66,8 +66,8 @@ func (t *table) observeRows(surveys []columnSurvey) error {
 
 // planNameColumn chooses the column of user names.
 func (t *table) planNameColumn() (survey columnSurvey, err error) {
-	if t.options.Name != "" {
-		t.nameColumn, err = t.columnForOption(t.options.Name, t.options.displayName(OptionName))
+	if t.options.NameColumn != "" {
+		t.nameColumn, err = t.columnForOption(t.options.NameColumn, t.options.displayName(OptionName))
 		t.skipsNamelessRows = true
 		return survey, err
 	}
@@ -102,10 +102,10 @@ var directoryIDPattern = lazy.Regexp(
 // directory's ids.
 func (t *table) planIDColumn() (survey columnSurvey, err error) {
 	switch {
-	case strings.EqualFold(t.options.ID, noColumn): // the user has turned ids off
+	case strings.EqualFold(t.options.IDColumn, noColumn): // the user has turned ids off
 		return survey, nil
-	case t.options.ID != "":
-		t.idColumn, err = t.columnForOption(t.options.ID, t.options.displayName(OptionID))
+	case t.options.IDColumn != "":
+		t.idColumn, err = t.columnForOption(t.options.IDColumn, t.options.displayName(OptionID))
 		return survey, err
 	}
 	candidates := t.filterColumns(func(c column) bool { return possibleIDTitles[c.key] })

@@ -74,10 +74,10 @@ func TestExports(t *testing.T) {
 			t.Fatal(err)
 		}
 		for form, file := range map[string][]byte{"text": text, "workbook": asWorkbook(t, string(text))} {
-			list, err := ReadAny(file, Options{Areas: areas("primary")})
+			list, err := ReadAny(file, Options{ListAreas: areas("primary")})
 			if got := brief(list, err); got != test.accounts {
 				t.Errorf("%s as %s: %s", name, form, got)
-			} else if said := fmt.Sprint(list.Columns, list.Notes); !strings.Contains(said, test.says) {
+			} else if said := fmt.Sprint(list.ColumnSummary, list.Notes); !strings.Contains(said, test.says) {
 				t.Errorf("%s as %s says %s", name, form, said)
 			}
 		}
@@ -124,19 +124,19 @@ func TestChoices(t *testing.T) {
 	}{
 		"several areas": {
 			"mail\nann@x\n",
-			Options{Areas: areas("a", "b")},
+			Options{ListAreas: areas("a", "b")},
 			"the list has no area column, and the instance has the areas a, b: choose an area with area",
 		},
-		"an area named":      {"mail\nann@x\n", Options{Area: "b", Areas: areas("a", "b")}, "ann@x in b"},
+		"an area named":      {"mail\nann@x\n", Options{Area: "b", ListAreas: areas("a", "b")}, "ann@x in b"},
 		"an area of its own": {"mail,Area\nann@x,Sales & more\n", Options{Area: "primary"}, "ann@x"},
 		"a title":            {"Users\nUser:,root\nName\nLogin;Status;Phone\nann;active;\n", Options{}, "ann"},
 		"a role called user": {"mail,,\nann@x,user,a\n", Options{}, "ann@x"},
 		"a header sorted in": {"ann,active\nlogin,status\nzoe,active\n", Options{}, "line 1: this row is above the header…"},
 		"an unknown title":   {"Staff\nKennung;Ort\nann;Bonn\n", Options{}, "none of the first 50 lines…"},
-		"that title named":   {"Staff\nKennung;Ort\nann;Bonn\n", Options{Name: "kennung"}, "ann"},
+		"that title named":   {"Staff\nKennung;Ort\nann;Bonn\n", Options{NameColumn: "kennung"}, "ann"},
 		"a title mistyped": {
 			"mail,Ort\nann@x,Bonn\n",
-			Options{Name: "mial"},
+			Options{NameColumn: "mial"},
 			`line 1: name_column is "mial", but the header has the columns "mail" and "Ort"`,
 		},
 		"the same twice": {"mail,E-Mail\nann@x,ANN@x\n", Options{}, "ann@x"},
@@ -145,13 +145,13 @@ func TestChoices(t *testing.T) {
 			Options{},
 			`line 1: both the columns "uid" and "mail" could contain the user names: choose one with name_column`,
 		},
-		"some without": {"uid,mail\nann,ann@x\nprinter,\n", Options{Name: "mail"}, "ann@x"},
+		"some without": {"uid,mail\nann,ann@x\nprinter,\n", Options{NameColumn: "mail"}, "ann@x"},
 		"one title twice": {
 			"name,name\nAnn Adler,ann\n",
 			Options{},
 			`line 1: two columns of the header are called "name": choose one by its number, 1 or 2, with name_column`,
 		},
-		"by its number":    {"name,name\nAnn Adler,ann\n", Options{Name: "2"}, "ann"},
+		"by its number":    {"name,name\nAnn Adler,ann\n", Options{NameColumn: "2"}, "ann"},
 		"our name":         {"name,userPrincipalName\nann,a@x\nbob,b@x\nFront Desk,f@x\n", Options{}, "ann bob Front Desk"},
 		"our name, full":   {"name,mail\nAnn Adler,a@x\n", Options{}, `line 1: both the columns "name" and "mail"…`},
 		"their name, full": {"Name,Email\nAnn Adler,a@x\n", Options{}, "a@x"},
@@ -159,14 +159,14 @@ func TestChoices(t *testing.T) {
 			"Name,Email\nann,a@x\nbob,b@x\nFront Desk,f@x\n", Options{}, `line 1: both the columns "Name" and "Email"…`,
 		},
 		"no spaces in names":  {"Name,UserPrincipalName\n张伟,wei@x\n", Options{}, "wei@x"},
-		"full names, meant":   {"Name\nAnn Adler\n", Options{Name: "Name"}, "Ann Adler"},
+		"full names, meant":   {"Name\nAnn Adler\n", Options{NameColumn: "Name"}, "Ann Adler"},
 		"a row's number":      {"id,mail\n1,ann@x\n", Options{}, "ann@x"},
-		"a staff number":      {"id,mail\n1,ann@x\n", Options{ID: "id"}, "ann@x:1"},
-		"no ids":              {"objectId,mail\n1,ann@x\n", Options{ID: "none"}, "ann@x"},
+		"a staff number":      {"id,mail\n1,ann@x\n", Options{IDColumn: "id"}, "ann@x:1"},
+		"no ids":              {"objectId,mail\n1,ann@x\n", Options{IDColumn: "none"}, "ann@x"},
 		"a postal state":      {"mail,City,State\nann@x,Omaha,NE\nbob@x,Austin,Texas\n", Options{}, "ann@x bob@x"},
 		"a state and a city":  {"mail,City,State\nann@x,Omaha,active\nbob@x,Austin,inactive\n", Options{}, "ann@x !bob@x"},
 		"a state of any kind": {"mail,State\nann@x,gone\n", Options{}, `line 2: State: "gone" is neither Yes (active) nor No…`},
-		"no state":            {"mail,State,Remark\nann@x,Texas,blocked\n", Options{State: "none"}, "ann@x"},
+		"no state":            {"mail,State,Remark\nann@x,Texas,blocked\n", Options{StateColumn: "none"}, "ann@x"},
 		"locked out":          {"SamAccountName,LockedOut\nann,True\n", Options{}, "ann"},
 		"employment": {
 			"mail,Enabled,Employee status,Mailbox status\na@x,True,active,disabled\nb@x,True,terminated,enabled\n", Options{}, "a@x !b@x",
@@ -174,10 +174,10 @@ func TestChoices(t *testing.T) {
 		"no right to see": {"mail,Enabled,Deleted\nann@x,,\n", Options{}, "line 2: Enabled: the cell is empty…"},
 		"values named": {
 			"mail,Status\na@x,Active\nb@x,On leave\nc@x,Gone\nd@x,\n",
-			Options{State: "status=active, on leave"},
+			Options{StateColumn: "status=active, on leave"},
 			"a@x b@x !c@x !d@x",
 		},
-		"empty means active": {"mail,Left on\na@x,\nb@x,2026-11-02\n", Options{State: "Left on="}, "a@x !b@x"},
+		"empty means active": {"mail,Left on\na@x,\nb@x,2026-11-02\n", Options{StateColumn: "Left on="}, "a@x !b@x"},
 		"a time of activation": {
 			"status,activated,profile.login\nACTIVE,2026-01-05T09:00:00.000Z,a@x\nSTAGED,,b@x\n", Options{}, "a@x !b@x",
 		},
@@ -193,8 +193,8 @@ func TestChoices(t *testing.T) {
 		"the same with areas":  {"DistinguishedName,Name,UserPrincipalName,area\nCN=ann,ann,a@x,primary\n", Options{}, "a@x"},
 		"numbers with a point": {"mail,active\na@x,1.0\nb@x,0.0\n", Options{}, "a@x !b@x"},
 	} {
-		if test.options.Areas == nil {
-			test.options.Areas = areas("primary")
+		if test.options.ListAreas == nil {
+			test.options.ListAreas = areas("primary")
 		}
 		if got := brief(Read([]byte(test.file), test.options)); !matches(got, test.want) {
 			t.Errorf("%s: got %s, want %s", name, got, test.want)
@@ -210,7 +210,7 @@ func matches(got, want string) bool {
 
 func TestAreasAreAskedOnlyIfNeeded(t *testing.T) {
 	down := errors.New("no node answers")
-	o := Options{Areas: func() ([]string, error) { return nil, down }}
+	o := Options{ListAreas: func() ([]string, error) { return nil, down }}
 	if _, err := Read([]byte("name,area\nann,primary\n"), o); err != nil {
 		t.Error(err)
 	}

@@ -57,7 +57,7 @@ func parseHeader(r row, o Options) *header {
 		return nil // the row is too wide
 	}
 	h := &header{row: row{r.line, slices.Clone(r.cells)}, columns: titledColumnsOf(r)}
-	hasChosenColumn := len(h.columnsWithTitle(o.Name)) > 0
+	hasChosenColumn := len(h.columnsWithTitle(o.NameColumn)) > 0
 	nameColumns := h.filterColumns(column.mayHoldUserNames)
 	switch {
 	case !hasChosenColumn && len(nameColumns) == 0:

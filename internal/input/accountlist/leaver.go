@@ -77,7 +77,8 @@ func isEndTitle(title string) bool {
 // 31/01/2026, a column's parser learns whether the day or the month comes first. The error is always nil; it is there
 // because all plan methods have the same signature.
 func (t *table) planDateOrder() (columnSurvey, error) {
-	userChoseUnclearColumn := t.options.State != "" && len(t.stateColumns) == 1 && t.stateColumns[0].kind == kindUnclear
+	userChoseUnclearColumn := t.options.StateColumn != "" && len(t.stateColumns) == 1 &&
+		t.stateColumns[0].kind == kindUnclear
 	if !userChoseUnclearColumn && !slices.ContainsFunc(t.stateColumns, stateColumn.isEndDate) {
 		return columnSurvey{}, nil
 	}
@@ -100,7 +101,7 @@ func (t *table) planDateOrder() (columnSurvey, error) {
 // ignoredStateColumns returns the columns that are not read, although their titles suggest that they mark people who
 // have left.
 func (t *table) ignoredStateColumns() (ignored []stateColumn) {
-	if t.options.namesOnly || strings.EqualFold(t.options.State, noColumn) {
+	if t.options.namesOnly || strings.EqualFold(t.options.StateColumn, noColumn) {
 		return nil
 	}
 	for _, c := range t.columns {

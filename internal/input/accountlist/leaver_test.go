@@ -107,7 +107,7 @@ func TestWhatIsSaidOfLeavers(t *testing.T) {
 		{"upn,mail\ng_x#EXT#@t,gus@x\nh_i_y#EXT#@t,", "", "gus@x h_i@y; guests who are listed under the address…"},
 		{"name\ng_x#EXT#@t", "", "g_x#EXT#@t; line 2 has a name with #EXT#, which guests don't sign in with…"},
 	} {
-		if got := told(x.file, Options{State: x.state}); !matches(got, x.want) {
+		if got := told(x.file, Options{StateColumn: x.state}); !matches(got, x.want) {
 			t.Errorf("file %q with state column %q: got %s, want %s", x.file, x.state, got, x.want)
 		}
 	}

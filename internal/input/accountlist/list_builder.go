@@ -72,7 +72,7 @@ func (b *listBuilder) finish(columns string) (*List, error) {
 	if b.sheetName != "" && columns != "" {
 		columns = fmt.Sprintf("sheet %.40q, %s", b.sheetName, columns)
 	}
-	return &List{Accounts: b.accounts, Columns: columns, Notes: b.notes}, nil
+	return &List{Accounts: b.accounts, ColumnSummary: columns, Notes: b.notes}, nil
 }
 
 // addRow adds a row as an account or a fault, or skips it. It returns an error if reading has to stop.
@@ -175,7 +175,7 @@ func (b *listBuilder) accountInRow(r row) Account {
 	account.Name = extractAddress(account.Name)
 	// Entra ID gives guests a user principal name such as ann_example.com#EXT#@acme.onmicrosoft.com, but they sign in
 	// with their own address. Use that address, unless the user has explicitly chosen this column.
-	userChoseColumn := b.options.Name != ""
+	userChoseColumn := b.options.NameColumn != ""
 	if isGuest(account.Name) && principalTitles[b.nameColumn.key] && !userChoseColumn {
 		account.Name = b.guestAddress(r, account.Name)
 		b.guests.add(r)

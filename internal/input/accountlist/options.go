@@ -28,17 +28,17 @@ const noColumn = "none"
 // by its number from 1.
 type Options struct {
 	// Area is the area of all accounts, whatever the list says.
-	Area string
-	Name string
-	// ID is the column of permanent ids, or "none".
-	ID string
-	// State is the column of states, or "none". As COLUMN=VALUE,VALUE it also names the values of
+	Area       string
+	NameColumn string
+	// IDColumn is the column of permanent ids, or "none".
+	IDColumn string
+	// StateColumn is the column of states, or "none". As COLUMN=VALUE,VALUE it also names the values of
 	// active accounts; all others are then blocked.
-	State string
-	Sheet string
+	StateColumn string
+	Sheet       string
 
-	// Areas returns the instance's areas. It is called only if neither the list nor Area names one.
-	Areas func() ([]string, error)
+	// ListAreas returns the instance's areas. It is called only if neither the list nor Area names one.
+	ListAreas func() ([]string, error)
 	// DisplayName returns an option's name for messages, such as "--name-column".
 	DisplayName func(Option) string
 
@@ -61,9 +61,9 @@ func (o Options) defaultArea() (string, error) {
 		return o.Area, nil
 	}
 	var areas []string
-	if o.Areas != nil {
+	if o.ListAreas != nil {
 		var err error
-		if areas, err = o.Areas(); err != nil {
+		if areas, err = o.ListAreas(); err != nil {
 			return "", err
 		}
 	}

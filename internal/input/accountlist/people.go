@@ -20,7 +20,13 @@ func PeopleFromText(text string, o Options) (people, notes []string, err error) 
 }
 
 func readPeople(read func([]byte, Options) (*List, error), file []byte, o Options) (people, notes []string, err error) {
-	options := Options{Name: o.Name, Sheet: o.Sheet, DisplayName: o.DisplayName, ID: noColumn, namesOnly: true}
+	options := Options{
+		NameColumn:  o.NameColumn,
+		Sheet:       o.Sheet,
+		DisplayName: o.DisplayName,
+		IDColumn:    noColumn,
+		namesOnly:   true,
+	}
 	list, err := read(file, options)
 	if err != nil {
 		return nil, nil, err
@@ -28,8 +34,8 @@ func readPeople(read func([]byte, Options) (*List, error), file []byte, o Option
 	for _, a := range list.Accounts {
 		people = append(people, names.Person(a.Name))
 	}
-	if list.Columns != "" {
-		notes = []string{list.Columns}
+	if list.ColumnSummary != "" {
+		notes = []string{list.ColumnSummary}
 	}
 	return people, append(notes, list.Notes...), nil
 }

@@ -214,7 +214,7 @@ func (t *table) cellState(c stateColumn, cell string) (accountState, error) {
 
 // disabledState returns the exact state for a cell which says that an account is not active.
 func (t *table) disabledState(c stateColumn, cell string) accountState {
-	userChoseColumn := t.options.State != ""
+	userChoseColumn := t.options.StateColumn != ""
 	switch {
 	case c.activeValues != nil:
 		return stateInactive
@@ -232,7 +232,7 @@ func (t *table) disabledState(c stateColumn, cell string) accountState {
 // checkOtherColumns fails if an unrecognised column has a word such as "disabled", so that somebody who has left
 // doesn't become active by mistake.
 func (t *table) checkOtherColumns(r row) error {
-	if t.options.State != "" {
+	if t.options.StateColumn != "" {
 		return nil // the user has said where the state is
 	}
 	for i := range r.cells {

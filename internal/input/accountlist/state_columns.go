@@ -44,7 +44,7 @@ func (c stateColumn) isLock() bool { return c.key == "locked" || c.key == "isloc
 // planStateColumns chooses the columns that say whether an account is active. Columns with vague titles are used only
 // if there is no clear one: next to "Enabled", "Mailbox status" is about something else.
 func (t *table) planStateColumns() (survey columnSurvey, err error) {
-	if t.options.State != "" {
+	if t.options.StateColumn != "" {
 		return survey, t.useStateOption()
 	}
 	for _, c := range t.columns {
@@ -120,10 +120,10 @@ func (t *table) planDoubtfulColumns(besideCertain bool) columnSurvey {
 
 // useStateOption selects the column that Options.StateColumn names, and its values for active accounts.
 func (t *table) useStateOption() error {
-	if strings.EqualFold(t.options.State, noColumn) {
+	if strings.EqualFold(t.options.StateColumn, noColumn) {
 		return nil
 	}
-	title, values, hasValues := strings.Cut(t.options.State, "=")
+	title, values, hasValues := strings.Cut(t.options.StateColumn, "=")
 	c, err := t.columnForOption(trim(title), t.options.displayName(OptionState))
 	if err != nil {
 		return err

@@ -134,7 +134,8 @@ func TestSheets(t *testing.T) {
 	}
 	list, err := ReadAny(book(`name="Now"`, ann+`<row hidden="1">`+textCell("bob")+"</row>"), Options{Area: "primary"})
 	got := brief(list, err)
-	if got != "ann bob" || !strings.HasPrefix(list.Columns, `sheet "Now"`) || fmt.Sprint(list.Notes) != "[hidden rows were read too: 1]" {
+	if got != "ann bob" || !strings.HasPrefix(list.ColumnSummary, `sheet "Now"`) ||
+		fmt.Sprint(list.Notes) != "[hidden rows were read too: 1]" {
 		t.Errorf("got %s, %+v; want ann and bob from the sheet Now, and a note about one hidden row", got, list)
 	}
 }

@@ -84,10 +84,10 @@ func (p *debugParser) parseServerLine(l line) {
 	started := p.trackDaemonStart(l)
 	switch {
 	case started:
-		p.entries = append(p.entries, Entry{At: at, Kind: DaemonStarted, Feature: p.daemonIndexOf(l)})
+		p.entries = append(p.entries, Entry{At: at, Kind: DaemonStarted, FeatureIndex: p.daemonIndexOf(l)})
 	case !p.lastEntryIsAt(at):
 		// An entry without a Kind shows only that the server was running. One for each timestamp is enough.
-		p.entries = append(p.entries, Entry{At: at, Feature: p.daemonIndexOf(l)})
+		p.entries = append(p.entries, Entry{At: at, FeatureIndex: p.daemonIndexOf(l)})
 	}
 }
 
@@ -107,11 +107,11 @@ func (p *debugParser) parseReservationLine(l line, at int64) (Entry, bool) {
 	seats, feature, reservedFor := match[1], match[2], match[3]
 	const noHost = ""
 	return Entry{
-		At:          at,
-		Kind:        Reserved,
-		Seats:       max(parseSeats(seats), 1),
-		HolderIndex: p.names.holderIndex(reservedFor, noHost),
-		Feature:     p.names.featureIndex(l.daemon, feature),
+		At:           at,
+		Kind:         Reserved,
+		Seats:        max(parseSeats(seats), 1),
+		HolderIndex:  p.names.holderIndex(reservedFor, noHost),
+		FeatureIndex: p.names.featureIndex(l.daemon, feature),
 	}, true
 }
 
@@ -178,9 +178,9 @@ func (p *debugParser) addRequest(l line, kind Kind, r request) {
 	at := p.advanceClock(l.date, l.secondOfDay)
 	p.entries = append(p.entries, Entry{
 		At: at, Kind: kind,
-		Feature:     p.names.featureIndex(l.daemon, r.feature),
-		HolderIndex: p.names.holderIndex(r.user, r.host),
-		Seats:       uint32(r.seats), //nolint:gosec // G115: at most maxSeats
+		FeatureIndex: p.names.featureIndex(l.daemon, r.feature),
+		HolderIndex:  p.names.holderIndex(r.user, r.host),
+		Seats:        uint32(r.seats), //nolint:gosec // G115: at most maxSeats
 	})
 	if l.isRLM && kind == Denied {
 		p.awaitsDenialReason = true

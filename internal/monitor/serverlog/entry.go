@@ -27,7 +27,7 @@ const (
 	// Reserved is a reservation that a daemon lists when it reads its options. The holder says whom it is for.
 	Reserved
 	// Checkout and all later kinds are about a user's request.
-	Out
+	Checkout
 	CheckIn
 	// SeatsAdded means that a checkout has grown by some seats, or continues from the previous report log.
 	SeatsAdded
@@ -43,13 +43,13 @@ const (
 // Name returns the name under which the kind is reported to the cluster, or "" if it isn't reported.
 func (k Kind) Name() string {
 	return [...]string{
-		Out: monitoring.LogOut, CheckIn: monitoring.LogIn,
+		Checkout: monitoring.LogOut, CheckIn: monitoring.LogIn,
 		Queued: monitoring.LogQueued, Dequeued: monitoring.LogDequeued,
 		DeniedNoSeat: monitoring.LogNoSeat, Denied: monitoring.LogDenied, Substituted: monitoring.LogSubstituted,
 	}[k]
 }
 
-func (k Kind) isRequest() bool { return k >= Out }
+func (k Kind) isRequest() bool { return k >= Checkout }
 
 // IsDenial reports whether the line was a DENIED line.
 func (k Kind) IsDenial() bool { return k >= DeniedNoSeat }
@@ -59,7 +59,7 @@ type Entry struct {
 	// At is in seconds since 1970.
 	At int64
 	// The indexes refer to Names. For DaemonStarted, only the feature's daemon is set.
-	Feature, HolderIndex uint32
+	FeatureIndex, HolderIndex uint32
 	// Seats is 0 for a denial whose line doesn't say how many seats it was for.
 	Seats uint32
 	Kind  Kind

@@ -41,8 +41,8 @@ type Update struct {
 	// StartCursor is the cursor that Follow was given. IsFirstRun is true if it was missing or invalid; Entries is then
 	// empty.
 	StartCursor string
-	First       bool
-	Written     time.Time
+	IsFirstRun  bool
+	LastWrite   time.Time
 
 	oldCursor, newCursor cursor
 	segments             []segment
@@ -78,7 +78,7 @@ func Follow(patterns []string, from string, now time.Time) (*Update, error) {
 	u := &Update{StartCursor: from, now: now}
 	if json.Unmarshal([]byte(from), &u.oldCursor) != nil || u.oldCursor.LastWriteNs == 0 {
 		u.oldCursor = cursor{}
-		u.First = true
+		u.IsFirstRun = true
 	}
 	u.newCursor = u.oldCursor
 	files, err := matchingFiles(patterns)
@@ -87,7 +87,7 @@ func Follow(patterns []string, from string, now time.Time) (*Update, error) {
 	}
 	for _, f := range files {
 		if !f.isRotated() {
-			u.Written = f.modTime // the files are sorted, so the newest one wins
+			u.LastWrite = f.modTime // the files are sorted, so the newest one wins
 		}
 		if f.modTime.UnixNano() < u.oldCursor.LastWriteNs {
 			continue // unchanged since the last run
@@ -97,7 +97,7 @@ func Follow(patterns []string, from string, now time.Time) (*Update, error) {
 		}
 	}
 	// The cursor's time never goes into the future or backwards. It is at least 1, because 0 would mean a first run.
-	writtenNs := min(u.Written.UnixNano(), now.UnixNano())
+	writtenNs := min(u.LastWrite.UnixNano(), now.UnixNano())
 	u.newCursor.LastWriteNs = max(writtenNs, u.oldCursor.LastWriteNs, 1)
 	markSubstitutedDenials(u.Entries) // marks the denials after which the program got another feature instead
 	return u, nil
@@ -105,7 +105,7 @@ func Follow(patterns []string, from string, now time.Time) (*Update, error) {
 
 // Daemons returns the vendor daemons whose checkouts are in the log, or none if the log is no longer written.
 func (u *Update) Daemons() []string {
-	if u.now.Sub(u.Written) > SilentAfter {
+	if u.now.Sub(u.LastWrite) > SilentAfter {
 		return nil
 	}
 	return u.newCursor.Daemons
@@ -233,7 +233,7 @@ func (u *Update) startOffset(f logFile, head fileHead, compressed bool) (int64, 
 	if f.isRotated() && !rotationSuffix().MatchString(f.suffix) {
 		return 0, false // the file may be another server's log
 	}
-	writtenSinceLastRun := !u.First && f.modTime.UnixNano() > u.oldCursor.LastWriteNs
+	writtenSinceLastRun := !u.IsFirstRun && f.modTime.UnixNano() > u.oldCursor.LastWriteNs
 	if compressed && !writtenSinceLastRun {
 		return 0, false // an old archive
 	}
@@ -246,7 +246,7 @@ func (u *Update) readFrom(f logFile, file *os.File, head fileHead, start int64) 
 	if err != nil {
 		return err
 	}
-	if u.First {
+	if u.IsFirstRun {
 		start = max(start, size-initialTailBytes)
 	}
 	return u.parse(f, io.NewSectionReader(file, start, max(size-start, 0)), head, start)
@@ -263,7 +263,7 @@ func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64)
 	err := eachLine(content, isComplete, func(raw string, read int64) error {
 		lineStart := end
 		readable := parser.parseLine(raw)
-		if !readable && !u.First {
+		if !readable && !u.IsFirstRun {
 			u.Unreadable.add(f.name, "at byte", lineStart, raw)
 		}
 		if len(parser.entries) > len(lineOffsets) { // the line has added an entry
@@ -276,17 +276,17 @@ func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64)
 	if err != nil {
 		return err
 	}
-	if u.First && lines > 0 && parser.recognisedLines == 0 {
+	if u.IsFirstRun && lines > 0 && parser.recognisedLines == 0 {
 		firstLine, _, _ := bytes.Cut(head.text, []byte("\n"))
 		return notALogError(f.name, string(bytes.TrimSpace(firstLine)))
 	}
 	for _, e := range parser.entries {
-		if e.Kind == Out {
-			u.newCursor.addDaemon(u.Features[e.Feature].Daemon)
+		if e.Kind == Checkout {
+			u.newCursor.addDaemon(u.Features[e.FeatureIndex].Daemon)
 		}
 	}
 	u.newCursor = u.newCursor.withOffset(head, end)
-	if !u.First && len(parser.entries) > 0 {
+	if !u.IsFirstRun && len(parser.entries) > 0 {
 		parser.guessMissingDates(f.modTime)
 		u.assignTimes(parser.entries, f.modTime)
 		u.Entries = append(u.Entries, parser.entries...)

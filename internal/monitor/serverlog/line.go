@@ -148,7 +148,7 @@ func (l *line) kind() (Kind, string) {
 	keyword, rest, _ := strings.Cut(l.text, ":")
 	switch keyword {
 	case "OUT":
-		return Out, rest
+		return Checkout, rest
 	case "IN":
 		return CheckIn, rest
 	case "UPGRADE":

@@ -103,7 +103,7 @@ func (r *Reader) periods() map[string][]Period {
 		end = max(end, next.Until)
 		featuresInPiece := map[uint32]bool{}
 		for _, e := range piece {
-			featuresInPiece[e.Feature] = true
+			featuresInPiece[e.FeatureIndex] = true
 		}
 		for feature := range featuresInPiece {
 			daemon := r.log.Features[feature].Daemon
@@ -180,7 +180,7 @@ func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 	postponedStarts := map[server]Entry{}
 	list := entries[:0]
 	for _, e := range entries {
-		origin := server{features[e.Feature].Daemon, e.source}
+		origin := server{features[e.FeatureIndex].Daemon, e.source}
 		last, served := lastRequest[origin.daemon]
 		isActiveServer := served && last.source == e.source
 		if e.Kind == DaemonStarted && !isActiveServer {

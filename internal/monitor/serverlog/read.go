@@ -226,7 +226,7 @@ func (f *inputFile) addDebugLog(written time.Time) {
 // preferReportLogs combines the pieces of both kinds of log in r.pieces. It leaves out the debug log of a daemon that
 // has a report log, because both have the same requests.
 func (r *Reader) preferReportLogs() {
-	hasReportLog := func(e Entry) bool { return r.log.HasReportLog(r.log.Features[e.Feature].Daemon) }
+	hasReportLog := func(e Entry) bool { return r.log.HasReportLog(r.log.Features[e.FeatureIndex].Daemon) }
 	combined := r.reportPieces
 	for _, piece := range r.pieces {
 		kept := slices.DeleteFunc(piece, hasReportLog)

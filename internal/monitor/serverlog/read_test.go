@@ -62,7 +62,7 @@ func flex(items ...string) (text string) {
 func times(log *Log) string {
 	var words []string
 	for _, e := range log.Entries {
-		if e.Kind == Out {
+		if e.Kind == Checkout {
 			words = append(words, log.Holders[e.HolderIndex].User+time.Unix(e.At, 0).UTC().Format(" 06-01-02 15:04"))
 		}
 	}
@@ -94,7 +94,17 @@ func TestLines(t *testing.T) {
 			log, got := mustRead(t, form), ""
 			for _, e := range log.Entries {
 				who := log.Holders[e.HolderIndex]
-				got += fmt.Sprint(e.Kind.Name(), " ", log.Features[e.Feature].Name, " ", who.User, " ", who.Host, " ", e.Seats)
+				got += fmt.Sprint(
+					e.Kind.Name(),
+					" ",
+					log.Features[e.FeatureIndex].Name,
+					" ",
+					who.User,
+					" ",
+					who.Host,
+					" ",
+					e.Seats,
+				)
 			}
 			if got != want || log.Unreadable.Lines > 0 {
 				t.Errorf("%q: got %q, want %q; %v", line, got, want, log.Unreadable)
@@ -169,7 +179,10 @@ func TestTriad(t *testing.T) {
 		for _, log := range []*Log{mustRead(t, master, other), mustRead(t, other, master)} {
 			var got []string
 			for _, e := range log.Entries {
-				got = append(got, map[Kind]string{DaemonStarted: "start", Out: log.Holders[e.HolderIndex].User}[e.Kind])
+				got = append(
+					got,
+					map[Kind]string{DaemonStarted: "start", Checkout: log.Holders[e.HolderIndex].User}[e.Kind],
+				)
 			}
 			if strings.Join(slices.Compact(got), " ") != want {
 				t.Errorf("with %s: got %v, want %s", other, got, want)
@@ -271,7 +284,8 @@ func checkEntries(t *testing.T, first, second string) {
 	}
 	for _, e := range log.Entries {
 		covers := func(p Period) bool { return p.From <= e.At && e.At <= p.Until }
-		if e.Seats > maxSeats || !slices.ContainsFunc(log.PeriodsByDaemon[log.Features[e.Feature].Daemon], covers) {
+		if e.Seats > maxSeats ||
+			!slices.ContainsFunc(log.PeriodsByDaemon[log.Features[e.FeatureIndex].Daemon], covers) {
 			t.Fatalf("%+v is outside %v", e, log.PeriodsByDaemon)
 		}
 	}

@@ -27,10 +27,10 @@ type reportLayout struct {
 // reportLayouts has the longer layout of each keyword first.
 var reportLayouts = []reportLayout{
 	{
-		keyword: "OUT", kind: Out, minFields: 14,
+		keyword: "OUT", kind: Checkout, minFields: 14,
 		product: 1, user: 4, seats: 7, totalInUse: 8, handle: 10, sharedHandle: 11,
 	},
-	{keyword: "OUT", kind: Out, minFields: 10, product: 1, user: 3, seats: 6, handle: 7, sharedHandle: 8},
+	{keyword: "OUT", kind: Checkout, minFields: 10, product: 1, user: 3, seats: 6, handle: 7, sharedHandle: 8},
 	{keyword: "IN", kind: CheckIn, minFields: 13, product: 2, user: 4, seats: 7, handle: 10},
 	{keyword: "IN", kind: CheckIn, minFields: 5, seats: 2, handle: 3},
 	{keyword: "INUSE", kind: SeatsAdded, minFields: 13, product: 1, user: 4, seats: 7, handle: 8, sharedHandle: 9},
@@ -125,7 +125,7 @@ func (p *reportParser) parseServerLine(fields []string) {
 	validTime := p.advanceClock(dateAndTime)
 	if validTime {
 		daemonIndex := p.names.featureIndex(p.daemon, "")
-		p.entries = append(p.entries, Entry{At: p.lastLineTime.Unix(), Kind: kind, Feature: daemonIndex})
+		p.entries = append(p.entries, Entry{At: p.lastLineTime.Unix(), Kind: kind, FeatureIndex: daemonIndex})
 	}
 }
 
@@ -138,10 +138,10 @@ func (p *reportParser) parseProduct(fields []string) {
 	pool := fields[3]
 	unreserved := fields[4]
 	reserved := fields[5]
-	e := Entry{At: p.lastLineTime.Unix(), Kind: Reserved, Feature: p.names.featureIndex(p.daemon, name)}
+	e := Entry{At: p.lastLineTime.Unix(), Kind: Reserved, FeatureIndex: p.names.featureIndex(p.daemon, name)}
 	e.Seats = parseSeats(reserved)
 	e.HolderIndex = p.names.holderIndex(pool, "") // the pool counts as the holder of its reserved seats
-	p.licensedSeats[p.names.Features[e.Feature]] += uint64(parseSeats(unreserved) + e.Seats)
+	p.licensedSeats[p.names.Features[e.FeatureIndex]] += uint64(parseSeats(unreserved) + e.Seats)
 	if e.Seats > 0 && !p.lastLineTime.IsZero() {
 		p.entries = append(p.entries, e)
 	}
@@ -212,7 +212,7 @@ func (p *reportParser) parseRequest(layout reportLayout, fields []string) bool {
 	}
 	entry := Entry{At: p.lastLineTime.Unix(), Kind: layout.kind, Seats: parseSeats(fields[layout.seats])}
 	if layout.product > 0 {
-		entry.Feature = p.names.featureIndex(p.daemon, product)
+		entry.FeatureIndex = p.names.featureIndex(p.daemon, product)
 		entry.HolderIndex = p.names.holderIndex(strings.Trim(user, `"`), strings.Trim(host, `"`))
 	}
 	p.trackSession(entry, layout, fields)
@@ -255,9 +255,9 @@ func (p *reportParser) unknownHolder() uint32 { return p.names.holderIndex("", "
 // appendEntry appends an entry. If the server's total is higher than the log explains, the rest was checked out before
 // the file begins, and counts for the unknown holder in a second entry.
 func (p *reportParser) appendEntry(e Entry, total int64) {
-	used := p.inUseByFeature[e.Feature]
+	used := p.inUseByFeature[e.FeatureIndex]
 	switch e.Kind {
-	case Out, SeatsAdded:
+	case Checkout, SeatsAdded:
 		used += int64(e.Seats)
 	case CheckIn:
 		used = max(used-int64(e.Seats), 0)
@@ -270,7 +270,7 @@ func (p *reportParser) appendEntry(e Entry, total int64) {
 		e.Seats = uint32(total - used) //nolint:gosec // G115: at most maxSeats
 		p.entries = append(p.entries, e)
 	}
-	p.inUseByFeature[e.Feature] = max(used, total)
+	p.inUseByFeature[e.FeatureIndex] = max(used, total)
 }
 
 // beginSession records a new session. If sharedHandle names another session whose seat it shares, the entry is reduced
@@ -278,7 +278,7 @@ func (p *reportParser) appendEntry(e Entry, total int64) {
 func (p *reportParser) beginSession(e *Entry, handle, sharedHandle string) {
 	seat := p.seatsByHandle[sharedHandle]
 	switch {
-	case seat == nil, sharedHandle == handle, seat.Feature != e.Feature, seat.Kind == Queued:
+	case seat == nil, sharedHandle == handle, seat.FeatureIndex != e.FeatureIndex, seat.Kind == Queued:
 		// There is no other checkout of this feature to share, so the session has its own seats.
 		seat = &reportedSeat{Entry: *e}
 	case e.Seats > seat.Seats:
@@ -295,7 +295,7 @@ func (p *reportParser) beginSession(e *Entry, handle, sharedHandle string) {
 
 // endSession fills in the entry that ends a session. Only the last session on a seat frees it.
 func (s *reportedSeat) endSession(e *Entry) {
-	e.Feature = s.Feature
+	e.FeatureIndex = s.FeatureIndex
 	e.HolderIndex = s.HolderIndex
 	e.Seats = s.Seats
 	s.sessions--

@@ -17,20 +17,21 @@ func markSubstitutedDenials(entries []Entry) {
 	nextDenial := map[requester]int64{}
 	for i := len(entries) - 1; i >= 0; i-- {
 		entry := &entries[i]
-		if entry.Kind == Out {
+		if entry.Kind == Checkout {
 			nextOut[entry.HolderIndex] = *entry
 		}
 		if !entry.Kind.IsDenial() {
 			continue
 		}
 		checkout, served := nextOut[entry.HolderIndex]
-		retryAt, retried := nextDenial[requester{entry.HolderIndex, entry.Feature}]
-		gotOtherFeature := served && checkout.Feature != entry.Feature && checkout.At-entry.At <= substituteWithin
+		retryAt, retried := nextDenial[requester{entry.HolderIndex, entry.FeatureIndex}]
+		gotOtherFeature := served && checkout.FeatureIndex != entry.FeatureIndex &&
+			checkout.At-entry.At <= substituteWithin
 		retriedSoon := retried && retryAt-entry.At <= retryWithin
 		if gotOtherFeature && !retriedSoon {
 			entry.Kind = Substituted
 		} else {
-			nextDenial[requester{entry.HolderIndex, entry.Feature}] = entry.At
+			nextDenial[requester{entry.HolderIndex, entry.FeatureIndex}] = entry.At
 		}
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/licet/licet/internal/monitor/serverlog"
 )
 
-// Logs converts the new entries of a server's debug log to batches of events, each of which fits into one request
+// LogBatches converts the new entries of a server's debug log to batches of events, each of which fits into one request
 // to the cluster. There is always at least one batch, and they must be sent in order.
-func (s Status) Logs(server string, update *serverlog.Update) []*apiv1.ObservedLog {
+func (s Status) LogBatches(server string, update *serverlog.Update) []*apiv1.ObservedLog {
 	// maxLogBytes is the room in a request. A batch needs some of it for From and To, its two positions in the log.
 	const bytesPerBatch = maxLogBytes - 2*monitoring.MaxLogCursor
 	products := s.productsOf(server, update.Features)
@@ -22,12 +22,12 @@ func (s Status) Logs(server string, update *serverlog.Update) []*apiv1.ObservedL
 	batches := []*apiv1.ObservedLog{batch}
 	for i, logEntry := range update.Entries {
 		kind := logEntry.Kind.Name()
-		if kind == "" || products[logEntry.Feature] == "" {
+		if kind == "" || products[logEntry.FeatureIndex] == "" {
 			continue
 		}
 		holder := update.Holders[logEntry.HolderIndex]
 		event := apiv1.LogEvent{
-			Feature: products[logEntry.Feature],
+			Feature: products[logEntry.FeatureIndex],
 			Kind:    kind,
 			At:      time.Unix(max(logEntry.At, 1), 0).UTC(),
 			Seats:   uint64(logEntry.Seats),

@@ -22,7 +22,7 @@ func described(t *testing.T, in string, o Options) string {
 		t.Fatal(err)
 	}
 	o.Server = "cae"
-	parts, skipped := status.Parts(o)
+	parts, skipped := status.ObservationParts(o)
 	var words []string
 	for _, f := range parts[0].Features {
 		words = append(words, fmt.Sprintf("%s=%d/%d", f.Name, f.InUse, f.Issued))
@@ -89,10 +89,14 @@ func TestWhatIsSent(t *testing.T) {
 			name: "RLM's dates", in: section("pool") + strings.Replace(pool("a", 4, 0), "permanent", "1-jul-2027", 1),
 			want: "a=0/4 4<2027-07-02",
 		},
-		{name: "chosen", in: oak + users("B1", 1, 0), options: Options{Features: []string{"b*"}}, want: "B1=0/1 a=0/3 ignored"},
 		{
-			name: "one daemon's log", in: oak + "kiln: UP v11\n" + users("b", 2, 0), options: Options{Logged: []string{"KILN"}},
-			want: "a=0/3 b=0/2 logged",
+			name: "chosen", in: oak + users("B1", 1, 0), options: Options{FeaturePatterns: []string{"b*"}},
+			want: "B1=0/1 a=0/3 ignored",
+		},
+		{
+			name: "one daemon's log", in: oak + "kiln: UP v11\n" + users("b", 2, 0),
+			options: Options{LoggedDaemons: []string{"KILN"}},
+			want:    "a=0/3 b=0/2 logged",
 		},
 	} {
 		if got := described(t, c.in, c.options); !strings.EqualFold(got, c.want) {

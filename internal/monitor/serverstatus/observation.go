@@ -48,11 +48,11 @@ type Options struct {
 	Server   string
 	ValidFor uint32
 	// FeaturePatterns has the patterns of the features to monitor, as for Matches.
-	Features []string
+	FeaturePatterns []string
 	// Log has events from the server's log file, and is sent with the first part. LoggedDaemons lists the vendor
 	// daemons whose checkouts that file records.
-	Log    *apiv1.ObservedLog
-	Logged []string
+	Log           *apiv1.ObservedLog
+	LoggedDaemons []string
 }
 
 // Matches reports whether a feature's name matches one of some patterns, such as "ansys*". Case doesn't matter, and an
@@ -64,9 +64,9 @@ func Matches(patterns []string, name string) bool {
 	})
 }
 
-// Parts returns the requests that report a status to a cluster, and everything that they leave out. There
+// ObservationParts returns the requests that report a status to a cluster, and everything that they leave out. There
 // is at least one request. The request for an empty status makes the server's pools stale.
-func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) {
+func (s Status) ObservationParts(o Options) (parts []apiv1.Observation, skipped []Skipped) {
 	features, skipped := s.nameFeatures(o)
 	partial := s.SomeServerDown && len(features) > 0
 	template := apiv1.Observation{Server: o.Server, ValidFor: o.ValidFor, Partial: partial}
@@ -126,13 +126,13 @@ type namedFeature struct {
 func (s Status) nameFeatures(o Options) (list []namedFeature, skipped []Skipped) {
 	nameCounts := s.countProductNames(o.Server)
 	for _, unusable := range s.Skipped {
-		if Matches(o.Features, unusable.Name) {
+		if Matches(o.FeaturePatterns, unusable.Name) {
 			skipped = append(skipped, unusable)
 		}
 	}
 	for _, f := range s.Features {
 		candidate := namedFeature{Feature: f, product: productName(o.Server, f.FullName())}
-		candidate.ignored = !Matches(o.Features, f.Name) && !Matches(o.Features, candidate.product)
+		candidate.ignored = !Matches(o.FeaturePatterns, f.Name) && !Matches(o.FeaturePatterns, candidate.product)
 		switch why := candidate.whySkipped(o.Server, nameCounts[candidate.product]); {
 		case why == "":
 			list = append(list, candidate)
@@ -223,7 +223,7 @@ func (f namedFeature) toObserved(o Options) (observed apiv1.ObservedFeature, siz
 	observed = apiv1.ObservedFeature{
 		Name: f.product, Issued: quantity(f.Issued), InUse: quantity(f.InUse), Reserved: quantity(f.Reserved),
 		Queued: quantity(f.Queued), Dated: f.SeatsByLastDay != nil, Expiries: f.expiries(),
-		Logged: f.IsLogged(o.Logged),
+		Logged: f.IsLogged(o.LoggedDaemons),
 	}
 	size = minFeatureBytes + len(observed.Expiries)*minHolderBytes // an expiry counts like the smallest holder
 	for i, line := range f.holdersWithRepeatsLast() {

@@ -18,7 +18,7 @@ func TestNamesOfFeatures(t *testing.T) {
 		status.Features = append(status.Features, serverstatus.Feature{Name: name, Issued: 1})
 	}
 	status.Features = append(status.Features, serverstatus.Feature{Name: "none"})
-	parts, skipped := status.Parts(serverstatus.Options{Server: "cae"})
+	parts, skipped := status.ObservationParts(serverstatus.Options{Server: "cae"})
 	var kept, left []string
 	for _, f := range parts[0].Features {
 		kept = append(kept, f.Name)
@@ -56,7 +56,7 @@ func TestPartsFit(t *testing.T) {
 			}
 			status.Features = append(status.Features, f)
 		}
-		parts, skipped := status.Parts(serverstatus.Options{Server: "cae"})
+		parts, skipped := status.ObservationParts(serverstatus.Options{Server: "cae"})
 		from, features := "", 0
 		for _, part := range parts {
 			text, _ := json.Marshal(part)

@@ -7,7 +7,7 @@ import (
 
 // The codes of faults.
 const (
-	NoRows     = "no_rows"    // the audit trail or log has no entries for the period
+	NoEntries  = "no_rows"    // the audit trail or log has no entries for the period
 	NoPool     = "no_pool"    // the audit trail has no record of the pool
 	TooLong    = "too_long"   // the report would have too many lines, or replay too many requests
 	NoReplay   = "no_replay"  // the demand could not be simulated
@@ -30,5 +30,5 @@ func Faultf(code, format string, args ...any) *Fault {
 // IsNoEntries reports whether an error says that the audit trail has no entries for the period.
 func IsNoEntries(err error) bool {
 	failure, ok := errors.AsType[*Fault](err)
-	return ok && failure.Code == NoRows
+	return ok && failure.Code == NoEntries
 }

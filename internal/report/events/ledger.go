@@ -71,7 +71,7 @@ func NewLedger(emit func(*Event)) *Ledger {
 // Apply processes an audit entry. Entries must come in order, but some may be missing. It returns an error if the
 // entry can't be read.
 func (l *Ledger) Apply(entry *trail.Write) error {
-	outcome, err := l.OutcomeCache.Of(entry)
+	outcome, err := l.OutcomeCache.OutcomeOf(entry)
 	if err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature,
 		features[i] = &loggedFeature{log: log, name: id.Name, daemon: byName[id.Daemon]}
 	}
 	for i, entry := range log.Entries {
-		feature := features[entry.Feature]
+		feature := features[entry.FeatureIndex]
 		index := uint32(i)
 		switch {
 		case entry.Kind == serverlog.DaemonStarted:
@@ -43,7 +43,7 @@ func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature,
 		case entry.Kind == serverlog.Reserved:
 			feature.reservationIndexes = append(feature.reservationIndexes, index)
 			continue
-		case entry.Kind == serverlog.Out:
+		case entry.Kind == serverlog.Checkout:
 			feature.daemon.checkouts++
 		case entry.Kind == serverlog.CheckIn:
 			feature.daemon.checkins++
@@ -59,13 +59,13 @@ func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature,
 	return slices.DeleteFunc(features, func(f *loggedFeature) bool { return len(f.entryIndexes) == 0 }), daemons
 }
 
-func (o Owned) isServedBy(daemon *loggedDaemon) bool {
+func (o OwnedFeature) isServedBy(daemon *loggedDaemon) bool {
 	same := func(name string) bool { return strings.EqualFold(name, daemon.name) }
 	return len(o.Daemons) == 0 || slices.ContainsFunc(o.Daemons, same)
 }
 
 // daemonsWithCheckouts returns the daemons that serve the owned feature, and have logged a checkout of any feature.
-func (o Owned) daemonsWithCheckouts(daemons []*loggedDaemon) []*loggedDaemon {
+func (o OwnedFeature) daemonsWithCheckouts(daemons []*loggedDaemon) []*loggedDaemon {
 	irrelevant := func(d *loggedDaemon) bool { return d.checkouts == 0 || !o.isServedBy(d) }
 	return slices.DeleteFunc(slices.Clone(daemons), irrelevant)
 }
@@ -74,7 +74,7 @@ func (o Owned) daemonsWithCheckouts(daemons []*loggedDaemon) []*loggedDaemon {
 // seats and display names, and adds the owned features that nobody used. absent names the owned features whose usage is
 // unknown, because this log doesn't mention them and their daemon may write to another log.
 func mergeOwnedFeatures(
-	list []*loggedFeature, daemons []*loggedDaemon, owned []Owned,
+	list []*loggedFeature, daemons []*loggedDaemon, owned []OwnedFeature,
 ) (_ []*loggedFeature, absent []string) {
 	byName := map[string][]*loggedFeature{}
 	for _, feature := range list {

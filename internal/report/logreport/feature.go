@@ -99,7 +99,7 @@ func (f *loggedFeature) recommendOrExplain(ctx context.Context, target replay.Ta
 		}
 		f.makeRecommendation(ctx, target, until)
 	}
-	hasRecommendation := f.Needed != nil
+	hasRecommendation := f.SeatsNeeded != nil
 	if hasRecommendation && f.Peak > 0 {
 		f.Why = strings.TrimSpace(f.sharingSentence() + " " + f.Why)
 	}
@@ -167,9 +167,9 @@ func (f *loggedFeature) playAndCount(from, until time.Time, visit func(*events.E
 func lastSecondBefore(until time.Time) time.Time { return until.Add(-time.Second) }
 
 func (f *loggedFeature) countLine(entry serverlog.Entry) {
-	f.Last = time.Unix(entry.At, 0).UTC()
-	f.First = cmp.Or(f.First, f.Last)
-	f.Checkouts += calc.OneIf(entry.Kind == serverlog.Out)
+	f.LastLineAt = time.Unix(entry.At, 0).UTC()
+	f.FirstLineAt = cmp.Or(f.FirstLineAt, f.LastLineAt)
+	f.Checkouts += calc.OneIf(entry.Kind == serverlog.Checkout)
 	f.Denials += calc.OneIf(entry.Kind.IsDenial())
 	f.Queued += calc.OneIf(entry.Kind == serverlog.Queued)
 	f.Substituted += calc.OneIf(entry.Kind == serverlog.Substituted)
@@ -196,7 +196,7 @@ type batchedDenials struct {
 
 func (c *batchedDenials) addEvent(event *events.Event) {
 	if c.demand == nil {
-		c.demand = &replay.Demand{Span: c.Span, AllowedWait: replay.DefaultWithin, OnlyDenied: true}
+		c.demand = &replay.Demand{Span: c.Span, AllowedWait: replay.DefaultAllowedWait, OnlyDenied: true}
 	}
 	c.demand.Add(event)
 	if c.demand.AttemptCount >= replay.MaxRequests/2 {
@@ -247,7 +247,7 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 // collectDemand collects the year's requests for a replay, which simulates them with other numbers of seats. If there
 // are too many, it collects only the latest.
 func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Demand {
-	demand := &replay.Demand{Span: f.lastYear, AllowedWait: replay.DefaultWithin}
+	demand := &replay.Demand{Span: f.lastYear, AllowedWait: replay.DefaultAllowedWait}
 	demand.From = f.demandStart(until)
 	// Seats that were checked out before the start and are still in use count too. Their grants are held back, by
 	// lease, until the start is reached.

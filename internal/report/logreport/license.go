@@ -29,13 +29,16 @@ import (
 
 // featuresLicensedBy lists the seats that some licenses give to features, either directly or through a package. A
 // feature with several licenses appears several times with a running total, so its last item has all its seats.
-func featuresLicensedBy(licenses []*serverlog.License) (list []Owned) {
+func featuresLicensedBy(licenses []*serverlog.License) (list []OwnedFeature) {
 	seats := map[serverlog.Feature]uint64{}
 	add := func(daemon, name string, addedSeats uint64) {
 		key := serverlog.Feature{Daemon: daemon, Name: name}.LowerCase()
 		seats[key] = min(seats[key]+addedSeats, signed.MaxQuantity)
 		if addedSeats > 0 {
-			list = append(list, Owned{Daemons: []string{daemon}, Name: name, Seats: seats[key], fromLicense: true})
+			list = append(
+				list,
+				OwnedFeature{Daemons: []string{daemon}, Name: name, Seats: seats[key], fromLicense: true},
+			)
 		}
 	}
 	for _, license := range licenses {
@@ -112,7 +115,7 @@ func (f *loggedFeature) joinPackage(moved map[*loggedFeature][]uint32) {
 // moved the entries that count for the suite, although the log has them only under the component's name.
 func (f *loggedFeature) joinSuite(suite *loggedFeature, moved map[*loggedFeature][]uint32) {
 	componentOnly := slices.DeleteFunc(slices.Clone(f.entryIndexes), f.loggedWithSuite)
-	isCheckout := func(i uint32) bool { return f.log.Entries[i].Kind == serverlog.Out }
+	isCheckout := func(i uint32) bool { return f.log.Entries[i].Kind == serverlog.Checkout }
 	usedWithoutSuite := suite.license.Seats == 0 && slices.ContainsFunc(componentOnly, isCheckout)
 	boughtByItself := f.license.Seats > 0 || usedWithoutSuite
 	if boughtByItself {
@@ -208,10 +211,10 @@ func (f *loggedFeature) licensesFor(component *loggedFeature, seats uint64) uint
 // licensesNeeded returns how many licenses of the package f cover a component's recommended seats, or its peak if it
 // has no recommendation.
 func (f *loggedFeature) licensesNeeded(component *loggedFeature) uint64 {
-	if component.Needed == nil {
+	if component.SeatsNeeded == nil {
 		return f.licensesFor(component, component.Peak)
 	}
-	return f.licensesFor(component, *component.Needed)
+	return f.licensesFor(component, *component.SeatsNeeded)
 }
 
 // usageInLicenses converts the busiest component's usage and recommendation to licenses of the package f.
@@ -223,9 +226,9 @@ func (f *loggedFeature) usageInLicenses(busiest *loggedFeature) FeatureUsage {
 	result.Sentence = fmt.Sprintf(
 		"Each license of this package has %s of %s, its busiest component. For that component: %s",
 		phrase.CountOf(f.seatsPerLicense(busiest), "seat"), busiest.name, result.Sentence)
-	if result.Needed != nil {
-		result.Needed = new(f.licensesNeeded(busiest))
-		if *result.Needed == result.Seats && result.Advice != recommend.Check {
+	if result.SeatsNeeded != nil {
+		result.SeatsNeeded = new(f.licensesNeeded(busiest))
+		if *result.SeatsNeeded == result.Seats && result.Advice != recommend.Check {
 			// After rounding to whole licenses, there is nothing to buy or drop.
 			result.Advice = recommend.Keep
 		}
@@ -238,7 +241,7 @@ func (f *loggedFeature) usageInLicenses(busiest *loggedFeature) FeatureUsage {
 }
 
 func (f *loggedFeature) clearRecommendation(sentence string) {
-	f.Needed = nil
+	f.SeatsNeeded = nil
 	f.Caveats = recommend.Caveats{}
 	f.Pool = recommend.PoolResult{}
 	f.Advice = ""

@@ -158,7 +158,7 @@ func (p *logPlayer) playEntry(entry serverlog.Entry) {
 		return
 	}
 	switch entry.Kind {
-	case serverlog.Out, serverlog.SeatsAdded:
+	case serverlog.Checkout, serverlog.SeatsAdded:
 		holder, seats := p.applySharing(entry)
 		p.checkOut(entry.At, holder, seats)
 	case serverlog.CheckIn:

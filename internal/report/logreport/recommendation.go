@@ -56,11 +56,11 @@ func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Ta
 func (f *loggedFeature) storeRecommendation(result recommend.Recommendation) {
 	f.Advice = result.Advice
 	f.Sentence = result.Sentence
-	if result.Advice == recommend.TooEarly || f.usage.Trial == nil {
+	if result.Advice == recommend.TooEarly || f.usage.Simulation == nil {
 		return
 	}
 	f.Pool = result.Pools[0]
-	f.Needed = new(result.Needed())
+	f.SeatsNeeded = new(result.SeatsNeeded())
 	f.Caveats = result.Caveats
 	f.Sentence = f.renewalSentence(result)
 	f.Certainty = result.Certainty
@@ -80,7 +80,7 @@ func (f *loggedFeature) storeRecommendation(result recommend.Recommendation) {
 
 // renewalSentence gives the recommendation in the words of a renewal.
 func (f *loggedFeature) renewalSentence(result recommend.Recommendation) string {
-	needed := phrase.CountOf(*f.Needed, "seat")
+	needed := phrase.CountOf(*f.SeatsNeeded, "seat")
 	peak := fmt.Sprintf("Usage peaked at %d.", result.Peak)
 	switch {
 	case result.Peak == 0:
@@ -89,11 +89,11 @@ func (f *loggedFeature) renewalSentence(result recommend.Recommendation) string 
 		return fmt.Sprintf("You need %s seats, and the log alone can't tell how many. %s", result.Range, peak)
 	case f.Seats == 0:
 		return fmt.Sprintf("You need %s. %s", needed, peak)
-	case result.Buy > 0:
-		return fmt.Sprintf("You need %s, so buy %d more.", needed, result.Buy)
-	case result.Drop > 0:
+	case result.SeatsToBuy > 0:
+		return fmt.Sprintf("You need %s, so buy %d more.", needed, result.SeatsToBuy)
+	case result.SeatsToDrop > 0:
 		return fmt.Sprintf("Renew %d of your %d seats, and drop %d. %s %s",
-			*f.Needed, f.Seats, result.Drop, recommend.TradeOff(result), peak)
+			*f.SeatsNeeded, f.Seats, result.SeatsToDrop, recommend.TradeOff(result), peak)
 	}
 	return fmt.Sprintf("Renew your %s. %s", needed, peak)
 }
@@ -195,7 +195,7 @@ func (f *loggedFeature) explainReservations(reservedInLog uint64) {
 			phrase.CountOf(max(reservedInLog, f.idleReservedSeats), "reserved seat"))
 		if reservedInLog > 0 {
 			// licet has only assumed that these seats are idle. If they are in use, the demand already includes them.
-			seats := max(calc.SubOrZero(usage.Needed(), f.idleReservedSeats), reservedInLog)
+			seats := max(calc.SubOrZero(usage.SeatsNeeded(), f.idleReservedSeats), reservedInLog)
 			why := fmt.Sprintf("If the reserved seats are in use at busy times, you need %d. "+
 				"To settle that, add --status with the server's status at such a time.", seats)
 			usage.AddAlternative(seats, why, "reservations")
@@ -214,18 +214,19 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 	checkouts := make([]uint64, len(features))
 	denials := make([]uint64, len(features))
 	for _, entry := range recent {
-		checkouts[entry.Feature] += calc.OneIf(entry.Kind == serverlog.Out)
-		denials[entry.Feature] += calc.OneIf(entry.Kind == serverlog.DeniedNoSeat)
+		checkouts[entry.FeatureIndex] += calc.OneIf(entry.Kind == serverlog.Checkout)
+		denials[entry.FeatureIndex] += calc.OneIf(entry.Kind == serverlog.DeniedNoSeat)
 	}
 	// candidates has, for each holder, the often denied feature that they currently have checked out, or nil.
 	candidates := make([]*loggedFeature, len(log.Holders)+1)
 	type featurePair struct{ held, checkedOut *loggedFeature }
 	jointCheckouts := map[featurePair]uint64{}
 	for _, entry := range recent {
-		feature := features[entry.Feature]
+		feature := features[entry.FeatureIndex]
 		candidate := candidates[entry.HolderIndex]
-		checksOutOther := entry.Kind == serverlog.Out && feature != candidate
-		oftenDenied := 100*denials[entry.Feature] > checkouts[entry.Feature] // more than once in 100 checkouts
+		checksOutOther := entry.Kind == serverlog.Checkout && feature != candidate
+		// more than once in 100 checkouts
+		oftenDenied := 100*denials[entry.FeatureIndex] > checkouts[entry.FeatureIndex]
 		switch {
 		case entry.Kind == serverlog.CheckIn && feature == candidate:
 			candidates[entry.HolderIndex] = nil
@@ -234,7 +235,7 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 		case checksOutOther && candidate != nil:
 			pair := featurePair{held: candidate, checkedOut: feature}
 			jointCheckouts[pair]++
-			mostlyTogether := 2*jointCheckouts[pair] > checkouts[entry.Feature]
+			mostlyTogether := 2*jointCheckouts[pair] > checkouts[entry.FeatureIndex]
 			if mostlyTogether && jointCheckouts[pair] > minEvidence {
 				feature.prerequisite = candidate
 			}
@@ -266,8 +267,8 @@ func (f *loggedFeature) explainPrerequisite() {
 		return
 	}
 	// Assume that this feature grows by the same factor as its prerequisite.
-	seats := min(usage.Needed(), usage.Peak) * prerequisiteNeeds / max(prerequisite.usage.Peak, 1)
-	if seats > usage.Needed() {
+	seats := min(usage.SeatsNeeded(), usage.Peak) * prerequisiteNeeds / max(prerequisite.usage.Peak, 1)
+	if seats > usage.SeatsNeeded() {
 		usage.AddAlternative(seats, fmt.Sprint(why, seats, " of this one."), prerequisite.Feature)
 	}
 }
@@ -278,8 +279,8 @@ func (f *loggedFeature) analyseAsPrerequisite() (needed uint64, known bool) {
 		// Don't follow a chain of prerequisites. In a cycle, the analyses would wait for each other forever.
 		return 0, false
 	}
-	if err := f.analyseOnce(); err != nil || f.Needed == nil {
+	if err := f.analyseOnce(); err != nil || f.SeatsNeeded == nil {
 		return 0, false
 	}
-	return *f.Needed, true
+	return *f.SeatsNeeded, true
 }

@@ -30,14 +30,14 @@ type Options struct {
 	// Wanted chooses features by name.
 	Wanted func(name string) bool
 	// Owned has the features whose number of seats is known. Those that the log lacks were never used.
-	Owned []Owned
+	Owned []OwnedFeature
 	// Progress is called with the number of log entries that have been analysed since the last call. It
 	// must be safe for concurrent use.
 	Progress func(entries int)
 }
 
-// Owned says how many seats of a feature the server has. Daemons is empty if any daemon may serve it.
-type Owned struct {
+// OwnedFeature says how many seats of a feature the server has. Daemons is empty if any daemon may serve it.
+type OwnedFeature struct {
 	Daemons         []string
 	Name            string
 	Seats, Reserved uint64
@@ -79,11 +79,11 @@ type FeatureUsage struct {
 	ShortageDenials uint64    `json:"scarce"`
 	Peak            uint64    `json:"peak"`
 	Users           int       `json:"users"`
-	First           time.Time `json:"first,omitzero"`
-	Last            time.Time `json:"last,omitzero"`
+	FirstLineAt     time.Time `json:"first,omitzero"`
+	LastLineAt      time.Time `json:"last,omitzero"`
 	// Seats is how many the server has, or 0 if that is unknown. SeatsNeeded is nil without a recommendation.
-	Seats  uint64  `json:"seats,omitempty"`
-	Needed *uint64 `json:"needed,omitempty"`
+	Seats       uint64  `json:"seats,omitempty"`
+	SeatsNeeded *uint64 `json:"needed,omitempty"`
 	// Advice is empty if the log calls for no decision that licet can name, as when Seats is unknown.
 	Advice    recommend.Advice `json:"advice,omitempty"`
 	Sentence  string           `json:"sentence"`
@@ -135,7 +135,7 @@ func newEmptyReport(log *serverlog.Log, options Options, zone *time.Location) (*
 		report.Until = options.To.Add(-time.Second) // To is exclusive, and Until is inclusive
 	}
 	if report.Until.Before(report.From) {
-		return nil, core.Faultf(core.NoRows, "the log has no lines in this period; it covers %s to %s",
+		return nil, core.Faultf(core.NoEntries, "the log has no lines in this period; it covers %s to %s",
 			from.Format(time.DateOnly), until.Format(time.DateOnly))
 	}
 	report.From = report.From.In(zone)
@@ -164,7 +164,7 @@ func (r *Report) addAnalysedFeatures(features []*loggedFeature) {
 	}
 	for _, feature := range features {
 		feature.addLicenseDetails()
-		if !feature.First.IsZero() || feature.Seats > 0 {
+		if !feature.FirstLineAt.IsZero() || feature.Seats > 0 {
 			r.Features = append(r.Features, &feature.FeatureUsage)
 		}
 	}
@@ -214,11 +214,11 @@ func (f *FeatureUsage) recommendationForSorting() recommend.Recommendation {
 	case !result.NeedsDecision() && f.ShortageDenials > 0 && f.Seats == 0:
 		// Seats were lacking, but licet doesn't know how many the server has.
 		result.Advice = recommend.Check
-	case result.NeedsDecision() && f.Needed != nil:
-		result.Buy = calc.SubOrZero(*f.Needed, f.Seats)
-		result.Drop = calc.SubOrZero(f.Seats, *f.Needed)
+	case result.NeedsDecision() && f.SeatsNeeded != nil:
+		result.SeatsToBuy = calc.SubOrZero(*f.SeatsNeeded, f.Seats)
+		result.SeatsToDrop = calc.SubOrZero(f.Seats, *f.SeatsNeeded)
 	}
-	if result.Drop > 0 {
+	if result.SeatsToDrop > 0 {
 		result.Advice = recommend.Drop // all features with spare seats sort together
 	}
 	return result

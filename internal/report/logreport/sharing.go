@@ -48,7 +48,7 @@ func (g *sessionGroup) seats(rule serverlog.Sharing) uint64 {
 func (g *sessionGroup) apply(entry serverlog.Entry) {
 	seats := uint64(entry.Seats)
 	switch {
-	case entry.Kind == serverlog.Out || len(g.sessionSizes) == 0:
+	case entry.Kind == serverlog.Checkout || len(g.sessionSizes) == 0:
 		g.addSession(seats)
 	case entry.Kind == serverlog.CheckIn:
 		oldSize := g.removeClosestSession(seats)
@@ -138,7 +138,7 @@ func (f *loggedFeature) gatherEvidence(rule serverlog.Sharing, until time.Time) 
 			if len(player.holdings[entry.HolderIndex].checkouts) > 0 {
 				evidence.denialsWhileHolding++
 			}
-		case entry.Kind == serverlog.Out:
+		case entry.Kind == serverlog.Checkout:
 			evidence.peak = max(evidence.peak, used)
 			evidence.hasMultiSeatCheckout = evidence.hasMultiSeatCheckout || entry.Seats > 1
 			if f.Seats > 0 && used > f.Seats {
@@ -247,7 +247,7 @@ func (f *loggedFeature) findParallelUsers() {
 	for _, i := range f.entryIndexes {
 		entry := f.log.Entries[i]
 		daemon := f.daemon
-		if entry.Kind == serverlog.Out {
+		if entry.Kind == serverlog.Checkout {
 			open[entry.HolderIndex]++
 		}
 		if entry.Kind == serverlog.CheckIn {
@@ -274,7 +274,7 @@ func (f *loggedFeature) addSharingAlternative(
 		return err
 	}
 	variant.makeRecommendation(ctx, target, until)
-	if variant.Needed == nil {
+	if variant.SeatsNeeded == nil {
 		return nil
 	}
 	condition := "each session takes its own seat"
@@ -285,8 +285,8 @@ func (f *loggedFeature) addSharingAlternative(
 	if hasLicenseFile := f.license.Seats > 0; hasLicenseFile {
 		nextStep = "The license file doesn't settle that, so check whether the server's status counts each session."
 	}
-	why := fmt.Sprintf("If %s, you need %s. %s", condition, phrase.CountOf(*variant.Needed, "seat"), nextStep)
-	f.usage.AddAlternative(*variant.Needed, why, "sharing")
+	why := fmt.Sprintf("If %s, you need %s. %s", condition, phrase.CountOf(*variant.SeatsNeeded, "seat"), nextStep)
+	f.usage.AddAlternative(*variant.SeatsNeeded, why, "sharing")
 	return nil
 }
 

@@ -97,7 +97,7 @@ func (b *builder) addPoolResults() {
 		b.Seats += pool.Size
 		b.Pools = append(b.Pools, pool.PoolResult)
 	}
-	b.Owned = cmp.Or(b.boughtSeats, b.Seats) // boughtSeats is 0 if it is unknown
+	b.OwnedSeats = cmp.Or(b.boughtSeats, b.Seats) // boughtSeats is 0 if it is unknown
 	if b.Days >= stats.MinTrendDays && !b.PoolUsages[0].SizeUnknown {
 		// Days counts whole days, but a pool can also have been full on the partial first and last days. Avoid
 		// results such as "full on 31 of 30 days".
@@ -112,10 +112,10 @@ func (b *builder) chooseAdvice() {
 	fullPools := b.poolsWhere(func(p *PoolUsage) bool { return p.isPolledAndOftenFull(b.until) })
 	unexplained := b.poolsWhere((*PoolUsage).hasUnexplainedDenials)
 	switch {
-	case b.Buy > 0 && len(shortPools) == 0:
+	case b.SeatsToBuy > 0 && len(shortPools) == 0:
 		b.setAdvicef(Buy, "The contracts grant only %s, and the pools need more. %s",
-			phrase.CountOf(b.Owned, b.SeatOrUnit), b.describeActions())
-	case b.Buy > 0:
+			phrase.CountOf(b.OwnedSeats, b.SeatOrUnit), b.describeActions())
+	case b.SeatsToBuy > 0:
 		b.setAdvicef(
 			Buy,
 			"%s too few %ss. %s",
@@ -152,23 +152,23 @@ func (b *builder) describeActions() string {
 		parts = append(parts,
 			fmt.Sprintf("use %d more of the %ss that you already own", b.ownedElsewhere, b.SeatOrUnit))
 	}
-	if b.Buy > 0 {
+	if b.SeatsToBuy > 0 {
 		cost := b.formatIfPriced(" for %s a year", b.Cost)
-		parts = append(parts, "buy "+phrase.CountOf(b.Buy, "more "+b.SeatOrUnit)+cost)
+		parts = append(parts, "buy "+phrase.CountOf(b.SeatsToBuy, "more "+b.SeatOrUnit)+cost)
 	}
-	if b.Drop > 0 {
+	if b.SeatsToDrop > 0 {
 		saving := b.formatIfPriced(" to save %s a year", b.Saving)
-		parts = append(parts, "drop "+phrase.CountOf(b.Drop, b.SeatOrUnit)+saving)
+		parts = append(parts, "drop "+phrase.CountOf(b.SeatsToDrop, b.SeatOrUnit)+saving)
 	}
 	var sentences []string
 	if actions := phrase.JoinAnd(parts); actions != "" {
 		sentences = append(sentences, strings.ToUpper(actions[:1])+actions[1:]+".")
 	}
 	shrinkingPools := b.poolsWhere(func(p *PoolUsage) bool { return p.wasSimulated() && p.SpareSeats > 0 })
-	if b.Drop > 0 && len(shrinkingPools) > 0 {
+	if b.SeatsToDrop > 0 && len(shrinkingPools) > 0 {
 		sentences = append(sentences, describeTradeOff(shrinkingPools[0].allowedWait, b.Recommendation))
 	}
-	if b.Buy == 0 && b.Drop == 0 {
+	if b.SeatsToBuy == 0 && b.SeatsToDrop == 0 {
 		sentences = append(sentences, noNeedToBuy)
 	}
 	return strings.Join(sentences, " ")
@@ -199,7 +199,7 @@ func (b *builder) poolsWhere(matches func(*PoolUsage) bool) []*PoolUsage {
 	return slices.DeleteFunc(slices.Clone(b.PoolUsages), func(p *PoolUsage) bool { return !matches(p) })
 }
 
-func (p *PoolUsage) wasSimulated() bool { return p.Trial != nil }
+func (p *PoolUsage) wasSimulated() bool { return p.Simulation != nil }
 
 // hasUnexplainedDenials reports whether users were denied, and licet can't tell how many seats would have helped.
 func (p *PoolUsage) hasUnexplainedDenials() bool {
@@ -240,20 +240,20 @@ func (b *builder) daysInUse() int {
 // adviseSufficient chooses the advice for a product that needs no more seats.
 func (b *builder) adviseSufficient() {
 	daysUsed := b.daysInUse()
-	peakPhrase := fmt.Sprintf("usage peaked at %d of %s", b.Peak, phrase.CountOf(b.Owned, b.SeatOrUnit))
+	peakPhrase := fmt.Sprintf("usage peaked at %d of %s", b.Peak, phrase.CountOf(b.OwnedSeats, b.SeatOrUnit))
 	fewSeatsUsed := hardlyUsedSeatRatio*b.Peak <= b.Seats
 	fewDaysUsed := hardlyUsedDayRatio*daysUsed <= b.Days
 	hardlyUsed := fewSeatsUsed || fewDaysUsed
 	polled := b.poolsWhere((*PoolUsage).IsOnlyPolled)
 	switch {
-	case len(polled) > 0 && b.Drop == 0:
+	case len(polled) > 0 && b.SeatsToDrop == 0:
 		b.advisePolled(polled, peakPhrase)
 	case daysUsed == 0 && len(polled) == 0 && !b.hasProtectedSeats():
 		b.adviseUnused()
-	case b.Drop > 0 && hardlyUsed:
+	case b.SeatsToDrop > 0 && hardlyUsed:
 		b.setAdvicef(HardlyUsed, "This product is hardly used: it was in use on %s, and %s. %s",
 			phrase.CountOf(daysUsed, "day"), peakPhrase, b.describeActions())
-	case b.Drop > 0:
+	case b.SeatsToDrop > 0:
 		b.setAdvicef(Drop, "This product's %s, and fewer %ss would still meet the target. %s",
 			peakPhrase, b.SeatOrUnit, b.describeActions())
 	default:

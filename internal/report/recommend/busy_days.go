@@ -96,8 +96,8 @@ func countExceptionalDays(seatsWithout func(n int) uint64, maxCount int, wanted 
 // warnOfBusyDays adds a warning about exceptional days to the recommendation. Either the recommended seats are needed
 // only on those days, or they are too few for those days. seatsFor returns the seats that a demand needs.
 func (p *PoolUsage) warnOfBusyDays(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
-	sizeThatMeetsTarget := p.Trial.At(p.changeToMeetTarget).Size
-	wanted := max(p.Needed(), sizeThatMeetsTarget)
+	sizeThatMeetsTarget := p.Simulation.ScenarioFor(p.changeToMeetTarget).Size
+	wanted := max(p.SeatsNeeded(), sizeThatMeetsTarget)
 	floor := demand.MinimumSeats()
 	if !p.mayShrink() {
 		floor = p.Size

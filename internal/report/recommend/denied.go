@@ -26,7 +26,7 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 	if countDays(times) < minShortageDays {
 		return
 	}
-	simulated := p.Needed()
+	simulated := p.SeatsNeeded()
 	current := p.Size
 	if p.SizeUnknown {
 		// The real size is unknown, so use the highest usage since the first denial.

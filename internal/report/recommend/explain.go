@@ -40,7 +40,7 @@ func (b *builder) explainHistory() {
 func (b *builder) explain() {
 	for i, pool := range b.PoolUsages {
 		switch {
-		case pool.Trial != nil:
+		case pool.Simulation != nil:
 			b.Pools[i].Why = b.compareScenarios(pool)
 			b.explainSimulation(pool)
 		case pool.hasUnexplainedDenials():
@@ -55,9 +55,9 @@ func (b *builder) explain() {
 				setting, pool.Pool, phrase.CountOf(pool.BlockedBySetting[setting], "request"))
 		}
 	}
-	if b.Unused > 0 && b.Price > 0 {
+	if b.UnusedSeats > 0 && b.Price > 0 {
 		b.addReasonf(HighCertainty, "You pay %s a year for %s that nobody used.",
-			Money(b.UnusedCost, b.Currency), phrase.CountOf(b.Unused, b.SeatOrUnit))
+			Money(b.UnusedCost, b.Currency), phrase.CountOf(b.UnusedSeats, b.SeatOrUnit))
 	}
 	if b.Advice == HardlyUsed && b.Days < 52*calc.DaysPerWeek {
 		b.addReasonf(MediumCertainty, "Check that nobody needs it in the rest of the year.")
@@ -77,12 +77,12 @@ func (b *builder) explainOwned() {
 		b.addReasonf(MediumCertainty, "To use the seats that you already own, enlarge the pool, "+
 			"and add the contract that has them if its terms are compatible.")
 	}
-	if b.Drop > 0 && b.Owned > b.Seats {
+	if b.SeatsToDrop > 0 && b.OwnedSeats > b.Seats {
 		b.addReasonf(HighCertainty, "You own %s, and have allocated only %d to pools.",
-			phrase.CountOf(b.Owned, b.SeatOrUnit), b.Seats)
+			phrase.CountOf(b.OwnedSeats, b.SeatOrUnit), b.Seats)
 	}
 	unallocatedIsUnknown := b.UnallocatedByContract == nil
-	if b.Buy > 0 && unallocatedIsUnknown {
+	if b.SeatsToBuy > 0 && unallocatedIsUnknown {
 		b.addReasonf(MediumCertainty, "Before you buy, check for spare seats that are not allocated to a pool, "+
 			"or are in pools that this report doesn't cover.")
 	}
@@ -90,14 +90,14 @@ func (b *builder) explainOwned() {
 
 // explainSimulation adds the reasons to doubt a pool's simulation, and hints at other ways to fix its shortage.
 func (b *builder) explainSimulation(pool *PoolUsage) {
-	simulation := pool.Trial
+	simulation := pool.Simulation
 	const tolerance = 2 * calc.Day
 	omitsEarlyHistory := simulation.Until.Sub(simulation.From) < pool.CoveredTime-tolerance
 	if omitsEarlyHistory {
 		b.addReasonf(MediumCertainty, "The simulation of %s only starts on %s, so it keeps enough seats for its peak.",
 			pool.displayName(), simulation.From.Format(time.DateOnly))
 	}
-	today := simulation.At(0)
+	today := simulation.ScenarioFor(0)
 	// Count the simulation's unserved requests only as far as real denials confirm them.
 	confirmedUnserved := min(today.Unserved, pool.ShortageDenials)
 	overFifthUnserved := 5*confirmedUnserved > today.RequestCount
@@ -129,7 +129,7 @@ func (b *builder) explainShortfall(pool *PoolUsage, today replay.Scenario) {
 	case definition.Shared || productsShareSeats:
 		b.addReasonf(MediumCertainty, "Pool %s shares its seats with other pools or products, "+
 			"so more seats for them may also help.", pool.Pool)
-	case pool.Trial.Unserved < minSignificantUnserved && today.Jobs == 0:
+	case pool.Simulation.Unserved < minSignificantUnserved && today.Jobs == 0:
 		b.addReasonf(MediumCertainty, "So few requests for %s went unserved that this may be chance.",
 			pool.displayName())
 	}
@@ -137,9 +137,9 @@ func (b *builder) explainShortfall(pool *PoolUsage, today replay.Scenario) {
 
 // compareScenarios compares today's seats with the recommended number, and says what one seat fewer would mean.
 func (b *builder) compareScenarios(pool *PoolUsage) string {
-	today := pool.Trial.At(0)
-	recommended := pool.Trial.At(pool.Change())
-	fewer := pool.Trial.At(pool.Change() - 1)
+	today := pool.Simulation.ScenarioFor(0)
+	recommended := pool.Simulation.ScenarioFor(pool.SeatChange())
+	fewer := pool.Simulation.ScenarioFor(pool.SeatChange() - 1)
 	if today.RequestCount == 0 {
 		return "Nobody requested a seat."
 	}
@@ -150,7 +150,7 @@ func (b *builder) compareScenarios(pool *PoolUsage) string {
 				phrase.CountOf(today.Size, b.SeatOrUnit), b.describeWaiting(pool, today)),
 		}
 	}
-	if pool.Change() != 0 || pool.SizeUnknown {
+	if pool.SeatChange() != 0 || pool.SizeUnknown {
 		size := phrase.CountOf(recommended.Size, b.SeatOrUnit)
 		sentences = append(sentences, fmt.Sprintf("With %s, %s.", size, b.describeWaiting(pool, recommended)))
 	}
@@ -178,8 +178,8 @@ func (b *builder) whyNotOneFewer(recommended, fewer replay.Scenario) string {
 		return oneFewer + "only just meet the target."
 	case moreUnserved > 0:
 		return oneFewer + fmt.Sprintf("leave %s unserved.", phrase.CountOf(int(moreUnserved), "more request"))
-	case fewer.JobWait > recommended.JobWait:
-		extraSeconds := fewer.JobWait - recommended.JobWait
+	case fewer.JobWaitSeconds > recommended.JobWaitSeconds:
+		extraSeconds := fewer.JobWaitSeconds - recommended.JobWaitSeconds
 		return oneFewer + fmt.Sprintf("make jobs wait %.1f minutes longer.", extraSeconds/60)
 	}
 	return ""
@@ -193,7 +193,7 @@ func (b *builder) describeWaiting(pool *PoolUsage, scenario replay.Scenario) str
 		parts = append(parts, b.describeUserWaiting(pool, scenario))
 	}
 	if scenario.Jobs > 0 {
-		parts = append(parts, fmt.Sprintf("jobs would wait %.1f minutes on average", scenario.JobWait/60))
+		parts = append(parts, fmt.Sprintf("jobs would wait %.1f minutes on average", scenario.JobWaitSeconds/60))
 	}
 	if scenario.JobsLost > 0 {
 		parts = append(parts,
@@ -208,7 +208,7 @@ func (b *builder) describeUserWaiting(pool *PoolUsage, scenario replay.Scenario)
 	text := "nobody " + wait
 	if scenario.Unserved > 0 {
 		share := shareOf(scenario.Unserved, scenario.RequestCount-scenario.Jobs)
-		text = fmt.Sprintf("somebody %s %s (%s)", wait, b.howOften(pool.Trial, scenario.Unserved), share)
+		text = fmt.Sprintf("somebody %s %s (%s)", wait, b.howOften(pool.Simulation, scenario.Unserved), share)
 	}
 	if scenario.BlockedByRules > 0 {
 		text += ", not counting " + phrase.CountOf(scenario.BlockedByRules, "request") +
@@ -219,7 +219,7 @@ func (b *builder) describeUserWaiting(pool *PoolUsage, scenario replay.Scenario)
 
 // howOften returns a phrase such as "about 44 times a year", or "twice in 30 days" if the simulation didn't cover a
 // year.
-func (b *builder) howOften(simulation *Trial, n uint64) string {
+func (b *builder) howOften(simulation *Simulation, n uint64) string {
 	times := fmt.Sprintf("about %d times", n)
 	switch n {
 	case 1:

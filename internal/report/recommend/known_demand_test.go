@@ -157,13 +157,13 @@ func fromLog(t *testing.T, record []step, owned int) recommendation {
 	}
 	a, err := logreport.Analyse(t.Context(), log, logreport.Options{
 		Wanted: func(string) bool { return true }, Progress: func(int) {},
-		Owned: []logreport.Owned{{Name: "cad", Seats: uint64(owned)}},
+		Owned: []logreport.OwnedFeature{{Name: "cad", Seats: uint64(owned)}},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	f := a.Features[0]
-	return recommendation{f.Caveats, int(*cmp.Or(f.Needed, new(uint64))), f.Certainty, f.Sentence + " " + f.Why}
+	return recommendation{f.Caveats, int(*cmp.Or(f.SeatsNeeded, new(uint64))), f.Certainty, f.Sentence + " " + f.Why}
 }
 
 // fromPool sends the recorded requests to the state machine, which must decide them as the simulation did.
@@ -187,11 +187,11 @@ func fromPool(t *testing.T, record []step, seatsAt func(time.Duration) int) reco
 			t.Fatalf("the pool decided otherwise than %+v", s)
 		}
 	}
-	v := r.Answer(report.Question{Kind: "verdict"}, r.Files.Last()).Recommendations[0]
+	v := r.Answer(report.Question{Kind: "verdict"}, r.Files.LastSeq()).Recommendations[0]
 	if v.Pools[0].FullDays > v.Days {
 		t.Errorf("the pool was full on %d of %d days", v.Pools[0].FullDays, v.Days)
 	}
-	return recommendation{v.Caveats, int(v.Needed()), v.Certainty, v.Sentence + " " + v.Why}
+	return recommendation{v.Caveats, int(v.SeatsNeeded()), v.Certainty, v.Sentence + " " + v.Why}
 }
 
 func fromBoth(t *testing.T, tasks []task, seatsAt func(time.Duration) int) map[string]recommendation {
@@ -359,7 +359,7 @@ func TestHighCertaintyTakes48Weeks(t *testing.T) {
 	r.RunWorkdays(334, 1, 0)
 	for _, want := range []string{"medium", "high"} {
 		r.RunWorkdays(1, 1, 0)
-		if v := r.Answer(report.Question{Kind: "verdict"}, r.Files.Last()).Recommendations[0]; v.Certainty != want {
+		if v := r.Answer(report.Question{Kind: "verdict"}, r.Files.LastSeq()).Recommendations[0]; v.Certainty != want {
 			t.Errorf("the recommendation is %+v, want the certainty %s", v, want)
 		}
 	}
@@ -403,8 +403,8 @@ func TestIdleProduct(t *testing.T) {
 		r := reporttest.NewCompany(t)
 		r.AddSite("lyon", 4)
 		r.Wait(time.Duration(days) * oneDay)
-		v := r.Answer(report.Question{Kind: "verdict"}, r.Files.Last()).Recommendations[0]
-		if v.Drop != drop || v.Certainty == "high" || !strings.HasPrefix(v.Sentence, "Nobody has used") {
+		v := r.Answer(report.Question{Kind: "verdict"}, r.Files.LastSeq()).Recommendations[0]
+		if v.SeatsToDrop != drop || v.Certainty == "high" || !strings.HasPrefix(v.Sentence, "Nobody has used") {
 			t.Errorf("after %d days: %+v", days, v)
 		}
 	}
@@ -419,11 +419,11 @@ func TestForecastAgreesWithRecommendation(t *testing.T) {
 	for week := range 6 {
 		r.RunWorkdays(7, 3+week, 0)
 	}
-	f := r.Answer(report.Question{Kind: "forecast"}, r.Files.Last()).Forecasts[0]
-	if f.Outlook != stats.Grows || f.PerWeek != 1 || f.Change != 75 {
+	f := r.Answer(report.Question{Kind: "forecast"}, r.Files.LastSeq()).Forecasts[0]
+	if f.Outlook != stats.Grows || f.GrowthPerWeek != 1 || f.GrowthPercent != 75 {
 		t.Errorf("the forecast is %+v, want growth of 1 seat a week and of 75 percent in all", f)
 	}
-	v := r.Answer(report.Question{Kind: "verdict"}, r.Files.Last()).Recommendations[0]
+	v := r.Answer(report.Question{Kind: "verdict"}, r.Files.LastSeq()).Recommendations[0]
 	for _, want := range []string{"75 % higher", "12 more seats in 12 weeks", "only if you can buy them back"} {
 		if !strings.Contains(v.Why, want) {
 			t.Errorf("no %q in %s", want, v.Why)

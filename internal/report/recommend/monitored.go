@@ -63,7 +63,7 @@ func (p *PoolUsage) IsOnlyPolled() bool {
 // limits or other rules, because that server doesn't apply licet's rules.
 func MonitoredPoolDefinition(name, product string, size uint64, watch *fsmpb.Watch) *fsmpb.PoolRecord {
 	return &fsmpb.PoolRecord{Active: true, Watch: watch, Pool: &fsmpb.Pool{
-		Name: name, Contract: contracts.OwnContract(name), Size: size, QueueLimit: seats.MaxQueue,
+		Name: name, Contract: contracts.ResourceContractKey(name), Size: size, QueueLimit: seats.MaxQueue,
 		Products: []*fsmpb.PoolProduct{{Name: product}},
 	}}
 }

@@ -81,9 +81,9 @@ func (b *builder) planOrder() {
 	b.reconcileWithContracts()
 	b.adjustDropForSpecialCases()
 	const centsPerUnit = 100
-	b.Cost = b.PriceCents * float64(b.Buy) / centsPerUnit
-	b.Saving = b.PriceCents * float64(b.Drop) / centsPerUnit
-	b.UnusedCost = b.PriceCents * float64(b.Unused) / centsPerUnit
+	b.Cost = b.PriceCents * float64(b.SeatsToBuy) / centsPerUnit
+	b.Saving = b.PriceCents * float64(b.SeatsToDrop) / centsPerUnit
+	b.UnusedCost = b.PriceCents * float64(b.UnusedSeats) / centsPerUnit
 }
 
 // balancePools drafts the order. It covers each pool's shortfall with spare seats of the same contracts, buys what is
@@ -100,10 +100,10 @@ func (b *builder) balancePools() {
 				b.seatsMoved += n
 			}
 		}
-		b.Buy += missing
+		b.SeatsToBuy += missing
 	}
 	for _, source := range sources {
-		b.Drop += source.seats
+		b.SeatsToDrop += source.seats
 	}
 }
 
@@ -145,20 +145,20 @@ func (b *builder) sumPoolNeeds() productNeed {
 // which may be more or fewer than the pools have.
 func (b *builder) reconcileWithContracts() {
 	need := b.sumPoolNeeds()
-	b.Unused = calc.SubOrZero(b.Owned, max(need.usedOrNeeded, need.total))
+	b.UnusedSeats = calc.SubOrZero(b.OwnedSeats, max(need.usedOrNeeded, need.total))
 	if b.boughtSeats == 0 {
 		return // LoadBoughtSeats has found no contracts to compare with
 	}
 	// Buy only what the contracts lack too. If the pools lack 5 seats and need 20 in all, but the company has already
 	// bought 18, it buys 2. It owns the other 3, although no move can supply them.
-	shortfall := min(b.Buy, calc.SubOrZero(need.total, b.boughtSeats))
+	shortfall := min(b.SeatsToBuy, calc.SubOrZero(need.total, b.boughtSeats))
 	// The pools can also be larger than the contracts allow. If they have and need 20 seats, but the contracts with
 	// their overdraft cover only 15, the company must buy 5, although no pool lacks a seat.
 	overallocated := calc.SubOrZero(need.dedicated, b.boughtSeats+b.overdraftSeats)
 	buy := max(shortfall, overallocated)
-	b.ownedElsewhere = calc.SubOrZero(b.Buy, buy)
-	b.Buy = buy
-	b.Drop = calc.SubOrZero(b.boughtSeats, need.total)
+	b.ownedElsewhere = calc.SubOrZero(b.SeatsToBuy, buy)
+	b.SeatsToBuy = buy
+	b.SeatsToDrop = calc.SubOrZero(b.boughtSeats, need.total)
 }
 
 // adjustDropForSpecialCases drops all seats of a product that nobody wants. It drops none if the seats are protected,
@@ -167,18 +167,18 @@ func (b *builder) adjustDropForSpecialCases() {
 	mayHideDemand := func(p *PoolUsage) bool { return p.blockedByRules || p.hasUnexplainedDenials() }
 	switch {
 	case b.hasProtectedSeats():
-		b.Drop = 0
-		b.Unused = 0
+		b.SeatsToDrop = 0
+		b.UnusedSeats = 0
 	case b.isIdleTooBrieflyToDrop():
-		b.Drop = 0
+		b.SeatsToDrop = 0
 	case b.wasNeverRequested():
-		b.Drop = b.Owned
-		b.Unused = b.Owned
-	case b.Drop > 0 && slices.ContainsFunc(b.PoolUsages, mayHideDemand):
+		b.SeatsToDrop = b.OwnedSeats
+		b.UnusedSeats = b.OwnedSeats
+	case b.SeatsToDrop > 0 && slices.ContainsFunc(b.PoolUsages, mayHideDemand):
 		b.addReasonf(MediumCertainty,
 			"At the recorded usage you could drop %s, but the users who were denied may need more.",
-			phrase.CountOf(b.Drop, b.SeatOrUnit))
-		b.Drop = 0
+			phrase.CountOf(b.SeatsToDrop, b.SeatOrUnit))
+		b.SeatsToDrop = 0
 	}
 }
 

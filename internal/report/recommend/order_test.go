@@ -65,9 +65,15 @@ func TestRecommendationKnowsWhatIsOwned(t *testing.T) {
 			r.Purchase("acme", 10, 900)
 			tt.history(r)
 			s := r.Source()
-			s.State, s.Unpooled = r.State.View(), func(string, string) uint64 { return 0 }
+			s.State, s.UnallocatedSeats = r.State.View(), func(string, string) uint64 { return 0 }
 			v := reporttest.MustAnswer(t, s, report.Question{Kind: "verdict"}).Recommendations[0]
-			if got := fmt.Sprintf("%s %d +%d -%d", v.Advice, v.Owned, v.Buy, v.Drop); got != tt.want {
+			if got := fmt.Sprintf(
+				"%s %d +%d -%d",
+				v.Advice,
+				v.OwnedSeats,
+				v.SeatsToBuy,
+				v.SeatsToDrop,
+			); got != tt.want {
 				t.Errorf("%s instead of %s: %s %s", got, tt.want, v.Sentence, v.Why)
 			}
 		})

@@ -95,7 +95,7 @@ func CertaintyBetween(a, b uint64) int {
 // addCaveats adds the pools' reasons and busy days to the recommendation. It also gives the recommendation a range if
 // the pools' alternatives differ enough from the recommended numbers.
 func (b *builder) addCaveats() {
-	bounds := Range{Lowest: b.Needed(), Highest: b.Needed()}
+	bounds := Range{Lowest: b.SeatsNeeded(), Highest: b.SeatsNeeded()}
 	for _, pool := range b.PoolUsages {
 		for _, reason := range pool.reasons {
 			b.addReasonf(reason.certaintyAtBest, "%s", reason.sentence)
@@ -118,14 +118,14 @@ func (b *builder) addCaveats() {
 func (r *Range) widenFor(pool *PoolUsage) {
 	var fewer, more uint64
 	for _, other := range pool.alternatives {
-		negligible := CertaintyBetween(other.seats, pool.Needed()) == HighCertainty
+		negligible := CertaintyBetween(other.seats, pool.SeatsNeeded()) == HighCertainty
 		// A hosted customer gets no hint to give up seats (rule M7).
 		forbidden := pool.VendorForbidsFewerSeats && other.seats < pool.Size
 		if negligible || forbidden {
 			continue
 		}
-		fewer = max(fewer, calc.SubOrZero(pool.Needed(), other.seats))
-		more = max(more, calc.SubOrZero(other.seats, pool.Needed()))
+		fewer = max(fewer, calc.SubOrZero(pool.SeatsNeeded(), other.seats))
+		more = max(more, calc.SubOrZero(other.seats, pool.SeatsNeeded()))
 		if !strings.Contains(r.Why, other.why) {
 			r.Why = strings.TrimSpace(r.Why + " " + other.why)
 			r.Topics = slices.Compact(append(r.Topics, other.topic))

@@ -35,8 +35,8 @@ const (
 type Recommendation struct {
 	Product string `json:"product"`
 	// Vendor is set if several vendors have a product of this name.
-	Vendor string `json:"vendor,omitempty"`
-	Units  bool   `json:"units,omitempty"`
+	Vendor      string `json:"vendor,omitempty"`
+	CountsUnits bool   `json:"units,omitempty"`
 
 	Advice   Advice `json:"advice"`
 	Sentence string `json:"sentence"`
@@ -48,16 +48,16 @@ type Recommendation struct {
 	Seats uint64 `json:"seats"`
 	Peak  uint64 `json:"peak"`
 	// Days is how many days of history the recommendation is based on.
-	Days  int          `json:"days"`
-	Buy   uint64       `json:"buy"`
-	Moves []Transfer   `json:"moves"`
-	Pools []PoolResult `json:"pools"`
+	Days       int          `json:"days"`
+	SeatsToBuy uint64       `json:"buy"`
+	Moves      []Transfer   `json:"moves"`
+	Pools      []PoolResult `json:"pools"`
 	// OwnedSeats is how many seats the contracts grant, or Seats if that is unknown. SeatsToDrop is how many can be
 	// given up after the moves. UnusedSeats counts the seats that no pool has used or needs.
-	Owned  uint64        `json:"owned"`
-	Drop   uint64        `json:"drop"`
-	Unused uint64        `json:"unused"`
-	Target replay.Target `json:"target"`
+	OwnedSeats  uint64        `json:"owned"`
+	SeatsToDrop uint64        `json:"drop"`
+	UnusedSeats uint64        `json:"unused"`
+	Target      replay.Target `json:"target"`
 	// Price is the price of a seat for a year, or 0. Cost, Saving and UnusedCost are the yearly amounts for the seats
 	// to buy, the seats to drop and the unused seats.
 	Price      float64 `json:"price,omitempty"`
@@ -104,11 +104,11 @@ type PoolResult struct {
 	// Why explains the results with today's seats and with the recommended number.
 	Why string `json:"why,omitempty"`
 	// Simulation is nil unless the pool's demand was replayed.
-	Trial *Trial `json:"what_if,omitempty"`
+	Simulation *Simulation `json:"what_if,omitempty"`
 }
 
-// Change is the recommended change to the pool's seats. It is negative if the pool can give some up.
-func (p PoolResult) Change() int64 { return calc.SignedDiff(p.Shortfall, p.SpareSeats) }
+// SeatChange is the recommended change to the pool's seats. It is negative if the pool can give some up.
+func (p PoolResult) SeatChange() int64 { return calc.SignedDiff(p.Shortfall, p.SpareSeats) }
 
 // NeedsDecision reports whether somebody should act on the recommendation.
 func (r *Recommendation) NeedsDecision() bool { return r.Advice != Keep && r.Advice != TooEarly }
@@ -118,7 +118,8 @@ func (r *Recommendation) NeedsDecision() bool { return r.Advice != Keep && r.Adv
 func ByUrgency(a, b *Recommendation) int {
 	order := []Advice{Buy, Move, Check, Drop, HardlyUsed, Keep, TooEarly}
 	return cmp.Or(cmp.Compare(slices.Index(order, a.Advice), slices.Index(order, b.Advice)),
-		cmp.Compare(b.Cost+b.Saving, a.Cost+a.Saving), cmp.Compare(b.Buy+b.Drop, a.Buy+a.Drop))
+		cmp.Compare(b.Cost+b.Saving, a.Cost+a.Saving),
+		cmp.Compare(b.SeatsToBuy+b.SeatsToDrop, a.SeatsToBuy+a.SeatsToDrop))
 }
 
 // Money writes an amount such as "12,400 EUR", with cents only if it has some.
@@ -130,13 +131,13 @@ func Money(amount float64, currency string) string {
 	return strings.TrimSuffix(digits+"."+cents, ".00") + " " + currency
 }
 
-// Needed is how many seats the recommendation leaves the pool with.
-func (p PoolResult) Needed() uint64 { return p.Size + p.Shortfall - p.SpareSeats }
+// SeatsNeeded is how many seats the recommendation leaves the pool with.
+func (p PoolResult) SeatsNeeded() uint64 { return p.Size + p.Shortfall - p.SpareSeats }
 
-// Needed is how many seats the recommendation leaves the product with.
-func (r *Recommendation) Needed() uint64 {
-	return calc.SubOrZero(cmp.Or(r.Owned, r.Seats)+r.Buy, r.Drop)
+// SeatsNeeded is how many seats the recommendation leaves the product with.
+func (r *Recommendation) SeatsNeeded() uint64 {
+	return calc.SubOrZero(cmp.Or(r.OwnedSeats, r.Seats)+r.SeatsToBuy, r.SeatsToDrop)
 }
 
 // Polled reports whether the pool is monitored, and the recommendation is not based on its server's log.
-func (p PoolResult) Polled() bool { return p.Monitored && p.Trial == nil }
+func (p PoolResult) Polled() bool { return p.Monitored && p.Simulation == nil }

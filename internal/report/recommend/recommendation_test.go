@@ -142,7 +142,7 @@ func TestRecommendation(t *testing.T) {
 			r.AddSite("paris", 10)
 			tt.history(r)
 			source := r.Source()
-			source.Unpooled = func(string, string) uint64 { return tt.unpooled }
+			source.UnallocatedSeats = func(string, string) uint64 { return tt.unpooled }
 			a, err := source.Answer(report.Question{Kind: "verdict"})
 			if err != nil || len(a.Recommendations) != 1 || a.Notes != nil {
 				t.Fatalf("got %+v, %v; want one recommendation and no note", a, err)
@@ -170,11 +170,14 @@ func TestTradeOff(t *testing.T) {
 	t.Parallel()
 	shrunk := func(today, after replay.Scenario) recommend.PoolResult {
 		after.SeatChange = -6
-		return recommend.PoolResult{SpareSeats: 6, Trial: &recommend.Trial{Curve: []replay.Scenario{after, today}}}
+		return recommend.PoolResult{
+			SpareSeats: 6,
+			Simulation: &recommend.Simulation{Curve: []replay.Scenario{after, today}},
+		}
 	}
 	farm := shrunk(
-		replay.Scenario{RequestCount: 50, Jobs: 50, JobWait: 960},
-		replay.Scenario{RequestCount: 50, Jobs: 50, JobWait: 2400, JobsLost: 1})
+		replay.Scenario{RequestCount: 50, Jobs: 50, JobWaitSeconds: 960},
+		replay.Scenario{RequestCount: 50, Jobs: 50, JobWaitSeconds: 2400, JobsLost: 1})
 	office := shrunk(
 		replay.Scenario{RequestCount: 1000, BlockedByRules: 4},
 		replay.Scenario{RequestCount: 1000, Unserved: 5, BlockedByRules: 6},
@@ -186,7 +189,7 @@ func TestTradeOff(t *testing.T) {
 		},
 		"": {{SpareSeats: 6}},
 	} {
-		if got := recommend.TradeOff(recommend.Recommendation{Drop: 4, Pools: pools}); got != want {
+		if got := recommend.TradeOff(recommend.Recommendation{SeatsToDrop: 4, Pools: pools}); got != want {
 			t.Errorf("got %q instead of %q", got, want)
 		}
 	}
@@ -199,10 +202,10 @@ func TestRecommendationOfOneSite(t *testing.T) {
 	r.AddSite("paris", 10)
 	r.RunWorkdays(21, 7, 2)
 	source := r.Source()
-	source.Covers = func(p *fsmpb.Pool, _ time.Time) bool { return p.Name == "lyon" }
+	source.MaySeePool = func(p *fsmpb.Pool, _ time.Time) bool { return p.Name == "lyon" }
 	a, err := source.Answer(report.Question{Kind: "verdict"})
 	text := fmt.Sprint(a)
-	if err != nil || a.Recommendations[0].Buy != 3 || a.Recommendations[0].Peak != 4 ||
+	if err != nil || a.Recommendations[0].SeatsToBuy != 3 || a.Recommendations[0].Peak != 4 ||
 		strings.Contains(text, "paris") ||
 		!strings.Contains(text, "only your pools") {
 		t.Errorf("got %s, %v; want to buy 3 at a peak of 4, with a note and without the pool paris", text, err)
@@ -219,8 +222,9 @@ func TestRecommendationOnProductsThatShareAPool(t *testing.T) {
 	})
 	r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lyon", Product: "sim", User: "ann"}))
 	r.RunWorkdays(21, 4, 0)
-	v := r.Answer(report.Question{Kind: "verdict", Span: core.Span{Product: "cad"}}, r.Files.Last()).Recommendations[0]
-	if v.Advice != recommend.Check || v.Buy != 0 || v.Pools[0].FullDays != 21 ||
+	v := r.Answer(report.Question{Kind: "verdict", Span: core.Span{Product: "cad"}},
+		r.Files.LastSeq()).Recommendations[0]
+	if v.Advice != recommend.Check || v.SeatsToBuy != 0 || v.Pools[0].FullDays != 21 ||
 		!strings.Contains(v.Why, "raise the pool's size to 5") {
 		t.Errorf("the recommendation is %+v, want 21 full days, no purchase and a hint to raise the size to 5", v)
 	}

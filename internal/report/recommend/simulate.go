@@ -33,8 +33,8 @@ const (
 	maxStateMachineRequests = 15_000
 )
 
-// Trial is the result of replaying a pool's demand with other numbers of seats.
-type Trial struct {
+// Simulation is the result of replaying a pool's demand with other numbers of seats.
+type Simulation struct {
 	From  time.Time `json:"from"`
 	Until time.Time `json:"until"`
 	// Shortfall is how many more seats licet recommends. Unserved counts the unserved requests with today's seats, and
@@ -47,8 +47,8 @@ type Trial struct {
 	Curve []replay.Scenario `json:"curve"`
 }
 
-// At returns the scenario for a change from today's seats. Its Size is 0 if the curve lacks it.
-func (t *Trial) At(change int64) replay.Scenario {
+// ScenarioFor returns the scenario for a change from today's seats. Its Size is 0 if the curve lacks it.
+func (t *Simulation) ScenarioFor(change int64) replay.Scenario {
 	if i := slices.IndexFunc(t.Curve, func(s replay.Scenario) bool { return s.SeatChange == change }); i >= 0 {
 		return t.Curve[i]
 	}
@@ -60,7 +60,7 @@ func (t *Trial) At(change int64) replay.Scenario {
 func (p *PoolUsage) Simulate(demand *replay.Demand, target replay.Target, until time.Time) {
 	if err := p.findSeats(demand, target, until); err != nil {
 		p.whyNotSimulated = err.Error()
-		p.Trial = nil
+		p.Simulation = nil
 		p.Shortfall = 0
 		p.SpareSeats = 0
 	}
@@ -98,7 +98,7 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	p.chooseChange(search.scenario(0), bestChange, target, until.Sub(demand.From))
 	p.tryLargerPool(*demand, target, until)
 	p.keepSeatsIfDenied(demand, until)
-	p.Trial = p.buildSimulation(search, bestChange, changeToServeAll)
+	p.Simulation = p.buildSimulation(search, bestChange, changeToServeAll)
 	if search.err != nil {
 		return search.err
 	}
@@ -132,17 +132,17 @@ func (p *PoolUsage) readRecordedDemand(demand *replay.Demand, until time.Time) e
 }
 
 // buildSimulation replays as many points of the curve as the budget allows, and compares the chosen seats with today's.
-func (p *PoolUsage) buildSimulation(search *seatSearch, bestChange, changeToServeAll int64) *Trial {
+func (p *PoolUsage) buildSimulation(search *seatSearch, bestChange, changeToServeAll int64) *Simulation {
 	budget := stateMachineBudget
 	if search.useFastReplay {
 		budget = fastBudget
 	}
-	chosenChange := p.Change()
+	chosenChange := p.SeatChange()
 	affordablePoints := budget / max(len(search.Requests), 1)
 	points := search.curve(chosenChange, bestChange, changeToServeAll, min(maxCurvePoints, affordablePoints))
 	unservedToday := signedCount(search.scenario(0).Unserved)
 	unservedAfterChange := signedCount(search.scenario(chosenChange).Unserved)
-	return &Trial{
+	return &Simulation{
 		From:      search.From,
 		Until:     search.until,
 		Shortfall: p.Shortfall,
@@ -176,7 +176,7 @@ func (p *PoolUsage) addReliabilityCaveats(search *seatSearch, target replay.Targ
 // recommends that instead. demand is a copy, so that its definition can be replaced.
 func (p *PoolUsage) tryLargerPool(demand replay.Demand, target replay.Target, until time.Time) {
 	pool := demand.Definition.Pool
-	hasNoVendor := contracts.IsOwn(pool.Contract) // a pool of shared resources, such as test rigs
+	hasNoVendor := contracts.IsResourceContract(pool.Contract) // a pool of shared resources, such as test rigs
 	countsUnits := demand.Definition.Stock.GetUnits() != ""
 	if p.Shortfall == 0 || len(pool.Products) == 1 || pool.Shared || hasNoVendor || countsUnits {
 		return
@@ -230,7 +230,7 @@ func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target repla
 
 // WithAvoidedDenials fills in DenialsAvoided, by comparing each scenario with the one that has today's seats.
 func WithAvoidedDenials(list []replay.Scenario) []replay.Scenario {
-	today := (&Trial{Curve: list}).At(0)
+	today := (&Simulation{Curve: list}).ScenarioFor(0)
 	for i := range list {
 		list[i].DenialsAvoided = calc.SignedDiff(today.Denials, list[i].Denials)
 	}

@@ -12,7 +12,7 @@ import (
 // TradeOff says in a sentence how much longer users and jobs would wait in the pools that lose seats. It is empty
 // unless some of the recommendations drop seats of a pool that was simulated.
 func TradeOff(recommendations ...Recommendation) string {
-	return describeTradeOff(replay.DefaultWithin, recommendations...)
+	return describeTradeOff(replay.DefaultAllowedWait, recommendations...)
 }
 
 // describeTradeOff is like TradeOff, given how long a request may wait before it counts as unserved.
@@ -23,16 +23,16 @@ func describeTradeOff(within time.Duration, recommendations ...Recommendation) s
 	for _, result := range recommendations {
 		for _, pool := range result.Pools {
 			switch {
-			case result.Drop == 0:
+			case result.SeatsToDrop == 0:
 			// The product keeps its seats.
-			case pool.Trial == nil || pool.SpareSeats == 0:
+			case pool.Simulation == nil || pool.SpareSeats == 0:
 				// The totals leave this pool out, so the sentence must say which pools it is about.
 				opening = "In the pools that lose seats, "
 			default:
 				simulated = true
-				baseline := pool.Trial.At(0)
+				baseline := pool.Simulation.ScenarioFor(0)
 				today.AddPool(baseline, baseline)
-				recommended.AddPool(pool.Trial.At(pool.Change()), baseline)
+				recommended.AddPool(pool.Simulation.ScenarioFor(pool.SeatChange()), baseline)
 			}
 		}
 	}

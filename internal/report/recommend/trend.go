@@ -31,7 +31,7 @@ func (b *builder) measureDemandTrend() (sum stats.Trend, days int) {
 		}
 		if pool.wasSimulated() && pool.ShortageDenials > 0 {
 			// The demand of denied users is known only for the simulated period.
-			from = calc.Later(from, pool.Trial.From)
+			from = calc.Later(from, pool.Simulation.From)
 		}
 		unknown := func(p stats.Point) bool { return p.From.Before(from) || p.From.Add(calc.Day).After(until) }
 		known := slices.DeleteFunc(pool.dailyDemand(), unknown)
@@ -50,7 +50,7 @@ func (b *builder) measureDemandTrend() (sum stats.Trend, days int) {
 func (b *builder) explainTrend() {
 	growth, days := b.measureDemandTrend()
 	if !growth.IsSignificant() {
-		recommendsChange := b.Drop+b.Buy+b.seatsMoved > 0
+		recommendsChange := b.SeatsToDrop+b.SeatsToBuy+b.seatsMoved > 0
 		if recommendsChange {
 			b.addReasonf(HighCertainty,
 				"The numbers assume that future demand will be like past demand, with no margin for growth.")
@@ -85,12 +85,12 @@ func (b *builder) explainFutureGrowth(growth stats.Trend, days int, certainty in
 	const maxWeeksAhead = 52
 	weeksAhead := min(maxWeeksAhead, stats.HorizonFactor*days/calc.DaysPerWeek)
 	// Where requests can wait, the seats cover only a part of the peak.
-	coveredShare := min(1, float64(b.Needed())/growth.EndPeak)
+	coveredShare := min(1, float64(b.SeatsNeeded())/growth.EndPeak)
 	extraSeats := uint64(math.Ceil(coveredShare * growth.GrowthPerWeek * float64(weeksAhead)))
 	b.addReasonf(certainty,
 		"At that rate you will need about %s in %d weeks, which the recommendation doesn't include.",
 		phrase.CountOf(extraSeats, "more "+b.SeatOrUnit), weeksAhead)
-	growthUndoesDrop := b.Drop > 0 && extraSeats >= b.Drop
+	growthUndoesDrop := b.SeatsToDrop > 0 && extraSeats >= b.SeatsToDrop
 	if growthUndoesDrop && !b.PoolUsages[0].SizeUnknown {
 		b.addReasonf(MediumCertainty, "So drop %ss only if you can buy them back.", b.SeatOrUnit)
 	}

@@ -49,7 +49,7 @@ func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 	a := &stateAllocator{
 		run:              run,
 		state:            fsm.New(),
-		handle:           make([]byte, seats.HolderSize),
+		handle:           make([]byte, seats.HandleHashSize),
 		distinct:         run.distinctSeats(),
 		requestsByLease:  map[uint64]*Request{},
 		requestsByTicket: map[uint64]*Request{},
@@ -186,7 +186,7 @@ func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 		return nil
 	}
 	// Waits has the waiting times of the tickets that got an offer in this entry.
-	if madeOffers := a.state.Waits() != nil; madeOffers {
+	if madeOffers := a.state.OfferWaitsMs() != nil; madeOffers {
 		a.mayHaveOffers = true
 	}
 	return outcomes[0]

@@ -431,4 +431,4 @@ func (d *Demand) finalise() error {
 }
 
 // DefaultAllowedWait is how soon a denied user must get a seat. Otherwise the denial counts as a true denial.
-const DefaultWithin = 10 * time.Minute
+const DefaultAllowedWait = 10 * time.Minute

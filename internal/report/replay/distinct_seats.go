@@ -21,7 +21,7 @@ type distinctSeats struct {
 
 // distinctSeats returns nil if the pool's seats are interchangeable.
 func (d *Demand) distinctSeats() *distinctSeats {
-	if !contracts.IsOwn(d.Definition.Pool.Contract) {
+	if !contracts.IsResourceContract(d.Definition.Pool.Contract) {
 		return nil
 	}
 	distinct := &distinctSeats{requested: map[string]bool{}}
@@ -45,7 +45,7 @@ func (s *distinctSeats) rewriteSeatList(pool *fsmpb.Pool, realSize uint64) {
 	if s == nil {
 		return
 	}
-	pool.Contract = contracts.OwnContract(pool.Name)
+	pool.Contract = contracts.ResourceContractKey(pool.Name)
 	if len(realSeats) == 0 {
 		// The real pool has no list, so its seats are simply numbered from 1.
 		if pool.Size > seats.MaxListedSeats {

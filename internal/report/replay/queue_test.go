@@ -61,7 +61,8 @@ func TestWhatIfKnowsTheChosenPool(t *testing.T) {
 		wait          float64
 	}{{east, 0, 1, 0, 0}, {west, 0, 2, 1, 600}, {west, 1, 2, 0, 0}} {
 		got, err := tt.of.WhatIf(tt.more, c.Now)
-		if err != nil || got.RequestCount != tt.needs || got.ServedFromQueue != tt.waited || got.Wait != tt.wait {
+		if err != nil || got.RequestCount != tt.needs || got.ServedFromQueue != tt.waited ||
+			got.AverageWaitSeconds != tt.wait {
 			t.Errorf("%s: WhatIf(%+d) = %+v, %v; want %v requests, of which %v waited %v s",
 				tt.of.Pool, tt.more, got, err, tt.needs, tt.waited, tt.wait)
 		}
@@ -109,7 +110,7 @@ func TestWhatIfKnowsHeadStarts(t *testing.T) {
 	ask("hot", 3600)
 	c.Do(reporttest.CheckIn(ann))
 	// With one seat, Bob would have waited for 20 minutes, and the urgent request for 10.
-	if got, err := d.WhatIf(-2, c.Now); err != nil || got.ServedFromQueue != 1 || got.Wait != 600 {
+	if got, err := d.WhatIf(-2, c.Now); err != nil || got.ServedFromQueue != 1 || got.AverageWaitSeconds != 600 {
 		t.Errorf("WhatIf(-2) = %+v, %v; want 1 request that waited 600 s", got, err)
 	}
 }

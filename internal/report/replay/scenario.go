@@ -16,15 +16,15 @@ type Scenario struct {
 	// DenialsAvoided is how many fewer denials there are than with today's seats. It is negative if there are more.
 	DenialsAvoided int64 `json:"vanished"`
 	// ServedFromQueue counts the requests that got their seats after queueing. AverageWaitSeconds is their wait.
-	ServedFromQueue uint64  `json:"waited"`
-	Wait            float64 `json:"wait_seconds"`
+	ServedFromQueue    uint64  `json:"waited"`
+	AverageWaitSeconds float64 `json:"wait_seconds"`
 	// PeopleWaitSeconds is the total time that people waited or kept retrying for lack of seats.
-	PeopleWait float64 `json:"people_wait_seconds"`
+	PeopleWaitSeconds float64 `json:"people_wait_seconds"`
 	// Jobs counts the requests of batch jobs, which are meant to wait. JobWaitSeconds is their average wait for lack of
 	// seats, and JobsLost counts those that were denied or gave up.
-	Jobs     uint64  `json:"jobs"`
-	JobWait  float64 `json:"job_wait_seconds"`
-	JobsLost uint64  `json:"jobs_lost"`
+	Jobs           uint64  `json:"jobs"`
+	JobWaitSeconds float64 `json:"job_wait_seconds"`
+	JobsLost       uint64  `json:"jobs_lost"`
 
 	// The remaining fields are not part of the API. The methods below describe them.
 	blockedByReservation, blockedByLimit uint64
@@ -60,6 +60,6 @@ func (s Scenario) ServiceLevel() ServiceLevel {
 	return ServiceLevel{
 		Requests: s.RequestCount - s.Jobs - s.BlockedByRules, Unserved: s.Unserved,
 		blockedByReservation: s.blockedByReservation,
-		jobs:                 s.Jobs, JobsLost: s.JobsLost, JobWaitSeconds: s.JobWait,
+		jobs:                 s.Jobs, JobsLost: s.JobsLost, JobWaitSeconds: s.JobWaitSeconds,
 	}
 }

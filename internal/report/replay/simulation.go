@@ -326,7 +326,7 @@ func (s *simulation) sumResults() {
 		servedFromQueue := request.replayQueuedMs != 0 && request.replayGrantedMs != 0
 		if servedFromQueue && (request.CountsInResults || request.retryOf != nil) {
 			s.ServedFromQueue++
-			s.Wait += float64(request.replayGrantedMs-request.replayQueuedMs) / 1000
+			s.AverageWaitSeconds += float64(request.replayGrantedMs-request.replayQueuedMs) / 1000
 		}
 		if !request.CountsInResults {
 			continue
@@ -342,8 +342,8 @@ func (s *simulation) sumResults() {
 		}
 	}
 	// So far, the waiting times are totals. Turn them into averages.
-	s.Wait /= float64(max(s.ServedFromQueue, 1))
-	s.JobWait /= float64(max(s.Jobs, 1))
+	s.AverageWaitSeconds /= float64(max(s.ServedFromQueue, 1))
+	s.JobWaitSeconds /= float64(max(s.Jobs, 1))
 	s.recentService.JobWaitSeconds /= float64(max(s.recentService.jobs, 1))
 }
 
@@ -364,13 +364,13 @@ func (s *simulation) countDelayed(request *Request) {
 	oneIfUnserved := calc.OneIf(s.outcomeOf(request, request.replayServedMs, s.untilMs) == unserved)
 	switch {
 	case request.isJob && (shortage || request.firstDenial == refusals.SeatsReserved):
-		s.JobWait += secondsWaited(request.replayGrantedMs)
+		s.JobWaitSeconds += secondsWaited(request.replayGrantedMs)
 		s.JobsLost += calc.OneIf(request.replayGrantedMs == 0 && request.replayEndedMs != 0)
 	case request.isJob:
 	// More seats would not have helped this job.
 	case shortage:
 		s.Unserved += oneIfUnserved
-		s.PeopleWait += secondsWaited(request.replayServedMs)
+		s.PeopleWaitSeconds += secondsWaited(request.replayServedMs)
 	default:
 		s.BlockedByRules += oneIfUnserved
 		switch request.firstDenial {

@@ -44,13 +44,13 @@ func TestWhatIf(t *testing.T) {
 	for _, tt := range []replay.Scenario{
 		{
 			SeatChange: 0, Size: 2, RequestCount: 12, Unserved: 4, Denials: 6, ServedFromQueue: 1,
-			Wait: 2460, PeopleWait: 3360,
+			AverageWaitSeconds: 2460, PeopleWaitSeconds: 3360,
 		},
 		{SeatChange: 1, Size: 3, RequestCount: 12},
 		// Bob is denied now, too, and does not try again; cho does.
 		{
 			SeatChange: -1, Size: 1, RequestCount: 12, Unserved: 8, Denials: 10, ServedFromQueue: 1,
-			Wait: 2460, PeopleWait: 3360,
+			AverageWaitSeconds: 2460, PeopleWaitSeconds: 3360,
 		},
 	} {
 		got, err := d.WhatIf(tt.SeatChange, c.Now)

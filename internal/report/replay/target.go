@@ -8,8 +8,8 @@ import (
 // Target says how much waiting a recommendation accepts.
 type Target struct {
 	// UnservedPerThousand limits people's unserved requests, and likewise the jobs that never run.
-	MissedPerThousand uint64 `json:"missed_per_thousand"`
-	JobWaitMinutes    uint64 `json:"job_wait_minutes"`
+	UnservedPerThousand uint64 `json:"missed_per_thousand"`
+	JobWaitMinutes      uint64 `json:"job_wait_minutes"`
 }
 
 // ServiceLevel is how well some requests were served, as far as the number of seats decides that.
@@ -25,7 +25,7 @@ type ServiceLevel struct {
 
 // AllowsUnserved reports whether the share of unserved requests is within the target.
 func (t Target) AllowsUnserved(unservedCount, total uint64) bool {
-	return 1000*unservedCount <= t.MissedPerThousand*total
+	return 1000*unservedCount <= t.UnservedPerThousand*total
 }
 
 // Accepts reports whether a service level meets the target. Requests that a reservation blocked count as unserved, or
@@ -58,7 +58,7 @@ func (s *ServiceLevel) AddPool(scenario, today Scenario) {
 	s.Requests += scenario.RequestCount - scenario.Jobs
 	// In a smaller pool, reservations block more requests than today. The additional ones count as unserved.
 	s.Unserved += scenario.Unserved + calc.SubOrZero(scenario.BlockedByRules, today.BlockedByRules)
-	totalJobWait := s.JobWaitSeconds*float64(s.jobs) + scenario.JobWait*float64(scenario.Jobs)
+	totalJobWait := s.JobWaitSeconds*float64(s.jobs) + scenario.JobWaitSeconds*float64(scenario.Jobs)
 	s.JobWaitSeconds = totalJobWait / float64(max(s.jobs+scenario.Jobs, 1))
 	s.jobs += scenario.Jobs
 	s.JobsLost += scenario.JobsLost

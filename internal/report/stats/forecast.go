@@ -47,16 +47,16 @@ type Forecast struct {
 	Peak     uint64 `json:"peak"`
 	FullDays int    `json:"full_days"`
 	// GrowthPercent is by how many percent the daily peak has grown, from the first weeks to the last.
-	Change float64 `json:"change_percent,omitempty"`
+	GrowthPercent float64 `json:"change_percent,omitempty"`
 	// GrowthPerWeek is in seats of the daily peak. The slowest and the fastest growth are one standard error away.
-	PerWeek       float64 `json:"per_week"`
+	GrowthPerWeek float64 `json:"per_week"`
 	SlowestGrowth float64 `json:"slowest"`
 	FastestGrowth float64 `json:"fastest"`
 	// RunsOutAt assumes GrowthPerWeek, EarliestRunOut the fastest growth, and LatestRunOut the slowest. A date beyond
 	// the Horizon is nil.
-	Exhausted *time.Time `json:"exhausted,omitempty"`
-	Earliest  *time.Time `json:"earliest,omitempty"`
-	Latest    *time.Time `json:"latest,omitempty"`
+	RunsOutAt      *time.Time `json:"exhausted,omitempty"`
+	EarliestRunOut *time.Time `json:"earliest,omitempty"`
+	LatestRunOut   *time.Time `json:"latest,omitempty"`
 }
 
 // Horizon is how far the forecast looks ahead.
@@ -100,16 +100,16 @@ func forecastSeries(days []Point) Forecast {
 	}
 	growth := TrendOf(days)
 	forecast.Outlook = Enough
-	forecast.Change = growth.GrowthPercent()
-	forecast.PerWeek = growth.GrowthPerWeek
+	forecast.GrowthPercent = growth.GrowthPercent()
+	forecast.GrowthPerWeek = growth.GrowthPerWeek
 	forecast.SlowestGrowth = growth.GrowthPerWeek - growth.stdErr
 	forecast.FastestGrowth = growth.GrowthPerWeek + growth.stdErr
 	if growth.IsSignificant() {
-		forecast.Exhausted = forecast.runOutDate(days, growth, forecast.PerWeek)
-		forecast.Earliest = forecast.runOutDate(days, growth, forecast.FastestGrowth)
-		forecast.Latest = forecast.runOutDate(days, growth, forecast.SlowestGrowth)
+		forecast.RunsOutAt = forecast.runOutDate(days, growth, forecast.GrowthPerWeek)
+		forecast.EarliestRunOut = forecast.runOutDate(days, growth, forecast.FastestGrowth)
+		forecast.LatestRunOut = forecast.runOutDate(days, growth, forecast.SlowestGrowth)
 	}
-	if forecast.Exhausted != nil {
+	if forecast.RunsOutAt != nil {
 		forecast.Outlook = Grows
 	}
 	return forecast

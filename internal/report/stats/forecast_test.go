@@ -48,13 +48,13 @@ func TestForecast(t *testing.T) {
 		"full":                       {days(28, 16, grows), stats.Full, 0},
 	} {
 		f := stats.Forecasts(tt.days)[0]
-		if f.Outlook != tt.outlook || (f.Exhausted != nil) != (tt.exhausted > 0) {
+		if f.Outlook != tt.outlook || (f.RunsOutAt != nil) != (tt.exhausted > 0) {
 			t.Errorf("%s: the forecast is %+v, want the outlook %s (with a date: %t)",
 				name, f, tt.outlook, tt.exhausted > 0)
 			continue
 		}
-		if f.Exhausted != nil {
-			if got := int(math.Round(f.Exhausted.Sub(tt.days[0].From).Hours() / 24)); got < tt.exhausted-3 ||
+		if f.RunsOutAt != nil {
+			if got := int(math.Round(f.RunsOutAt.Sub(tt.days[0].From).Hours() / 24)); got < tt.exhausted-3 ||
 				got > tt.exhausted+3 {
 				t.Errorf("%s: exhausted after %d days instead of %d", name, got, tt.exhausted)
 			}

@@ -12,12 +12,12 @@ import (
 
 // Limits, in bytes.
 const (
-	// Free is the part of each body that does not count, so that short requests always pass.
-	Free = 16 << 10
-	// Total bounds all bodies together.
-	Total = 128 << 20
-	// Each bounds the bodies of one sender. The bound shrinks as other senders use up MaxTotalBytes.
-	Each = 32 << 20
+	// UncountedBytes is the part of each body that does not count, so that short requests always pass.
+	UncountedBytes = 16 << 10
+	// MaxTotalBytes bounds all bodies together.
+	MaxTotalBytes = 128 << 20
+	// MaxSenderBytes bounds the bodies of one sender. The bound shrinks as other senders use up MaxTotalBytes.
+	MaxSenderBytes = 32 << 20
 )
 
 // ErrFull is returned by a read that would exceed a limit. The read doesn't wait, because bodies that each hold a part
@@ -51,7 +51,7 @@ func (b *Budget) tryCharge(sender string, n int) bool {
 	defer b.mu.Unlock()
 	heldBySender := b.bytesBySender[sender]
 	heldByOthers := b.totalBytes - heldBySender
-	if n > 0 && heldBySender+n > contracts.ScaledQuota(Each, Total, heldByOthers) {
+	if n > 0 && heldBySender+n > contracts.ScaledQuota(MaxSenderBytes, MaxTotalBytes, heldByOthers) {
 		return false
 	}
 	if b.bytesBySender == nil {
@@ -75,7 +75,7 @@ type countingReader struct {
 func (r *countingReader) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
 	r.bytesRead += n
-	more := max(0, r.bytesRead-Free) - r.bytesCharged
+	more := max(0, r.bytesRead-UncountedBytes) - r.bytesCharged
 	if !r.budget.tryCharge(r.sender, more) {
 		return 0, ErrFull
 	}

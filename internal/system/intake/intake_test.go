@@ -11,7 +11,7 @@ import (
 func TestLimits(t *testing.T) {
 	var b Budget
 	var releases []func()
-	zeros := make([]byte, Free+Each)
+	zeros := make([]byte, UncountedBytes+MaxSenderBytes)
 	send := func(sender string, size int, want error) {
 		t.Helper()
 		body, release := b.Count(sender, io.NopCloser(bytes.NewReader(zeros[:size])))
@@ -21,15 +21,15 @@ func TestLimits(t *testing.T) {
 		}
 	}
 	// Each sender can have a quarter of what the others leave.
-	for i, share := range []int{Each, Each * 3 / 4, Each * 9 / 16} {
-		send(strconv.Itoa(i), Free+share, nil)
-		send(strconv.Itoa(i), Free+1, ErrFull)
+	for i, share := range []int{MaxSenderBytes, MaxSenderBytes * 3 / 4, MaxSenderBytes * 9 / 16} {
+		send(strconv.Itoa(i), UncountedBytes+share, nil)
+		send(strconv.Itoa(i), UncountedBytes+1, ErrFull)
 	}
-	send("0", Free, nil)
+	send("0", UncountedBytes, nil)
 	for _, release := range releases {
 		release()
 	}
-	send("late", Free+Each, nil)
+	send("late", UncountedBytes+MaxSenderBytes, nil)
 	for _, release := range releases {
 		release()
 	}

@@ -9,8 +9,11 @@ import (
 // their cost.
 const beatInterval = 100 * time.Millisecond
 
-// Beat sleeps for about interval, and wakes together with other polling loops. It returns false if ctx ends first.
-func Beat(ctx context.Context, interval time.Duration) bool { return Sleep(ctx, UntilBeat(interval)) }
+// SleepUntilBeat sleeps for about interval, and wakes together with other polling loops. It returns false if ctx ends
+// first.
+func SleepUntilBeat(ctx context.Context, interval time.Duration) bool {
+	return Sleep(ctx, UntilBeat(interval))
+}
 
 // Sleep waits for d. It returns false if ctx ends first.
 func Sleep(ctx context.Context, d time.Duration) bool {

@@ -118,7 +118,7 @@ func EmptySyncBody(serial uint64, maxBlocked uint32, areas ...string) *fsmpb.Bod
 
 // SyncStagedBody syncs an instance with a list that StageBody has uploaded. The command has only the list's checksum.
 func SyncStagedBody(serial uint64, staging string, parts uint32, list []*fsmpb.ListedAccount) *fsmpb.Body {
-	sum := accounts.ListedSum(list)
+	sum := accounts.AccountListChecksum(list)
 	return &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: &fsmpb.SyncAccounts{
 		Serial: serial, Staged: &fsmpb.StagedList{Staging: staging, Parts: parts, Sha256: sum[:]},
 	}}}

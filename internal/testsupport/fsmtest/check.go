@@ -118,7 +118,7 @@ func recomputedIndexes(s *fsm.State) *fsm.State {
 	for _, w := range s.WriteTable.Rows.Values() {
 		want.WriteBytes += trail.WriteOverhead + uint64(len(w.Body())+len(w.Outcome()))
 		// The index finds the answer to a retry. A stray write, such as one that reused a request id, answers none.
-		if w.RequestID() != "" && !w.Stray {
+		if w.RequestID() != "" && !w.IgnoredByRetries {
 			want.RequestIndex.Set(w.Actor()+"\x00"+w.RequestID(), w.Seq)
 		}
 	}

@@ -72,8 +72,8 @@ func recountAccounts(t TB, s *fsm.State) (byInstance, byContract accountTally, o
 		// Blocked accounts, and only those, are numbered in the order in which they were blocked.
 		isBlocked := !a.Active()
 		isNumbered := a.BlockedSeq != 0
-		if isBlocked != isNumbered || a.BlockedSeq > s.Counters.LastBlock {
-			t.Fatalf("A3: account %s is %s with place %d of %d", a.Name, state, a.BlockedSeq, s.Counters.LastBlock)
+		if isBlocked != isNumbered || a.BlockedSeq > s.Counters.LastBlockedSeq {
+			t.Fatalf("A3: account %s is %s with place %d of %d", a.Name, state, a.BlockedSeq, s.Counters.LastBlockedSeq)
 		}
 		byInstance.add(fmt.Sprint(a.Serial), state, a.Area, 1)
 		byContract.add(instance.Contract, state, a.Area, 1)
@@ -131,14 +131,14 @@ func nonNilCopy[T any](list []T) []T { return append([]T{}, list...) }
 // checkStagings checks the totals and limits of the lists of accounts that are being uploaded in parts.
 func checkStagings(t TB, s *fsm.State) {
 	t.Helper()
-	sums := map[string]accounts.Staging{}
+	sums := map[string]accounts.StagingTotals{}
 	total := 0
 	for _, part := range s.StageTable.Rows.Values() {
 		sum := sums[part.StagingKey()]
 		sum.Parts++
 		sum.Accounts += len(part.Accounts)
 		sum.Bytes += part.SizeVT()
-		sum.LastMs = max(sum.LastMs, part.StagedMs)
+		sum.LastPartMs = max(sum.LastPartMs, part.StagedMs)
 		sums[part.StagingKey()] = sum
 		total += part.SizeVT()
 	}
@@ -160,7 +160,7 @@ func checkDeliveryRows(t TB, s *fsm.State) (waiting []uint64) {
 		notice, hasNotice := s.NoticeTable.Get(d.Notice)
 		validID := id == d.ID && d.ID <= s.Counters.LastDelivery
 		// LastPosted is the newest notification for which deliveries have been created.
-		inOrder := lastNotice <= d.Notice && d.Notice <= s.Counters.LastPosted
+		inOrder := lastNotice <= d.Notice && d.Notice <= s.Counters.LastPostedNotice
 		if !hasNotice || !validID || !inOrder {
 			t.Fatalf("delivery %+v under %d, after one of notice %d", d, id, lastNotice)
 		}

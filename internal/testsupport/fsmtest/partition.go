@@ -50,9 +50,9 @@ func (r *Replica) PlannedStandby(node string) *fsmpb.Body {
 	}
 	for _, l := range r.State.StandbyAt(node) {
 		if slices.Contains(keep, l) {
-			cmd.Keep = append(cmd.Keep, &fsmpb.StandbySeat{Pool: l.Pool, Product: l.Product, Holder: l.Holder[:]})
+			cmd.Keep = append(cmd.Keep, &fsmpb.StandbySeat{Pool: l.Pool, Product: l.Product, Holder: l.HandleHash[:]})
 		} else {
-			cmd.Release = append(cmd.Release, l.Holder[:])
+			cmd.Release = append(cmd.Release, l.HandleHash[:])
 		}
 	}
 	return KeepStandbyBody(cmd)
@@ -60,6 +60,6 @@ func (r *Replica) PlannedStandby(node string) *fsmpb.Body {
 
 // OutageGrant returns the record of an isolated node that grants the standby seat l to a user now.
 func (r *Replica) OutageGrant(l *seats.Lease, user string) *fsmpb.OutageRequest {
-	request := &fsmpb.Checkout{Pool: l.Pool, Product: l.Product, User: user, Client: "h", Holder: l.Holder[:]}
+	request := &fsmpb.Checkout{Pool: l.Pool, Product: l.Product, User: user, Client: "h", Holder: l.HandleHash[:]}
 	return &fsmpb.OutageRequest{Ask: request, Lease: l.ID, AtMs: r.Now.UnixMilli()}
 }

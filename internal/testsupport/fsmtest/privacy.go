@@ -27,7 +27,7 @@ func BlockPersonBody(cmd *fsmpb.BlockPerson) *fsmpb.Body {
 // FinishErasure applies Expire commands until the erasure has finished, and returns how many it
 // took.
 func (r *Replica) FinishErasure() (steps int) {
-	for ; r.State.View().Erased() == 0; steps++ {
+	for ; r.State.View().LastErasureIndex() == 0; steps++ {
 		r.Must(ExpireBody())
 	}
 	return steps

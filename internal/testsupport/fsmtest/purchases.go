@@ -226,7 +226,7 @@ func (m *Purchases) WantUse(product string, want ...uint64) {
 	m.T.Helper()
 	for i, n := range want {
 		id := contractID(i)
-		Equal(m.T, "the use of contract "+id, m.State.ContractDraw(id, product).Used, n)
+		Equal(m.T, "the use of contract "+id, m.State.UseOfLine(id, product).Used, n)
 	}
 }
 

@@ -11,7 +11,10 @@ import (
 // ResourcePoolBody creates or changes a pool of shared resources, whose product has the pool's name.
 func ResourcePoolBody(name string, seats uint64, create bool) *fsmpb.Body {
 	p := &fsmpb.Pool{
-		Name: name, Contract: contracts.OwnContract(name), Size: seats, Products: []*fsmpb.PoolProduct{{Name: name}},
+		Name:     name,
+		Contract: contracts.ResourceContractKey(name),
+		Size:     seats,
+		Products: []*fsmpb.PoolProduct{{Name: name}},
 	}
 	return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{
 		Pool: p, Create: create, Rules: rules.Revision4,

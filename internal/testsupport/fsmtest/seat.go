@@ -9,7 +9,7 @@ import (
 
 // Holder returns a holder id that depends only on n.
 func Holder(n byte) []byte {
-	h := make([]byte, seats.HolderSize)
+	h := make([]byte, seats.HandleHashSize)
 	h[0] = n
 	return h
 }

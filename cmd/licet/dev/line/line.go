@@ -59,7 +59,7 @@ func Watch(ctx context.Context, dataDir string, onChange func(state string)) *Li
 	}
 	poll()
 	go func() {
-		for pace.Beat(ctx, pollInterval) {
+		for pace.SleepUntilBeat(ctx, pollInterval) {
 			poll()
 		}
 	}()

@@ -208,7 +208,7 @@ func summariseData(dir string, info *cluster.Inspection) dataSummary {
 			snapshotSummary{ID: f.ID, Index: f.Index, Term: f.Term, Bytes: f.Bytes, Fault: f.Fault})
 	}
 	d.Entries = summariseEntries(info.Entries)
-	d.Broken = summariseEntries(info.Broken)
+	d.Broken = summariseEntries(info.BrokenEntries)
 	return d
 }
 

@@ -107,7 +107,7 @@ func findRunningLeader(ctx context.Context, c config.Config, info *cluster.Inspe
 	if err != nil {
 		return "" // a recovery must work without certificates
 	}
-	addresses := server.Addresses(c.Cluster.Peers)
+	addresses := server.AddressStrings(c.Cluster.Peers)
 	for _, m := range info.Members {
 		addresses = append(addresses, m.Address)
 	}
@@ -115,7 +115,7 @@ func findRunningLeader(ctx context.Context, c config.Config, info *cluster.Inspe
 	defer cancel()
 	answers, _ := cluster.Survey(ctx, certificates, addresses) // only closing its connections can fail
 	for _, a := range answers {
-		if a.Leads && a.Cluster == info.Cluster {
+		if a.IsLeader && a.Cluster == info.Cluster {
 			return a.Node
 		}
 	}

@@ -41,8 +41,8 @@ func needs(t *testing.T, args ...string) string {
 		if x.Package != "" {
 			text += " in " + x.Package
 		}
-		if x.Needed != nil {
-			text += fmt.Sprintf(" %d>%d", x.Seats, *x.Needed)
+		if x.SeatsNeeded != nil {
+			text += fmt.Sprintf(" %d>%d", x.Seats, *x.SeatsNeeded)
 		}
 		if x.Range != nil {
 			text += fmt.Sprintf("(%d-%d)", x.Range.Lowest, x.Range.Highest)

@@ -13,7 +13,7 @@ import (
 
 // readOwnedSeats returns how many seats of each feature the company owns, from --status and --seats. The values of
 // --seats come last, so they take precedence.
-func readOwnedSeats(s *command.Session) (list []logreport.Owned, err error) {
+func readOwnedSeats(s *command.Session) (list []logreport.OwnedFeature, err error) {
 	if s.IsSet("status") {
 		if list, err = readStatusFile(s); err != nil {
 			return nil, err
@@ -25,13 +25,13 @@ func readOwnedSeats(s *command.Session) (list []logreport.Owned, err error) {
 		if err != nil || name == "" {
 			return nil, s.Usagef("--seats: %.80q is not a feature with its number of seats, such as solver=20", item)
 		}
-		list = append(list, logreport.Owned{Name: name, Seats: seats})
+		list = append(list, logreport.OwnedFeature{Name: name, Seats: seats})
 	}
 	return list, nil
 }
 
 // readStatusFile reads the seat counts from saved output of lmstat or rlmstat.
-func readStatusFile(s *command.Session) (list []logreport.Owned, err error) {
+func readStatusFile(s *command.Session) (list []logreport.OwnedFeature, err error) {
 	file, err := os.Open(s.String("status"))
 	if err != nil {
 		return nil, s.Usagef("--status: %v", command.ShortenPathError(err))
@@ -42,7 +42,7 @@ func readStatusFile(s *command.Session) (list []logreport.Owned, err error) {
 		return nil, command.Failf(command.ExitRefused, "", "--status: %v", err)
 	}
 	for _, f := range status.Features {
-		list = append(list, logreport.Owned{
+		list = append(list, logreport.OwnedFeature{
 			Daemons: f.Daemons, Name: f.Name, Seats: uint64(max(f.Issued, 0)), Reserved: uint64(max(f.Reserved, 0)),
 			InUse: f.InUse > 0, FromStatus: true,
 		})

@@ -70,7 +70,7 @@ func printShortHistoryHint(p *command.Page, result *logreport.Report) {
 
 // printRecommendationTarget says which target the recommended numbers of seats meet, if the report has any.
 func printRecommendationTarget(p *command.Page, result *logreport.Report) {
-	hasRecommendation := func(usage *logreport.FeatureUsage) bool { return usage.Needed != nil }
+	hasRecommendation := func(usage *logreport.FeatureUsage) bool { return usage.SeatsNeeded != nil }
 	if !slices.ContainsFunc(result.Features, hasRecommendation) {
 		return
 	}

@@ -134,7 +134,7 @@ func backupWriteError(file *command.OutputFile, name string, err error) error {
 // addGeneration renames a downloaded backup to its final name in a directory of backups, and returns that name. It
 // then prunes the same cluster's older backups there.
 func addGeneration(dir, tempName string, b *backup.Backup) (string, error) {
-	name := filepath.Join(dir, backup.Name(b.BackupHeader))
+	name := filepath.Join(dir, backup.FileName(b.BackupHeader))
 	if err := atomicfile.Rename(tempName, name); err != nil {
 		return tempName, err
 	}
@@ -142,7 +142,7 @@ func addGeneration(dir, tempName string, b *backup.Backup) (string, error) {
 }
 
 func printBackup(s *command.Session, name string, b *backup.Backup) error {
-	if slices.ContainsFunc(b.State.View().Webhooks(), (*notices.Webhook).Withheld) {
+	if slices.ContainsFunc(b.State.View().Webhooks(), (*notices.Webhook).HasWithheldURL) {
 		s.Note("this backup doesn't include webhook URLs, which only operators may read; " +
 			"add the webhooks again after a restore")
 	}

@@ -215,7 +215,7 @@ func readFileUsers(s *command.Session) ([]string, error) {
 		return nil, err
 	}
 	people, notes, err := accountlist.People(file, accountlist.Options{
-		Name:        s.String("name-column"),
+		NameColumn:  s.String("name-column"),
 		Sheet:       s.String("sheet"),
 		DisplayName: accountlist.Option.Flag, // messages call each option by its flag
 	})

@@ -67,7 +67,7 @@ func checkSiteIsDown(s *command.Session, c *client.Client, site string) error {
 	}
 	isOwnSite := func(node apiv1.RidingSite) bool { return node.Here }
 	for _, node := range health.QueryNodes(s.Ctx(), c, c.Nodes()) {
-		status := node.Value
+		status := node.Status
 		if status == nil || status.LostData {
 			continue
 		}

@@ -124,14 +124,14 @@ func (r *replacement) readMembers(ctx context.Context) (list apiv1.MemberList, e
 	}
 	// Use the session's context, because ctx may have expired while waiting for a node that is not ready.
 	nodes := health.QueryNodes(r.Ctx(), r.client, r.NodeEndpoints(r.client))
-	if lost := health.QuorumLost(nodes); lost != nil {
+	if lost := health.NodeReportingLostQuorum(nodes); lost != nil {
 		return list, &command.Failure{
 			Exit: command.ExitUnreachable, Code: string(apiv1.CodeNoLeader), Detail: lost.NotReady,
 			Next: cluster.RecoverAdvice + " Then run this command again.",
 		}
 	}
 	r.leaderless = true
-	r.reportProgress(errNoLeader.Error() + ". " + health.IfGoneForGood)
+	r.reportProgress(errNoLeader.Error() + ". " + health.ConditionalRecoverAdvice)
 	return list, errNoLeader
 }
 
@@ -151,7 +151,7 @@ func (r *replacement) timeoutError(result, state string) error {
 	next := "Check the log of " + r.newID + ", then run the same command again."
 	if r.leaderless {
 		state = "the cluster has no leader"
-		next = "Start the other nodes, and run the same command again. " + health.IfGoneForGood
+		next = "Start the other nodes, and run the same command again. " + health.ConditionalRecoverAdvice
 	}
 	return command.Failf(command.ExitUnreachable, next, "%s: %s", result, state)
 }

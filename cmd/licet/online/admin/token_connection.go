@@ -33,7 +33,7 @@ func oneLineFlag() cli.Flag {
 // content returns the file in the form that the flags ask for.
 func (f *connectionFile) content(s *command.Session) []byte {
 	if s.Bool("one-line") {
-		return []byte(f.Line() + "\n")
+		return []byte(f.ConnectionString() + "\n")
 	}
 	return f.Text()
 }
@@ -41,11 +41,11 @@ func (f *connectionFile) content(s *command.Session) []byte {
 // addEndpoints adds the addresses from a connection string that the cluster has returned. They complete the file if
 // the caller, such as a web shop, is not allowed to list the cluster's members.
 func (f *connectionFile) addEndpoints(line string) {
-	if !connection.IsLine(line) {
+	if !connection.IsConnectionString(line) {
 		return
 	}
 	if other, err := connection.Read(line); err == nil {
-		f.File = connection.New(append(f.Endpoints, other.Endpoints...), nil, f.Authority(), f.Token)
+		f.File = connection.New(append(f.Endpoints, other.Endpoints...), nil, f.CACertificates(), f.Token)
 	}
 }
 
@@ -141,7 +141,7 @@ func (f *connectionFile) saveAndPrint(s *command.Session, token apiv1.Token) err
 			return command.Failf(command.ExitInternal, "The token is in the connection file.", "%v", err)
 		}
 	}
-	if f.Local() {
+	if f.IsLoopbackOnly() {
 		s.Note("the addresses in the connection file work only on this machine")
 	}
 	output := map[string]any{"token": token, "connection": name, "endpoints": f.Endpoints}

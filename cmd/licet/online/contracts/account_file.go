@@ -66,9 +66,12 @@ func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.
 		return nil, err
 	}
 	list, err := accountlist.ReadAny(content, accountlist.Options{
-		Area: area, Name: s.String("name-column"), ID: s.String("id-column"), State: s.String("state-column"),
+		Area:        area,
+		NameColumn:  s.String("name-column"),
+		IDColumn:    s.String("id-column"),
+		StateColumn: s.String("state-column"),
 		Sheet:       s.String("sheet"),
-		Areas:       func() ([]string, error) { return readInstanceAreas(s, serial) },
+		ListAreas:   func() ([]string, error) { return readInstanceAreas(s, serial) },
 		DisplayName: accountlist.Option.Flag,
 	})
 	var faults accountlist.Faults
@@ -77,7 +80,7 @@ func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.
 	} else if err != nil {
 		return nil, err
 	}
-	s.Note("%s: %s", displayFileName(fileName), list.Columns) // says which columns were read
+	s.Note("%s: %s", displayFileName(fileName), list.ColumnSummary) // says which columns were read
 	for _, note := range list.Notes {
 		s.Note("%s: %s", displayFileName(fileName), note)
 	}
@@ -107,7 +110,7 @@ func withColumns(answer []byte, list *accountlist.List) []byte {
 	if list == nil || json.Unmarshal(answer, &fields) != nil || fields == nil {
 		return answer
 	}
-	fields["columns"], _ = json.Marshal(list.Columns) // a string can't fail
+	fields["columns"], _ = json.Marshal(list.ColumnSummary) // a string can't fail
 	if len(list.Notes) > 0 {
 		fields["note"], _ = json.Marshal(strings.Join(list.Notes, "; "))
 	}

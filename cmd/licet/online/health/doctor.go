@@ -145,7 +145,7 @@ func (d *doctor) checkEndpoints(options client.Options) {
 	defer c.Close()
 	const allMembers = true
 	snapshot := takeSnapshot(d.Session, c, allMembers)
-	snapshot.ExcuseIndirect() // it is no failure if this machine can't reach a healthy member
+	snapshot.DropIndirectNodes() // it is no failure if this machine can't reach a healthy member
 	d.excuseFormerPeers(snapshot.Members)
 	if diagnosis := snapshot.Diagnose(); diagnosis.State == health.Working {
 		d.OK("cluster", "%s", diagnosis.Summary)
@@ -153,7 +153,7 @@ func (d *doctor) checkEndpoints(options client.Options) {
 		d.Fail("cluster", diagnosis.Next, "%s", diagnosis.Summary)
 	}
 	// If a vendor hosts the cluster, its customers get only brief statuses, which lack the data for the other checks.
-	if !snapshot.IsBrief() {
+	if !snapshot.DetailsWithheld() {
 		d.CheckCluster(d.Ctx(), c, snapshot)
 	}
 }

@@ -111,7 +111,7 @@ func (d *doctor) checkCertificate(cfg config.Config, certificates *transport.Cer
 // checkDirectory checks that the data directory belongs to this node, and that the node can start from it.
 func (d *doctor) checkDirectory(cfg config.Config) {
 	owner, err := cluster.DirectoryOf(cfg.Node.DataDir)
-	needsRejoin := owner.Left || owner.Copy
+	needsRejoin := owner.Left || owner.IsCopy
 	switch {
 	case err != nil:
 		d.Fail("data", "Check the owner and mode of the directory. If the file is damaged, "+rejoinAdvice(cfg),
@@ -124,7 +124,7 @@ func (d *doctor) checkDirectory(cfg config.Config) {
 	case cfg.Cluster.Rejoin && needsRejoin:
 		d.Warn("data", "Start the node while the other nodes are running.",
 			"%s is a copy, or belongs to a former member: the node will rejoin", cfg.Node.DataDir)
-	case owner.Copy && !owner.Left:
+	case owner.IsCopy && !owner.Left:
 		next := "If the original is gone, set cluster.rejoin to true, " +
 			"start the node and run `licet cluster replace " + owner.Node + "`."
 		d.Fail("data", next, "%s is a copy of another directory", cfg.Node.DataDir)

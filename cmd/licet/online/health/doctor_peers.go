@@ -31,7 +31,7 @@ func (d *doctor) surveyNodes(cfg config.Config, certificates *transport.Certific
 	ctx, cancel := context.WithTimeout(d.Ctx(), surveyTimeout)
 	defer cancel()
 	own := cfg.Node.Advertise.String()
-	peers := slices.DeleteFunc(server.Addresses(cfg.Cluster.Peers), func(peer string) bool { return peer == own })
+	peers := slices.DeleteFunc(server.AddressStrings(cfg.Cluster.Peers), func(peer string) bool { return peer == own })
 	nodes, err := cluster.Survey(ctx, certificates, append([]string{own}, peers...))
 	if err != nil {
 		d.Warn("peers", "", "closing connections: %v", err)
@@ -71,7 +71,7 @@ func apiAddress(node cluster.SurveyResult, listen config.HostPort) string {
 func noneHasCluster(dir string, nodes []cluster.SurveyResult) bool {
 	owner, err := cluster.DirectoryOf(dir)
 	return err == nil && owner.Cluster == "" &&
-		!slices.ContainsFunc(nodes, func(s cluster.SurveyResult) bool { return s.Formed })
+		!slices.ContainsFunc(nodes, func(s cluster.SurveyResult) bool { return s.HasClusterData })
 }
 
 // checkPeer checks that another node responds, and compares its clock with this machine's.
@@ -113,7 +113,10 @@ func (d *doctor) checkIdentities(cfg config.Config, nodes []cluster.SurveyResult
 		nodeByCluster[owner.Cluster] = cfg.Node.ID
 	}
 	// Formed means that a node belongs to a cluster, and Member that it lists this machine's node as a member.
-	isMember := slices.ContainsFunc(nodes, func(node cluster.SurveyResult) bool { return node.Formed && node.Member })
+	isMember := slices.ContainsFunc(
+		nodes,
+		func(node cluster.SurveyResult) bool { return node.HasClusterData && node.CallerIsMember },
+	)
 	if owner.Cluster == "" && isMember {
 		d.Fail("data", lostDataAdvice(cfg.Node.ID, nodes),
 			"node %s is a member of the cluster, but has lost its data: %s contains none", cfg.Node.ID,
@@ -123,11 +126,11 @@ func (d *doctor) checkIdentities(cfg config.Config, nodes []cluster.SurveyResult
 		if node.Err != nil {
 			continue
 		}
-		if node.Formed {
+		if node.HasClusterData {
 			nodeByCluster[node.Cluster] = node.Node
-		} else if node.Expect != cfg.Cluster.Expect && node.Expect != 0 && cfg.Cluster.Expect != 0 {
+		} else if node.ExpectedNodes != cfg.Cluster.Expect && node.ExpectedNodes != 0 && cfg.Cluster.Expect != 0 {
 			d.Fail("peers", "Set the same cluster.expect on all nodes.",
-				"%s expects %d nodes, but this node expects %d", node.Node, node.Expect, cfg.Cluster.Expect)
+				"%s expects %d nodes, but this node expects %d", node.Node, node.ExpectedNodes, cfg.Cluster.Expect)
 		}
 	}
 	if len(nodeByCluster) > 1 {

@@ -53,7 +53,7 @@ func showStatus(s *command.Session) error {
 	snapshot := takeSnapshot(s, c, s.Bool("all"))
 	if snapshot.PublicURL() != "" {
 		// Clients use the public URL, so it is no fault if a healthy member can't be reached at its own address.
-		snapshot.ExcuseIndirect()
+		snapshot.DropIndirectNodes()
 	}
 	diagnosis := snapshot.Diagnose()
 	output := map[string]any{"nodes": nodesAsJSON(snapshot.Nodes)}
@@ -85,7 +85,7 @@ func statusError(snapshot *health.Snapshot, diagnosis health.Diagnosis) error {
 	}
 	switch diagnosis.State {
 	case health.Rejected:
-		rejection, _ := command.AsFailure(snapshot.Rejection().Err)
+		rejection, _ := command.AsFailure(snapshot.UnanimousRejection().Err)
 		return fail(rejection.Exit, rejection.Code)
 	case health.Unreachable:
 		return fail(command.ExitUnreachable, "unreachable")
@@ -110,7 +110,7 @@ type nodeJSON struct {
 func nodesAsJSON(nodes []health.Node) []nodeJSON {
 	list := make([]nodeJSON, len(nodes))
 	for i, node := range nodes {
-		list[i] = nodeJSON{Endpoint: node.Endpoint, Status: node.Raw, Value: node.Value}
+		list[i] = nodeJSON{Endpoint: node.Endpoint, Status: node.RawStatus, Value: node.Status}
 		if node.Err != nil {
 			_, list[i].Problem = command.AsFailure(node.Err)
 		}

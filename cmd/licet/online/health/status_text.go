@@ -13,7 +13,7 @@ import (
 
 // showCluster prints the text form of `licet status`: two tables of nodes, a summary, and the problems.
 func showCluster(p *command.Page, snapshot *health.Snapshot, diagnosis health.Diagnosis) {
-	if snapshot.IsBrief() {
+	if snapshot.DetailsWithheld() {
 		p.Line("%s", diagnosis.Summary)
 		return
 	}
@@ -44,11 +44,11 @@ func showProblems(p *command.Page, problems health.Problems) {
 func showNodes(p *command.Page, nodes []health.Node) {
 	var rows [][]string
 	for _, node := range nodes {
-		if node.Value == nil {
+		if node.Status == nil {
 			rows = append(rows, []string{"", node.Endpoint, "", "", "", "", "", "", "no"})
 			continue
 		}
-		status := node.Value
+		status := node.Status
 		rows = append(rows, []string{
 			status.ID,
 			node.Endpoint,
@@ -80,7 +80,7 @@ func showResources(p *command.Page, statuses []*apiv1.NodeStatus) {
 		}
 		pipeClock, terminalClock := describeClock(status.Clock)
 		rows = append(rows, []string{
-			status.ID, status.Version, humanize.FormatUint(health.Unapplied(status.Consensus)),
+			status.ID, status.Version, humanize.FormatUint(health.UnappliedEntries(status.Consensus)),
 			noun.FormatLastContact(status.Consensus.LastContactMs), strconv.Itoa(status.Queue.Waiting),
 			pipeClock, terminalClock, disk, certificate,
 		})

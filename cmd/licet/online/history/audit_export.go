@@ -74,7 +74,7 @@ type exporter struct {
 func (e *exporter) writeEntry(entry *trail.Write, previousHash *auditfile.Hash) (more bool) {
 	at := time.UnixMilli(e.setbacks.CorrectedMs(entry.Seq, entry.WallMs))
 	if at.Before(e.from) {
-		e.encoder.Next = entry.Seq + 1
+		e.encoder.NextSeq = entry.Seq + 1
 		return true
 	}
 	e.countGapBefore(entry, at)
@@ -88,7 +88,7 @@ func (e *exporter) writeEntry(entry *trail.Write, previousHash *auditfile.Hash) 
 // countGapBefore counts the entries that are missing directly before an entry with the time at. A compacted entry
 // stands for all numbers from its FirstSeq to its Seq, so those are not missing.
 func (e *exporter) countGapBefore(entry *trail.Write, at time.Time) {
-	expected := max(e.encoder.Next, 1) // entries are numbered from 1
+	expected := max(e.encoder.NextSeq, 1) // entries are numbered from 1
 	if entry.FirstSeq() > expected {
 		e.missing += entry.FirstSeq() - expected
 		e.completeFrom = at
@@ -100,7 +100,7 @@ func (e *exporter) countGapBefore(entry *trail.Write, at time.Time) {
 func (e *exporter) encodeAndWrite(entry *trail.Write, previousHash *auditfile.Hash) (err error) {
 	e.buffer = e.buffer[:0]
 	isFirst := e.first == 0
-	followsGap := e.encoder.Next != 0 && entry.FirstSeq() > e.encoder.Next
+	followsGap := e.encoder.NextSeq != 0 && entry.FirstSeq() > e.encoder.NextSeq
 	if isFirst && !followsGap && previousHash != nil {
 		e.buffer = e.encoder.AppendHeader(e.buffer, entry.FirstSeq(), *previousHash)
 	}
@@ -189,7 +189,7 @@ func newExporter(s *command.Session) (e *exporter, after uint64, err error) {
 		if after, err = humanize.ParseUint(s.String("after"), 0, humanize.MaxSafeInteger-1); err != nil {
 			return nil, 0, s.Usagef("--after: %v", err)
 		}
-		e.encoder.Next = after + 1
+		e.encoder.NextSeq = after + 1
 	}
 	const startOfDay, endOfDay = false, true // what a date without a time means
 	if s.IsSet("from") {
@@ -283,7 +283,7 @@ func (e *exporter) seekStart(ctx context.Context, c *client.Client, after uint64
 	if firstInPeriod <= after+1 {
 		return after // there is nothing to skip
 	}
-	e.encoder.Next = firstInPeriod
+	e.encoder.NextSeq = firstInPeriod
 	return firstInPeriod - 1
 }
 
@@ -348,8 +348,8 @@ func decodeFullEntry(row *apiv1.AuditRow) (*trail.Write, error) {
 	case row.Folded == 0 && row.Repeats == 0:
 		return entry, nil
 	}
-	entry.Fold = &trail.Fold{Rows: row.Folded, Repeats: row.Repeats}
+	entry.Fold = &trail.Fold{OmittedRows: row.Folded, Repeats: row.Repeats}
 	before, err := hex.DecodeString(row.ChainBefore)
-	copy(entry.Fold.Before[:], before)
+	copy(entry.Fold.PreviousChain[:], before)
 	return entry, err
 }

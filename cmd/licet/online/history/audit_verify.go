@@ -144,7 +144,7 @@ func pathsToVerify(s *command.Session) ([]string, error) {
 
 // readKeysAndCheckpoints reads the public keys and the checkpoints to verify the files against. It returns nil without
 // --public-key.
-func readKeysAndCheckpoints(s *command.Session) (*verify.Anchors, error) {
+func readKeysAndCheckpoints(s *command.Session) (*verify.TrustAnchors, error) {
 	keyFile := s.String("public-key")
 	checkpointFile := s.String("checkpoints")
 	switch {
@@ -159,19 +159,19 @@ func readKeysAndCheckpoints(s *command.Session) (*verify.Anchors, error) {
 	if err != nil {
 		return nil, err
 	}
-	anchors := new(verify.Anchors)
+	anchors := new(verify.TrustAnchors)
 	if anchors.Keys, err = client.ParsePublicKeys(text); err != nil {
 		return nil, s.Usagef("--public-key: %s: %v", keyFile, err)
 	}
 	if checkpointFile == "" {
 		return anchors, nil
 	}
-	text, err = s.ReadFile("--checkpoints", checkpointFile, auditdir.MaxCheckpointFile)
+	text, err = s.ReadFile("--checkpoints", checkpointFile, auditdir.MaxExternalCheckpointBytes)
 	if err != nil {
 		return nil, err
 	}
-	anchors.Kept = auditdir.SplitCheckpoints(string(text))
-	if len(anchors.Kept) == 0 {
+	anchors.ExternalCheckpoints = auditdir.SplitCheckpoints(string(text))
+	if len(anchors.ExternalCheckpoints) == 0 {
 		return nil, s.Usagef("--checkpoints: %s is empty", checkpointFile)
 	}
 	return anchors, nil
@@ -322,17 +322,17 @@ func (v *verification) compareNodes(s *command.Session, first, other *nodeChain)
 // compareFiles compares verified files with a node, at the newest entry that both have. It also records a gap if the
 // newest files end before the node's state begins.
 func (v *verification) compareFiles(s *command.Session, node *nodeChain, report *verify.Report) error {
-	seq := node.lastUncompacted(s, min(node.Last, report.Last))
+	seq := node.lastUncompacted(s, min(node.Last, report.LastSeq))
 	if seq == 0 {
 		return nil
 	}
-	areNewestFiles := report.Last == v.Last
-	firstAfterFiles := report.Last + 1
+	areNewestFiles := report.LastSeq == v.LastSeq
+	firstAfterFiles := report.LastSeq + 1
 	hasGap := areNewestFiles && firstAfterFiles < node.Oldest
 	if hasGap {
 		v.Gaps = append(v.Gaps, auditfile.Gap{From: firstAfterFiles, To: node.Oldest - 1})
 	}
-	fileHash, filesHaveEntry, err := verify.ChainAt(report.Dir, seq)
+	fileHash, filesHaveEntry, err := verify.ChainHashAt(report.Dir, seq)
 	if err != nil || !filesHaveEntry {
 		return err
 	}
@@ -363,7 +363,7 @@ func (v *verification) compareHashes(seq uint64, sourceA, chainA, sourceB, chain
 	if chainA != chainB {
 		text := fmt.Sprintf("%s and %s have different entries up to entry %d: their chain hashes are %.16s… and %.16s…",
 			sourceA, sourceB, seq, chainA, chainB)
-		v.Conflicts = append(v.Conflicts, verify.Fault{Row: seq, Text: text})
+		v.Conflicts = append(v.Conflicts, verify.Fault{Seq: seq, Text: text})
 	}
 }
 
@@ -415,13 +415,13 @@ func showVerification(p *command.Page, v *verification) {
 func showVerifiedFilesTable(p *command.Page, v *verification) {
 	var rows [][]string
 	for _, report := range v.Reports {
-		damaged := uint64(len(report.Damage) + report.MoreDamage) //nolint:gosec // G115: a count or a length is not negative
+		damaged := uint64(len(report.Faults) + report.OmittedFaults) //nolint:gosec // G115: a count or a length is not negative
 		rows = append(rows, []string{
 			report.Dir,
 			report.Node,
-			humanize.FormatUint(report.First),
-			humanize.FormatUint(report.Last),
-			humanize.FormatUint(report.Rows),
+			humanize.FormatUint(report.FirstSeq),
+			humanize.FormatUint(report.LastSeq),
+			humanize.FormatUint(report.StoredEntries),
 			humanize.FormatUint(uint64(len(report.Gaps))),
 			humanize.FormatUint(damaged),
 		})
@@ -445,8 +445,8 @@ func showNodeChainTable(p *command.Page, v *verification) {
 func showVerificationFindings(p *command.Page, v *verification) {
 	for _, report := range v.Reports {
 		showReport(p, report)
-		hasErasedNames := report.Erased > 0
-		hasDeletedEntries := report.Cut > 0
+		hasErasedNames := report.ErasedEntries > 0
+		hasDeletedEntries := report.LastExpiredSeq > 0
 		if !v.checkpointsChecked && (hasErasedNames || hasDeletedEntries) {
 			p.Line("note: %s: use --public-key to prove that the cluster itself deleted entries or erased names",
 				command.Sanitise(report.Dir))
@@ -466,7 +466,7 @@ func showVerificationFindings(p *command.Page, v *verification) {
 
 // showCompacted notes how many entries compaction has removed, which the report counts as Folded.
 func showCompacted(p *command.Page, report *verify.Report, checkpointsChecked bool) {
-	if report.Folded == 0 {
+	if report.FoldedEntries == 0 {
 		return
 	}
 	proof := ""
@@ -476,7 +476,7 @@ func showCompacted(p *command.Page, report *verify.Report, checkpointsChecked bo
 		proof = "; use --public-key to prove that the cluster itself compacted them"
 	}
 	p.Line("note: %s: heartbeats and repeated denials were compacted (%s)%s",
-		command.Sanitise(report.Dir), formatEntryCount(report.Folded), proof)
+		command.Sanitise(report.Dir), formatEntryCount(report.FoldedEntries), proof)
 }
 
 // formatEntryCount returns "1 entry" or "N entries".
@@ -489,39 +489,44 @@ func formatEntryCount(n uint64) string {
 
 // showSigned says up to which entry a node's signed checkpoint covers the files.
 func showSigned(p *command.Page, r *verify.Report) {
-	if r.Signed == nil {
+	if r.Certification == nil {
 		p.Line("note: %s: no checkpoint covers its entries", command.Sanitise(r.Dir))
 		return
 	}
 	p.Line("signed: %s: up to entry %d, by node %s at %s (checkpoints: %d)",
-		command.Sanitise(r.Dir), r.Signed.Row, r.Signed.Node, humanize.FormatTime(r.Signed.Issued),
-		r.Signed.Checkpoints)
+		command.Sanitise(r.Dir), r.Certification.LastSeq, r.Certification.Node,
+		humanize.FormatTime(r.Certification.Issued),
+		r.Certification.Checkpoints)
 }
 
 // showReport lists the damage, gaps and deletions in one directory or file.
 func showReport(p *command.Page, report *verify.Report) {
-	for _, f := range report.Damage {
+	for _, f := range report.Faults {
 		p.Line("damage: %s: %s", command.Sanitise(report.Dir), command.Sanitise(f.String()))
 	}
-	if report.MoreDamage > 0 {
-		p.Line("damage: %s: %d more", command.Sanitise(report.Dir), report.MoreDamage)
+	if report.OmittedFaults > 0 {
+		p.Line("damage: %s: %d more", command.Sanitise(report.Dir), report.OmittedFaults)
 	}
 	for _, g := range report.Gaps {
 		p.Line("gap: %s: the node never had the %s", command.Sanitise(report.Dir), g)
 	}
-	if report.Cut > 0 {
+	if report.LastExpiredSeq > 0 {
 		p.Line("note: %s: entries up to %d were deleted at the end of their retention period",
 			command.Sanitise(report.Dir),
-			report.Cut)
+			report.LastExpiredSeq)
 	}
-	if report.Erased > 0 {
-		p.Line("note: %s: names were erased from %s", command.Sanitise(report.Dir), formatEntryCount(report.Erased))
+	if report.ErasedEntries > 0 {
+		p.Line(
+			"note: %s: names were erased from %s",
+			command.Sanitise(report.Dir),
+			formatEntryCount(report.ErasedEntries),
+		)
 	}
-	if report.Unfinished > 0 {
+	if report.UnfinishedSeq > 0 {
 		p.Line("note: %s: entry %d is unfinished; the node completes it when it resumes writing",
-			command.Sanitise(report.Dir), report.Unfinished)
+			command.Sanitise(report.Dir), report.UnfinishedSeq)
 	}
-	for _, name := range report.Aside {
+	for _, name := range report.DamagedCopies {
 		p.Line("note: %s: %s is a copy of a file that was damaged when the node started", command.Sanitise(report.Dir),
 			command.Sanitise(name))
 	}

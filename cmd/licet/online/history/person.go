@@ -188,7 +188,7 @@ func awaitErasure(ctx context.Context, c *client.Client, index uint64) (cleared 
 	for {
 		pending := false
 		for _, node := range health.QueryNodes(ctx, c, c.Nodes()) {
-			status := node.Value
+			status := node.Status
 			switch {
 			case status == nil: // the node is unreachable
 			case slices.Contains(cleared, status.ID): // the node has finished earlier

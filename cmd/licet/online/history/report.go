@@ -157,16 +157,16 @@ func reportFlags(hasChart bool, extra ...cli.Flag) []cli.Flag {
 // has already run the query. printReport takes the value for JSON and YAML output, and then the columns and the rows
 // for a table.
 func reportUsage(s *command.Session, query reports.Question, report *reports.Answer) error {
-	split := stats.Split(query.Per)
+	split := stats.Split(query.SplitBy)
 	if err := saveChart(s, chart.Usage(report.Points, query.Step(), split), report.Notes); err != nil {
 		return err
 	}
 	return printReport(s, report, map[string]any{
-		"by":     query.By,
-		"per":    query.Per,
+		"by":     query.GroupBy,
+		"per":    query.SplitBy,
 		"until":  report.Until,
 		"points": report.Points,
-	}, reportnoun.Usage(split, query.By), report.Points)
+	}, reportnoun.Usage(split, query.GroupBy), report.Points)
 }
 
 func reportDenials(s *command.Session, query reports.Question, report *reports.Answer) error {
@@ -178,15 +178,15 @@ func reportDenials(s *command.Session, query reports.Question, report *reports.A
 		}
 		report.Denials = slices.DeleteFunc(report.Denials, isOtherUser)
 	}
-	if err := saveChart(s, chart.Denials(report.Denials, query.By).Picture(), report.Notes); err != nil {
+	if err := saveChart(s, chart.Denials(report.Denials, query.GroupBy).Picture(), report.Notes); err != nil {
 		return err
 	}
 	return printReport(s, report, map[string]any{
-		"by":             query.By,
-		"within_seconds": query.Within.Seconds(),
+		"by":             query.GroupBy,
+		"within_seconds": query.AllowedWait.Seconds(),
 		"until":          report.Until,
 		"denials":        report.Denials,
-	}, reportnoun.Denials(query.By), report.Denials)
+	}, reportnoun.Denials(query.GroupBy), report.Denials)
 }
 
 func reportHolders(s *command.Session, _ reports.Question, report *reports.Answer) error {
@@ -199,7 +199,7 @@ func reportHolders(s *command.Session, _ reports.Question, report *reports.Answe
 }
 
 func reportForecast(s *command.Session, query reports.Question, report *reports.Answer) error {
-	split := stats.Split(query.Per)
+	split := stats.Split(query.SplitBy)
 	if err := saveChart(s, chart.Forecast(report.Points, report.Forecasts, split), report.Notes); err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ func reportForecast(s *command.Session, query reports.Question, report *reports.
 }
 
 func reportWhatIf(s *command.Session, query reports.Question, report *reports.Answer) error {
-	if err := saveChart(s, chart.Denied(query.Pool, report.Scenarios).Picture(), report.Notes); err != nil {
+	if err := saveChart(s, chart.DenialsBySeats(query.Pool, report.Scenarios).Picture(), report.Notes); err != nil {
 		return err
 	}
 	return printReport(s, report, map[string]any{

@@ -33,19 +33,19 @@ const (
 // readQuery builds the query of a report from the command's name and flags.
 func readQuery(s *command.Session) (query reports.Question, err error) {
 	query = reports.Question{
-		Kind:   s.Command.Name,
-		Names:  s.Bool("names"),
-		Vendor: s.String("vendor"),
-		Server: s.String("server"),
+		Kind:          s.Command.Name,
+		ShowRealNames: s.Bool("names"),
+		Vendor:        s.String("vendor"),
+		Server:        s.String("server"),
 	}
 	if query.Kind == "recommend" {
 		query.Kind = "verdict" // the API's name
 	}
 	var spanErr, groupingErr, withinErr, idleErr, chartErr, zoneErr error
 	query.Span, spanErr = readSpan(s)
-	query.By, query.Per, groupingErr = readReportGrouping(s, query.Kind)
-	query.Within, withinErr = s.Duration("within", replay.DefaultWithin, minFlagDuration, maxFlagDuration)
-	query.Idle, idleErr = s.Duration("idle", reports.DefaultIdle, minFlagDuration, maxFlagDuration)
+	query.GroupBy, query.SplitBy, groupingErr = readReportGrouping(s, query.Kind)
+	query.AllowedWait, withinErr = s.Duration("within", replay.DefaultAllowedWait, minFlagDuration, maxFlagDuration)
+	query.IdleAfter, idleErr = s.Duration("idle", reports.DefaultIdle, minFlagDuration, maxFlagDuration)
 	// Check the chart's file (--picture) now, so that a bad name fails before the report is computed.
 	_, chartErr = readChartFormat(s)
 	query.Zone, zoneErr = readZone(s)
@@ -79,12 +79,12 @@ func applyReportUserFlag(s *command.Session, query *reports.Question) error {
 	if !s.IsSet("user") {
 		return nil
 	}
-	conflictsWithBy := s.IsSet("by") && query.By != "user"
+	conflictsWithBy := s.IsSet("by") && query.GroupBy != "user"
 	if s.String("user") == "" || conflictsWithBy {
 		return s.Usagef("--user needs a name, and can only be combined with --by user")
 	}
-	query.By = "user"
-	query.Names = true
+	query.GroupBy = "user"
+	query.ShowRealNames = true
 	return nil
 }
 
@@ -131,7 +131,7 @@ var reportFaults = map[string]struct {
 	exit int
 	next string
 }{
-	core.NoRows:     {command.ExitNotFound, "Choose a later period, or other files."},
+	core.NoEntries:  {command.ExitNotFound, "Choose a later period, or other files."},
 	core.NoPool:     {command.ExitNotFound, "`licet pool list` shows the pools."},
 	core.TooLong:    {command.ExitUsage, "Use --by day or --pool, or choose a shorter period with --from and --to."},
 	core.NoReplay:   {command.ExitRefused, "Choose a different number of seats, pool or period."},
@@ -198,7 +198,7 @@ func runQueryOnFiles(s *command.Session, query reports.Question, path string) (r
 		return nil, err
 	}
 	stopIfInterrupted := func(int) error { return s.Ctx().Err() }
-	return reports.Source{Path: path, Yield: stopIfInterrupted}.Answer(query)
+	return reports.Source{Path: path, OnProgress: stopIfInterrupted}.Answer(query)
 }
 
 // runQueryOnCluster requests the report from a node, and shows a progress bar while the node computes it.
@@ -257,7 +257,7 @@ func checkTrailIntact(path string) error {
 	case summary.Damaged():
 		return command.Failf(command.ExitRefused,
 			"`licet audit verify` lists all problems. Use another node's files, or run the report against the cluster.",
-			"%s: the audit trail was altered or truncated: %s", path, summary.Reports[0].Damage[0])
+			"%s: the audit trail was altered or truncated: %s", path, summary.Reports[0].Faults[0])
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func reportRenewal(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	scope := reportpages.RenewalOf{
+	scope := reportpages.RenewalSelection{
 		Vendor:   s.String("vendor"),
 		Contract: s.String("contract"),
 		Server:   s.String("server"),
@@ -217,6 +217,6 @@ func reportWeek(s *command.Session, query reports.Question, report *reports.Answ
 }
 
 func reportSeatHours(s *command.Session, query reports.Question, report *reports.Answer) error {
-	value := map[string]any{"by": query.By, "until": report.Until, "charges": report.Charges}
-	return printReport(s, report, value, reportnoun.Charges(query.By), report.Charges)
+	value := map[string]any{"by": query.GroupBy, "until": report.Until, "charges": report.Charges}
+	return printReport(s, report, value, reportnoun.Charges(query.GroupBy), report.Charges)
 }

@@ -64,8 +64,8 @@ func (s *sender) sendLogUpdate(ctx context.Context, c *client.Client) (sum summa
 		return sum, nil
 	}
 	options := s.options
-	options.Logged = update.Daemons()
-	for _, batch := range s.status.Logs(options.Server, update) {
+	options.LoggedDaemons = update.Daemons()
+	for _, batch := range s.status.LogBatches(options.Server, update) {
 		options.Log = batch
 		sum, err = s.sendParts(ctx, c, options)
 		// A dry run doesn't move the cursor, so the cluster would reject the next batch.
@@ -79,23 +79,23 @@ func (s *sender) sendLogUpdate(ctx context.Context, c *client.Client) (sum summa
 
 func (s *sender) summariseLog(update *serverlog.Update) *logSummary {
 	sum := &logSummary{
-		First:      update.First,
-		Written:    update.Written.UTC(),
+		First:      update.IsFirstRun,
+		Written:    update.LastWrite.UTC(),
 		Unreadable: update.Unreadable.Lines,
 		examples:   update.Unreadable.Examples,
 	}
 	for _, e := range update.Entries {
 		switch {
-		case !serverstatus.Matches(s.options.Features, update.Features[e.Feature].Name):
+		case !serverstatus.Matches(s.options.FeaturePatterns, update.Features[e.FeatureIndex].Name):
 		// --features excludes this feature.
-		case e.Kind == serverlog.Out:
+		case e.Kind == serverlog.Checkout:
 			sum.Checkouts++
 		case e.Kind.IsDenial():
 			sum.Denials++
 		}
 	}
 	for _, f := range s.status.Features {
-		if serverstatus.Matches(s.options.Features, f.Name) && !f.IsLogged(update.Daemons()) {
+		if serverstatus.Matches(s.options.FeaturePatterns, f.Name) && !f.IsLogged(update.Daemons()) {
 			sum.Lacking = append(sum.Lacking, f.FullName())
 		}
 	}

@@ -111,7 +111,7 @@ func parseOptions(s *command.Session) (options serverstatus.Options, err error) 
 	if err := signed.CheckName("NAME", options.Server); err != nil {
 		return options, s.Usagef("%v", err)
 	}
-	if options.Features, err = s.Features(); err != nil {
+	if options.FeaturePatterns, err = s.Features(); err != nil {
 		return options, err
 	}
 	options.ValidFor, err = s.ScaledFlag("valid-for", noun.InSeconds, 1, monitoring.MaxValidFor)

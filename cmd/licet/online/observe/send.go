@@ -45,7 +45,7 @@ func (s *sender) send(ctx context.Context, c *client.Client) (*client.Answer[sum
 // checkFeatures fails if --features matches none of the server's features. Otherwise, a typing error in the flag would
 // stop the monitoring of all of them.
 func (s *sender) checkFeatures() error {
-	parts, _ := s.status.Parts(s.options)
+	parts, _ := s.status.ObservationParts(s.options)
 	ignored := 0
 	for _, part := range parts {
 		if slices.ContainsFunc(part.Features, func(f apiv1.ObservedFeature) bool { return !f.Ignored }) {
@@ -55,19 +55,19 @@ func (s *sender) checkFeatures() error {
 	}
 	// The flag is also correct if it matches a feature whose seat counts could not be read this time.
 	matchesUnreadable := func(f serverstatus.Skipped) bool {
-		return f.Unreadable && serverstatus.Matches(s.options.Features, f.Name)
+		return f.Unreadable && serverstatus.Matches(s.options.FeaturePatterns, f.Name)
 	}
 	if ignored == 0 || slices.ContainsFunc(s.status.Skipped, matchesUnreadable) {
 		return nil
 	}
 	return command.Failf(command.ExitRefused, "Check the spelling. Nothing has changed.",
 		"--features %s matches none of the server's %d counted features",
-		strings.Join(s.options.Features, ","), ignored)
+		strings.Join(s.options.FeaturePatterns, ","), ignored)
 }
 
 // sendParts sends the status, in several requests if it is large, and adds up the results.
 func (s *sender) sendParts(ctx context.Context, c *client.Client, options serverstatus.Options) (summary, error) {
-	parts, skipped := s.status.Parts(options)
+	parts, skipped := s.status.ObservationParts(options)
 	sum := summary{Server: options.Server}
 	for _, part := range parts {
 		result, err := s.sendPart(ctx, c, part, options.Log)

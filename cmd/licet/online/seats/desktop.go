@@ -198,7 +198,7 @@ func noteBorrowRestrictions(s *command.Session, request desktop.Request, lease a
 			"contract's extra seats expire sooner. If you need it for longer, ask your license administrator",
 			humanize.Plural(days, "day"))
 	}
-	if lease.Locked && !request.IsForHere() {
+	if lease.Locked && !request.IsForThisMachine() {
 		s.Note("the borrowed seat is locked to the machine that you are on, which its contract may require. To " +
 			"activate another machine, borrow the seat on that machine, or write a request file there with --request")
 	}
@@ -366,10 +366,10 @@ func desktopMineOffline(ctx context.Context, s *command.Session, connectErr erro
 func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, entries []desktop.Entry) {
 	for _, entry := range entries {
 		lease := entry.Lease
-		if !lease.Borrow || !entry.IsFrom(c.Endpoints()) || time.Now().After(lease.Ends) {
+		if !lease.Borrow || !entry.IsFromCluster(c.Endpoints()) || time.Now().After(lease.Ends) {
 			continue
 		}
-		switch entry.Confirm(ctx, c) {
+		switch entry.ConfirmWithCluster(ctx, c) {
 		case apiv1.BorrowStateEnded:
 			s.Note("your borrowed seat of %s (lease %d) was moved or ended. Borrow it again", lease.Product, lease.ID)
 		case apiv1.BorrowStateUncounted:
@@ -383,7 +383,7 @@ func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, e
 // hasEndedInCluster asks the cluster whether a stored lease has ended. It doesn't ask about the leases of other
 // clusters, or about borrowed seats, which confirmBorrows checks.
 func hasEndedInCluster(ctx context.Context, c *client.Client, entry desktop.Entry) bool {
-	if !entry.IsFrom(c.Endpoints()) || entry.Lease.Borrow {
+	if !entry.IsFromCluster(c.Endpoints()) || entry.Lease.Borrow {
 		return false
 	}
 	_, err := c.Lease(ctx, entry.Lease.ID, client.WithHandle(entry.Lease.Handle))
@@ -423,7 +423,7 @@ func listLocalSeats(ctx context.Context, s *command.Session, c *client.Client, e
 // returnLocalSeat checks in the lease of --return, with the secret that is stored on this host.
 func returnLocalSeat(s *command.Session, c *client.Client, entries []desktop.Entry) error {
 	i := slices.IndexFunc(entries, func(e desktop.Entry) bool {
-		return e.IsFrom(c.Endpoints()) && strconv.FormatUint(e.Lease.ID, 10) == s.String("return")
+		return e.IsFromCluster(c.Endpoints()) && strconv.FormatUint(e.Lease.ID, 10) == s.String("return")
 	})
 	if i < 0 {
 		return s.Usagef("--return: %.40q is not one of the numbers that `licet lease mine` lists", s.String("return"))
@@ -438,7 +438,7 @@ func checkInStoredLease(
 ) (answer *client.Answer[apiv1.LeaseEnded], err error) {
 	if entry.Lease.Borrow {
 		// If the borrow was extended meanwhile, for example by another login, only its newest token frees the seats.
-		entry, err = desktop.Open(s.Getenv).Newest(s.Ctx(), c, entry)
+		entry, err = desktop.Open(s.Getenv).FetchNewestBorrow(s.Ctx(), c, entry)
 		if err != nil {
 			return nil, err
 		}

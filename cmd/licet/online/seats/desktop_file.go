@@ -82,7 +82,7 @@ func sendRequest(s *command.Session) error {
 		return command.SaveError(name, err)
 	}
 	defer out.Discard()
-	lease, response, err := desktop.Respond(s.Ctx(), c, request)
+	lease, response, err := desktop.RespondToRequestFile(s.Ctx(), c, request)
 	if err != nil {
 		return adviseMove(explainFileError(err), "write the request again, with %s added to that command.")
 	}

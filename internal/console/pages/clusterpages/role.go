@@ -85,10 +85,10 @@ func RolesPage(req *web.Request) (*ui.Page, error) {
 		Lead: "Colleagues sign in with their company account. " +
 			"A role that you assign here overrides the role that they get from their groups.",
 	}
-	page.Actions = req.LinksIf(roles.MayMakeTokens, ui.Link{Text: "Assign a role", URL: "/new/role", Primary: true})
+	page.Actions = req.LinksIf(roles.MayManageTokens, ui.Link{Text: "Assign a role", URL: "/new/role", Primary: true})
 	if req.Issuer == nil {
 		createLink := ui.Link{Text: "Create a token", URL: "/new/token"}
-		page.AddNote("warn", req.LinksIf(roles.MayMakeTokens, createLink), noIssuerWarning)
+		page.AddNote("warn", req.LinksIf(roles.MayManageTokens, createLink), noIssuerWarning)
 	}
 
 	table := page.AddTable("Assigned roles", "No roles have been assigned here.",
@@ -130,7 +130,7 @@ func addRoleAssignmentRow(req *web.Request, table *ui.Section, token apiv1.Token
 	}
 	onlyFor := humanize.JoinNonEmpty(", ", token.Site, token.Customer)
 	table.AddRow(req.PersonCell(token.Person), roleOf(token).name, onlyFor, until,
-		req.FormatTimeOr(token.Used, "not yet"), req.LinksIf(roles.MayMakeTokens, removeLink))
+		req.FormatTimeOr(token.Used, "not yet"), req.LinksIf(roles.MayManageTokens, removeLink))
 }
 
 // AssignRoleForm assigns a role to a company account.

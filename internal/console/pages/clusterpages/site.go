@@ -25,15 +25,15 @@ func addSiteTable(req *web.Request, page *ui.Page) {
 	noteBrokenLinks(page, cluster)
 
 	table := page.AddTable("Sites", "", "Site", "Nodes", "Links", "If this site is lost")
-	table.Figure = chart.Network(sites, cluster.Link)
+	table.Figure = chart.Network(sites, cluster.LinkState)
 	for _, site := range sites {
 		var links []string
 		for _, other := range sites {
 			if other != site {
-				links = append(links, other+": "+cluster.Link(site, other))
+				links = append(links, other+": "+cluster.LinkState(site, other))
 			}
 		}
-		effect, remedy := cluster.Loss(site)
+		effect, remedy := cluster.DescribeSiteLoss(site)
 		level := ""
 		if remedy != "" {
 			level = "warn"
@@ -42,7 +42,12 @@ func addSiteTable(req *web.Request, page *ui.Page) {
 		if req.NodeIsolated {
 			loss = ui.Cell{Text: "Unknown during a network outage."}
 		}
-		table.AddRow(site, humanize.AbbreviateList(cluster.At(site).IDs()), humanize.JoinNonEmpty(", ", links...), loss)
+		table.AddRow(
+			site,
+			humanize.AbbreviateList(cluster.AtSite(site).IDs()),
+			humanize.JoinNonEmpty(", ", links...),
+			loss,
+		)
 	}
 }
 

@@ -18,7 +18,7 @@ func TokensPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{
 		Title:   "Tokens",
 		Lead:    "A token gives a person or a program access, with a role.",
-		Actions: req.LinksIf(roles.MayMakeTokens, ui.Link{Text: "Create a token", URL: "/new/token"}),
+		Actions: req.LinksIf(roles.MayManageTokens, ui.Link{Text: "Create a token", URL: "/new/token"}),
 	}
 	table := page.AddTable("All tokens", "There are no tokens yet.", noun.TokenColumns.Titles("")...)
 	web.FillTable(req, table, "after", web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
@@ -39,7 +39,7 @@ func TokensPage(req *web.Request) (*ui.Page, error) {
 				links = append(links, editLink)
 			}
 			token.Role = apiv1.AccessRole(req.RoleName(string(token.Role)))
-			req.AddRow(table, noun.TokenColumns.Values(token, req.LinksIf(roles.MayMakeTokens, links...)))
+			req.AddRow(table, noun.TokenColumns.Values(token, req.LinksIf(roles.MayManageTokens, links...)))
 		}
 		return resp.Value.Next, nil
 	})

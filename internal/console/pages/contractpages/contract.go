@@ -283,7 +283,7 @@ func noteWaitingUsers(req *web.Request, page *ui.Page, contract *apiv1.Contract)
 // contractLinks lead from a contract to its quotas and its usage report.
 func contractLinks(req *web.Request, id string) []ui.Link {
 	siteLink := ui.Link{Text: "Site quotas", URL: ui.Path("contracts", id, "shares"), Subject: id}
-	quotas := req.LinksIf(roles.MayReadShares, siteLink)
+	quotas := req.LinksIf(roles.MayReadSiteQuotas, siteLink)
 	if req.IsHostedCustomer() {
 		quotas = nil
 	}

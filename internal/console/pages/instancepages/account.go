@@ -47,7 +47,7 @@ func addAccountTable(req *web.Request, page *ui.Page, serial uint64) {
 	}
 	page.Filter = req.SearchFilter("Find a user")
 	page.Actions = slices.Concat(
-		req.LinksIf(roles.MayKeepAccounts, ui.Link{Text: "Add a user", URL: instancePath + "/add"},
+		req.LinksIf(roles.MayManageAccounts, ui.Link{Text: "Add a user", URL: instancePath + "/add"},
 			ui.Link{Text: "Import users", URL: instancePath + "/import"}),
 		[]ui.Link{
 			{Text: "Dormant users", URL: instancePath + "/dormant"},
@@ -64,7 +64,7 @@ func addNamedUserRow(req *web.Request, table *ui.Section, instancePath string, a
 	if account.State == apiv1.AccountStateActive {
 		verb = "Block"
 	}
-	actions := req.LinksIf(roles.MayKeepAccounts,
+	actions := req.LinksIf(roles.MayManageAccounts,
 		ui.Link{Text: verb, URL: instancePath + "/" + strings.ToLower(verb) + query, Subject: account.Name},
 		ui.Link{Text: "Delete", URL: instancePath + "/delete" + query, Subject: account.Name})
 	// AddRow returns the row's first cell. Replace the plain name in it with a link to the person.

@@ -55,14 +55,14 @@ func DormantPage(req *web.Request) (*ui.Page, error) {
 		page.Lead = "A rule blocks users after " + humanize.Plural(instance.DormantDays, "day") +
 			" without a login. " + dormantEffect
 		removeLink := ui.Link{Text: "Remove the rule", URL: base + "/dormant/remove-rule"}
-		page.Actions = append(req.LinksIf(roles.MayKeepAccounts, removeLink), page.Actions...)
+		page.Actions = append(req.LinksIf(roles.MayManageAccounts, removeLink), page.Actions...)
 	}
 	addDaysField(page.Filter, &days)
 	isValid := page.Filter.ParseQuery(req.Query) // sets days
 	if !isValid {
 		return page, nil // the filter shows the error
 	}
-	userActions := req.LinksIf(roles.MayKeepAccounts,
+	userActions := req.LinksIf(roles.MayManageAccounts,
 		ui.Link{Text: "Block dormant users", URL: base + "/dormant/block" + ui.QueryString("days", fmt.Sprint(days))},
 		ui.Link{Text: "Exempt a user", URL: base + "/dormant/exempt"})
 	page.Actions = append(userActions, page.Actions...)

@@ -36,7 +36,7 @@ func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
 		areas       = ui.SortedKeys(instance.Areas)
 		area        = areaFromFile
 		options     = accountlist.Options{
-			Areas:       func() ([]string, error) { return areas, nil },
+			ListAreas:   func() ([]string, error) { return areas, nil },
 			DisplayName: ui.DescribeImportOption,
 		}
 	)
@@ -106,7 +106,7 @@ func importOrSyncFile(
 	} else {
 		lines, err = importList(ctx, req, list.Accounts)
 	}
-	return append(lines, describeParsing(list.Columns, list.Notes)...), explainRejectedRows(err, list.Accounts)
+	return append(lines, describeParsing(list.ColumnSummary, list.Notes)...), explainRejectedRows(err, list.Accounts)
 }
 
 func describeParsing(columns string, notes []string) []string {

@@ -210,10 +210,10 @@ func (b *builder) collectClusterHealth() error {
 		return err
 	}
 	clusterpages.NoteIsolatedSites(b.Request, &b.clusterAlarms, resp.Value)
-	snapshot := &health.Snapshot{Nodes: []health.Node{{Value: &resp.Value}}}
+	snapshot := &health.Snapshot{Nodes: []health.Node{{Status: &resp.Value}}}
 	if !b.HasRight(roles.MayRead) {
 		// This visitor sees only the health of this node, and no findings about its audit trail.
-		snapshot.Nodes[0].Value.History = nil
+		snapshot.Nodes[0].Status.History = nil
 		b.noteHealth(snapshot)
 		return nil
 	}

@@ -110,7 +110,7 @@ func (steps *firstSeatSteps) continueWithPool(req *web.Request, pool apiv1.Pool)
 			connection.Variable, connection.DefaultName, definition.Name, ui.SortedKeys(definition.Products)[0])
 		steps.job = ui.Cell{Parts: []ui.Link{{Text: command, Command: true}}}
 	}
-	steps.fileActions = req.LinksIf(roles.MayMakeTokens, fileLink)
+	steps.fileActions = req.LinksIf(roles.MayManageTokens, fileLink)
 }
 
 func grantsSeats(pool apiv1.Pool) bool {

@@ -151,7 +151,7 @@ func (b *builder) isCustomerContract(contract string) bool {
 	if !b.isHostingVendor {
 		return false
 	}
-	isForSharedResources := contracts.IsOwn(contract)
+	isForSharedResources := contracts.IsResourceContract(contract)
 	return !isForSharedResources && !b.ownContracts[contract]
 }
 

@@ -139,9 +139,9 @@ func tightestPools(ctx context.Context, req *web.Request, pools []apiv1.Pool) (c
 		}
 		delete(uncharted, total.Pool)
 		question := report.Question{
-			By:   "hour",
-			Per:  string(stats.Total),
-			Span: core.Span{Pool: total.Pool, Product: total.Product},
+			GroupBy: "hour",
+			SplitBy: string(stats.Total),
+			Span:    core.Span{Pool: total.Pool, Product: total.Product},
 		}
 		hours, err := recentPoints(ctx, req, question)
 		if err != nil {
@@ -157,7 +157,7 @@ func tightestPools(ctx context.Context, req *web.Request, pools []apiv1.Pool) (c
 func totalsByTightness(ctx context.Context, req *web.Request) ([]stats.Point, error) {
 	var totals []stats.Point
 	for _, split := range []stats.Split{stats.ByPool, stats.ByProduct} {
-		points, err := recentPoints(ctx, req, report.Question{By: "all", Per: string(split)})
+		points, err := recentPoints(ctx, req, report.Question{GroupBy: "all", SplitBy: string(split)})
 		if err != nil {
 			return nil, err
 		}
@@ -184,7 +184,7 @@ func recentPoints(ctx context.Context, req *web.Request, question report.Questio
 	question.From = req.Now.Add(-reportpages.ChartDays * web.Day).Truncate(time.Hour)
 	ignoreProgress := func(int) {}
 	result, err := remote.Ask(ctx, req.Client, question, ignoreProgress, web.LocalRead)
-	if fault, ok := errors.AsType[*core.Fault](err); ok && fault.Code == core.NoRows {
+	if fault, ok := errors.AsType[*core.Fault](err); ok && fault.Code == core.NoEntries {
 		return nil, nil
 	}
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 // GroupsPage lists the groups that access rules can refer to.
 func GroupsPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{Title: "Groups", Lead: "Pools can allow, limit and reserve seats by group."}
-	page.Actions = req.LinksIf(roles.MayKeepGroups, ui.Link{Text: "Create a group", URL: "/new/group", Primary: true})
+	page.Actions = req.LinksIf(roles.MayManageGroups, ui.Link{Text: "Create a group", URL: "/new/group", Primary: true})
 	table := page.AddTable("All groups", "There are no groups yet.", noun.GroupColumns.Titles()...)
 	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
 		resp, err := req.Client.Groups(req.Ctx, client.GroupPage{After: after, Limit: limit}, web.LocalRead)
@@ -49,7 +49,7 @@ func GroupPage(req *web.Request) (*ui.Page, error) {
 		Title: "Group " + group.Name,
 		Lead:  lead,
 	}
-	page.Actions = req.LinksIf(roles.MayKeepGroups, ui.Link{Text: "Edit", URL: base + "/change", Primary: true},
+	page.Actions = req.LinksIf(roles.MayManageGroups, ui.Link{Text: "Edit", URL: base + "/change", Primary: true},
 		ui.Link{Text: "Delete", URL: base + "/delete"})
 	if len(group.Pools) > 0 {
 		table := page.AddTable("Pools that use this group", "", "Pool")

@@ -118,7 +118,7 @@ func addSizeField(form *ui.Form, pool *apiv1.Pool, size *uint64) *ui.Field {
 // addContractTable shows how many seats a pool gets from each contract.
 func addContractTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	base := ui.Path("pools", pool.Definition.Name)
-	if contracts.IsOwn(pool.Definition.Contract) {
+	if contracts.IsResourceContract(pool.Definition.Contract) {
 		return // a pool of shared resources has no vendor's contract
 	}
 	textIfEmpty := "All seats are charged to contract " + pool.Definition.Contract + "."

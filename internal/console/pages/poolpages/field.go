@@ -96,7 +96,7 @@ func (in *poolInputs) mayReadContract() bool { return in.contract.Revision != 0 
 // addFollowField adds the checkbox that makes the pool follow its contracts: its size is then whatever they grant. A
 // pool of shared resources, such as test rigs, has no vendor's contract to follow.
 func (in *poolInputs) addFollowField() {
-	if contracts.IsOwn(in.definition.Contract) {
+	if contracts.IsResourceContract(in.definition.Contract) {
 		return
 	}
 	in.initiallyFollowed = noun.FollowsContracts(*in.definition)
@@ -148,7 +148,7 @@ func makeSeatSharingSelect(field *ui.Field) {
 // addStandbyField adds the input for a product's standby seats, which a site can grant while it is isolated. It returns
 // nil if the setting doesn't apply.
 func (in *poolInputs) addStandbyField(spec *noun.Field, product *apiv1.PoolProduct) *ui.Field {
-	if !in.ShowsField(spec) || contracts.IsOwn(in.definition.Contract) {
+	if !in.ShowsField(spec) || contracts.IsResourceContract(in.definition.Contract) {
 		return nil
 	}
 	input := in.form.AddField("text", spec.Name, spec.Label, noun.FormatStandby(*product), func(input string) string {

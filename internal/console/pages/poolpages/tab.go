@@ -55,7 +55,7 @@ func describePool(req *web.Request, pool *apiv1.Pool) string {
 	definition := pool.Definition
 	source := "from contract " + strings.Join(noun.ContractsOf(definition), " and ") +
 		", until " + describeExpiry(req, pool)
-	if contracts.IsOwn(definition.Contract) {
+	if contracts.IsResourceContract(definition.Contract) {
 		source = "as a shared resource"
 	}
 	if pool.Watch != nil {

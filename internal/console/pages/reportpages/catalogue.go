@@ -78,7 +78,7 @@ func (c *catalogue) addRecommendation(recommendation *recommend.Recommendation, 
 			cmp.Or(recommendation.Vendor, contracts.FirstVendor))
 		product.recommendation = recommendation
 		product.unitProduct = ""
-		if recommendation.Units {
+		if recommendation.CountsUnits {
 			product.unitProduct = recommendation.Product
 		}
 		return

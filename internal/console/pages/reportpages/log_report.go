@@ -22,7 +22,7 @@ func LogReport(summary *logreport.Report) ([]byte, error) {
 		Title: "License usage from " + reportnoun.LogPeriod(summary),
 		Lead:  fmt.Sprintf("From %s lines of the license server's log.", ui.GroupThousands(fmt.Sprint(summary.Lines))),
 	}
-	if slices.ContainsFunc(summary.Features, func(x *logreport.FeatureUsage) bool { return x.Needed != nil }) {
+	if slices.ContainsFunc(summary.Features, func(x *logreport.FeatureUsage) bool { return x.SeatsNeeded != nil }) {
 		page.Lead += " " + reportnoun.DescribeLogTarget(summary.Target)
 	}
 	// A package's entry already covers its components.
@@ -64,11 +64,11 @@ func addLogTiles(page *ui.Page, features []*logreport.FeatureUsage) {
 		checkouts += feature.Checkouts
 		denials += feature.Denials
 		trueDenials += feature.TrueDenials
-		if feature.Needed != nil && feature.Seats > 0 {
-			if *feature.Needed > feature.Seats {
+		if feature.SeatsNeeded != nil && feature.Seats > 0 {
+			if *feature.SeatsNeeded > feature.Seats {
 				featuresShort++
 			}
-			if *feature.Needed < feature.Seats {
+			if *feature.SeatsNeeded < feature.Seats {
 				featuresWithSpare++
 			}
 		}
@@ -119,7 +119,7 @@ func addLogCharts(page *ui.Page, feature *logreport.FeatureUsage, target replay.
 	if table.Figure != nil && feature.Seats == 0 {
 		// The capacity is unknown, and must not look like zero.
 		table.Figure.Lines = nil
-		table.Figure.Legend = slices.DeleteFunc(table.Figure.Legend, func(k chart.Key) bool {
+		table.Figure.Legend = slices.DeleteFunc(table.Figure.Legend, func(k chart.LegendEntry) bool {
 			return k.Class == "limit"
 		})
 	}
@@ -127,7 +127,7 @@ func addLogCharts(page *ui.Page, feature *logreport.FeatureUsage, target replay.
 	week := page.AddTable("Weekly pattern of "+feature.Feature, "")
 	week.HalfWidth = true
 	week.Figure = chart.Week(feature.Week, "seat")
-	if feature.Pool.Trial != nil {
+	if feature.Pool.Simulation != nil {
 		curve := page.AddTable("How many seats "+feature.Feature+" needs", "")
 		curve.HalfWidth = true
 		curve.Figure = chart.Curve(feature.Pool, target, "seat")

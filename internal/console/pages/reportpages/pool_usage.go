@@ -33,7 +33,7 @@ func PoolUsageTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 		{Text: "Forecast", URL: "/reports/forecast" + query},
 		{Text: "Try another size", URL: "/reports/what-if" + query},
 	}, req.LinksIf(roles.MayRead, denialsLink)...)
-	result, err := reports.run(report.Question{Kind: "usage", By: "hour"})
+	result, err := reports.run(report.Question{Kind: "usage", GroupBy: "hour"})
 	if table.ShowError(err) || len(result.Points) == 0 {
 		return nil
 	}

@@ -83,7 +83,7 @@ func addProductHistory(req *web.Request, page *ui.Page, product *productInfo) (*
 	}
 	query := history.reportQuery // a copy, because this report runs concurrently with the others
 	history.denialReportOnce = sync.OnceValues(func() (*report.Answer, error) {
-		return query.run(report.Question{Kind: "denials", By: "user"})
+		return query.run(report.Question{Kind: "denials", GroupBy: "user"})
 	})
 	tables := map[string]func() (*ui.Section, error){
 		"refusals":   history.addDenialTable,
@@ -189,7 +189,7 @@ func (h *productHistory) addTimeline() *ui.Section {
 	}
 	table := h.page.AddTable(humanize.JoinNonEmpty(" ", "Usage", ofPool, h.period.titleSuffix),
 		"No usage was recorded in this period.")
-	result, err := h.run(report.Question{Kind: "usage", By: "hour", Per: string(stats.Total)})
+	result, err := h.run(report.Question{Kind: "usage", GroupBy: "hour", SplitBy: string(stats.Total)})
 	if table.ShowError(err) || len(result.Points) == 0 {
 		return table
 	}
@@ -281,21 +281,21 @@ func (h *productHistory) addSimulatedSizesTable(pool recommend.PoolResult) {
 	table.Lead = reportnoun.DescribeTarget(h.recommendation.Target)
 	table.HalfWidth = true
 	table.FixedOrder = true
-	for _, scenario := range pool.Trial.Curve {
+	for _, scenario := range pool.Simulation.Curve {
 		// Unless a pool is selected, list only the current size and those near the recommended size.
 		const maxDistance = 2
-		distance := max(scenario.SeatChange-pool.Change(), pool.Change()-scenario.SeatChange)
+		distance := max(scenario.SeatChange-pool.SeatChange(), pool.SeatChange()-scenario.SeatChange)
 		if h.Pool != "" || scenario.SeatChange == 0 || distance <= maxDistance {
 			var jobWait any = ""
 			if scenario.Jobs > 0 {
-				jobWait = scenario.JobWait / secondsPerMinute
+				jobWait = scenario.JobWaitSeconds / secondsPerMinute
 			}
-			table.AddRow(scenario.Size, scenario.Unserved, scenario.PeopleWait/secondsPerHour,
+			table.AddRow(scenario.Size, scenario.Unserved, scenario.PeopleWaitSeconds/secondsPerHour,
 				jobWait, reportnoun.Mark(pool, scenario))
 		}
 	}
 	table.Actions = h.LinksIf(roles.MayAdminister, ui.Link{Text: "Edit the target", URL: "/cluster/settings"})
-	if len(table.Rows) < len(pool.Trial.Curve) {
+	if len(table.Rows) < len(pool.Simulation.Curve) {
 		table.Actions = append(table.Actions, ui.Link{Text: "Show all sizes", URL: h.URLWith("pool", pool.Pool)})
 	}
 }
@@ -381,7 +381,7 @@ func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 	table := h.page.AddTable(hoursHeading+" "+h.period.titleSuffix, "Nobody used this product in this period.",
 		payer, hoursHeading, "Share")
 	table.HalfWidth = true
-	result, err := h.run(report.Question{Kind: "seat-hours", By: h.chargeBy})
+	result, err := h.run(report.Question{Kind: "seat-hours", GroupBy: h.chargeBy})
 	if err != nil {
 		return table, err
 	}

@@ -55,16 +55,16 @@ func (p *productInfo) describeAction() (level, text string) {
 		return "", ""
 	case recommendation.Advice == recommend.Move:
 		drop := ""
-		if recommendation.Drop > 0 {
-			drop = fmt.Sprint(", and drop ", recommendation.Drop)
+		if recommendation.SeatsToDrop > 0 {
+			drop = fmt.Sprint(", and drop ", recommendation.SeatsToDrop)
 		}
 		return "warn", p.describeMoves() + drop
 	case recommendation.Advice == recommend.Buy && len(recommendation.Moves) > 0:
-		return "fail", fmt.Sprintf("%s, and buy %d more", p.describeMoves(), recommendation.Buy)
+		return "fail", fmt.Sprintf("%s, and buy %d more", p.describeMoves(), recommendation.SeatsToBuy)
 	case recommendation.Advice == recommend.Buy:
-		return "fail", "Buy " + humanize.Plural(recommendation.Buy, "more "+p.unitName())
+		return "fail", "Buy " + humanize.Plural(recommendation.SeatsToBuy, "more "+p.unitName())
 	case recommendation.Advice == recommend.HardlyUsed, recommendation.Advice == recommend.Drop:
-		return "", "You could drop " + humanize.Plural(recommendation.Drop, p.unitName())
+		return "", "You could drop " + humanize.Plural(recommendation.SeatsToDrop, p.unitName())
 	case recommendation.Advice == recommend.Keep && p.basedOnPolling():
 		return "", "No shortage was seen"
 	case recommendation.Advice == recommend.Keep:
@@ -116,10 +116,10 @@ func (p *productInfo) tradeOff() string {
 
 // noteBusyNow explains why more seats can be in use than the recommendation keeps.
 func (p *productInfo) noteBusyNow(page *ui.Page, used uint64) {
-	if p.hasOwnRecommendation() && p.recommendation.Drop > 0 && used > p.recommendation.Needed() {
+	if p.hasOwnRecommendation() && p.recommendation.SeatsToDrop > 0 && used > p.recommendation.SeatsNeeded() {
 		page.AddNote("warn", nil, "Current usage (%d) is above the recommended %s. Some requests would have to wait "+
 			"at times like this, which your target allows.",
-			used, humanize.Plural(p.recommendation.Needed(), p.unitName()))
+			used, humanize.Plural(p.recommendation.SeatsNeeded(), p.unitName()))
 	}
 }
 
@@ -132,7 +132,7 @@ func (p *productInfo) addSimulationCharts(page *ui.Page, onlyPool string) (drawn
 	for _, pool := range p.recommendation.Pools {
 		selected := onlyPool == "" || onlyPool == pool.Pool
 		deservesChart := len(drawn) < productTableRows || pool.Shortfall > 0
-		if pool.Trial != nil && selected && deservesChart {
+		if pool.Simulation != nil && selected && deservesChart {
 			table := page.AddTable("How many "+p.unitName()+"s "+pool.Pool+" needs", "")
 			table.Lead = reportnoun.PoolSentence(pool)
 			table.HalfWidth = true
@@ -204,7 +204,7 @@ func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) {
 	// The callout's first action becomes its main button. "Request more" may be that button only if a purchase is
 	// recommended. If it would be first without one, it goes below the table of pools instead.
 	requestLinks := requestMoreLink(req, page, product)
-	if product.recommendation.Buy > 0 || len(page.Callout.Actions) > 0 {
+	if product.recommendation.SeatsToBuy > 0 || len(page.Callout.Actions) > 0 {
 		page.Callout.Actions = append(page.Callout.Actions, requestLinks...)
 	} else {
 		product.poolTableActions = requestLinks
@@ -247,8 +247,8 @@ func requestMoreLink(req *web.Request, page *ui.Page, product *productInfo) []ui
 	contract := product.contractToExtend()
 	noteRequestsToVendor(req, page, product, contract)
 	seats := ""
-	if product.recommendation.Buy > 0 {
-		seats = fmt.Sprint(product.recommendation.Buy)
+	if product.recommendation.SeatsToBuy > 0 {
+		seats = fmt.Sprint(product.recommendation.SeatsToBuy)
 	}
 	query := ui.QueryString("contract", contract, "product", product.purchasedProduct(), "seats", seats)
 	return req.LinksIf(roles.MayOpenRequests, ui.Link{Text: "Request more", URL: "/new/request" + query})

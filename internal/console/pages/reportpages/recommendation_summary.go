@@ -24,13 +24,13 @@ func SummariseRecommendations(req *web.Request, page *ui.Page) {
 	filter := func(matches func(recommend.Recommendation) bool) []recommend.Recommendation {
 		return slices.DeleteFunc(slices.Clone(all), func(x recommend.Recommendation) bool { return !matches(x) })
 	}
-	buy := filter(func(x recommend.Recommendation) bool { return x.Buy > 0 })
+	buy := filter(func(x recommend.Recommendation) bool { return x.SeatsToBuy > 0 })
 	move := filter(func(x recommend.Recommendation) bool { return len(x.Moves) > 0 })
 	check := filter(func(x recommend.Recommendation) bool { return x.Advice == recommend.Check })
-	drop := filter(func(x recommend.Recommendation) bool { return x.Drop > 0 })
+	drop := filter(func(x recommend.Recommendation) bool { return x.SeatsToDrop > 0 })
 
 	noteProducts(page, "fail", "Buy more: ", buy, describeYearlyEffect(buy), func(product *productInfo) string {
-		return humanize.Plural(product.recommendation.Buy, product.unitName())
+		return humanize.Plural(product.recommendation.SeatsToBuy, product.unitName())
 	})
 	noteProducts(page, "warn", "Move between pools: ", move, "", func(product *productInfo) string {
 		return strings.TrimPrefix(product.describeMoves(), "Move ")
@@ -41,7 +41,7 @@ func SummariseRecommendations(req *web.Request, page *ui.Page) {
 	})
 	tradeOff := humanize.JoinNonEmpty(" ", describeYearlyEffect(drop), recommend.TradeOff(drop...))
 	noteProducts(page, "ok", "You could drop: ", drop, tradeOff, func(product *productInfo) string {
-		return humanize.Plural(product.recommendation.Drop, product.unitName())
+		return humanize.Plural(product.recommendation.SeatsToDrop, product.unitName())
 	})
 	if len(buy)+len(drop) > 0 {
 		page.Callout = totalCallout(reportnoun.TotalOf(all...), len(buy), len(drop))
@@ -74,7 +74,7 @@ func noteProducts(
 			nameIsAmbiguous: recommendation.Vendor != "",
 			recommendation:  &recommendation,
 		}
-		if recommendation.Units {
+		if recommendation.CountsUnits {
 			product.unitProduct = recommendation.Product
 		}
 		separator := ""

@@ -32,11 +32,11 @@ var ErrNoProducts = errors.New("your selection has nothing to renew, or you don'
 // maxChartedFeatures is how many features of monitored servers get charts on one page. The table has all of them.
 const maxChartedFeatures = 12
 
-// RenewalOf chooses the products of a renewal. Any field may be empty.
-type RenewalOf struct{ Vendor, Contract, Server string }
+// RenewalSelection chooses the products of a renewal. Any field may be empty.
+type RenewalSelection struct{ Vendor, Contract, Server string }
 
 // Renewal returns the page for a renewal as one file of HTML.
-func Renewal(ctx context.Context, c *client.Client, selection RenewalOf) ([]byte, error) {
+func Renewal(ctx context.Context, c *client.Client, selection RenewalSelection) ([]byte, error) {
 	principal, err := c.Principal(ctx)
 	if err != nil {
 		return nil, err
@@ -65,12 +65,12 @@ func RenewalPage(req *web.Request) (*ui.Page, error) {
 }
 
 // addRenewalFilters lets the user choose a vendor, a contract and a monitored server, and returns the current choice.
-func addRenewalFilters(req *web.Request, page *ui.Page) (RenewalOf, error) {
+func addRenewalFilters(req *web.Request, page *ui.Page) (RenewalSelection, error) {
 	noRecommendations := func() []recommend.Recommendation { return nil }
 	products, err := listProducts(req, "", noRecommendations)
 	userContracts, usersErr := namedUserContracts(req)
 	if err := cmp.Or(err, usersErr); err != nil {
-		return RenewalOf{}, err
+		return RenewalSelection{}, err
 	}
 	// Collect the options of the filters. The empty option means "all".
 	vendors := map[string]bool{"": true}
@@ -103,11 +103,11 @@ func addRenewalFilters(req *web.Request, page *ui.Page) (RenewalOf, error) {
 		choice := page.Filter.AddSelect("server", "Monitored server", &server, ui.SortedKeys(servers)...)
 		choice.Labels = map[string]string{"": "All products"}
 	}
-	return RenewalOf{vendor, contract, server}, nil
+	return RenewalSelection{vendor, contract, server}, nil
 }
 
 // vendorFilter returns the selected vendor, or else the vendor of the selected contract, or "" for all vendors.
-func (r RenewalOf) vendorFilter() string {
+func (r RenewalSelection) vendorFilter() string {
 	if r.Vendor != "" || r.Contract == "" {
 		return r.Vendor
 	}
@@ -116,7 +116,7 @@ func (r RenewalOf) vendorFilter() string {
 }
 
 // fillRenewal fills the page. It has no links, because it is meant to be printed.
-func fillRenewal(req *web.Request, page *ui.Page, selection RenewalOf) error {
+func fillRenewal(req *web.Request, page *ui.Page, selection RenewalSelection) error {
 	query := &reportQuery{Request: req, serverFilter: selection.Server, vendorFilter: selection.vendorFilter()}
 	result, err := query.run(report.Question{Kind: "verdict"}) // the report with the recommendations
 	if err != nil {
@@ -166,7 +166,7 @@ func narrowProductsToServer(products []*productInfo, server string) {
 }
 
 // renewalTitle returns a title such as "Renewal of contract c-17 with Acme".
-func renewalTitle(selection RenewalOf, products []*productInfo) string {
+func renewalTitle(selection RenewalSelection, products []*productInfo) string {
 	title := humanize.JoinNonEmpty(" of contract ", "Renewal", selection.Contract)
 	title = humanize.JoinNonEmpty(" of server ", title, selection.Server)
 	if selection.Vendor == "" || len(products) == 0 {
@@ -238,7 +238,7 @@ func isFromEarlierVersion(recommendation recommend.Recommendation) bool {
 }
 
 // isSelectedBy reports whether a renewal covers the product.
-func (p *productInfo) isSelectedBy(selection RenewalOf) bool {
+func (p *productInfo) isSelectedBy(selection RenewalSelection) bool {
 	// Some products aren't ordered themselves, because their seats are paid for with units of another product.
 	if p.purchasedProduct() != p.name {
 		return false
@@ -288,7 +288,7 @@ func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, cur
 			currentCost += price * float64(purchased)
 			continue
 		}
-		owned := cmp.Or(recommendation.Owned, recommendation.Seats)
+		owned := cmp.Or(recommendation.OwnedSeats, recommendation.Seats)
 		needed := product.quantityToOrder(undecidedText)
 		table.AddRow(name, expiries, owned, recommendation.Peak, ui.Cell{Text: needed, Number: true},
 			priceCell(recommendation.Price, currency),
@@ -347,12 +347,12 @@ func priceCell(price float64, currency string) ui.Cell {
 func (p *productInfo) quantityToOrder(undecided string) string {
 	switch recommendation := p.recommendation; {
 	case recommendation.Advice == recommend.TooEarly,
-		recommendation.Advice == recommend.Check && recommendation.Drop == 0:
+		recommendation.Advice == recommend.Check && recommendation.SeatsToDrop == 0:
 		return undecided
 	case recommendation.Advice == recommend.Keep && p.basedOnPolling():
 		return "unknown" // polling a monitored server misses its denials, so more seats may be needed
 	case recommendation.Range != nil:
 		return recommendation.Range.String()
 	}
-	return fmt.Sprint(p.recommendation.Needed())
+	return fmt.Sprint(p.recommendation.SeatsNeeded())
 }

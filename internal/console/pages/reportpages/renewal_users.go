@@ -26,7 +26,7 @@ func namedUserContracts(req *web.Request) ([]apiv1.Contract, error) {
 
 // namedUserRows returns a table row for each area of each selected contract, with the users that are charged to it
 // (rule I8). A contract that isn't in force appears only if it was selected by ID or has users.
-func namedUserRows(req *web.Request, selection RenewalOf) (rows [][]any, err error) {
+func namedUserRows(req *web.Request, selection RenewalSelection) (rows [][]any, err error) {
 	userContracts, err := namedUserContracts(req)
 	if err != nil || len(userContracts) == 0 {
 		return nil, err
@@ -67,7 +67,7 @@ func namedUserRows(req *web.Request, selection RenewalOf) (rows [][]any, err err
 }
 
 // excludesUsersOf reports whether the selection leaves out the named users of a contract.
-func (r RenewalOf) excludesUsersOf(contract apiv1.Contract) bool {
+func (r RenewalSelection) excludesUsersOf(contract apiv1.Contract) bool {
 	otherVendor := r.Vendor != "" && r.Vendor != cmp.Or(contract.Vendor, contracts.FirstVendor)
 	otherContract := r.Contract != "" && r.Contract != contract.ID
 	onlyMonitoredServer := r.Server != ""

@@ -177,7 +177,7 @@ func reportedPersonCell(req *web.Request, name string) ui.Cell {
 func (r *reportQuery) loadPoolNames() (names []string, err error) {
 	if !r.HasRight(roles.MayList) {
 		lastWeek := &reportQuery{Request: r.Request, Span: core.Span{From: r.Now.Add(-7 * web.Day).Truncate(web.Day)}}
-		result, err := lastWeek.run(report.Question{Kind: "usage", By: "all"})
+		result, err := lastWeek.run(report.Question{Kind: "usage", GroupBy: "all"})
 		if err != nil {
 			return nil, err
 		}
@@ -304,7 +304,7 @@ func (r *reportQuery) run(question report.Question) (*report.Answer, error) {
 	ctx, cancel := context.WithTimeout(r.Ctx, timeout)
 	defer cancel()
 	question.Span = r.Span
-	question.Names = r.showNames
+	question.ShowRealNames = r.showNames
 	question.Vendor = r.vendorFilter
 	question.Server = r.serverFilter
 	ignoreProgress := func(int) {}
@@ -322,7 +322,7 @@ func (r *reportQuery) run(question report.Question) (*report.Answer, error) {
 		return result, err
 	}
 	switch fault.Code {
-	case core.NoRows: // a lack of data is shown as an empty report with a note
+	case core.NoEntries: // a lack of data is shown as an empty report with a note
 		r.notes = []string{fault.Detail}
 		return new(report.Answer), nil
 	case core.NoPool:

@@ -31,7 +31,7 @@ func fillUsageReport(query *reportQuery, table *ui.Section) error {
 
 // fillUsageByPool shows each pool's usage in the whole period.
 func fillUsageByPool(query *reportQuery, table *ui.Section) error {
-	result, err := query.run(report.Question{Kind: "usage", By: "all"})
+	result, err := query.run(report.Question{Kind: "usage", GroupBy: "all"})
 	if err != nil {
 		return err
 	}
@@ -41,13 +41,13 @@ func fillUsageByPool(query *reportQuery, table *ui.Section) error {
 		poolCell := query.AddRow(table, append([]any{point.Pool}, columns.Values(point)...))
 		poolCell.URL = query.URLWith("pool", point.Pool)
 	}
-	table.Figure = chart.Busiest(result.Points).Figure()
+	table.Figure = chart.PoolPeaks(result.Points).Figure()
 	return nil
 }
 
 // fillUsageOverTime shows the selected pool's usage by hour, or by day if the period is longer than two days.
 func fillUsageOverTime(query *reportQuery, table *ui.Section) error {
-	result, err := query.run(report.Question{Kind: "usage", By: "hour"})
+	result, err := query.run(report.Question{Kind: "usage", GroupBy: "hour"})
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func fillIdleReport(query *reportQuery, table *ui.Section) error {
 	idle := slices.DeleteFunc(result.Holders, isInUse)
 	table.Head = columns.Titles("") // adds an untitled column for the link that revokes a lease
 	table.Empty = "No seat seems idle."
-	table.Figure = chart.Held(idle, query.Now).Figure()
+	table.Figure = chart.HoursHeld(idle, query.Now).Figure()
 	const userColumn, poolColumn, productColumn = 0, 2, 3
 	for _, holder := range idle {
 		lease := apiv1.Lease{
@@ -176,7 +176,7 @@ func fillWhatIfReport(query *reportQuery, table *ui.Section) error {
 		}
 	}
 	table.Head = reportnoun.Scenarios.Titles()
-	table.Figure = chart.Unserved(result.Scenarios).Figure()
+	table.Figure = chart.UnservedBySeats(result.Scenarios).Figure()
 	for _, scenario := range result.Scenarios {
 		query.AddRow(table, reportnoun.Scenarios.Values(scenario))
 	}

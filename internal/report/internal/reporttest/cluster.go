@@ -25,7 +25,7 @@ var (
 	// VendorKey signs the test contracts.
 	VendorKey = ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, ed25519.SeedSize))
 	// Handle is the handle of all test leases.
-	Handle = make([]byte, seats.HolderSize)
+	Handle = make([]byte, seats.HandleHashSize)
 )
 
 // TB is the part of testing.T that rapid.T has too.

@@ -28,10 +28,10 @@ func NewRecorder(t *testing.T, totalBytes int64) Recorder {
 	const poolSize = 90
 	c, _ := NewOffice(t, poolSize)
 	files, _, err := audit.Open(auditdir.Options{
-		Dir:        t.TempDir(),
-		Node:       "lyon",
-		FileBytes:  4 << 10,
-		TotalBytes: totalBytes,
+		Dir:           t.TempDir(),
+		Node:          "lyon",
+		MaxFileBytes:  4 << 10,
+		MaxTotalBytes: totalBytes,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +61,7 @@ func (r Recorder) RunHours(n int, flush bool) {
 func (r Recorder) Flush() {
 	_, appendErr := r.Files.Append(r.State.View())
 	neverPause := func() error { return nil }
-	_, saveErr := audit.SaveSeats(r.Files.Dir, r.State.View(), neverPause)
+	_, saveErr := audit.SaveSeatSnapshot(r.Files.Dir, r.State.View(), neverPause)
 	if saveErr != nil || appendErr != nil {
 		r.T.Fatalf("saving the seats: %v; appending the entries: %v", saveErr, appendErr)
 	}
@@ -71,7 +71,7 @@ func (r Recorder) Flush() {
 func (r Recorder) CheckUsage(from time.Time) *report.Answer {
 	r.T.Helper()
 	r.Flush()
-	question := report.Question{Kind: "usage", By: "hour", Span: core.Span{From: from, Product: "cad"}}
+	question := report.Question{Kind: "usage", GroupBy: "hour", Span: core.Span{From: from, Product: "cad"}}
 	answer, err := r.Source().Answer(question)
 	if err != nil || len(answer.Points) == 0 {
 		r.T.Fatalf("the usage report is %+v, %v; want some points", answer, err)
@@ -137,7 +137,7 @@ func (r Recorder) PutLyon(pool *fsmpb.Pool) {
 func NewCompany(t *testing.T) Recorder {
 	t.Helper()
 	files, _, err := audit.Open(
-		auditdir.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 20, TotalBytes: 1 << 30},
+		auditdir.Options{Dir: t.TempDir(), Node: "lyon", MaxFileBytes: 1 << 20, MaxTotalBytes: 1 << 30},
 	)
 	if err != nil {
 		t.Fatal(err)
@@ -182,12 +182,12 @@ func (r Recorder) RunWorkdays(days, lyonUsers, parisUsers int) {
 
 // Source returns the source from which a running node would make reports.
 func (r Recorder) Source() report.Source {
-	return r.sourceUpTo(r.Files.Last())
+	return r.sourceUpTo(r.Files.LastSeq())
 }
 
 func (r Recorder) sourceUpTo(lastEntry uint64) report.Source {
 	neverPause := func(int) error { return nil }
-	return report.Source{Path: r.Files.Dir, Last: lastEntry, Now: r.Now, Yield: neverPause}
+	return report.Source{Path: r.Files.Dir, LastSeq: lastEntry, Now: r.Now, OnProgress: neverPause}
 }
 
 // MustAnswer runs a report, and fails the test after an error.
