@@ -6,10 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -193,65 +191,6 @@ func (inst *Installation) Close() {
 // Serial returns the instance's serial number, for use with Client.Accounts and related methods.
 func (inst *Installation) Serial() uint64 { return inst.parsedKey.Serial }
 
-// currentDenial returns why a permit lets nobody log in right now, or "" if it is valid. Checking the clock also saves
-// the latest known time (the clock mark). A failure to save it is ignored, so that a full disk locks nobody out.
-func (inst *Installation) currentDenial(p *permit) signed.Denial {
-	now, err := inst.verifier.advanceClockMark(time.Time{})
-	if errors.Is(err, ErrClockTurnedBack) || errors.Is(err, ErrMarkUnreadable) {
-		return signed.DeniedClock
-	}
-	if denial := p.Denies(now); denial != "" {
-		return denial
-	}
-	activatedAsHeadcount := p.Reports
-	openedAsHeadcount := inst.countActive != nil
-	if activatedAsHeadcount != openedAsHeadcount {
-		return signed.DeniedNotActivated
-	}
-	return ""
-}
-
-// Purchase says whether the license is a trial, and has the vendor's custom values, such as the edition (rule I11).
-// It comes from the offline permit, and is empty while the nodes run licet 0.5.0 or earlier.
-func (inst *Installation) Purchase() (purchase signed.Purchase) {
-	if terms := inst.permit.Load().Terms; terms != nil {
-		purchase = terms.Purchase
-		purchase.Values = maps.Clone(terms.Values)
-	}
-	return purchase
-}
-
-// InstallationStatus is the license status that an application shows to its administrator.
-type InstallationStatus struct {
-	// Permit holds the user counts and dates. If nobody may log in right now, its Denial says why.
-	signed.Permit
-	// Text gives the status in sentences, most urgent first, such as "primary: 3 of 30 left."
-	Text []string
-	// Problem is the error of the last renewal, or nil if it succeeded.
-	Problem error
-}
-
-// Status returns the current license status without contacting the cluster.
-func (inst *Installation) Status() InstallationStatus {
-	p := inst.permit.Load()
-	s := InstallationStatus{Permit: *p.Permit, Problem: inst.lastRenewal.Load().err}
-	// Copy the maps and slices, so that the caller can't change the permit.
-	s.Areas = maps.Clone(s.Areas)
-	s.Denial = inst.currentDenial(p)
-	if s.Terms != nil {
-		s.Terms = &signed.PermitTerms{
-			Purchase: inst.Purchase(), Users: slices.Clone(s.Terms.Users),
-			Overdraft: maps.Clone(s.Terms.Overdraft), Contact: s.Terms.Contact,
-		}
-	}
-	if s.Problem != nil && s.Denial == "" {
-		until := s.Until.Format("2006-01-02 15:04 UTC")
-		s.Text = []string{"The license could not be renewed. Logins work until " + until + "."}
-	}
-	s.Text = append(s.Text, s.Messages(inst.verifier.Now())...)
-	return s
-}
-
 // RequestSeats asks the vendor for more seats in an area. The minimum is five (rule A7).
 func (inst *Installation) RequestSeats(
 	ctx context.Context, area string, seats uint64, note string,
@@ -264,69 +203,4 @@ func (inst *Installation) RequestSeats(
 func (inst *Installation) Requests(ctx context.Context) (*Answer[apiv1.LicenseRequestList], error) {
 	page := NumberPage{Limit: 1000} // one page is always enough
 	return inst.instanceClient().LicenseRequests(ctx, inst.parsedKey.Contract, page)
-}
-
-// setLicenseKey parses the license key that identifies the instance.
-func (inst *Installation) setLicenseKey(key string) (err error) {
-	if inst.givenLicenseKey, err = signed.Received(key, signed.LicenseKeyKind); err == nil {
-		inst.parsedKey, _, err = signed.ReadLicenseKey(inst.givenLicenseKey)
-	}
-	if err != nil {
-		return fmt.Errorf("license key: %w", err)
-	}
-	return nil
-}
-
-// fetchLicenseKey fetches the license key if a token is the only credential (rule I12). It drops a stored permit that
-// belongs to another instance.
-func (inst *Installation) fetchLicenseKey(ctx context.Context) error {
-	if !inst.hasOnlyToken {
-		return nil
-	}
-	self, err := inst.client.Principal(ctx)
-	if err != nil {
-		return err
-	}
-	readOnly := self.Value.Token != nil && self.Value.Token.ReadOnly
-	if self.Value.Instance == 0 || readOnly {
-		return &Error{
-			Code:   apiv1.CodeForbidden,
-			Detail: "The installation needs a token that has the role instance and isn't read-only.",
-			Next: "Ask your license administrator to run " +
-				"`licet token create NAME --role instance --instance INSTANCE --connection FILE`.",
-		}
-	}
-	current, err := inst.instanceClient().InstanceKey(ctx, self.Value.Instance)
-	if err != nil {
-		return err
-	}
-	previous := inst.parsedKey
-	if err := inst.setLicenseKey(current.Value.Key); err != nil {
-		inst.permit.Store(nil)
-		return err
-	}
-	sameInstance := previous != nil && previous.Serial == inst.Serial() && previous.Cluster == inst.parsedKey.Cluster
-	if !sameInstance {
-		inst.permit.Store(nil)
-	}
-	return nil
-}
-
-// newestLicenseKey returns the newest license key that the installation knows.
-func (inst *Installation) newestLicenseKey() string {
-	if p := inst.permit.Load(); p != nil {
-		return p.saved.NewestLicenseKey
-	}
-	return inst.givenLicenseKey
-}
-
-// instanceClient returns a client that may activate the instance and report its counts. The client has no vendor keys,
-// so it doesn't ask for signed responses. Only permits grant anything, and Installation verifies those itself.
-func (inst *Installation) instanceClient() *Client {
-	c := *inst.client
-	c.vendorKeys = nil
-	if !inst.hasOnlyToken {
-		c.token = inst.newestLicenseKey()
-	}
-	return &c
 }

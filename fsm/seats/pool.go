@@ -5,12 +5,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -36,100 +33,6 @@ const (
 	// MinMailedOffer is the shortest offer time for a pool that announces offers by e-mail.
 	MinMailedOffer = 600
 )
-
-// Pool grants seats of a contract's products to programs (rules P1 to P7). It is immutable.
-type Pool struct {
-	// Pool is the operator's definition, with defaults filled in and lists sorted.
-	*fsmpb.Pool
-	// ID is never reused.
-	ID     uint64
-	Active bool
-	// Ended is set once the end at valid_until has been applied (rules P3, D4).
-	Ended     bool
-	CreatedMs int64
-	// Deleting is true while the pool's last leases and tickets are being ended. The pool serves no
-	// requests, and is then removed.
-	Deleting bool
-	// Revision is the number of the audit row that last changed the definition. It only grows, even
-	// if the pool is deleted and created again.
-	Revision uint64
-	// Stock divides the pool's size among its contracts.
-	// It is nil for a pool with one contract and no units (rules U1, U2).
-	Stock *fsmpb.Stock
-	// Monitoring is nil unless the pool is monitored, which means that it mirrors another server (rule O1).
-	Monitoring *fsmpb.Watch
-	// Oversized is true while a following pool's size includes seats that are in use, but no longer granted.
-	Oversized bool
-	// privateGroups are the groups that the pool's customer has named, sorted (rule M3).
-	privateGroups []string
-	// lookup is derived from the definition when the pool is stored.
-	lookup poolLookup
-	store.Hashed
-}
-
-// Message returns the pool's record for snapshots and checksums.
-func (p *Pool) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindPool, p.Proto()
-}
-
-// Proto returns the pool as a protobuf record, which shares its memory.
-func (p *Pool) Proto() *fsmpb.PoolRecord {
-	return &fsmpb.PoolRecord{
-		Pool: p.Pool, Id: p.ID, Revision: p.Revision, CreatedMs: p.CreatedMs,
-		Active: p.Active, Ended: p.Ended, Deleting: p.Deleting,
-		Stock: p.Stock, Watch: p.Monitoring, PrivateGroups: p.privateGroups, Oversized: p.Oversized,
-	}
-}
-
-// Product returns the pool's product with this name, or nil.
-func (p *Pool) Product(name string) *fsmpb.PoolProduct {
-	for _, product := range p.Products {
-		if product.Name == name {
-			return product
-		}
-	}
-	return nil
-}
-
-// capOf returns how many seats of one of its products the pool's definition allows.
-func (p *Pool) capOf(x *fsmpb.PoolProduct) uint64 { return min(p.Size, cmp.Or(x.Cap, p.Size)) }
-
-// MaxInUse returns how many seats can be in use in the pool: its size, or the sum of its caps if that
-// is less (rule P2).
-func (p *Pool) MaxInUse() (n uint64) {
-	for _, product := range p.Products {
-		isUncapped := product.Cap == 0 || p.Monitoring != nil // the caps of a monitored pool don't count
-		if isUncapped {
-			return p.Size
-		}
-		n += product.Cap
-	}
-	return min(n, p.Size)
-}
-
-func reservationNamed(product *fsmpb.PoolProduct, name string) *fsmpb.Reservation {
-	for _, r := range product.GetReservations() {
-		if r.Name == name {
-			return r
-		}
-	}
-	return nil
-}
-
-// endsMs returns when the pool ends: at its own expiry or with contract c, whichever is earlier (rules C5, P3).
-func (p *Pool) endsMs(c *contracts.Contract) int64 {
-	if p.ValidUntilMs != 0 {
-		return min(p.ValidUntilMs, c.EndsMs())
-	}
-	return c.EndsMs()
-}
-
-// PoolHasEnded reports whether the pool is being deleted, or it or its contract has ended. It does not
-// wait for an Expire command.
-func (t *Tables) PoolHasEnded(p *Pool) bool {
-	c := t.LastContract(p)
-	return p.Ended || p.Deleting || c.HasEnded(t.Now) || t.Now.WallMs >= p.endsMs(c)
-}
 
 // putPool creates or changes a pool (rules P1 to P7).
 func (s *State) putPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
@@ -278,14 +181,6 @@ func (t *Tables) competingPoolsWithQueue(changed *Pool) (list []*Pool) {
 	return list
 }
 
-// countAndListID counts an id, and also lists it until the list has base.NamedAtOnce entries.
-func countAndListID(list *[]uint64, total *uint64, id uint64) {
-	*total++
-	if *total <= base.NamedAtOnce {
-		*list = append(*list, id)
-	}
-}
-
 // DropImpossibleTickets drops the tickets that the changed pool could never serve.
 func (s *State) DropImpossibleTickets(p *Pool, changed *fsmpb.PoolChanged) {
 	// Offers come on top of queue_limit, so a pool can have more than MaxQueue tickets. Earlier
@@ -306,62 +201,4 @@ func (s *State) DropImpossibleTickets(p *Pool, changed *fsmpb.PoolChanged) {
 		}
 	}
 	s.markInvitationsStale(p, nil)
-}
-
-// FindExcludedHolders lists the users who hold seats but could not check them out again. They keep those
-// seats until they check them in. It scans all leases of the pool, so only dry runs use it.
-func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
-	previousUser := ""
-	for _, l := range s.leasesByUser(p) {
-		product := p.Product(l.Product)
-		holder := s.HolderOf(p, l)
-		if l.IsExternal() || l.Standby() != nil {
-			continue
-		}
-		stillAllowed := product != nil &&
-			holder.ExcludedBy(p.Restriction) == "" && holder.ExcludedBy(product.Restriction) == ""
-		if stillAllowed {
-			continue
-		}
-		countAndListID(&changed.Leases, &changed.LeasesTotal, l.ID)
-		if l.User == previousUser {
-			continue
-		}
-		previousUser = l.User
-		changed.UsersTotal++
-		if changed.UsersTotal <= base.NamedAtOnce {
-			changed.Users = append(changed.Users, l.User)
-		}
-	}
-}
-
-func (s *State) poolResult(p *Pool, changed *fsmpb.PoolChanged) fsmpb.Result {
-	changed.Pool = p.Proto()
-	changed.Use = s.poolUseProto(p)
-	return &fsmpb.Outcome_Pool{Pool: changed}
-}
-
-// findPool looks up a pool by name. A pool that is being deleted is not found.
-func (t *Tables) findPool(name string) (*Pool, *fsmpb.Refusal) {
-	if p, ok := t.PoolTable.Get(name); ok && !p.Deleting {
-		return p, nil
-	}
-	// Validate the name first, because the refusal would record it.
-	if err := signed.CheckName("pool", name); err != nil {
-		return nil, refusals.BadInput(err)
-	}
-	return nil, refusals.New(refusals.PoolNotFound, "pool", name)
-}
-
-func (t *Tables) poolUseProto(p *Pool) *fsmpb.PoolUse {
-	total := t.UseOf(p)
-	out := &fsmpb.PoolUse{Used: total.InUse(), Offered: total.Offered, Waiting: total.Waiting}
-	for _, product := range p.Products {
-		counts := total.ofProduct(product.Name)
-		out.Products = append(out.Products, &fsmpb.ProductUse{
-			Name: product.Name, Used: counts.InUse(),
-			Offered: counts.Offered, Borrowed: counts.borrowed, Waiting: counts.Waiting,
-		})
-	}
-	return out
 }

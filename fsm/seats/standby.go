@@ -2,18 +2,12 @@ package seats
 
 import (
 	"cmp"
-	"errors"
-	"iter"
 	"slices"
 	"strings"
 
-	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -34,97 +28,35 @@ const (
 	standbyReleaseLeadMs = 60_000
 )
 
-// Standby returns nil unless the lease is a standby seat without a known user.
-func (l *Lease) Standby() *fsmpb.Standby {
-	if l.Details == nil {
-		return nil
+// PlanStandby returns the standby leases that a node should keep, and the seats that it should take. It finds them by
+// trying the changes out, so s must be a throwaway copy of the state.
+func (s *State) PlanStandby(node string) (keep []*Lease, take []*fsmpb.StandbySeat) {
+	site, _, _ := SplitHomeNodeName(node)
+	unusable := func(l *Lease) bool { return l.Standby().Abandoned || s.LeaseHasEnded(l) }
+	own := slices.DeleteFunc(s.StandbyAt(node), unusable)
+	// A seat stays only if the node could take it again now. To find out, release all of them, serve the waiting
+	// requests, and put back each lease for which a seat is still spare.
+	for _, l := range own {
+		s.EndLease(l, CauseReturned)
 	}
-	return l.Details.standby
-}
-
-// standbyLeases yields all standby leases, by pool and then by age.
-func (t *Tables) standbyLeases() iter.Seq[*Lease] {
-	return store.RowsBy(t.LeaseTable, t.standby, PoolKey{}, func(k PoolKey) (uint64, bool) { return k.ID, true })
-}
-
-// StandbyAt returns the standby leases of a node, by pool and then by age.
-func (t *Tables) StandbyAt(node string) []*Lease {
-	return slices.Collect(lists.Where(t.standbyLeases(), func(l *Lease) bool { return l.Standby().Node == node }))
-}
-
-// StandbyCount returns the number of standby leases.
-func (t *Tables) StandbyCount() int { return t.standby.Keys.Len() }
-
-// WantsStandby reports whether any pool is configured to have standby seats.
-func (t *Tables) WantsStandby() bool { return t.standbyPools.Keys.Len() > 0 }
-
-// StandbySeats counts a site's standby seats of a product. A seat is ready if its node still renews it and would
-// release it on request. The others are unconfirmed: they may have a user whom the node has not reported yet. granted
-// lists the ids of leases that the caller knows to have such a user, and these count as unconfirmed too.
-func (t *Tables) StandbySeats(p *Pool, product, site string, granted []uint64) (ready, unconfirmed uint64) {
-	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
-		if l.Product != product || l.Client != site {
-			continue
-		}
-		if t.isRecallable(l) && !slices.Contains(granted, l.ID) {
-			ready++
-		} else {
-			unconfirmed++
+	s.ServeQueues()
+	for _, l := range own {
+		r := s.requestForSpareSeat(site, l.Pool, l.Product)
+		recalled := l.Standby().RecalledMs != 0 // the cluster has asked for the seat back (rule S9)
+		if r != nil && !recalled && s.fitsWithoutOverdraft(r.pool, l.Product, l.Held) {
+			s.storeLease(r.pool, l)
+			keep = append(keep, l)
 		}
 	}
-	return ready, unconfirmed
-}
-
-// standbyChargedTo returns how many seats or units the standby leases of a pool charge to a line, which is one product
-// of a contract.
-func (t *Tables) standbyChargedTo(p *Pool, contract, line string) (n uint64) {
-	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
-		// A product that is priced in units is charged to the line that has the units.
-		chargedLine := cmp.Or(l.Held.Charge.GetUnits(), l.Product)
-		if chargedLine == line {
-			byContract := base.QuantitiesFromProto(p.ChargedTo(l.Held.Charge, l.Held.Count))
-			n += byContract.Get(contract)
+	// Take further seats until the site has enough, or none is spare.
+	for _, p := range s.poolsIn(s.standbyPools, site) {
+		for _, product := range p.Products {
+			for s.takeStandby(node, &fsmpb.StandbySeat{Pool: p.Name, Product: product.Name}) {
+				take = append(take, &fsmpb.StandbySeat{Pool: p.Name, Product: product.Name})
+			}
 		}
 	}
-	return n
-}
-
-func hasStandby(x *fsmpb.PoolProduct) bool { return len(x.GetStandby()) > 0 }
-
-// standbyFor returns how many standby seats of a product a site should have. x may be nil.
-func standbyFor(x *fsmpb.PoolProduct, site string) uint64 {
-	return base.QuantitiesFromProto(x.GetStandby()).Get(site)
-}
-
-// normaliseStandby sorts and validates a product's setting in place.
-func normaliseStandby(field string, product *fsmpb.PoolProduct) error {
-	product.Standby = slices.DeleteFunc(product.Standby, func(site *fsmpb.Quantity) bool { return site.GetN() == 0 })
-	slices.SortFunc(product.Standby, func(a, b *fsmpb.Quantity) int { return strings.Compare(a.Name, b.Name) })
-	err := plain.CheckRange(field+": number of sites", uint64(len(product.Standby)), 0, signed.MaxAreas)
-	for i, site := range product.Standby {
-		err = cmp.Or(err,
-			signed.CheckName(field, site.Name),
-			plain.CheckRange(field+"."+site.Name, site.N, 0, maxStandby),
-			plain.ErrorIf(i > 0 && product.Standby[i-1].Name == site.Name, "%s: %s appears twice", field, site.Name))
-	}
-	return err
-}
-
-// standbyRefusal refuses a change to a pool in which a hosted customer raises a number of standby seats. All customers
-// of the cluster share maxStandby, so one of them could use it up. old is nil for a new pool.
-func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
-	if s.Command.GetCustomer() == "" {
-		return nil
-	}
-	for _, product := range next.Products {
-		raised := func(q *fsmpb.Quantity) bool {
-			return old == nil || q.N > standbyFor(old.Product(product.Name), q.Name)
-		}
-		if slices.ContainsFunc(product.Standby, raised) {
-			return refusals.BadInput(errors.New("standby: only the operator of the license server can set this"))
-		}
-	}
-	return nil
+	return keep, take
 }
 
 // KeepStandby updates the standby seats of the node that sends it. It ends the leases in cmd.Release, and renews or
@@ -213,99 +145,4 @@ func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
 	s.addHomeNode(r.pool, l)
 	s.storeLease(r.pool, l)
 	return true
-}
-
-// requestForSpareSeat looks for a purchased seat that nobody has reserved or is waiting for, and returns a checkout
-// request that is ready to take it. It returns nil if there is no such seat, or if the site needs no further standby
-// seat.
-func (t *Tables) requestForSpareSeat(site, pool, product string) *Request {
-	p := t.PoolDefinition(pool)
-	// Without a partition grace period (RideOut), an isolated node could not keep the lease alive.
-	if p == nil || p.RideOut == 0 || t.expectsMoves(p) {
-		return nil
-	}
-	existing, _ := t.standbyCounts.Get(standbyKey(pool, product, site))
-	r, _ := t.anonymousRequest(p, product)
-	if r == nil || r.model != signed.Floating || existing >= standbyFor(r.product, site) {
-		return nil
-	}
-	// The seat's future user is unknown, so prefer a contract that serves the most demanding program: one that was
-	// released today and needs a signed proof of its seat.
-	r.Ask.ReleasedMs = t.Now.WallMs
-	r.Ask.Proof = true
-	if t.findSpareSeat(r, p, product) {
-		return r
-	}
-	// Otherwise any contract will do.
-	r.Ask.ReleasedMs = 0
-	r.Ask.Proof = false
-	if t.findSpareSeat(r, p, product) {
-		return r
-	}
-	return nil
-}
-
-// findSpareSeat stores a free seat in r.seats. It reports whether there is one that no ticket is waiting for, and that
-// needs no overdraft.
-func (t *Tables) findSpareSeat(r *Request, p *Pool, product string) bool {
-	if shortage := r.findSeats(nil); shortage != nil {
-		return false
-	}
-	if refusal := r.yieldToQueue(); refusal != nil {
-		return false
-	}
-	return t.fitsWithoutOverdraft(p, product, r.seats)
-}
-
-func standbyKey(pool, product, site string) string { return pool + "\x00" + product + "\x00" + site }
-
-// expectsMoves reports whether one of a pool's contracts is about to end, so that its leases will need free seats in
-// the pool's other contracts (rule U1).
-func (t *Tables) expectsMoves(p *Pool) bool {
-	return len(p.MoreContracts) > 0 && slices.ContainsFunc(t.ContractsOfPool(p), func(c *contracts.Contract) bool {
-		return !c.Ended && c.EndsMs() < t.Now.WallMs+standbyReleaseLeadMs
-	})
-}
-
-// fitsWithoutOverdraft reports whether the seats in held fit into what their contracts have left, without an overdraft.
-// The seats must not be counted as in use yet.
-func (t *Tables) fitsWithoutOverdraft(p *Pool, product string, held SeatCount) bool {
-	for _, part := range p.ChargedTo(held.Charge, held.Count) {
-		supply := t.newSource(p, t.ContractNamed(part.Name), product, held.Charge.GetCost())
-		if supply.free[boughtTier] < part.N {
-			return false
-		}
-	}
-	return true
-}
-
-// PlanStandby returns the standby leases that a node should keep, and the seats that it should take. It finds them by
-// trying the changes out, so s must be a throwaway copy of the state.
-func (s *State) PlanStandby(node string) (keep []*Lease, take []*fsmpb.StandbySeat) {
-	site, _, _ := SplitHomeNodeName(node)
-	unusable := func(l *Lease) bool { return l.Standby().Abandoned || s.LeaseHasEnded(l) }
-	own := slices.DeleteFunc(s.StandbyAt(node), unusable)
-	// A seat stays only if the node could take it again now. To find out, release all of them, serve the waiting
-	// requests, and put back each lease for which a seat is still spare.
-	for _, l := range own {
-		s.EndLease(l, CauseReturned)
-	}
-	s.ServeQueues()
-	for _, l := range own {
-		r := s.requestForSpareSeat(site, l.Pool, l.Product)
-		recalled := l.Standby().RecalledMs != 0 // the cluster has asked for the seat back (rule S9)
-		if r != nil && !recalled && s.fitsWithoutOverdraft(r.pool, l.Product, l.Held) {
-			s.storeLease(r.pool, l)
-			keep = append(keep, l)
-		}
-	}
-	// Take further seats until the site has enough, or none is spare.
-	for _, p := range s.poolsIn(s.standbyPools, site) {
-		for _, product := range p.Products {
-			for s.takeStandby(node, &fsmpb.StandbySeat{Pool: p.Name, Product: product.Name}) {
-				take = append(take, &fsmpb.StandbySeat{Pool: p.Name, Product: product.Name})
-			}
-		}
-	}
-	return keep, take
 }

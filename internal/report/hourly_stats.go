@@ -2,10 +2,7 @@ package report
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -18,8 +15,6 @@ import (
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/audit/fold"
-	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/stats"
 )
@@ -119,111 +114,6 @@ func (h *HourlyStats) catchUp(source Source, view *fsm.View) error {
 	return h.readNewEntries(source, view)
 }
 
-// newestSetbackSeq returns the number of the audit entry at which the cluster's clock was last set back, or 0.
-func newestSetbackSeq(list base.ClockSetbacks) uint64 {
-	if len(list) == 0 {
-		return 0
-	}
-	return list[len(list)-1].Row
-}
-
-// startRun continues where the files end. It leaves h.run nil if it has to wait for audit entries or for a snapshot.
-func (h *HourlyStats) startRun(source Source) error {
-	h.run = nil
-	h.todayUnsaved = false
-	h.setbackSeq = newestSetbackSeq(source.ClockSetbacks)
-	h.lastCountedSeq.Store(0)
-	if err := h.loadNewestDay(source.ClockSetbacks); err != nil {
-		return err
-	}
-	// Begin a little earlier, so that a report of the last hour finds its changes in memory.
-	storedUntil := h.today.To
-	run := &reportRun{source: source}
-	if err := run.seek(storedUntil.Add(-2 * time.Hour)); core.IsNoEntries(err) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	hasSnapshot := run.pendingSnapshot != nil
-	startsAtFirstEntry := run.startAfterSeq == 0
-	if !hasSnapshot && !startsAtFirstEntry {
-		// The oldest entries are gone, so only a snapshot can say which seats were in use.
-		h.neededSnapshotSeq.Store(run.startAfterSeq)
-		return nil
-	}
-	coversWholeHistory := !hasSnapshot
-	h.recent = stats.NewRecentChanges(run.From, coversWholeHistory)
-	if hasSnapshot {
-		// Single changes are known only from just after the snapshot.
-		h.recent.From = calc.TimeFromMs(run.pendingSnapshot.WallMs).Add(time.Millisecond)
-	}
-	if hasStoredDays := !storedUntil.IsZero(); hasStoredDays {
-		// Remarks tell a report's reader about missing data. Those from seek don't apply, because the files cover the
-		// time up to storedUntil. Only a gap after that time needs one.
-		run.remarks = nil
-		if run.From.After(storedUntil) && !startsAtFirstEntry {
-			run.addGapf(storedUntil, run.From,
-				"this node has no rows from %s to %s; the report leaves that time out. Another node may have them",
-				calc.FormatTime(storedUntil), calc.FormatTime(run.From))
-		}
-	}
-	h.attachRun(run, storedUntil)
-	return run.loadDueSnapshot(run.startAfterSeq)
-}
-
-// attachRun makes run the source of the statistics for the time after storedUntil.
-func (h *HourlyStats) attachRun(run *reportRun, storedUntil time.Time) {
-	h.aggregator = &stats.Aggregator{
-		Span:      core.Span{From: storedUntil},
-		Levels:    stats.AllLevels,
-		VisitHour: h.addHour,
-		AfterHour: h.finishHour,
-	}
-	run.ledger = events.NewLedger(func(event *events.Event) {
-		if change, ok := stats.ChangeOf(event); ok {
-			h.advance(event.At)
-			h.aggregator.AddChange(&change)
-			h.recent.Add(&change)
-		}
-	})
-	h.run = run
-	run.ledger.OutcomeCache = h.Outcomes
-	h.lastCountedSeq.Store(run.startAfterSeq)
-}
-
-// loadNewestDay reads the newest day's file. It first removes the hours that a clock setback has made wrong.
-func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
-	h.today = new(stats.DayWriter)
-	// Remove the temporary files of a crash. It does no harm if they can't be listed.
-	unfinished, _ := filepath.Glob(filepath.Join(h.dir, stats.Directory, ".*"))
-	for _, path := range unfinished {
-		if err := os.Remove(path); err != nil {
-			return err
-		}
-	}
-	allSeries := func(*stats.Label) bool { return true }
-	for _, date := range slices.Backward(stats.StoredDays(h.dir)) {
-		stored, err := h.readDay(h.dir, date, stats.AllLevels, nil, allSeries)
-		if err != nil {
-			continue // the day is counted again if its audit entries are still there
-		}
-		// If the clock was set back after the file was written, the file is valid only up to the time that was set.
-		end := calc.TimeFromMs(setbacks.CorrectedMs(stored.LastSetbackSeq, stored.To.UnixMilli())).Truncate(time.Hour)
-		if !end.After(stored.From) { // none of the day's hours is valid
-			if err := os.Remove(stats.DayPath(h.dir, date)); err != nil {
-				return err
-			}
-			continue
-		}
-		stored.VisitHours(stored.From, end, h.today.Add)
-		h.today.DayHeader = stored.DayHeader
-		h.today.To = end
-		h.todayUnsaved = !end.Equal(stored.To)
-		break
-	}
-	return h.saveToday()
-}
-
 // readNewEntries processes the new audit entries. It stops before an audit entry that needs a seat snapshot which
 // doesn't exist yet.
 func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
@@ -271,61 +161,6 @@ func (h *HourlyStats) advance(to time.Time) {
 	h.aggregator.SkipSilence(to, maxSilence)
 	h.aggregator.AdvanceTo(to.UnixMilli())
 	h.recent.LastEntryAt = calc.Later(h.recent.LastEntryAt, to)
-}
-
-// addHour puts an hour into its day.
-func (h *HourlyStats) addHour(hour *stats.Hour) {
-	h.switchDay(hour.From.Truncate(time.Hour))
-	h.today.Add(hour)
-}
-
-// switchDay begins a new day if the hour is not in the current one.
-func (h *HourlyStats) switchDay(hour time.Time) {
-	if !hour.Truncate(calc.Day).Equal(h.today.From.Truncate(calc.Day)) {
-		// The aggregator calls this function, so an error is stored there for readNewEntries to find.
-		h.aggregator.Err = cmp.Or(h.aggregator.Err, h.saveToday())
-		h.today = &stats.DayWriter{DayHeader: stats.DayHeader{From: calc.Later(hour, h.run.From)}}
-	}
-}
-
-// finishHour notes that an hour is complete, and forgets what is no longer recent.
-func (h *HourlyStats) finishHour(end time.Time) error {
-	h.switchDay(end.Add(-time.Hour))
-	h.today.To = end
-	h.todayUnsaved = true
-	h.copyRemarksToDay(end)
-	recentFrom := end.Add(-stats.RecentPeriod)
-	h.recent.CollapseBefore(recentFrom)
-	h.run.remarks = slices.DeleteFunc(h.run.remarks, func(r core.Remark) bool { return r.To.Before(recentFrom) })
-	h.run.gaps = nil
-	h.run.ledger.ForgetDeletedPools()
-	const percentDone = 0 // Update's pauseOrStop function ignores the progress
-	return cmp.Or(h.aggregator.Err, h.run.source.OnProgress(percentDone))
-}
-
-// copyRemarksToDay adds the run's remarks about the current day up to end, unless the day has them already.
-func (h *HourlyStats) copyRemarksToDay(end time.Time) {
-	for _, remark := range h.run.remarks {
-		sameText := func(other core.Remark) bool { return remark.Text == other.Text }
-		if remark.Overlaps(h.today.From, end) && !slices.ContainsFunc(h.today.Remarks, sameText) {
-			h.today.Remarks = append(h.today.Remarks, remark)
-		}
-	}
-}
-
-// saveToday writes the current day if it has changed, and deletes the days beyond MaxDays.
-func (h *HourlyStats) saveToday() error {
-	if !h.todayUnsaved {
-		return nil
-	}
-	h.today.LastSetbackSeq = h.setbackSeq
-	h.todayUnsaved = false
-	err := h.today.Write(h.dir)
-	days := stats.StoredDays(h.dir)
-	for _, date := range days[:max(0, len(days)-MaxDays)] {
-		err = errors.Join(err, os.Remove(stats.DayPath(h.dir, date)))
-	}
-	return err
 }
 
 // recentChangesOf returns the recent changes of one pool, or of all if pool is empty, at least up to the source's last

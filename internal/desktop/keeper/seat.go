@@ -3,10 +3,6 @@ package keeper
 import (
 	"context"
 	"errors"
-	"maps"
-	"math/rand/v2"
-	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -58,29 +54,6 @@ type keeper struct {
 	lastActivity time.Time
 }
 
-// reportState tells the application of a new state.
-func (k *keeper) reportState(state func() line) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.buildStateLine = state
-	k.out.send(state())
-}
-
-func (k *keeper) repeatState() {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.buildStateLine != nil {
-		k.out.send(k.buildStateLine())
-	}
-}
-
-func (k *keeper) requestRetry() {
-	select {
-	case k.retryRequested <- struct{}{}:
-	default:
-	}
-}
-
 // heldSeat is a seat together with the client and the background work that must be stopped with it.
 type heldSeat struct {
 	*desktop.Seat
@@ -125,150 +98,6 @@ func (k *keeper) keepSeat(ctx context.Context) error {
 		}
 	}
 	return err
-}
-
-// replaceBorrow gets a seat after a borrow has ended. Unlike regainSeat, it reports no loss if it succeeds quickly.
-func (k *keeper) replaceBorrow(ctx context.Context, old *heldSeat, cause error) (*heldSeat, error) {
-	if errors.Is(cause, desktop.ErrReturned) {
-		k.wantsActivation = false // the user has returned the seat, so don't borrow it again
-	}
-	cause = desktop.BorrowEndedError(cause)
-	reported := make(chan struct{})
-	reportTimer := time.AfterFunc(lossReportDelay, func() {
-		defer close(reported)
-		const willRetry = true
-		k.reportLost(cause, willRetry)
-	})
-	old.release(ctx)
-	r := k.nextRequest()
-	r.Checkout.Queue = false
-	h, err := k.acquireSeat(ctx, r, old)
-	if !reportTimer.Stop() {
-		<-reported // the loss is being reported, and that line must precede the next state
-	}
-	if err != nil {
-		return k.regainSeat(ctx, old, cause)
-	}
-	return h, nil
-}
-
-// acquireSeat tries three sources in turn: a seat that is borrowed on this computer, the lease of the lost seat old,
-// and a new checkout. In the first attempt, old is empty.
-func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSeat) (*heldSeat, error) {
-	// A borrowed seat works without a connection, so this error only rules out the other two sources.
-	c, err := k.connect()
-	seat, borrowErr := k.requireSameResources(k.store.HoldOffline(ctx, r))
-	if seat == nil && err == nil && old.leaseMayStillExist {
-		seat, err = k.resumeLease(ctx, c, old)
-	}
-	if old.leaseForgotten {
-		// Ask for the shared resources, such as test rigs, that the application was using.
-		r.Checkout.Replaces = replacesForSameResources(old.Lease())
-	}
-	if seat == nil && err == nil {
-		// The checkout's error already explains why a borrow is unusable.
-		seat, err = k.checkout(ctx, c, r)
-		borrowErr = nil
-	}
-	if seat != nil {
-		return k.newHeldSeat(seat, c), nil
-	}
-	if c != nil {
-		c.Close()
-	}
-	return nil, desktop.AddBorrowProblem(err, borrowErr)
-}
-
-// resumeLease renews a lost lease, because checking it in and out again would give the seat to the queue. It records in
-// old what it learns about the lease. It returns neither a seat nor an error if a new checkout is worth trying.
-func (k *keeper) resumeLease(ctx context.Context, c *client.Client, old *heldSeat) (*desktop.Seat, error) {
-	resumed, err := c.Resume(ctx, k.Checkout, old.Lease())
-	old.leaseForgotten = client.IsForgotten(err)
-	// Only a lease that was ended or forgotten is certainly gone. Even a rejected token may be temporary, because a
-	// node that has just started knows no tokens yet.
-	old.leaseMayStillExist = err != nil && !endedOnPurpose(err) && !old.leaseForgotten
-	if !old.leaseMayStillExist {
-		old.tracker.Stop(nil)
-	}
-	switch {
-	case err == nil:
-		return &desktop.Seat{Seat: resumed, CheckoutClient: c}, nil
-	case desktop.IsUnanswered(err) || k.resourcesRevoked(err):
-		return nil, err
-	}
-	return nil, nil
-}
-
-func (k *keeper) newHeldSeat(seat *desktop.Seat, c *client.Client) *heldSeat {
-	h := &heldSeat{Seat: seat, client: c, tracker: k.store.Track(seat, k.Request)}
-	if k.wantsActivation {
-		h.stopExtending = k.store.StartExtending(seat, k.Request, k.newClient)
-	}
-	return h
-}
-
-func (k *keeper) reportTicket(t apiv1.Ticket) {
-	if t.State != apiv1.TicketStateWaiting {
-		return
-	}
-	l := line{"waiting", "position", formatNumber(t.Position), "ahead", formatNumber(t.Ahead)}
-	if t.EstimatedWait != 0 {
-		l = append(l, "estimate", formatNumber(t.EstimatedWait))
-	}
-	k.reportState(func() line { return l })
-}
-
-// reportBorrowBusy reports that the user's other programs occupy the borrowed seat. To the application, this looks like
-// being first in a queue.
-func (k *keeper) reportBorrowBusy() {
-	k.reportTicket(apiv1.Ticket{State: apiv1.TicketStateWaiting, Position: 1})
-}
-
-func (k *keeper) reportLost(cause error, retry bool) {
-	retryFlag := "0"
-	if retry {
-		retryFlag = "1"
-	}
-	l := append(errorLine("lost", cause), "retry", retryFlag)
-	k.reportState(func() line { return l })
-}
-
-func (k *keeper) reportHeld(h *heldSeat) {
-	k.reportState(func() line { return k.withResources(h.heldLine()) })
-}
-
-// deadline returns how long the application may rely on the seat, and until when on the wall clock.
-func (h *heldSeat) deadline() (time.Duration, time.Time) {
-	// Read the wall clock before the time left. If the computer is suspended in between, the deadline is then too
-	// early, which is safe.
-	now := time.Now().Round(0) // without the monotonic reading
-	left := h.Left()
-	if h.Lease().Borrow {
-		// Advance the deadline in steps, so that the application doesn't get a new one at every poll.
-		const step = maxBorrowDeadline / 3
-		latest := now.Truncate(step).Add(maxBorrowDeadline)
-		left = min(left, latest.Sub(now))
-	}
-	return left, now.Add(left)
-}
-
-func (h *heldSeat) heldLine() line {
-	left, until := h.deadline()
-	l := line{
-		"held",
-		"for", strconv.FormatInt(left.Milliseconds(), 10),
-		"until", strconv.FormatInt(until.UnixMilli(), 10),
-	}
-	l = append(l, leaseFields(h.Lease())...)
-	if end := h.CutUntil(); !end.IsZero() {
-		// During a network partition, this field has the end of the grace period.
-		l = append(l, "cut_until", end.UTC().Format(time.RFC3339))
-	}
-	values := h.Values()
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		l = append(l, "value."+name, values[name])
-	}
-	return l
 }
 
 // watchSeat passes each new deadline on, until the seat is lost or ctx ends. It returns the reason.
@@ -324,83 +153,6 @@ func (h *heldSeat) release(ctx context.Context) {
 	if h.client != nil {
 		h.client.Close()
 	}
-}
-
-// regainSeat reports a loss and gets a seat again. It fails only when ctx ends. It normally retries by itself,
-// with growing pauses. After a final loss, such as a revocation, it tries only when the application asks.
-func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*heldSeat, error) {
-	lossIsFinal := endedOnPurpose(cause) || k.resourcesGone(cause)
-	retry := old.Lease().Borrow || !lossIsFinal
-	if k.releasesAtLoss(old) {
-		old.release(ctx)
-	}
-	// A failed attempt is reported only if its error code differs from reportedCode.
-	const reportAgain apiv1.Code = ""
-	reportedCode := reportAgain
-	for pause := time.Duration(0); ; pause = min(2*pause+time.Second, maxRetryPause) {
-		pause = old.limitRetryPause(pause)
-		retryDue := retryTimer(retry, pause)
-		if code := client.CodeOf(cause); code != reportedCode && ctx.Err() == nil {
-			k.reportLost(cause, retry)
-			reportedCode = code
-		}
-		select {
-		case <-retryDue:
-		case <-k.retryRequested:
-			reportedCode = reportAgain // the application expects a reply, even if the error stays the same
-		case <-ctx.Done():
-			old.release(context.WithoutCancel(ctx))
-			return nil, ctx.Err()
-		}
-		h, err := k.acquireSeat(ctx, k.nextRequest(), old)
-		if err == nil {
-			go old.release(ctx)
-			return h, nil
-		}
-		cause = err
-		if k.resourcesGone(cause) {
-			retry = false
-			reportedCode = reportAgain // the application must learn that the retries have stopped
-		}
-		if k.isWaiting() {
-			reportedCode = reportAgain // the application must learn that it is no longer in the queue
-		}
-		if client.CodeOf(err) == client.CodeUnreachable {
-			pause = 0 // the client has paused between its own attempts
-		}
-	}
-}
-
-// limitRetryPause shortens the pause between attempts while the lost lease may still exist. After an outage, the
-// cluster keeps the lease for only part of a TTL, and an attempt must fall within that time.
-func (h *heldSeat) limitRetryPause(pause time.Duration) time.Duration {
-	if !h.leaseMayStillExist {
-		return pause
-	}
-	const attemptsPerTTL = 6
-	return min(pause, time.Duration(h.Lease().TTL)*time.Second/attemptsPerTTL)
-}
-
-// releasesAtLoss reports whether a lost lease is returned at once. A lease of shared resources stays
-// until the application closes its seat, or has the resources again.
-func (k *keeper) releasesAtLoss(old *heldSeat) bool {
-	return !old.leaseMayStillExist && !k.hasResources()
-}
-
-// retryTimer fires within the pause, or never if there is no retry. The time is random, so that
-// desktops that lost their seats together don't come back together.
-func retryTimer(retry bool, pause time.Duration) <-chan time.Time {
-	if !retry {
-		return nil
-	}
-	return time.After(pause/2 + rand.N(pause/2+1)) //nolint:gosec // G404: it is no secret.
-}
-
-// isWaiting reports whether the last state sent to the application was "waiting".
-func (k *keeper) isWaiting() bool {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.buildStateLine().verb() == "waiting"
 }
 
 // endedOnPurpose reports whether the cluster ended a lease that was renewed in time. To take the

@@ -16,54 +16,21 @@ var (
 	daemonState    = lazy.Regexp(`^(\S+): (UP\b|The desired vendor)`)
 )
 
-// daemonList is the host and the vendor daemons under which FlexNet lists the next features.
-type daemonList struct {
-	host    string
-	daemons []string
-	// followedByFeature is true once a feature has followed the list, so that the next daemon starts a new list.
-	followedByFeature bool
-}
-
-// parseDaemonLine updates the list if a line is a heading or gives the state of a daemon. It ignores other lines.
-func (d *daemonList) parseDaemonLine(line string) {
-	if m := daemonsHeading().FindStringSubmatch(line); m != nil {
-		*d = daemonList{host: strings.ToLower(m[1])}
-	} else if strings.HasPrefix(line, "License server status") {
-		*d = daemonList{}
-	} else if m := daemonState().FindStringSubmatch(line); m != nil {
-		if d.followedByFeature {
-			*d = daemonList{host: d.host}
+// status merges the parsed entries, and divides them into usable and skipped features.
+func (p *parser) status() Status {
+	status := Status{SomeServerDown: p.earlierServerDown || p.isDown()}
+	for _, e := range p.mergeFeatures() {
+		if e.skipReason != "" {
+			status.Skipped = append(status.Skipped, Skipped{e.FullName(), e.skipReason, e.unreadable()})
+			continue
 		}
-		if m[2] == "UP" {
-			d.daemons = append(d.daemons, m[1])
-		}
+		e.Issued = min(e.Issued, maxSeats)
+		e.InUse = min(e.InUse, maxSeats)
+		e.Reserved = min(e.Reserved, maxSeats)
+		p.applyExpiries(e)
+		status.Features = append(status.Features, e.Feature)
 	}
-}
-
-// unreadable reports whether the entry is skipped because its counts are unknown. Uncounted features and repeated
-// entries are skipped too, but no seats are missed without them.
-func (e *parsedFeature) unreadable() bool {
-	return e.skipReason != "" && e.skipReason != reasonUncounted && e.skipReason != reasonRepeated
-}
-
-// ofOtherDaemon reports whether two entries are known to come from different vendor daemons.
-func (e *parsedFeature) ofOtherDaemon(other *parsedFeature) bool {
-	return len(e.Daemons) == 1 && len(other.Daemons) == 1 && e.Daemons[0] != other.Daemons[0]
-}
-
-// add adds another server's seats of the same feature. If that server's entry is unreadable, the sum is skipped too.
-func (e *parsedFeature) add(other *parsedFeature) {
-	if other.unreadable() {
-		e.skipReason = other.skipReason
-	}
-	e.Issued += other.Issued
-	e.InUse += other.InUse
-	e.Reserved += other.Reserved
-	e.Queued += other.Queued
-	e.Holders = append(e.Holders, other.Holders...)
-	for day, seats := range other.SeatsByLastDay {
-		e.addExpiry(day, seats)
-	}
+	return status
 }
 
 // mergeFeatures adds up the entries that several servers have for one feature. The first entry of a name is kept
@@ -112,21 +79,54 @@ func (p *parser) mergeFeatures() (list []*parsedFeature) {
 	return list
 }
 
-// status merges the parsed entries, and divides them into usable and skipped features.
-func (p *parser) status() Status {
-	status := Status{SomeServerDown: p.earlierServerDown || p.isDown()}
-	for _, e := range p.mergeFeatures() {
-		if e.skipReason != "" {
-			status.Skipped = append(status.Skipped, Skipped{e.FullName(), e.skipReason, e.unreadable()})
-			continue
+// daemonList is the host and the vendor daemons under which FlexNet lists the next features.
+type daemonList struct {
+	host    string
+	daemons []string
+	// followedByFeature is true once a feature has followed the list, so that the next daemon starts a new list.
+	followedByFeature bool
+}
+
+// parseDaemonLine updates the list if a line is a heading or gives the state of a daemon. It ignores other lines.
+func (d *daemonList) parseDaemonLine(line string) {
+	if m := daemonsHeading().FindStringSubmatch(line); m != nil {
+		*d = daemonList{host: strings.ToLower(m[1])}
+	} else if strings.HasPrefix(line, "License server status") {
+		*d = daemonList{}
+	} else if m := daemonState().FindStringSubmatch(line); m != nil {
+		if d.followedByFeature {
+			*d = daemonList{host: d.host}
 		}
-		e.Issued = min(e.Issued, maxSeats)
-		e.InUse = min(e.InUse, maxSeats)
-		e.Reserved = min(e.Reserved, maxSeats)
-		p.applyExpiries(e)
-		status.Features = append(status.Features, e.Feature)
+		if m[2] == "UP" {
+			d.daemons = append(d.daemons, m[1])
+		}
 	}
-	return status
+}
+
+// unreadable reports whether the entry is skipped because its counts are unknown. Uncounted features and repeated
+// entries are skipped too, but no seats are missed without them.
+func (e *parsedFeature) unreadable() bool {
+	return e.skipReason != "" && e.skipReason != reasonUncounted && e.skipReason != reasonRepeated
+}
+
+// ofOtherDaemon reports whether two entries are known to come from different vendor daemons.
+func (e *parsedFeature) ofOtherDaemon(other *parsedFeature) bool {
+	return len(e.Daemons) == 1 && len(other.Daemons) == 1 && e.Daemons[0] != other.Daemons[0]
+}
+
+// add adds another server's seats of the same feature. If that server's entry is unreadable, the sum is skipped too.
+func (e *parsedFeature) add(other *parsedFeature) {
+	if other.unreadable() {
+		e.skipReason = other.skipReason
+	}
+	e.Issued += other.Issued
+	e.InUse += other.InUse
+	e.Reserved += other.Reserved
+	e.Queued += other.Queued
+	e.Holders = append(e.Holders, other.Holders...)
+	for day, seats := range other.SeatsByLastDay {
+		e.addExpiry(day, seats)
+	}
 }
 
 // FullName returns the feature's name, or "daemon.name" if another daemon has a feature of the same name.

@@ -14,38 +14,6 @@ import (
 // Demand that has changed by these factors, in either direction, lowers the certainty to medium and to low.
 const moderateChangeFactor, largeChangeFactor = 1.1, 1.5
 
-// measureDemandTrend returns the trend of all pools together, over the whole days for which every pool's demand is
-// known. If a pool has lately denied all requests, measureDemandTrend leaves out that time, and adds a reason that says
-// so.
-func (b *builder) measureDemandTrend() (sum stats.Trend, days int) {
-	var pools [][]stats.Point
-	days = b.Days
-	for _, pool := range b.PoolUsages {
-		from := pool.statisticsFrom
-		until := b.until
-		deniesAllLately := pool.Peak > 0 && pool.lastDenied.Sub(pool.lastUsed) > calc.Week
-		if deniesAllLately {
-			until = pool.lastUsed
-			b.addReasonf(MediumCertainty, "All requests for %s after %s were denied.",
-				pool.displayName(), until.Format(time.DateOnly))
-		}
-		if pool.wasSimulated() && pool.ShortageDenials > 0 {
-			// The demand of denied users is known only for the simulated period.
-			from = calc.Later(from, pool.Simulation.From)
-		}
-		unknown := func(p stats.Point) bool { return p.From.Before(from) || p.From.Add(calc.Day).After(until) }
-		known := slices.DeleteFunc(pool.dailyDemand(), unknown)
-		pools = append(pools, known)
-		days = min(days, len(known))
-	}
-	if days >= stats.MinTrendDays {
-		for _, known := range pools {
-			sum = sum.Plus(stats.TrendOf(known[len(known)-days:]))
-		}
-	}
-	return sum, days
-}
-
 // explainTrend says how demand has changed, and what that means for the recommended seats.
 func (b *builder) explainTrend() {
 	growth, days := b.measureDemandTrend()
@@ -78,6 +46,38 @@ func (b *builder) explainTrend() {
 	if days >= 2*stats.MinTrendDays {
 		b.explainFutureGrowth(growth, days, certainty)
 	}
+}
+
+// measureDemandTrend returns the trend of all pools together, over the whole days for which every pool's demand is
+// known. If a pool has lately denied all requests, measureDemandTrend leaves out that time, and adds a reason that says
+// so.
+func (b *builder) measureDemandTrend() (sum stats.Trend, days int) {
+	var pools [][]stats.Point
+	days = b.Days
+	for _, pool := range b.PoolUsages {
+		from := pool.statisticsFrom
+		until := b.until
+		deniesAllLately := pool.Peak > 0 && pool.lastDenied.Sub(pool.lastUsed) > calc.Week
+		if deniesAllLately {
+			until = pool.lastUsed
+			b.addReasonf(MediumCertainty, "All requests for %s after %s were denied.",
+				pool.displayName(), until.Format(time.DateOnly))
+		}
+		if pool.wasSimulated() && pool.ShortageDenials > 0 {
+			// The demand of denied users is known only for the simulated period.
+			from = calc.Later(from, pool.Simulation.From)
+		}
+		unknown := func(p stats.Point) bool { return p.From.Before(from) || p.From.Add(calc.Day).After(until) }
+		known := slices.DeleteFunc(pool.dailyDemand(), unknown)
+		pools = append(pools, known)
+		days = min(days, len(known))
+	}
+	if days >= stats.MinTrendDays {
+		for _, known := range pools {
+			sum = sum.Plus(stats.TrendOf(known[len(known)-days:]))
+		}
+	}
+	return sum, days
 }
 
 // explainFutureGrowth says how many more seats will be needed if demand keeps growing as it has for the given days.

@@ -1,0 +1,70 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/trail"
+)
+
+// decideWithAuditDetails calls decide, and adds to the outcome the details that the audit trail keeps of such a
+// command. Earlier rules keep none.
+func (s *State) decideWithAuditDetails(o *fsmpb.Outcome, c *fsmpb.Command, body *fsmpb.Body) {
+	switch {
+	case !s.Follows(rules.OutcomesTellMore):
+		s.decide(o, body)
+	case isHeartbeat(body):
+		s.decideHeartbeat(o, body)
+	default:
+		bodyLost := len(c.Body) > trail.MaxKeptBody
+		s.decideAndRecordChanges(o, body, bodyLost)
+	}
+}
+
+// decideAndRecordChanges decides a command, and adds what it changed to its outcome. It refuses the command if the
+// object to change is no longer at the revision that the caller expects (rule E4). bodyLost says that the body is too
+// long for the audit trail.
+func (s *State) decideAndRecordChanges(o *fsmpb.Outcome, body *fsmpb.Body, bodyLost bool) {
+	o.Rules = s.Meta.Rules
+	s.seats().Recorder = seats.ChangeRecorder{Outcome: o, CommandTooLong: bodyLost}
+	before := s.editableValues(body, beforeCommand)
+	if expected := s.Command.GetExpected(); expected != 0 {
+		o.Refusal = s.OutdatedRefusal(body, expected) // nil if the object is still at that revision
+	}
+	if o.Refusal == nil {
+		s.decide(o, body)
+	}
+	s.seats().Recorder = seats.ChangeRecorder{}
+	if before != nil && o.Refusal == nil {
+		o.Before, o.After = store.Difference(before, s.editableValues(body, afterCommand))
+	}
+}
+
+// isHeartbeat reports whether a command only keeps leases or tickets alive.
+func isHeartbeat(body *fsmpb.Body) bool {
+	switch k := body.Kind.(type) {
+	case *fsmpb.Body_Renew, *fsmpb.Body_KeepTicket:
+		return true
+	case *fsmpb.Body_Bulk:
+		isOtherKind := func(item *fsmpb.Body) bool { return item.GetRenew() == nil }
+		return !slices.ContainsFunc(k.Bulk.GetItems(), isOtherKind)
+	}
+	return false
+}
+
+// decideHeartbeat decides a heartbeat. Its outcome lists changes to seats only if a renewal has moved
+// seats to another contract, and the move has changed their cost or led to offers.
+func (s *State) decideHeartbeat(o *fsmpb.Outcome, body *fsmpb.Body) {
+	if s.Follows(rules.QueuesAreServedLast) {
+		s.seats().Recorder = seats.ChangeRecorder{Outcome: o}
+	}
+	s.decide(o, body)
+	hasRecordedChanges := s.seats().Recorder.Bytes > 0
+	if hasRecordedChanges {
+		o.Rules = s.Meta.Rules
+	}
+	s.seats().Recorder = seats.ChangeRecorder{}
+}

@@ -1,0 +1,102 @@
+package seats
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
+)
+
+func (r *Request) checkQueueLimit() *fsmpb.Refusal {
+	tickets := r.Tables.UseOf(r.pool).Waiting
+	if r.expiredTicket.IsWaiting() {
+		tickets-- // the new ticket takes its place
+	}
+	if tickets < uint64(r.pool.QueueLimit) {
+		return nil
+	}
+	return r.queueFullRefusal(tickets, uint64(r.pool.QueueLimit))
+}
+
+func (r *Request) queueFullRefusal(tickets, limit uint64, more ...any) *fsmpb.Refusal {
+	total := r.Tables.UseOf(r.pool)
+	return refusals.New(refusals.QueueFull, append([]any{
+		"pool", r.pool.Name, "product", r.product.Name, "ahead", tickets, "limit", limit,
+		"asked", r.Ask.Count, "used", total.Used, "offered", total.Offered,
+	}, more...)...)
+}
+
+func (r *Request) checkQueueLimitPerUser() *fsmpb.Refusal {
+	maximum := int(r.pool.QueueLimitEach)
+	if maximum == 0 {
+		return nil
+	}
+	tickets := lists.Where(r.Tables.ticketsOfUser(r.pool, r.Ask.User), r.Tables.ticketAlive)
+	if len(lists.UpTo(maximum, tickets)) < maximum {
+		return nil
+	}
+	return refusals.New(refusals.UserQueueFull,
+		"user", r.Ask.User, "pool", r.pool.Name, "tickets", int64(maximum), "limit", int64(maximum))
+}
+
+// checkCustomerTickets limits the total length of a customer's queues. A ticket counts in each queue in which it
+// waits. The denial is that of a full queue, so that jobs try again and reports count the request.
+func (r *Request) checkCustomerTickets() *fsmpb.Refusal {
+	customer := r.contract.Customer()
+	wholeClusterIsBelowQuota := r.Tables.WaitingTickets.Keys.Len() < contracts.MaxCustomerTickets
+	if wholeClusterIsBelowQuota || !r.Tables.QuotasApplyTo(customer, roles.Scope{}) {
+		return nil
+	}
+	var waiting uint64
+	for _, p := range r.Tables.CustomerPools(customer) {
+		waiting += r.Tables.UseOf(p).Waiting
+	}
+	if waiting < contracts.MaxCustomerTickets {
+		return nil
+	}
+	return r.queueFullRefusal(waiting, contracts.MaxCustomerTickets, "of", "customer")
+}
+
+// checkTokenTickets checks the ticket limit of the caller's API token.
+func (r *Request) checkTokenTickets() *fsmpb.Refusal {
+	if r.apiToken == nil {
+		return nil
+	}
+	held, _ := r.Tables.tokenTickets.Get(r.apiToken.ID)
+	replacesTicket := r.expiredTicket != nil && r.expiredTicket.apiToken == r.apiToken.ID
+	return r.apiToken.CheckLimit("tickets", held, replacesTicket, r.apiToken.MaxTickets)
+}
+
+// checkLeaseLimits checks the lease limits of the customer and the API token. A claimed offer counts for the
+// token that claims it, even if another token queued for it.
+func (r *Request) checkLeaseLimits() *fsmpb.Refusal {
+	if refusal := r.checkSessionQuota(); refusal != nil {
+		return refusal
+	}
+	if r.apiToken == nil {
+		return nil
+	}
+	held, _ := r.Tables.TokenLeases.Get(r.apiToken.ID)
+	own := r.adoptLingeringLease()
+	reusesLease := own != nil && own.apiToken == r.apiToken.ID
+	return r.apiToken.CheckLimit("leases", held, reusesLease, r.apiToken.MaxLeases)
+}
+
+// checkSessionQuota limits how many of a hosted customer's leases share one holding, unless the contract has its own
+// limit. A request that replaces a lease in the same holding adds none, and passes.
+func (r *Request) checkSessionQuota() *fsmpb.Refusal {
+	atQuota := r.joinedHolding != nil && r.joinedHolding.Connections >= contracts.MaxCustomerSessions
+	if !atQuota || r.contract.Doc.Terms[r.Ask.Product].Sessions != 0 {
+		return nil
+	}
+	inSameHolding := func(l *Lease) bool { return l.HoldingKey() == r.holdingRef.key }
+	if slices.ContainsFunc(r.replacedLeases, inSameHolding) ||
+		!r.Tables.QuotasApplyTo(r.contract.Customer(), roles.Scope{}) {
+		return nil
+	}
+	return refusals.New(refusals.CustomerLimitReached, "what", refusals.SessionsQuota,
+		"asked", r.joinedHolding.Connections+1, "max", uint64(contracts.MaxCustomerSessions))
+}

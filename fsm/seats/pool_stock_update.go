@@ -1,0 +1,87 @@
+package seats
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/store"
+)
+
+// Restock divides a pool's promises anew after one of its contracts has changed. It returns the pool
+// as it is stored then.
+func (s *State) Restock(old *Pool) *Pool {
+	if old.GetFollow() {
+		s.SchedulePoolUpdate(FollowMark{Pool: old.Name}) // the pool is resized at the end of the command
+	}
+	if old.Stock == nil && !s.NeedsStock(old, old) {
+		return old
+	}
+	next := store.Edit(old)
+	stock, demands := s.allot(old, next)
+	if s.restockAffectsQueues(old, stock) {
+		// Have Expire check the queues at once.
+		stock.DueMs = s.Now.WallMs
+	}
+	next.Stock = nil
+	if s.NeedsStock(old, next) || fallsShort(next, demands) {
+		next.Stock = stock
+	}
+	s.ReplacePool(old, next)
+	return next
+}
+
+// restockAffectsQueues reports whether a new stock changes the allotments of a pool with several contracts while
+// tickets wait. Tickets in any pool of those contracts may then get seats, or lose all chance of them.
+func (t *Tables) restockAffectsQueues(old *Pool, stock *fsmpb.Stock) bool {
+	ticketsWait := t.queues.Keys.Len() > 0
+	if len(old.MoreContracts) == 0 || !ticketsWait {
+		return false
+	}
+	same := func(a, b *fsmpb.Allotment) bool { return a.Contract == b.Contract && a.Line == b.Line && a.N == b.N }
+	return !slices.EqualFunc(old.Stock.Allotments, stock.Allotments, same)
+}
+
+// setStockDue sets when Expire next applies changes of a pool's contracts, and returns the pool as it is stored then.
+func (s *State) setStockDue(old *Pool, ms int64) *Pool {
+	next := store.Edit(old)
+	next.Stock = &fsmpb.Stock{
+		Allotments: old.Stock.Allotments, Units: old.Stock.Units, Costs: old.Stock.Costs, DueMs: ms,
+	}
+	s.Deadlines.Keys.Delete(base.Deadline{Ms: old.Stock.DueMs, Kind: base.StockChanges, Name: old.Name})
+	s.SetPool(next)
+	if ms != 0 {
+		s.Deadlines.Keys.Set(base.Deadline{Ms: ms, Kind: base.StockChanges, Name: old.Name})
+	}
+	return next
+}
+
+// stockIsDue reports whether a pool's contracts have changed, and Expire has not applied that yet.
+func (t *Tables) stockIsDue(p *Pool) bool {
+	due := p.Stock.GetDueMs()
+	return due != 0 && due <= t.Now.WallMs
+}
+
+// RestockSite restocks the pools that a changed quota limits.
+func (s *State) RestockSite(quota *contracts.SiteQuota) {
+	for _, p := range s.ContractPools(quota.Contract) {
+		if p.Stock != nil && p.Site == quota.Site {
+			p = s.Restock(p)
+			s.DropImpossibleTickets(p, new(fsmpb.PoolChanged))
+			s.WakeContracts(p.Contracts()...)
+		}
+	}
+}
+
+// RestockAll restocks all pools after the clock was set back, because contracts may be waiting for
+// their start again (rule D5).
+func (s *State) RestockAll() {
+	for _, name := range s.PoolTable.Rows.Keys() {
+		if p, _ := s.PoolTable.Get(name); p.Stock != nil {
+			p = s.Restock(p)
+			s.withdrawDisallowedOffers(p)
+			s.WakeContracts(p.Contracts()...)
+		}
+	}
+}
