@@ -119,11 +119,10 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (*response, erro
 }
 
 // runListCommand runs the import or sync in body, and then drops its staged list, because only a few lists can be
-// staged at once.
+// staged at once. uploaded is that list, or nil if the command contains its accounts itself.
 //
-// uploaded is the staged list that the command refers to, or nil if the command contains its accounts itself. The
-// state may spell some of the uploaded names differently. A corrected copy of the list is then staged, and useList
-// makes the command refer to that copy.
+// The cluster may already know some of the uploaded users under another spelling (rule N1). A copy of the list with the
+// known spellings is then staged, and useList makes the command refer to that copy.
 func (s *service) runListCommand(
 	c *call, serial uint64, body *fsmpb.Body, uploaded *fsmpb.StagedList, useList func(*fsmpb.StagedList),
 ) (outcome *fsmpb.Outcome, err error) {

@@ -13,6 +13,9 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// A list of named users (accounts) that is too long for one request is uploaded in parts, which is called staging. This
+// file uploads and deletes such lists, and account_list.go applies them.
+
 // stageAccounts handles PUT /v1/instances/{serial}/stagings/{staging}/{part}. It uploads one part of a list of
 // named users that is too large for one request.
 func (s *service) stageAccounts(c *call) (*response, error) {

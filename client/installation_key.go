@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// An Installation authenticates either with its license key, or with an API token with which it fetches that key. The
+// key identifies the instance, which is the cluster's record of the installation.
+
 // setLicenseKey parses the license key that identifies the instance.
 func (inst *Installation) setLicenseKey(key string) (err error) {
 	if inst.givenLicenseKey, err = signed.Received(key, signed.LicenseKeyKind); err == nil {

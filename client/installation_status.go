@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file reports an Installation's license from its offline permit, the signed document that lets the application
+// work without the cluster.
+
 // Purchase says whether the license is a trial, and has the vendor's custom values, such as the edition (rule I11).
 // It comes from the offline permit, and is empty while the nodes run licet 0.5.0 or earlier.
 func (inst *Installation) Purchase() (purchase signed.Purchase) {
@@ -60,6 +63,7 @@ func (inst *Installation) currentDenial(p *permit) signed.Denial {
 	if denial := p.Denies(now); denial != "" {
 		return denial
 	}
+	// A permit is valid either for a Headcount or for a Roster, depending on how the instance was activated.
 	activatedAsHeadcount := p.Reports
 	openedAsHeadcount := inst.countActive != nil
 	if activatedAsHeadcount != openedAsHeadcount {

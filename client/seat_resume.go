@@ -9,12 +9,11 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
-// During a network partition, an isolated site can't grant ordinary new leases. So a Seat records its lease in a
-// local file, called a mark, and the user's next program can resume that lease (rule S7). Package resume decides
-// when that is safe.
+// During a network partition, an isolated site can't grant ordinary new leases. So a Seat records its lease in a local
+// file, called a mark, and the user's next program can resume that lease (rule S7). Package resume decides when that is
+// safe.
 //
-// In the API, a lease from an isolated node has Riding set. RideUntil and RideFor give the end of the partition grace
-// period, Anchor is the site of the lease's home node, and CutOff is the isolated site.
+// This file has the checkout that offers such leases to an isolated node. seat_resume_state.go maintains the marks.
 
 // isOpeningSeat reports whether the client checks out for a new Seat, and so may resume a lease. Only Hold sets
 // c.newSeatResume, in which it receives the mark of the resumed lease.
@@ -155,7 +154,8 @@ func (w *ticketWaiter) waitOrResume(ctx context.Context, checkout apiv1.Checkout
 	return resumed, nil
 }
 
-// sendCheckout sends a checkout, and keeps programs from resuming the leases that it may have replaced.
+// sendCheckout sends a checkout. A checkout can replace earlier leases, which nobody may resume afterwards. So their
+// marks are suspended first, and become usable again only if those leases have certainly not ended.
 func (c *Client) sendCheckout(
 	ctx context.Context, checkout apiv1.Checkout, r *request,
 ) (*Answer[apiv1.CheckoutDone], error) {
@@ -169,7 +169,7 @@ func (c *Client) sendCheckout(
 	return answer, err
 }
 
-// isFromIsolatedNode reports whether an isolated node has served a checkout by extending a lease.
+// isFromIsolatedNode reports whether a checkout got its lease from an isolated node. The API calls that Riding.
 func isFromIsolatedNode(a *Answer[apiv1.CheckoutDone]) bool {
 	return a.Value.Lease != nil && a.Value.Lease.Riding
 }

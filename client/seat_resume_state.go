@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
+// A Seat records its lease in a local file, called a mark, so that the user's next program can resume the lease during
+// a network partition (rule S7). The lease's home node then extends it without the rest of the cluster, until the
+// partition grace period ends.
+
 // resumeState is the part of a Seat that maintains the mark, and detects other programs that use the same lease.
 type resumeState struct {
 	// mark belongs to the lease with this handle. It is nil if that lease can't be resumed.
@@ -39,6 +43,7 @@ func (s *Seat) adoptIsolatedLease(sentAt time.Duration, lease *apiv1.Lease) {
 	s.partition.isolatedSince = new(sentAt - maxElectionTime)
 	graceSeconds := uint32(graceLeft / time.Second) //nolint:gosec // G115: a grace period is at most seven days
 	isolatedSite := lease.Anchor
+	// Proceed as if the isolated node had renewed the lease.
 	s.applyExtension(sentAt, apiv1.Renewed{CutOff: isolatedSite, RideFor: graceSeconds})
 }
 

@@ -7,6 +7,10 @@ import (
 	"strings"
 )
 
+// This file has the kinds of setting whose values are URLs, e-mail addresses and host names. Each constructor takes a
+// function that returns the setting's field in a Config. Each parse function returns the normalised value, and whether
+// the text is valid.
+
 func baseURL(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
 		u, ok := parseWebURL(text)

@@ -10,6 +10,10 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
+// This file wraps decide, which applies one command, to collect details for the audit trail. While a Recorder is set,
+// it adds each change of seats to the command's outcome. The outcome's Rules field says under which revision of the
+// state machine's rules the details were recorded.
+
 // decideWithAuditDetails calls decide, and adds to the outcome the details that the audit trail keeps of such a
 // command. Earlier rules keep none.
 func (s *State) decideWithAuditDetails(o *fsmpb.Outcome, c *fsmpb.Command, body *fsmpb.Body) {
@@ -24,15 +28,15 @@ func (s *State) decideWithAuditDetails(o *fsmpb.Outcome, c *fsmpb.Command, body 
 	}
 }
 
-// decideAndRecordChanges decides a command, and adds what it changed to its outcome. It refuses the command if the
-// object to change is no longer at the revision that the caller expects (rule E4). bodyLost says that the body is too
-// long for the audit trail.
+// decideAndRecordChanges decides a command, and adds what it changed to its outcome. It refuses the command if somebody
+// has edited the object since the caller read it (rule E4). bodyLost says that the body is too long for the audit
+// trail.
 func (s *State) decideAndRecordChanges(o *fsmpb.Outcome, body *fsmpb.Body, bodyLost bool) {
 	o.Rules = s.Meta.Rules
 	s.seats().Recorder = seats.ChangeRecorder{Outcome: o, CommandTooLong: bodyLost}
 	before := s.editableValues(body, beforeCommand)
 	if expected := s.Command.GetExpected(); expected != 0 {
-		o.Refusal = s.OutdatedRefusal(body, expected) // nil if the object is still at that revision
+		o.Refusal = s.OutdatedRefusal(body, expected) // nil if the object is unchanged
 	}
 	if o.Refusal == nil {
 		s.decide(o, body)

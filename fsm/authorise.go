@@ -158,6 +158,7 @@ func (v *View) authoriseTarget(p roles.Principal, t target) (AuthResult, string)
 	case roles.Vendor:
 		return v.authoriseVendor(p, t)
 	}
+	// Groups, tokens and people belong to a customer as a whole, and not to one of its sites.
 	if slices.Contains(roles.WholeCustomerRights, t.right) {
 		return v.authoriseCustomerAdmin(p, t)
 	}

@@ -6,6 +6,9 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
+// This file authorises a caller (a principal) whose scope is limited to one site, one customer, or both. The target
+// describes the command or the read: the right that it needs, and the objects that it touches.
+
 // authoriseSite limits a principal to the objects of its site and its customer.
 func (v *View) authoriseSite(p roles.Principal, t target) (AuthResult, string) {
 	// The command that creates a pool can also replace one, and so move it to another site. A caller who is limited

@@ -10,6 +10,10 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
+// This file erases the names of forgotten people from named users (accounts) and related records. Each step sets
+// f.location to the owner of a record, because a name may be forgotten for one customer only. erase calls its callback
+// only if the record has one of the names, and passes a copy with placeholders in their place.
+
 // eraseInAccounts deletes the people's accounts, and erases the names from other accounts.
 func (f *erasurePass) eraseInAccounts() {
 	for _, account := range f.AccountTable.Rows.Values() {

@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
+// This file erases the names of forgotten people from pools, groups, leases and queued requests (tickets). Each step
+// sets f.location to the owner of a record, because a name may be forgotten for one customer only. erase calls its
+// callback only if the record has one of the names, and passes a copy with placeholders in their place.
+
 // heldSeats returns the leases and tickets of the people to forget.
 func (f *erasurePass) heldSeats() (leases []*seats.Lease, tickets []*seats.Ticket) {
 	leases = slices.DeleteFunc(f.LeaseTable.Rows.Values(), func(l *seats.Lease) bool {

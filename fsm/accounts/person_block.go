@@ -114,8 +114,8 @@ func (b *Block) matchesName(nameHash, loginHash string, isAddressOfLogin func(ad
 }
 
 // blocksMatchAcrossDomains reports whether a login may match an address at any domain, when an owner's blocks are
-// applied to a customer's users. It may not for a cluster-wide block and a hosted customer who shares the cluster with
-// others: the customer's jdoe is not the vendor's jdoe@vendor.example (rule M7).
+// applied to a customer's users. Normally it may. The exception is a cluster-wide block where a vendor hosts several
+// customers: blocking jdoe@vendor.example must not block a customer's unrelated jdoe (rule M7).
 func (t *Tables) blocksMatchAcrossDomains(owner, customer string) bool {
 	if owner == customer {
 		return true

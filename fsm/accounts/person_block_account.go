@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file applies the blocks on people to accounts, the named users of an installed application (an instance). A
+// block is on a login ("jdoe") or an e-mail address ("jdoe@example.com"), and is stored by its NameHash.
+
 // anyBlock makes BlockedNameHash consider all blocks.
 func anyBlock(*Block) bool { return true }
 

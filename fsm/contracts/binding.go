@@ -53,8 +53,8 @@ func (t *Tables) BindingAndChain(contract string) (binding string, documents []s
 	return t.BindingAndChainUntil(contract, untilMs, allRotations)
 }
 
-// BindingAndChainUntil is like Origin, for a proof that must stay valid until untilMs. If allRotations is true, the
-// chain has all key rotation records, which only newer programs can read (rule C9).
+// BindingAndChainUntil is like BindingAndChain, for a proof that must stay valid until untilMs. If allRotations is
+// true, the chain has all key rotation records, which only newer programs can read (rule C9).
 func (t *Tables) BindingAndChainUntil(
 	contract string,
 	untilMs int64,

@@ -50,7 +50,8 @@ type Contract struct {
 	BoundKey ed25519.PublicKey
 	// TrialStartMs is when the trial began. It is 0 if the contract is not a trial, or is a pending revision.
 	TrialStartMs int64
-	// ExtrasAppliedMs is the wall time up to which the starts and ends of extra seats have been applied (rule D4).
+	// Extra seats are granted for only a part of the contract's term. ExtrasAppliedMs is the wall time up to which
+	// their starts and ends have been applied (rule D4).
 	ExtrasAppliedMs int64
 	// extraSeats caches the extra seats in force at ExtrasAppliedMs by product, so that a checkout need not scan
 	// Doc.Extra.

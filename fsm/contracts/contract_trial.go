@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A trial is a contract that lasts for Doc.TrialDays from when it takes effect on the cluster, and at most until its
+// expiry date. Later revisions of the contract don't restart it.
+
 // BeginTrial starts a trial at wall time ms, and moves the expiry to the end of the trial if that
 // is earlier. It does nothing for other contracts.
 func (c *Contract) BeginTrial(ms int64) {

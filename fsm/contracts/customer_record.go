@@ -93,10 +93,10 @@ func (t *Tables) CustomerID(name string) string {
 // the contract, current or pending, has the same name, the document is for the stored contract's customer.
 func (t *Tables) CustomerFor(next *Contract) string {
 	if t.Follows(rules.CustomersHaveRecords) {
-		present := t.ContractNamed(next.Key())
-		for revision := present; revision != nil; revision = revision.Next {
-			if revision.Doc.Customer == next.Doc.Customer && t.IsHosted(present.Customer()) {
-				return present.Customer()
+		stored := t.ContractNamed(next.Key())
+		for revision := stored; revision != nil; revision = revision.Next {
+			if revision.Doc.Customer == next.Doc.Customer && t.IsHosted(stored.Customer()) {
+				return stored.Customer()
 			}
 		}
 	}

@@ -32,7 +32,7 @@ func Shortfalls(t *seats.Tables, customer string) []Shortfall {
 // ShortfallsAt is like Shortfalls, but for wall time ms, which may be in the future. It looks only at the products
 // that the contracts have today, but uses the quantities that they will have then.
 func ShortfallsAt(t *seats.Tables, customer string, ms int64) (list []Shortfall) {
-	// purchases lists the contracts by "VENDOR PRODUCT". Built-in contracts (Own) are not purchases.
+	// purchases lists the contracts by "VENDOR PRODUCT". The company's shared resources are not purchases.
 	purchases := map[string][]*contracts.Contract{}
 	for _, c := range t.CustomerContracts(customer) {
 		if c.SharedResources != nil || customerIsRemoved(t, c) || c.HasEnded(t.Now) {

@@ -161,7 +161,8 @@ func (t *Tables) unitsOf(p *Pool, ticket *Ticket) uint64 {
 	return ticket.Ask.Count * terms.Cost
 }
 
-// UnitsOf reports whether the meter counts a product's units instead of its seats, and returns that product.
+// UnitsOf returns the product whose units a meter (a monthly usage record) counts. ok is false if the meter counts
+// seats.
 func (m *Meter) UnitsOf() (product string, ok bool) {
 	return strings.CutSuffix(m.Product, contracts.UnitsSuffix)
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
+// This file lists the conditions that a checkout must pass, and checks them in order. Most checks are in
+// condition_terms.go, condition_seats.go and condition_limits.go.
+
 // Request holds a checkout (Ask) while the conditions for granting it are checked (rule K1). Each check fills in fields
 // for the later ones. A request that lacks only seats can wait in the queue as a ticket. When seats become free, the
 // ticket gets an offer, which the user claims to get the lease.
@@ -19,6 +22,7 @@ type Request struct {
 	TicketID uint64
 	Tables   *Tables
 	Ask      *fsmpb.Checkout
+	// resolvePool and resolveProduct look these up. If the pool has several contracts, contract is the best match.
 	pool     *Pool
 	contract *contracts.Contract
 	product  *fsmpb.PoolProduct
@@ -45,12 +49,12 @@ type Request struct {
 	// forgottenBorrowID is the id of a borrow that a restore has lost and that the request records again, or 0 (rule
 	// K15).
 	forgottenBorrowID uint64
-	// restoredLogins are the other logins of that borrow, if a restore still knows them.
+	// restoredLogins are the other users who may use that borrow on its machine, if they are still known.
 	restoredLogins []string
 	// endsMs is when a borrow would end.
 	endsMs int64
-	// regainsMonitoredSeats is true if a monitored server still counts the seats of reusedLease for this job. The job
-	// then gets them even if none are free (rule O4).
+	// regainsMonitoredSeats is for a pool that mirrors another license server. It is true if that server still counts
+	// the seats of reusedLease for this job, which then gets them even if none are free (rule O4).
 	regainsMonitoredSeats bool
 	// seats holds the seats that chooseSeats has found for the request.
 	seats SeatCount

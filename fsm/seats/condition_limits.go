@@ -10,6 +10,10 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
+// This file limits the number of queued requests (tickets) and of leases: for a pool, a user, an API token, and a
+// hosted customer. Such a customer shares a vendor's cluster with others, and has quotas so that they can't overload
+// it.
+
 func (r *Request) checkQueueLimit() *fsmpb.Refusal {
 	tickets := r.Tables.UseOf(r.pool).Waiting
 	if r.expiredTicket.IsWaiting() {
@@ -80,13 +84,14 @@ func (r *Request) checkLeaseLimits() *fsmpb.Refusal {
 		return nil
 	}
 	held, _ := r.Tables.TokenLeases.Get(r.apiToken.ID)
-	own := r.adoptLingeringLease()
-	reusesLease := own != nil && own.apiToken == r.apiToken.ID
+	// Taking over one of the token's earlier leases doesn't add to their number.
+	reused := r.adoptLingeringLease()
+	reusesLease := reused != nil && reused.apiToken == r.apiToken.ID
 	return r.apiToken.CheckLimit("leases", held, reusesLease, r.apiToken.MaxLeases)
 }
 
-// checkSessionQuota limits how many of a hosted customer's leases share one holding, unless the contract has its own
-// limit. A request that replaces a lease in the same holding adds none, and passes.
+// checkSessionQuota limits how many of a hosted customer's leases share one seat (a holding), unless the contract has
+// its own limit. A request that replaces a lease in the same holding adds none, and passes.
 func (r *Request) checkSessionQuota() *fsmpb.Refusal {
 	atQuota := r.joinedHolding != nil && r.joinedHolding.Connections >= contracts.MaxCustomerSessions
 	if !atQuota || r.contract.Doc.Terms[r.Ask.Product].Sessions != 0 {

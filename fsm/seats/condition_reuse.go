@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A checkout can take over the seats of a lease that it replaces, or of a lingering lease, which was checked in but is
+// still kept for its user. Either lease may be part of a holding, a seat that several leases share.
+
 // adoptLingeringLease sets r.reusedLease to the user's lingering lease, if there is one, and returns r.reusedLease. A
 // checkout can reuse the seats of that lease, but the claim of an offer can't.
 func (r *Request) adoptLingeringLease() *Lease {
@@ -26,9 +29,9 @@ func (r *Request) adoptLingeringLease() *Lease {
 	return r.reusedLease
 }
 
-// isKeptForInvitedTickets reports whether a request that has joined no holding must leave a lingering lease alone.
-// That is so if the lease is in a holding that suits the request. The request can then have been kept out for only
-// one reason: the holding's free room, including this lease's, is promised to waiting tickets.
+// isKeptForInvitedTickets reports whether queued requests (tickets) come first for a lingering lease's place in its
+// holding. The caller's request has not joined that holding. If the holding suits the request nevertheless, the only
+// possible reason is that all its free places were offered to tickets. Earlier rules assume that it suits.
 func (r *Request) isKeptForInvitedTickets(lingering *Lease) bool {
 	key := r.holdingRef.key
 	if key == "" || lingering.HoldingKey() != key {
@@ -41,21 +44,21 @@ func (r *Request) isKeptForInvitedTickets(lingering *Lease) bool {
 // countReusedSeats lets a check see the pool as if the leases that the request takes over had already ended. With
 // store.Remove, it takes them out of all counts. The caller must put them back with store.Add after the check.
 func (r *Request) countReusedSeats(d store.Direction) {
-	own := cmp.Or(r.reusedLease, r.replacedInOtherPool)
-	if own == nil {
+	reused := cmp.Or(r.reusedLease, r.replacedInOtherPool)
+	if reused == nil {
 		return
 	}
-	delta := r.Tables.occupantOf(own).useDelta()
+	delta := r.Tables.occupantOf(reused).useDelta()
 	if d == store.Remove {
 		delta = delta.negative()
 	}
-	r.Tables.addUse(r.Tables.PoolByID(own.PoolID), own.Product, delta)
-	r.Tables.tallyLease(d, own) // the counts for the limits on users and groups
-	if own.Borrow {
-		r.Tables.indexBorrow(d, own)
+	r.Tables.addUse(r.Tables.PoolByID(reused.PoolID), reused.Product, delta)
+	r.Tables.tallyLease(d, reused) // the counts for the limits on users and groups
+	if reused.Borrow {
+		r.Tables.indexBorrow(d, reused)
 	}
 	for _, l := range r.replacedLeases {
-		if l != own {
+		if l != reused {
 			r.Tables.tallyLease(d, l)
 		}
 	}

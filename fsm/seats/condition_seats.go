@@ -9,11 +9,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file checks whether a pool has free seats for a checkout (Request.Ask), and whether a queued request (a ticket)
+// should get them first. A request needs no seats if it joins a holding, which is a seat that several leases share.
+
 // chooseSeats looks for free seats, and stores them in r.seats. A request that joins a holding needs none.
 func (r *Request) chooseSeats() *fsmpb.Refusal {
 	if r.joinedHolding != nil {
 		return nil
 	}
+	// The pool may mirror another license server, at which the job still has these seats (rule O4).
 	if r.regainsMonitoredSeats && r.reusedLease != nil {
 		r.seats = r.reusedLease.Held
 		return nil
@@ -29,6 +33,8 @@ func (r *Request) chooseSeats() *fsmpb.Refusal {
 	return refusal
 }
 
+// chooseFreeSeats is the normal case of chooseSeats. If the request replaces a borrow, coverReplacedBorrow also checks
+// that the seats stay taken for as long as the old borrow could still be used.
 func (r *Request) chooseFreeSeats() *fsmpb.Refusal {
 	if refusal := r.checkLowWater(); refusal != nil {
 		return refusal
@@ -47,6 +53,7 @@ func (r *Request) findSeats(earlierClaims contractClaims) (shortage *Shortage) {
 	claimant := r.claimant()
 	claimant.earlierClaims = earlierClaims
 	claimant.reusedLease = r.reusedLease
+	// During the search, the seats that the request takes over from an earlier lease count as free.
 	r.countReusedSeats(store.Remove)
 	defer r.countReusedSeats(store.Add)
 	r.seats, shortage = r.Tables.FitSeats(r.pool, claimant)
@@ -62,6 +69,7 @@ func (r *Request) shortageRefusal(shortage *Shortage) *fsmpb.Refusal {
 		return shortage.resourceRefusal(r.pool)
 	}
 	if shortage.Code == refusals.PoolStale {
+		// The pool mirrors another license server, whose last known status is too old.
 		seen := time.UnixMilli(r.Tables.LastObservation(r.pool).GetSeenMs()).UTC().Format(time.RFC3339)
 		return refusals.New(refusals.PoolStale, "pool", r.pool.Name, "server", r.pool.Monitoring.Server, "seen", seen)
 	}
@@ -82,7 +90,8 @@ func (r *Request) shortageRefusal(shortage *Shortage) *fsmpb.Refusal {
 	return refusals.New(shortage.Code, facts...)
 }
 
-// checkLowWater refuses a borrow that would leave fewer seats than the low-water mark (rule K4).
+// checkLowWater denies a borrow that would take some of the seats that the pool keeps for online use, its low-water
+// mark (rule K4).
 func (r *Request) checkLowWater() *fsmpb.Refusal {
 	if r.replacedLeases != nil {
 		r.countReusedSeats(store.Remove)

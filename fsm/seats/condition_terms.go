@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file checks whether the terms of a pool and its contract allow a checkout (Request.Ask), however many seats are
+// free. Each check returns a denial, or nil. condition.go runs them in order.
+
 // resolvePool checks that the pool exists, and sets r.pool and r.contract.
 func (r *Request) resolvePool() (refusal *fsmpb.Refusal) {
 	r.pool, refusal = r.Tables.findPool(r.Ask.Pool)
@@ -69,7 +72,8 @@ func (r *Request) checkRelease() *fsmpb.Refusal {
 		"released", time.UnixMilli(r.Ask.ReleasedMs).UTC().Format(time.RFC3339), "until", until.Format(time.RFC3339))
 }
 
-// checkModel checks that the project, count and borrow suit the product's model (rules T1, K4).
+// checkModel checks that the request suits the product's license model (rules T1, K4). A floating seat takes no
+// project. The other models grant one token for a named project, which can't be borrowed.
 func (r *Request) checkModel() *fsmpb.Refusal {
 	var code refusals.Code
 	switch isProjectToken := r.model != signed.Floating; {
@@ -108,6 +112,7 @@ func (r *Request) checkBorrow() *fsmpb.Refusal {
 	if days <= maximum {
 		return r.checkBorrower()
 	}
+	// The borrow is denied. The rest only chooses the reason.
 	if monitoring := r.pool.Monitoring; monitoring != nil { // the seats belong to another license server
 		return refusals.New(refusals.BorrowNotAllowed,
 			"pool", r.pool.Name, "product", r.product.Name, "server", monitoring.Server)

@@ -113,8 +113,9 @@ func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, sea
 		if room > 0 || readAll {
 			return true
 		}
-		// The holding is full. Read on only if the next ticket may have an invitation to withdraw: either the invited
-		// tickets have not ended yet, or this ticket has just taken the last place from a later one.
+		// The holding is full, so all later invitations must be withdrawn. Invited tickets are next to each other in
+		// the queue. So another can follow only if this ticket is invited too, or has just taken the last place from
+		// it.
 		return ticket.IsInvited() || (shouldBeInvited && s.Follows(rules.OvertakenInvitationsEnd))
 	})
 	return mismatched

@@ -8,27 +8,20 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// Seats that are in use can move to another contract of their pool, for example when their contract ends (rule U1).
-// The terms are:
+// Seats in use are charged to contracts of their pool, and can move to others (rule U1). For example, if contract A
+// ends while a program runs, its seat moves to contract B, and the program keeps running. If B has no room, the lease
+// ends.
 //
-//   - The charge of some seats says which contracts they come from. A line is one product of a contract.
-//   - A pool's stock divides the pool's size among its contracts.
-//   - A contract's seats come in tiers, which a pool uses in order: the seats promised to the pool, all bought seats,
-//     and the overdraft.
-//   - Some products are paid for in units, and each contract has its own cost per seat. A move can thus change how
-//     much of the pool the same seats take.
-//   - A holding is a seat that several leases (sessions) share. With three sessions per seat, a person's seven sessions
-//     need three holdings. These have the same key, and only the newest of them gains and loses sessions.
-//   - A lingering lease was checked in, but still keeps its seats for its user.
-//   - A withdrawn lease has been ended, but keeps its seats because its program may still be running.
+// What moves is an occupant: a lease, an offer to a queued request, or a holding, which is a seat that several leases
+// (sessions) share.
 //
-// Follows reports whether the cluster has adopted a change of the rules. The earlier behaviour stays, because old log
-// entries must give the same results when they are replayed.
+// Follows reports whether the cluster has adopted a change of the rules. Old log entries are replayed without it.
 
 // leaveEndedContracts moves an occupant's seats off the contracts that have ended, or else ends its use of them.
 func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts.Contract) bool, done *fsmpb.Expired) {
 	if occ.holding != nil {
-		// Ending another holding of the same key may have changed this one.
+		// A person with many sessions can have several holdings. Ending one of the others may have changed this one, so
+		// read it again.
 		holding, open := s.HoldingTable.Get(occ.holding.rowKey())
 		if !open || !slices.ContainsFunc(s.contractsOfCharge(p, holding.Held.Charge), ended) {
 			return
@@ -42,6 +35,7 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 			return
 		}
 	}
+	// The seats can't move, so the leases end, or the request loses its offer.
 	switch {
 	case occ.lease != nil:
 		s.endOrWithdrawLease(p, occ.lease, done)
@@ -57,9 +51,11 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 	}
 }
 
-// tryMoveOccupant charges an occupant's seats to other contracts than those for which mustLeave returns true, using the
-// tiers up to lastTier. It asks for the seats as a new request would (rule U1). It returns false, and changes
-// nothing, if there is no room.
+// tryMoveOccupant moves an occupant's seats off the contracts for which mustLeave returns true. It asks for the seats
+// as a new request would (rule U1). It returns false, and changes nothing, if there is no room.
+//
+// It tries the tiers of seats in order, up to lastTier: the seats set aside for the pool, all bought seats, and the
+// overdraft.
 func (s *State) tryMoveOccupant(p *Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
 	charged := s.contractsOfCharge(p, occ.held.Charge)
 	firstToLeave := slices.IndexFunc(charged, mustLeave)
@@ -134,8 +130,9 @@ func (t *Tables) requestOf(occ occupant) *fsmpb.Checkout {
 	return ask
 }
 
-// canTakeOver reports whether seats can move from one contract to the contract c. Both must count the product in the
-// same way. If a revision has dropped the product from the old contract, only the units are compared.
+// canTakeOver reports whether seats can move from the contract from to the contract c. Both must price the product in
+// the same units, if any, and define a seat in the same way, such as one per host. The definitions are not compared if
+// from no longer has the product.
 func canTakeOver(c, from *contracts.Contract, product, units string) bool {
 	if sameUnits := c.Doc.Terms[product].Uses == units; !sameUnits {
 		return false

@@ -9,6 +9,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file has the last step of moving seats to another contract: updating the counts. The seats belong to an
+// occupant, which is a lease, an offer to a queued request (a ticket), or a holding that several leases share.
+//
+// A move can change how much of the pool the seats take. For example, a product that is priced in units may cost 5
+// units per seat in the old contract, and 8 in the new one.
+
 // tryRecharge replaces an occupant's seats with held, and updates all counts. If the new seats cost more, the pool and
 // its limits must have room for the difference. Without that room, it returns false and changes nothing.
 func (s *State) tryRecharge(p *Pool, occ occupant, held SeatCount) bool {
@@ -55,7 +61,7 @@ func (t *Tables) canChangeCost(p *Pool, occ occupant, count uint64) bool {
 	increase := Claimant{product: occ.product, count: contracts.Excess(count, occ.held.Count)}
 	switch {
 	case occ.holding != nil && t.Holding(occ.holding.Key()).Number > 0:
-		// Holdings are numbered from 0, so the key has several, and they must all cost the same.
+		// The same person or host has several holdings, numbered from 0, and they must all cost the same.
 		return false
 	case increase.count == 0:
 		return true

@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file has the ways in which earlier rules moved seats off a contract (see move.go for today's). They stay because
+// old log entries must give the same results when they are replayed.
+
 // tryMoveAtOldCost is tryMoveOccupant under earlier rules. Only the part of the charge that is on the contracts to
 // leave moves, and each seat costs what it did before.
 func (s *State) tryMoveAtOldCost(p *Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
@@ -44,8 +47,11 @@ func (s *State) tryMoveAtOldCost(p *Pool, occ occupant, mustLeave func(*contract
 	return s.tryRecharge(p, occ, held)
 }
 
-// closeHolding is recallSessions under earlier rules, which didn't wait for home nodes. It swaps the occupant's
-// seats into the key's newest holding, and closes that holding by ending as many sessions as it has.
+// closeHolding frees the seats of a holding, which several leases (sessions) share. It ends the sessions at once,
+// whereas recallSessions waits for their home nodes.
+//
+// A person can have several holdings, of which only the newest can close. So closeHolding swaps the seats into the
+// newest holding, and ends as many sessions as that has.
 func (s *State) closeHolding(p *Pool, occ occupant, done *fsmpb.Expired) {
 	newest := s.Holding(occ.holding.Key())
 	sessions := s.leasesOf(occ)

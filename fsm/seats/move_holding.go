@@ -9,6 +9,13 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// A holding is a seat that several leases (sessions) share. It has lapsed if its contract has ended. This file ends
+// sessions when a lapsed holding can't move to another contract.
+//
+// For example, with three sessions per seat, Ann's seven sessions need three holdings, which have the same key. Only
+// the newest of them gains and loses sessions, and can close. If an older one lapses, it swaps seats with the newest,
+// so Ann loses one session instead of three.
+
 // recallSessions ends the newest sessions of a holding key, until the others fit into the holdings whose contracts
 // continue.
 func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {

@@ -10,8 +10,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// occupant is a lease, a holding or an offer to a queued request: anything that has seats. Exactly one of the last
-// three fields is set.
+// Seats in use are charged to contracts of their pool, and can move to others (move.go). This file lets a move treat
+// everything that has seats alike, as an occupant.
+
+// occupant is a lease, a holding (a seat that several leases share), or an offer to a queued request. Exactly one of
+// the last three fields is set.
 type occupant struct {
 	product string
 	held    SeatCount
@@ -20,8 +23,9 @@ type occupant struct {
 	offer   *Ticket
 }
 
-// isMovable reports whether an occupant may continue under another contract that has room for it. Borrows,
-// lingering leases and withdrawn leases may not. A holding may, unless all its sessions are withdrawn.
+// isMovable reports whether an occupant may continue under another contract. Three kinds of lease may not: a borrow,
+// which works offline; a lingering lease, which was checked in but is kept for its user; and a withdrawn lease, which
+// was ended but whose program may still be running. A holding may, unless all its leases are withdrawn.
 func (t *Tables) isMovable(occ occupant) bool {
 	if occ.holding != nil && t.Follows(rules.SharedSeatsAwaitHomeNodes) {
 		return slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool { return !l.Withdrawn() })
@@ -61,7 +65,8 @@ func (occ occupant) endsBy(ms int64) bool {
 	return occ.lease == nil || !occ.lease.Borrow || occ.lease.EndsMs <= ms
 }
 
-// chargeOf returns the charge of the seats that a lease uses.
+// chargeOf returns the contracts to which a lease's seats are charged. It returns nil for a pool without a Stock, which
+// charges everything to its only contract.
 func (t *Tables) chargeOf(p *Pool, l *Lease) *fsmpb.Charge {
 	if p.Stock == nil {
 		return nil
@@ -70,7 +75,8 @@ func (t *Tables) chargeOf(p *Pool, l *Lease) *fsmpb.Charge {
 }
 
 // occupants returns a pool's occupants that have seats of a matching contract: first running programs, the oldest
-// first, then lingering leases, then offers. It reads all leases of the pool, so only changes of contracts may call it.
+// first, then lingering leases, then offers. It reads all leases of the pool, which is too slow for a checkout or a
+// renewal.
 func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (list []occupant) {
 	add := func(occ occupant) {
 		if occ.held.Count > 0 && slices.ContainsFunc(t.contractsOfCharge(p, occ.held.Charge), matches) {
@@ -85,6 +91,7 @@ func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (lis
 			add(t.occupantOf(l))
 		} else if !seenKeys[key] {
 			seenKeys[key] = true
+			// More leases than one seat allows take several holdings, which have the same key.
 			for _, x := range t.HoldingsOf(key) {
 				add(holdingOccupant(x))
 			}

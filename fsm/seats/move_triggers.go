@@ -9,6 +9,11 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// This file decides when seats in use move to another contract of their pool: when their contract has ended, and at a
+// lease's renewal. A pool's stock divides its size among its contracts, and a line is one product of a contract.
+//
+// Follows reports whether the cluster has adopted a change of the rules. Old log entries are replayed without it.
+
 // SettleStock brings a pool up to date after one of its contracts has begun or ended. Seats of an ended contract
 // move to the others, or end (rule U1). The Expire command calls it at the deadline that setStockDue has set, and
 // collects the results in done.
@@ -27,8 +32,9 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 		}
 		p = s.clearDeadlineAndRestock(p)
 		if s.usesEndedContract(p) && s.Follows(rules.IsolatedSeatsBlockNothing) {
-			// The remaining leases are withdrawn. Their seats are freed when their home nodes, which could extend them
-			// during a network partition, confirm the end. Nothing is left to do until the next contract begins.
+			// The remaining leases have been ended, but their home nodes could extend them during a network partition.
+			// Their seats are freed when those nodes confirm the end, so nothing is left to do until the next contract
+			// begins.
 			p = s.setStockDue(p, s.nextContractStartMs(p))
 		}
 	}
@@ -59,8 +65,8 @@ func (t *Tables) usesEndedContract(p *Pool) (found bool) {
 // of its new contract. It returns the updated lease.
 func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
 	occ := s.occupantOf(l)
-	line := cmp.Or(occ.held.Charge.GetUnits(), occ.product)
-	// Take the requirements of this lease alone, even if it shares a holding with others.
+	line := cmp.Or(occ.held.Charge.GetUnits(), occ.product) // a product priced in units draws on their line
+	// Take the requirements of this lease alone, even if it shares its seat with others.
 	ask := s.requestOf(occupant{product: occ.product, held: occ.held, lease: l})
 	mustLeave := func(c *contracts.Contract) bool {
 		inForce := !c.HasEnded(s.Now) && c.StartMs() <= s.Now.WallMs

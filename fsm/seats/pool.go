@@ -11,12 +11,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file creates, changes and activates pools. pool_check.go checks a new definition, and pool_drain.go empties and
-// deletes pools.
+// This file creates, changes and activates pools. pool_type.go defines Pool, pool_check.go checks a new definition, and
+// pool_drain.go empties and deletes pools.
 //
-// A pool "promises" its seats, which keeps them from the contract's other pools, unless it is a shared pool. A
-// "following" pool adjusts its size to what the customer has bought. The method Follows is unrelated: it reports
-// whether the cluster has adopted a change to the state machine's rules. A ticket is a request that waits in a queue.
+// A pool "promises" its seats, which keeps them from the contract's other pools, unless it is a shared pool. A ticket
+// is a request that waits in a queue, and gets an offer when seats are free.
 
 // Limits and defaults for a pool. Times are in seconds.
 const (
@@ -68,7 +67,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	if o.Refusal != nil {
 		return nil
 	}
-	s.ResolveTrust(spec, old)
+	s.ResolveTrust(spec, old) // fills in whether the pool accepts the groups that clients claim
 	if !exists {
 		s.Counters.LastPool++
 		next.ID = s.Counters.LastPool
@@ -91,13 +90,15 @@ func (s *State) serveQueuesAfterDefinition(old, next *Pool, changed *fsmpb.PoolC
 		// The pool may now promise more seats, which leaves fewer for the shared pools.
 		s.DropImpossibleTickets(p, changed)
 	}
+	// Waking a contract has the queues of all its pools served.
 	s.WakeContracts(next.Contracts()...)
 	if old != nil {
 		s.WakeContracts(old.Contracts()...)
 	}
 }
 
-// storeCheckedPool replaces old, which is nil for a new pool, and marks the following pools that may need resizing.
+// storeCheckedPool replaces old, which is nil for a new pool. It also schedules a resize of the affected pools whose
+// size follows what the customer has bought (Follow).
 func (s *State) storeCheckedPool(old, next *Pool, changed *fsmpb.PoolChanged) {
 	if old != nil && s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
 		// An ended pool is being extended. Its old leases and tickets must not become valid again.
@@ -116,6 +117,8 @@ func (s *State) storeCheckedPool(old, next *Pool, changed *fsmpb.PoolChanged) {
 	}
 }
 
+// noteContractsHavePool sets UsedByPool in the pool's contracts, so that a repeated order doesn't put their seats into
+// a pool again.
 func (s *State) noteContractsHavePool(p *Pool) {
 	for _, c := range s.ContractsOfPool(p) {
 		isFromVendor := c.SharedResources == nil
@@ -127,7 +130,7 @@ func (s *State) noteContractsHavePool(p *Pool) {
 	}
 }
 
-// moveUseToNewContract moves the seats of a pool without a stock from its old contract to its new one.
+// moveUseToNewContract moves the counts of the seats in use, after a pool's only contract has been replaced.
 func (s *State) moveUseToNewContract(from string, p *Pool) {
 	for _, counts := range s.UseOf(p).Products {
 		source := store.Edit(s.UseOfLine(from, counts.Product))
@@ -162,6 +165,7 @@ func (s *State) ActivatePool(cmd *fsmpb.ActivatePool) (fsmpb.Result, *fsmpb.Refu
 		if !p.Active {
 			s.withdrawOffers(p, changed)
 		}
+		// Check again which tickets can share a seat that is in use, and which can get a free one.
 		s.markInvitationsStale(p, nil)
 		s.WakeContracts(p.Contracts()...)
 	}
@@ -183,8 +187,8 @@ func (t *Tables) competingPoolsWithQueue(changed *Pool) (list []*Pool) {
 
 // DropImpossibleTickets drops the tickets that the changed pool could never serve.
 func (s *State) DropImpossibleTickets(p *Pool, changed *fsmpb.PoolChanged) {
-	// Offers come on top of queue_limit, so a pool can have more than MaxQueue tickets. Earlier
-	// rules stop there, and all nodes must drop the same tickets.
+	// Tickets with an offer don't count towards queue_limit, so a pool can have more than MaxQueue tickets. Earlier
+	// rules check only that many, which must stay so until the whole cluster has adopted the change.
 	limit := math.MaxInt
 	if !s.Follows(rules.PoolChangesCheckAllTickets) {
 		limit = MaxQueue

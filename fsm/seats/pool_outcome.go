@@ -5,6 +5,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// This file fills in PoolChanged, the result of a command that changes a pool.
+
 func (s *State) poolResult(p *Pool, changed *fsmpb.PoolChanged) fsmpb.Result {
 	changed.Pool = p.Proto()
 	changed.Use = s.poolUseProto(p)
@@ -31,6 +33,7 @@ func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
 	for _, l := range s.leasesByUser(p) {
 		product := p.Product(l.Product)
 		holder := s.HolderOf(p, l)
+		// Skip checkouts at a monitored license server, and seats that are kept for a network partition.
 		if l.IsExternal() || l.Standby() != nil {
 			continue
 		}

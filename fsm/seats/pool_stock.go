@@ -9,16 +9,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A pool with several contracts, or with products that are priced in units, has a stock. The stock is a list of
-// allotments, each of which says how much the pool has of one product (line) of one contract. An unshared pool
-// "promises" its allotments, so no other pool can have them. For example, a pool of 30 may promise 20 seats of one
-// contract and 10 of another.
+// A pool with several contracts has a stock, which divides its size among them. For example, a pool of 30 may be
+// allotted 20 seats of one contract and 10 of another. Each allotment is of one line, which is one product of a
+// contract. A pool also needs a stock if its products are priced in units, such as 5 credits per seat.
 //
-// A product is priced in units if each of its seats costs some of another line, such as 5 "credits". The pool is then
-// allotted credits instead of seats.
-//
-// A pool that "follows" its contracts takes its size and products from what the customer has bought (rule P11). A
-// stock is "due" when the leader's Expire command has to apply a change of the contracts, such as the start of one.
+// A pool normally "promises" its allotments, so that no other pool can have them. A shared pool promises nothing, and
+// competes with other pools for the remaining seats.
 
 // MaxMoreContracts is how many contracts a pool can have beside its first (rule U1).
 const MaxMoreContracts = 15
@@ -106,8 +102,8 @@ func (t *Tables) NeedsStock(old, next *Pool) bool {
 	// Allotments limit other pools if they are promised, or if they count against a site's quota.
 	limitsOtherPools := !next.Shared || next.Site != ""
 	if next.GetFollow() && limitsOtherPools {
-		// A following pool with 10 seats of A and 5 of B has the size 15. Without a stock, it would be allotted 15 of
-		// each product.
+		// The pool's size follows what the customer has bought (rule P11): 10 seats of A and 5 of B give the size 15.
+		// Without a stock, it would be allotted 15 of each product.
 		return true
 	}
 	c, ok := t.ContractTable.Get(next.Contract)

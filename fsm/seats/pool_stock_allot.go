@@ -9,6 +9,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file computes a pool's stock, which divides its size among its contracts. For example, a pool of 30 may be
+// allotted 20 seats of one contract and 10 of another. Unless the pool is shared, it "promises" these seats, so that no
+// other pool can have them.
+//
+// Each allotment is of one line of a contract. The line is normally the product itself. If a product is priced in
+// units, such as 5 credits per seat, the line is that of the credits.
+
 // allot divides what a pool wants among its contracts, and returns the stock for next. The promises
 // of old, which may be nil, count as free.
 func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
@@ -18,6 +25,7 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 		t.allotDemand(stock, old, next, d)
 	}
 	t.setUnitCosts(stock, next)
+	// At DueMs, the leader's Expire command updates the stock again.
 	stock.DueMs = t.nextContractStartMs(next)
 	if old != nil && (t.usesEndedContract(old) || t.stockIsDue(old)) {
 		// Expire still has to move seats or apply an earlier change, so the new stock is due at once.
@@ -64,9 +72,9 @@ func (t *Tables) demands(p *Pool) (list []*demand) {
 // defining is the contract that says what a seat of the product is. Contracts with another kind of seat are left out.
 func (t *Tables) addContractsToDemand(d *demand, p *Pool, product string, defining *contracts.Contract) {
 	request := &fsmpb.Checkout{Product: product}
-	for _, wanted := range []fitness{servesRequest, hasNotBegun} {
+	for _, requiredFitness := range []fitness{servesRequest, hasNotBegun} {
 		for _, c := range t.ContractsOfPool(p) {
-			suitable := t.fitness(c, request) == wanted && SameSeatDefinition(c, defining, product)
+			suitable := t.fitness(c, request) == requiredFitness && SameSeatDefinition(c, defining, product)
 			if suitable && !slices.Contains(d.contracts, c) {
 				d.contracts = append(d.contracts, c)
 			}
@@ -83,7 +91,7 @@ func (t *Tables) allotDemand(stock *fsmpb.Stock, old, next *Pool, d *demand) {
 		d.covered += available
 	}
 	d.allotted = d.covered
-	// A shared pool promises nothing, and a following pool shrinks with its contracts.
+	// A shared pool has no promises to keep, and a pool with Follow set shrinks with its contracts (rule P11).
 	if !next.Shared && !next.GetFollow() {
 		d.keepEarlierPromises(old, stock.Allotments[firstAdded:])
 	}

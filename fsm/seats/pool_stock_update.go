@@ -9,9 +9,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Restock divides a pool's promises anew after one of its contracts has changed. It returns the pool
-// as it is stored then.
+// A pool's stock divides its size among its contracts, in allotments. This file updates the stock after a change. Work
+// that can't be done at once, such as applying the start of a contract, is left to the leader's Expire command, which
+// runs when the stock is "due".
+
+// Restock computes a pool's stock again after one of its contracts has changed. It returns the updated pool.
 func (s *State) Restock(old *Pool) *Pool {
+	// With Follow, the pool's size depends on what the customer has bought (rule P11).
 	if old.GetFollow() {
 		s.SchedulePoolUpdate(FollowMark{Pool: old.Name}) // the pool is resized at the end of the command
 	}

@@ -14,11 +14,11 @@ import (
 // Seats of a contract are "promised" if they are allocated to one pool, and so are not available to others.
 
 // supplyAt returns how much of a pool's demand its contracts can supply at a wall time.
-func (t *Tables) supplyAt(p *Pool, wanted *demand, atMs int64) (sum uint64) {
-	for _, c := range wanted.contracts {
-		sum += t.contractSupplyAt(p, c, wanted.line, atMs)
+func (t *Tables) supplyAt(p *Pool, lineDemand *demand, atMs int64) (sum uint64) {
+	for _, c := range lineDemand.contracts {
+		sum += t.contractSupplyAt(p, c, lineDemand.line, atMs)
 	}
-	return min(sum, wanted.wanted)
+	return min(sum, lineDemand.wanted)
 }
 
 // contractSupplyAt returns how much of a line one contract can supply to a pool at a wall time: the seats that are
@@ -63,17 +63,17 @@ func (t *Tables) nextShrinkingWithout(p *Pool, ignored func(*contracts.Contract)
 		return nil
 	}
 	poolEndsMs := p.endsMs(t.LastContract(p))
-	for _, wanted := range t.demands(p) {
-		for _, c := range wanted.contracts {
+	for _, lineDemand := range t.demands(p) {
+		for _, c := range lineDemand.contracts {
 			endsMs := c.EndsMs()
 			foundEarlier := first != nil && first.AtMs <= endsMs
 			if endsMs >= poolEndsMs || foundEarlier || ignored(c) {
 				continue
 			}
-			before := t.supplyAt(p, wanted, endsMs-1)
-			after := t.supplyAt(p, wanted, endsMs)
+			before := t.supplyAt(p, lineDemand, endsMs-1)
+			after := t.supplyAt(p, lineDemand, endsMs)
 			if after < before {
-				first = &Shrinking{Contract: c.Key(), Line: wanted.line, AtMs: endsMs, From: before, To: after}
+				first = &Shrinking{Contract: c.Key(), Line: lineDemand.line, AtMs: endsMs, From: before, To: after}
 			}
 		}
 	}
@@ -100,7 +100,7 @@ type Supply struct {
 
 // CurrentSupply returns how many seats or units a pool with several contracts has now.
 func (t *Tables) CurrentSupply(p *Pool) uint64 {
-	supplyNow := func(wanted *demand) uint64 { return t.supplyAt(p, wanted, t.Now.WallMs) }
+	supplyNow := func(lineDemand *demand) uint64 { return t.supplyAt(p, lineDemand, t.Now.WallMs) }
 	return min(p.Size, lists.Sum(t.demands(p), supplyNow))
 }
 
@@ -131,6 +131,7 @@ func (p *Pool) allottedByLine(contract string) (allotted base.Quantities) {
 // usedByLine returns a pool's seats in use that are charged to one contract.
 func (t *Tables) usedByLine(p *Pool, contract string) (used base.Quantities) {
 	t.UseOf(p).eachUsedLine(func(chargedTo, line string, taken uint64) {
+		// Seats that are only kept on standby for a network partition don't count as in use.
 		inUse := taken - t.standbyChargedTo(p, chargedTo, line)
 		if chargedTo == contract && inUse > 0 {
 			used = append(used, base.Quantity{Name: line, N: inUse})

@@ -31,7 +31,7 @@ type Pool struct {
 	Stock *fsmpb.Stock
 	// Monitoring is nil unless the pool is monitored, which means that it mirrors another server (rule O1).
 	Monitoring *fsmpb.Watch
-	// Oversized is true while a following pool's size includes seats that are in use, but no longer granted.
+	// Oversized is true while the pool should shrink with its contracts (Follow), but the seats are still in use.
 	Oversized bool
 	// privateGroups are the groups that the pool's customer has named, sorted (rule M3).
 	privateGroups []string

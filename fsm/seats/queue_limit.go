@@ -22,8 +22,8 @@ type limitQueue struct {
 	tables      *Tables
 	pool        *Pool
 	firstUnread turn
-	// lastKeeper is the request of the last ticket that kept room. One user's jobs often wait in a row, and only the
-	// first of them has to be examined.
+	// lastKeeper is the request of the last ticket that kept room. Equal requests right behind it, such as one user's
+	// batch of jobs, would keep no further room, so keepRoom skips them.
 	lastKeeper *fsmpb.Checkout
 	// keptByCounter has the room that tickets keep in each counter, by the counter's key. Each entry of a list has a
 	// later turn and a higher count than the one before it.

@@ -13,9 +13,10 @@ import (
 
 // A node that is isolated by a network partition can't create leases. So it checks out some one-seat leases in advance,
 // called standby seats (rule S8). During a partition, it grants one by giving a user the lease's handle, the secret
-// with which a lease is renewed. A standby lease takes its seat like any other, but is not usage until it has a user.
+// with which a lease is renewed.
 //
-// In a standby lease, Client is the node's site, and the node is the lease's home node, which commands call the anchor.
+// This file creates, renews and releases these leases. A node calls PlanStandby, and sends the result as a KeepStandby
+// command. In the command, Anchor is the node, and a Holder is the hash of a lease's handle.
 
 const (
 	// maxStandby is the maximum number of standby seats in a cluster.
@@ -69,7 +70,7 @@ func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusa
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	// pending has the holders in cmd.Keep that have not been handled yet.
+	// pending has the handle hashes in cmd.Keep that have not been processed yet.
 	pending := map[string]bool{}
 	for _, seat := range cmd.Keep {
 		pending[string(seat.GetHolder())] = true
@@ -86,30 +87,30 @@ func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusa
 	return &fsmpb.Outcome_StandbyKept{StandbyKept: &fsmpb.AnchorStatus{ClockMs: s.Now.LeaseMs()}}, nil
 }
 
-// renewOrReleaseStandby goes through a node's existing standby leases. It ends those whose holders are in release, and
-// renews those in pending. Afterwards, pending has only the holders without a lease.
+// renewOrReleaseStandby goes through a node's existing standby leases. It ends those whose handle hashes are in
+// release, and renews those in pending. Afterwards, pending has only the hashes without a lease.
 func (s *State) renewOrReleaseStandby(node string, pending map[string]bool, release [][]byte) {
 	released := map[string]bool{}
-	for _, holder := range release {
-		released[string(holder)] = true
+	for _, handleHash := range release {
+		released[string(handleHash)] = true
 	}
 	for _, l := range s.StandbyAt(node) {
-		holder := string(l.HandleHash[:])
+		handleHash := string(l.HandleHash[:])
 		switch {
 		case l.Withdrawn():
 			// The lease ends when the node confirms that it has stopped extending it (rule S4).
-		case released[holder]:
+		case released[handleHash]:
 			s.EndLease(l, CauseReturned)
 		case !s.LeaseHasEnded(l):
-			hasHandle := pending[holder]
+			hasHandle := pending[handleHash]
 			s.renewStandby(l, hasHandle)
 		}
-		delete(pending, holder)
+		delete(pending, handleHash)
 	}
 }
 
-// renewStandby renews a lease if its node still has the handle. Otherwise the lease is left to expire, because a user
-// may have got the handle before the node restarted.
+// renewStandby renews a lease if its node still has the handle. A node loses its handles when it restarts. The lease is
+// then marked as abandoned and left to expire, because a user may have got the handle before the restart.
 func (s *State) renewStandby(l *Lease, hasHandle bool) {
 	next := l.editStandby()
 	next.Standby().Abandoned = !hasHandle
@@ -135,7 +136,7 @@ func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
 		return false
 	}
 	r.Ask.User = UnnamedUser
-	r.Ask.Client = site
+	r.Ask.Client = site // a standby lease has its site in place of a host
 	r.Ask.Holder = seat.Holder
 	// The lease never shares its seat with another (rule H1), because each standby seat may go to a different person.
 	l := s.newLease(r, r.seats)

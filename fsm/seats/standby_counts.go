@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Standby seats are leases that a node checks out in advance, to grant them while a network partition isolates its site
+// (rule S8). This file lists and counts them. In such a lease, Client is the node's site. The lease takes its seat like
+// any other, but is not usage until it has a user.
+
 // Standby returns nil unless the lease is a standby seat without a known user.
 func (l *Lease) Standby() *fsmpb.Standby {
 	if l.Details == nil {

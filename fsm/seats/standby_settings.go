@@ -13,6 +13,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// Standby seats are leases that a node checks out in advance, to grant them while a network partition isolates its site
+// (rule S8). This file reads and validates how many of them a pool's definition asks for at each site.
+
 func hasStandby(x *fsmpb.PoolProduct) bool { return len(x.GetStandby()) > 0 }
 
 // standbyFor returns how many standby seats of a product a site should have. x may be nil.

@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// Standby seats are leases that a node checks out in advance, to grant them while a network partition isolates its site
+// (rule S8). This file finds seats for them that nobody else needs.
+
 // requestForSpareSeat looks for a purchased seat that nobody has reserved or is waiting for, and returns a checkout
 // request that is ready to take it. It returns nil if there is no such seat, or if the site needs no further standby
 // seat.

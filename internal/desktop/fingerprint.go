@@ -30,11 +30,12 @@ func usesVolumeID() bool { return systemID() == "" || machineIDComesFromImage() 
 // volumeIDPath returns the path of the file that holds the volume's id.
 func (s Store) volumeIDPath() string { return filepath.Join(s.dir, "machine-id") }
 
+// volumeID returns the id that is saved in the store's directory, or "" if there is none or the system's id applies.
 func (s Store) volumeID() string {
 	if !usesVolumeID() {
 		return ""
 	}
-	saved, _ := text.ReadFile(s.volumeIDPath()) // without an id, no lock matches
+	saved, _ := text.ReadFile(s.volumeIDPath()) // after an error, the volume counts as having no id
 	return strings.TrimSpace(string(saved))
 }
 

@@ -44,7 +44,7 @@ func (s Store) Track(seat *Seat, r Request) *Tracker {
 	}
 	seat.BeforeLoss(t.switchToBorrowBeforeLoss)
 	t.syncWithStore()
-	seat.releaseProductLock() // borrowing had to wait until the lease was in the store
+	seat.releaseProductLock() // the lease is in the store now, so other processes may borrow the product
 	go t.pollUntilSeatIsLost()
 	return t
 }

@@ -7,6 +7,9 @@ import (
 	"slices"
 )
 
+// This file switches a running program's seat to a borrow (a lease for offline use) that another process has saved. The
+// store is a directory on this machine with a file (an Entry) for each lease and borrow.
+
 // reactToBorrowChanges switches to a better borrow if the store has changed. It closes t.returned if the current borrow
 // was returned, and no other can take its place. The caller holds t.mu.
 func (t *Tracker) reactToBorrowChanges() {

@@ -14,12 +14,8 @@ import (
 )
 
 // A day record summarises one day's audit entries for reports, and is normally stored in a file. This file caches the
-// records that are not stored, such as today's, so that reports don't read the same entries again and again. That
-// matters most where a vendor hosts many customers on one cluster. There are two caches: cachedPeriod for periods in
-// the past, and currentDays for the period that ends now.
-//
-// Setting the cluster's clock back changes the times of earlier entries. So each cache notes the number of such
-// setbacks, and is valid only while that number stays the same.
+// records of past periods that have no such file. Where a vendor hosts many customers on one cluster, each customer's
+// report would otherwise read the same entries again. day_cache_current.go caches the period that ends now.
 
 const (
 	// maxCachedSpan is the longest period whose records are cached together.
@@ -45,6 +41,7 @@ func (h *HourlyStats) ClearCaches() {
 // with a gap, or a part of a day. Many hosted customers ask for the same periods.
 type periodKey struct {
 	fromMs, toMs int64
+	// setbackCount is how often the cluster's clock has been set back, which changes the times of earlier entries.
 	setbackCount int
 }
 

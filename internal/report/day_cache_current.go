@@ -8,10 +8,15 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// A day record summarises one day's audit entries for reports. This file caches the newest records. That matters most
+// where a vendor hosts many customers on one cluster, whose reports all read the same audit trail.
+
 // currentDays caches the records of the last day or two, which are not stored yet. Each report continues where the
 // previous one stopped, so that a node reads today's audit entries only once.
 type currentDays struct {
-	from         time.Time
+	from time.Time
+	// setbackCount is how often the cluster's clock had been set back. Another setback changes the times of earlier
+	// entries, and so invalidates the cache.
 	setbackCount int
 	// semaphore guards the fields below. Unlike with a mutex, a wait for it can time out.
 	semaphore chan struct{}
@@ -101,7 +106,7 @@ func (h *HourlyStats) UpdateToday(source Source) {
 	}
 	updated := current.update(source)
 	if updated {
-		// Don't count these entries towards the next report.
+		// Rows tells a report how many entries were read for it, and these were read for no report.
 		current.builder.Rows = 0
 	}
 }

@@ -14,6 +14,9 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file collects the hours that the aggregator of HourlyStats completes in h.today, and stores each day in a file.
+// A day also keeps its remarks, which tell a report's reader about missing data.
+
 // addHour puts an hour into its day.
 func (h *HourlyStats) addHour(hour *stats.Hour) {
 	h.switchDay(hour.From.Truncate(time.Hour))
@@ -69,7 +72,8 @@ func (h *HourlyStats) saveToday() error {
 	return err
 }
 
-// loadNewestDay reads the newest day's file. It first removes the hours that a clock setback has made wrong.
+// loadNewestDay loads the newest day's file into h.today. If the cluster's clock was set back, it discards the hours
+// after the corrected time.
 func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
 	h.today = new(stats.DayWriter)
 	// Remove the temporary files of a crash. It does no harm if they can't be listed.

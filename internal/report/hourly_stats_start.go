@@ -10,7 +10,11 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// startRun continues where the files end. It leaves h.run nil if it has to wait for audit entries or for a snapshot.
+// This file starts the run that reads audit entries for HourlyStats. The run must know which seats are in use, so it
+// begins either at the cluster's first entry or at a seat snapshot, a file with all seats as of a later entry.
+
+// startRun starts a run that continues where the stored statistics end. It leaves h.run nil if it has to wait for audit
+// entries or for a snapshot.
 func (h *HourlyStats) startRun(source Source) error {
 	h.run = nil
 	h.todayUnsaved = false

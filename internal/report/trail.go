@@ -13,11 +13,11 @@ import (
 )
 
 // This file reads the audit trail into a report's ledger, which tracks who has seats and turns audit entries into
-// events. Entries are numbered by their Seq; messages call them rows.
+// events. Entries are numbered by their Seq.
 //
-// Beside the trail, a node stores seat snapshots, each with all pools, leases and tickets as of one entry. They let a
-// report start in the middle of the trail, and recover after a break in the history, such as missing entries or a
-// restored backup. The report selects a snapshot as r.pendingSnapshot, and loads it when reading reaches its entry.
+// A seat snapshot is a file with all pools, leases and tickets as of one entry. A report needs one to start in the
+// middle of the trail (trail_seek.go), or to recover from missing entries (trail_breaks.go). It selects the snapshot as
+// r.pendingSnapshot, and loads it when reading reaches that entry.
 
 // readEvents reads the audit entries and visits the events of all pools, whether the user may see them or not. A
 // later call continues with the new entries.

@@ -10,6 +10,13 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// A report's ledger follows the audit entries to know who has seats. It loses track at a break in the history: missing
+// entries, an entry that doesn't list all its changes, or a restored backup. The report then adds a remark for its
+// reader, and recovers at the next seat snapshot, a file with all seats as of one entry.
+//
+// Entries are numbered by their Seq; messages call them rows. After compaction, an entry also stands for the dropped
+// entries just before it, beginning with its FirstSeq.
+
 // skipBreakBefore checks whether the ledger has lost track of the seats before an entry. If so, the report leaves out
 // the time until the next snapshot.
 func (r *reportRun) skipBreakBefore(entry *trail.Write) {

@@ -10,10 +10,16 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// seek sets r.startAfterSeq, where reading starts: at the last snapshot before the time from, or else at the first
-// audit entry. It also sets r.From, where the reported period starts. That is the time that the user asked for
-// (r.question.From), or later if the audit trail doesn't reach back that far.
-func (r *reportRun) seek(from time.Time) error {
+// This file finds where a report starts to read the audit trail. A seat snapshot, which has all pools, leases and
+// tickets as of one entry, lets it skip the earlier entries. Entries are numbered by their Seq; messages call them
+// rows.
+
+// seek prepares to read the events since neededFrom. It sets r.startAfterSeq so that reading starts at the last
+// snapshot before that time, or else at the first audit entry.
+//
+// It also sets r.From, the start of the reported period. That is the time that the user asked for, or later if the
+// audit trail doesn't reach back that far.
+func (r *reportRun) seek(neededFrom time.Time) error {
 	first, err := r.source.firstEntry()
 	if err != nil {
 		return err
@@ -37,9 +43,9 @@ func (r *reportRun) seek(from time.Time) error {
 	r.startAfterSeq = first.FirstSeq() - 1
 	r.listSnapshots()
 	if isTrimmed := r.startAfterSeq > 0; isTrimmed {
-		r.seekInTrimmedTrail(first, from)
+		r.seekInTrimmedTrail(first, neededFrom)
 	}
-	if snapshot := r.lastSnapshotBefore(from); snapshot != nil {
+	if snapshot := r.lastSnapshotBefore(neededFrom); snapshot != nil {
 		r.pendingSnapshot = snapshot
 	}
 	if r.pendingSnapshot != nil {
@@ -63,7 +69,7 @@ func (r *reportRun) lastSnapshotBefore(at time.Time) (last *audit.SeatSnapshot) 
 
 // seekInTrimmedTrail handles an audit trail whose first entries were deleted. Only a snapshot can say who had seats
 // then.
-func (r *reportRun) seekInTrimmedTrail(first *trail.Write, from time.Time) {
+func (r *reportRun) seekInTrimmedTrail(first *trail.Write, neededFrom time.Time) {
 	r.pendingSnapshot = r.firstSnapshotFrom(r.startAfterSeq)
 	var beginningOfTime time.Time // a remark applies to the period between the two times that addRemarkf gets
 	if r.pendingSnapshot == nil {
@@ -73,7 +79,7 @@ func (r *reportRun) seekInTrimmedTrail(first *trail.Write, from time.Time) {
 			first.Seq, calc.FormatTime(calc.TimeFromMs(first.WallMs)))
 		return
 	}
-	if at := calc.TimeFromMs(r.pendingSnapshot.WallMs); at.After(from) {
+	if at := calc.TimeFromMs(r.pendingSnapshot.WallMs); at.After(neededFrom) {
 		// Nothing is known before the snapshot, so go on as if the user had asked for a period that starts there.
 		r.From = calc.Later(r.question.From, at)
 		r.question.From = r.From

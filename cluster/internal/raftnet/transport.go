@@ -273,6 +273,7 @@ func (t Transport) awaitReturn(back <-chan struct{}, id raft.ServerID, target ra
 			return
 		case <-ticker.C:
 			if !t.isReplicatingTo(id, target, term) {
+				// The follower is not back, but its absence no longer matters, so clear it.
 				t.absences.markReturned(t.options.DialAddress(id, target))
 				return
 			}

@@ -16,6 +16,10 @@ import (
 	"github.com/licet/licet/internal/desktop"
 )
 
+// This file supervises the job of `licet run`: the program and all processes that it starts. The job is paused while
+// its lease is overdue, and terminated if the seat is lost. The rules are stricter if the seat is a shared resource,
+// such as a test rig, because two jobs must never use one at the same time.
+
 // runningJob is a job that has started.
 type runningJob struct {
 	*job

@@ -36,7 +36,7 @@ var (
 	StrangerKey = ed25519.NewKeyFromSeed(bytes.Repeat([]byte{8}, ed25519.SeedSize))
 )
 
-// SignCheckpoint certifies the entries of a view in the name of a node.
+// SignCheckpoint returns a checkpoint: a document in which a node signs the hash chain of a view's audit entries.
 func SignCheckpoint(t testing.TB, v *fsm.View, node string, key ed25519.PrivateKey) string {
 	t.Helper()
 	last, head, _ := v.Chain()
@@ -60,19 +60,19 @@ func AddCheckpoint(t testing.TB, dir, document string) {
 }
 
 // ClusterAnchors returns the trust anchors for a verification: ClusterKey, and the given checkpoints.
-func ClusterAnchors(kept ...string) *verify.TrustAnchors {
+func ClusterAnchors(checkpoints ...string) *verify.TrustAnchors {
 	return &verify.TrustAnchors{
 		Keys:                []ed25519.PublicKey{ClusterKey.Public().(ed25519.PublicKey)},
-		ExternalCheckpoints: kept,
+		ExternalCheckpoints: checkpoints,
 	}
 }
 
-// SealWith returns a function that signs packed files with a key.
+// SealWith returns a function that signs the checkpoint of a packed (compacted) audit file with a key.
 func SealWith(key ed25519.PrivateKey) auditdir.SignPackFunc {
-	return func(row, index uint64, chain, kept auditfile.Hash) (string, error) {
+	return func(lastSeq, index uint64, chain, keptEntriesHash auditfile.Hash) (string, error) {
 		return (&signed.Checkpoint{
-			Cluster: "c", Node: "lyon", Issued: time.Unix(1e9, 0).UTC(), Index: index, Row: row,
-			Chain: hex.EncodeToString(chain[:]), Kept: hex.EncodeToString(kept[:]),
+			Cluster: "c", Node: "lyon", Issued: time.Unix(1e9, 0).UTC(), Index: index, Row: lastSeq,
+			Chain: hex.EncodeToString(chain[:]), Kept: hex.EncodeToString(keptEntriesHash[:]),
 		}).Sign(key)
 	}
 }

@@ -12,10 +12,9 @@ import (
 	"github.com/licet/licet/internal/desktop"
 )
 
-// The keeper is a child process of an application, and sends it a line for each state of its seat: "waiting", "held"
-// with a deadline, or "lost". A seat is either a lease that is renewed online, or a borrow, which is stored on this
-// computer for offline use. A seat may come with shared resources, such as test rigs, and its replacement must then
-// have the same ones.
+// The keeper is a child process that holds a seat for an application. A seat is either a lease that is renewed online,
+// or a borrow, which is stored on this computer for offline use. keepSeat is the main loop: it gets a seat
+// (seat_acquire.go), reports its state (seat_report.go), and replaces it after a loss (seat_regain.go).
 
 const (
 	// pollInterval is how soon the application hears of a renewal. The shortest TTL is ten seconds.
@@ -27,8 +26,8 @@ const (
 	maxBorrowDeadline = 30 * time.Second
 	// maxRetryPause is the longest pause between two attempts to get a lost seat back.
 	maxRetryPause = 30 * time.Second
-	// lossReportDelay is how long the end of a borrow goes unreported while the keeper gets another seat. The libraries
-	// wait as long for a confirmation.
+	// lossReportDelay is how long the end of a borrow goes unreported while the keeper gets another seat. The client
+	// library in the application waits equally long for its seat to be confirmed.
 	lossReportDelay = 2 * time.Second
 )
 
@@ -39,7 +38,7 @@ type keeper struct {
 	store desktop.Store
 	// retryRequested has a value if the application has asked for its seat again.
 	retryRequested chan struct{}
-	// firstResourceLease is the application's first lease if that had shared resources, and otherwise nil.
+	// firstResourceLease is the application's first lease if that had shared resources, such as test rigs.
 	firstResourceLease atomic.Pointer[apiv1.Lease]
 	// wantsActivation is true while the application wants an activated seat: one that the keeper borrows for offline
 	// use, and keeps extending in the background.
@@ -47,7 +46,8 @@ type keeper struct {
 	hadSeat         bool
 
 	mu sync.Mutex
-	// buildStateLine is nil before the first report.
+	// buildStateLine returns the line that describes the current state. It is a function so that a repeated line has
+	// the current time left. It is nil before the first report.
 	buildStateLine func() line
 	// seat is the latest seat, and lastActivity is when the user last worked.
 	seat         *client.Seat
@@ -155,8 +155,8 @@ func (h *heldSeat) release(ctx context.Context) {
 	}
 }
 
-// endedOnPurpose reports whether the cluster ended a lease that was renewed in time. To take the
-// seat again unasked would undo what an operator did.
+// endedOnPurpose reports whether the cluster ended a lease that was renewed in time, for example because an operator
+// revoked it. An automatic checkout would undo that.
 func endedOnPurpose(cause error) bool {
 	return client.CodeOf(cause) == apiv1.CodeLeaseEnded && !client.IsForgotten(cause)
 }

@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/internal/desktop"
 )
 
+// This file makes one attempt to get a seat for the keeper's application. If an earlier seat came with shared
+// resources, such as test rigs, the new one must have the same.
+
 // acquireSeat tries three sources in turn: a seat that is borrowed on this computer, the lease of the lost seat old,
 // and a new checkout. In the first attempt, old is empty.
 func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSeat) (*heldSeat, error) {
@@ -17,7 +20,7 @@ func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSe
 		seat, err = k.resumeLease(ctx, c, old)
 	}
 	if old.leaseForgotten {
-		// Ask for the shared resources, such as test rigs, that the application was using.
+		// The cluster has no record of the lost lease, so ask explicitly for the resources that it had.
 		r.Checkout.Replaces = replacesForSameResources(old.Lease())
 	}
 	if seat == nil && err == nil {

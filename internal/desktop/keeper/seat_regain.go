@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/internal/desktop"
 )
 
+// This file replaces the seat of the keeper's application after its lease was lost, or its borrow (a seat for offline
+// use) has ended.
+
 // regainSeat reports a loss and gets a seat again. It fails only when ctx ends. It normally retries by itself,
 // with growing pauses. After a final loss, such as a revocation, it tries only when the application asks.
 func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*heldSeat, error) {
@@ -66,8 +69,9 @@ func (h *heldSeat) limitRetryPause(pause time.Duration) time.Duration {
 	return min(pause, time.Duration(h.Lease().TTL)*time.Second/attemptsPerTTL)
 }
 
-// releasesAtLoss reports whether a lost lease is returned at once. A lease of shared resources stays
-// until the application closes its seat, or has the resources again.
+// releasesAtLoss reports whether a lost seat is released at once. It is kept if its lease might still be resumed. A
+// lease of shared resources, such as test rigs, is kept until the application closes its seat or has the resources
+// again.
 func (k *keeper) releasesAtLoss(old *heldSeat) bool {
 	return !old.leaseMayStillExist && !k.hasResources()
 }
@@ -95,7 +99,7 @@ func (k *keeper) replaceBorrow(ctx context.Context, old *heldSeat, cause error) 
 	})
 	old.release(ctx)
 	r := k.nextRequest()
-	r.Checkout.Queue = false
+	r.Checkout.Queue = false // this attempt must be quick, so leave any waiting to regainSeat
 	h, err := k.acquireSeat(ctx, r, old)
 	if !reportTimer.Stop() {
 		<-reported // the loss is being reported, and that line must precede the next state

@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// The keeper sends its application a line for each state of the seat: "waiting", "held" with a deadline, or "lost". A
+// line consists of that word, followed by pairs of names and values.
+
 // reportState tells the application of a new state.
 func (k *keeper) reportState(state func() line) {
 	k.mu.Lock()

@@ -6,11 +6,8 @@ import (
 )
 
 // This file follows the debug log of another license server, like `tail -F`. Each run of Follow reads the new lines,
-// and produces a cursor, which tells the next run how far each file has been read.
-//
-// Log rotation renames files, so the cursor identifies a file by its head, which is its first text. If a log is
-// truncated while the server keeps writing at its old offset, the file begins with a run of NULs, called the hole. The
-// head follows the hole.
+// and produces a cursor, which tells the next run how far each file has been read. Log rotation renames files, so the
+// cursor identifies a file by its head, which is its first text.
 
 const (
 	// initialTailBytes is how much of a file's end the first run reads, to learn which daemons write to it.

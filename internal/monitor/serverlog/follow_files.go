@@ -12,6 +12,8 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// This file lists the log files that Follow reads, including those that log rotation has renamed.
+
 type logFile struct {
 	name    string
 	modTime time.Time

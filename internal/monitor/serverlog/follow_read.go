@@ -10,6 +10,13 @@ import (
 	"time"
 )
 
+// This file reads the new lines of one log file for Follow. A cursor records how far each file has been read: oldCursor
+// by the previous run, and newCursor by now. Log rotation renames files, so a cursor identifies a file by its head,
+// which is its first text.
+//
+// If a log is truncated while the server keeps writing at its old offset, the file begins with NULs. The head then
+// follows them.
+
 // readFile adds the new lines of one file.
 func (u *Update) readFile(f logFile) error {
 	file, err := os.Open(f.name)
@@ -46,7 +53,7 @@ func (u *Update) readNewLines(f logFile, file *os.File) error {
 	if !compressed {
 		return u.readFrom(f, file, head, start)
 	}
-	// A compressed file can't seek. readHead has already consumed the hole.
+	// A compressed file can't seek. readHead has already consumed the leading NULs.
 	if _, err := io.CopyN(io.Discard, buffered, start-head.leadingNULs); err != nil {
 		return err
 	}

@@ -8,8 +8,8 @@ import (
 // This file reads the report log of an RLM license server. Each line begins with a keyword: OUT for a checkout, IN for
 // a check-in, INUSE for a checkout that is already open, DENY for a denial, and QUE and DEQUE for the queue.
 //
-// A session is one program's checkout or queued request, and the log identifies it by a handle. Several sessions can
-// share a seat. RLM's products are called features in the rest of this package.
+// A session is one program's checkout or queued request. RLM's products are called features in the rest of this
+// package.
 
 // reportLayout has the positions of a line's fields in an RLM report log, or 0 for the fields that the line lacks. The
 // host always follows the user. RLM's "detailed" format only appends fields, so it needs no layouts of its own.

@@ -4,6 +4,10 @@ import (
 	"strings"
 )
 
+// This file tracks the sessions in an RLM report log. A session is one program's checkout or queued request, and the
+// log identifies it by a handle. Several sessions can share a seat, so each entry gets only the seats that its session
+// adds or frees.
+
 // reportedSeat is a checkout, with the number of sessions that share it.
 type reportedSeat struct {
 	Entry

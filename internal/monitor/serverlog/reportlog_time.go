@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// This file reads the times in an RLM report log. A line may omit the year or the whole date, which then follows from
+// the previous line.
+
 // advanceClock sets p.lastLineTime to the first time of day among the fields, and reports whether it is valid. The
 // field before the time may have a date, with or without a year.
 func (p *reportParser) advanceClock(fields []string) bool {
@@ -22,6 +25,8 @@ func (p *reportParser) advanceClock(fields []string) bool {
 	}
 	var parsed line
 	dated := parsed.readDate(fields[i-1])
+	// readDate sets isRLM if the field has RLM's form, month/day[/year], even if the date is impossible. Reject such a
+	// date, and a date in any other form.
 	validRLMDate := dated && parsed.isRLM
 	noDate := !dated && !parsed.isRLM
 	if !validRLMDate && !noDate {

@@ -131,6 +131,7 @@ func Read(r io.Reader) (Status, error) {
 		p.parseLine(normaliseLine(raw), truncated)
 	}
 	p.endSection()
+	// RLM calls a vendor's daemon an ISV server.
 	for _, v := range p.isvServers {
 		v.finish()
 	}

@@ -82,22 +82,22 @@ func (s *seatSearch) recommendedChange(target replay.Target, guess int64) int64 
 	return change
 }
 
-// curve returns the scenarios that the recommendation refers to, and about extraPoints more at even distances. The
-// other arguments are changes of seats: advised is the recommended change, best is the smallest that meets the target,
-// and enough is the smallest that serves everybody.
-func (s *seatSearch) curve(advised, best, enough int64, extraPoints int) (list []replay.Scenario) {
+// curve returns the scenarios for a chart: those that the recommendation refers to, and about extraPoints more at even
+// distances. The other arguments are changes of seats: the recommended one, the smallest that meets the target, and the
+// smallest that serves everybody.
+func (s *seatSearch) curve(recommended, meetsTarget, servesAll int64, extraPoints int) (list []replay.Scenario) {
 	// The curve starts 5 % of today's seats, and at least two seats, below the lowest number of interest.
 	currentSeats := int64(s.CurrentSeats() & calc.Mask48) // the mask only makes the conversion safe
 	margin := max(2, currentSeats/20)
-	from := max(s.minChange, min(0, best)-margin)
-	to := max(enough, best)
+	from := max(s.minChange, min(0, meetsTarget)-margin)
+	to := max(servesAll, meetsTarget)
 	wanted := map[int64]bool{
-		from:                        true,
-		to:                          true,
-		0:                           true,
-		advised:                     true,
-		max(s.minChange, advised-1): true,
-		best:                        true,
+		from:                            true,
+		to:                              true,
+		0:                               true,
+		recommended:                     true,
+		max(s.minChange, recommended-1): true,
+		meetsTarget:                     true,
 	}
 	stride := 1 + (to-from)/int64(max(extraPoints, 1))
 	for change := from; change < to; change += stride {

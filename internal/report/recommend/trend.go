@@ -11,13 +11,16 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file adds the trend of demand to the reasons of a recommendation. Each reason is a sentence for the reader, and
+// says how certain the recommendation can be.
+
 // Demand that has changed by these factors, in either direction, lowers the certainty to medium and to low.
 const moderateChangeFactor, largeChangeFactor = 1.1, 1.5
 
 // explainTrend says how demand has changed, and what that means for the recommended seats.
 func (b *builder) explainTrend() {
-	growth, days := b.measureDemandTrend()
-	if !growth.IsSignificant() {
+	trend, days := b.measureDemandTrend()
+	if !trend.IsSignificant() {
 		recommendsChange := b.SeatsToDrop+b.SeatsToBuy+b.seatsMoved > 0
 		if recommendsChange {
 			b.addReasonf(HighCertainty,
@@ -26,25 +29,25 @@ func (b *builder) explainTrend() {
 		return
 	}
 	certainty := HighCertainty
-	switch lower, higher := min(growth.StartPeak, growth.EndPeak), max(growth.StartPeak, growth.EndPeak); {
+	switch lower, higher := min(trend.StartPeak, trend.EndPeak), max(trend.StartPeak, trend.EndPeak); {
 	case higher >= largeChangeFactor*lower:
 		certainty = LowCertainty
 	case higher >= moderateChangeFactor*lower:
 		certainty = MediumCertainty
 	}
-	when := fmt.Sprintf("in the last %d weeks than in the first %[1]d", growth.WeeksPerPeak)
-	if growth.WeeksPerPeak == 1 {
+	when := fmt.Sprintf("in the last %d weeks than in the first %[1]d", trend.WeeksPerPeak)
+	if trend.WeeksPerPeak == 1 {
 		when = "in the last week than in the first"
 	}
-	if growth.GrowthPerWeek < 0 {
+	if trend.GrowthPerWeek < 0 {
 		b.addReasonf(certainty, "Demand is falling: its daily peak was %.0f %% lower %s. "+
-			"If that lasts, you will need fewer seats.", -growth.GrowthPercent(), when)
+			"If that lasts, you will need fewer seats.", -trend.GrowthPercent(), when)
 		return
 	}
-	b.addReasonf(certainty, "Demand is growing: its daily peak was %.0f %% higher %s.", growth.GrowthPercent(), when)
+	b.addReasonf(certainty, "Demand is growing: its daily peak was %.0f %% higher %s.", trend.GrowthPercent(), when)
 	// Extrapolating needs a longer history than detecting a trend does.
 	if days >= 2*stats.MinTrendDays {
-		b.explainFutureGrowth(growth, days, certainty)
+		b.explainFutureGrowth(trend, days, certainty)
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 // A replay runs a pool's recorded requests (its Demand) again with another number of seats. This file works out the
-// numbers of seats that replays start from: today's, the lowest possible, and the peaks.
+// numbers of seats that replays start from: today's, and the lowest possible.
 
 // resizedProduct returns the product whose seats a replay changes, or nil if it changes the whole pool. Some pools
 // count units, of which each product's seat costs a certain number. All products share these units, so only a product

@@ -7,6 +7,8 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// This file computes the peak usage of a pool from its recorded requests (its Demand). Times are in Unix milliseconds.
+
 // dailyPeaks returns the most seats that the requests hold at once, keyed by the midnight of each day on which usage
 // changes. period returns when a request holds its seats, or zeros if it never does. A period must not begin before
 // the request's first attempt (AtMs).

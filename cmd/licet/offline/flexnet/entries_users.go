@@ -8,6 +8,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file converts the user names in a FlexNet options file to the names in a pool's rules.
+
 // resolveUser returns the pool's name for a user, which is an e-mail address with --domain. It returns "" if the name
 // can't be converted.
 func (c *converter) resolveUser(line int, user string) string {

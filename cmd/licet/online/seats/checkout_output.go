@@ -12,6 +12,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file prints the result of a checkout: a lease, or a ticket if the request waits in the queue.
+
 // printCheckout prints the lease or the ticket that a checkout got. With --out, it saves the secret to that file.
 func printCheckout(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]) error {
 	secret, kind := checkoutSecret(s, answer.Value)
@@ -68,7 +70,8 @@ func showSecret(s *command.Session, p *command.Page, result apiv1.CheckoutDone) 
 	secret, kind := checkoutSecret(s, result)
 	outFile := command.Sanitise(s.String("out"))
 	handleFile := command.Sanitise(s.String("handle-file"))
-	// A "bare" handle file has only the handle. Other kinds also have the id of the lease or the ticket.
+	// fileHasID is true if --handle-file has the id of the lease or the ticket as well as its handle. The kind is
+	// kindBare if the file has only a handle, or if there is no file.
 	fileHasID := peekHandleFile(s).kind != kindBare
 	if p.Brief && result.Lease != nil && !result.Lease.Borrow {
 		switch secretFile := cmp.Or(outFile, handleFile); {

@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
+// This file adds the chargeback table to a product's page. It divides the usage among payers: cost centres, sites,
+// groups or users.
+
 // addSeatHoursTable lists the seat hours for chargeback, the largest share first.
 func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 	hoursHeading := h.hoursLabel()

@@ -18,6 +18,9 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file adds the charts to a product's page: usage over time, the weekly pattern, and a simulation of other pool
+// sizes. AddTable creates any section of a page, including one that shows only a chart (Figure).
+
 // addTimeline adds a chart of the hourly usage, and a tile with its peak. It returns the section with the chart.
 func (h *productHistory) addTimeline() *ui.Section {
 	ofPool := ""

@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
+// This file adds the table of denials to a product's page. A true denial is a request that got no seat within ten
+// minutes.
+
 // addDenialTable lists the people who were denied or had to wait, ordered by their true denials. It also adds a tile
 // with the number of unserved requests.
 func (h *productHistory) addDenialTable() (*ui.Section, error) {
