@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -65,64 +64,6 @@ func decodeError(r *request, meta Meta, err error) *Error {
 		e.Code = apiv1.CodeOutcomeUnknown
 	}
 	return e
-}
-
-// callHistory records the results of a call's attempts.
-type callHistory struct {
-	startedAt                time.Time
-	attempts, internalErrors int
-	lastInDoubt              *attemptFailure
-	// lastErrorResponse is the latest failure that came with a response.
-	lastFailure, lastErrorResponse *attemptFailure
-	// lastIsolated is the latest rejection by a node that can't reach a quorum.
-	lastIsolated *attemptFailure
-	// unreachableReasons maps each endpoint that did not answer to the reason.
-	unreachableReasons map[string]string
-	// connectionErr is the latest connection error. A timeout, or the error of an endpoint that the call gives up on,
-	// never replaces an earlier error.
-	connectionErr      error
-	unknownCAEndpoints map[string]bool
-	sawOtherCluster    bool
-	// delayReported is true once Options.Waiting has been called.
-	delayReported bool
-}
-
-// add records a failed attempt at an endpoint.
-func (h *callHistory) add(endpoint string, failure *attemptFailure) {
-	h.lastFailure = failure
-	if failure.inDoubt {
-		h.lastInDoubt = failure
-	}
-	if failure.Code == apiv1.CodeInternal {
-		h.internalErrors++
-	}
-	if failure.Code != CodeUnreachable {
-		h.lastErrorResponse = failure
-		return
-	}
-	h.addUnreachable(endpoint, failure)
-}
-
-// addUnreachable records why an endpoint could not be reached.
-func (h *callHistory) addUnreachable(endpoint string, failure *attemptFailure) {
-	h.sawOtherCluster = h.sawOtherCluster || errors.Is(failure.cause, errOtherCluster)
-	timedOut := errors.Is(failure.cause, context.DeadlineExceeded)
-	informative := !failure.excludeEndpoint && !timedOut
-	if h.connectionErr == nil || informative {
-		h.connectionErr = failure.cause
-	}
-	if h.unreachableReasons == nil {
-		h.unreachableReasons = make(map[string]string)
-		h.unknownCAEndpoints = make(map[string]bool)
-	}
-	if isUnknownCA(failure.cause) {
-		h.unknownCAEndpoints[endpoint] = true
-	}
-	if _, known := h.unreachableReasons[endpoint]; known && timedOut {
-		// Keep the endpoint's earlier error, which says more than a timeout.
-		return
-	}
-	h.unreachableReasons[endpoint] = failure.Detail
 }
 
 // sendWithRetries tries the endpoints in turn until the request has a final answer or times out.
@@ -184,6 +125,9 @@ func (r *request) recordFailure(f *attemptFailure) {
 	r.inDoubt = r.inDoubt || f.inDoubt || f.Code == CodeUnproven
 }
 
+// reportDelayAfter is how long a call tries before it calls Options.Waiting.
+const reportDelayAfter = 2 * time.Second
+
 // reportDelay tells the application once that a request is taking long, and why.
 func (c *Client) reportDelay(h *callHistory, deadline time.Time) {
 	if c.onDelay != nil && !h.delayReported && time.Since(h.startedAt) >= reportDelayAfter {
@@ -219,128 +163,6 @@ func (c *Client) scheduleRetry(
 	}
 }
 
-// lacksCA reports whether the client doesn't trust the nodes' CA, so that waiting won't help. At least half of
-// the endpoints must show this, because a single node may just have a wrong certificate.
-func (h *callHistory) lacksCA(c *Client) bool {
-	mayHaveReachedNode := h.lastErrorResponse != nil || h.lastInDoubt != nil
-	return !mayHaveReachedNode && 2*len(h.unknownCAEndpoints) >= len(c.endpoints)
-}
-
-// minAttemptTime returns how much time must remain to start another attempt. Normally any time will do. But if a write
-// has certainly failed so far, a hasty last attempt could time out, and turn that clear result into an unknown outcome.
-func (h *callHistory) minAttemptTime(r *request, c *Client) time.Duration {
-	certainlyNotApplied := h.lastErrorResponse != nil && h.lastInDoubt == nil
-	if r.mutates && certainlyNotApplied {
-		return min(time.Second, c.timeout/4)
-	}
-	return 0
-}
-
-// reportDelayAfter is how long a call tries before it calls Options.Waiting.
-const reportDelayAfter = 2 * time.Second
-
-// finalResult returns the result of a call whose last failure is not retryable.
-func (h *callHistory) finalResult(r *request) (*reply, *Error) {
-	failure := h.lastFailure
-	failure.Meta.Attempts = h.attempts
-	switch {
-	case h.lastInDoubt == nil || failure.rejectedByQuorum:
-		// No earlier attempt is in doubt, or the cluster's decision on this request id shows that none was applied.
-		return nil, failure.Error
-	case r.isMemberRemoved(failure):
-		return &reply{meta: failure.Meta}, nil
-	default:
-		return nil, h.outcomeUnknownError(r)
-	}
-}
-
-// isMemberRemoved reports whether the retry of a member's removal found the member gone, so that the earlier
-// attempt must have worked. Changes of membership have no request id by which the cluster could recognise a retry.
-func (r *request) isMemberRemoved(f *attemptFailure) bool {
-	return r.method == "DELETE" && r.id == "" && f.Code == apiv1.CodeMemberNotFound
-}
-
-// giveUpError returns the error for a call that has run out of time or endpoints.
-func (h *callHistory) giveUpError(ctx context.Context, r *request, c *Client) *Error {
-	if h.lastInDoubt != nil {
-		return h.outcomeUnknownError(r)
-	}
-	if h.lastErrorResponse != nil {
-		h.lastErrorResponse.Meta.Attempts = h.attempts
-		return h.lastErrorResponse.Error
-	}
-	e := &Error{
-		Code:      CodeUnreachable,
-		Detail:    h.describeUnreachable(c),
-		RequestID: r.id,
-		Meta:      Meta{RequestID: r.id, Attempts: h.attempts},
-		cause:     ctx.Err(),
-	}
-	if h.lastFailure != nil {
-		e.cause = errors.Join(e.cause, h.lastFailure.cause)
-	}
-	e.Next = connectionAdvice(h.connectionErr)
-	if h.lacksCA(c) {
-		e.Code = CodeUntrusted
-		e.Next = unknownCAAdvice
-		e.Detail = "The license server's certificate is from an unknown certificate authority (CA). " + e.Detail
-	}
-	return e
-}
-
-// describeDelay says why the call has not succeeded yet.
-func (h *callHistory) describeDelay(c *Client) string {
-	if h.lastErrorResponse != nil {
-		return h.lastErrorResponse.Detail
-	}
-	return h.describeUnreachable(c)
-}
-
-// describeUnreachable returns a sentence that says why each endpoint did not answer.
-func (h *callHistory) describeUnreachable(c *Client) string {
-	var reasons []string
-	for _, endpoint := range c.endpoints {
-		if reason, ok := h.unreachableReasons[endpoint]; ok {
-			reasons = append(reasons, endpoint+": "+reason)
-		}
-	}
-	switch {
-	case len(reasons) == 0:
-		return "The request timed out before a license server could be contacted."
-	case len(c.endpoints) == 1:
-		return c.endpoints[0] + " is not responding (" + h.unreachableReasons[c.endpoints[0]] + ")."
-	}
-	return "No license server responded (" + strings.Join(reasons, "; ") + ")."
-}
-
-// outcomeUnknownError returns the error for a write that may have been carried out. It describes the
-// attempt in doubt, because later attempts changed nothing.
-func (h *callHistory) outcomeUnknownError(r *request) *Error {
-	why := strings.TrimSuffix(h.lastInDoubt.Detail, ".")
-	if h.lastInDoubt.Code == CodeUnreachable {
-		why = h.lastInDoubt.Meta.Endpoint + ": " + why
-	}
-	e := &Error{
-		Code:      apiv1.CodeOutcomeUnknown,
-		Status:    h.lastInDoubt.Status,
-		RequestID: r.id,
-		Meta:      h.lastInDoubt.Meta,
-		cause:     h.lastInDoubt.Error,
-		Detail:    "The request may or may not have been applied (" + why + ").",
-		Next:      "Send the same request again with request id " + r.id + ". It will be applied at most once.",
-	}
-	if h.lastIsolated != nil {
-		e.Detail += " " + h.lastIsolated.Detail
-	}
-	if r.id == "" {
-		// A write without a request id is a change of membership.
-		e.Next = "Check the cluster's members, and send the request again if it is still needed."
-	}
-	e.Meta.RequestID = r.id
-	e.Meta.Attempts = h.attempts
-	return e
-}
-
 // sleep waits for d. It returns false if the context ends first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	if d <= 0 {
@@ -354,13 +176,4 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	case <-ctx.Done():
 		return false
 	}
-}
-
-// isHopeless reports whether further attempts can only fail in the same way.
-func (h *callHistory) isHopeless(c *Client) bool {
-	const internalErrorsPerEndpoint = 2
-	if h.internalErrors > internalErrorsPerEndpoint*len(c.endpoints) {
-		return true
-	}
-	return h.lacksCA(c) && len(h.unreachableReasons) == len(c.endpoints)
 }

@@ -34,6 +34,30 @@ const (
 	disputeAfterMs = 30 * 60_000
 )
 
+// recordSender stores a sender's report in next, a copy of an instance. Reports without a name count as one sender's.
+func (s *State) recordSender(next *Instance, sender string, active base.Quantities) {
+	// If the instance has counts but no reports yet, keep those counts as the report of a sender without a name.
+	if len(next.Senders) == 0 && len(next.Active) > 0 {
+		next.Senders = []*fsmpb.SenderReport{{Active: next.Active.Proto(), ReportedMs: next.ActivatedMs}}
+	}
+	ownReport, others := splitSenderReports(next.Senders, sender)
+	// The senders whom this report contradicts must now confirm their counts.
+	for _, other := range others {
+		if other.ExpiresMs == 0 && contradicts(other, active) {
+			other.ExpiresMs = s.Now.LeaseMs() + confirmWithinMs
+		}
+	}
+	// Restart the dispute timer whenever the sender's own counts change. Healthy replicas differ for a few minutes
+	// after each change, which must not count as a dispute.
+	if ownReport.DiffersMs == 0 || contradicts(ownReport, active) {
+		ownReport.DiffersMs = s.Now.LeaseMs()
+	}
+	ownReport.Active = next.updatedCounts(reportedCounts(ownReport), active).Proto()
+	ownReport.ReportedMs = s.Now.WallMs
+	ownReport.ExpiresMs = 0
+	next.Senders = limitSenders(append(others, ownReport))
+}
+
 func reportedCounts(r *fsmpb.SenderReport) base.Quantities {
 	return base.QuantitiesFromProto(r.GetActive())
 }
@@ -68,30 +92,6 @@ func (i *Instance) sendersDiffer() bool {
 // MustActivate reports whether the application should activate again: with a new key, or to confirm its counts.
 func (x InstanceStatus) MustActivate() bool {
 	return x.ActivatedRevision != x.KeyRevision || x.sendersDiffer()
-}
-
-// recordSender stores a sender's report in next, a copy of an instance. Reports without a name count as one sender's.
-func (s *State) recordSender(next *Instance, sender string, active base.Quantities) {
-	// If the instance has counts but no reports yet, keep those counts as the report of a sender without a name.
-	if len(next.Senders) == 0 && len(next.Active) > 0 {
-		next.Senders = []*fsmpb.SenderReport{{Active: next.Active.Proto(), ReportedMs: next.ActivatedMs}}
-	}
-	ownReport, others := splitSenderReports(next.Senders, sender)
-	// The senders whom this report contradicts must now confirm their counts.
-	for _, other := range others {
-		if other.ExpiresMs == 0 && contradicts(other, active) {
-			other.ExpiresMs = s.Now.LeaseMs() + confirmWithinMs
-		}
-	}
-	// Restart the dispute timer whenever the sender's own counts change. Healthy replicas differ for a few minutes
-	// after each change, which must not count as a dispute.
-	if ownReport.DiffersMs == 0 || contradicts(ownReport, active) {
-		ownReport.DiffersMs = s.Now.LeaseMs()
-	}
-	ownReport.Active = next.updatedCounts(reportedCounts(ownReport), active).Proto()
-	ownReport.ReportedMs = s.Now.WallMs
-	ownReport.ExpiresMs = 0
-	next.Senders = limitSenders(append(others, ownReport))
 }
 
 // splitSenderReports returns copies of one sender's report and of all the others. A new sender gets an empty report.

@@ -1,16 +1,9 @@
 package seats
 
 import (
-	"cmp"
-	"fmt"
-
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/signed"
 )
 
 // A checkout (ask) gets a lease, a ticket in the pool's queue, or a denial (Refusal). Leases that share a seat, such
@@ -19,61 +12,6 @@ import (
 //
 // The rules have revisions, so that old log entries keep their outcomes. Current rules offer free seats to the queues
 // at the end of each command. Earlier rules do so at each call of WakePool, which otherwise does nothing.
-
-// HandleHashSize is the length of a checkout's Holder field, in bytes. A program proves that a lease is its own with a
-// secret, the handle. Holder is the truncated SHA-256 of that handle (rule K6).
-const HandleHashSize = 16
-
-// normaliseCheckout validates a checkout and returns a normalised copy.
-func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
-	if ask == nil {
-		return nil, fmt.Errorf("checkout: the value is missing")
-	}
-	// PublicAsk copies only the fields that results may show, so copy the private ones here.
-	normal := PublicAsk(ask)
-	normal.Holder = ask.Holder
-	normal.Choice = ask.Choice
-	normal.Replaces = ask.Replaces
-	normal.User = plain.Lower(ask.User)
-	normal.Count = max(ask.Count, 1)
-	err := cmp.Or(
-		checkPoolOrChoice(normal),
-		signed.CheckName("product", normal.Product),
-		plain.CheckLine("user", normal.User),
-		plain.CheckLine("client", normal.Client),
-		plain.CheckRange("count", normal.Count, 1, signed.MaxQuantity),
-		plain.CheckRange("number of groups", uint64(len(normal.Groups)), 0, roles.MaxRequestGroups),
-		plain.CheckRange("number of seat_numbers", uint64(len(normal.Replaces.GetSeatNumbers())), 0, MaxListedSeats),
-		checkHandleHash(normal.Holder),
-		plain.CheckOptional(plain.CheckLine, "project", normal.Project),
-		plain.CheckOptional(plain.CheckLine, "machine", normal.Machine),
-		plain.CheckOptional(signed.CheckName, "seat", normal.Seat),
-		plain.ErrorIf(normal.Seat != "" && normal.Count > 1,
-			"count: it must be 1 if the request names a seat, not %d", normal.Count),
-		plain.CheckOptional(plain.CheckLine, "job", normal.Job),
-		plain.CheckOptional(CheckCostCentre, "cost_centre", normal.CostCentre),
-		plain.CheckEach("groups", normal.Groups, plain.CheckGroup),
-		checkLocking(normal),
-		plain.ErrorIf(normal.ReleasedMs < 0 || normal.ReleasedMs > base.MaxDateMs,
-			"released: it is not between 1970 and 9900"))
-	if err != nil {
-		return nil, err
-	}
-	return normal, nil
-}
-
-// MaxCostCentre is the length of the longest cost centre, in characters.
-const MaxCostCentre = 64
-
-// CheckCostCentre accepts 1 to MaxCostCentre characters of text on one line.
-func CheckCostCentre(field, text string) error { return signed.CheckText(field, text, MaxCostCentre) }
-
-func checkHandleHash(holder []byte) error {
-	if len(holder) != HandleHashSize {
-		return fmt.Errorf("holder: it has %d bytes instead of %d", len(holder), HandleHashSize)
-	}
-	return nil
-}
 
 // Checkout decides a request for seats. The result is a lease, a ticket or a denial.
 func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
@@ -176,83 +114,4 @@ func (s *State) existingTicket(ask *fsmpb.Checkout) *Ticket {
 		return nil
 	}
 	return s.firstTicketFor(ask)
-}
-
-// grant takes the seats that Decide has found, and creates the lease.
-func (s *State) grant(r *Request) *Lease {
-	if r.replacedLeases != nil {
-		return s.grantReplacing(r)
-	}
-	takesOverLingeringLease := r.reusedLease != nil && r.joinedHolding == nil
-	if !takesOverLingeringLease {
-		return s.createLease(r, r.seats)
-	}
-	s.RemoveLease(r.pool, r.reusedLease, causeLingerEnded)
-	l := s.createLease(r, r.seats)
-	// The lingering lease may have held more seats than the new one, so offer the rest to the queue.
-	s.WakePool(r.pool)
-	return l
-}
-
-// createLease creates a lease with the given seats, or connects it to its holding.
-func (s *State) createLease(r *Request, held SeatCount) *Lease {
-	if r.sharesSeats() && r.joinedHolding == nil {
-		// The request has seats, but has joined no holding yet. placeSession may choose one. It may also find that the
-		// lease can't share its seats after all, and then sharesSeats becomes false.
-		s.placeSession(r, held)
-	}
-	if r.sharesSeats() {
-		return s.addSession(r, held)
-	}
-	l := s.addLease(r, held)
-	fromQueue := r.TicketID != 0
-	if len(r.pool.Limits) > 0 && !fromQueue {
-		// The lease may bring a user or group to their limit. Their tickets then no longer hold up the tickets
-		// behind them (rule W3).
-		s.WakePool(r.pool)
-	}
-	return l
-}
-
-// sharesSeats reports whether the requested lease is to share its seats, in an existing holding or in a new one.
-func (r *Request) sharesSeats() bool { return r.holdingRef.key != "" }
-
-// Condition is the result of checking one condition of a checkout (rule K7).
-type Condition struct {
-	Name string
-	// Checked is false if the condition was skipped because an earlier one failed.
-	Checked bool
-	// Refusal is nil if the condition holds.
-	Refusal *fsmpb.Refusal
-}
-
-// ExplainCheckout reports which conditions a checkout would pass and fail, without granting it. It changes the state,
-// so call it only on a private copy, as View.Explain does.
-func (s *State) ExplainCheckout(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]Condition, error) {
-	ask, err := normaliseCheckout(cmd)
-	if err != nil {
-		return nil, err
-	}
-	s.prepareExplain(ask, cmd, nowMs)
-	return s.explain(ask, actor), nil
-}
-
-// explain checks the conditions like Decide, but goes on after a failure where it can.
-func (s *State) explain(ask *fsmpb.Checkout, actor string) []Condition {
-	s.chooseBorrowDays(ask, actor)
-	r := &Request{Tables: s.Tables, Ask: ask, apiToken: s.TokenWithLimits(actor)}
-	list := make([]Condition, len(conditions))
-	checkable := true
-	for i, c := range conditions {
-		list[i] = Condition{Name: c.name, Checked: checkable}
-		if !checkable {
-			continue
-		}
-		r.unitsPerSeat = 0 // a check may set the units per seat, which apply only to its own denial
-		list[i].Refusal = r.restateInUnits(c.check(r))
-		if list[i].Refusal != nil && c.blocksRest {
-			checkable = false
-		}
-	}
-	return list
 }

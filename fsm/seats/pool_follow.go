@@ -1,17 +1,10 @@
 package seats
 
 import (
-	"fmt"
-	"slices"
-
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
-	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/fsm/store"
 )
 
 // A pool that follows its contracts grows and shrinks automatically as seats are bought or expire (rule P11). This file
@@ -73,79 +66,6 @@ func (t *Tables) productCapacity(p *Pool, product string) (capacity, left uint64
 	return capacity, left
 }
 
-// withFollowedSize fills in the size of a definition that asks to follow its contracts, and has no size. The
-// definition may have been written before the last purchase, so a pool that is already following keeps its
-// contracts and products.
-func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
-	if !given.GetFollow() || given.Size != 0 {
-		return given
-	}
-	next := &Pool{Pool: store.Clone(given)}
-	old, exists := t.PoolTable.Get(given.Name)
-	next.Size = 1 // the smallest valid size
-	if t.namesUnknownContract(next) {
-		return next.Pool // checkAndCompletePool rejects the definition later, and names the contract
-	}
-	if exists && old.GetFollow() {
-		t.mergeStoredFollower(old, next)
-	}
-	granted, _ := t.FollowedSize(old, next)
-	next.Size = max(next.Size, granted)
-	return next.Pool
-}
-
-func (t *Tables) namesUnknownContract(p *Pool) bool {
-	return slices.Contains(t.ContractsOfPool(p), nil)
-}
-
-// mergeStoredFollower gives a new definition the stored pool's size, contracts and products. The definition can add
-// products, and contracts that have not ended.
-func (t *Tables) mergeStoredFollower(old, next *Pool) {
-	added := slices.DeleteFunc(next.Contracts(), func(key string) bool {
-		return old.DrawsOn(key) || t.ContractNamed(key).HasEnded(t.Now)
-	})
-	next.Contract = old.Contract
-	next.MoreContracts = slices.Concat(old.MoreContracts, added)
-	next.Size = old.Size
-	for _, product := range old.Products {
-		if next.Product(product.Name) == nil {
-			next.Products = append(next.Products, product)
-		}
-	}
-}
-
-// resolveFollow sets next.Follow. given is the definition as the caller sent it, old is the stored pool or nil, and
-// next is the pool to be stored. A definition that has both `follow` and a size is handled as follows:
-//
-//   - A pool that already follows stops doing so if the definition changes its size, products or contracts. Scripts
-//     that read, edit and write a pool repeat `follow` without meaning it.
-//   - Any other pool starts to follow, provided that the size is the one that its contracts give it.
-func (t *Tables) resolveFollow(given *fsmpb.Pool, old, next *Pool) *fsmpb.Refusal {
-	if old != nil && next.Follow == nil {
-		next.Follow = old.Follow
-	}
-	if !next.GetFollow() || given.Size == 0 || t.namesUnknownContract(next) {
-		return nil
-	}
-	if old != nil && old.GetFollow() {
-		sameName := func(a, b *fsmpb.PoolProduct) bool { return a.Name == b.Name }
-		sameProducts := slices.EqualFunc(old.Products, next.Products, sameName)
-		unchanged := old.Size == next.Size && sameProducts && old.HasContractsOf(next)
-		next.Follow = &unchanged
-		return nil
-	}
-	if granted, _ := t.FollowedSize(old, next); granted != next.Size {
-		return refusals.BadInput(fmt.Errorf("size: if the pool follows its contracts, its size is %d, not %d; "+
-			"leave out either size or follow", granted, next.Size))
-	}
-	return nil
-}
-
-// HasContractsOf reports whether two pools have the same contracts, in any order.
-func (p *Pool) HasContractsOf(other *Pool) bool {
-	return slices.Equal(lists.SortedSet(p.Contracts()), lists.SortedSet(other.Contracts()))
-}
-
 // TakesProductFrom reports whether a pool takes seats of a product from contract c, while c is valid. One of the pool's
 // contracts, the lead, defines what counts as a seat of the product. The pool takes none from c if c disagrees.
 func (t *Tables) TakesProductFrom(p *Pool, c *contracts.Contract, product string) bool {
@@ -158,64 +78,4 @@ func (t *Tables) TakesProductFrom(p *Pool, c *contracts.Contract, product string
 func (t *Tables) UsesContract(p *Pool, key string) (found bool) {
 	t.UseOf(p).eachUsedLine(func(contract, _ string, _ uint64) { found = found || contract == key })
 	return found
-}
-
-// RedefinePool stores a pool that the state machine itself has changed. next is an edited copy of old, and must keep
-// every contract that has seats in use. If the contracts can't cover the pool's size, the pool gets the seats that they
-// have.
-func (s *State) RedefinePool(old, next *Pool) {
-	next.Ended = next.ValidUntilMs != 0 && s.Now.WallMs >= next.ValidUntilMs
-	if s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
-		// The pool is being extended after its end. Its old leases and tickets must not become valid again.
-		s.DrainFully(old, new(fsmpb.PoolChanged))
-	}
-	// A stock records how many seats each contract gives the pool. A simple pool needs none, unless it gets fewer seats
-	// than its size, or its site has a quota (a share).
-	stock, demands := s.allot(old, next)
-	next.Stock = nil
-	if s.NeedsStock(old, next) || fallsShort(next, demands) || s.HasSiteQuota(next.Contract, next.Site) {
-		next.Stock = stock
-	}
-	s.ReplacePool(old, next)
-	s.noteContractsHavePool(next)
-}
-
-// DropImpossibleTicketsAround is called after a pool has changed. It drops the tickets that can now never be served, in
-// that pool and in the pools that share its contracts.
-func (s *State) DropImpossibleTicketsAround(p *Pool) {
-	for _, pool := range append(s.competingPoolsWithQueue(p), p) {
-		s.DropImpossibleTickets(pool, new(fsmpb.PoolChanged))
-	}
-}
-
-// FollowMark is a reminder to update following pools at the end of the current command. It names either a contract that
-// has changed, or a single pool whose size may be out of date.
-type FollowMark struct {
-	Contract, Pool string
-	// AddedProducts lists the products that the contract did not grant before.
-	AddedProducts []string
-	// Order is set if the contract's seats have just been ordered.
-	Order *fsmpb.Order
-	// EndsTrial is true if the contract was a trial before this order.
-	EndsTrial bool
-}
-
-// SchedulePoolUpdate schedules an update of the pools that follow their contracts, for the end of the command.
-func (s *State) SchedulePoolUpdate(m FollowMark) {
-	if s.Follows(rules.PoolsFollowContracts) { // has the cluster adopted this feature?
-		s.FollowMarks = append(s.FollowMarks, m)
-	}
-}
-
-// markPoolsForResize schedules an update of the pools that follow the contracts of a changed pool, because they get any
-// seats that are no longer allocated to it. Shared pools have no allocation, so they neither give nor get seats.
-func (s *State) markPoolsForResize(changed *Pool) {
-	if changed.Shared {
-		return
-	}
-	for _, name := range s.PoolsOfContracts(changed.Contracts()) {
-		if p, _ := s.PoolTable.Get(name); p.GetFollow() && !p.Shared {
-			s.SchedulePoolUpdate(FollowMark{Pool: name})
-		}
-	}
 }

@@ -16,100 +16,40 @@ import (
 //
 // "Earlier rules" are those before rules.QueuesAreServedLast, under which each command serves the queues as it goes.
 
-// marks records what the current command has changed. It is empty between commands.
-type marks struct {
-	// changedPools lists the pools whose queues may be able to move.
-	changedPools []uint64
-	// FreedContracts lists the contracts in which one pool has freed seats that other pools compete for. They are
-	// marked just before the seats are freed, because the pools may no longer compete afterwards.
-	FreedContracts []string
-	// changedContracts lists the contracts whose terms or pools have changed.
-	changedContracts []string
-	// joinable lists the holdings whose invitations may be out of date.
-	joinable []holdingMark
-	// arrivedTickets lists the tickets that named no pool and have just entered another pool's queue. They may be able
-	// to join a holding in that pool.
-	arrivedTickets []PoolKey
-}
-
-// holdingMark names the holding that the request ask would join, or all of the pool's holdings if ask is nil.
-type holdingMark struct {
-	pool uint64
-	ask  *fsmpb.Checkout
-}
-
-// needsMarks reports whether a change can matter to any ticket.
-func (s *State) needsMarks() bool {
-	return s.TicketTable.Len() > 0 && s.Follows(rules.QueuesAreServedLast)
-}
-
-// MarkPoolChanged marks a pool whose leases or tickets have changed.
-func (s *State) MarkPoolChanged(p *Pool) {
-	if !s.needsMarks() {
-		return
-	}
-	lists.AddOnce(&s.changedPools, p.ID)
-	if len(p.Limits) > 0 {
-		// A ticket whose user or group was at its limit may now be allowed to join a holding.
-		lists.AddOnce(&s.joinable, holdingMark{pool: p.ID})
-	}
-}
-
-// markFreedContracts marks the contracts of a pool that is about to free seats, if other pools may get the seats.
-func (s *State) markFreedContracts(p *Pool, product string) {
-	if !s.freedSeatsMayLeavePool(p, product) {
-		return
-	}
+// FinishCommand serves the queues after a command, and updates the ticket or pool in the command's result.
+func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 	if !s.Follows(rules.QueuesAreServedLast) {
-		// Earlier rules mark at most one contract, and none for a pool with several contracts or with units (Stock).
-		if p.Stock == nil {
-			s.FreedContracts = []string{p.Contract}
-		}
+		s.finishUnderEarlierRules(o, body)
 		return
 	}
-	if s.needsMarks() {
-		for _, key := range p.Contracts() {
-			lists.AddOnce(&s.FreedContracts, key)
+	if len(s.changedPools)+len(s.changedContracts)+len(s.joinable) > 0 {
+		s.ServeQueues()
+		// If the result is a ticket, that ticket may just have moved up or received an offer.
+		status := o.GetTicket()
+		if ticket, ok := s.TicketTable.Get(status.GetTicket().GetId()); ok && !status.Gone {
+			o.Result = s.ticketResult(ticket)
 		}
 	}
-}
-
-// freedSeatsMayLeavePool reports whether other pools may get the seats that p frees. They may if they compete with p
-// for the contract's seats, or if p uses more seats than are set aside for it.
-func (s *State) freedSeatsMayLeavePool(p *Pool, product string) bool {
-	if s.poolsCompete(p, product) {
-		return true
-	}
-	if p.Shared {
-		return false // nothing is set aside for a shared pool
-	}
-	setAside := p.PromiseIn(p.Contract, product)
-	return s.UseOf(p).ofProduct(product).Used > setAside
-}
-
-// markInvitationsStale marks the holding of a request, or all holdings of a pool if ask is nil. Earlier rules bring the
-// invitations up to date at once instead.
-func (s *State) markInvitationsStale(p *Pool, ask *fsmpb.Checkout) {
-	if !s.Follows(rules.QueuesAreServedLast) {
-		s.inviteTo(p, ask)
-	} else if s.needsMarks() {
-		s.joinable = append(s.joinable, holdingMark{p.ID, ask})
+	switch body.GetKind().(type) {
+	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools, *fsmpb.Body_ActivatePool, *fsmpb.Body_MoveSeats:
+		for _, item := range o.GetBulk().GetOutcomes() {
+			s.refreshPoolResult(item)
+		}
+		s.refreshPoolResult(o)
 	}
 }
 
-// inviteTo updates the invitations to the holding of a request, or to all holdings of a pool if ask is nil.
-func (s *State) inviteTo(p *Pool, ask *fsmpb.Checkout) {
-	if ask == nil {
-		s.updatePoolInvitations(p)
-	} else {
-		s.updateInvitations(p, ask)
+// refreshPoolResult updates the pool that an outcome shows, if any, because new offers may have changed its use.
+func (s *State) refreshPoolResult(o *fsmpb.Outcome) {
+	result := o.GetPool()
+	if result == nil {
+		return
 	}
-}
-
-// MarkContractsChanged marks contracts whose terms or pools have changed.
-func (s *State) MarkContractsChanged(contracts ...string) {
-	if s.needsMarks() {
-		s.changedContracts = append(s.changedContracts, contracts...)
+	p := s.PoolByID(result.Pool.Id)
+	result.Use = s.poolUseProto(p)
+	if p.GetFollow() {
+		// The pool's size and products follow what the customer has bought, so they may have changed too (rule P11).
+		result.Pool = p.Proto()
 	}
 }
 
@@ -142,6 +82,15 @@ func (s *State) inviteMarked() {
 			s.inviteTo(u.Pool, mark.ask)
 		}
 		s.inviteArrivedTickets()
+	}
+}
+
+// inviteTo updates the invitations to the holding of a request, or to all holdings of a pool if ask is nil.
+func (s *State) inviteTo(p *Pool, ask *fsmpb.Checkout) {
+	if ask == nil {
+		s.updatePoolInvitations(p)
+	} else {
+		s.updateInvitations(p, ask)
 	}
 }
 
@@ -206,41 +155,4 @@ func (t *Tables) poolsByID(ids []uint64) (list []*Pool) {
 		}
 	}
 	return list
-}
-
-// FinishCommand serves the queues after a command, and updates the ticket or pool in the command's result.
-func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
-	if !s.Follows(rules.QueuesAreServedLast) {
-		s.finishUnderEarlierRules(o, body)
-		return
-	}
-	if len(s.changedPools)+len(s.changedContracts)+len(s.joinable) > 0 {
-		s.ServeQueues()
-		// If the result is a ticket, that ticket may just have moved up or received an offer.
-		status := o.GetTicket()
-		if ticket, ok := s.TicketTable.Get(status.GetTicket().GetId()); ok && !status.Gone {
-			o.Result = s.ticketResult(ticket)
-		}
-	}
-	switch body.GetKind().(type) {
-	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools, *fsmpb.Body_ActivatePool, *fsmpb.Body_MoveSeats:
-		for _, item := range o.GetBulk().GetOutcomes() {
-			s.refreshPoolResult(item)
-		}
-		s.refreshPoolResult(o)
-	}
-}
-
-// refreshPoolResult updates the pool that an outcome shows, if any, because new offers may have changed its use.
-func (s *State) refreshPoolResult(o *fsmpb.Outcome) {
-	result := o.GetPool()
-	if result == nil {
-		return
-	}
-	p := s.PoolByID(result.Pool.Id)
-	result.Use = s.poolUseProto(p)
-	if p.GetFollow() {
-		// The pool's size and products follow what the customer has bought, so they may have changed too (rule P11).
-		result.Pool = p.Proto()
-	}
 }

@@ -7,9 +7,6 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/store"
 )
 
 // A hosted customer may read and erase only its own people's names in the audit trail. This file works out to which
@@ -40,6 +37,63 @@ type Location struct {
 // IdentifiesOwner reports whether the location has a customer, a contract, an instance or a pool.
 func (loc *Location) IdentifiesOwner() bool {
 	return loc.Customer != "" || loc.Contract != "" || loc.Serial != 0 || len(loc.Pools) > 0
+}
+
+// belongsTo reports whether the location belongs to the customer that owned describes.
+func (loc *Location) belongsTo(owned *fsmpb.Belongings) bool {
+	switch {
+	case loc.requiredActor != "" && !hasActor(owned, loc.requiredActor):
+		return false
+	case loc.matchesAnyCustomer:
+		return true
+	case loc.Customer != "":
+		return loc.Customer == owned.Customer
+	case loc.Contract != "":
+		return slices.Contains(owned.Contracts, loc.Contract)
+	case loc.Serial != 0:
+		return slices.Contains(owned.Instances, loc.Serial)
+	case len(loc.Pools) > 0:
+		isForeign := func(pool string) bool { return !hadPool(owned, pool, loc.Row) }
+		return !slices.ContainsFunc(loc.Pools, isForeign)
+	}
+	return slices.Contains(owned.Leases, loc.Lease) || slices.Contains(owned.Deliveries, loc.delivery)
+}
+
+// hasActor reports whether a customer's Belongings list an actor. They have only hashes (marks) of the actors' names.
+func hasActor(owned *fsmpb.Belongings, actor string) bool {
+	m := markOf(actor)
+	return slices.ContainsFunc(owned.Actors, func(x []byte) bool { return slices.Equal(x, m[:]) })
+}
+
+// hadPool reports whether a pool belonged to the customer at an audit row. A Tenure is the range of rows during which
+// the customer had a pool of that name.
+func hadPool(owned *fsmpb.Belongings, pool string, row uint64) bool {
+	return slices.ContainsFunc(owned.Pools, func(x *fsmpb.Tenure) bool {
+		notYetEnded := x.Before == 0 || row < x.Before
+		return x.Pool == pool && x.From <= row && notYetEnded
+	})
+}
+
+// locationOf returns the location of a command and its outcome. A row may lack the body.
+func locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) Location {
+	loc := Location{Row: row, Customer: o.ActorCustomer}
+	// The first message that identifies a customer wins. The outcome and its copy of the checkout request (Ask) come
+	// before the body, because they have the pool that licet chose.
+	loc.fillFrom(o.Ask.ProtoReflect())
+	loc.fillFromOneof(o.ProtoReflect())
+	loc.fillFromOneof(body.ProtoReflect())
+	switch {
+	case loc.IdentifiesOwner():
+		// No fallback is needed.
+	case len(o.SeatChanges) > 0 && (o.GetLeaseEnded() != nil || o.GetTicket() != nil):
+		// The command has only the id of its lease or ticket, but the change of seats names the pool.
+		loc.fillFrom(o.SeatChanges[0].ProtoReflect())
+	case body.GetKind() == nil:
+		// Without a body, only the facts of a refusal are left.
+		loc.fillFromRefusal(o.Refusal)
+	}
+	loc.fillItems(body, o)
+	return loc
 }
 
 // fillFrom fills in an unknown location from the fields of a message. If those don't suffice, it tries the nested
@@ -99,28 +153,6 @@ func (loc *Location) fillFromOneof(m protoreflect.Message) {
 	if f := m.WhichOneof(oneof); f != nil {
 		loc.fillFrom(m.Get(f).Message())
 	}
-}
-
-// locationOf returns the location of a command and its outcome. A row may lack the body.
-func locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) Location {
-	loc := Location{Row: row, Customer: o.ActorCustomer}
-	// The first message that identifies a customer wins. The outcome and its copy of the checkout request (Ask) come
-	// before the body, because they have the pool that licet chose.
-	loc.fillFrom(o.Ask.ProtoReflect())
-	loc.fillFromOneof(o.ProtoReflect())
-	loc.fillFromOneof(body.ProtoReflect())
-	switch {
-	case loc.IdentifiesOwner():
-		// No fallback is needed.
-	case len(o.SeatChanges) > 0 && (o.GetLeaseEnded() != nil || o.GetTicket() != nil):
-		// The command has only the id of its lease or ticket, but the change of seats names the pool.
-		loc.fillFrom(o.SeatChanges[0].ProtoReflect())
-	case body.GetKind() == nil:
-		// Without a body, only the facts of a refusal are left.
-		loc.fillFromRefusal(o.Refusal)
-	}
-	loc.fillItems(body, o)
-	return loc
 }
 
 // fillFromRefusal fills in the location from a refusal's facts, which are named numbers or texts. refusal may be nil.
@@ -189,150 +221,4 @@ func (loc *Location) partLocation(part proto.Message) *Location {
 		}
 	}
 	return loc
-}
-
-// seatKinds lists the commands that users send for their seats. These commands don't name the sender's customer.
-var seatKinds = []string{
-	"checkout", "renew", "check_in", "bulk", "keep_ticket", "claim_offer", "leave_queue",
-	"convert_project", "return_borrow", "confirm_borrow",
-}
-
-// actorLocation returns the location of a row's actor. It can differ from the row's location, because the vendor's
-// staff also change a customer's pools, and don't belong to that customer.
-func (loc *Location) actorLocation(w *Write, o *fsmpb.Outcome) *Location {
-	sender := *loc
-	if items := o.GetBulk().GetOutcomes(); len(items) > 0 {
-		sender = *loc.partLocation(items[0]) // a bulk has one sender, so its first item stands for all
-	}
-	endsLease := o.GetLeaseEnded() != nil && len(o.SeatChanges) > 0
-	endsOwnLease := endsLease && o.SeatChanges[0].User == plain.Lower(o.ActorName)
-	switch {
-	case o.ActorCustomer != "":
-		// The outcome names the sender's customer, and the location has it already.
-	case endsOwnLease || slices.Contains(seatKinds, w.KindName()):
-		// A user belongs to the customer whose seat they use.
-		if !sender.IdentifiesOwner() {
-			// The seat's customer is unknown, so accept any customer whose Belongings list the actor.
-			sender.requiredActor = w.Actor()
-			sender.matchesAnyCustomer = true
-		}
-	case rules.CustomersAreApart.In(o.Rules):
-		// The row was written under rules that set ActorCustomer for a customer's staff. It is empty, so the sender
-		// belongs to no customer.
-		return &Location{Row: loc.Row}
-	default:
-		// An older row doesn't say whether the customer's or the vendor's staff sent it, so the customer's Belongings
-		// must list the actor too.
-		sender.requiredActor = w.Actor()
-	}
-	return &sender
-}
-
-// belongsTo reports whether the location belongs to the customer that owned describes.
-func (loc *Location) belongsTo(owned *fsmpb.Belongings) bool {
-	switch {
-	case loc.requiredActor != "" && !hasActor(owned, loc.requiredActor):
-		return false
-	case loc.matchesAnyCustomer:
-		return true
-	case loc.Customer != "":
-		return loc.Customer == owned.Customer
-	case loc.Contract != "":
-		return slices.Contains(owned.Contracts, loc.Contract)
-	case loc.Serial != 0:
-		return slices.Contains(owned.Instances, loc.Serial)
-	case len(loc.Pools) > 0:
-		isForeign := func(pool string) bool { return !hadPool(owned, pool, loc.Row) }
-		return !slices.ContainsFunc(loc.Pools, isForeign)
-	}
-	return slices.Contains(owned.Leases, loc.Lease) || slices.Contains(owned.Deliveries, loc.delivery)
-}
-
-// hasActor reports whether a customer's Belongings list an actor. They have only hashes (marks) of the actors' names.
-func hasActor(owned *fsmpb.Belongings, actor string) bool {
-	m := markOf(actor)
-	return slices.ContainsFunc(owned.Actors, func(x []byte) bool { return slices.Equal(x, m[:]) })
-}
-
-// hadPool reports whether a pool belonged to the customer at an audit row. A Tenure is the range of rows during which
-// the customer had a pool of that name.
-func hadPool(owned *fsmpb.Belongings, pool string, row uint64) bool {
-	return slices.ContainsFunc(owned.Pools, func(x *fsmpb.Tenure) bool {
-		notYetEnded := x.Before == 0 || row < x.Before
-		return x.Pool == pool && x.From <= row && notYetEnded
-	})
-}
-
-// FilterForCustomer returns a copy of the row with only the parts that belong to one customer, or nil if none do. The
-// copy is only for reading, because it doesn't match the hash chain. If owned is nil, Within returns the row itself.
-func (w *Write) FilterForCustomer(owned *fsmpb.Belongings) *Write {
-	if owned == nil {
-		return w
-	}
-	record := w.Proto()
-	body := new(fsmpb.Body)
-	o := new(fsmpb.Outcome)
-	if body.UnmarshalVT(record.Body) != nil || o.UnmarshalVT(record.Outcome) != nil {
-		return nil
-	}
-	location := locationOf(w.Seq, body, o)
-	if !location.actorLocation(w, o).belongsTo(owned) {
-		record.Actor, o.ActorName = "", ""
-	}
-	location.dropForeignParts(owned, body, o)
-	hasOwnItems := len(o.GetBulk().GetOutcomes()) > 0 || len(body.GetPutPools().GetPools()) > 0
-	if !location.belongsTo(owned) && !hasOwnItems {
-		// The command is not the customer's, so keep only its effects on the customer's seats and accounts.
-		body = nil
-		o = location.effectsOnCustomer(owned, o)
-		if o == nil {
-			return nil
-		}
-	}
-	record.Body = store.AppendSized(nil, body, body.SizeVT())
-	record.Outcome = store.AppendSized(nil, o, o.SizeVT())
-	next, _ := WriteFromProto(record) // cannot fail: the hashes have the right lengths
-	return next
-}
-
-// dropForeignParts removes the batch items and seat changes of other customers from a command and its outcome.
-func (loc *Location) dropForeignParts(owned *fsmpb.Belongings, body *fsmpb.Body, o *fsmpb.Outcome) {
-	if bulk := body.GetBulk(); bulk != nil {
-		bulk.Items = filterParts(owned, loc, bulk.Items)
-	}
-	if bulk := o.GetBulk(); bulk != nil {
-		bulk.Outcomes = filterParts(owned, loc, bulk.Outcomes)
-	}
-	if puts := body.GetPutPools(); puts != nil {
-		puts.Pools = filterParts(owned, loc, puts.Pools)
-		if o.Refusal != nil {
-			// The facts may be about another customer's pool.
-			o.Refusal.Facts = nil
-		}
-	}
-	o.SeatChanges = filterParts(owned, loc, o.SeatChanges)
-}
-
-// effectsOnCustomer reduces an outcome to its changes of the customer's seats and accounts. It returns nil if there are
-// none. The caller has already filtered o.SeatChanges.
-func (loc *Location) effectsOnCustomer(owned *fsmpb.Belongings, o *fsmpb.Outcome) *fsmpb.Outcome {
-	accounts := &fsmpb.Expired{
-		Dormant:   filterParts(owned, loc, o.GetExpired().GetDormant()),
-		Waiting:   filterParts(owned, loc, o.GetExpired().GetWaiting()),
-		Activated: filterParts(owned, loc, o.GetExpired().GetActivated()),
-	}
-	changesAccounts := accounts.SizeVT() > 0 // an empty message has an encoded size of 0
-	if !changesAccounts && len(o.SeatChanges) == 0 {
-		return nil
-	}
-	effects := &fsmpb.Outcome{SeatChanges: o.SeatChanges}
-	if changesAccounts {
-		effects.Result = &fsmpb.Outcome_Expired{Expired: accounts}
-	}
-	return effects
-}
-
-// filterParts deletes the parts that don't belong to the customer, in place.
-func filterParts[M proto.Message](owned *fsmpb.Belongings, at *Location, parts []M) []M {
-	return slices.DeleteFunc(parts, func(m M) bool { return !at.partLocation(m).belongsTo(owned) })
 }

@@ -3,11 +3,8 @@ package report
 import (
 	"cmp"
 	"errors"
-	"slices"
 	"time"
 
-	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/stats"
@@ -64,20 +61,6 @@ func (r *reportRun) visitHours(from time.Time, levels stats.Level, visit func(*s
 		return nil
 	}
 	return reader.computeHoursUntil(r.question.To)
-}
-
-// sourceLevelFor returns the stored level that has a level's statistics, once they are limited to a span's pool or
-// product. For example, the statistics by pool for one product are in the level by pool and product.
-func sourceLevelFor(level stats.Level, span core.Span) stats.Level {
-	switch {
-	case level == stats.PerPool && span.Product != "", level == stats.PerProduct && span.Pool != "":
-		return stats.PerPoolProduct
-	case level == stats.PerSite && span.Pool != "":
-		return sourceLevelFor(stats.PerPool, span)
-	case level == stats.PerSite && span.Product != "":
-		return stats.PerSiteProduct
-	}
-	return level
 }
 
 // usableDays lists the stored days that the report can use.
@@ -198,115 +181,6 @@ func (r *hourReader) addGapUpTo(to time.Time) {
 		calc.FormatTime(r.visitedUntil), calc.FormatTime(to))
 }
 
-// canCompute reports whether the statistics since a time can be computed without the stored files.
-func (r *hourReader) canCompute(from time.Time) bool {
-	return r.recent.Covers(from) || r.entriesCover(from)
-}
-
-// entriesCover reports whether the audit entries show who had seats at a time.
-func (r *hourReader) entriesCover(at time.Time) bool {
-	if !r.trailStartKnown {
-		r.findTrailStart()
-	}
-	if r.trailComplete {
-		return true
-	}
-	return !r.entriesFrom.IsZero() && !at.Before(r.entriesFrom)
-}
-
-// findTrailStart sets trailComplete and entriesFrom. If old entries have been deleted, the trail shows who had seats
-// only from the first snapshot of the seats after which no entry is missing.
-func (r *hourReader) findTrailStart() {
-	r.trailStartKnown = true
-	first, _ := r.source.firstEntry() // whoever goes on to read the audit entries reports the error
-	if first == nil {
-		return
-	}
-	if first.FirstSeq() == 1 {
-		r.trailComplete = true
-		return
-	}
-	for _, snapshot := range audit.ListSeatSnapshots(r.source.Path) {
-		nextEntryExists := snapshot.Seq+1 >= first.FirstSeq()
-		if nextEntryExists && r.entriesFrom.IsZero() {
-			r.entriesFrom = calc.TimeFromMs(snapshot.WithCorrectedTime(r.source.ClockSetbacks).WallMs)
-		}
-	}
-}
-
-// computeHoursUntil computes and visits the hours up to a time, or up to the report's end if to is zero.
-func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
-	// part is the same report, limited to the period to compute.
-	part := &reportRun{source: r.source, question: r.question, percentDone: r.percentDone, unitPools: r.unitPools}
-	part.question.From = r.visitedUntil
-	part.question.To = to
-	aggregator := &stats.Aggregator{
-		Span:         part.question.Span,
-		Levels:       r.storedLevels,
-		IncludesPool: r.source.MaySeePool,
-		AfterHour:    func(time.Time) error { return r.reportProgress() },
-	}
-	inRecentChanges := r.recent.Covers(r.visitedUntil) && !part.isPastEnd(r.recent.From)
-	if inRecentChanges {
-		r.computeFromRecent(part, aggregator)
-	} else {
-		err = r.computeFromEntries(part, aggregator)
-		// A period without entries is not an error if the report has stored hours before or after it.
-		storedHoursFollow := !to.Equal(r.question.To)
-		if core.IsNoEntries(err) && (r.hasFoundData() || storedHoursFollow) {
-			r.Until = r.visitedUntil
-			return nil
-		}
-	}
-	if err == nil {
-		err = aggregator.Finish(r.Until)
-	}
-	r.visitedUntil = r.Until
-	return err
-}
-
-// computeFromRecent feeds the recent changes to the aggregator, and extends the report to the end of part.
-func (r *hourReader) computeFromRecent(part *reportRun, aggregator *stats.Aggregator) {
-	r.setStartOnce(calc.Later(r.visitedUntil, r.recent.From))
-	r.addRemarks(r.recent.Remarks, r.visitedUntil, part.question.To)
-	aggregator.VisitHour = r.emit
-	r.recent.Feed(aggregator)
-	r.Until = part.endTime(calc.Later(r.source.Now, r.recent.LastEntryAt))
-	r.poolFound = r.poolFound || r.recent.HasPool(r.question.Pool)
-}
-
-// computeFromEntries feeds the audit entries of part to the aggregator, and extends the report to the end of part.
-func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggregator) error {
-	if err := part.seek(r.visitedUntil); err != nil {
-		return err
-	}
-	if r.hasFoundData() {
-		// The stored statistics cover the earlier time, so drop the remarks about where the audit trail begins.
-		part.remarks = nil
-		if part.From.After(r.visitedUntil) {
-			r.addGapUpTo(part.From)
-		}
-	}
-	r.setStartOnce(part.From)
-	aggregator.VisitHour = func(hour *stats.Hour) {
-		if !part.gaps.Overlap(hour.From, hour.To) {
-			r.emit(hour)
-		}
-	}
-	part.source.OnProgress = func(percent int) error {
-		r.percentDone = max(r.percentDone, percent)
-		return cmp.Or(r.reportProgress(), aggregator.Err)
-	}
-	err := part.readEvents(aggregator.AddEvent)
-	stepStart := r.visitedUntil.Truncate(r.question.Step()) // the start of the report's current hour or day
-	var noEnd time.Time
-	r.addRemarks(part.remarks, stepStart, noEnd)
-	r.Rows += part.Rows
-	r.Until = part.Until
-	r.poolFound = r.poolFound || part.poolFound
-	return err
-}
-
 func (r *hourReader) hasFoundData() bool { return !r.From.IsZero() }
 
 // setStartOnce sets the time at which the report's data begins, unless earlier data has been found.
@@ -323,102 +197,4 @@ func (r *hourReader) addRemarks(list []core.Remark, from, to time.Time) {
 			r.addRemark(remark)
 		}
 	}
-}
-
-// errSumHasHiddenPools means that a stored sum over several pools, such as a site's, includes both pools that the user
-// may see and others.
-var errSumHasHiddenPools = errors.New("the sum includes other pools")
-
-// readDay reads a stored day's series that belong in the report. A user who may see only some pools gets a sum only
-// if they may see all pools in it.
-func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
-	levels := r.storedLevels
-	maySeePool := r.source.MaySeePool   // nil if the user may see all pools
-	onlyPools := r.source.customerPools // nil reads all pools
-	if maySeePool != nil && levels&stats.SumLevels != 0 {
-		// A stored sum doesn't list its pools. To find them, also look at the label of every single pool, including the
-		// hidden ones.
-		levels |= stats.PerPool | stats.PerPoolProduct
-		onlyPools = nil
-	}
-	sums := sumVisibility{maySeePool: maySeePool, hasVisible: map[stats.Label]bool{}, hasHidden: map[stats.Label]bool{}}
-	// selectSeries sees the label of each series in the file. On the way, it fills in sums and r.poolFound.
-	selectSeries := func(label *stats.Label) bool {
-		if r.question.Pool != "" && label.Pool != r.question.Pool {
-			return false
-		}
-		visible := sums.recordVisibility(label)
-		r.poolFound = r.poolFound || visible
-		levelWanted := label.Level&r.storedLevels != 0
-		productWanted := r.question.Product == "" || label.Product == r.question.Product
-		return visible && levelWanted && productWanted
-	}
-	stored, err := r.source.Stats.readDay(r.source.Path, date, levels, onlyPools, selectSeries)
-	if err != nil || maySeePool == nil {
-		return stored, err
-	}
-	return sums.dropHiddenSums(stored)
-}
-
-// sumVisibility tracks which sums include pools that the user may see, and which include hidden pools.
-type sumVisibility struct {
-	maySeePool            func(*fsmpb.Pool, time.Time) bool
-	hasVisible, hasHidden map[stats.Label]bool
-}
-
-// recordVisibility reports whether the user may see a label's pool, and notes that for the sums that include the pool.
-// It returns true for the label of a sum, which can be judged only after all pools.
-func (s sumVisibility) recordVisibility(label *stats.Label) bool {
-	if s.maySeePool == nil || label.Level&stats.SumLevels != 0 {
-		return true
-	}
-	pool := &fsmpb.Pool{Name: label.Pool, Site: label.Site, Contract: label.Contract}
-	visible := s.maySeePool(pool, calc.TimeFromMs(label.CreatedMs))
-	sums := stats.LabelsOf(&fsmpb.PoolRecord{Pool: pool}, label.Product)[1:] // the first label is the pool's own
-	for _, sum := range sums {
-		s.hasVisible[sum] = s.hasVisible[sum] || visible
-		s.hasHidden[sum] = s.hasHidden[sum] || !visible
-	}
-	return visible
-}
-
-// dropHiddenSums removes from a day the sums that have only hidden pools. It returns errSumHasHiddenPools if a
-// remaining sum includes a hidden pool.
-func (s sumVisibility) dropHiddenSums(stored *stats.StoredDay) (*stats.StoredDay, error) {
-	stored.Series = slices.DeleteFunc(stored.Series, func(series stats.Series) bool {
-		return series.Level&stats.SumLevels != 0 && !s.hasVisible[series.Label]
-	})
-	if slices.ContainsFunc(stored.Series, func(series stats.Series) bool { return s.hasHidden[series.Label] }) {
-		return nil, errSumHasHiddenPools
-	}
-	return stored, nil
-}
-
-// emit visits an hour once for each wanted level that is read from the hour's level.
-func (r *hourReader) emit(hour *stats.Hour) {
-	if r.gaps.Overlap(hour.From, hour.To) {
-		return
-	}
-	r.monitored.add(hour)
-	for level := range r.wantedLevels.All {
-		if r.sourceLevel[level] == hour.Level {
-			r.visit(r.relabel(hour, level))
-		}
-	}
-}
-
-// relabel returns an hour with the label of the given level. The result is valid until the next call.
-func (r *hourReader) relabel(hour *stats.Hour, level stats.Level) *stats.Hour {
-	if level == hour.Level {
-		return hour
-	}
-	r.relabelled = *hour
-	r.relabelled.Level = level
-	switch level {
-	case stats.PerSite:
-		r.relabelled.Label = stats.Label{Level: level, Site: hour.Site, Product: hour.Product}
-	case stats.PerProduct:
-		r.relabelled.Label = stats.Label{Level: level, Product: hour.Product}
-	}
-	return &r.relabelled
 }

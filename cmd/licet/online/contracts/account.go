@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -15,7 +13,6 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -79,33 +76,6 @@ func Account() *cli.Command {
 		accountSyncVerb().Command(),
 		accountDormant(),
 	)
-}
-
-func accountImportVerb() command.Verb {
-	return command.Verb{
-		Name: "import", Usage: "import named users from a CSV or Excel file, all or none",
-		Args: []string{"INSTANCE", "FILE"}, Run: accountImport,
-		Flags: command.WriteFlags(append(columnFlags(),
-			&cli.StringFlag{
-				Name:  "area",
-				Usage: "`AREA` for all users (default: the file's area column, or the instance's only area)",
-			})...),
-		About: "FILE is an unmodified user export from Entra ID, Microsoft 365, Google Workspace, Okta or\n" +
-			"Active Directory, or your own file with the columns \"name\", \"area\" and optionally\n" +
-			"\"account state\" (Yes for active, No for blocked). If FILE is -, licet reads standard input.\n" +
-			"licet reports which columns it used. If it can't tell, it says which flag to add. A file can\n" +
-			"list up to 250,000 users.",
-	}
-}
-
-func accountExportVerb() command.Verb {
-	return command.Verb{
-		Name: "export", Usage: "export all named users as CSV", Args: []string{"INSTANCE"}, Run: accountExport,
-		Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
-		About: "The output is always CSV, regardless of --output. With --out, the file is ready to open in\n" +
-			"Excel: it is a workbook if its name ends in .xlsx, and otherwise CSV, with a byte-order mark if\n" +
-			"it contains non-ASCII characters.",
-	}
 }
 
 // readArea returns the value of --area, which is required.
@@ -284,191 +254,4 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, x apiv1.AccountChanged) {
 		p.ConfirmUpdate("user "+before.Name, noun.Changes(comparedFields(before), comparedFields(x.Account)))
 	}, showAccountChange))
-}
-
-func showAccountChange(p *command.Page, result apiv1.AccountChanged) {
-	showAccount(p, result.Account, result.Deleted)
-	p.Line("")
-	showTotals(p, map[string]apiv1.AreaTotals{result.Account.Area: result.Totals})
-}
-
-// markProviderBlock corrects the displayed reason for a user whom the identity provider has deactivated. The API
-// gives the reason "admin", as if an administrator had blocked them. Scripts rely on that, so only people see the
-// correction.
-func markProviderBlock(p *command.Page, a *apiv1.Account) {
-	isForPeople := p.Short
-	if isForPeople && a.Deactivated {
-		a.Reason = "identity provider"
-	}
-}
-
-func showAccount(p *command.Page, account apiv1.Account, deleted bool) {
-	markProviderBlock(p, &account)
-	state := noun.AccountState(account).Code
-	if deleted {
-		state = "deleted"
-	}
-	fields := []string{
-		"instance", humanize.FormatUint(account.Serial),
-		"account", account.Name,
-		"area", account.Area,
-		"state", state,
-		"created", humanize.FormatTime(account.Created),
-		"changed", humanize.FormatTime(account.Changed),
-	}
-	if account.Exempt {
-		fields = append(fields, "never dormant", noun.DormancyExemption(account))
-	}
-	if account.Login != nil {
-		loginState := "allowed"
-		if !account.Login.Allowed {
-			// Scripts get "refused", as in earlier releases, and people get "denied".
-			loginState = p.ChooseWording("refused|denied") + " (" + account.Login.Reason + ")"
-		}
-		fields = append(fields, "login", loginState, "last login", noun.FormatValue(noun.LastLogin(account)))
-	}
-	p.Fields(fields...)
-}
-
-func showTotals(p *command.Page, areas map[string]apiv1.AreaTotals) {
-	var rows [][]string
-	for _, name := range slices.Sorted(maps.Keys(areas)) {
-		x := areas[name]
-		rows = append(rows, []string{
-			name, humanize.FormatUint(x.Maximum), humanize.FormatUint(x.Active), humanize.FormatUint(x.Blocked),
-		})
-	}
-	p.Table([]string{"AREA", "MAXIMUM", "ACTIVE", "BLOCKED"}, rows)
-}
-
-func accountShow(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Account], error) {
-		return c.Account(s.Ctx(), serial, s.Args[1], o...)
-	}
-	const notDeleted = false
-	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.Account) { showAccount(p, x, notDeleted) })
-}
-
-func accountList(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
-	return printAccounts(s, serial)
-}
-
-func printAccounts(s *command.Session, serial uint64, filters ...client.ReadOption) error {
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AccountList], error) {
-		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.AccountList], error) {
-			return c.Accounts(s.Ctx(), serial, client.AccountPage{After: after}, slices.Concat(o, filters)...)
-		}, func(l *apiv1.AccountList) string { return l.Next })
-	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.AccountList) {
-		for n := range list.Accounts {
-			markProviderBlock(p, &list.Accounts[n])
-		}
-		command.PrintList(p, noun.AccountColumns, list.Accounts)
-	})
-}
-
-func accountTotals(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
-	return printTotals(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Totals], error) {
-		return c.InstanceTotals(s.Ctx(), serial, o...)
-	})
-}
-
-func contractTotals(s *command.Session) error {
-	if err := signed.CheckContractName("CONTRACT", s.Args[0]); err != nil {
-		return s.Usagef("%v", err)
-	}
-	return printTotals(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Totals], error) {
-		return c.ContractTotals(s.Ctx(), s.Args[0], o...)
-	})
-}
-
-func printTotals(
-	s *command.Session, read func(*client.Client, []client.ReadOption) (*client.Answer[apiv1.Totals], error),
-) error {
-	a, err := command.Read(s, read)
-	if err != nil {
-		return err
-	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Totals) { showTotals(p, x.Areas) })
-}
-
-func accountExport(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
-	answer, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[[]byte], error) {
-		return c.ExportAccounts(s.Ctx(), serial, o...)
-	})
-	if err != nil {
-		return err
-	}
-	file := s.String("out")
-	if file == "" {
-		return s.Write(answer.Value)
-	}
-	sheet, err := formatExport(file, answer.Value)
-	if err != nil {
-		return err
-	}
-	if err := s.Save(file, sheet, command.SecretMode); err != nil {
-		return err
-	}
-	s.Note("wrote %d bytes to %s", len(sheet), file)
-	if answer.Revision != 0 {
-		s.Note("the list is at revision %d, which you can pass to `licet account sync --if-revision`", answer.Revision)
-	}
-	return nil
-}
-
-func accountImport(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
-	file, err := readAccounts(s, serial, s.String("area"))
-	if err != nil {
-		return err
-	}
-	answer, err := importAccounts(s, serial, file.Accounts)
-	if err != nil {
-		return withRejectedRows(err, file.Accounts)
-	}
-	answer.Raw = withColumns(answer.Raw, file) // the JSON output also says which of the file's columns were read
-	return command.PrintAnswer(s, answer, showImported)
-}
-
-// importAccounts creates all users of a list, or none. A long list is staged: uploaded in parts, and then applied at
-// once.
-func importAccounts(
-	s *command.Session, serial uint64, list []accountlist.Account,
-) (*client.Answer[apiv1.Imported], error) {
-	// The cluster's errors name lines, so the CSV must have each user on the same line as the original file. Write
-	// returns nil if that is impossible. Such a list is staged too, because staged users carry their line numbers.
-	text := accountlist.Write(list)
-	return command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Imported], error) {
-		if text != nil && len(text) <= maxUnstagedBytes {
-			return c.ImportAccounts(ctx, serial, text)
-		}
-		apply := func(l apiv1.StagedList) (*client.Answer[apiv1.Imported], error) {
-			return c.ImportStaged(ctx, serial, l)
-		}
-		return stageAndApply(ctx, s, c, serial, toStagedAccounts(list), apply)
-	})
-}
-
-func showImported(p *command.Page, x apiv1.Imported) {
-	p.Confirm("create", "%d active and %d blocked users", x.Active, x.Blocked)
 }

@@ -1,0 +1,170 @@
+package api
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditindex"
+)
+
+// scanForward scans from the given entry towards the newest.
+func (s *auditScan) scanForward(after uint64) error {
+	s.coveredFrom, s.coveredTo = after+1, after
+	for s.coveredTo < s.newestSeq && s.shouldContinue() {
+		part := s.partAround(s.coveredTo + 1)
+		if part.CanSkip {
+			s.coveredTo = part.To
+			continue
+		}
+		if err := s.scanPartForward(part); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// scanPartForward examines the next entries of a part, and moves s.coveredTo past them and past any gaps.
+func (s *auditScan) scanPartForward(part auditindex.Part) error {
+	entries, err := s.readPart(part, s.coveredTo+1, part.To)
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		if entry.Seq > s.coveredTo && !s.isFull() {
+			s.recordGap(s.coveredTo+1, entry.FirstSeq()-1)
+			s.coveredTo = entry.Seq
+			s.examineEntry(entry)
+		}
+	}
+	switch {
+	case s.isFull():
+		// The next page continues after s.coveredTo.
+	case isCompactedBlock(part):
+		// The whole part was read, so any rest of it is missing.
+		s.skipGapUpTo(part.To)
+	case len(entries) == 0:
+		// This node has no later entries at all.
+		s.skipGapUpTo(s.newestSeq)
+	}
+	return nil
+}
+
+// skipGapUpTo moves a forward scan to an entry, and records the entries on the way as missing.
+func (s *auditScan) skipGapUpTo(seq uint64) {
+	s.recordGap(s.coveredTo+1, seq)
+	s.coveredTo = seq
+}
+
+// isCompactedBlock reports whether a part is a block of a compacted file. Such a part has its own reader, and is read
+// in one call. Other parts are read in batches, with auditScan.readEntries.
+func isCompactedBlock(part auditindex.Part) bool { return part.ReadEntries != nil }
+
+// scanBackward scans from the given entry towards the oldest, one block at a time. It leaves the
+// collected entries in ascending order.
+func (s *auditScan) scanBackward(before uint64) error {
+	s.coveredTo = min(before-1, s.newestSeq)
+	s.coveredFrom = s.coveredTo + 1
+	for s.coveredFrom > s.stopSeq+1 && s.shouldContinue() {
+		part := s.userEntries.Part(s.coveredFrom-1, s.partAround)
+		if part.CanSkip {
+			s.coveredFrom = part.From
+			continue
+		}
+		if err := s.scanPartBackward(part); err != nil {
+			return err
+		}
+	}
+	slices.Reverse(s.entries)
+	slices.Reverse(s.gaps)
+	return nil
+}
+
+// scanPartBackward examines a part's entries before s.coveredFrom, the newest first, and moves s.coveredFrom back past
+// them and past any gaps.
+func (s *auditScan) scanPartBackward(part auditindex.Part) error {
+	entries, err := s.readPart(part, part.From, s.coveredFrom-1)
+	if err != nil {
+		return err
+	}
+	// readPart may also return entries that the scan has already covered.
+	entries = slices.DeleteFunc(entries, func(entry *trail.Write) bool { return entry.FirstSeq() >= s.coveredFrom })
+	if len(entries) == 0 {
+		// The part lies in a gap, so extend it back to where the gap begins.
+		part.From = s.lastStoredSeqBefore(part.From) + 1
+	}
+	for i := len(entries) - 1; i >= 0 && !s.isFull(); i-- {
+		entry := entries[i]
+		s.recordGap(entry.Seq+1, s.coveredFrom-1)
+		// If entry 9 stands for the dropped entries 7 and 8, a scan that has already covered 9 reads it again on
+		// reaching 8. Don't examine it twice.
+		if entry.Seq < s.coveredFrom {
+			s.examineEntry(entry)
+		}
+		s.coveredFrom = entry.FirstSeq()
+	}
+	if !s.isFull() {
+		s.recordGap(part.From, s.coveredFrom-1)
+		s.coveredFrom = min(s.coveredFrom, part.From)
+	}
+	return nil
+}
+
+// partAround returns the part of the trail around an entry. It prefers the state's entries, because the files may
+// have compacted them.
+func (s *auditScan) partAround(seq uint64) auditindex.Part {
+	part := s.indexSearch.Part(seq)
+	overlapsState := isCompactedBlock(part) && part.To >= s.oldestStateSeq
+	switch {
+	case !overlapsState:
+		// Use the part as it is.
+	case seq < s.oldestStateSeq:
+		// End the part where the state's entries begin.
+		part = auditindex.Part{From: part.From, To: s.oldestStateSeq - 1}
+	default:
+		// Read the block that contains seq from the state. Entry numbers start at 1.
+		blockStart := (seq-1)/scanBatchSize*scanBatchSize + 1
+		part = auditindex.Part{From: max(blockStart, s.oldestStateSeq), To: blockStart + scanBatchSize - 1}
+	}
+	part.To = min(part.To, s.newestSeq)
+	return part
+}
+
+// readPart returns the entries of a part that cover the range from..to. It may return more.
+func (s *auditScan) readPart(part auditindex.Part, from, to uint64) ([]*trail.Write, error) {
+	if !isCompactedBlock(part) {
+		return s.readEntries(from-1, int(min(to-from+1, scanBatchSize)))
+	}
+	entries, err := part.ReadEntries(from, to)
+	return entries, cmp.Or(err, s.yield())
+}
+
+// lastStoredSeqBefore returns the number of the last entry that this node has before the given one. It lets a scan jump
+// over a gap, which may be millions of entries long.
+func (s *auditScan) lastStoredSeqBefore(seq uint64) uint64 {
+	const anyTime = math.MaxInt64
+	entry, err := auditdir.LastEntryBefore(anyTime, seq-1, nil, s.readEntries)
+	switch {
+	case err != nil:
+		return seq - 1 // the next read will report the error
+	case entry != nil:
+		return entry.Seq
+	}
+	return 0
+}
+
+// recordGap records a range of missing entries, unless it is empty. It merges the range with the previous
+// one if it ends just before that one, as happens in a backward scan.
+func (s *auditScan) recordGap(from, to uint64) {
+	if from > to {
+		return
+	}
+	if n := len(s.gaps); n > 0 && s.gaps[n-1].From == to+1 {
+		s.gaps[n-1].From = from
+		return
+	}
+	s.gaps = append(s.gaps, apiv1.AuditRange{From: from, To: to})
+}

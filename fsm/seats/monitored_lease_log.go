@@ -1,0 +1,88 @@
+package seats
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/store"
+)
+
+// Substituted is the reason for a monitored server's denial after which the program got another feature.
+const Substituted refusals.Code = "got_another_feature"
+
+// RecordLoggedRequest adds a denial or a queue event from a monitored server's log to the command's outcome. A
+// denial also counts in the pool's usage.
+func (s *State) RecordLoggedRequest(p *Pool, e *fsmpb.LogEvent, event fsmpb.SeatEvent, code refusals.Code) {
+	ask := &fsmpb.Checkout{Product: e.Feature, User: plain.Lower(e.User), Client: e.Client}
+	switch event {
+	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
+		s.noteDenial(p, ask, refusals.New(code), min(e.AtMs, s.Now.WallMs))
+	case fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:
+		s.markDenialsQueued(p, ask.Product, ask.User)
+	}
+	if s.Recorder.Outcome == nil {
+		return // seat changes are not being recorded
+	}
+	change := s.Recorder.add()
+	*change = fsmpb.SeatChange{
+		Event: event, Lacks: string(code), Asked: e.Seats,
+		Pool: p.Name, Product: e.Feature, User: e.User, Client: e.Client, SinceMs: e.AtMs,
+	}
+	s.Recorder.addSize(change)
+}
+
+// FindLogCursor returns how far a server's log has been read, and the pool that stores this. The cursor is nil if
+// the log has never been read, and the pool is nil if the server has no pools.
+func (t *Tables) FindLogCursor(server string) (*fsmpb.LogCursor, *Pool) {
+	for p := range t.PoolsOfServer(server) {
+		if cursor := t.LastObservation(p).GetCursor(); cursor != nil {
+			return cursor, p
+		}
+	}
+	return nil, lists.First(t.PoolsOfServer(server))
+}
+
+// LogCursor returns the observer's cursor in a server's log, or "" if the log has never been read.
+func (t *Tables) LogCursor(server string) string {
+	cursor, _ := t.FindLogCursor(server)
+	return cursor.GetText()
+}
+
+// SetLogCursor stores in a pool how far its server's log has been read.
+func (s *State) SetLogCursor(p *Pool, cursor *fsmpb.LogCursor) {
+	next := store.Clone(s.LastObservation(p))
+	next.Cursor = cursor
+	s.SetObservation(p, next)
+}
+
+// ClearLogCursors deletes the log cursors of a restored backup, because the audit trail may already have the events
+// that follow them.
+func (s *State) ClearLogCursors() {
+	for _, last := range s.SightingTable.Rows.Values() {
+		if last.Cursor != nil {
+			s.SetLogCursor(s.PoolByID(last.Pool), nil)
+		}
+	}
+}
+
+// maxEndedJobs is how many users of jobs a pool remembers from one observation to the next.
+const maxEndedJobs = 1000
+
+// rememberEndedJob notes whose job has ended. The server's log will show the job's checkouts too, and they must not
+// count twice.
+func (s *State) rememberEndedJob(p *Pool, l *Lease) {
+	logIsRead := p.Monitoring.Logged
+	if !logIsRead || l.IsExternal() {
+		return
+	}
+	last := s.LastObservation(p)
+	login := store.Hash64(LoginOf(l.User))
+	if len(last.Jobs) < maxEndedJobs && !slices.Contains(last.Jobs, login) {
+		next := store.Clone(last)
+		next.Jobs = append(slices.Clip(last.Jobs), login)
+		s.SetObservation(p, next)
+	}
+}

@@ -1,0 +1,120 @@
+package report
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+// computeHoursUntil computes and visits the hours up to a time, or up to the report's end if to is zero.
+func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
+	// part is the same report, limited to the period to compute.
+	part := &reportRun{source: r.source, question: r.question, percentDone: r.percentDone, unitPools: r.unitPools}
+	part.question.From = r.visitedUntil
+	part.question.To = to
+	aggregator := &stats.Aggregator{
+		Span:         part.question.Span,
+		Levels:       r.storedLevels,
+		IncludesPool: r.source.MaySeePool,
+		AfterHour:    func(time.Time) error { return r.reportProgress() },
+	}
+	inRecentChanges := r.recent.Covers(r.visitedUntil) && !part.isPastEnd(r.recent.From)
+	if inRecentChanges {
+		r.computeFromRecent(part, aggregator)
+	} else {
+		err = r.computeFromEntries(part, aggregator)
+		// A period without entries is not an error if the report has stored hours before or after it.
+		storedHoursFollow := !to.Equal(r.question.To)
+		if core.IsNoEntries(err) && (r.hasFoundData() || storedHoursFollow) {
+			r.Until = r.visitedUntil
+			return nil
+		}
+	}
+	if err == nil {
+		err = aggregator.Finish(r.Until)
+	}
+	r.visitedUntil = r.Until
+	return err
+}
+
+// computeFromRecent feeds the recent changes to the aggregator, and extends the report to the end of part.
+func (r *hourReader) computeFromRecent(part *reportRun, aggregator *stats.Aggregator) {
+	r.setStartOnce(calc.Later(r.visitedUntil, r.recent.From))
+	r.addRemarks(r.recent.Remarks, r.visitedUntil, part.question.To)
+	aggregator.VisitHour = r.emit
+	r.recent.Feed(aggregator)
+	r.Until = part.endTime(calc.Later(r.source.Now, r.recent.LastEntryAt))
+	r.poolFound = r.poolFound || r.recent.HasPool(r.question.Pool)
+}
+
+// computeFromEntries feeds the audit entries of part to the aggregator, and extends the report to the end of part.
+func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggregator) error {
+	if err := part.seek(r.visitedUntil); err != nil {
+		return err
+	}
+	if r.hasFoundData() {
+		// The stored statistics cover the earlier time, so drop the remarks about where the audit trail begins.
+		part.remarks = nil
+		if part.From.After(r.visitedUntil) {
+			r.addGapUpTo(part.From)
+		}
+	}
+	r.setStartOnce(part.From)
+	aggregator.VisitHour = func(hour *stats.Hour) {
+		if !part.gaps.Overlap(hour.From, hour.To) {
+			r.emit(hour)
+		}
+	}
+	part.source.OnProgress = func(percent int) error {
+		r.percentDone = max(r.percentDone, percent)
+		return cmp.Or(r.reportProgress(), aggregator.Err)
+	}
+	err := part.readEvents(aggregator.AddEvent)
+	stepStart := r.visitedUntil.Truncate(r.question.Step()) // the start of the report's current hour or day
+	var noEnd time.Time
+	r.addRemarks(part.remarks, stepStart, noEnd)
+	r.Rows += part.Rows
+	r.Until = part.Until
+	r.poolFound = r.poolFound || part.poolFound
+	return err
+}
+
+// canCompute reports whether the statistics since a time can be computed without the stored files.
+func (r *hourReader) canCompute(from time.Time) bool {
+	return r.recent.Covers(from) || r.entriesCover(from)
+}
+
+// entriesCover reports whether the audit entries show who had seats at a time.
+func (r *hourReader) entriesCover(at time.Time) bool {
+	if !r.trailStartKnown {
+		r.findTrailStart()
+	}
+	if r.trailComplete {
+		return true
+	}
+	return !r.entriesFrom.IsZero() && !at.Before(r.entriesFrom)
+}
+
+// findTrailStart sets trailComplete and entriesFrom. If old entries have been deleted, the trail shows who had seats
+// only from the first snapshot of the seats after which no entry is missing.
+func (r *hourReader) findTrailStart() {
+	r.trailStartKnown = true
+	first, _ := r.source.firstEntry() // whoever goes on to read the audit entries reports the error
+	if first == nil {
+		return
+	}
+	if first.FirstSeq() == 1 {
+		r.trailComplete = true
+		return
+	}
+	for _, snapshot := range audit.ListSeatSnapshots(r.source.Path) {
+		nextEntryExists := snapshot.Seq+1 >= first.FirstSeq()
+		if nextEntryExists && r.entriesFrom.IsZero() {
+			r.entriesFrom = calc.TimeFromMs(snapshot.WithCorrectedTime(r.source.ClockSetbacks).WallMs)
+		}
+	}
+}
