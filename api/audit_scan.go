@@ -13,14 +13,9 @@ import (
 	"github.com/licet/licet/internal/audit/fold"
 )
 
-// This file searches the audit trail for one page of entries (trail.Write), which are numbered consecutively from 1.
-//
-// Recent entries are in the replicated state, and older ones in this node's files, which may have gaps. The node
-// compacts its files by dropping entries such as heartbeats, which record renewals and ticket keep-alives. The next
-// entry then stands for the dropped ones: if 7 and 8 were dropped, the entry with Seq 9 has the FirstSeq 7.
-//
-// A scan moves through the trail in parts. A part is a range of entries, which the scan can skip if the index shows
-// that none of them matches.
+// This file collects one page of a search of the audit trail, and audit_scan_walk.go moves the search through the
+// trail. The entries (trail.Write) are numbered consecutively from 1. Recent ones are in the replicated state, and
+// older ones in this node's files, which may have gaps. Heartbeats are the entries for renewals and ticket keep-alives.
 
 const (
 	// maxExaminedEntries limits how many entries one request examines, so that a filter without matches still

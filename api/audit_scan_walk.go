@@ -11,6 +11,14 @@ import (
 	"github.com/licet/licet/internal/audit/auditindex"
 )
 
+// This file moves an auditScan through the numbered entries of the audit trail. The scan has dealt with the entries
+// from coveredFrom to coveredTo, and extends that range one part at a time. A part is a range of entries, which the
+// scan can skip if the index shows that none of them matches.
+//
+// Recent entries are in the replicated state, and older ones in this node's files, which may have gaps. The node
+// compacts its files by dropping routine entries such as renewals. Those leave no gap, because the next entry stands
+// for them: if 7 and 8 were dropped, the entry with Seq 9 has the FirstSeq 7.
+
 // scanForward scans from the given entry towards the newest.
 func (s *auditScan) scanForward(after uint64) error {
 	s.coveredFrom, s.coveredTo = after+1, after
@@ -69,6 +77,7 @@ func (s *auditScan) scanBackward(before uint64) error {
 	s.coveredTo = min(before-1, s.newestSeq)
 	s.coveredFrom = s.coveredTo + 1
 	for s.coveredFrom > s.stopSeq+1 && s.shouldContinue() {
+		// If the list of one user's entries covers this position, it chooses the part. Otherwise partAround does.
 		part := s.userEntries.Part(s.coveredFrom-1, s.partAround)
 		if part.CanSkip {
 			s.coveredFrom = part.From

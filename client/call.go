@@ -151,7 +151,7 @@ func (c *Client) scheduleRetry(
 	var unresponsive unresponsiveError
 	switch {
 	case errors.As(failure.cause, &unresponsive):
-		// This node hangs, but another one (the alternative) has responded to a health check. Try that one next.
+		// This node hangs, but another one has responded to a health check. Try that one next.
 		if i := slices.Index(c.endpoints, unresponsive.responsiveEndpoint); !order.endpoints[i].excluded {
 			order.nextIndex = i
 		}

@@ -133,6 +133,7 @@ func (t *Tables) activeByAge(instances []*Instance, area string) (list []*Accoun
 // A usage report would otherwise show them as an overdraft of the purchase.
 func withoutTrialUsers(g contracts.Group, active base.Quantities) base.Quantities {
 	for _, c := range g {
+		// Own is the contract's own part of the group's grant.
 		contributesUsers := len(c.UserGrant.GetOwn()) > 0
 		trialIsRunning := !trialIsOver(c) && contributesUsers
 		if trialIsRunning || len(c.UserGrant.GetTrialAreas()) == 0 {

@@ -15,11 +15,11 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// An observation is the status of another license server, such as FlexNet. licet mirrors each feature of that server
-// in a monitored pool. Two stored messages describe such a pool: a Watch has the feature's properties, and a
-// SightingRecord has the latest observation. A pool is stale while it has no valid observation. An observation
-// has a status line for each holder of a feature. It can also bring new events from the server's log, and a stored
-// cursor says how far that log has been read.
+// An observation is the status of another license server, such as FlexNet. It lists the server's features, with a
+// status line for each holder of seats. It can also bring the events that the server has logged since a stored cursor.
+//
+// licet mirrors each feature in a monitored pool, whose field Monitoring (a fsmpb.Watch) has the feature's properties.
+// The pool's latest observation is stored as a fsmpb.SightingRecord. Once that observation expires, the pool is stale.
 
 // Limits and defaults for observations.
 const (
@@ -59,6 +59,7 @@ func (s *State) Observe(cmd *fsmpb.Observe) (fsmpb.Result, *fsmpb.Refusal) {
 
 // poolLimitRefusal refuses an observation after which there would be more than MaxMonitoredPools monitored pools.
 func (s *State) poolLimitRefusal(cmd *fsmpb.Observe) *fsmpb.Refusal {
+	// SightingTable has one row for each monitored pool.
 	total := uint64(s.SightingTable.Len()) //nolint:gosec // G115: a count is not negative
 	for _, f := range cmd.Features {
 		if _, exists := s.PoolTable.Get(seats.MonitoredPoolName(cmd.Server, f.Name)); !exists && !f.Ignored {

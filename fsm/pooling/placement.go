@@ -8,12 +8,12 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// A contract "joins" a pool when it is added to the contracts from which the pool takes its seats. A pool "follows"
-// its contracts if they determine its size and products. An order is a contract revision from a vendor's shop, and is
-// "delivered" by putting its products into pools.
+// This file decides which products of a customer's contracts need a pool. placement_join.go adds them to existing
+// pools.
 //
-// A hosted customer is one for whom the vendor runs the cluster. Only operators may change the size and expiry of a
-// pool with the setting Fixed.
+// A pool "follows" its contracts if they determine its size and products. Only operators may change the size and expiry
+// of a pool with the setting Fixed. An order is a contract revision from a vendor's shop. A hosted customer is one for
+// whom the vendor runs the cluster.
 
 // placement finds pools for the products of one contract. It prefers the customer's existing pools, so that their
 // access rules also apply to the new seats, and creates a pool only if none fits.
@@ -22,7 +22,7 @@ type placement struct {
 	contract *contracts.Contract
 	// order has the name, size and expiry that the vendor wants for the pools. It is never nil.
 	order *fsmpb.Order
-	// isDeliveringOrder is true while an order is delivered, which may also change pools that don't follow.
+	// isDeliveringOrder is true while a new order's products are placed. Pools that don't follow may then change too.
 	isDeliveringOrder bool
 }
 
@@ -62,7 +62,7 @@ func (u *poolUpdate) placeContracts(customer string, added map[string][]string) 
 }
 
 func (u *poolUpdate) needsPools(c *contracts.Contract) bool {
-	isFromVendor := c.SharedResources == nil // Own is set for the company's shared resources
+	isFromVendor := c.SharedResources == nil // shared resources, such as test rigs, belong to the company
 	return isFromVendor && !c.HasEnded(u.Now) && !customerIsRemoved(u.Tables, c)
 }
 

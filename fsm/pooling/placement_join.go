@@ -12,6 +12,12 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// This file adds a contract to a customer's existing pools. The contract "joins" a pool, which then also takes seats
+// from that contract. A pool that "follows" its contracts grows by the new seats automatically.
+//
+// If the contract was ordered in the vendor's shop, pl.order may prescribe a size and an expiry for its pools. Each is
+// 0 if it is not prescribed.
+
 // joinPools puts the contract's products into existing pools where it can. The first pass places the products that
 // some pool already lists. The second pass places the others, which then prefer the pools of the first pass.
 func (pl *placement) joinPools() {

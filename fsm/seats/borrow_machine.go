@@ -9,14 +9,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A borrow is a lease for offline use, with a signed token as its evidence. It is locked to the machine whose
-// fingerprint came with the request (rule K12). A request can ask for a portable borrow instead, which is locked only
-// if a contract demands it.
+// A borrow is a lease for offline use, with a signed token as its evidence. It is either locked to the fingerprint of
+// one machine, or portable. This file finds the borrows of a user or a machine.
 //
-// To extend a borrow, or to move it to another machine, a request replaces it with a new one. Request.replacedLeases
-// then begins with the old borrow. A request normally identifies the old borrow by its secret handle.
-
-// A user may have lost a borrow's token, or the whole machine. The next borrow then takes its place without a handle,
+// A user may have lost a borrow's token, or the whole machine. The next borrow then replaces the lost one,
 // so that nobody is locked out by their own borrow (rules K11, K13). The index Tables.Borrowers finds the old borrow
 // by a user and a machine key. It lists each borrow several times, once for each kind of search:
 //

@@ -10,6 +10,13 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A borrow is a lease for offline use, with a signed token as its evidence. It is locked to the machine whose
+// fingerprint came with the request (rule K12). A request can ask for a portable borrow instead, which is locked only
+// if a contract demands it.
+//
+// To extend a borrow, or to move it to another machine, a request replaces it with a new one. Request.replacedLeases
+// then begins with the old borrow. A request normally identifies the old borrow by its secret handle.
+
 // checkLocking validates the fields of a request that lock a borrow, or move it from another machine.
 func checkLocking(ask *fsmpb.Checkout) error {
 	return cmp.Or(

@@ -8,6 +8,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A borrow is a lease for offline use, with a signed token as its evidence. If a user borrows again on the same
+// machine, the new borrow replaces the old one instead of taking a second seat, even if the token was lost (rules K11,
+// K13). Request.replacedLeases then begins with the old borrow.
+
 // planBorrowReplacement makes a request to borrow replace the borrow that its machine already has in the pool. If there
 // is none, the request may move the user's borrow from another machine.
 func (r *Request) planBorrowReplacement() *fsmpb.Refusal {
@@ -26,7 +30,8 @@ func (r *Request) planBorrowReplacement() *fsmpb.Refusal {
 	return r.planReplacement(l)
 }
 
-// ownBorrow returns the borrow that the request's machine already has in the pool, or nil.
+// ownBorrow returns the borrow that the request's machine already has in the pool, or nil. Each kind of borrow has its
+// own key in the index (see indexBorrow), so ownBorrow tries them all.
 func (r *Request) ownBorrow() *Lease {
 	ask := r.Ask
 	locked := r.borrowOn(lockedKey(machineOf(ask), ask.Fingerprint))

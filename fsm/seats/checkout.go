@@ -6,12 +6,10 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// A checkout (ask) gets a lease, a ticket in the pool's queue, or a denial (Refusal). Leases that share a seat, such
-// as those of one project, belong to a holding. A lingering lease was checked in, but still keeps its seats for its
-// user. To record a request is to add it to the command's audit entry, from which reports are made.
+// A checkout request (ask) gets a lease, a ticket in the pool's queue, or a denial (Refusal). A request needs no seats
+// of its own if it joins a holding: a seat that several leases share, such as those of one project.
 //
-// The rules have revisions, so that old log entries keep their outcomes. Current rules offer free seats to the queues
-// at the end of each command. Earlier rules do so at each call of WakePool, which otherwise does nothing.
+// The methods named record... add details of the request to the command's audit entry, from which reports are made.
 
 // Checkout decides a request for seats. The result is a lease, a ticket or a denial.
 func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
@@ -106,8 +104,9 @@ func (s *State) resolveAndRecordDays(ask *fsmpb.Checkout) {
 	}
 }
 
-// existingTicket returns the user's existing ticket for a request, or nil. Only revision 0 of the rules
-// reuses tickets. Later revisions give each request its own (rule Q5).
+// existingTicket returns the user's existing ticket for a request, or nil. Only revision 0 of the rules reuses tickets,
+// and it remains so that old log entries keep their outcomes. Later revisions give each request its own ticket (rule
+// Q5).
 func (s *State) existingTicket(ask *fsmpb.Checkout) *Ticket {
 	mayHaveTicket := ask.Queue || ask.Project != ""
 	if s.Meta.Rules > 0 || !mayHaveTicket {

@@ -1,5 +1,11 @@
 package seats
 
+// This file creates the lease for a checkout that Request.Decide has approved. Leases that share a seat are the
+// sessions of one holding. A lingering lease was checked in, but still keeps its seats for its user's next checkout.
+//
+// WakePool offers free seats to a pool's queue. It matters only under earlier revisions of the rules, because current
+// ones serve all queues at the end of the command.
+
 // grant takes the seats that Decide has found, and creates the lease.
 func (s *State) grant(r *Request) *Lease {
 	if r.replacedLeases != nil {

@@ -11,7 +11,7 @@ import (
 )
 
 // A monitored pool mirrors a feature of a FlexNet or RLM server. An observer regularly reports the server's status,
-// which has a status line for each checkout, and the new events in its log.
+// which has a status line for each checkout.
 //
 // The pool has two kinds of lease (rules O2, O4):
 //

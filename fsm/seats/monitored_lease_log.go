@@ -10,6 +10,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A monitored pool mirrors a feature of a FlexNet or RLM server. An observer regularly sends the new events in that
+// server's log. This file records the logged requests that got no seat, and keeps events from counting twice.
+//
+// A job is a program that checks out from licet first, and then from the server. An external lease stands for a
+// checkout that went only to the server.
+
 // Substituted is the reason for a monitored server's denial after which the program got another feature.
 const Substituted refusals.Code = "got_another_feature"
 

@@ -12,12 +12,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A monitored pool mirrors a feature of another license server (rules O1 to O10). licet makes up an unsigned ("own")
-// contract of the feature's size, and a lease for each of the other server's holders. So counts, queues and reports
-// work as in any pool. Package monitoring keeps the pool up to date.
+// A monitored pool mirrors a feature of another license server (rules O1 to O10). licet makes up a built-in contract of
+// the feature's size, and a lease for each of the other server's holders. So counts, queues and reports work as in any
+// pool. Package monitoring keeps the pool up to date.
 //
-// In the stored records, Watch holds a pool's monitoring data, and SightingRecord its last observation. An observation
-// is valid until UntilMs, which is set to 0 when the pool is marked as stale.
+// Pool.Monitoring, whose protobuf type is Watch, names the server and has the feature's other properties.
 
 // PoolsOfServer yields the monitored pools of a server, by name.
 func (t *Tables) PoolsOfServer(server string) iter.Seq[*Pool] {

@@ -9,6 +9,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A monitored pool mirrors a feature of another license server, and grants seats only while its last observation of
+// that server is valid. Afterwards the pool is stale.
+//
+// An observation is stored as a SightingRecord. It is valid until UntilMs, a reading of the clock by which leases
+// expire. UntilMs is set to 0 when the pool is marked as stale.
+
 // observation is the last observation of a monitored pool. It is immutable.
 type observation struct {
 	*fsmpb.SightingRecord

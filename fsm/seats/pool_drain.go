@@ -75,8 +75,8 @@ func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []
 			s.removeDrainedPool(p)
 		}
 	}
-	s.WakeContracts(p.Contracts()...)
-	s.dropBuiltInContract(p) // a pool of shared resources has its own contract, which is removed with the pool
+	s.WakeContracts(p.Contracts()...) // other pools may be waiting for the freed seats
+	s.dropBuiltInContract(p)          // a pool of shared resources has its own contract, which is removed with the pool
 	return withdrawn
 }
 

@@ -8,8 +8,7 @@ import (
 )
 
 // A pool that follows its contracts grows and shrinks automatically as seats are bought or expire (rule P11). This file
-// decides whether a pool follows, computes its size, and schedules and stores its updates. Package pooling decides
-// which contracts and products the pool has.
+// works out which seats such a pool gets from its contracts.
 //
 // Throughout, old is the stored pool, or nil if there is none, and next is the pool that will replace it. A line is one
 // product of a contract.
@@ -34,6 +33,7 @@ func (t *Tables) FollowedSize(old, next *Pool) (granted, excess uint64) {
 // seatsAvailableToFollower returns the most seats that next can get. current has the seats of the contracts that have
 // started, by line. upcoming is the total of the contracts that start later.
 func (t *Tables) seatsAvailableToFollower(old, next *Pool) (current base.Quantities, upcoming uint64) {
+	// A demand has one line that the pool needs, and the contracts that can supply it.
 	for _, lineDemand := range t.demands(next) {
 		lineDemand.wanted = signed.MaxQuantity // ask for all that the contracts have, whatever the pool's size
 		for _, c := range lineDemand.contracts {
@@ -66,8 +66,9 @@ func (t *Tables) productCapacity(p *Pool, product string) (capacity, left uint64
 	return capacity, left
 }
 
-// TakesProductFrom reports whether a pool takes seats of a product from contract c, while c is valid. One of the pool's
-// contracts, the lead, defines what counts as a seat of the product. The pool takes none from c if c disagrees.
+// TakesProductFrom reports whether a pool takes seats of a product from contract c, while c is valid. The pool takes
+// none if c counts seats differently from the pool's lead contract for the product, for example by machine instead of
+// by session.
 func (t *Tables) TakesProductFrom(p *Pool, c *contracts.Contract, product string) bool {
 	_, granted := c.Doc.Products[product]
 	listed := granted && !p.Deleting && p.DrawsOn(c.Key()) && p.Product(product) != nil

@@ -10,6 +10,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A pool that follows its contracts grows and shrinks automatically as seats are bought or expire (rule P11). This file
+// interprets the setting `follow` when a caller creates or replaces a pool.
+//
+// Throughout, given is the definition as the caller sent it, old is the stored pool, or nil if there is none, and next
+// is the pool that will replace it.
+
 // withFollowedSize fills in the size of a definition that asks to follow its contracts, and has no size. The
 // definition may have been written before the last purchase, so a pool that is already following keeps its
 // contracts and products.
@@ -51,8 +57,7 @@ func (t *Tables) mergeStoredFollower(old, next *Pool) {
 	}
 }
 
-// resolveFollow sets next.Follow. given is the definition as the caller sent it, old is the stored pool or nil, and
-// next is the pool to be stored. A definition that has both `follow` and a size is handled as follows:
+// resolveFollow sets next.Follow. A definition that has both `follow` and a size is handled as follows:
 //
 //   - A pool that already follows stops doing so if the definition changes its size, products or contracts. Scripts
 //     that read, edit and write a pool repeat `follow` without meaning it.

@@ -5,6 +5,10 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// A pool that follows its contracts grows and shrinks automatically as seats are bought or expire (rule P11). A command
+// first only marks what has changed. At the end of the command, package pooling works out the new pools, and stores
+// them with RedefinePool.
+
 // FollowMark is a reminder to update following pools at the end of the current command. It names either a contract that
 // has changed, or a single pool whose size may be out of date.
 type FollowMark struct {
@@ -47,7 +51,7 @@ func (s *State) RedefinePool(old, next *Pool) {
 		s.DrainFully(old, new(fsmpb.PoolChanged))
 	}
 	// A stock records how many seats each contract gives the pool. A simple pool needs none, unless it gets fewer seats
-	// than its size, or its site has a quota (a share).
+	// than its size, or its site has a quota.
 	stock, demands := s.allot(old, next)
 	next.Stock = nil
 	if s.NeedsStock(old, next) || fallsShort(next, demands) || s.HasSiteQuota(next.Contract, next.Site) {

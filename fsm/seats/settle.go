@@ -8,11 +8,12 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// Commands don't serve the queues themselves. The functions that store leases, tickets, pools and contracts mark
-// what has changed, and ServeQueues makes all offers and invitations at the end of the command (rules Q1, Q2, H3).
+// This file serves the queues at the end of each command (rules Q1, Q2, H3). A ticket is a request that waits in a
+// pool's queue, and an offer keeps free seats for a ticket. A holding is a seat that several leases share. An
+// invitation is an offer to join a holding.
 //
-// A ticket is a request that waits in a pool's queue, and an offer keeps free seats for a ticket. A holding is a seat
-// that several leases share. An invitation is an offer to join a holding.
+// The command itself only marks what it has changed (see settle_marks.go): pools in s.changedPools, contracts in
+// s.changedContracts and s.FreedContracts, and holdings in s.joinable.
 //
 // "Earlier rules" are those before rules.QueuesAreServedLast, under which each command serves the queues as it goes.
 

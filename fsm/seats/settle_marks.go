@@ -6,6 +6,14 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// Commands don't serve the queues themselves. They mark what has changed, and ServeQueues looks only at the marked
+// pools, contracts and holdings at the end of the command.
+//
+// A ticket is a request that waits in a pool's queue, and an offer keeps free seats for a ticket. A holding is a seat
+// that several leases share. An invitation is an offer to join a holding.
+//
+// "Earlier rules" are those before rules.QueuesAreServedLast, under which each command serves the queues as it goes.
+
 // marks records what the current command has changed. It is empty between commands.
 type marks struct {
 	// changedPools lists the pools whose queues may be able to move.

@@ -6,12 +6,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file deals with sites during a network partition. It reports which seats are kept for isolated sites, frees the
-// seats of a site that is down ("dark" in protobuf names), and tells which seats would survive a partition.
+// This file reports which seats are kept for isolated sites, and which seats would survive a partition.
 //
-// A lease's home node (its anchor) keeps extending the lease while the node's site is isolated. So the cluster keeps
-// the seats until the node confirms that it has stopped, even if the lease has been withdrawn from its holder.
-// leaseNowMs is the current reading of the clock by which leases expire.
+// A lease's home node (an Anchor in protobuf) keeps extending the lease while a network partition isolates the node's
+// site. So the cluster keeps the seats until the node confirms that it has stopped, even if the lease has been
+// withdrawn from its holder.
+//
+// The parameter leaseNowMs is the current reading of the clock by which leases expire.
 
 // confirmationTimeoutMs is the time after a lease's end by which its home node has confirmed the end, unless it is
 // isolated.
@@ -20,7 +21,7 @@ const confirmationTimeoutMs = 2000
 // IsolatedSite counts the seats that are kept for an isolated site (rule S2).
 type IsolatedSite struct {
 	Site string
-	// Revoked counts the leases that were withdrawn.
+	// Seats and Leases are the totals. Revoked counts those of the Leases that were withdrawn.
 	Seats, Leases, Revoked uint64
 	// UntilMs is the wall time at which the last lease ends if the site stays isolated.
 	UntilMs int64

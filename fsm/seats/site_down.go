@@ -8,6 +8,13 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A lease's home node (an Anchor in protobuf) keeps extending the lease while a network partition isolates the node's
+// site. So the cluster keeps the seats until the node confirms that it has stopped, even if the lease has been
+// withdrawn from its holder.
+//
+// A node that is lost never confirms anything. An operator can then free the seats by marking its site as down ("dark"
+// in protobuf names).
+
 // MarkSiteDown marks a site as down. It removes the site's nodes from their leases, as if they had confirmed that they
 // no longer extend them (rule S5).
 func (s *State) MarkSiteDown(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refusal) {
@@ -40,8 +47,8 @@ func (s *State) MarkSiteDown(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refus
 	return &fsmpb.Outcome_Dark{Dark: done}, nil
 }
 
-// meterFreedBySiteDown records in the vendor's usage meter that MarkSiteDown has freed a lease's seats. The company's
-// own contracts have no vendor, and are skipped.
+// meterFreedBySiteDown records in the vendor's usage meter that MarkSiteDown has freed a lease's seats. It skips the
+// company's shared resources, such as test rigs, which have no vendor.
 func (s *State) meterFreedBySiteDown(l *Lease, held SeatCount) {
 	if held.Count > 0 && !contracts.IsResourceContract(s.PoolByID(l.PoolID).Contract) {
 		s.meterSeats(l, held, func(row *Meter, n uint64) { row.FreedSiteDown += n })

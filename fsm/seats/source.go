@@ -7,15 +7,16 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 )
 
-// A pool can take its seats from several contracts. This file decides which of them can serve a request, how many
-// seats each has free, and how the request's seats are divided among them. It uses these terms:
+// This file counts how many seats one contract can give a pool. source_fitness.go decides which of a pool's contracts
+// may serve a request, and source_group.go divides the request among them.
 //
-//   - A line is what a contract grants of one product: a bought quantity, and an overdraft on top of it.
-//   - A product may be priced in units. Each of its seats then costs some units of another line. If a seat of
-//     "solver" costs 5 "credits", a request for 2 seats takes 10 from the line "credits".
-//   - A pool's promise is the part of a line that is set aside for it, so that no other pool can have it.
-//   - A pool has a Stock only if it has several contracts or counts units.
-//   - A proof shows a program that its seat comes from the cluster for which the vendor signed the contract (rule C6).
+// A line is what a contract grants of one product: a bought quantity, and an overdraft on top of it. A pool's promise
+// is the part of a line that is set aside for that pool. For example, a line has 10 bought seats and an overdraft of 2,
+// and promises 4 seats to pool A and 3 to pool B. While no seat is in use, A can have 4 seats in the promised tier, 7
+// in the bought tier and 9 in the overdraft tier.
+//
+// A product may be priced in units of another line. If a seat of "solver" costs 5 "credits", a request for 2 seats
+// takes 10 from the line "credits".
 
 // The tiers of a contract's seats, in the order in which a pool takes them. Each includes those
 // before it. A customer thus pays for no overdraft while bought seats are idle.
@@ -40,12 +41,12 @@ type source struct {
 	leftByOtherPools uint64
 	// freeInLine is the free amount, including overdraft, before capSourceAtProductSeats lowers it.
 	freeInLine uint64
-	// unusedPromise is the amount that the pool has promised and doesn't use.
+	// unusedPromise is the amount that is promised to the pool, but not in use.
 	unusedPromise uint64
 	// borrowUntilMs is the latest end of a borrow for which the contract has room (rule K10). It is 0 unless the
 	// request is for a borrow.
 	borrowUntilMs int64
-	// startsGroup marks the first source of a group; see the type sources.
+	// startsGroup marks the first source of a group; see source_group.go.
 	startsGroup bool
 }
 
@@ -55,7 +56,7 @@ func (x source) usableUntilMs() int64 { return cmp.Or(x.borrowUntilMs, x.EndsMs(
 // newSource works out what a contract can give a pool of a product. cost is the units per seat, or 0.
 func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost uint64) source {
 	src := source{Contract: c, cost: cost}
-	if p.Stock != nil {
+	if p.Stock != nil { // a pool without a Stock never counts units
 		src.unitLine = c.Doc.Terms[product].Uses
 	}
 	lineName := cmp.Or(src.unitLine, product)

@@ -9,6 +9,13 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// A pool can take its seats from several contracts: its first one, and MoreContracts. This file decides which of them
+// may serve a checkout request (ask). The contract that suits the request best is its lead contract. Another contract
+// may serve too if it suits the request equally well, and counts seats in the same way.
+//
+// A program can ask for a proof that its seat comes from the cluster for which the vendor signed the contract (rule
+// C6). Not every contract can give such a proof.
+
 // fitness says how well a contract suits a request. A higher value is better.
 type fitness int
 
@@ -23,6 +30,7 @@ const (
 	servesRequest
 )
 
+// fitness rates a contract by the first requirement of a request that it fails.
 func (t *Tables) fitness(c *contracts.Contract, ask *fsmpb.Checkout) fitness {
 	_, granted := c.Doc.Products[ask.Product]
 	updatesEnd, hasUpdatesEnd := c.Doc.Updates[ask.Product]
@@ -140,7 +148,7 @@ func (t *Tables) chargeAllows(p *Pool, held SeatCount, ask *fsmpb.Checkout) bool
 		return false
 	}
 	if !t.provesFor(lead, ask) {
-		return true
+		return true // the request gets no proof
 	}
 	// The request gets a single proof, which must cover all of these contracts.
 	return t.provingContractOf(list) != nil

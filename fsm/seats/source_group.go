@@ -9,16 +9,25 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 )
 
+// This file divides the seats of a checkout request (ask) among a pool's contracts. A source is what one contract can
+// give. Its amounts are in seats or, if each seat costs some units such as credits, in those units.
+//
+// A source's free amount has three tiers, each of which includes the ones before it: the seats set aside for the pool,
+// then the other bought seats, and then the overdraft.
+
 // sources holds the contracts that serve a request, arranged in groups. A request takes all its seats from one group.
 // If a seat costs 5 units in contracts A and C, and 8 in B, the list is A, C, B, and A and B each start a group. The
 // same type holds the whole list or a single group.
 type sources []source
 
-// sourcesFor appends the sources of a request to an empty list, grouped by what a seat costs, and by what one
-// proof can cover. The group of the lead contract comes first.
+// sourcesFor returns the sources of a request, in groups. list is an empty buffer for the result. The group of the lead
+// contract, which suits the request best, comes first.
+//
+// The contracts of a group have the same cost per seat. If the program gets a signed proof of its license, a single
+// proof must also cover all of them.
 func (t *Tables) sourcesFor(p *Pool, ask *fsmpb.Checkout, list sources) sources {
 	lead := t.leadContract(p, ask)
-	if p.Stock == nil {
+	if p.Stock == nil { // a simple pool, with one contract and no units
 		return append(list, t.newSource(p, lead, ask.Product, 0))
 	}
 	for _, c := range t.ContractsOfPool(p) {

@@ -168,7 +168,7 @@ func (t *Tables) FindToken(id uint64) (*Token, *fsmpb.Refusal) {
 
 // Tokens returns up to limit tokens in id order, starting after the given id.
 func (t *Tables) Tokens(after uint64, limit int) []*Token {
-	if t.OnlyCustomer != "" {
+	if t.OnlyCustomer != "" { // this view of the state is limited to one customer
 		return store.RowsOwned(t.TokenTable, t.tokensOf, []string{t.OnlyCustomer}, after, limit)
 	}
 	return store.RowsAfter(t.TokenTable, after, limit)

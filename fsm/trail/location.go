@@ -9,8 +9,9 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// A hosted customer may read and erase only its own people's names in the audit trail. This file works out to which
-// customer each part of an audit row (a Write) belongs. fsmpb.Belongings lists what one customer owns.
+// A vendor can host several customers on one cluster. Each may read and erase only their own people's names in the
+// audit trail, so this file works out to which customer each part of an audit row belongs. For example, the Location of
+// a checkout is its pool, and the checkout belongs to the customer whose fsmpb.Belongings list that pool.
 //
 // A row has a command (its body), the command's outcome, and the actor who sent it. A Bulk is a batch of commands.
 
@@ -26,7 +27,7 @@ type Location struct {
 	Pools              []string
 	// The id of a lease or of a delivery identifies the customer if none of the fields above is set.
 	Lease, delivery uint64
-	// actor, if set, narrows the location: it belongs to a customer only if their Belongings list this actor.
+	// requiredActor, if set, narrows the location: it belongs to a customer only if their Belongings list this actor.
 	requiredActor string
 	// matchesAnyCustomer makes the location belong to every customer who passes the check of requiredActor.
 	matchesAnyCustomer bool

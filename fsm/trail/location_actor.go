@@ -8,6 +8,10 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// A vendor can host several customers on one cluster. This file works out to which customer the actor of an audit row
+// (a Write) belongs. The actor is whoever sent the row's command. The result is a Location, which belongsTo later
+// compares with a customer's Belongings: the list of their pools, contracts and known actors.
+
 // seatKinds lists the commands that users send for their seats. These commands don't name the sender's customer.
 var seatKinds = []string{
 	"checkout", "renew", "check_in", "bulk", "keep_ticket", "claim_offer", "leave_queue",

@@ -9,8 +9,14 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A vendor can host several customers on one cluster, and each may read only their own part of the audit trail. This
+// file removes the other parts from an audit row (a Write), which has a command (its body), the command's outcome, and
+// the actor who sent it.
+//
+// The parameter owned lists what the customer owns. A Location says which pool, contract or instance a part concerns.
+
 // FilterForCustomer returns a copy of the row with only the parts that belong to one customer, or nil if none do. The
-// copy is only for reading, because it doesn't match the hash chain. If owned is nil, Within returns the row itself.
+// copy is only for reading, because it doesn't match the hash chain. If owned is nil, the result is the row itself.
 func (w *Write) FilterForCustomer(owned *fsmpb.Belongings) *Write {
 	if owned == nil {
 		return w

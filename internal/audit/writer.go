@@ -116,7 +116,8 @@ func (w *Writer) mayPack() bool {
 	return w.allowedVersion >= auditfile.FoldingVersion
 }
 
-// appendLine buffers a line, after starting a new file if the current one is full.
+// appendLine buffers the line of an entry or a gap, after starting a new file if the current one is full. last and
+// chain are the number and the hash of the last entry that the line covers.
 func (w *Writer) appendLine(text []byte, last uint64, chain auditfile.Hash) error {
 	if w.file == nil || w.lacksRoomFor(text) {
 		if err := w.startNextFile(); err != nil {

@@ -15,9 +15,12 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// A computer without a network stops using its borrow and writes the token into a return file, which a connected
-// machine sends. The borrow's entry stays in the store under another extension until it expires. A lost return file
-// can thus be written again, and the user can't get the seat back by loading the old response file.
+// A borrow is a lease that works offline, and is stored as an Entry: a file in the computer's Store. To return a borrow
+// early, a computer without a network stops using it and writes its token into a return file, which a connected machine
+// sends.
+//
+// The entry is renamed to *.returned, and stays until it expires. A lost return file can thus be written again, and the
+// user can't get the seat back by loading the response file that granted it.
 
 const returnedExtension = ".returned"
 

@@ -10,12 +10,12 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// The hourly statistics are stored in one file for each day. A file has several levels, such as by pool or by site, and
-// each level has a series of hours for every pool or site. A stats.Level is a bit, so one value can also hold a set of
-// levels. The levels that add up several pools, such as by site, are called sums.
+// The hourly statistics are stored in one file for each day. A report from Monday 9:30 until now computes 9:30 to 10:00
+// from the audit entries, reads the following hours from the files, and computes the hours that are not stored yet from
+// the recent changes in memory.
 //
-// For example, a report from Monday 9:30 until now computes 9:30 to 10:00 from the audit entries, reads the following
-// hours from the files, and computes the hours that are not stored yet from the recent changes in memory.
+// A level is a way to group seats, such as by pool or by site, and has a series of hours for each pool or site. A
+// stats.Level is a bit, so one value can also hold a set of levels.
 
 // hourReader collects the hourly statistics for a report. It takes whole hours from the stored files, and computes
 // the rest from the recent changes in memory or from the audit entries.
@@ -162,7 +162,7 @@ func (r *hourReader) fillUpTo(to time.Time) error {
 	if !r.visitedUntil.Before(to) {
 		return nil
 	}
-	// It is enough that the end of the period can be computed, because compute reports a missing beginning.
+	// It is enough that the end of the period can be computed, because computeFromEntries reports a missing beginning.
 	lastMoment := to.Add(-time.Millisecond)
 	if r.canCompute(lastMoment) {
 		return r.computeHoursUntil(to)

@@ -10,6 +10,12 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file computes the hourly statistics that a report can't take from the stored files, beginning at r.visitedUntil.
+// It prefers the recent changes that a running node keeps in memory (r.recent), and otherwise replays the audit
+// entries. Either source feeds a stats.Aggregator, which adds the changes up by hour.
+//
+// r.question has the period that the user asked for. r.From and r.Until bound the data that has been found so far.
+
 // computeHoursUntil computes and visits the hours up to a time, or up to the report's end if to is zero.
 func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 	// part is the same report, limited to the period to compute.

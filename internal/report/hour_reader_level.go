@@ -5,6 +5,9 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// A level is a way to group the hourly statistics, such as by pool or by site. A report that is limited to one pool or
+// product must read a finer level than it shows. This file chooses that level, and relabels its hours for the report.
+
 // sourceLevelFor returns the stored level that has a level's statistics, once they are limited to a span's pool or
 // product. For example, the statistics by pool for one product are in the level by pool and product.
 func sourceLevelFor(level stats.Level, span core.Span) stats.Level {

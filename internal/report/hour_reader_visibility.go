@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file reads a day's stored statistics without revealing pools that the user may not see. The day has several
+// series of hours, each with a label. A series covers either one pool, or a sum of pools such as all pools of a site.
+
 // errSumHasHiddenPools means that a stored sum over several pools, such as a site's, includes both pools that the user
 // may see and others.
 var errSumHasHiddenPools = errors.New("the sum includes other pools")

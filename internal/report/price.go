@@ -9,6 +9,10 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file works out what the use of a seat costs, so that a report can charge it to users. Most pools are priced by
+// product. In a pool of units, all products take their seats from one supply, such as credits, and only that supply has
+// a price.
+
 // loadPrices returns the prices that the user may see, and sets the answer's currency.
 func (r *reportRun) loadPrices() base.Quantities {
 	if len(r.source.Prices) > 0 {

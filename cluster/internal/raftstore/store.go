@@ -47,8 +47,8 @@ var (
 	_ raft.StableStore = Store{}
 )
 
-// Open opens the database. bbolt can panic on a file that was being written during a power cut, and
-// Open returns that as an error.
+// Open opens the database. The Store calls fail when the node must stop. bbolt can panic on a file that was being
+// written during a power cut, and Open returns that as an error.
 func Open(dir string, fail func(error)) (s Store, err error) {
 	path := filepath.Join(dir, File)
 	defer func() {

@@ -12,6 +12,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
+// This file detects two kinds of damage to Raft's database that bbolt itself misses: a truncated file, and an altered
+// log entry.
+
 // checkNotTruncated rejects a truncated database. bbolt maps the file into memory, and reading beyond its
 // end would kill the process without a useful message.
 func checkNotTruncated(path string) error {

@@ -53,7 +53,7 @@ func (w *Writer) proposeFor(
 	began := time.Now()
 	// A lease's home node extends the lease during a network partition. For that, it must know when it sent the
 	// command, on both the wall clock and the steady (monotonic) clock.
-	isHomeNode := c.Anchor != ""
+	isHomeNode := c.Anchor != "" // Anchor names the home node
 	var sentWall, sentSteady time.Time
 	if isHomeNode {
 		sentWall, sentSteady = w.core.Clock.Now()

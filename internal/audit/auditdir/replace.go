@@ -13,12 +13,13 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// A file is written under a temporary name and then renamed. The names are fixed, so that a file left by a crash, which
-// may hold names that must be erased, is overwritten or removed later.
+// An audit file is replaced by writing a temporary file and renaming it. A temporary file that a crash leaves behind
+// may hold personal data that must be erased. Its name is therefore fixed, so that it is overwritten or removed later.
 const (
-	// TempName is used by background maintenance: packing, erasing and saving seats.
+	// TempName is used by background maintenance, which packs (compacts) files, erases people's names from them, and
+	// saves snapshots of the seats in use.
 	TempName = "unfinished"
-	// WriterTempName is used by the writer, which may pack a file at the same time.
+	// WriterTempName is used by audit.Writer, which appends new entries, and may pack a file at the same time.
 	WriterTempName = "unfinished-by-writer"
 )
 

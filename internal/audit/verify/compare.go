@@ -54,8 +54,8 @@ func (s *Summary) addConflict(left, right *Report, seq uint64) {
 // recordFirstConflictInFolded is like recordFirstConflict, for directories with folded entries.
 //
 // Folding removes heartbeats and repeated denials to save space. For example, if entries 5 to 7 are folded, entry 8 has
-// Seq 8 and FirstSeq 5, and its Fold.Before is the chain hash of entry 7. The hashes of entries 5 and 6 are lost, which
-// rules out a binary search, so the two directories are read side by side.
+// Seq 8 and FirstSeq 5, and its Fold.PreviousChain is the chain hash of entry 7. The hashes of entries 5 and 6 are
+// lost, which rules out a binary search, so the two directories are read side by side.
 func (s *Summary) recordFirstConflictInFolded(left, right *Report, low, high uint64) error {
 	var leftErr, rightErr error
 	nextLeft, stopLeft := iter.Pull(iterateEntries(left.Dir, low-1, &leftErr))

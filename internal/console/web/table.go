@@ -14,8 +14,6 @@ import (
 
 // This file sorts tables and divides them into pages. In the URL's query, "table" and "sort" name the sorted table and
 // column, "down" reverses the order, and "row-TABLE" is the first row to show.
-//
-// The file also has the other helpers for lists: formatting a row, the search field, and shortening a list of notes.
 
 // maxSortedRows is the most rows that a page reads in order to sort them.
 const maxSortedRows = 10_000

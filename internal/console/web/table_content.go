@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
+// This file has the helpers for the content of the console's lists: formatting a row, the search field, and shortening
+// a list of notes.
+
 // AddRow adds a row, with times in the user's time zone and people as links. It returns the first cell, so that the
 // caller can make it a link.
 func (req *Request) AddRow(table *ui.Section, values []any) *ui.Cell {

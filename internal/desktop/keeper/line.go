@@ -10,6 +10,9 @@ import (
 	"time"
 )
 
+// The keeper is a child process that holds a seat for an application. This file encodes, parses and sends the lines of
+// text that the two exchange on a pipe.
+
 // maxLineBytes bounds a line in either direction, in bytes.
 const maxLineBytes = 64 << 10
 
@@ -18,7 +21,7 @@ type line []string
 
 func (l line) verb() string { return l[0] }
 
-// isFinal reports whether the program ends after this line.
+// isFinal reports whether the keeper exits after this line.
 func (l line) isFinal() bool {
 	return slices.Contains([]string{"borrowed", "returned", "written", "error", "closed"}, l.verb())
 }

@@ -77,7 +77,7 @@ func (p position) belongsTo(head fileHead) bool {
 	if p.Offset <= head.leadingNULs || int64(len(head.text)) < hashedBytes {
 		return false
 	}
-	// Release 0.5.0 hashed the hole too.
+	// Release 0.5.0 included the leading NULs in the hash, so also accept a position that it has stored.
 	withHole := append(make([]byte, min(head.leadingNULs, headBytes)), head.text...)
 	legacyHead := fileHead{text: withHole[:min(len(withHole), headBytes)]}
 	return positionIn(head, p.Offset) == p || positionIn(legacyHead, p.Offset) == p

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// Log files can overlap, have gaps and come in any order. So each file is split into pieces, which are continuous
-// runs of entries, and the pieces are then merged by time without their duplicates.
+// Log files can overlap, have gaps and come in any order. So splitAtGaps cuts each file into pieces, which are
+// continuous runs of entries, and this file merges the pieces by time without their duplicates.
 //
 // The logs come from FlexNet or RLM license servers, which run one daemon for each vendor. Times are in seconds.
 
@@ -36,7 +36,7 @@ func concatWithSources(pieces [][]Entry) (entries []Entry, overlaps int) {
 	end := int64(math.MinInt64) // of all pieces so far
 	for i, piece := range pieces {
 		source := uint16(0)
-		sameSpanAsPrevious := i > 0 && byStart(piece, pieces[i-1]) == 0
+		sameSpanAsPrevious := i > 0 && compareTimeSpans(piece, pieces[i-1]) == 0
 		if piece[0].At < end || sameSpanAsPrevious {
 			source = uint16(overlaps%math.MaxUint16 + 1) // counts from 1, and skips 0 when it wraps around
 			overlaps++

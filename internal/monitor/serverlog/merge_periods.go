@@ -5,12 +5,17 @@ import (
 	"slices"
 )
 
+// This file works out which periods a server's log files cover, so that a missing file is not mistaken for a time
+// without usage. A piece is a continuous run of entries from one file.
+//
+// The logs come from FlexNet or RLM license servers, which run one daemon for each vendor. Times are in seconds.
+
 // maxTimestampGap replaces maxSilence between the files of a server that writes a TIMESTAMP line every six hours.
 const maxTimestampGap = day / 2
 
 // periods sorts the pieces by their start, and returns the times that they cover for each daemon that appears in them.
 func (r *Reader) periods() map[string][]Period {
-	slices.SortStableFunc(r.pieces, byStart)
+	slices.SortStableFunc(r.pieces, compareTimeSpans)
 	periods := map[string][]Period{}
 	end := r.pieces[0][0].At        // the end of all pieces so far
 	resumed := int64(math.MinInt64) // the start of the piece after the latest missing file

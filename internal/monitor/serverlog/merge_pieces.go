@@ -7,6 +7,11 @@ import (
 	"time"
 )
 
+// Log files can overlap, have gaps and come in any order. This file prepares them for merging: it cuts each file into
+// pieces, which are continuous runs of entries, and corrects their times.
+//
+// The logs come from FlexNet or RLM license servers, which run one daemon for each vendor. Times are in seconds.
+
 // maxSilence is the longest pause between two files, or before a restart, during which the server is assumed to have
 // been idle. It allows for a long weekend. A longer pause is a gap in the log.
 const maxSilence = 4 * day
@@ -75,6 +80,7 @@ func normaliseTimes(piece []Entry, zone *time.Location) {
 	}
 }
 
-func byStart(a, b []Entry) int {
+// compareTimeSpans orders pieces by their start, and then by their end.
+func compareTimeSpans(a, b []Entry) int {
 	return cmp.Or(cmp.Compare(a[0].At, b[0].At), cmp.Compare(a[len(a)-1].At, b[len(b)-1].At))
 }

@@ -14,6 +14,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// A Ledger replays the audit trail, and emits the events from which reports are made. This file tracks the pools'
+// queues during that replay.
+
 // ticket is a request in a pool's queue. When its turn comes, it gets an offer: seats that are held for it until it
 // claims them.
 type ticket struct {
@@ -115,6 +118,7 @@ func (l *Ledger) setOffer(queued *ticket, seats int64) {
 // removeTicket takes a ticket out of the queue.
 func (l *Ledger) removeTicket(id uint64) { l.dequeue(id, "") }
 
+// dequeue is removeTicket with a reason for the Dequeued event. It ignores an unknown ticket.
 func (l *Ledger) dequeue(id uint64, reason refusals.Code) {
 	queued := l.findTicket(id)
 	pool := l.poolByTicket[id]

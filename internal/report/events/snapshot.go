@@ -81,7 +81,7 @@ func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
 		}
 	}
 	if record.Project != "" && l.sharedHoldings[SharedKey{record.Pool, record.Project}] == nil {
-		return 1
+		return 1 // the first lease of its project
 	}
 	return int64(record.Count) //nolint:gosec // G115: a quantity is far below 2^63
 }

@@ -77,7 +77,7 @@ func (c *DenialCounter) Add(demand *Demand, until time.Time) error {
 			count := c.countAttempt(demand, request, attempt)
 			switch {
 			case i > 0:
-			// A request's outcome is counted only once, under its first attempt.
+				// A request's outcome is counted only once, under its first attempt.
 			case !demand.ShouldCount(request):
 				// The request only retries an earlier one, or is outside the report's period.
 			case request.isJob:

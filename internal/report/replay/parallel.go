@@ -5,9 +5,13 @@ import (
 	"slices"
 )
 
-// Repeated denials of one user on one host normally count as retries of one request. They could also be separate jobs
-// that were started in parallel. This file builds the demand for that case, which gives a recommendation its upper
-// bound.
+// A Demand is the list of requests that a simulation replays to recommend a number of seats. Repeated denials of one
+// requester (a user on a host) normally count as attempts of one request. They could also be separate jobs that were
+// started in parallel. This file builds the demand for that case, which gives the recommendation its upper bound.
+//
+// For example, two denials followed by a grant become three jobs. But if a requester is typically denied many times
+// before each grant, their jobs probably poll for a seat. Each grant is then one job, which may have been waiting since
+// the denials began.
 
 const (
 	// pollingDenials is the average number of denials per checkout above which jobs are assumed to poll for a seat.
@@ -16,18 +20,19 @@ const (
 	maxParallelJobs = MaxRequests / 10
 )
 
-// jobStream summarises the denials of a requester who often starts several programs at once.
-type jobStream struct {
+// jobSubmitter summarises the denials of a requester who often starts several programs at once.
+type jobSubmitter struct {
 	// servedRequests counts the requests that were denied and then served, and denials their attempts.
-	servedRequests, denials        int64
+	servedRequests, denials int64
+	// The latest shortage is a run of this requester's denials without a long pause; see trackShortage.
 	shortageStartMs, shortageEndMs int64
 }
 
 // AsParallelJobs returns the demand as it would be if repeated denials were parallel jobs. It only changes requesters
 // who often start several programs at once, and returns nil if there are none.
 func (d *Demand) AsParallelJobs() *Demand {
-	streams := d.jobStreams()
-	if len(streams) == 0 {
+	submitters := d.findJobSubmitters()
+	if len(submitters) == 0 {
 		return nil
 	}
 	parallel := *d
@@ -42,14 +47,14 @@ func (d *Demand) AsParallelJobs() *Demand {
 		parallel.Requests = append(parallel.Requests, job)
 	}
 	for _, request := range d.Requests {
-		stream := streams[request.requester]
+		submitter := submitters[request.requester]
 		limitReached := len(parallel.Requests) > len(d.Requests)+maxParallelJobs
 		switch {
-		case stream == nil || limitReached:
+		case submitter == nil || limitReached:
 			parallel.Requests = append(parallel.Requests, request)
-		case stream.pollsForSeats() && !request.gaveUp():
+		case submitter.pollsForSeats() && !request.gaveUp():
 			// The jobs poll for a seat, so this one may have waited since the shortage began.
-			at := stream.trackShortage(request)
+			at := submitter.trackShortage(request)
 			if !request.wasRetried { // a chain of retries is one job, which its last request adds
 				addJob(request, at)
 			}
@@ -66,33 +71,33 @@ func (d *Demand) AsParallelJobs() *Demand {
 	return &parallel
 }
 
-// jobStreams finds the requesters who were denied repeatedly, and who often start several programs at once.
-func (d *Demand) jobStreams() map[*requester]*jobStream {
-	streams := map[*requester]*jobStream{}
+// findJobSubmitters finds the requesters who were denied repeatedly, and who often start several programs at once.
+func (d *Demand) findJobSubmitters() map[*requester]*jobSubmitter {
+	submitters := map[*requester]*jobSubmitter{}
 	for _, request := range d.Requests {
 		who := request.requester
 		isRepeated := len(request.laterAttempts) > 0 || request.retryOf != nil
 		if !isRepeated || !who.isFrequent(who.parallelStarts) {
 			continue
 		}
-		stream := streams[who]
-		if stream == nil {
-			stream = new(jobStream)
-			streams[who] = stream
+		submitter := submitters[who]
+		if submitter == nil {
+			submitter = new(jobSubmitter)
+			submitters[who] = submitter
 		}
 		if !request.gaveUp() {
-			stream.denials += request.countCheckouts() - 1 // every checkout before the last was denied
+			submitter.denials += request.countCheckouts() - 1 // every checkout before the last was denied
 		}
 		if request.grantedMs != 0 {
-			stream.servedRequests++
+			submitter.servedRequests++
 		}
 	}
-	return streams
+	return submitters
 }
 
 // trackShortage updates the current shortage with a request. It returns when that shortage began, or the request's own
 // time if there was none. Call it in order of time.
-func (s *jobStream) trackShortage(request *Request) int64 {
+func (s *jobSubmitter) trackShortage(request *Request) int64 {
 	isRetry := request.retryOf != nil
 	lastShortageIsOver := request.AtMs > s.shortageEndMs+promptRetryWindow.Milliseconds()
 	if !isRetry && lastShortageIsOver {
@@ -105,6 +110,6 @@ func (s *jobStream) trackShortage(request *Request) int64 {
 }
 
 // pollsForSeats reports whether the jobs are denied so often before each checkout that they seem to retry in a loop.
-func (s *jobStream) pollsForSeats() bool {
+func (s *jobSubmitter) pollsForSeats() bool {
 	return s.servedRequests > 0 && s.denials > pollingDenials*s.servedRequests
 }

@@ -22,7 +22,8 @@ type converter struct {
 	poolName, loginDomain string
 	// sourceLines has the text of each option, by line number.
 	sourceLines map[int]string
-	// usedGroups has the ones that options refer to, by their names in the cluster.
+	// These fields index the groups that the file defines. groupsByFoldedName ignores the case of their names.
+	// usedGroups has only the groups that options refer to, by their names in the cluster.
 	groups, groupsByFoldedName map[typedName]*group
 	groupsInFileOrder          []*group
 	usedGroups                 map[string]*group
@@ -34,7 +35,7 @@ type converter struct {
 	outputBytesLeft int
 	// commonMemberCache caches the results of findCommonMember.
 	commonMemberCache map[[2]*group]string
-	// globalRules are the rules for all features, such as INCLUDEALL.
+	// rulesByProduct has each feature's rules, and globalRules those for all features, such as INCLUDEALL.
 	rulesByProduct map[string]*featureRules
 	globalRules    featureRules
 	products       productNames
@@ -158,6 +159,7 @@ func (c *converter) spendOutputBytes(entries []entry, lines ...int) bool {
 	return c.outputBytesLeft >= 0
 }
 
+// parseOption converts one line in the second pass, or records why it can't.
 func (c *converter) parseOption(l optionLine) {
 	keyword := l.keyword()
 	syntax, known := featureKeywords[keyword]
@@ -189,6 +191,7 @@ func (c *converter) notef(format string, args ...any) {
 	c.notes = append(c.notes, fmt.Sprintf(format, args...))
 }
 
+// parseOverdraft only warns, because a pool has no equivalent of MAX_OVERDRAFT. It still registers the line's feature.
 func (c *converter) parseOverdraft(l optionLine) {
 	c.findOrAddRules(l, l.words[1])
 	c.warnf(l.number, "MAX_OVERDRAFT: in licet, only the vendor can allow overdraft, in the signed contract")

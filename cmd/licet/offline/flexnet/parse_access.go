@@ -4,6 +4,9 @@ import (
 	"strings"
 )
 
+// This file converts the lines of a FlexNet options file that say who may use or borrow a feature, such as "INCLUDE cad
+// GROUP design". A feature is a product in licet. An entry is a user, group, host or network that an option applies to.
+
 // accessLists has the entries of INCLUDE and EXCLUDE options, and their line numbers.
 type accessLists struct{ include, exclude entrySet }
 

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file shows, lists and counts accounts. An account is a named user of an instance: one installation of an
+// application, identified by its serial number. Each user belongs to an area, which is a category of users.
+
 func accountShow(s *command.Session) error {
 	serial, err := readSerial(s)
 	if err != nil {

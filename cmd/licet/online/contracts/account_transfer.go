@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/internal/input/accountlist"
 )
 
+// This file has `licet account import` and `licet account export`. An account is a named user of an instance: one
+// installation of an application, identified by its serial number. Each user belongs to an area, which is a category of
+// users.
+
 func accountImportVerb() command.Verb {
 	return command.Verb{
 		Name: "import", Usage: "import named users from a CSV or Excel file, all or none",

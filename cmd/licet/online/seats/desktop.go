@@ -16,9 +16,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This file has the commands borrow, return, mine and free of licet-seat, the program for end users. Desktops often
-// share one API token, with which the cluster won't say who has which seats. So the commands use the leases that are
-// stored on this host, which desktop.Open gives access to.
+// This file has the commands borrow and return of licet-seat, the program for end users. Borrowed seats work offline,
+// so they are stored on this host, where desktop.Open gives access to them.
 
 func connectionFileFlag() cli.Flag {
 	return &cli.StringFlag{

@@ -17,6 +17,10 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file defines the commands mine and free of licet-seat, the program for end users. Desktops often share one API
+// token, with which the cluster won't say who has which seats. mine then uses the leases that are stored on this host,
+// each of which is a desktop.Entry.
+
 // DesktopMine is `licet-seat mine`.
 func DesktopMine() *cli.Command {
 	c := Mine()

@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/fsm/plain"
 )
 
+// This file sends the steps of `licet pool apply` in one request, so that all pools change or none does. Each step
+// makes one pool match its file.
+
 var errTooManyPools = fmt.Errorf("more than %d pools change", plain.MaxPoolsAtOnce)
 
 // applyBatch sends all steps in one request (rule P12), and stores each step's result. With --dry-run, it also returns

@@ -14,6 +14,8 @@ import (
 	"github.com/licet/licet/internal/display/pooldef"
 )
 
+// This file finds and reads the pool files of `licet pool apply`.
+
 // expandPoolFiles replaces directories by their files.
 func expandPoolFiles(s *command.Session, names []string) (files []string, err error) {
 	if len(names) == 0 {

@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
+// This file prints the steps of `licet pool apply`. Each step makes one pool match its file. A step has no result if
+// its pool doesn't change, or if its dry run lacked seats that another step may free (shortageErr).
+
 // stepOutput is the JSON output for one step.
 type stepOutput struct {
 	Pool string `json:"pool"`

@@ -19,7 +19,6 @@ import (
 
 // Each collect method checks one subject, such as the pools, and adds notes to parts of the overview page:
 //
-//   - b.clusterAlarms: the cluster itself has a problem.
 //   - b.blockedUsers: people can't get a seat or a license now.
 //   - b.dueSoon: something needs attention soon.
 //   - b.hostedCustomers: the hosted customers, for whom a vendor runs this cluster.

@@ -16,7 +16,11 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// collectClusterHealth reports a network partition, the essential health checks, and failed notifications.
+// This file adds the cluster's own problems to the overview page: urgent ones to b.clusterAlarms, and the others to
+// b.dueSoon.
+
+// collectClusterHealth reports a network partition, the essential health checks, and failed notifications. A hosted
+// customer sees none of these, because their vendor runs the cluster.
 func (b *builder) collectClusterHealth() error {
 	if b.IsHostedCustomer() {
 		return nil
