@@ -1,22 +1,15 @@
 package fsm
 
 import (
-	"cmp"
 	"crypto/ed25519"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"math"
-	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
 )
 
@@ -24,9 +17,6 @@ import (
 // as a State. In TakeOverFrom and its steps, s is that state, and present is the state that it is about to replace.
 //
 // Follows reports whether a state has adopted a change of the rules. Until it has, the older behaviour applies.
-
-// maxIDsPerMs is an upper bound on how many ids of one kind, such as lease ids, a cluster can issue in a millisecond.
-const maxIDsPerMs = 1000
 
 // Restoration holds the parameters for restoring a backup.
 type Restoration struct {
@@ -182,58 +172,6 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	return nil
 }
 
-// repeatIrreversibleChanges applies to the backup what has happened since and must not be undone: the ends of leases,
-// denials, blocks of people, erasures of their names, and replacements of license keys.
-func (s *State) repeatIrreversibleChanges(present *View, otherCluster bool, backupRow uint64) {
-	if !otherCluster {
-		s.seats().CatchUpWith(&present.Tables) // ends the leases that have ended since, and adds the later borrows
-	}
-	s.seats().KeepDenialsOf(&present.Tables)
-	presentContinuesBackup := !otherCluster && present.Counters.LastAuditRow >= backupRow
-	s.carryOverBlocks(present, presentContinuesBackup)
-	s.repeatErasures(present, backupRow)
-	s.enforceBlocks()
-	allInstances := present.Instances("", 0, present.InstanceTable.Len())
-	s.accounts().CarryOverKeyRevisions(allInstances)
-}
-
-// continueClock moves the backup's wall clock to the present time. If it has to set the clock back for that, it returns
-// the setback for the caller to record.
-func (s *State) continueClock(present *View, nowMs int64) *fsmpb.ClockSetback {
-	now := max(present.Now.WallMs, nowMs)
-	var setback *fsmpb.ClockSetback
-	// All members must decide alike, and older versions of licet never set a backup's clock back. So do it only if none
-	// of them can be a member: either state has adopted the newer rule, or the cluster's clock was set back before.
-	maySetBack := s.Follows(rules.BackupsKeepTheClock) ||
-		present.Follows(rules.BackupsKeepTheClock) ||
-		len(present.Meta.ClockSetbacks) > 0
-	backupIsAhead := s.Now.WallMs-now >= base.ClockTolerance.Milliseconds()
-	if maySetBack && backupIsAhead {
-		_, setback = s.setClockBack(now)
-	}
-	wallMs := max(s.Now.WallMs, now)
-	// The time since the backup counts as a pause, during which the lease clock stands still.
-	s.Now = base.Clock{WallMs: wallMs, PauseMs: s.Now.PauseMs + wallMs - s.Now.WallMs}
-	return setback
-}
-
-// carryOverTokensAndCustomers carries the present API tokens and hosted customers over, as TakeOverFrom describes.
-func (s *State) carryOverTokensAndCustomers(present *View, otherCluster bool) {
-	tokensCopied := present.CopyTokensTo(s.tokens(), otherCluster)
-	if tokensCopied && otherCluster {
-		s.seats().ClearAPITokens() // the token ids in the backup's leases and tickets would name the wrong tokens
-	}
-	s.contracts().CarryOverCustomers(present.CustomerTable.Rows.Values())
-}
-
-// dropOutsideKnowledge drops what the backup knows about other machines, which is out of date: the home nodes
-// of leases, the observations of monitored servers, and the positions in those servers' logs.
-func (s *State) dropOutsideKnowledge() {
-	s.seats().DropAllHomeNodes()
-	s.seats().ExpireObservations(math.MaxInt64) // all observations, however recent
-	s.seats().ClearLogCursors()
-}
-
 // recordRestoration moves the state to the restoration's position in the log, and adds the audit row.
 func (s *State) recordRestoration(r Restoration) {
 	s.LastIndex, s.LastTerm = r.Index, r.Term
@@ -242,130 +180,6 @@ func (s *State) recordRestoration(r Restoration) {
 	outcome := &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
 	const idNotReused = false
 	s.trail().RecordWrite(trail.RequestKey(r.Actor, r.RequestID), r.Actor, r.Backup.auditBody(), outcome, idNotReused)
-}
-
-// mergeIdentity gives the restored state the present cluster's id, and merges the keys, vendors and contracts of both.
-// The metadata starts as a copy of the present one, and takes the settings and a few other fields from the backup.
-func (s *State) mergeIdentity(present *View, signing ed25519.PublicKey) error {
-	meta := store.Edit(present.Meta)
-	meta.Settings = s.Meta.Settings
-	meta.Prices = s.Meta.Prices
-	meta.LostLeases = s.Meta.LostLeases
-	if meta.ClusterID == s.Meta.ClusterID {
-		// The present audit trail continues, so its privacy settings stay too.
-		meta.Settings.RetentionDays = present.Meta.Settings.RetentionDays
-		meta.Settings.PseudonymDays = present.Meta.Settings.PseudonymDays
-	}
-	meta.Rules = max(meta.Rules, s.Meta.Rules)
-	if rules.MetersHaveDetails.In(meta.Rules) {
-		// The usage statistics of both states are kept, so metering began at the earlier of their two times.
-		meta.PeaksRecordedSinceMs = s.seats().EarlierTime(meta.PeaksRecordedSinceMs, s.Meta.PeaksRecordedSinceMs)
-		meta.SeatHoursRecordedSinceMs = s.seats().
-			EarlierTime(meta.SeatHoursRecordedSinceMs, s.Meta.SeatHoursRecordedSinceMs)
-	}
-	var err error
-	if meta.VendorKeys, err = s.mergeVendorKeys(meta.VendorKeys, s.Meta.VendorKeys); err != nil {
-		return err
-	}
-	if err := meta.MergeSigningKeys(s.Meta, signing); err != nil {
-		return err
-	}
-	s.SetMetaAndRules(meta)
-	if err := s.mergeVendors(present); err != nil {
-		return err
-	}
-	return s.mergeContracts(present)
-}
-
-// mergeContracts verifies the backup's contracts against the vendor keys now in force, and keeps later revisions from
-// the present state. If a contract's signing key is unknown, or revoked in the present state, the present state must
-// have a replacement for the contract. Otherwise a backup could bypass a revocation (rule C2).
-func (s *State) mergeContracts(present *View) error {
-	for _, fromBackup := range slices.Clone(s.ContractTable.Rows.Values()) {
-		fromBackup = s.dropUnverifiedPending(fromBackup)
-		if err := s.mergeContract(fromBackup, present); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// dropUnverifiedPending drops a contract's pending revisions unless a key in force signed them.
-func (s *State) dropUnverifiedPending(c *contracts.Contract) *contracts.Contract {
-	return s.contracts().FilterPending(c, func(pending *contracts.Contract) bool {
-		return s.verifyAgain(pending) == nil && !s.SignerRevoked(pending)
-	})
-}
-
-// mergeContract does the work of mergeContracts for one contract of the backup.
-func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) error {
-	if fromBackup.SharedResources != nil { // such a contract has no signature
-		return nil
-	}
-	signatureErr := s.verifyAgain(fromBackup)
-	fromPresent, inPresent := present.ContractOrShelved(fromBackup.Key()) // a removed vendor's contracts are shelved
-	if signatureErr == nil && !s.SignerRevoked(fromBackup) {
-		if inPresent && s.supersedes(fromPresent, fromBackup) {
-			// Keep the later revision, so that a backup can't bring back grants that the vendor has reduced.
-			s.carryOverContract(fromBackup, fromPresent)
-		}
-		return nil
-	}
-	// The signature is invalid, or its key was revoked.
-	hasReplacement := inPresent && fromPresent.Doc.Revision >= fromBackup.Doc.Revision
-	if hasReplacement {
-		if fromPresent.Document != fromBackup.Document {
-			s.carryOverContract(fromBackup, fromPresent)
-		}
-		return nil
-	}
-	if signatureErr != nil {
-		return fmt.Errorf("contract %s is not signed by a vendor of this cluster: %w", fromBackup.Key(), signatureErr)
-	}
-	if s.Follows(rules.BackupsBringRevokedContracts) && !present.SignerRevoked(fromBackup) {
-		// Accept the contract. Only the backup has revoked the key, so the contract stayed in force there after the
-		// revocation. Otherwise one vendor's lost key would prevent restoring all other vendors into a new cluster.
-		return nil
-	}
-	return fmt.Errorf("contract %s is signed by vendor key %s, which was revoked: "+
-		"ask the vendor to sign it with an active key, and apply that contract first",
-		fromBackup.Key(), fromBackup.Signer)
-}
-
-// supersedes reports whether fromPresent has a revision that fromBackup lacks, and is signed by a key in force.
-func (s *State) supersedes(fromPresent, fromBackup *contracts.Contract) bool {
-	// The higher top revision wins. If both have the same, the contract that has skipped fewer revisions wins.
-	order := cmp.Or(
-		cmp.Compare(s.HighestRevisionNumber(fromPresent), s.HighestRevisionNumber(fromBackup)),
-		cmp.Compare(fromBackup.MissingRevisionCount(), fromPresent.MissingRevisionCount()))
-	return order > 0 && !s.SignerRevoked(fromPresent)
-}
-
-// carryOverContract puts a contract of the present state in place of the backup's, which may be nil.
-func (s *State) carryOverContract(fromBackup, fromPresent *contracts.Contract) {
-	s.replaceContract(fromBackup, store.Edit(fromPresent))
-	s.contracts().SetBacklog(fromPresent.Key(), fromPresent.Backlog)
-}
-
-// carryOverLaterContracts keeps the contracts that the backup lacks. Otherwise a restore would lose purchases, and let
-// trials and refunded orders be loaded again.
-func (s *State) carryOverLaterContracts(present *View) {
-	for _, c := range present.contractsIncludingShelved() {
-		if _, known := s.ContractOrShelved(c.Key()); !known && c.SharedResources == nil {
-			s.carryOverContract(nil, c)
-		}
-	}
-}
-
-// skipIDs advances the counters past every id that could have been issued in the elapsed time.
-func (s *State) skipIDs(elapsedMs int64) {
-	if elapsedMs <= -base.ClockTolerance.Milliseconds() {
-		// The state's clock was ahead, so the real time span is unknown. Assume a day.
-		elapsedMs = base.DayMs
-	}
-	for _, n := range s.Counters.IDCounters() {
-		*n += uint64(max(elapsedMs, 1)) * maxIDsPerMs
-	}
 }
 
 // continueTrail drops the backup's audit rows, and continues the numbers and the hash chain of the present audit trail.
@@ -382,16 +196,4 @@ func (s *State) continueTrail(present *View) {
 	s.Counters.LastAuditRow = presentCounters.LastAuditRow
 	s.Counters.ChainHead = presentCounters.ChainHead
 	s.Counters.ChainBase = presentCounters.ChainHead
-}
-
-// PrepareRecovery prepares the state of a node that continues without the other nodes. It skips the ids
-// that they may have issued in the meantime. nowMs is the current time, in Unix milliseconds.
-func (s *State) PrepareRecovery(nowMs int64) {
-	lastLease := s.Counters.LastLease
-	s.skipIDs(nowMs - s.Now.WallMs)
-	s.seats().NoteForgotten(lastLease, nowMs) // records which lease ids may have been lost
-	if s.Follows(rules.HoldersLearnOfRestores) {
-		// A lease's home node has to confirm that the lease has ended, and the lost nodes never will (rule S5).
-		s.seats().DropAllHomeNodes()
-	}
 }

@@ -15,28 +15,6 @@ import (
 // contract from an order may name no application. This file chooses the group that such a contract joins. The choice is
 // stored in Contract.ChosenGroup, and takes effect in applyChosenGroups or at the end of the command.
 
-// contractsInOtherGroups returns the contracts for named users that have c's vendor and customer, but don't add up with
-// c.
-func (t *Tables) contractsInOtherGroups(c *contracts.Contract) []*contracts.Contract {
-	return slices.DeleteFunc(t.CustomerContracts(c.Customer()), func(other *contracts.Contract) bool {
-		keep := other.Vendor == c.Vendor && t.needsGroup(other) && other.GroupName() != c.GroupName()
-		return !keep
-	})
-}
-
-// partnerCandidates returns the contracts that a hosted customer's contract without an application could join (rule
-// I8). It leaves out those that name an application, or may be for a different one.
-func (t *Tables) partnerCandidates(c *contracts.Contract) []*contracts.Contract {
-	hasOwnInstances := t.hasInstances(t.GroupOf(c.Key()))
-	return slices.DeleteFunc(t.contractsInOtherGroups(c), func(other *contracts.Contract) bool {
-		if other.Doc.Application != "" {
-			return true
-		}
-		// If both groups have instances already, those may be of different applications.
-		return hasOwnInstances && t.hasInstances(t.GroupOf(other.Key()))
-	})
-}
-
 // chooseGroup decides permanently which contracts c adds up with, and returns c as stored. It prefers a partner with
 // an area in common, then one with an instance, and then the one that ends last.
 func (s *State) chooseGroup(c *contracts.Contract, partners []*contracts.Contract) *contracts.Contract {
@@ -68,6 +46,28 @@ func (s *State) partnerScore(c, partner *contracts.Contract) (score int) {
 	return score
 }
 
+// partnerCandidates returns the contracts that a hosted customer's contract without an application could join (rule
+// I8). It leaves out those that name an application, or may be for a different one.
+func (t *Tables) partnerCandidates(c *contracts.Contract) []*contracts.Contract {
+	hasOwnInstances := t.hasInstances(t.GroupOf(c.Key()))
+	return slices.DeleteFunc(t.contractsInOtherGroups(c), func(other *contracts.Contract) bool {
+		if other.Doc.Application != "" {
+			return true
+		}
+		// If both groups have instances already, those may be of different applications.
+		return hasOwnInstances && t.hasInstances(t.GroupOf(other.Key()))
+	})
+}
+
+// contractsInOtherGroups returns the contracts for named users that have c's vendor and customer, but don't add up with
+// c.
+func (t *Tables) contractsInOtherGroups(c *contracts.Contract) []*contracts.Contract {
+	return slices.DeleteFunc(t.CustomerContracts(c.Customer()), func(other *contracts.Contract) bool {
+		keep := other.Vendor == c.Vendor && t.needsGroup(other) && other.GroupName() != c.GroupName()
+		return !keep
+	})
+}
+
 // applyChosenGroups updates the groups and instances of the contracts that the command has stored so far.
 func (s *State) applyChosenGroups() {
 	s.UpdateChangedGroups(nil) // only an Expire command passes a result to fill in
@@ -83,49 +83,6 @@ func (s *State) setChosenGroup(c *contracts.Contract, name string) *contracts.Co
 
 func haveCommonArea(a, b *contracts.Contract) bool {
 	return slices.ContainsFunc(a.Users, func(area base.Quantity) bool { return b.Users.Has(area.Name) })
-}
-
-// GroupOlderContracts groups the existing contracts when the cluster adopts rules.InstancesFollowContracts. A hosted
-// customer's trial joins one of their purchases. Each purchase gets a group of its own, because two purchases may be
-// for different applications. They stay separate even when orders renew them.
-func (s *State) GroupOlderContracts() {
-	s.UpdateAllGroups() // gives each contract with named users a UserGrant
-	isTrial := func(c *contracts.Contract) bool { return c.Doc.TrialDays > 0 }
-	for _, key := range s.ContractTable.Rows.Keys() {
-		c := s.ContractNamed(key)
-		if c.UserGrant == nil || !s.IsHosted(c.Customer()) {
-			continue
-		}
-		var partners []*contracts.Contract
-		if isTrial(c) {
-			partners = slices.DeleteFunc(s.partnerCandidates(c), isTrial)
-		}
-		s.chooseGroup(c, partners)
-		s.applyChosenGroups()
-	}
-}
-
-// UpdateRestoredGroups updates the instances of a restored backup. present holds the contracts from just before the
-// restore. They stay in their groups, even if the backup is from before they joined them.
-func (s *State) UpdateRestoredGroups(present []*contracts.Contract) {
-	for _, current := range present {
-		if restored := s.ContractNamed(current.Key()); restored != nil && current.ChosenGroup != "" {
-			s.setChosenGroup(restored, current.ChosenGroup)
-		}
-	}
-	s.UpdateAllGroups()
-	// Two fields record history that the restore doesn't repeat, so copy them: Position is the order in which the
-	// contracts entered their group, and ValuesOnly says that no revision of the contract has ever granted a user.
-	for _, current := range present {
-		restored := s.ContractNamed(current.Key())
-		if restored != nil && restored.UserGrant != nil && current.UserGrant != nil {
-			grant := store.Clone(restored.UserGrant)
-			grant.Position = current.UserGrant.Position
-			grant.ValuesOnly = current.UserGrant.ValuesOnly
-			s.setGrant(restored, grant)
-		}
-	}
-	s.applyChosenGroups()
 }
 
 // UnintentionallySeparateFrom returns the contracts that the given one was probably meant to add up with, but doesn't.

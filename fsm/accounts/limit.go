@@ -8,9 +8,6 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/fsm/store"
 )
 
 // An instance (an installation of an application) may normally have as many active users in an area (a class of users)
@@ -27,85 +24,6 @@ import (
 //
 // Throughout the file, contracts.Excess(a, b) is a - b, or 0 if b is larger. combine(a, b, Plus) is a + b.
 
-// InstancesOf returns up to limit instances of a group of contracts, oldest first.
-func (t *Tables) InstancesOf(g contracts.Group, limit int) []*Instance {
-	return store.RowsOwned(t.InstanceTable, t.InstancesByContract, g.Keys(), 0, limit)
-}
-
-// groupAllocation returns the sum of the allocations of a group's instances.
-func (t *Tables) groupAllocation(g contracts.Group) (sum base.Quantities) {
-	for _, c := range g {
-		allocated, _ := t.Allocated.Get(c.Key())
-		sum = combine(allocated, sum, base.Quantities.Plus)
-	}
-	return sum
-}
-
-// groupCounts returns the numbers of accounts of a group's instances.
-func (t *Tables) groupCounts(g contracts.Group) (sum Counts) {
-	for _, c := range g {
-		counts, _ := t.ContractCounts.Get(c.Key())
-		sum = counts.plus(sum)
-	}
-	return sum
-}
-
-func (t *Tables) activeCount(i *Instance, area string) uint64 {
-	counts, _ := t.AccountCounts.Get(i.Serial)
-	return counts.Active.Get(area)
-}
-
-// leadingContractKey returns the key of the contract that decides whether the instances of a contract work.
-func (t *Tables) leadingContractKey(contract string) string {
-	if g := t.GroupOf(contract); g != nil {
-		return g.Leading(t.Now).Key()
-	}
-	return contract
-}
-
-// ceilings returns the ceiling of each area of an instance. It is the allocation plus the usable overdraft, but at most
-// what the group's other instances leave of the contracts (rules C4, I15).
-func (t *Tables) ceilings(i *Instance) base.Quantities {
-	if !t.Follows(rules.InstancesFollowContracts) {
-		return i.Allocation
-	}
-	group := t.GroupOf(i.Contract)
-	taken := combine(t.groupCounts(group).Active, t.promisedToOthers(group, i), base.Quantities.Plus)
-	granted := group.Users(t.Now)
-	ceilings := i.Allocation
-	for _, area := range i.Allocation {
-		takenByOthers := taken.Get(area.Name) - t.activeCount(i, area.Name)
-		overdraft := group.Overdraft(area.Name, t.Now)
-		remaining := contracts.Excess(granted.Get(area.Name)+overdraft, takenByOthers)
-		withOverdraft := area.N + t.usableOverdraft(group, i, area.Name, overdraft)
-		ceiling := min(remaining, withOverdraft, signed.MaxQuantity)
-		if ceiling != area.N {
-			ceilings = ceilings.With(base.Quantities{{Name: area.Name, N: ceiling}})
-		}
-	}
-	return ceilings
-}
-
-// usableOverdraft returns how much of an area's overdraft the other instances leave to i (rule I15). It is 0 where
-// an administrator limits the instance: by keeping licenses unallocated, by an allocation of 0, or by a site's quota.
-func (t *Tables) usableOverdraft(g contracts.Group, i *Instance, area string, overdraft uint64) uint64 {
-	if overdraft == 0 || i.Allocation.Get(area) == 0 {
-		return 0
-	}
-	hasUnallocated := t.groupAllocation(g).Get(area) < g.Users(t.Now).Get(area)
-	if hasUnallocated || t.totalSiteQuota(i.Contract, i.Site) != nil {
-		return 0
-	}
-	var usedByOthers uint64
-	for _, other := range t.InstancesOf(g, math.MaxInt) {
-		if other.Serial != i.Serial {
-			taken := max(t.activeCount(other, area), t.unexpiredPromises(other).Get(area))
-			usedByOthers += contracts.Excess(taken, other.Allocation.Get(area))
-		}
-	}
-	return contracts.Excess(overdraft, usedByOthers)
-}
-
 // Limits returns the limit of each area of an instance. The limit equals the ceiling, unless the contracts have shrunk
 // so far that users within the allocation are above the ceiling. The instances then divide the reduction among them.
 func (t *Tables) Limits(i *Instance) base.Quantities {
@@ -119,20 +37,6 @@ func (t *Tables) Limits(i *Instance) base.Quantities {
 		}
 	}
 	return limits
-}
-
-// promisedToOthers returns the licenses that a group's other instances hold beyond their last reports (rule I6).
-func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quantities) {
-	if t.withPromises.Keys.Len() == 0 {
-		return nil
-	}
-	for _, other := range store.RowsOwned(t.InstanceTable, t.withPromises, g.Keys(), 0, math.MaxInt) {
-		if other.Serial != i.Serial {
-			unreported := t.unexpiredPromises(other).ExcessOver(other.Active)
-			sum = sum.Plus(unreported)
-		}
-	}
-	return sum
 }
 
 // partOfReduction returns how many users within its allocation an instance must remove because the contracts grant less
@@ -162,17 +66,6 @@ func (t *Tables) partOfReduction(i *Instance, area string) uint64 {
 	excess := contracts.Excess(totalActive, granted)
 	excessAfterNewer := contracts.Excess(excess, newerRemovable)
 	return min(ownRemovable, excessAfterNewer)
-}
-
-// freeLicenses returns the number of free licenses in an area (rules A2, I6).
-func (t *Tables) freeLicenses(i *Instance, area string) uint64 {
-	return t.freeBelowCeiling(t.ceilings(i), i, area)
-}
-
-// freeBelowCeiling is like freeLicenses, for a command that has worked out the instance's ceilings once for a whole
-// list.
-func (t *Tables) freeBelowCeiling(ceilings base.Quantities, i *Instance, area string) uint64 {
-	return contracts.Excess(ceilings.Get(area), t.activeCount(i, area))
 }
 
 // denyAddition denies another user in a full area. The first of a series of such denials (an "episode") notifies the

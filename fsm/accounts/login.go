@@ -16,10 +16,28 @@ import (
 // Each named user has an account, which needs a license of its area (a class of users). An account that has lost its
 // license after a long time without a login is dormant.
 
-// clockAdvancedTo returns a copy of the state's clock, advanced to wall time nowMs.
-func (t *Tables) clockAdvancedTo(nowMs int64) base.Clock {
-	const pauseMs = 0
-	return t.Now.Tick(nowMs, pauseMs)
+// LoginDenial returns why an account may not log in at wall time nowMs, or "" if it may (rule A8). Pass
+// nil for an account that does not exist.
+func (t *Tables) LoginDenial(serial uint64, a *Account, nowMs int64) signed.Denial {
+	if denial := t.instanceDenial(serial, nowMs); denial != "" {
+		return denial
+	}
+	switch {
+	case a == nil:
+		return signed.DeniedNoAccount
+	case slices.Contains(t.endedAreas(serial, nowMs), a.Area):
+		return signed.DeniedEnded
+	case a.Active():
+		return ""
+	case a.Dormant() && t.hasFreeLicenseFor(a):
+		// This denial lasts only until a NoteLogin command gives the account the free license.
+		return signed.DeniedDormant
+	case a.Blocked == BlockedByLimit, a.Dormant():
+		return signed.DeniedWaiting // the account waits for a free license
+	case a.Blocked == BlockedByDirectory:
+		return signed.DeniedNotListed
+	}
+	return signed.DeniedBlocked
 }
 
 // instanceDenial returns why nobody may log in to an instance at wall time nowMs, or "" if logins
@@ -49,28 +67,10 @@ func (t *Tables) instanceDenial(serial uint64, nowMs int64) signed.Denial {
 	return ""
 }
 
-// LoginDenial returns why an account may not log in at wall time nowMs, or "" if it may (rule A8). Pass
-// nil for an account that does not exist.
-func (t *Tables) LoginDenial(serial uint64, a *Account, nowMs int64) signed.Denial {
-	if denial := t.instanceDenial(serial, nowMs); denial != "" {
-		return denial
-	}
-	switch {
-	case a == nil:
-		return signed.DeniedNoAccount
-	case slices.Contains(t.endedAreas(serial, nowMs), a.Area):
-		return signed.DeniedEnded
-	case a.Active():
-		return ""
-	case a.Dormant() && t.hasFreeLicenseFor(a):
-		// This denial lasts only until a NoteLogin command gives the account the free license.
-		return signed.DeniedDormant
-	case a.Blocked == BlockedByLimit, a.Dormant():
-		return signed.DeniedWaiting // the account waits for a free license
-	case a.Blocked == BlockedByDirectory:
-		return signed.DeniedNotListed
-	}
-	return signed.DeniedBlocked
+// clockAdvancedTo returns a copy of the state's clock, advanced to wall time nowMs.
+func (t *Tables) clockAdvancedTo(nowMs int64) base.Clock {
+	const pauseMs = 0
+	return t.Now.Tick(nowMs, pauseMs)
 }
 
 // endedAreas returns the areas whose contracts have all ended, while other contracts keep the instance working.

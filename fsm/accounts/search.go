@@ -64,6 +64,33 @@ func (a searchEntry) less(b searchEntry) bool {
 	return a.accountKey < b.accountKey
 }
 
+// FindAccounts yields the accounts of an instance that match a term. It jumps over the given number
+// of matches without reading them.
+func (t *Tables) FindAccounts(serial uint64, term Term, text string, skip int) iter.Seq[*Account] {
+	if term == WithEmail {
+		text = plain.Lower(text)
+	}
+	entries := t.searchIndex.Keys
+	from := searchEntry{serial: serial, term: term, text: text}
+	inRange := true
+	if skip != 0 {
+		start := t.countEntriesBefore(from) + min(skip, entries.Len()) // min prevents an overflow
+		from, inRange = entries.GetAt(start)
+	}
+	return func(yield func(*Account) bool) {
+		if !inRange {
+			return // skip leads past the end of the index
+		}
+		entries.Ascend(from, func(entry searchEntry) bool {
+			if entry.serial != serial || entry.term != term || entry.text != text {
+				return false
+			}
+			a, _ := t.AccountTable.Get(entry.accountKey)
+			return yield(a)
+		})
+	}
+}
+
 // appendSearchEntries appends the account's index entries. A nil account has none.
 func (a *Account) appendSearchEntries(entries []searchEntry, key string) []searchEntry {
 	if a == nil {
@@ -150,33 +177,6 @@ func (t *Tables) CountAccounts(serial uint64, term Term, area string) uint64 {
 func (t *Tables) hasAccountsWith(serial uint64, term Term) bool {
 	first, ok := t.searchIndex.FirstFrom(searchEntry{serial: serial, term: term})
 	return ok && first.serial == serial && first.term == term
-}
-
-// FindAccounts yields the accounts of an instance that match a term. It jumps over the given number
-// of matches without reading them.
-func (t *Tables) FindAccounts(serial uint64, term Term, text string, skip int) iter.Seq[*Account] {
-	if term == WithEmail {
-		text = plain.Lower(text)
-	}
-	entries := t.searchIndex.Keys
-	from := searchEntry{serial: serial, term: term, text: text}
-	inRange := true
-	if skip != 0 {
-		start := t.countEntriesBefore(from) + min(skip, entries.Len()) // min prevents an overflow
-		from, inRange = entries.GetAt(start)
-	}
-	return func(yield func(*Account) bool) {
-		if !inRange {
-			return // skip leads past the end of the index
-		}
-		entries.Ascend(from, func(entry searchEntry) bool {
-			if entry.serial != serial || entry.term != term || entry.text != text {
-				return false
-			}
-			a, _ := t.AccountTable.Get(entry.accountKey)
-			return yield(a)
-		})
-	}
 }
 
 // accountsWithExternalID returns an instance's accounts with the given permanent id. There is usually one at most.

@@ -37,6 +37,9 @@ const (
 // seat. A monitored pool mirrors another license server, from observations of that server's status.
 type Change uint32
 
+// In reports whether a revision of the rules includes the change.
+func (c Change) In(revision uint32) bool { return revision >= uint32(c) }
+
 // These changes came with Revision4.
 const (
 	// PoolChangesCheckAllTickets checks every ticket of a pool again when the pool or its contract changes.
@@ -312,6 +315,3 @@ const SitesKeepStandbySeats Change = Revision7
 
 // LeaversLoseReservations frees the reservations of a person whose name is erased (R4).
 const LeaversLoseReservations Change = Revision7
-
-// In reports whether a revision of the rules includes the change.
-func (c Change) In(revision uint32) bool { return revision >= uint32(c) }

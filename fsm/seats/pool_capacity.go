@@ -7,9 +7,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/store"
 )
 
 // A pool's definition says how many seats it should have, but its contracts may supply fewer. This file computes how
@@ -25,95 +23,6 @@ type Capacity struct {
 	N uint64
 	// LimitedBy is set if N is less than the pool's definition allows.
 	LimitedBy refusals.NoneFree
-}
-
-// lineSupply says how much of one product a pool's contracts supply, in seats or in units.
-type lineSupply struct {
-	// line is the line to which the product is charged.
-	line string
-	// free counts the seats that the pool could still take.
-	free uint64
-	// currentCapacity is free plus the seats in use. maxCapacity is the supply if other pools used nothing.
-	currentCapacity, maxCapacity uint64
-	// currentLineCapacity and maxLineCapacity are the same, but for the whole line. In the example above, the solver's
-	// maxCapacity is 12, and its maxLineCapacity is 30 (rule U2).
-	currentLineCapacity, maxLineCapacity uint64
-	// granted is the total of the contracts, and openToPool is the part that isn't promised to other pools.
-	granted, openToPool uint64
-	// overdrawn is true if every one of the contracts has more seats in use than it grants (rule C4).
-	overdrawn bool
-}
-
-// lineSupplyOf adds up the sources from which a checkout of a product would take its seats. A source is what one
-// contract can give the pool.
-func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
-	poolSources := t.sourcesFor(p, &fsmpb.Checkout{Product: product}, make(sources, 0, 1))
-	supply := lineSupply{line: t.lineOf(p, product), overdrawn: len(poolSources) > 0}
-	used := t.usedOfLine(p, product, supply.line)
-	var freeOfLine uint64
-	for _, src := range poolSources {
-		key := src.Key()
-		allPools := t.UseOfLine(key, supply.line)
-		granted := t.contractQuantity(key, supply.line)
-		supply.granted += granted
-		supply.free += src.free[overdraftTier] // all free seats, including the overdraft
-		supply.maxCapacity += src.capacity
-
-		// Count the whole line, without the limit of the product's own quantity.
-		const unitCost = 1
-		freeOfLine += src.freeInLine
-		supply.maxLineCapacity += t.newSource(p, src.Contract, supply.line, unitCost).capacity
-
-		promisedToNobody := contracts.Excess(granted, allPools.promised)
-		promisedToPool := p.PromiseIn(key, supply.line)
-		supply.openToPool += min(promisedToPool+promisedToNobody, granted)
-
-		lineOverdrawn := allPools.inUse() > granted
-		supply.overdrawn = supply.overdrawn && (lineOverdrawn || t.exceedsOwnQuantity(key, product))
-	}
-	supply.currentCapacity = min(used+supply.free, supply.maxCapacity)
-	supply.currentLineCapacity = min(used+freeOfLine, supply.maxLineCapacity)
-	return supply
-}
-
-// usedOfLine returns how much of a product is in use in a pool. If the product uses units, the pool's other products
-// of the same line count too.
-func (t *Tables) usedOfLine(p *Pool, product, line string) (used uint64) {
-	usesUnits := line != product
-	for _, other := range t.UseOf(p).Products {
-		if other.Product == product || (usesUnits && t.lineOf(p, other.Product) == line) {
-			used += other.Used
-		}
-	}
-	return used
-}
-
-// exceedsOwnQuantity reports whether a contract gives a product a quantity of its own, and more than that is in use.
-func (t *Tables) exceedsOwnQuantity(contract, product string) bool {
-	quantity := t.contractQuantity(contract, product)
-	return quantity > 0 && t.UseOfLine(contract, product).inUse() > quantity
-}
-
-// lineOf returns the line to which a pool charges a product's seats.
-func (t *Tables) lineOf(p *Pool, product string) string {
-	return cmp.Or(t.definingContract(p, product).Doc.Terms[product].Uses, product)
-}
-
-// limitedBy says what keeps the pool from having more.
-func (x lineSupply) limitedBy() refusals.NoneFree {
-	switch {
-	case x.currentCapacity < x.maxCapacity:
-		// Other pools are using seats that this one could have.
-		return refusals.NoneOtherPools
-	case x.maxCapacity < x.maxLineCapacity, x.maxCapacity == x.granted:
-		// The pool can have the product's whole quantity, or the whole line. The contracts grant no more.
-		return refusals.NoneNotGranted
-	case x.maxCapacity < x.openToPool:
-		// The contracts have more seats, but the quota of the pool's site doesn't allow them.
-		return refusals.NoneShare
-	}
-	// The remaining seats are promised to other pools.
-	return refusals.NonePromised
 }
 
 // Capacities returns the capacity of the pool, and that of each of its products in their order. They are
@@ -208,90 +117,4 @@ func (t *Tables) overuseAllowance(p *Pool, products []Capacity) uint64 {
 		return 0
 	}
 	return excess
-}
-
-// Loss says that a change leaves a pool with less of a product, or with none to give.
-type Loss struct {
-	Pool, Product string
-	// AtMs is when that will be, or 0 if it is at once.
-	AtMs int64
-	// From and To are the product's capacity before and after, and Used is what is in use now. If
-	// Product is empty, they are those of the whole pool.
-	From, To, Used uint64
-	// Stops is true if nobody gets a seat afterwards, unless seats are returned.
-	Stops bool
-	Why   refusals.NoneFree
-	// Units is true if the numbers count units instead of seats.
-	Units bool
-}
-
-// PoolsOfContracts returns the names of the pools that draw on any of the contracts, sorted.
-func (s *State) PoolsOfContracts(keys []string) (names []string) {
-	for _, key := range keys {
-		names = append(names, store.NamesOwnedBy(s.poolsOf, key)...)
-	}
-	return lists.SortedSet(names)
-}
-
-// PendingRevisionStart returns when a contract's revision will take effect, or 0 if it is not pending.
-func (t *Tables) PendingRevisionStart(x *fsmpb.ContractStatus) int64 {
-	c, _ := t.ContractTable.Get(x.Id)
-	for _, w := range c.PendingRevisions() {
-		if w.Doc.Revision == x.Revision {
-			return w.StartMs()
-		}
-	}
-	return 0
-}
-
-// LossesOf compares a pool before and after a change. redefined is true if the pool's own definition changed.
-func LossesOf(before, after PoolStatus, redefined bool) []Loss {
-	from, _ := before.Capacities()
-	to, _ := after.Capacities()
-	// If the new definition shrinks the whole pool below its current use, report one loss for all products.
-	if redefined && to.N < min(from.N, after.Use.Used) {
-		return []Loss{{
-			Pool: after.Name, From: from.N, To: to.N, Used: after.Use.Used,
-			Stops: true, Why: to.LimitedBy, Units: after.Stock.GetUnits() != "",
-		}}
-	}
-	return lossesOfProducts(before, after, redefined)
-}
-
-// lossesOfProducts compares each product that the pool has both before and after a change.
-func lossesOfProducts(before, after PoolStatus, redefined bool) (list []Loss) {
-	units := after.Stock.GetUnits() != ""
-	_, from := before.Capacities()
-	_, to := after.Capacities()
-	for i, product := range after.Products {
-		sameName := func(old *fsmpb.PoolProduct) bool { return old.Name == product.Name }
-		oldIndex := slices.IndexFunc(before.Products, sameName)
-		if oldIndex < 0 {
-			continue
-		}
-		loss := Loss{
-			Pool: after.Name, Product: product.Name, From: from[oldIndex].N, To: to[i].N,
-			Used: before.Use.Products[oldIndex].Used, Why: to[i].LimitedBy, Units: units,
-		}
-		whyNoneFree := after.Free[i].Why // empty if a seat is free
-		// With NoneQueue, the pool still grants seats, but to requests that are waiting.
-		loss.Stops = whyNoneFree != "" && whyNoneFree != refusals.NoneQueue
-		newlyBlocked := !redefined && becomesBlocked(before.Free[oldIndex], after.Free[i])
-		if newlyBlocked || whyNoneFree == refusals.NoneStandby {
-			loss.Why = whyNoneFree // a capacity's LimitedBy never gives these reasons
-		}
-		// A reduction through the pool's own definition counts only if it leaves fewer seats than are in use.
-		losesSeats := loss.To < loss.From && (!redefined || loss.To < loss.Used)
-		if newlyBlocked || losesSeats {
-			list = append(list, loss)
-		}
-	}
-	return list
-}
-
-// becomesBlocked reports whether a change stops a product's checkouts in a way that its capacity may not show: the
-// contracts are now overdrawn, or one seat now costs more units than the pool allows.
-func becomesBlocked(before, after Free) bool {
-	isBlocked := after.Why == refusals.NoneOverdrawn || after.Why == refusals.NoneTooSmall
-	return isBlocked && after.Why != before.Why
 }

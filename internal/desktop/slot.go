@@ -43,76 +43,6 @@ func (p *programSlot) release() {
 	}
 }
 
-// Predecessor is a program that was already running when the user turned its ordinary lease into a borrow. A slot is
-// reserved for it, so that no other program takes its place before it has switched to the borrow.
-type Predecessor struct {
-	// LockFileName names the file that the program keeps locked until it has switched to the borrow.
-	LockFileName string `json:"lock"`
-	Count        uint64 `json:"count"`
-}
-
-// borrowFullError says that other programs use all of a borrow.
-type borrowFullError struct{ capacity uint64 }
-
-func (e borrowFullError) Error() string {
-	return "it is in use, and covers " + humanize.Plural(e.capacity, "program") + " at a time"
-}
-
-func (borrowFullError) Is(target error) bool { return target == errBorrowBusy }
-
-// slotKey returns the prefix of the slot files of a verified borrow. Slots are counted per user, or per machine if the
-// borrow is for all of the machine's logins.
-func (e Entry) slotKey() string {
-	b := e.verifiedBorrow
-	prefix := ""
-	owner := fmt.Appendln(nil, b.Cluster, b.Pool, b.Product, names.Key(b.User), b.Client)
-	if e.Lease.AllLogins && e.isTiedToMachine() {
-		prefix = "licet." // these files are in machineDirectory, among those of other programs
-		owner = fmt.Appendln(nil, b.Cluster, b.Pool, b.Lock.Fingerprint)
-	}
-	sum := sha256.Sum256(owner)
-	return fmt.Sprintf("%s%x", prefix, sum[:8])
-}
-
-// slotKeys returns the entry's slot key, and the keys of the borrows that it has replaced.
-func (e Entry) slotKeys() []string { return append([]string{e.slotKey()}, e.InheritedSlotKeys...) }
-
-// inheritSlots makes the programs on replaced borrows count for a new one.
-func (e *Entry) inheritSlots(replaced []Entry) {
-	for _, old := range replaced {
-		if old.verifiedBorrow != nil {
-			e.InheritedSlotKeys = append(e.InheritedSlotKeys, old.slotKeys()...)
-		}
-	}
-	slices.Sort(e.InheritedSlotKeys)
-	e.InheritedSlotKeys = slices.Compact(e.InheritedSlotKeys)
-}
-
-// wasReturned is called for a borrow whose file is missing. It reports whether the borrow has really ended, by ruling
-// out the other explanations.
-func (s Store) wasReturned(e Entry) bool {
-	if _, err := os.ReadDir(s.dir); err != nil {
-		return false // the file may still be there
-	}
-	if isFileLocked(filepath.Join(s.dir, "borrow.lock")) {
-		return false // another process is borrowing right now
-	}
-	if e.verifiedBorrow == nil {
-		return true // without a token there is no slot key, and so no replacement to look for
-	}
-	// If a newer borrow has replaced this one, its programs may continue, even if they can't switch to the new one.
-	isReplacement := func(x Entry) bool { return slices.Contains(x.InheritedSlotKeys, e.slotKey()) }
-	return !slices.ContainsFunc(s.All(), isReplacement)
-}
-
-// machineDirectory returns a directory in which all logins can create files. TMPDIR may be different for each.
-func machineDirectory() string {
-	if runtime.GOOS == "windows" {
-		return cmp.Or(os.Getenv("PUBLIC"), os.TempDir())
-	}
-	return "/tmp"
-}
-
 // acquireSlot takes a slot of count seats on a borrow. It returns nil if the borrow has no limit. previous and current
 // are the entry and the slot that the program has used so far, if any.
 func (e Entry) acquireSlot(
@@ -149,6 +79,23 @@ func (e Entry) acquireSlot(
 	return slot, nil
 }
 
+// slotKey returns the prefix of the slot files of a verified borrow. Slots are counted per user, or per machine if the
+// borrow is for all of the machine's logins.
+func (e Entry) slotKey() string {
+	b := e.verifiedBorrow
+	prefix := ""
+	owner := fmt.Appendln(nil, b.Cluster, b.Pool, b.Product, names.Key(b.User), b.Client)
+	if e.Lease.AllLogins && e.isTiedToMachine() {
+		prefix = "licet." // these files are in machineDirectory, among those of other programs
+		owner = fmt.Appendln(nil, b.Cluster, b.Pool, b.Lock.Fingerprint)
+	}
+	sum := sha256.Sum256(owner)
+	return fmt.Sprintf("%s%x", prefix, sum[:8])
+}
+
+// slotKeys returns the entry's slot key, and the keys of the borrows that it has replaced.
+func (e Entry) slotKeys() []string { return append([]string{e.slotKey()}, e.InheritedSlotKeys...) }
+
 // programCapacity returns how many programs of one seat each may run on a borrow at once.
 func (e Entry) programCapacity() (capacity uint64, limited bool) {
 	if !e.isTiedToMachine() {
@@ -166,6 +113,14 @@ func (p *programSlot) createLockFile(dir string, count uint64, forAllLogins bool
 	if locked, _ := p.lock.TryLock(); locked && forAllLogins {
 		_ = os.Chmod(p.lock.Path(), 0o666) //nolint:gosec // G302: the file is empty, and other logins probe its lock
 	}
+}
+
+// Predecessor is a program that was already running when the user turned its ordinary lease into a borrow. A slot is
+// reserved for it, so that no other program takes its place before it has switched to the borrow.
+type Predecessor struct {
+	// LockFileName names the file that the program keeps locked until it has switched to the borrow.
+	LockFileName string `json:"lock"`
+	Count        uint64 `json:"count"`
 }
 
 // reservedForPredecessor returns how many seats are reserved for the predecessor, or 0 if the caller is that program.
@@ -205,4 +160,49 @@ func isFileLocked(path string) bool {
 	locked, err := lock.TryLock()
 	_ = lock.Close() // the lock was only a probe
 	return !locked && err == nil
+}
+
+// borrowFullError says that other programs use all of a borrow.
+type borrowFullError struct{ capacity uint64 }
+
+func (e borrowFullError) Error() string {
+	return "it is in use, and covers " + humanize.Plural(e.capacity, "program") + " at a time"
+}
+
+func (borrowFullError) Is(target error) bool { return target == errBorrowBusy }
+
+// inheritSlots makes the programs on replaced borrows count for a new one.
+func (e *Entry) inheritSlots(replaced []Entry) {
+	for _, old := range replaced {
+		if old.verifiedBorrow != nil {
+			e.InheritedSlotKeys = append(e.InheritedSlotKeys, old.slotKeys()...)
+		}
+	}
+	slices.Sort(e.InheritedSlotKeys)
+	e.InheritedSlotKeys = slices.Compact(e.InheritedSlotKeys)
+}
+
+// wasReturned is called for a borrow whose file is missing. It reports whether the borrow has really ended, by ruling
+// out the other explanations.
+func (s Store) wasReturned(e Entry) bool {
+	if _, err := os.ReadDir(s.dir); err != nil {
+		return false // the file may still be there
+	}
+	if isFileLocked(filepath.Join(s.dir, "borrow.lock")) {
+		return false // another process is borrowing right now
+	}
+	if e.verifiedBorrow == nil {
+		return true // without a token there is no slot key, and so no replacement to look for
+	}
+	// If a newer borrow has replaced this one, its programs may continue, even if they can't switch to the new one.
+	isReplacement := func(x Entry) bool { return slices.Contains(x.InheritedSlotKeys, e.slotKey()) }
+	return !slices.ContainsFunc(s.All(), isReplacement)
+}
+
+// machineDirectory returns a directory in which all logins can create files. TMPDIR may be different for each.
+func machineDirectory() string {
+	if runtime.GOOS == "windows" {
+		return cmp.Or(os.Getenv("PUBLIC"), os.TempDir())
+	}
+	return "/tmp"
 }

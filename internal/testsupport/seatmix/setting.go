@@ -41,6 +41,37 @@ type Setting struct {
 	Has  func(p *fsmpb.Pool, x *fsmpb.PoolProduct) bool
 }
 
+// Pool draws a pool with random values for the given settings. It often needs more seats than its contracts grant.
+func (w World) Pool(name string, settings []Setting) *fsmpb.Pool {
+	p := &fsmpb.Pool{Name: name, TtlMin: 10, TtlDefault: 600, OfferTtl: 60, TicketTtl: 600}
+	w.Products(p)
+	for _, setting := range settings {
+		setting.Draw(w, p, p.Products[0])
+	}
+	return p
+}
+
+// Products draws the products of a pool.
+func (w World) Products(p *fsmpb.Pool) {
+	p.Products = nil
+	lists := [][]string{{"cad"}, {"modeller", "solver"}, {"solver"}, {"cad", "m", "t"}}
+	for _, name := range Pick(w.Dice, "products", lists...) {
+		p.Products = append(p.Products, &fsmpb.PoolProduct{Name: name, MaxCheckoutDays: 3})
+	}
+}
+
+// Change picks one of the given settings, and draws a new value for it.
+func (w World) Change(p *fsmpb.Pool, settings []Setting) {
+	setting := Pick(w.Dice, "setting", settings...)
+	product := Pick(w.Dice, "product", p.Products...)
+	setting.Draw(w, p, product)
+}
+
+// Without returns the settings except the named ones.
+func Without(names ...string) []Setting {
+	return slices.DeleteFunc(slices.Clone(Settings), func(x Setting) bool { return slices.Contains(names, x.Name) })
+}
+
 // Limits, Restrictions and Members are the lists from which the settings about people are drawn.
 var (
 	Limits = [][]*fsmpb.Limit{
@@ -274,35 +305,4 @@ var orderedSettings = []Setting{
 		},
 		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.GetFollow() },
 	},
-}
-
-// Without returns the settings except the named ones.
-func Without(names ...string) []Setting {
-	return slices.DeleteFunc(slices.Clone(Settings), func(x Setting) bool { return slices.Contains(names, x.Name) })
-}
-
-// Change picks one of the given settings, and draws a new value for it.
-func (w World) Change(p *fsmpb.Pool, settings []Setting) {
-	setting := Pick(w.Dice, "setting", settings...)
-	product := Pick(w.Dice, "product", p.Products...)
-	setting.Draw(w, p, product)
-}
-
-// Pool draws a pool with random values for the given settings. It often needs more seats than its contracts grant.
-func (w World) Pool(name string, settings []Setting) *fsmpb.Pool {
-	p := &fsmpb.Pool{Name: name, TtlMin: 10, TtlDefault: 600, OfferTtl: 60, TicketTtl: 600}
-	w.Products(p)
-	for _, setting := range settings {
-		setting.Draw(w, p, p.Products[0])
-	}
-	return p
-}
-
-// Products draws the products of a pool.
-func (w World) Products(p *fsmpb.Pool) {
-	p.Products = nil
-	lists := [][]string{{"cad"}, {"modeller", "solver"}, {"solver"}, {"cad", "m", "t"}}
-	for _, name := range Pick(w.Dice, "products", lists...) {
-		p.Products = append(p.Products, &fsmpb.PoolProduct{Name: name, MaxCheckoutDays: 3})
-	}
 }

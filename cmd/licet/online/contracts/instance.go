@@ -97,54 +97,6 @@ func Instance() *cli.Command {
 	)
 }
 
-func activateVerb() command.Verb {
-	return command.Verb{
-		Name: "activate", Usage: "activate an instance with its license key, and report its active users",
-		Run: instanceActivate,
-		Flags: command.WriteFlags(
-			&cli.StringFlag{
-				Name: "key", Usage: "the license key, or a `FILE` that contains it; - reads standard input",
-			},
-			&cli.StringSliceFlag{
-				Name: "active", Usage: "`AREA=NUMBER` of active users; repeat the flag, or separate areas with commas",
-			}),
-		About: "If the instance has more active users than its allocation, the output says how many to remove.\n" +
-			"Areas that you don't report keep their last reported count.\n" +
-			"You don't need a token, because the license key authenticates the request.",
-	}
-}
-
-// readQuantities reads the NAME=NUMBER items of a flag. The names are products for --product, and areas for all other
-// flags. Only --allocate must have at least one item.
-func readQuantities(s *command.Session, flag string) (apiv1.Quantities, error) {
-	quantities := apiv1.Quantities{}
-	kind := "area"
-	if flag == "product" {
-		kind = "product"
-	}
-	for _, text := range command.SplitItems(s.StringSlice(flag)) {
-		name, count, ok := strings.Cut(text, "=")
-		if !ok {
-			return nil, s.Usagef("--%s: %.60q is not of the form %s=NUMBER", flag, text, strings.ToUpper(kind))
-		}
-		if err := signed.CheckName(kind, name); err != nil {
-			return nil, s.Usagef("--%s: %v", flag, err)
-		}
-		n, err := humanize.ParseUint(count, 0, signed.MaxQuantity)
-		if err != nil {
-			return nil, s.Usagef("--%s: %s: %v", flag, name, err)
-		}
-		if _, duplicate := quantities[name]; duplicate {
-			return nil, s.Usagef("--%s: %s %s is given twice", flag, kind, name)
-		}
-		quantities[name] = n
-	}
-	if len(quantities) == 0 && flag == "allocate" {
-		return nil, s.Usagef("--allocate NUMBER is missing")
-	}
-	return quantities, nil
-}
-
 // onlyAreaOfContract returns the area that `--allocate NUMBER` means: the only one of the argument CONTRACT.
 func onlyAreaOfContract(s *command.Session) (string, error) {
 	a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.Contract], error) {
@@ -366,41 +318,6 @@ func instanceKey(s *command.Session) error {
 		}
 		p.Line("%s", text)
 	})
-}
-
-func instanceActivate(s *command.Session) error {
-	if s.String("key") == "" {
-		return s.Usagef("--key is missing")
-	}
-	var active apiv1.Quantities
-	if s.IsSet("active") {
-		var err error
-		if active, err = readQuantities(s, "active"); err != nil {
-			return err
-		}
-	}
-	key, err := s.ReadSigned("--key", s.String("key"), signed.LicenseKeyKind)
-	if err != nil {
-		return err
-	}
-	if key == "" {
-		return s.Usagef("--key: %s is empty", s.String("key"))
-	}
-	s.LicenseKey = key // authenticates the request in place of a token
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
-		return c.Activate(ctx, key, active)
-	}
-	answer, err := command.SendChange(s, send)
-	if client.CodeOf(err) == apiv1.CodeUnauthorized && !strings.HasPrefix(key, signed.LicenseKeyKind) {
-		s.Note("%s contains no license key; a license key starts with %s", s.String("key"), signed.LicenseKeyKind)
-	}
-	if err != nil {
-		return err
-	}
-	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, instance apiv1.Instance) {
-		p.Confirm("activate", "instance %s", instance.Name)
-		showExcessUsers(p, instance)
-	}, showInstance))
 }
 
 // showInstance prints an instance and its areas. A brief page is meant for people rather than scripts, so it also gets

@@ -1,0 +1,79 @@
+package accounts
+
+import (
+	"math"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// ceilings returns the ceiling of each area of an instance. It is the allocation plus the usable overdraft, but at most
+// what the group's other instances leave of the contracts (rules C4, I15).
+func (t *Tables) ceilings(i *Instance) base.Quantities {
+	if !t.Follows(rules.InstancesFollowContracts) {
+		return i.Allocation
+	}
+	group := t.GroupOf(i.Contract)
+	taken := combine(t.groupCounts(group).Active, t.promisedToOthers(group, i), base.Quantities.Plus)
+	granted := group.Users(t.Now)
+	ceilings := i.Allocation
+	for _, area := range i.Allocation {
+		takenByOthers := taken.Get(area.Name) - t.activeCount(i, area.Name)
+		overdraft := group.Overdraft(area.Name, t.Now)
+		remaining := contracts.Excess(granted.Get(area.Name)+overdraft, takenByOthers)
+		withOverdraft := area.N + t.usableOverdraft(group, i, area.Name, overdraft)
+		ceiling := min(remaining, withOverdraft, signed.MaxQuantity)
+		if ceiling != area.N {
+			ceilings = ceilings.With(base.Quantities{{Name: area.Name, N: ceiling}})
+		}
+	}
+	return ceilings
+}
+
+// usableOverdraft returns how much of an area's overdraft the other instances leave to i (rule I15). It is 0 where
+// an administrator limits the instance: by keeping licenses unallocated, by an allocation of 0, or by a site's quota.
+func (t *Tables) usableOverdraft(g contracts.Group, i *Instance, area string, overdraft uint64) uint64 {
+	if overdraft == 0 || i.Allocation.Get(area) == 0 {
+		return 0
+	}
+	hasUnallocated := t.groupAllocation(g).Get(area) < g.Users(t.Now).Get(area)
+	if hasUnallocated || t.totalSiteQuota(i.Contract, i.Site) != nil {
+		return 0
+	}
+	var usedByOthers uint64
+	for _, other := range t.InstancesOf(g, math.MaxInt) {
+		if other.Serial != i.Serial {
+			taken := max(t.activeCount(other, area), t.unexpiredPromises(other).Get(area))
+			usedByOthers += contracts.Excess(taken, other.Allocation.Get(area))
+		}
+	}
+	return contracts.Excess(overdraft, usedByOthers)
+}
+
+// promisedToOthers returns the licenses that a group's other instances hold beyond their last reports (rule I6).
+func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quantities) {
+	if t.withPromises.Keys.Len() == 0 {
+		return nil
+	}
+	for _, other := range store.RowsOwned(t.InstanceTable, t.withPromises, g.Keys(), 0, math.MaxInt) {
+		if other.Serial != i.Serial {
+			unreported := t.unexpiredPromises(other).ExcessOver(other.Active)
+			sum = sum.Plus(unreported)
+		}
+	}
+	return sum
+}
+
+// freeLicenses returns the number of free licenses in an area (rules A2, I6).
+func (t *Tables) freeLicenses(i *Instance, area string) uint64 {
+	return t.freeBelowCeiling(t.ceilings(i), i, area)
+}
+
+// freeBelowCeiling is like freeLicenses, for a command that has worked out the instance's ceilings once for a whole
+// list.
+func (t *Tables) freeBelowCeiling(ceilings base.Quantities, i *Instance, area string) uint64 {
+	return contracts.Excess(ceilings.Get(area), t.activeCount(i, area))
+}

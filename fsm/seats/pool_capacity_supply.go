@@ -1,0 +1,98 @@
+package seats
+
+import (
+	"cmp"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+)
+
+// lineSupply says how much of one product a pool's contracts supply, in seats or in units.
+type lineSupply struct {
+	// line is the line to which the product is charged.
+	line string
+	// free counts the seats that the pool could still take.
+	free uint64
+	// currentCapacity is free plus the seats in use. maxCapacity is the supply if other pools used nothing.
+	currentCapacity, maxCapacity uint64
+	// currentLineCapacity and maxLineCapacity are the same, but for the whole line. In the example above, the solver's
+	// maxCapacity is 12, and its maxLineCapacity is 30 (rule U2).
+	currentLineCapacity, maxLineCapacity uint64
+	// granted is the total of the contracts, and openToPool is the part that isn't promised to other pools.
+	granted, openToPool uint64
+	// overdrawn is true if every one of the contracts has more seats in use than it grants (rule C4).
+	overdrawn bool
+}
+
+// lineSupplyOf adds up the sources from which a checkout of a product would take its seats. A source is what one
+// contract can give the pool.
+func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
+	poolSources := t.sourcesFor(p, &fsmpb.Checkout{Product: product}, make(sources, 0, 1))
+	supply := lineSupply{line: t.lineOf(p, product), overdrawn: len(poolSources) > 0}
+	used := t.usedOfLine(p, product, supply.line)
+	var freeOfLine uint64
+	for _, src := range poolSources {
+		key := src.Key()
+		allPools := t.UseOfLine(key, supply.line)
+		granted := t.contractQuantity(key, supply.line)
+		supply.granted += granted
+		supply.free += src.free[overdraftTier] // all free seats, including the overdraft
+		supply.maxCapacity += src.capacity
+
+		// Count the whole line, without the limit of the product's own quantity.
+		const unitCost = 1
+		freeOfLine += src.freeInLine
+		supply.maxLineCapacity += t.newSource(p, src.Contract, supply.line, unitCost).capacity
+
+		promisedToNobody := contracts.Excess(granted, allPools.promised)
+		promisedToPool := p.PromiseIn(key, supply.line)
+		supply.openToPool += min(promisedToPool+promisedToNobody, granted)
+
+		lineOverdrawn := allPools.inUse() > granted
+		supply.overdrawn = supply.overdrawn && (lineOverdrawn || t.exceedsOwnQuantity(key, product))
+	}
+	supply.currentCapacity = min(used+supply.free, supply.maxCapacity)
+	supply.currentLineCapacity = min(used+freeOfLine, supply.maxLineCapacity)
+	return supply
+}
+
+// usedOfLine returns how much of a product is in use in a pool. If the product uses units, the pool's other products
+// of the same line count too.
+func (t *Tables) usedOfLine(p *Pool, product, line string) (used uint64) {
+	usesUnits := line != product
+	for _, other := range t.UseOf(p).Products {
+		if other.Product == product || (usesUnits && t.lineOf(p, other.Product) == line) {
+			used += other.Used
+		}
+	}
+	return used
+}
+
+// exceedsOwnQuantity reports whether a contract gives a product a quantity of its own, and more than that is in use.
+func (t *Tables) exceedsOwnQuantity(contract, product string) bool {
+	quantity := t.contractQuantity(contract, product)
+	return quantity > 0 && t.UseOfLine(contract, product).inUse() > quantity
+}
+
+// lineOf returns the line to which a pool charges a product's seats.
+func (t *Tables) lineOf(p *Pool, product string) string {
+	return cmp.Or(t.definingContract(p, product).Doc.Terms[product].Uses, product)
+}
+
+// limitedBy says what keeps the pool from having more.
+func (x lineSupply) limitedBy() refusals.NoneFree {
+	switch {
+	case x.currentCapacity < x.maxCapacity:
+		// Other pools are using seats that this one could have.
+		return refusals.NoneOtherPools
+	case x.maxCapacity < x.maxLineCapacity, x.maxCapacity == x.granted:
+		// The pool can have the product's whole quantity, or the whole line. The contracts grant no more.
+		return refusals.NoneNotGranted
+	case x.maxCapacity < x.openToPool:
+		// The contracts have more seats, but the quota of the pool's site doesn't allow them.
+		return refusals.NoneShare
+	}
+	// The remaining seats are promised to other pools.
+	return refusals.NonePromised
+}

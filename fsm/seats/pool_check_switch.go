@@ -1,0 +1,82 @@
+package seats
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+)
+
+// contractSwitchRefusal checks that another contract can take over a pool with all its seats in use, so that
+// nobody loses a seat (rule P1).
+func (s *State) contractSwitchRefusal(to *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
+	if s.Meta.Rules == 0 {
+		// Under the original rules, a pool can't change its contract.
+		return refusals.New(refusals.PoolExists, "pool", old.Name, "contract", old.Contract)
+	}
+	if _, refusal := s.contracts().StartedContract(to.Key()); refusal != nil {
+		return refusal
+	}
+	from, _ := s.ContractTable.Get(old.Contract)
+	// Sort by name. The list is in order of first use, and that order differs after loading a
+	// snapshot.
+	byName := func(a, b *productUse) int { return strings.Compare(a.Product, b.Product) }
+	for _, counts := range slices.SortedFunc(slices.Values(s.UseOf(old).Products), byName) {
+		if counts.Used == 0 {
+			continue
+		}
+		if refusal := s.productMoveRefusal(to, from, counts); refusal != nil {
+			return refusal
+		}
+	}
+	// The pool has promised nothing of the new contract yet, so it is checked like a new pool.
+	return cmp.Or(s.promiseRefusal(to, nil, next), s.takeoverRefusal(to, from, old))
+}
+
+// productMoveRefusal checks that the new contract grants a product under the same license model as the old one, and
+// has room for the seats that the pool has in use.
+func (s *State) productMoveRefusal(to, from *contracts.Contract, counts *productUse) *fsmpb.Refusal {
+	line, granted := to.ProductLine(counts.Product)
+	oldModel := from.Doc.Products[counts.Product].Model
+	modelDiffers := oldModel != "" && oldModel != line.Model
+	if !granted || modelDiffers {
+		return refusals.New(refusals.ProductNotGranted, "contract", to.Key(), "product", counts.Product)
+	}
+	taken := s.UseOfLine(to.Key(), counts.Product).Used
+	limit := line.Quantity + line.Overdraft
+	if taken+counts.Used > limit {
+		return refusals.New(refusals.ContractExhausted, "contract", to.Key(),
+			"of", "product", "line", counts.Product, "product", counts.Product,
+			"asked", counts.Used, "free", contracts.Excess(limit, taken), "allocated", taken, "max", limit)
+	}
+	return nil
+}
+
+// takeoverRefusal checks that a contract would grant each request that has seats in a pool.
+func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.Refusal {
+	if !t.Follows(rules.SeatsMoveAsRequests) {
+		return nil
+	}
+	inUse := func(product string) *fsmpb.Refusal {
+		used := t.UseOf(p).ofProduct(product).Used
+		return refusals.New(refusals.ContractInUse, "pool", p.Name, "contract", from.Key(), "line", product,
+			"used", used)
+	}
+	anyContract := func(*contracts.Contract) bool { return true }
+	lead := to         // the contract that will define what counts as one seat
+	const noUnits = "" // a pool without a stock has no products that cost units
+	for _, holder := range t.occupants(p, anyContract) {
+		granted := t.wouldGrant(to, lead, t.requestOf(holder))
+		if !granted || !holder.endsBy(to.EndsMs()) || !canTakeOver(to, from, holder.product, noUnits) {
+			return inUse(holder.product)
+		}
+	}
+	if l := t.borrowWithoutRoom(p, to); l != nil {
+		return inUse(l.Product)
+	}
+	return nil
+}
