@@ -9,12 +9,15 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A program verifies a borrowed seat offline, from documents that this file signs. If the vendor has tied the contract
+// to this cluster's key (a binding), they include a proof: a chain of signatures that starts at the vendor's key.
+
 // signBorrow adds the signed documents with which a borrowed seat works offline:
 //
 //   - the token, which is the signed borrow itself;
 //   - the validity, which says when the license ends;
 //   - the lock, if the seat is tied to one host;
-//   - the token's proof and the grant, which has the vendor's values, if the contract has a binding.
+//   - the token's proof and the grant, which has the vendor's settings for the program, if the contract has a binding.
 func (s *service) signBorrow(c *call, outcome *fsmpb.Outcome, borrow *signed.Borrow, lease *apiv1.Lease) error {
 	v, err := s.viewAt(c.ctx, outcome.GetIndex())
 	if err != nil {

@@ -4,6 +4,9 @@ import (
 	"github.com/licet/licet/api/internal/request"
 )
 
+// A proof is a chain of signed documents, with which an application verifies that a response comes from a genuine
+// license server. Later releases have added kinds of documents, so a client says which version of proofs it accepts.
+
 // readProofHeaders reads the request headers about proofs, and about keeping a lease through a network partition.
 // Signed documents always come with a proof, so every route reads the proof version.
 func (c *call) readProofHeaders(routeHasProofs bool) (err error) {

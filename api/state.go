@@ -14,10 +14,15 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file connects handlers to the state machine. Reads go through readView, and writes through runCommand.
+// This file sends the handlers' writes to the state machine. A write's body says what to change. Its command holds the
+// encoded body, the sender and the request id. runCommand passes the command through these layers, in order:
 //
-// The body of a write says what to change. Its command holds the encoded body, the sender and the request id. During a
-// rolling upgrade, a command may use a new field only once all nodes can read it, which View.Follows reports.
+//   - proposeOrRepeatFirstAttempt recognises retries.
+//   - proposeAfterRecall gets back seats that a node keeps on standby for a network partition.
+//   - proposeWithinQuota enforces a customer's quota of writes.
+//   - proposeCommand sends the command to the leader.
+//
+// During a rolling upgrade, a command may use a new field only once all nodes can read it, which View.Follows reports.
 
 // runCommand proposes a command, or only tries it in a dry run, and sets the response headers from the
 // outcome. It returns a refusal as an error.

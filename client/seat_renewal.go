@@ -30,6 +30,7 @@ func (s *Seat) run() {
 		s.keepVerifyingBorrow(s.switchToBorrow())
 	}
 	if s.partition.homeTrackerDone != nil {
+		// Wait for the goroutine that tracks which node can extend the lease during a network partition.
 		<-s.partition.homeTrackerDone
 	}
 	s.checkInUnlessEnded()
@@ -58,7 +59,7 @@ func (s *Seat) keepRenewingLease() {
 	defer timer.Stop()
 	for s.leaseCtx.Err() == nil {
 		now, slept := s.readClockAndWakeState()
-		s.extendIfMonitored(now)
+		s.extendIfMonitored(now) // a seat of a monitored license server stays valid without renewals
 		if now >= s.deadline && s.recoversAfterDeadline(slept) {
 			s.regainExpiredSeat(results, renewalInFlight)
 			renewalInFlight = false

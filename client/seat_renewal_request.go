@@ -7,6 +7,10 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// This file sends one renewal of a Seat's lease, and handles the result. The loop in keepRenewingLease decides when to
+// do so. s.deadline is when the program must stop using the seat unless a renewal succeeds. Like all points in time
+// here, it is a reading of the client's clock, and has the type time.Duration.
+
 // renewalResult is the result of one renewal request.
 type renewalResult struct {
 	answer *Answer[apiv1.Renewed]
@@ -64,12 +68,12 @@ func (s *Seat) handleRenewal(result renewalResult) {
 	case result.newLease != nil:
 		s.adoptLease(result.newLeaseSentAt, result.newLease)
 	case result.replacementDenied:
-		s.pauseOrLose(result.err)
+		s.pauseOrLose(result.err) // a program that can pause waits for another seat
 	case result.err != nil:
 		s.handleFailedRenewal(result.err)
 	default:
 		s.applyRenewal(s.renewalSentAt, result.answer.Value)
-		s.endIfLeaseIsShared(result.answer.Value)
+		s.endIfLeaseIsShared(result.answer.Value) // detects another program that renews the same lease
 	}
 }
 

@@ -64,8 +64,9 @@ func (t *tables) checkContractGrace(id string, kind notices.NoticeKind) noticeCh
 	return check
 }
 
-// checkAreaExcess checks whether an area has more active accounts than seats (rule I5). The
-// notification goes out once, and again if the instance's limit is lowered further.
+// checkAreaExcess checks whether an instance of an application has more active users in an area (a class of users) than
+// licenses (rule I5). The notification goes out once, and again if the limit is lowered further. For that, the record's
+// Step holds the limit that was reported.
 func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
 	sent, wasSent := t.previousNotice(&sentNotice{Kind: notices.AreaOver, Serial: serial, Area: area})
 	instance, ok := t.InstanceTable.Get(serial)

@@ -7,6 +7,12 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
+// This file decides when to send a reminder that a subject, such as a contract or a token, is about to expire. Each
+// check compares its subject with the record of the previous notification (sentNotice), and changes nothing. The
+// record's Step is the value of reminderDays for which that reminder was sent.
+//
+// Some reminders came with a later revision of the rules, and are sent only once the cluster has adopted it.
+
 // reminderDays lists how many days before an end the reminders go out, earliest first.
 var reminderDays = []uint64{60, 30, 7, 1}
 

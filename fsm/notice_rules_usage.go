@@ -7,6 +7,10 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// This file decides when to warn that a subject, such as a pool, is running out of licenses. Each check compares its
+// subject with the record of the previous notification (sentNotice), and changes nothing. The record's Step is the
+// threshold, in percent, that the previous warning reported.
+
 // checkUsage checks whether use has reached a warning threshold. Each threshold triggers one
 // notification. The warning is cleared once use is well below the lower threshold and a day has
 // passed, so that fluctuating use does not flood anybody.

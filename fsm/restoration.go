@@ -147,9 +147,9 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	if !otherCluster && s.Follows(rules.RestoresKeepContracts) {
 		s.carryOverLaterContracts(present)
 	}
-	s.dropOutsideKnowledge()
+	s.dropOutsideKnowledge() // what the backup knows about other machines is out of date
 	s.accounts().UpdateRestoredGroups(present.ContractTable.Rows.Values())
-	s.seats().MergeMeters(&present.Tables, backupClock.WallMs)
+	s.seats().MergeMeters(&present.Tables, backupClock.WallMs) // the usage since the backup must still be billed
 	s.notices().GiveUpOldDeliveries()
 	s.dropRestorationParts() // the backup may itself contain staged parts
 
@@ -160,7 +160,7 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 		backupRow = 0
 	}
 	s.continueTrail(present)
-	s.resizeFollowingPools()
+	s.resizeFollowingPools() // the pools that take their size from their contracts
 
 	s.seats().NoteForgotten(lastBackupLease, wallMs) // records which lease ids the restore has lost
 	s.repeatIrreversibleChanges(present, otherCluster, backupRow)

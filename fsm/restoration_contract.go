@@ -10,6 +10,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file decides which contracts apply after a backup is restored. The receiver s is the backup's state, and present
+// is the running cluster's state, which s is about to replace.
+//
+// A vendor changes a contract by signing a new revision, which is pending until its start date.
+
 // mergeContracts verifies the backup's contracts against the vendor keys now in force, and keeps later revisions from
 // the present state. If a contract's signing key is unknown, or revoked in the present state, the present state must
 // have a replacement for the contract. Otherwise a backup could bypass a revocation (rule C2).

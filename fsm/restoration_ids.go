@@ -5,6 +5,9 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// A cluster that continues from an older state doesn't know which ids, such as lease ids, were issued later. This file
+// keeps it from issuing them again.
+
 // PrepareRecovery prepares the state of a node that continues without the other nodes. It skips the ids
 // that they may have issued in the meantime. nowMs is the current time, in Unix milliseconds.
 func (s *State) PrepareRecovery(nowMs int64) {

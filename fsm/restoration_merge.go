@@ -10,6 +10,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file has steps of TakeOverFrom, which decides what survives when a backup is restored. The receiver s is the
+// backup's state, and present is the running cluster's state, which s is about to replace. otherCluster is true if the
+// backup was taken from a different cluster.
+//
+// Follows reports whether a state has adopted a change of the rules. Until it has, the older behaviour applies.
+
 // continueClock moves the backup's wall clock to the present time. If it has to set the clock back for that, it returns
 // the setback for the caller to record.
 func (s *State) continueClock(present *View, nowMs int64) *fsmpb.ClockSetback {
@@ -81,7 +87,8 @@ func (s *State) dropOutsideKnowledge() {
 }
 
 // repeatIrreversibleChanges applies to the backup what has happened since and must not be undone: the ends of leases,
-// denials, blocks of people, erasures of their names, and replacements of license keys.
+// denials, blocks of people, erasures of their names, and replacements of license keys. backupRow is the last entry of
+// this cluster's audit trail that the backup includes.
 func (s *State) repeatIrreversibleChanges(present *View, otherCluster bool, backupRow uint64) {
 	if !otherCluster {
 		s.seats().CatchUpWith(&present.Tables) // ends the leases that have ended since, and adds the later borrows

@@ -49,11 +49,11 @@ func (f filter) forAnyEmailMatching(valueFilter *filter) filter {
 		return f
 	}
 	// Both filters must match, so the required values of either one can be used for the index.
-	equal := f.requiredValues
-	if equal == nil {
-		equal = valueFilter.requiredValues
+	required := f.requiredValues
+	if required == nil {
+		required = valueFilter.requiredValues
 	}
-	return filter{requiredValues: equal, match: func(x candidate) bool {
+	return filter{requiredValues: required, match: func(x candidate) bool {
 		return slices.ContainsFunc(x.emails, func(e *fsmpb.Email) bool {
 			withOneEmail := candidate{x.Account, x.enabled, []*fsmpb.Email{e}}
 			return valueFilter.match(withOneEmail) && f.match(withOneEmail)
@@ -122,10 +122,10 @@ func (p *filterParser) parseAnd() (filter, error) {
 		next, err = p.parseTerm()
 		left, right := result.match, next.match
 		result.match = func(x candidate) bool { return left(x) && right(x) }
-		equal := map[string]string{}
-		maps.Copy(equal, next.requiredValues)
-		maps.Copy(equal, result.requiredValues)
-		result.requiredValues = equal
+		required := map[string]string{}
+		maps.Copy(required, next.requiredValues)
+		maps.Copy(required, result.requiredValues)
+		result.requiredValues = required
 	}
 	return result, err
 }
@@ -240,8 +240,8 @@ func presenceFilter(path attributeName, valueFilter *filter) filter {
 func (p *filterParser) compare(name, operator string, value any) (filter, error) {
 	attribute := userAttributes[name]
 	comparison := comparisons[operator]
-	want, hasType, err := p.normalise(attribute.kind, operator, value)
-	if err != nil || !hasType {
+	want, fitsKind, err := p.normalise(attribute.kind, operator, value)
+	if err != nil || !fitsKind {
 		// A value of another type is never equal, so "ne" matches everybody, and the other operators match nobody.
 		return filter{match: func(candidate) bool { return operator == "ne" }}, err
 	}
@@ -278,9 +278,9 @@ func (p *filterParser) parseValue() (any, error) {
 	return value, nil
 }
 
-// normalise converts a filter's value to a string that can be compared with an attribute of the given kind. hasType
-// is false if the value is of another kind, such as a number for a name. It rejects operators that don't fit the kind.
-func (p *filterParser) normalise(kind valueType, operator string, value any) (want string, hasType bool, err error) {
+// normalise converts a filter's value to a string that can be compared with an attribute of the given kind. fitsKind is
+// false if the value is of another kind, such as a number for a name. An unsuitable operator is an error.
+func (p *filterParser) normalise(kind valueType, operator string, value any) (want string, fitsKind bool, err error) {
 	text, isText := value.(string)
 	equality := operator == "eq" || operator == "ne"
 	switch kind {

@@ -6,6 +6,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file splits a SCIM filter, such as `userName eq "ann"`, into tokens, and lets the parser step through them.
+
 // newFilterParser splits text into tokens: words, quoted strings and brackets.
 func newFilterParser(scimType, field, text string) (*filterParser, error) {
 	p := &filterParser{errorType: scimType, inputName: field}

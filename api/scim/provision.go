@@ -13,11 +13,11 @@ import (
 )
 
 // This file turns an identity provider's changes into commands of the state machine. An account is a named user, who
-// takes a license while active. It belongs to an installation of an application (an instance, identified by its
-// serial), and there to an area, which has a limited number of licenses.
+// takes a license while active. The receiver d stands for the accounts that the request is about: those in one area
+// (class of users) of one installation of an application, which d.serial identifies.
 //
-// A command's ScimArea records the area whose identity provider sent it. d.providerArea() is empty during an upgrade,
-// until all nodes can read that field.
+// A command's ScimArea tells the state machine that the area's identity provider sent it. Its value, d.providerArea(),
+// is empty during an upgrade, until all nodes can read the field.
 
 // createAccount creates an account. If no license is free, the account is created blocked, and waits (rule A3).
 func (d *directory) createAccount(name string, active bool) (*accounts.Account, error) {

@@ -7,6 +7,10 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// If an identity provider enables a named user (an account) while no license is free, the account waits. This file
+// activates waiting accounts during the provider's later requests. It lists them in a sync, the command that imports a
+// list of users, which activates as many as there are free licenses.
+
 // activateWaitingAfter calls activateWaiting once the change at index is applied, in case the change freed a
 // license. The change is already committed, so errors are only logged. The next change tries again.
 func (d *directory) activateWaitingAfter(index uint64) {

@@ -10,10 +10,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// The contracts of a group add up: with contracts for 100 and for 50 named users, their instances can have 150.
+// The contracts of a group add up: with contracts for 100 and for 50 named users, the installations of an application
+// (its instances) can have 150. Users are counted separately for each area (class of users).
+//
 // Contracts normally form a group by naming the same application. But when a vendor hosts licet for its customers, a
-// contract from an order may name no application. This file chooses the group that such a contract joins. The choice is
-// stored in Contract.ChosenGroup, and takes effect in applyChosenGroups or at the end of the command.
+// contract may name none. This file then picks another contract of the customer, the partner, whose group it joins. The
+// choice is stored in Contract.ChosenGroup, and takes effect in applyChosenGroups or at the end of the command.
 
 // chooseGroup decides permanently which contracts c adds up with, and returns c as stored. It prefers a partner with
 // an area in common, then one with an instance, and then the one that ends last.

@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Contracts whose named users add up form a group, and the installations of an application (instances) share the
+// group's licenses. This file puts existing contracts into groups after an upgrade or a restore.
+
 // GroupOlderContracts groups the existing contracts when the cluster adopts rules.InstancesFollowContracts. A hosted
 // customer's trial joins one of their purchases. Each purchase gets a group of its own, because two purchases may be
 // for different applications. They stay separate even when orders renew them.

@@ -10,19 +10,17 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// An instance (an installation of an application) may normally have as many active users in an area (a class of users)
-// as are allocated to it. An overdraft raises that number, and a contract that has shrunk lowers it. The instances
-// share the licenses of a group of contracts, whose named users add up.
+// An instance (an installation of an application) has three numbers of users for each area (class of users):
 //
-// An instance may add users up to its "ceiling", and must remove those above its "limit". The two differ only while the
-// group as a whole has too many users. For example, two instances each have an allocation of 50 and use all of it, and
-// the contract shrinks to 90. Each ceiling is then 40, which is what the other instance leaves. But each limit is 45,
-// because only 10 users have to go.
+//   - The allocation is what an administrator has given it of the contracts' licenses.
+//   - The ceiling is the number up to which it may add users (see limit_ceiling.go).
+//   - The limit is the number above which it must remove users. This file computes it.
 //
-// Some instances keep their own users and only report the counts. A license is "promised" if such an instance has
-// recently added a user whom no report includes yet.
+// Normally all three are equal. But suppose that two instances each use an allocation of 50, and the contract shrinks
+// to 90. Each ceiling is then 40, which is what the other instance leaves. Each limit is 45, because only 10 users have
+// to go.
 //
-// Throughout the file, contracts.Excess(a, b) is a - b, or 0 if b is larger. combine(a, b, Plus) is a + b.
+// contracts.Excess(a, b) is a - b, or 0 if b is larger.
 
 // Limits returns the limit of each area of an instance. The limit equals the ceiling, unless the contracts have shrunk
 // so far that users within the allocation are above the ceiling. The instances then divide the reduction among them.

@@ -10,6 +10,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file computes the ceiling of an instance (an installation of an application): the number of active users up to
+// which it may add more. There is one ceiling for each area (class of users).
+//
+// Several instances share the licenses of a group of contracts, and each has an allocation of them. The ceiling is
+// normally that allocation. It is higher if the contracts allow an overdraft, and lower if they have shrunk. For
+// example, if they now grant 90 users and the other instances have 50, the ceiling is at most 40.
+//
+// contracts.Excess(a, b) is a - b, or 0 if b is larger.
+
 // ceilings returns the ceiling of each area of an instance. It is the allocation plus the usable overdraft, but at most
 // what the group's other instances leave of the contracts (rules C4, I15).
 func (t *Tables) ceilings(i *Instance) base.Quantities {
@@ -17,6 +26,7 @@ func (t *Tables) ceilings(i *Instance) base.Quantities {
 		return i.Allocation
 	}
 	group := t.GroupOf(i.Contract)
+	// A license is taken if an active user has it, or if another instance has added a user but not reported them yet.
 	taken := combine(t.groupCounts(group).Active, t.promisedToOthers(group, i), base.Quantities.Plus)
 	granted := group.Users(t.Now)
 	ceilings := i.Allocation
@@ -46,6 +56,7 @@ func (t *Tables) usableOverdraft(g contracts.Group, i *Instance, area string, ov
 	var usedByOthers uint64
 	for _, other := range t.InstancesOf(g, math.MaxInt) {
 		if other.Serial != i.Serial {
+			// unexpiredPromises is the instance's total, including the users that it hasn't reported yet.
 			taken := max(t.activeCount(other, area), t.unexpiredPromises(other).Get(area))
 			usedByOthers += contracts.Excess(taken, other.Allocation.Get(area))
 		}
@@ -53,7 +64,9 @@ func (t *Tables) usableOverdraft(g contracts.Group, i *Instance, area string, ov
 	return contracts.Excess(overdraft, usedByOthers)
 }
 
-// promisedToOthers returns the licenses that a group's other instances hold beyond their last reports (rule I6).
+// promisedToOthers counts the unreported users of a group's instances other than i (rule I6). Some instances keep their
+// own users, and only report the counts. When such an instance adds a user, licet promises it the new total for a
+// while. With 10 users reported and a total of 12 promised, 2 are unreported.
 func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quantities) {
 	if t.withPromises.Keys.Len() == 0 {
 		return nil

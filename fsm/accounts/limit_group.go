@@ -6,6 +6,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Contracts whose named users (accounts) add up form a group. The installations of an application (instances) share the
+// group's licenses. This file finds a group's instances, and adds up their numbers for each area (class of users).
+
 // InstancesOf returns up to limit instances of a group of contracts, oldest first.
 func (t *Tables) InstancesOf(g contracts.Group, limit int) []*Instance {
 	return store.RowsOwned(t.InstanceTable, t.InstancesByContract, g.Keys(), 0, limit)

@@ -128,7 +128,8 @@ func (s *State) NoteLogin(o *fsmpb.Outcome, cmd *fsmpb.NoteLogin) {
 	next.LastLoginDayMs = s.Now.WallMs - s.Now.WallMs%base.DayMs // the start of the day
 	ruleAwaitsFirstLogin := i.DormantDays != 0 && !s.dormancyRuleApplies(i)
 	if ruleAwaitsFirstLogin {
-		// The instance makes accounts dormant after DormantDays, but only once it is known to report logins.
+		// The instance has a rule that makes accounts dormant after DormantDays without a login. That rule waits until
+		// the application is known to report logins, so it starts with this one.
 		i = store.Edit(i)
 		i.FirstLoginMs = next.LastLoginDayMs
 		s.SetInstanceAndDormancy(i)

@@ -45,7 +45,7 @@ type searchEntry struct {
 	// text is the area, e-mail address or external id, if the term has one.
 	text string
 	// order sorts the matches. For WaitingIn and QueuedIn it is the order in which the accounts were blocked, and for
-	// idleEntry it is the time since which they have been idle.
+	// byIdleTime it is the time since which they have been idle.
 	order      uint64
 	accountKey string
 }

@@ -12,9 +12,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// An account list that is too long for one command is staged: it is uploaded in parts, and an import or sync then
-// refers to it by name. Such a list is called a staging. An account is a
-// named user of an instance (an installation of an application), and a serial number identifies the instance.
+// An account is a named user of an instance, which is an installation of an application and has a serial number.
+//
+// A list of accounts that is too long for one command is staged: it is uploaded in parts, and an import or sync then
+// refers to it by name. This file stores and deletes such lists, which are called stagings in names.
 
 // Limits for account lists and staging.
 const (

@@ -9,7 +9,11 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// checkStagingLimits refuses a part that would exceed the staging limits, or the customer's quota of them (rule M6).
+// Long lists of accounts (named users) are uploaded in parts, and stay in the state until an import or sync uses them.
+// This file limits how much space these staged lists take. If the cluster hosts several customers, each also has a
+// quota, so that one customer can't take all the space.
+
+// checkStagingLimits refuses a part that would exceed the cluster's limits or the customer's quota (rule M6).
 func (s *State) checkStagingLimits(i *Instance, part *StagedPart) *fsmpb.Refusal {
 	totals, listExists := s.Stagings.Get(part.StagingKey())
 	accounts := totals.Accounts + len(part.Accounts)

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file gets and validates the list of accounts (named users) for an import or sync. A short list is inline in the
+// command. A long one was staged, which means uploaded in parts, and the command has only its name and checksum.
+
 // accountList returns the accounts of an import or sync. They are either inline in the command or staged.
 func (s *State) accountList(
 	serial uint64, inline []*fsmpb.ListedAccount, staged *fsmpb.StagedList,

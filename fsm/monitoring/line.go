@@ -9,14 +9,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// The status of a monitored license server, such as FlexNet, has one status line for each holder of seats. A job is
-// a program that checks out a seat from licet and then one from that server, so it has both a lease and a status
-// line. To count the job only once, this file matches the two. Seats that match no lease were checked out without
-// licet, and become external leases (rule O3).
+// The status of a monitored license server, such as FlexNet, has one status line for each holder of a feature (a
+// product). Each line has a key, by which licet recognises it the next time that it reads the status.
 //
-// An observation is one reading of the server's status. A line's key is a number by which the next observation
-// recognises the line. A feature is the server's word for a product. A job is "expired" if its lease in licet has run
-// out while the server still shows its seats.
+// A job is a program that checks out a seat from licet and then one from that server, so it has both a lease and a
+// status line. To count the job only once, this file matches the two. Seats that match no lease were checked out
+// without licet, and become external leases (rule O3).
 
 // statusLine is an observed status line, with the number of its seats that are not matched with a lease yet.
 type statusLine struct {
@@ -73,8 +71,12 @@ func (s *State) syncLeases(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb
 	return keys
 }
 
-// leasesByKind divides a pool's leases into licet's own, the external leases that expired jobs have left behind
-// with their handles (rule O4), and the other external leases. Each list has the oldest first.
+// leasesByKind divides a pool's leases into three lists, each with the oldest first:
+//
+//   - jobs has the leases that licet has granted.
+//   - expired has the jobs whose lease ran out while the server still showed their seats. Such a lease has become
+//     external, but has kept its handle, so that the job can take the seats back (rule O4).
+//   - external has the other external leases.
 func (s *State) leasesByKind(p *seats.Pool) (jobs, expired []*job, external []*seats.Lease) {
 	for _, l := range s.LeasesByAge(p) {
 		switch {

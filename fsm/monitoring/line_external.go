@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// The status of a monitored license server has a line for each holder of seats. Seats that match none of licet's own
+// leases were checked out directly from that server. This file mirrors them as external leases, one for each line.
+
 // externalHolder identifies an external lease. If any field changes, the lease ends and a new one begins.
 type externalHolder struct {
 	key, seats   uint64

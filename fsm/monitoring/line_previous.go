@@ -8,6 +8,10 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// A job is a program that has both a lease from licet and seats on a monitored license server, where it appears as
+// lines in the server's status. This file keeps a job matched with the same lines from one reading of the status (an
+// observation) to the next. A line is recognised by its key, a number that need not be unique.
+
 // classifyLines compares status lines with the sorted keys of the previous observation. It returns all lines, those
 // that were there before by their keys, and the new ones.
 func classifyLines(observed []*fsmpb.ObservedLine, previous []uint64) (
@@ -86,6 +90,7 @@ func (s *State) matchLeftoverLines(p *seats.Pool, jobs []*job, all []*statusLine
 		lastLease := s.LastObservation(p).GetLastLease()
 		jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *job) bool { return j.ID > lastLease })
 	}
+	// An external lease stands for a checkout that was made without licet, so its line belongs to no job.
 	wasExternal := map[uint64]bool{}
 	for _, l := range external {
 		wasExternal[l.StatusLines()[0].Key] = true // each of these leases has exactly one line

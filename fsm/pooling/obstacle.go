@@ -27,9 +27,12 @@ var causesByLikelihood = []string{
 	"fixed",    // the vendor has limited the pool deliberately (rule M5)
 }
 
-// ObstacleOf returns the most likely reason for a shortfall. Every pool that takes the product from one of the
-// contracts is a candidate. A pool is certain to be part of the problem if its contract has unusable seats even when
-// considered alone, or if the pool is too small for its contracts together. Such pools are preferred.
+// ObstacleOf returns the most likely reason for a shortfall, in which a customer has bought more of a product than
+// their pools can grant.
+//
+// Every pool that takes the product from one of the contracts is a candidate. ObstacleOf prefers the pools that are
+// certain to be part of the problem: those whose contract has a shortfall by itself, and those that are too small for
+// their contracts together.
 func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 	var candidates, certain []Obstacle
 	for _, key := range shortfall.Contracts {

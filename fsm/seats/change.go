@@ -7,9 +7,11 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// This file records seat changes in a command's outcome, and reads them back. A change says what happened to a lease or
-// ticket, and has its names: the pool, product, user, host and so on. To keep the audit entry small, the change for a
-// new lease or ticket is abbreviated. It has no names, because the outcome's result is that very lease or ticket.
+// This file records seat changes in a command's outcome, for the audit trail and for reports. A change says what
+// happened to a lease or a queued request (a ticket). Recording is off if s.Recorder.Outcome is nil.
+//
+// A change normally has the names of its pool, product, user and host. To save space, the change for a new lease or
+// ticket is abbreviated: it leaves them out, because the outcome's result has them too. SeatChanges fills them in.
 
 // Short names for the events of a seat change, and for their causes.
 const (
@@ -55,8 +57,8 @@ func (s *State) recordGrant(r *Request, l *Lease) {
 	}
 }
 
-// recordLease records what happens to a lease after its grant. taken is negative if seats are freed. It skips
-// standby leases, which don't count as usage.
+// recordLease records what happens to a lease after its grant. taken is the change in the seats in use, and is negative
+// if seats are freed. Leases that a node keeps on standby for a network partition are not usage, and are skipped.
 func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lease, taken int64) {
 	if s.Recorder.Outcome == nil || l.Standby() != nil {
 		return
@@ -117,7 +119,8 @@ func (s *State) recordTicketMove(ticket *Ticket) {
 	s.recordTicket(TicketMoved, NoCause, ticket, 0)
 }
 
-// recordConversion records that a project frees the token of one product and takes that of another.
+// recordConversion records that an open project changes its license (its token), for example from a product for one
+// user to a product for a team. One change frees the old token, and another takes the new one.
 func (s *State) recordConversion(r *Request, from *Holding) {
 	if s.Recorder.Outcome == nil {
 		return

@@ -6,6 +6,12 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// This file reads the seat changes in a command's outcome. A change says what happened to a lease or a queued request
+// (a ticket), and normally has the names of its pool, product, user and host.
+//
+// To save space, the change for a new lease or ticket is abbreviated. Its names must be taken from the outcome's
+// result, which is that same lease or ticket.
+
 // SeatChanges returns what one command, or one item of a bulk command, did to leases, offers and tickets,
 // in order. Revisions before rules.Revision4 recorded nothing of this. The changes must not be modified.
 func SeatChanges(o *fsmpb.Outcome) []*fsmpb.SeatChange {

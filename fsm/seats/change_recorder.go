@@ -4,6 +4,10 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// A command's outcome lists its seat changes, such as a lease that began or ended, and is stored in an audit entry.
+// This file collects the changes, and limits their size. The limit matters for commands such as Expire, with which the
+// leader ends many overdue leases at once.
+
 const (
 	// maxChangeBytes limits the size of the seat changes in one audit entry, so that it fits into a record of a
 	// snapshot. Further changes are only counted.

@@ -7,6 +7,10 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// Reports need to know what each checkout asked for. An audit entry has a command's body and its outcome, and the
+// request is normally in the body. If the body doesn't show it, for example because it is too long to keep, the request
+// is copied into the outcome's field Ask. This file writes that copy, and finds the request again.
+
 // AskOf returns the request for seats behind an audit entry, or nil if the entry doesn't have it. The entry is for a
 // checkout, the claim of an offer, or an item of a bulk command. body is nil if the entry didn't keep the command.
 //
@@ -49,8 +53,8 @@ func (s *State) recordLongRequest(ask *fsmpb.Checkout, granted bool) {
 	}
 }
 
-// recordCustomer adds the customer to the request that recordLongRequest has recorded, if any. It is for a request that
-// let licet choose among the pools in c and got none, so that no pool shows whose request it was.
+// recordCustomer adds the customer to the outcome's copy of a request, if there is one. Normally a request's pool shows
+// which customer it belongs to. But a request that let licet choose among the pools in c, and got none, has no pool.
 func (s *State) recordCustomer(o *fsmpb.Outcome, c *fsmpb.Choice) {
 	if o.Ask == nil || !s.Follows(rules.CustomersAreApart) {
 		return

@@ -9,11 +9,8 @@ import (
 )
 
 // A restore or a recovery takes the cluster back to an earlier state, which lacks the leases that were granted later.
-// These leases are called forgotten. Nobody has ended them, so their holders are told to check out again (rule K14).
-//
-// During a restore, the receiver s is the backup's state, and the parameter present is the state that it replaces.
-// An ending (a row of EndingTable) records why a lease has ended, for example because it was revoked. A borrow is a
-// lease for offline use, and a ticket is a queued request.
+// These leases are called forgotten, and Meta.LostLeases has the ranges of their ids. Nobody has ended them, so their
+// holders are told to check out again (rule K14).
 
 // maxForgottenRanges limits the ranges of forgotten lease ids that the state keeps. Each restore or recovery adds one.
 const maxForgottenRanges = 64

@@ -6,6 +6,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file updates the leases and queued requests (tickets) of a backup that is being restored. The receiver s is the
+// backup's state, and present is the state that it replaces.
+//
+// Leases that were granted after the backup are lost ("forgotten"), except for borrows, which are for offline use. An
+// ending is a record of why a lease has ended, for example because it was revoked.
+
 // CatchUpWith brings a backup of this same cluster up to date. It ends the leases and tickets that have ended since the
 // backup was taken, and adds the later borrows. Otherwise a restore would undo revocations, and programs that have
 // long since exited would occupy the seats of those that are running now.

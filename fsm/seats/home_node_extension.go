@@ -8,13 +8,15 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// During a network partition, a lease's home node (its anchor) answers renewals by itself, from its last copy of the
-// state (the view). Such an answer is an extension. Extensions stop when the pool's partition grace period (RideOut)
-// is over. The committed end of a lease is the end that the replicated log has recorded.
+// During a network partition, a lease's home node (Anchor in the stored records) answers renewals by itself, from its
+// last copy of the state (the view). Such an answer is an extension.
 //
-// The cluster can't see extensions, so it keeps the seat of an expired lease until the grace period is over or the home
-// node "confirms" the end. By confirming a time, the node promises that it no longer extends any lease whose committed
-// end is at or before that time. Confirming a log index promises the same for the leases that were withdrawn, for
+// For example, the replicated log says that a lease ends at 10:00 (its committed end), and the pool's partition grace
+// period (RideOut) is one hour. The isolated node may then extend the lease until 11:00. The other nodes can't see
+// extensions, so they keep the seat taken until 11:00 too.
+//
+// They free the seat earlier if the home node "confirms" 10:00, which is a promise to extend no lease with that
+// committed end or an earlier one. Confirming a log index promises the same for the leases that were ended early, for
 // example revoked, up to that index (rule S3).
 
 // maxExtensionSeconds is the maximum length in seconds of an extension that goes beyond the lease's committed end. It

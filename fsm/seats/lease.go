@@ -11,23 +11,19 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file grants, renews and ends leases. It uses these terms:
+// This file creates, renews and removes leases. lease_record.go defines the type.
 //
-//   - The lease clock is the wall clock without the periods in which the cluster had no leader.
-//   - A borrow is a lease for offline use. It has a fixed end, and is not renewed.
-//   - A holding has the seats that several leases share, such as the sessions of one person.
-//   - A lingering lease has been checked in, but keeps its seats for the pool's linger time.
-//   - A home node (Anchor) may extend a lease during a network partition, for the pool's grace period (RideOut).
-//   - A withdrawn lease has ended for its holder. Its seats stay taken until its home nodes or its job confirm the end.
-//   - A forgotten lease was lost when the cluster was restored or recovered.
-//   - A monitored pool mirrors another license server.
+// An ordinary lease expires unless it is renewed within its TTL. That time is measured on the lease clock
+// (Now.LeaseMs), which stands still while the cluster has no leader. A borrow is a lease for offline use. It has a
+// fixed end on the wall clock, and is not renewed.
 
 // addLease builds the lease for a request, stores it and records the grant.
 func (s *State) addLease(r *Request, held SeatCount) *Lease {
 	l := s.newLease(r, held)
 	switch monitored := r.pool.Monitoring != nil; {
 	case monitored && r.replacedLeases != nil:
-		// The new lease takes over the lines of the lease that it replaces.
+		// The pool mirrors another license server. The lines of that server's status that belonged to the replaced
+		// lease now belong to the new one.
 		l.SetStatusLines(r.replacedLeases[0].StatusLines())
 	case !monitored && r.contract.SharedResources != nil:
 		// The seats are shared resources, such as test rigs, so choose which ones the lease gets.
@@ -40,7 +36,7 @@ func (s *State) addLease(r *Request, held SeatCount) *Lease {
 
 // newLease builds the lease for a request without storing it.
 func (s *State) newLease(r *Request, held SeatCount) *Lease {
-	// A forgotten borrow that is counted again keeps its old id (rule K15).
+	// A borrow that was lost in a restore, and is now counted again, keeps its old id (rule K15).
 	if r.forgottenBorrowID == 0 {
 		s.Counters.LastLease++
 	}
@@ -75,6 +71,8 @@ func (s *State) newLease(r *Request, held SeatCount) *Lease {
 	}
 	l.EndsMs = s.Now.LeaseMs() + int64(l.TTL)*1000
 	if r.pool.RideOut != 0 {
+		// The pool has a partition grace period (RideOut). Record the lease's home node, which may extend the lease by
+		// itself during a network partition.
 		s.addHomeNode(r.pool, l)
 	}
 	return l
@@ -86,6 +84,7 @@ func (s *State) storeLease(p *Pool, l *Lease) {
 	s.LeaseTable.Set(&s.Checksum, l.ID, l)
 	s.indexLease(store.Add, l)
 	s.MarkPoolChanged(p)
+	// A lease that shares its seats with others has a count of 0, because those seats are counted separately.
 	if l.Held.Count > 0 {
 		s.changeUse(p, l.Product, l.useDelta())
 	}
@@ -108,7 +107,8 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	if refusal != nil {
 		return nil, refusal
 	}
-	// A renewal of a standby lease shows that a program is using it, even if its node hasn't reported that.
+	// A node keeps standby leases to grant them during a network partition. A renewal shows that a program has got this
+	// one, even if the node hasn't reported that yet.
 	l = s.beginUnreportedStandbyUse(p, l)
 	next := store.Edit(l)
 	next.TTL = ttl
@@ -126,7 +126,7 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	}
 	s.ReplaceLease(l, next)
 	if len(p.MoreContracts) > 0 {
-		next = s.moveOnRenewal(p, next)
+		next = s.moveOnRenewal(p, next) // changes the seats' contract, for example if it is about to end
 	}
 	status := &fsmpb.LeaseStatus{
 		Lease:     s.briefRenewalRecord(next),
@@ -146,6 +146,7 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 func (s *State) briefRenewalRecord(l *Lease) *fsmpb.LeaseRecord {
 	brief := &fsmpb.LeaseRecord{Id: l.ID, Ttl: l.TTL, Renewals: l.Renewals}
 	if l.Idleness().Warned {
+		// The pool is about to reclaim the idle seat, so tell the holder how much time is left.
 		brief.Warned = true
 		brief.Idle = l.session.seconds
 		brief.Ttl = s.secondsLeft(l)
@@ -173,29 +174,31 @@ func (s *State) ReplaceLease(old, next *Lease) {
 
 // RemoveLease deletes a lease, frees its seats and records the cause.
 func (s *State) RemoveLease(p *Pool, l *Lease, cause fsmpb.SeatCause) {
+	// If the lease shares seats from several contracts, those of an ended contract should be freed first.
 	s.preferFreeingEndedSeats(p, l)
 	s.LeaseTable.Delete(&s.Checksum, l.ID)
 	s.indexLease(store.Remove, l)
 	s.MarkPoolChanged(p)
-	inHolding := l.Held.Count == 0
-	if !inHolding {
+	sharesSeats := l.Held.Count == 0
+	if !sharesSeats {
 		s.changeUse(p, l.Product, l.useDelta().negative())
 	}
 	if l.Borrow && cause != CauseReplaced {
-		s.meterReturn(l)
+		s.meterReturn(l) // records an early return for the vendor's usage report
 	}
-	if inHolding {
+	if sharesSeats {
 		s.endSharingSession(p, l, cause)
 	} else {
 		s.recordLease(LeaseEnded, cause, l, l.Held.freedDelta().used)
 	}
 	if p.Monitoring != nil {
-		s.keepLinesAsExternal(p, l, cause)
+		s.keepLinesAsExternal(p, l, cause) // the program may still have its seats on the monitored server
 	}
-	s.recheckEndingPool(p)
+	s.recheckEndingPool(p) // this may have been the last lease of a pool that has ended
 }
 
-// EndLease is like RemoveLease, but before rules.QueuesAreServedLast it also offers the freed seats to the queue.
+// EndLease is like RemoveLease, but looks the pool up. Under rules older than rules.QueuesAreServedLast, it also offers
+// the freed seats to the queue. Newer rules do that at the end of the command.
 func (s *State) EndLease(l *Lease, cause fsmpb.SeatCause) {
 	p := s.PoolByID(l.PoolID)
 	s.RemoveLease(p, l, cause)
@@ -212,7 +215,8 @@ func (l *Lease) useDelta() useDelta {
 	return delta
 }
 
-// deadline returns the lease's key in LeaseDue. The lowest bit of TaggedID is 0 for a lease, and 1 for a ticket.
+// deadline returns the lease's key in LeaseDue, the index of what expires next. Queued requests are in the same index,
+// so the lowest bit of TaggedID is 0 for a lease, and 1 for a queued request.
 func (l *Lease) deadline() base.LeaseDeadline {
 	return base.LeaseDeadline{Ms: l.keptUntilMs(), TaggedID: l.ID << 1}
 }

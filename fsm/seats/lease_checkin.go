@@ -9,6 +9,14 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file ends a lease early: its holder checks it in, or an administrator revokes it. The seats are normally free at
+// once, with two exceptions:
+//
+//   - The lease lingers: the pool keeps the seats for the same user for a while.
+//   - The lease is withdrawn: it can't be renewed, but the program may not know that yet. The seats stay taken until
+//     the end is confirmed, by the program or by the nodes that could extend the lease during a network partition (its
+//     home nodes).
+
 // CheckIn releases a lease (rule K3). It also succeeds if the lease has already ended.
 func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 	l, refusal := s.leaseOfHolder(cmd.Lease, cmd.Holder)
@@ -42,6 +50,8 @@ func (s *State) releaseLease(l *Lease) {
 		s.reclaimIdle(l) // the holder was warned that the lease is idle, so idleness is recorded as the cause
 		return
 	}
+	// Project tokens, seats on standby for a network partition, and seats that other sessions still use never linger.
+	// Nor does a seat for which the queue has waited too long.
 	mayLinger := p.Linger != 0 && l.Project == "" && l.Standby() == nil && !s.sharesWithOthers(l)
 	if !mayLinger || s.lingerWouldStarve(p) {
 		s.EndLease(l, CauseReturned)
@@ -58,7 +68,8 @@ func (s *State) releaseLease(l *Lease) {
 	s.ReplaceLease(l, next)
 	s.MarkPoolChanged(p)
 	s.recordLease(LeaseLingers, CauseReturned, next, 0)
-	if inHolding := l.Held.Count == 0; inHolding {
+	if sharesSeats := l.Held.Count == 0; sharesSeats {
+		// A queued request may now be able to join the shared seat, so update the offers to join it (invitations).
 		const freedSeats = 0
 		s.markInvitationsOfLease(p, l, freedSeats)
 		s.WakePool(p)

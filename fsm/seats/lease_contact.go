@@ -4,6 +4,9 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// This file tracks when the cluster last heard from the holder of a lease. A lingering lease is one that has been
+// checked in, but keeps its seats for the pool's linger time.
+
 // setLastHeard notes that a lease's holder has just renewed it or checked it in.
 func (s *State) setLastHeard(l *Lease) {
 	if s.Follows(rules.LeasesKeepTheirOrigin) {
@@ -22,7 +25,7 @@ func (t *Tables) lastHeardMs(l *Lease) int64 {
 	if l.Lingering {
 		seconds = t.PoolByID(l.PoolID).Linger
 	}
-	endsWallMs := l.EndsMs + t.Now.PauseMs
+	endsWallMs := l.EndsMs + t.Now.PauseMs // a lease's clock leaves out the time without a leader
 	heardMs := endsWallMs - int64(seconds)*1000
 	return min(max(heardMs, l.SinceMs), t.Now.WallMs)
 }

@@ -5,6 +5,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file defines a lease, and converts it to and from its stored record. Some of the record's fields have older
+// names, such as Anchorage for HomeNodes.
+
 // Lease holds the seats of a successful checkout (rules K2 to K6). It is immutable.
 type Lease struct {
 	// ID also serves as a fencing token: a later lease always has a higher ID (rule K6).
@@ -12,16 +15,18 @@ type Lease struct {
 	Pool, Product, User string
 	PoolID              uint64
 	Client, Project     string
-	// Held is the lease's seats. It is empty if the lease shares its seats with others, because a Holding
-	// then has them.
+	// Held is the lease's seats. It is empty if several leases share the seats, such as the sessions of one person. A
+	// separate record, the Holding, then counts them.
 	Held SeatCount
 	// HandleHash is the hash of the secret handle with which the lease is renewed and checked in.
 	HandleHash [HandleHashSize]byte
 	SinceMs    int64
-	// EndsMs is on the lease clock, or on the wall clock for a borrow.
+	// EndsMs is on the lease clock, which stands still while the cluster has no leader. For a borrow, it is on the wall
+	// clock.
 	EndsMs int64
 	// TTL is the lease time in seconds, or 0 for a borrow. It is next to the flags to keep a Lease at 256 bytes.
-	TTL               uint32
+	TTL uint32
+	// A borrow is a lease for offline use. A lingering lease has been checked in, but keeps its seats for a while.
 	Borrow, Lingering bool
 	Renewals          uint64
 	// HeardMs is the wall time of the last renewal, or of the check-in if the lease lingers. It is 0
@@ -31,7 +36,8 @@ type Lease struct {
 	Details *LeaseDetails
 	// session is nil unless the lease shares a person's or machine's seat, or is idle.
 	session *session
-	// HomeNodes is nil unless the lease has home nodes (rule S1) or was withdrawn. It is immutable.
+	// HomeNodes lists the nodes that may extend the lease during a network partition (rule S1). It also records an
+	// early end that still awaits confirmation. It is nil if there is neither, and is immutable.
 	HomeNodes *fsmpb.Anchorage
 	// apiToken is the id of the API token that took the lease, or 0 if that token has no limits.
 	apiToken uint64
@@ -55,7 +61,8 @@ type LeaseDetails struct {
 	releasedMs  int64
 	needsProof  bool
 	trustedKeys []string
-	// These are for leases of a monitored pool (rules O2, O3). external means that licet didn't grant it.
+	// These are for a pool that monitors another license server (rules O2, O3). external means that licet didn't grant
+	// the lease, and statusLines says where that server's status shows its seats.
 	external    bool
 	statusLines []*fsmpb.LineSeats
 	// fingerprint identifies the machine that asked for a borrow. A locked borrow works only there (rule K12).

@@ -11,11 +11,10 @@ import (
 )
 
 // A pool's definition says how many seats it should have, but its contracts may supply fewer. This file computes how
-// many the pool really has, and what a change of a contract or a pool would take away.
+// many the pool really has.
 //
-// Seats are charged to a line of a contract. Normally that is the product's own line. But a product can be priced in
-// units of another line: with a line of 30 "credits", a seat of "solver" may cost 3 and a seat of "mesher" 1. The
-// contract may also give "solver" a quantity of its own, such as 4 seats, which limits it to 12 of the credits.
+// Each product takes its seats from a line of a contract. Normally that is the product's own line, but several products
+// can share a line of units: with 30 "credits", a seat of "solver" may cost 3 and a seat of "mesher" 1.
 
 // Capacity is how much can be in use in a pool at once, while other pools keep what they have (rule
 // P9). It counts units if the pool does. An inactive pool has what it would have if it were active.
@@ -72,7 +71,7 @@ type capacityByLine struct {
 // add counts one product.
 func (c *capacityByLine) add(capacity Capacity, supply lineSupply) {
 	c.wanted = c.wanted.Plus(base.Quantities{{Name: supply.line, N: capacity.N}})
-	// An earlier product may have counted the same line, so add only the part that is missing.
+	// Raise the line's supply to currentLineCapacity. An earlier product may have counted some or all of it.
 	uncounted := contracts.Excess(supply.currentLineCapacity, c.supplied.Get(supply.line))
 	c.supplied = c.supplied.Plus(base.Quantities{{Name: supply.line, N: uncounted}})
 }

@@ -9,6 +9,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file works out what a change of a contract or a pool would take away, so that the administrator can be warned.
+// It compares capacities, which say how many seats can be in use at once. The constants refusals.None... are the
+// reasons why no seat is free.
+
 // Loss says that a change leaves a pool with less of a product, or with none to give.
 type Loss struct {
 	Pool, Product string

@@ -8,6 +8,13 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
+// This file computes how much of a product a pool's contracts can supply, given what their other pools use or have been
+// promised. contracts.Excess(a, b) is a - b, or 0 if b is larger.
+//
+// Seats are charged to a line of a contract. Normally that is the product's own line. But a product can be priced in
+// units of another line: with a line of 30 "credits", a seat of "solver" may cost 3 and a seat of "mesher" 1. The
+// contract may also give "solver" a quantity of its own, such as 4 seats, which limits it to 12 of the credits.
+
 // lineSupply says how much of one product a pool's contracts supply, in seats or in units.
 type lineSupply struct {
 	// line is the line to which the product is charged.

@@ -28,6 +28,7 @@ func (s *State) checkAndCompletePool(cmd *fsmpb.PutPool, old, next *Pool) *fsmpb
 	case old != nil && cmd.Expected != 0 && cmd.Expected != old.Revision:
 		return refusals.New(refusals.PoolChanged, "pool", spec.Name, "revision", old.Revision, "expected", cmd.Expected)
 	}
+	// Decide whether the pool's size follows its contracts automatically, and check which customer owns the pool.
 	if refusal := cmp.Or(s.resolveFollow(cmd.Pool, old, next), s.checkAndResolveOwnership(old, next)); refusal != nil {
 		return refusal
 	}
@@ -54,7 +55,8 @@ func (s *State) checkAndAssignSupply(c *contracts.Contract, old, next *Pool) *fs
 		// Another vendor's products are different ones, even if their names are the same (rule V2).
 		return refusals.New(refusals.VendorDiffers, "pool", old.Name, "contract", c.Key())
 	case old != nil && (old.Stock != nil || s.moveChangesCustomValues(old, c)):
-		// Seats in use may have to move one by one, for example to get the new contract's custom values.
+		// The pool already has a stock, or its new contract has other settings (custom values) for the programs. Its
+		// seats in use may then have to change contracts one by one, which takes a stock.
 		return s.checkAndAssignStock(old, next)
 	case s.NeedsStock(old, next):
 		return s.checkAndAssignStock(old, next)

@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// This file checks whether a pool can switch from one contract to another while its seats are in use. old is the stored
+// pool, and next is its new definition. A line is the part of a contract that grants one product. Each function returns
+// nil if it has no objection.
+
 // contractSwitchRefusal checks that another contract can take over a pool with all its seats in use, so that
 // nobody loses a seat (rule P1).
 func (s *State) contractSwitchRefusal(to *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
@@ -22,8 +26,7 @@ func (s *State) contractSwitchRefusal(to *contracts.Contract, old, next *Pool) *
 		return refusal
 	}
 	from, _ := s.ContractTable.Get(old.Contract)
-	// Sort by name. The list is in order of first use, and that order differs after loading a
-	// snapshot.
+	// All nodes must refuse the same product, so sort by name. The list's own order differs after loading a snapshot.
 	byName := func(a, b *productUse) int { return strings.Compare(a.Product, b.Product) }
 	for _, counts := range slices.SortedFunc(slices.Values(s.UseOf(old).Products), byName) {
 		if counts.Used == 0 {
@@ -33,7 +36,7 @@ func (s *State) contractSwitchRefusal(to *contracts.Contract, old, next *Pool) *
 			return refusal
 		}
 	}
-	// The pool has promised nothing of the new contract yet, so it is checked like a new pool.
+	// None of the new contract's seats are set aside for the pool yet, so promiseRefusal checks it like a new pool.
 	return cmp.Or(s.promiseRefusal(to, nil, next), s.takeoverRefusal(to, from, old))
 }
 
@@ -67,10 +70,10 @@ func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.R
 			"used", used)
 	}
 	anyContract := func(*contracts.Contract) bool { return true }
-	lead := to         // the contract that will define what counts as one seat
-	const noUnits = "" // a pool without a stock has no products that cost units
+	definingContract := to // the contract that will define what counts as one seat
+	const noUnits = ""     // a pool without a stock has no products that cost units
 	for _, holder := range t.occupants(p, anyContract) {
-		granted := t.wouldGrant(to, lead, t.requestOf(holder))
+		granted := t.wouldGrant(to, definingContract, t.requestOf(holder))
 		if !granted || !holder.endsBy(to.EndsMs()) || !canTakeOver(to, from, holder.product, noUnits) {
 			return inUse(holder.product)
 		}

@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/client"
 )
 
+// An activated application runs on a borrow, which is a seat that works offline for a limited time. This file extends
+// the borrow in the background while the application runs, by borrowing the seat again.
+
 const (
 	// extendInterval is how often a running program extends its borrow. A trial is extended more often, so that the
 	// program soon notices a purchase.
@@ -46,9 +49,9 @@ type extender struct {
 	request Request
 	seat    *Seat
 	connect Connect
-	// activationDecided is true once the cluster has granted or denied a borrow to this run of the program. Starting
-	// the program counts as the user's wish to activate this machine, even if its borrow was revoked or moved. The
-	// attempts after that decision are automatic, and must not bring such a borrow back.
+	// activationDecided is true once the cluster has granted or denied a borrow since the program started. Until then,
+	// an attempt may bring back a borrow that was revoked or moved away, because starting the program shows that the
+	// user wants the seat here. Later attempts are automatic, and must not do that.
 	activationDecided bool
 	// clusterResponded is true while an attempt is under way to which the cluster has responded.
 	clusterResponded atomic.Bool

@@ -13,6 +13,9 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
+// This file makes the reports that are based on a pool's demand: its individual requests, which are stored by day. Each
+// method fills in the Answer that the reportRun embeds.
+
 // answerDenials makes the report "denials".
 func (r *reportRun) answerDenials() error {
 	groupings := map[string]func(*events.Event) string{
@@ -37,10 +40,10 @@ func (r *reportRun) answerDenials() error {
 
 // answerWhatIf makes the report "what-if", which replays one pool's requests with other numbers of seats.
 func (r *reportRun) answerWhatIf() error {
-	const allRequests = false // and not only the denied ones
+	const onlyDenied = false
 	var demand *replay.Demand
 	if err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) (err error) {
-		demand, err = reader.readDemand(r.question.Pool, r.question.Product, allRequests)
+		demand, err = reader.readDemand(r.question.Pool, r.question.Product, onlyDenied)
 		return err
 	}); err != nil {
 		return err

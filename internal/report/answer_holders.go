@@ -22,6 +22,7 @@ func (r *reportRun) answerHolders() error {
 	if err := read(r.onlyVisible(holders.Add)); err != nil {
 		return err
 	}
+	// r.ledger now has the leases at the end of the period. Add their last renewals, and which of them are idle.
 	r.updateRenewals()
 	r.markIdleLeases()
 	isHidden := func(h Holder) bool { return !r.isVisible(h.Pool, h.Since) }

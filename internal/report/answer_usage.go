@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file makes the reports that are based on the hourly statistics. Each answer method fills in the Answer that the
+// reportRun embeds. A point is one line of a report, such as a pool's usage on one day.
+
 // answerUsage makes the report "usage".
 func (r *reportRun) answerUsage() error {
 	from := r.question.From
@@ -92,7 +95,7 @@ func (r *reportRun) sumHours() ([]*stats.Hour, error) {
 		start := hour.From.Truncate(time.Hour).Unix()
 		sum := sums[start]
 		if sum == nil {
-			// applyFilters moves the name to unitsProduct if the product is a stock of units that others consume.
+			// If the user asked about units, such as "credits", their name is in r.unitsProduct instead.
 			product := cmp.Or(r.question.Product, r.unitsProduct)
 			sum = &stats.Hour{
 				Label:   stats.Label{Level: stats.PerProduct, Product: product},

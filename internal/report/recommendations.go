@@ -12,10 +12,8 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This file gathers the data for recommendations. Most pools count seats. Others count units: their contract grants the
-// units as a product of its own, and each seat of the pool's products costs some of them.
-//
-// A replay simulates a pool's recorded requests with other numbers of seats.
+// This file gathers the data for recommendations. One of its steps is a replay, which simulates a pool's recorded
+// requests with other numbers of seats.
 
 // answerRecommendations makes the report "verdict", which says how many seats of each product to buy, move or drop.
 // It reads the hourly statistics, replays each pool's requests, and leaves the decision to package recommend.
@@ -49,8 +47,8 @@ func (r *reportRun) answerRecommendations() error {
 	return nil
 }
 
-// countDaysFilledTogether adds to the full days of pools with several products. Such a pool can be full although no
-// single product fills it, which only the statistics of the whole pool show.
+// countDaysFilledTogether counts the days on which several products together filled a pool. The statistics of a single
+// product don't show those days, so it reads the statistics of the whole pools.
 func (r *reportRun) countDaysFilledTogether(products []*recommend.ProductUsage) error {
 	usagesByPool := map[string][]*recommend.PoolUsage{}
 	for _, product := range products {
@@ -108,7 +106,7 @@ func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
 	}
 	product.UnallocatedByContract = map[string]uint64{}
 	for _, pool := range product.PoolUsages {
-		// Shared resources, such as test rigs, have no vendor's contract (IsOwn), and so no unallocated seats.
+		// Shared resources, such as test rigs, have no vendor's contract, and so no unallocated seats.
 		for _, contract := range slices.DeleteFunc(pool.ContractIDs(), contracts.IsResourceContract) {
 			product.UnallocatedByContract[contract] = r.source.UnallocatedSeats(contract, product.Name)
 		}

@@ -15,6 +15,9 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file runs the replays on which recommendations are based. A replay simulates a pool's recorded requests (its
+// demand) with other numbers of seats. The target says how many requests may go unserved, and how long jobs may wait.
+
 // simulateDemand replays the demand of each pool, and finds the seats that meet the target.
 func (r *reportRun) simulateDemand(products []*recommend.ProductUsage) error {
 	span := core.Span{Product: r.question.Product, From: r.From, To: r.question.To}

@@ -13,6 +13,11 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file reads the hourly statistics on which recommendations are based, and groups them by product and pool.
+//
+// Most pools count seats, but some count units. For example, a contract grants 30 "credits", and a seat of "solver"
+// costs 3 of them. The customer buys credits, so such a pool's whole usage counts for the product "credits".
+
 // statisticsPercent is the progress of a recommendation once it has read the statistics. The replays take the rest.
 const statisticsPercent = 20
 

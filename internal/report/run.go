@@ -17,7 +17,8 @@ type reportRun struct {
 	Answer
 	source   Source
 	question Question
-	ledger   *events.Ledger
+	// ledger tracks the pools, leases and queued requests while the audit entries are read.
+	ledger *events.Ledger
 	// snapshots lists the seat snapshots beside the audit trail. A snapshot has all pools, leases and tickets as of
 	// one audit entry, so that reading can start there.
 	snapshots []audit.SeatSnapshot

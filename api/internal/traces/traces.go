@@ -43,7 +43,8 @@ type Search struct {
 	hostBalances map[string]int
 	// actors are the identities, such as sign-ins and certificates, under which the person has sent requests.
 	actors []string
-	// Belongings limits the search to the data of one customer, in a cluster that hosts several. Nil means no limit.
+	// Belongings identifies the data of one customer, in a cluster that hosts several. If it is set, the search ignores
+	// all other data.
 	Belongings *fsmpb.Belongings
 	// revokedLeases were revoked with a reason, which is free text and may name the person.
 	revokedLeases []uint64

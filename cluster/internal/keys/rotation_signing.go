@@ -21,6 +21,9 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
+// This file replaces (rotates) the key with which the cluster signs documents, such as license keys. The replicated
+// state has only public keys. The members send each other the private keys directly, and keep them on disk.
+
 // SigningKeyRotation is the result of rotating the cluster's signing key.
 type SigningKeyRotation struct {
 	// ID is the id of the new key.
@@ -35,7 +38,7 @@ type SigningKeyRotation struct {
 // stay valid. The leader checks the principal's rights. If a rotation is interrupted, simply start
 // another.
 //
-// Errors are *Error. RotationIncomplete means that a reachable member couldn't store the key, and
+// Errors are *failure.Error. RotationIncomplete means that a reachable member couldn't store the key, and
 // SigningKeyLimitReached that there are too many keys. In both cases the old key stays current, and
 // a retry is safe. RotateSigningKey is safe for concurrent use.
 func (ks *Keys) RotateSigningKey(ctx context.Context, p roles.Principal, requestID string) (SigningKeyRotation, error) {
@@ -71,7 +74,7 @@ type SigningKeyHolder struct {
 }
 
 // SigningKeyHolders asks all members which private signing keys they have, and sorts them by member
-// id. Errors are *Error. It is safe for concurrent use.
+// id. Errors are *failure.Error. It is safe for concurrent use.
 func (ks *Keys) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error) {
 	if !ks.core.HasClusterData() {
 		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", ks.core.Options.ID)
@@ -192,7 +195,7 @@ func (ks *Keys) signingKeyCommand(
 	return command, nil
 }
 
-// rejectedKeyError converts the state machine's refusal of a new signing key to an *Error.
+// rejectedKeyError converts the state machine's refusal of a new signing key to an *failure.Error.
 func rejectedKeyError(r *fsmpb.Refusal) *failure.Error {
 	if refusals.Code(r.Code) == refusals.SigningKeyLimitReached {
 		return failure.Errorf(failure.SigningKeyLimitReached, "%s", refusals.Detail(r))

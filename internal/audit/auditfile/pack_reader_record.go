@@ -8,11 +8,16 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
+// This file decodes the records in one block of a packed (compacted and compressed) audit file. A record is an audit
+// entry, or a gap where entries are missing. Compaction drops routine entries, such as renewals, and counts them in the
+// next entry that it keeps.
+
 // packedRecord is an entry or gap that is not decoded yet.
 type packedRecord struct {
 	tag uint64 // tagEntry or tagGap
-	// fold describes what compaction has dropped. Rows counts the dropped entries directly before this one, and Before
-	// is the value of the hash chain after them. Repeats counts the dropped copies of this entry, if it is a denial.
+	// fold describes what compaction has dropped. OmittedRows counts the dropped entries directly before this one, and
+	// PreviousChain is the value of the hash chain after them. Repeats counts the dropped copies of this entry, if it
+	// is a denial.
 	fold trail.Fold
 	data []byte
 }
@@ -29,7 +34,7 @@ func (e packedRecord) decode() (record Record, err error) {
 		if e.fold.OmittedRows > 0 || e.fold.Repeats > 0 {
 			record.Entry.Fold = new(e.fold)
 		}
-		// fold.Rows counts the entries that were dropped before this one, so it must be below the entry's number.
+		// Entries are numbered from 1, so fewer than Seq entries can have been dropped before this one.
 		if e.fold.OmittedRows >= record.Entry.Seq {
 			return record, ErrDamaged
 		}

@@ -94,7 +94,7 @@ func (r *recentRequesters) ownerOf(pool string) string {
 	return r.lookUpOwner(pool)
 }
 
-// packAndListExcess drops the older half of the requesters of the customer who has the most.
+// evictFromLargestCustomer drops the older half of the requesters of the customer who has the most.
 func (r *recentRequesters) evictFromLargestCustomer() {
 	customer, pools := r.largestCustomer()
 	var times []int64

@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
+// A requester is a user on a host who has asked a pool for seats. This file stores the numbers (Seq) of the latest
+// audit entries in which each requester appears.
+
 // poolRequesters holds the requesters of one pool. The map has only indexes, so that it stays in the processor's cache.
 type poolRequesters struct {
 	records    []requesterRecord
@@ -24,7 +27,7 @@ func (p *poolRequesters) add(record requesterRecord) (index int32) {
 type requesterRecord struct {
 	key        uint64
 	user, host string
-	// blockLastSeq and lastMs are the number and the time of the newest entry.
+	// lastSeq and lastMs are the number and the time of the newest entry.
 	lastSeq uint64
 	lastMs  int64
 	// earlierSeqs has the numbers of older entries, in ascending order.
@@ -50,7 +53,7 @@ func (r *requesterRecord) addEntry(entry *trail.Write) {
 
 // insertEarlier inserts an entry number into r.earlierSeqs. If the list is full, the oldest number is dropped.
 func (r *requesterRecord) insertEarlier(position int, seq uint64) {
-	const maxEarlier = maxEntriesPerRequester - 1 // r.blockLastSeq counts too
+	const maxEarlier = maxEntriesPerRequester - 1 // r.lastSeq counts too
 	if len(r.earlierSeqs) < maxEarlier {
 		r.earlierSeqs = slices.Insert(r.earlierSeqs, position, seq)
 		return

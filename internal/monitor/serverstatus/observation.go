@@ -54,6 +54,7 @@ type Options struct {
 // is at least one request. The request for an empty status makes the server's pools stale.
 func (s Status) ObservationParts(o Options) (parts []apiv1.Observation, skipped []Skipped) {
 	features, skipped := s.nameFeatures(o)
+	// If one of several license servers is down, the status may lack features that still exist.
 	partial := s.SomeServerDown && len(features) > 0
 	template := apiv1.Observation{Server: o.Server, ValidFor: o.ValidFor, Partial: partial}
 	part := template

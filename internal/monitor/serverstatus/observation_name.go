@@ -13,6 +13,9 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// Each feature of a monitored license server becomes a product in licet, with a pool of its own. This file chooses the
+// products' names, and skips the features that can't have a pool.
+
 // namedFeature is a feature with the name that it has in licet.
 type namedFeature struct {
 	Feature

@@ -73,7 +73,7 @@ const (
 	ServerDequeued
 )
 
-// CodeMoved is the code of a Dequeued event whose ticket moves to another pool's queue.
+// CodeMoved is the Reason of a Dequeued event whose ticket moves to another pool's queue.
 const CodeMoved refusals.Code = "moved"
 
 // AsQueued converts a TicketMoved event to a Queued event at the time queuedAt. It returns other events unchanged.

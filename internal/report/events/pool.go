@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// A Ledger reads the audit trail, tracks the seats in use, and emits events for reports. This file tracks its pools. A
+// ticket is a queued request, and a holding counts the seats that one lease, offer or project occupies.
+
 // poolState is a pool's latest definition, with its seats in use and its queue.
 type poolState struct {
 	*fsmpb.PoolRecord
@@ -22,12 +25,12 @@ type poolState struct {
 	totalsByProduct map[string]*holding
 }
 
-// definePool applies a pool's new definition. If its site changes, or a monitored pool becomes stale or fresh, the
-// seats in use are freed under the old definition and taken again under the new one.
+// definePool applies a pool's new definition, and emits a PoolDefined event.
 func (l *Ledger) definePool(record *fsmpb.PoolRecord, deleted bool) {
 	l.FlushPendingChange()
 	pool := l.findOrAddPool(record.Pool.Name)
-	// A holding counts the seats that one lease, offer or project occupies.
+	// Usage is counted differently if the pool's site changes, or if the data from its monitored server (Watch) becomes
+	// stale or fresh. So free the seats in use under the old definition, and take them again under the new one.
 	moved := map[*holding]int64{}
 	if pool.Pool.Site != record.Pool.Site || pool.Watch.GetStale() != record.Watch.GetStale() {
 		for held := range l.holdings(record.Pool.Name) {
@@ -39,7 +42,7 @@ func (l *Ledger) definePool(record *fsmpb.PoolRecord, deleted bool) {
 	}
 	pool.PoolRecord = record
 	pool.Deleted = deleted || record.Deleting || record.Watch.GetIgnored()
-	l.markOfferDue(pool)
+	l.markOfferDue(pool) // the new definition may free seats for the queue
 	l.emit(&Event{
 		Kind:        PoolDefined,
 		At:          l.Now,
@@ -79,8 +82,8 @@ func (l *Ledger) findOrAddPool(name string) *poolState {
 func (l *Ledger) applyContractDrivenPools(outcome *fsmpb.Outcome) {
 	for _, record := range outcome.Followed {
 		switch {
-		case record.Pool == nil:
-		case record.Id != 0:
+		case record.Pool == nil: // there is no definition to apply
+		case record.Id != 0: // the record is complete
 			l.definePool(record, false)
 		default:
 			// A record without an ID has only the fields that follow the contracts.
@@ -90,6 +93,7 @@ func (l *Ledger) applyContractDrivenPools(outcome *fsmpb.Outcome) {
 			next.Pool.ValidUntilMs = record.Pool.ValidUntilMs
 			next.Pool.Contract = record.Pool.Contract
 			next.Pool.MoreContracts = record.Pool.MoreContracts
+			// Add the products that the pool lacks so far.
 			for _, product := range record.Pool.Products {
 				if (&seats.Pool{Pool: next.Pool}).Product(product.Name) == nil {
 					next.Pool.Products = append(next.Pool.Products, product)

@@ -9,6 +9,10 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
+// A recommended number of seats rests on assumptions, such as that a user's repeated denials were retries of one job.
+// This file collects the numbers that other assumptions would give, and turns them into a range and a level of
+// certainty. The levels are HighCertainty, MediumCertainty and LowCertainty, and a greater value means more doubt.
+
 // Range is how many seats may be needed, if the data can be read in several ways.
 type Range struct {
 	Lowest  uint64 `json:"lowest"`
@@ -68,7 +72,7 @@ func (p *PoolUsage) addRetryAlternatives(demand *replay.Demand, seatsFor func(*r
 	}
 	// For denials on different hosts, try the opposite of what the recommendation assumed.
 	if demand.RetriesAcrossHosts {
-		demand.LinkRetries()
+		demand.LinkRetries() // links only the denials on the same host
 		demand.FillInAssumptions()
 		try(demand, "Denials of one user on several hosts count as retries. If they were separate jobs")
 		return
@@ -107,7 +111,7 @@ func (b *builder) addCaveats() {
 	}
 	if bounds.Lowest < bounds.Highest {
 		b.Range = &bounds
-		// A greater level means more doubt, so a recommendation with a range has medium certainty at best.
+		// A recommendation with a range has medium certainty at best.
 		level := max(MediumCertainty, CertaintyBetween(bounds.Lowest, bounds.Highest))
 		b.addReasonf(level, "%s", bounds.Why)
 		b.Sentence += fmt.Sprintf(" This is uncertain: you may need from %s %ss in all.", b.Range, b.SeatOrUnit)

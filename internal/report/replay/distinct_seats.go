@@ -10,9 +10,12 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// distinctSeats handles a pool of shared resources, such as test rigs, whose seats are not interchangeable: some are
-// requested by name, or are out of service (rules V6, V7). A replay refers to them by number, because a seat can't be
-// renamed while it is in use, and in a replay it is in use at other times.
+// distinctSeats adapts a pool of shared resources, such as test rigs, for a replay, which simulates the pool's recorded
+// requests with another number of seats. Such seats are not interchangeable: some are requested by name, or are out of
+// service (rules V6, V7).
+//
+// The replay uses the seats' numbers instead of their names. Otherwise repeating a recorded rename could fail, because
+// a seat can't be renamed while it is in use, and the replay uses the seats at other times than the real pool did.
 type distinctSeats struct {
 	// requested holds the names and numbers that requests have named.
 	requested    map[string]bool
@@ -45,7 +48,7 @@ func (s *distinctSeats) rewriteSeatList(pool *fsmpb.Pool, realSize uint64) {
 	if s == nil {
 		return
 	}
-	pool.Contract = contracts.ResourceContractKey(pool.Name)
+	pool.Contract = contracts.ResourceContractKey(pool.Name) // makes it a pool of shared resources
 	if len(realSeats) == 0 {
 		// The real pool has no list, so its seats are simply numbered from 1.
 		if pool.Size > seats.MaxListedSeats {

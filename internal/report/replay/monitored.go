@@ -10,8 +10,12 @@ import (
 	"github.com/licet/licet/internal/report/events"
 )
 
-// This file handles the requests in the log of a monitored server, such as FlexNet. They differ from licet's own:
-// queued requests have no ticket numbers, and a denial may not say how many seats it was for (rule O8).
+// This file adds the denials and queued requests in the log of a monitored server, such as FlexNet, to a pool's Demand,
+// which lists its requests for reports and simulations (rule O8). A request consists of a user's first attempt and
+// their retries.
+//
+// The log gives queued requests no ids, so each user's requests are assumed to leave the queue in order. Nor does it
+// say why one has left: the request was served if a checkout follows at once, and otherwise the user gave up.
 
 // grantedWithinMs is how soon a checkout follows if a request left the server's queue because it was served.
 const grantedWithinMs = 2000

@@ -8,6 +8,10 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// The log of a monitored server, such as FlexNet, may not say how many seats a denied checkout asked for (its size). A
+// simulation needs that number, so this file guesses it (rule O8). A request consists of a user's first attempt to get
+// seats and their retries.
+
 // assumeDeniedSizes guesses how many seats a denied request asked for, if the log doesn't say. It goes through the
 // requests in order, and keeps track of the free seats and of the sizes of recent checkouts.
 func (d *Demand) assumeDeniedSizes() {

@@ -66,8 +66,8 @@ func (t Trend) IsSignificant() bool { return math.Abs(t.GrowthPerWeek) > signifi
 // GrowthPercent is the change from the first weeks to the last. Less than one seat counts as one.
 func (t Trend) GrowthPercent() float64 { return 100 * (t.EndPeak - t.StartPeak) / max(t.StartPeak, 1) }
 
-// weeklyPeaks returns the peak of each whole week, the latest first. Each day is first projected to today with a
-// weekly growth.
+// weeklyPeaks returns the peak of each whole week, the latest first. It adds the growth since each day, at perWeek
+// seats a week. For example, if perWeek is 2, a peak of 10 three weeks ago counts as 16.
 func weeklyPeaks(days []Point, perWeek float64) []float64 {
 	peaks := make([]float64, len(days)/calc.DaysPerWeek)
 	for age := range calc.DaysPerWeek * len(peaks) {

@@ -54,6 +54,7 @@ func (w World) Pool(name string, settings []Setting) *fsmpb.Pool {
 // Products draws the products of a pool.
 func (w World) Products(p *fsmpb.Pool) {
 	p.Products = nil
+	// The products "m" and "t" are licensed by project, with mono and team tokens.
 	lists := [][]string{{"cad"}, {"modeller", "solver"}, {"solver"}, {"cad", "m", "t"}}
 	for _, name := range Pick(w.Dice, "products", lists...) {
 		p.Products = append(p.Products, &fsmpb.PoolProduct{Name: name, MaxCheckoutDays: 3})

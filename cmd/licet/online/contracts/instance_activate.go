@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file has `licet instance activate`. An instance is one installation of an application, and an area is a category
+// of its named users.
+
 func activateVerb() command.Verb {
 	return command.Verb{
 		Name: "activate", Usage: "activate an instance with its license key, and report its active users",

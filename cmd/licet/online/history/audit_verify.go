@@ -57,9 +57,7 @@ func auditVerifyVerb() command.Verb {
 	}
 }
 
-// verification is the result of `licet audit verify`, and also its JSON output. Each audit entry (a row in the API)
-// has a chain hash that covers all entries up to it. Two copies of the trail therefore agree up to an entry if they
-// have the same hash there.
+// verification is the result of `licet audit verify`, and also its JSON output.
 type verification struct {
 	State string `json:"state"`
 	// Summary has the result for the files, with one report for each --dir or --file.

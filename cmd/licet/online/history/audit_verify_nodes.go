@@ -11,6 +11,12 @@ import (
 	"github.com/licet/licet/internal/audit/verify"
 )
 
+// This file has the part of `licet audit verify --server` that compares running nodes with each other and with files.
+// Each audit entry (a row in the API) has a number, seq, and a chain hash that covers all entries up to it. Two copies
+// of the trail therefore agree up to an entry if they have the same hash there.
+//
+// A node has its recent entries in its replicated state, and the older ones only in its files.
+
 // nodeChain describes the end of the audit trail on one node: the newest entry's number and chain hash.
 type nodeChain struct {
 	Endpoint string `json:"endpoint"`

@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file prints the result of `licet audit verify`. A checkpoint is a node's signature of the audit trail up to an
+// entry.
+
 // reportVerification prints the result. Unless the audit trail is intact, it returns an error with the exit
 // status.
 func reportVerification(s *command.Session, v *verification) error {
@@ -105,7 +108,7 @@ func showVerificationFindings(p *command.Page, v *verification) {
 	}
 }
 
-// showCompacted notes how many entries compaction has removed, which the report counts as Folded.
+// showCompacted notes how many entries compaction has removed (FoldedEntries).
 func showCompacted(p *command.Page, report *verify.Report, checkpointsChecked bool) {
 	if report.FoldedEntries == 0 {
 		return

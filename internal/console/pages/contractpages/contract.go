@@ -185,8 +185,8 @@ func noteWaitingUsers(req *web.Request, page *ui.Page, contract *apiv1.Contract)
 	for _, instance := range resp.Value.Instances {
 		instancepages.NoteShortages(req, &notes, instance, map[string]*apiv1.Contract{contract.ID: contract})
 	}
-	const notTruncated = false
-	web.AddFirstNotes(page, &notes, notTruncated, "instances", "/instances"+ui.QueryString("contract", contract.ID))
+	const truncated = false
+	web.AddFirstNotes(page, &notes, truncated, "instances", "/instances"+ui.QueryString("contract", contract.ID))
 }
 
 // contractLinks lead from a contract to its quotas and its usage report.

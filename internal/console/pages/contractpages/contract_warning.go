@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file warns of contracts that need attention. A contract expires at Expiry, but keeps working during a grace
+// period until Ends. A vendor renews it either with a new revision (Next), or with another contract (Replaced).
+
 // NoteContracts adds a note (a banner on the page) for each problem of the contracts. Contracts that will expire on
 // the same day without a renewal share one note.
 func NoteContracts(req *web.Request, page *ui.Page, contracts ...apiv1.Contract) {

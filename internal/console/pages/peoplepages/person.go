@@ -211,8 +211,8 @@ func (v *personView) addHistoryTable() {
 		if strings.Contains(event.By, "@") {
 			actor = ui.Phrase{v.PersonLink(event.By)}
 		}
-		const withoutName = false
-		table.AddRow(when, v.DescribeSeatEvent(event, actor, withoutName).Cell())
+		const includeName = false
+		table.AddRow(when, v.DescribeSeatEvent(event, actor, includeName).Cell())
 	}
 	if v.Query.Has("before") {
 		table.Actions = []ui.Link{{Text: "Back to today", URL: v.URLWith("before", "")}}

@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file has the part of a person's page that says whether they would get a seat now. The API makes one prediction
+// for each product, and calls it a chance.
+
 // addPredictionTable shows for each product whether a checkout would succeed now.
 func (v *personView) addPredictionTable() {
 	title := "Would they get a seat now?"
@@ -38,8 +41,7 @@ func (v *personView) addPredictionTable() {
 	}
 }
 
-// explainPrediction says why a checkout would be denied, or which pool would grant it. A chance is the API's prediction
-// for one product.
+// explainPrediction says why a checkout would be denied, or which pool would grant it.
 func (v *personView) explainPrediction(chance apiv1.PersonChance) string {
 	switch {
 	case chance.Granted:
@@ -56,8 +58,8 @@ func (v *personView) explainPrediction(chance apiv1.PersonChance) string {
 		otherPool = " Pool " + chance.OtherPool + " has a free seat, but the program doesn't use that pool."
 	}
 	denial := wording.Denial{Code: chance.Code, Detail: chance.Detail, Facts: chance.Facts}
-	const presentTense = false
-	return wording.ExplainDenial(v.Request, denial, presentTense) + otherPool
+	const pastTense = false
+	return wording.ExplainDenial(v.Request, denial, pastTense) + otherPool
 }
 
 // describeLastRequest lists the details of the person's last request for a product.

@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/internal/report/core"
 )
 
+// This file has the form above a report, in which the user chooses the pool and the period. A report's defaultDays is a
+// number of days, or presentOnly if the report has no period, or lastYear if the node chooses the default period.
+
 // parseFilter adds the report's fields to the form, each bound to a variable, and then fills the variables from the
 // URL's query. It reports whether the report can be run.
 func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
