@@ -1,17 +1,14 @@
 package accounts
 
 import (
-	"math"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -52,81 +49,6 @@ func (s *State) UpdateChangedGroups(expired *fsmpb.Expired) {
 func (s *State) UpdateAllGroups() {
 	s.ChangedContracts = s.ContractTable.Rows.Keys()
 	s.UpdateChangedGroups(nil)
-}
-
-// needsGroup reports whether a contract has, or has had, named users or instances.
-func (t *Tables) needsGroup(c *contracts.Contract) bool {
-	return c.UserGrant != nil || len(c.Users) > 0 || t.hasInstances(contracts.Group{c})
-}
-
-func (t *Tables) hasInstances(g contracts.Group) bool {
-	const limit = 1
-	return len(t.InstancesOf(g, limit)) > 0
-}
-
-// moveIntoGroup moves a contract to the group that it belongs to, and returns the group's name.
-func (s *State) moveIntoGroup(c *contracts.Contract) string {
-	// The application that a contract names normally determines its group. If a hosted customer's contract names none,
-	// chooseGroup chooses a group once.
-	orderedByHostedCustomer := c.Order != nil
-	if orderedByHostedCustomer && c.ChosenGroup == "" && c.Doc.Application == "" {
-		c = s.chooseGroup(c, s.partnerCandidates(c))
-	}
-	name := c.GroupName()
-	if c.UserGrant.GetGroup() == name {
-		return name
-	}
-	// The usage statistics need the counts of both groups from before the move. Any member stands for its group.
-	s.rememberActiveAccounts(c.Key())
-	others := s.GroupNamed(name)
-	if len(others) > 0 {
-		s.rememberActiveAccounts(others[0].Key())
-	}
-	next := store.Edit(c)
-	next.UserGrant = s.grantAsLastMember(c, name, others)
-	s.contracts().SetContract(next)
-	if len(others) > 0 {
-		// The contract may answer license requests that were opened under another contract of its new group.
-		s.AnswerLicenseRequests(next)
-	}
-	return name
-}
-
-// grantAsLastMember returns a copy of a contract's UserGrant that puts it into a group, behind the other members.
-func (t *Tables) grantAsLastMember(c *contracts.Contract, groupName string, others contracts.Group) *fsmpb.UserGrant {
-	old := c.UserGrant
-	if old == nil {
-		old = t.firstGrant(c)
-	}
-	grant := store.Clone(old)
-	grant.Group = groupName
-	for _, other := range others {
-		grant.Position = max(grant.Position, other.UserGrant.Position+1)
-	}
-	return grant
-}
-
-// firstGrant returns the UserGrant of a contract that has never been in a group. Such a contract can have instances
-// from before an upgrade.
-func (t *Tables) firstGrant(c *contracts.Contract) *fsmpb.UserGrant {
-	allocated, _ := t.Allocated.Get(c.Key())
-	// Before the upgrade, reducing a contract changed neither allocations nor license keys. The instances may thus have
-	// more users than the contract grants, and these count towards the total that was last applied.
-	overallocated := allocated.ExcessOver(c.Users)
-	grant := &fsmpb.UserGrant{
-		Total:      c.Users.Plus(overallocated).Proto(),
-		ExpiryMs:   c.Doc.Expiry.UnixMilli(),
-		GraceDays:  c.Doc.GraceDays,
-		ValuesOnly: c.Users.Sum() == 0, // without users, the contract only sets custom values (rule I11)
-	}
-	if c.Doc.TrialDays > 0 && len(allocated) > 0 {
-		grant.TrialAreas = areaNames(c.Users) // the areas in which users may have to be blocked after the trial
-	}
-	return grant
-}
-
-func areaNames(areas base.Quantities) []string {
-	return lists.Map(areas, func(x base.Quantity) string { return x.Name })
 }
 
 // updateGroup applies what a group grants now to its instances, and records it in each contract.
@@ -191,74 +113,4 @@ func (s *State) ClearGrantDeadline(contract string) {
 	grant := store.Clone(c.UserGrant)
 	grant.DueMs = 0
 	s.setGrant(c, grant)
-}
-
-// appliedTotal returns what a contract's group granted when its instances were last updated.
-func appliedTotal(c *contracts.Contract) base.Quantities {
-	return base.QuantitiesFromProto(c.UserGrant.GetTotal())
-}
-
-// applyGroupTotal updates the allocations and license keys of a group's instances if its total has changed.
-func (s *State) applyGroupTotal(group contracts.Group, total base.Quantities, lastToEnd *signed.Contract) {
-	isOutdated := func(c *contracts.Contract) bool { return !appliedTotal(c).Equal(total) }
-	if !slices.ContainsFunc(group, isOutdated) {
-		return
-	}
-	instances := s.InstancesOf(group, math.MaxInt)
-	for _, old := range instances {
-		c := s.ContractNamed(old.Contract)
-		oldTotal := appliedTotal(c)
-		next := store.Edit(old)
-		if len(instances) == 1 { // several instances keep their allocations
-			next.Allocation = s.soleInstanceAllocation(old, oldTotal, total)
-		}
-		// Even with the same allocation, the license key can change, because its limits never exceed the total.
-		sameLimits := loweredLimits(old.Allocation, oldTotal).Equal(loweredLimits(old.Allocation, total))
-		if !sameLimits || !next.Allocation.Equal(old.Allocation) {
-			s.storeWithRevisedKey(old, next, c.UserGrant, lastToEnd)
-		}
-		// An episode is a period in which an area denies new users for lack of licenses. More licenses end it.
-		grownAreas := total.ExcessOver(oldTotal)
-		for _, area := range grownAreas {
-			s.EndEpisodeIfLicenseFree(next, area.Name)
-		}
-	}
-}
-
-// storeWithRevisedKey stores an instance whose limits have changed, and raises the revision of its license key. If the
-// dates have changed too, it leaves the revision to setGrant, so that the revision rises only once.
-func (s *State) storeWithRevisedKey(old, next *Instance, applied *fsmpb.UserGrant, lastToEnd *signed.Contract) {
-	sameDates := applied.ExpiryMs == lastToEnd.Expiry.UnixMilli() && applied.GraceDays == lastToEnd.GraceDays
-	if sameDates {
-		next.KeyRevisionOffset++
-	}
-	s.updateAllocatedTotals(old.Contract, old.Allocation, next.Allocation)
-	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
-}
-
-// soleInstanceAllocation returns the allocation of a group's only instance after the group's total has changed (rule
-// I9). If the instance had all licenses of an area, it gets the area's new total. If it had all licenses of every
-// area, it also gets any new area.
-func (t *Tables) soleInstanceAllocation(i *Instance, oldTotal, total base.Quantities) base.Quantities {
-	unallocated := oldTotal.ExcessOver(i.Allocation)
-	hadEverything := len(unallocated) == 0
-	quota := t.totalSiteQuota(i.Contract, i.Site)
-	next := i.Allocation
-	oldAndNewAreas := areaNames(oldTotal.Plus(total))
-	for _, area := range oldAndNewAreas {
-		allocated := i.Allocation.Get(area)
-		mayAddArea := hadEverything && len(next) < signed.MaxAreas
-		mayHave := next.Has(area) || mayAddArea
-		hadWholeArea := allocated == oldTotal.Get(area)
-		if !hadWholeArea || !mayHave {
-			continue
-		}
-		users := total.Get(area)
-		if quota != nil {
-			// The site's quota limits growth, but takes nothing away that is already allocated.
-			users = min(users, max(allocated, quota.Areas.Get(area)))
-		}
-		next = next.With(base.Quantities{{Name: area, N: users}})
-	}
-	return next
 }

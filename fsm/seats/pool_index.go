@@ -3,8 +3,6 @@ package seats
 import (
 	"slices"
 
-	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
@@ -87,69 +85,6 @@ func (t *Tables) unindexPool(p *Pool) {
 	t.indexProducts(store.Remove, p)
 	t.countPool(p, -1)
 	t.indexAccessRules(store.Remove, p)
-}
-
-// countPool adds a pool to the counts that depend on its definition if sign is 1, and takes it out if sign is -1.
-func (t *Tables) countPool(p *Pool, sign int64) {
-	t.countFreeReservedSeats(p, sign)
-	t.countPoolInContracts(p, sign)
-	t.countPoolQueues(p, sign)
-	if dueMs := p.Stock.GetDueMs(); dueMs != 0 {
-		nextStockChange := base.Deadline{Ms: dueMs, Kind: base.StockChanges, Name: p.Name}
-		store.UpdateIndex(&t.Deadlines, store.Direction(sign), nextStockChange)
-	}
-}
-
-// countFreeReservedSeats counts the reserved seats that are free, for each product and for the whole pool.
-//
-//nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
-func (t *Tables) countFreeReservedSeats(p *Pool, sign int64) {
-	for _, product := range p.Products {
-		poolUse, productUse := t.UseOf(p).edit(product.Name)
-		unused := p.freeReservedSeats(product, productUse.reservedInUse)
-		// The product's count is simply set, whereas the pool's count is the sum over its products.
-		if sign < 0 {
-			productUse.freeReserved = 0
-		} else {
-			productUse.freeReserved = unused
-		}
-		store.AddSigned(&poolUse.freeReserved, sign*int64(unused))
-		t.setUse(poolUse, productUse)
-	}
-}
-
-// countPoolInContracts updates three counts in each line of a pool's contracts: the number of pools that have a stock,
-// the promised seats, and the seats that are in use beyond a promise.
-//
-//nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
-func (t *Tables) countPoolInContracts(p *Pool, sign int64) {
-	for key, allotted := range p.allotments {
-		lineUse := store.Edit(t.UseOfLine(key.contract, key.line))
-		if p.Stock != nil {
-			store.AddSigned(&lineUse.poolsWithStock, sign)
-		}
-		if !p.Shared {
-			store.AddSigned(&lineUse.promised, sign*int64(allotted))
-		}
-		t.setLineUse(key.contract, key.line, lineUse)
-	}
-	t.UseOf(p).eachUsedLine(func(contract, line string, used uint64) {
-		lineUse := store.Edit(t.UseOfLine(contract, line))
-		unpromised := contracts.Excess(used, p.PromiseIn(contract, line))
-		store.AddSigned(lineUse.beyondPromiseCounter(p), sign*int64(unpromised))
-		t.setLineUse(contract, line, lineUse)
-	})
-}
-
-// countPoolQueues records a pool's waiting tickets with the pool's contracts.
-//
-//nolint:gosec // G115: a number of tickets is far below 2^63
-func (t *Tables) countPoolQueues(p *Pool, sign int64) {
-	for _, productUse := range t.UseOf(p).Products {
-		t.countSharedQueue(p, productUse.Product, sign*int64(productUse.Waiting))
-	}
-	hasQueue := sign > 0 && t.UseOf(p).Waiting > 0
-	t.indexQueueByContract(p, hasQueue)
 }
 
 // ContractPools returns the pools of a contract, sorted by name.

@@ -12,6 +12,18 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
+// VisitTerms visits the terms by which a search can find an entry: its request id, actor, kind and outcome, lease ids,
+// and all strings in its command and outcome except unindexedFields. Including all strings keeps stored filters valid
+// when a later release searches more fields. A term is valid only during its visit.
+func VisitTerms(entry *trail.Write, visit func([]byte)) {
+	t := termScanner{visit: visit, buffer: make([]byte, 0, 64)}
+	for _, term := range [...]string{entry.RequestID(), entry.Actor(), kindName(entry), OutcomeCode(entry)} {
+		visit(append(t.buffer, term...))
+	}
+	t.scanMessage(entry.Body(), *bodyFields(), maxDepth)
+	t.scanMessage(entry.Outcome(), *outcomeFields(), maxDepth)
+}
+
 // maxDepth bounds the nesting of messages. Only a forged entry can reach it.
 const maxDepth = 16
 
@@ -66,18 +78,6 @@ func findTermFields(message protoreflect.MessageDescriptor, known map[protorefle
 		(*fields)[descriptor.Number()] = field
 	}
 	return fields
-}
-
-// VisitTerms visits the terms by which a search can find an entry: its request id, actor, kind and outcome, lease ids,
-// and all strings in its command and outcome except unindexedFields. Including all strings keeps stored filters valid
-// when a later release searches more fields. A term is valid only during its visit.
-func VisitTerms(entry *trail.Write, visit func([]byte)) {
-	t := termScanner{visit: visit, buffer: make([]byte, 0, 64)}
-	for _, term := range [...]string{entry.RequestID(), entry.Actor(), kindName(entry), OutcomeCode(entry)} {
-		visit(append(t.buffer, term...))
-	}
-	t.scanMessage(entry.Body(), *bodyFields(), maxDepth)
-	t.scanMessage(entry.Outcome(), *outcomeFields(), maxDepth)
 }
 
 type termScanner struct {

@@ -14,16 +14,6 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// rowCounter counts rows of one kind.
-type rowCounter struct{ rows, firstLine int }
-
-func (c *rowCounter) add(r row) {
-	c.rows++
-	if c.firstLine == 0 {
-		c.firstLine = r.line
-	}
-}
-
 // listBuilder turns the rows of a table into accounts. It also collects faults, which make the list invalid, and notes,
 // which only inform the user.
 type listBuilder struct {
@@ -60,6 +50,16 @@ func (t *table) readList() (*List, error) {
 			t.nameColumn, t.line)
 	}
 	return builder.finish(t.describeColumns())
+}
+
+// rowCounter counts rows of one kind.
+type rowCounter struct{ rows, firstLine int }
+
+func (c *rowCounter) add(r row) {
+	c.rows++
+	if c.firstLine == 0 {
+		c.firstLine = r.line
+	}
 }
 
 // finish returns the list, or the faults if there are any. columns tells the user which columns were read.

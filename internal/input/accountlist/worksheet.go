@@ -6,9 +6,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"unicode/utf16"
-
-	"github.com/licet/licet/internal/system/lazy"
 )
 
 // This file reads the rows of one worksheet of an Excel workbook (.xlsx). Its XML looks like this:
@@ -22,62 +19,6 @@ const (
 	// maxCellBytes is how much of a cell is kept, in bytes. It is more than any name or id may have.
 	maxCellBytes = 2 << 10
 )
-
-// cellText collects the text of a cell, which the XML may split into several differently formatted runs.
-type cellText struct {
-	buffer []byte
-	// inText is set within a text or value element, and inPhonetic within a pronunciation hint, which is skipped.
-	inText, inPhonetic bool
-}
-
-// phoneticElement is the XML element of a pronunciation hint.
-const phoneticElement = "rPh"
-
-func (c *cellText) startElement(name string) {
-	c.inText = name == "t" || name == "v"
-	if name == phoneticElement {
-		c.inPhonetic = true
-	}
-}
-
-func (c *cellText) endElement(name string) {
-	c.inText = false
-	if name == phoneticElement {
-		c.inPhonetic = false
-	}
-}
-
-func (c *cellText) add(text []byte) {
-	if c.inText && !c.inPhonetic {
-		room := maxCellBytes - len(c.buffer)
-		c.buffer = append(c.buffer, text[:min(len(text), room)]...)
-	}
-}
-
-// take returns the collected text, and empties the buffer.
-func (c *cellText) take() string {
-	text := string(c.buffer)
-	c.buffer = c.buffer[:0]
-	return trim(unescape(strings.ToValidUTF8(text, "")))
-}
-
-var escapes = lazy.Regexp(`(_x[[:xdigit:]]{4}_)+`)
-
-// unescape reads _x000D_ and the like, which stand for a unit of UTF-16 each.
-func unescape(text string) string {
-	if !strings.Contains(text, "_x") {
-		return text
-	}
-	return escapes().ReplaceAllStringFunc(text, func(run string) string {
-		var units []uint16
-		for ; run != ""; run = run[len("_x0000_"):] {
-			digits := run[len("_x"):len("_x0000")]
-			unit, _ := strconv.ParseUint(digits, 16, 16) // the pattern matched
-			units = append(units, uint16(unit))
-		}
-		return string(utf16.Decode(units))
-	})
-}
 
 // sheetReader turns the XML of a worksheet into rows. Some programs omit references such as B7, so the reader also
 // counts rows and cells.
@@ -233,29 +174,4 @@ func parseColumnIndex(reference string) int {
 		n = n*26 + int(letter-'A') + 1
 	}
 	return n - 1
-}
-
-// unreadableMark is invalid UTF-8, so it can't occur in a file's text.
-const unreadableMark = "\xff"
-
-// unreadableCell stands for a cell whose displayed text licet can't work out. That is an error only in a column
-// that licet uses, which is not known yet. So the stored value and the reason are packed into the cell's string, each
-// after an unreadableMark. storedValue and unreadableReason unpack them.
-func unreadableCell(stored, reason string) string {
-	return unreadableMark + stored + unreadableMark + reason
-}
-
-func isUnreadable(cell string) bool { return strings.HasPrefix(cell, unreadableMark) }
-
-func unreadableReason(cell string) string {
-	secondMark := strings.LastIndex(cell, unreadableMark)
-	return cell[secondMark+len(unreadableMark):]
-}
-
-// storedValue returns the raw value of an unreadable cell, and any other cell unchanged.
-func storedValue(cell string) string {
-	if !isUnreadable(cell) {
-		return cell
-	}
-	return cell[len(unreadableMark):strings.LastIndex(cell, unreadableMark)]
 }

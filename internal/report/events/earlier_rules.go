@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
 )
 
 // Early revisions of the state machine's rules wrote audit entries that don't list their changes of seats. This file
@@ -36,28 +35,6 @@ type inferenceState struct {
 	poolsDueForOffers map[*poolState]bool
 	// ticketsExamined counts the tickets that were considered for an offer. A test uses it to bound the work.
 	ticketsExamined uint64
-}
-
-// kindOfItem returns kindCheckout or kindOtherBulkItem for an item of a bulk command.
-func kindOfItem(item *fsmpb.Body, outcome *fsmpb.Outcome) uint32 {
-	if item.GetCheckout() != nil {
-		return kindCheckout
-	}
-	// The refusal of a renewal or a check-in names its lease, so any other refusal is that of a checkout.
-	bodyOmitted := item.GetKind() == nil
-	if bodyOmitted && outcome.GetRefusal() != nil && findFact(outcome.Refusal, "lease") == nil {
-		return kindCheckout
-	}
-	return kindOtherBulkItem
-}
-
-func findFact(refusal *fsmpb.Refusal, name string) *fsmpb.Fact {
-	for _, f := range refusal.Facts {
-		if f.Name == name {
-			return f
-		}
-	}
-	return nil
 }
 
 // inferChanges works out the changes of seats from one command's outcome.
@@ -94,6 +71,28 @@ func (l *Ledger) inferChanges(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 	l.inferOffers()
 }
 
+// kindOfItem returns kindCheckout or kindOtherBulkItem for an item of a bulk command.
+func kindOfItem(item *fsmpb.Body, outcome *fsmpb.Outcome) uint32 {
+	if item.GetCheckout() != nil {
+		return kindCheckout
+	}
+	// The refusal of a renewal or a check-in names its lease, so any other refusal is that of a checkout.
+	bodyOmitted := item.GetKind() == nil
+	if bodyOmitted && outcome.GetRefusal() != nil && findFact(outcome.Refusal, "lease") == nil {
+		return kindCheckout
+	}
+	return kindOtherBulkItem
+}
+
+func findFact(refusal *fsmpb.Refusal, name string) *fsmpb.Fact {
+	for _, f := range refusal.Facts {
+		if f.Name == name {
+			return f
+		}
+	}
+	return nil
+}
+
 func (l *Ledger) inferDenial(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	if kind != kindCheckout && kind != kindClaimOffer {
 		return
@@ -126,14 +125,6 @@ func (l *Ledger) inferGrant(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	l.beginLease(outcome.GetLease(), l.addedSeats(record), checkout, claimedTicket)
 }
 
-// takeOverLingeringLease ends the oldest lease that lingers for the user of a new lease, which gets its seats.
-func (l *Ledger) takeOverLingeringLease(record *fsmpb.LeaseRecord) {
-	list := l.lingeringByUser[UserKey{record.Pool, record.Product, record.User}]
-	if i := slices.IndexFunc(list, func(lease *Lease) bool { return !l.hasJustExpired(lease.ExpiresAt) }); i >= 0 {
-		l.endLease(list[i].ID)
-	}
-}
-
 // removeProjectTicket removes the ticket with which a user was waiting for the project that they have now joined.
 func (l *Ledger) removeProjectTicket(pool *poolState, record *fsmpb.LeaseRecord) {
 	forSameProject := func(queued *ticket) bool {
@@ -149,32 +140,6 @@ func (l *Ledger) removeProjectTicket(pool *poolState, record *fsmpb.LeaseRecord)
 // end is long past, an outage must have postponed it (rule D2), so the lease or ticket is still valid.
 func (l *Ledger) hasJustExpired(end time.Time) bool {
 	return !l.Now.Before(end) && l.Now.Sub(end) <= maxExpiryDelay
-}
-
-// inferCheckIn ends a lease, or lets it linger if its user checked it in and the pool has a linger time.
-func (l *Ledger) inferCheckIn(id uint64, checkedIn bool) {
-	lease := l.Leases[id]
-	if lease != nil && checkedIn && lease.Project == "" && l.findOrAddPool(lease.Pool).Pool.Linger > 0 {
-		l.startLinger(lease, l.lingersUntil(lease))
-	} else {
-		l.endLease(id)
-	}
-}
-
-func (s *inferenceState) noteLingering(lease *Lease) {
-	key := lease.UserKey()
-	i, _ := slices.BinarySearchFunc(s.lingeringByUser[key], lease.ID, func(l *Lease, id uint64) int {
-		return cmp.Compare(l.ID, id)
-	})
-	s.lingeringByUser[key] = slices.Insert(s.lingeringByUser[key], i, lease)
-}
-
-func (s *inferenceState) forgetLingering(lease *Lease) {
-	key := lease.UserKey()
-	s.lingeringByUser[key] = slices.DeleteFunc(s.lingeringByUser[key], func(l *Lease) bool { return lease == l })
-	if len(s.lingeringByUser[key]) == 0 {
-		delete(s.lingeringByUser, key)
-	}
 }
 
 func (l *Ledger) inferTicket(status *fsmpb.TicketStatus) {
@@ -246,65 +211,4 @@ func (l *Ledger) inferPool(body *fsmpb.Body, changed *fsmpb.PoolChanged) {
 		}
 	}
 	l.definePool(changed.Pool, changed.Deleted)
-}
-
-// inferOffers holds free seats for waiting requests (rules Q1, Q2). The audit entries don't record who got an offer,
-// but one must have been made, because no request waits while seats are free. That inference doesn't hold for shared
-// pools or pools with reservations, so their offers count only from the first audit entry that mentions them.
-func (l *Ledger) inferOffers() {
-	hasReservations := func(p *fsmpb.PoolProduct) bool { return len(p.Reservations) > 0 }
-	for pool := range l.poolsDueForOffers {
-		delete(l.poolsDueForOffers, pool)
-		if !pool.Active || pool.Deleting {
-			continue
-		}
-		if pool.Pool.Shared || slices.ContainsFunc(pool.Pool.Products, hasReservations) {
-			continue
-		}
-		for l.inferNextOffer(pool) {
-			// Each call makes one offer.
-		}
-	}
-}
-
-// inferNextOffer makes an offer to the first ticket of a pool that can have seats, and reports whether there was one.
-func (l *Ledger) inferNextOffer(pool *poolState) bool {
-	var cappedProducts []string
-	for _, queued := range pool.queue {
-		l.ticketsExamined++
-		wanted := queued.seatsWanted()
-		product := queued.checkout.Product
-		switch {
-		case len(cappedProducts) == len(pool.waitingByProduct):
-			// All products with waiting tickets have reached their caps.
-			return false
-		case queued.hasOffer() || slices.Contains(cappedProducts, product):
-			continue
-		case uint64(max(pool.seatsInUse+wanted, 0)) > pool.Pool.Size || l.hasJustExpired(queued.expiresAt):
-			// The ticket holds up the whole queue until the pool has room for it, or its expiry is applied.
-			return false
-		case uint64(max(pool.seatsInUseByProduct[product]+wanted, 0)) > seats.UsableSeats(pool.Pool, product):
-			// The ticket holds up only the later tickets for the same product.
-			cappedProducts = append(cappedProducts, product)
-		default:
-			l.setOffer(queued, wanted)
-			return queued.hasOffer()
-		}
-	}
-	return false
-}
-
-func (s *inferenceState) adjustWaitingCount(pool *poolState, queued *ticket, delta int) {
-	pool.waitingByProduct[queued.checkout.Product] += delta
-	if pool.waitingByProduct[queued.checkout.Product] == 0 {
-		delete(pool.waitingByProduct, queued.checkout.Product)
-	}
-	s.markOfferDue(pool)
-}
-
-// markOfferDue notes a change that may free seats for the pool's queue.
-func (s *inferenceState) markOfferDue(pool *poolState) {
-	if len(pool.waitingByProduct) > 0 {
-		s.poolsDueForOffers[pool] = true
-	}
 }

@@ -26,6 +26,40 @@ type BusyDays struct {
 	SeatsForOtherDays uint64   `json:"enough"`
 }
 
+// warnOfBusyDays adds a warning about exceptional days to the recommendation. Either the recommended seats are needed
+// only on those days, or they are too few for those days. seatsFor returns the seats that a demand needs.
+func (p *PoolUsage) warnOfBusyDays(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
+	sizeThatMeetsTarget := p.Simulation.ScenarioFor(p.changeToMeetTarget).Size
+	wanted := max(p.SeatsNeeded(), sizeThatMeetsTarget)
+	floor := demand.MinimumSeats()
+	if !p.mayShrink() {
+		floor = p.Size
+	}
+	dates, otherDaysSeats := p.exceptionalDays(demand, floor, wanted)
+	if len(dates) == 0 {
+		return
+	}
+	replayedSeats := seatsIgnoringDates(demand, dates, seatsFor)
+	busy := &BusyDays{Pool: p.Pool, SeatsForOtherDays: max(min(replayedSeats, otherDaysSeats), floor)}
+	for _, date := range dates {
+		busy.Days = append(busy.Days, date.Format(time.DateOnly))
+	}
+	daysPhrase := phrase.CountOf(len(dates), "day") + ": " + phrase.JoinAnd(busy.Days)
+	if !isFarAbove(wanted, busy.SeatsForOtherDays) {
+		// The exceptional days hardly raise the recommendation, so only say what they would need.
+		p.AddReasonf(MediumCertainty,
+			"The demand for %s was far higher than usual on %s. To serve everybody on such a day, "+
+				"you would need %d.", p.displayName(), daysPhrase, nthHighestPeak(p.dailyDemand(), 1))
+		return
+	}
+	why := fmt.Sprintf("The number for %s depends on only %s. On the other days, %d would have met the target. "+
+		"Find out what happened, and choose %d only if it will happen again.",
+		p.displayName(), daysPhrase, busy.SeatsForOtherDays, wanted)
+	p.busyDays = busy
+	p.AddAlternative(busy.SeatsForOtherDays, why, "busy days")
+	p.AddAlternative(wanted, why, "busy days")
+}
+
 // dailyDemand returns the daily peaks as they would have been if nobody had been denied a seat.
 func (p *PoolUsage) dailyDemand() []stats.Point {
 	days := slices.Clone(p.days)
@@ -91,40 +125,6 @@ func countExceptionalDays(seatsWithout func(n int) uint64, maxCount int, wanted 
 		}
 	}
 	return count
-}
-
-// warnOfBusyDays adds a warning about exceptional days to the recommendation. Either the recommended seats are needed
-// only on those days, or they are too few for those days. seatsFor returns the seats that a demand needs.
-func (p *PoolUsage) warnOfBusyDays(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
-	sizeThatMeetsTarget := p.Simulation.ScenarioFor(p.changeToMeetTarget).Size
-	wanted := max(p.SeatsNeeded(), sizeThatMeetsTarget)
-	floor := demand.MinimumSeats()
-	if !p.mayShrink() {
-		floor = p.Size
-	}
-	dates, otherDaysSeats := p.exceptionalDays(demand, floor, wanted)
-	if len(dates) == 0 {
-		return
-	}
-	replayedSeats := seatsIgnoringDates(demand, dates, seatsFor)
-	busy := &BusyDays{Pool: p.Pool, SeatsForOtherDays: max(min(replayedSeats, otherDaysSeats), floor)}
-	for _, date := range dates {
-		busy.Days = append(busy.Days, date.Format(time.DateOnly))
-	}
-	daysPhrase := phrase.CountOf(len(dates), "day") + ": " + phrase.JoinAnd(busy.Days)
-	if !isFarAbove(wanted, busy.SeatsForOtherDays) {
-		// The exceptional days hardly raise the recommendation, so only say what they would need.
-		p.AddReasonf(MediumCertainty,
-			"The demand for %s was far higher than usual on %s. To serve everybody on such a day, "+
-				"you would need %d.", p.displayName(), daysPhrase, nthHighestPeak(p.dailyDemand(), 1))
-		return
-	}
-	why := fmt.Sprintf("The number for %s depends on only %s. On the other days, %d would have met the target. "+
-		"Find out what happened, and choose %d only if it will happen again.",
-		p.displayName(), daysPhrase, busy.SeatsForOtherDays, wanted)
-	p.busyDays = busy
-	p.AddAlternative(busy.SeatsForOtherDays, why, "busy days")
-	p.AddAlternative(wanted, why, "busy days")
 }
 
 // seatsIgnoringDates returns the seats that a demand needs if the requests on the given dates don't count towards the

@@ -11,10 +11,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
-	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
@@ -31,9 +29,6 @@ var ErrNoProducts = errors.New("your selection has nothing to renew, or you don'
 
 // maxChartedFeatures is how many features of monitored servers get charts on one page. The table has all of them.
 const maxChartedFeatures = 12
-
-// RenewalSelection chooses the products of a renewal. Any field may be empty.
-type RenewalSelection struct{ Vendor, Contract, Server string }
 
 // Renewal returns the page for a renewal as one file of HTML.
 func Renewal(ctx context.Context, c *client.Client, selection RenewalSelection) ([]byte, error) {
@@ -62,57 +57,6 @@ func RenewalPage(req *web.Request) (*ui.Page, error) {
 		return page, nil
 	}
 	return page, err
-}
-
-// addRenewalFilters lets the user choose a vendor, a contract and a monitored server, and returns the current choice.
-func addRenewalFilters(req *web.Request, page *ui.Page) (RenewalSelection, error) {
-	noRecommendations := func() []recommend.Recommendation { return nil }
-	products, err := listProducts(req, "", noRecommendations)
-	userContracts, usersErr := namedUserContracts(req)
-	if err := cmp.Or(err, usersErr); err != nil {
-		return RenewalSelection{}, err
-	}
-	// Collect the options of the filters. The empty option means "all".
-	vendors := map[string]bool{"": true}
-	seenContracts := map[string]bool{"": true}
-	servers := map[string]bool{"": true}
-	for _, product := range products {
-		vendors[product.vendor] = true
-		for _, contract := range product.contracts {
-			seenContracts[contract.ID] = true
-		}
-		for _, pool := range product.pools {
-			servers[monitoredServerOf(pool)] = true
-		}
-	}
-	for _, contract := range userContracts {
-		vendors[cmp.Or(contract.Vendor, contracts.FirstVendor)] = true
-		seenContracts[contract.ID] = true
-	}
-	vendor := req.Query.Get("vendor")
-	contract := req.Query.Get("contract")
-	page.Filter.AddSelect("vendor", "Vendor", &vendor, ui.SortedKeys(vendors)...).Labels = map[string]string{
-		"":                    "All vendors",
-		contracts.FirstVendor: "Your first vendor",
-		contracts.OwnVendor:   "Your company",
-	}
-	contractField := page.Filter.AddSelect("contract", "Contract", &contract, ui.SortedKeys(seenContracts)...)
-	contractField.Labels = map[string]string{"": "All contracts"}
-	server := req.Query.Get("server")
-	if len(servers) > 1 {
-		choice := page.Filter.AddSelect("server", "Monitored server", &server, ui.SortedKeys(servers)...)
-		choice.Labels = map[string]string{"": "All products"}
-	}
-	return RenewalSelection{vendor, contract, server}, nil
-}
-
-// vendorFilter returns the selected vendor, or else the vendor of the selected contract, or "" for all vendors.
-func (r RenewalSelection) vendorFilter() string {
-	if r.Vendor != "" || r.Contract == "" {
-		return r.Vendor
-	}
-	// A contract whose id names no vendor belongs to the cluster's first vendor.
-	return cmp.Or(contracts.VendorOf(r.Contract), contracts.FirstVendor)
 }
 
 // fillRenewal fills the page. It has no links, because it is meant to be printed.
@@ -153,16 +97,6 @@ func fillRenewal(req *web.Request, page *ui.Page, selection RenewalSelection) er
 	addNamedUserTable(page, areas)
 	addRenewalDetails(req, page, products, result.From, selection.Server)
 	return nil
-}
-
-// narrowProductsToServer leaves each product only its pools on one monitored server, and no contracts.
-func narrowProductsToServer(products []*productInfo, server string) {
-	for _, product := range products {
-		product.pools = slices.DeleteFunc(product.pools, func(pool apiv1.Pool) bool {
-			return monitoredServerOf(pool) != server
-		})
-		product.contracts = nil
-	}
 }
 
 // renewalTitle returns a title such as "Renewal of contract c-17 with Acme".
@@ -219,14 +153,6 @@ func addProductRenewalDetails(req *web.Request, page *ui.Page, product *productI
 	product.addSimulationCharts(page, anyPool)
 }
 
-// monitoredServerOf returns the name of a monitored pool's server, or "".
-func monitoredServerOf(x apiv1.Pool) string {
-	if x.Watch == nil {
-		return ""
-	}
-	return x.Watch.Server
-}
-
 // isFromEarlierVersion reports whether a recommendation comes from an older version of licet, which didn't simulate
 // other pool sizes. Such a recommendation has neither a service target nor results for its pools.
 func isFromEarlierVersion(recommendation recommend.Recommendation) bool {
@@ -235,124 +161,4 @@ func isFromEarlierVersion(recommendation recommend.Recommendation) bool {
 	}
 	hasTarget := recommendation.Target != replay.Target{}
 	return !hasTarget && len(reportnoun.PoolSentences(recommendation)) == 0
-}
-
-// isSelectedBy reports whether a renewal covers the product.
-func (p *productInfo) isSelectedBy(selection RenewalSelection) bool {
-	// Some products aren't ordered themselves, because their seats are paid for with units of another product.
-	if p.purchasedProduct() != p.name {
-		return false
-	}
-	return p.passesServerFilter(selection.Server) && p.passesVendorFilter(selection.Vendor) &&
-		p.passesContractFilter(selection.Contract)
-}
-
-func (p *productInfo) passesServerFilter(server string) bool {
-	// The report with the recommendations is already filtered by server.
-	inReport := p.recommendation != nil
-	onServer := func(pool apiv1.Pool) bool { return monitoredServerOf(pool) == server }
-	return server == "" || inReport || slices.ContainsFunc(p.pools, onServer)
-}
-
-func (p *productInfo) passesVendorFilter(vendor string) bool {
-	// A product without pools and contracts is known only from the report, which is already filtered by vendor.
-	onlyInReport := len(p.pools) == 0 && len(p.contracts) == 0
-	return vendor == "" || vendor == p.vendor || onlyInReport
-}
-
-func (p *productInfo) passesContractFilter(id string) bool {
-	return id == "" || slices.ContainsFunc(p.contracts, func(c apiv1.Contract) bool { return c.ID == id })
-}
-
-// addOrderTable adds and returns the table of what to order. It also adds the total costs to the page, and names the
-// products that have no price.
-func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, currency string) *ui.Section {
-	table := page.AddTable("What to order", "", "Product",
-		"Expiry", "You have", "Peak", "You need", "Price", "Per year", "Trade-off", "Certainty")
-	table.FixedOrder = true
-	undecidedText := "see below"
-	if len(products) > shortListLength {
-		undecidedText = "undecided" // in a long list, not every product has details below
-	}
-	var currentCost float64
-	var recommendations []recommend.Recommendation
-	var unpriced []string
-	for _, product := range products {
-		expiries := product.describeRenewalExpiries()
-		name := product.title()
-		recommendation := product.recommendation
-		if recommendation == nil {
-			purchased, _ := product.purchasedSeats(req)
-			price := priceOf(req, product.name, product.vendor)
-			table.AddRow(name, expiries, purchased, "", "not in any pool", priceCell(price, currency), "", "", "")
-			currentCost += price * float64(purchased)
-			continue
-		}
-		owned := cmp.Or(recommendation.OwnedSeats, recommendation.Seats)
-		needed := product.quantityToOrder(undecidedText)
-		table.AddRow(name, expiries, owned, recommendation.Peak, ui.Cell{Text: needed, Number: true},
-			priceCell(recommendation.Price, currency),
-			ui.Cell{Text: product.yearlyEffect(), Number: true}, product.tradeOff(), recommendation.Certainty)
-		currentCost += recommendation.Price * float64(owned)
-		recommendations = append(recommendations, *recommendation)
-		if recommendation.Price == 0 {
-			unpriced = append(unpriced, name)
-		}
-	}
-	if currentCost > 0 {
-		addRenewalCostTiles(page, currentCost, recommendations, currency)
-	}
-	isHostedCustomer := req.User.Customer != ""
-	if len(unpriced) > 0 && !isHostedCustomer {
-		page.Lead += " No price is set for " + humanize.AbbreviateList(unpriced) + "."
-	}
-	return table
-}
-
-// describeRenewalExpiries says when the product's contracts, and its licenses on monitored servers, expire.
-func (p *productInfo) describeRenewalExpiries() (expiries []string) {
-	for _, contract := range p.contracts {
-		expiries = append(expiries, contract.ID+": "+humanize.LastDay(contract.Expiry))
-	}
-	for _, pool := range p.pools {
-		expiries = append(expiries, noun.LicenseExpiries(cmp.Or(pool.Watch, new(apiv1.Watch)))...)
-	}
-	return expiries
-}
-
-// addRenewalCostTiles shows the yearly cost now, the cost as recommended, and the difference.
-func addRenewalCostTiles(
-	page *ui.Page, currentCost float64, recommendations []recommend.Recommendation, currency string,
-) {
-	total := reportnoun.TotalOf(recommendations...)
-	total.Currency = currency
-	page.AddTile(recommend.Money(currentCost, currency), "per year now")
-	page.AddTile(recommend.Money(max(0, currentCost+total.Cost-total.Saving), currency), "per year as recommended")
-	direction := "saved"
-	if total.Cost > total.Saving {
-		direction = "more"
-	}
-	page.AddTile(total.Net(), direction+" per year")
-}
-
-// priceCell shows a price, or nothing if none is set.
-func priceCell(price float64, currency string) ui.Cell {
-	if price > 0 {
-		return ui.Cell{Text: recommend.Money(price, currency), Number: true}
-	}
-	return ui.Cell{Number: true}
-}
-
-// quantityToOrder returns the number of seats to order, or a range. It returns undecided if the reader has to decide.
-func (p *productInfo) quantityToOrder(undecided string) string {
-	switch recommendation := p.recommendation; {
-	case recommendation.Advice == recommend.TooEarly,
-		recommendation.Advice == recommend.Check && recommendation.SeatsToDrop == 0:
-		return undecided
-	case recommendation.Advice == recommend.Keep && p.basedOnPolling():
-		return "unknown" // polling a monitored server misses its denials, so more seats may be needed
-	case recommendation.Range != nil:
-		return recommendation.Range.String()
-	}
-	return fmt.Sprint(p.recommendation.SeatsNeeded())
 }

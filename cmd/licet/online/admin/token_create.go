@@ -1,0 +1,286 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/contracts"
+	"github.com/licet/licet/cmd/licet/role"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+func tokenCreateVerb() command.Verb {
+	return command.Verb{
+		Name: "create", Usage: "create a token with a role", Args: []string{"NAME"}, Run: tokenCreate,
+		Flags: command.WriteFlags(role.Flags(
+			&cli.StringFlag{
+				Name: "expires",
+				Usage: "`TIME` when the token expires: 2026-12-31T18:00:00Z, " +
+					"or 2026-12-31 for the end of that day (default: never)",
+			},
+			&cli.Uint64Flag{
+				Name: "max-leases", DefaultText: "",
+				Usage: "with the role client: at most `N` leases at a time; 0 means no limit (default 250,000)",
+			},
+			&cli.Uint64Flag{
+				Name: "max-tickets", DefaultText: "",
+				Usage: "with the role client: at most `N` tickets at a time; 0 means no limit (default 25,000)",
+			},
+			&cli.StringFlag{
+				Name: "max-head-start",
+				Usage: "with the role client: let urgent requests claim a priority of up to `DURATION`, as if " +
+					"they had been queued that much earlier",
+			},
+			&cli.StringSliceFlag{
+				Name: "group",
+				Usage: "with the role client: treat the token's requests as members of `GROUP`; " +
+					"you can repeat the flag",
+			},
+			&cli.BoolFlag{
+				Name:  "read-only",
+				Usage: "with the role instance: allow reading named users and checking logins, but no changes",
+			},
+			&cli.StringFlag{
+				Name: "person", Usage: "give the role to the company account `NAME` instead of creating a secret",
+			},
+			&cli.StringFlag{
+				Name: "connection",
+				Usage: "write the addresses, CA certificate and token to the connection " +
+					"`FILE`, which only you can read",
+			},
+			oneLineFlag(),
+			tokenOutFlag())...),
+		About: role.Help + "\nlicet shows the token only once. " +
+			"To use it, set LICET_TOKEN, LICET_TOKEN_FILE or --token-file.\n" + connectionHelp,
+	}
+}
+
+func tokenOutFlag() cli.Flag {
+	return &cli.StringFlag{Name: "out", Usage: "write the token to `FILE`, which only you can read"}
+}
+
+func tokenCreate(s *command.Session) error {
+	request, err := readTokenCreation(s)
+	if err != nil {
+		return err
+	}
+	if s.Bool("one-line") && !s.IsSet("connection") {
+		return s.Usagef("--one-line needs --connection FILE")
+	}
+	// Open the file first, so that a bad path fails before the token exists.
+	var file *connectionFile
+	if s.IsSet("connection") {
+		if file, err = prepareConnectionFile(s, s.String("connection")); err != nil {
+			return err
+		}
+		defer file.output.Discard()
+	}
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
+		return c.CreateToken(ctx, request)
+	}
+	answer, err := command.SendChange(s, send)
+	if err != nil {
+		return err
+	}
+	noteEarlierExpiry(s, request.Expires, answer.Value.Expires)
+	if request.Customer != "" {
+		noteUnknownCustomer(s, request.Customer)
+	}
+	hasSecret := answer.Value.Token != "" // a dry run returns none
+	if file != nil && hasSecret {
+		return file.saveAndPrint(s, answer.Value)
+	}
+	return printToken(s, answer)
+}
+
+func tokenBootstrap(s *command.Session) error {
+	if s.IsSet("name") {
+		if err := signed.CheckName("--name", s.String("name")); err != nil {
+			return s.Usagef("%v", err)
+		}
+	}
+	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
+		return c.BootstrapTokens(ctx, s.String("name"))
+	})
+	if err != nil {
+		return err
+	}
+	return printToken(s, a)
+}
+
+// readTokenCreation reads the token to create from the command line.
+func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err error) {
+	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
+		return request, s.Usagef("%v", err)
+	}
+	// --only limits the token to one task, which implies a role.
+	if !s.IsSet("role") && roles.RoleOfTask(s.String("only")) == "" {
+		return request, s.Usagef("--role is missing")
+	}
+	if err := resolveInstance(s); err != nil {
+		return request, err
+	}
+	role, scope, err := role.FromFlags(s)
+	if err != nil {
+		return request, err
+	}
+	request = apiv1.TokenCreation{
+		Name:     s.Args[0],
+		Role:     apiv1.AccessRole(role),
+		Site:     scope.Site,
+		Instance: scope.Instance,
+		Pools:    scope.Pools,
+		User:     scope.User,
+		ReadOnly: s.Bool("read-only"),
+		Customer: scope.Customer,
+		Only:     scope.Only,
+		Names:    scope.Names,
+		Vendor:   scope.Vendor,
+		Groups:   command.SplitItems(s.StringSlice("group")),
+		Person:   s.String("person"),
+	}
+	if err := checkPerson(s); err != nil {
+		return request, err
+	}
+	err = readTokenLimits(s, &request)
+	return request, err
+}
+
+// resolveInstance replaces a name in --instance by its serial number.
+func resolveInstance(s *command.Session) error {
+	name := s.String("instance")
+	if !isNameRatherThanNumber(name) {
+		return nil
+	}
+	serial, err := contracts.ResolveSerial(s, name)
+	if err != nil {
+		return err
+	}
+	return s.Set("instance", humanize.FormatUint(serial))
+}
+
+// checkPerson checks --person, which gives the role to a company account instead of creating a secret. An empty value
+// is an error, because the cluster would take it as a request for an ordinary token.
+func checkPerson(s *command.Session) error {
+	switch {
+	case !s.IsSet("person"):
+	case s.String("person") == "":
+		return s.Usagef("--person: the value is missing")
+	case s.IsSet("out") || s.IsSet("connection"):
+		return s.Usagef("--person creates no secret, so it can't be combined with --out or --connection")
+	}
+	return nil
+}
+
+// readTokenLimits reads the flags of `licet token create` that say how much a token may hold, and for how long.
+func readTokenLimits(s *command.Session, request *apiv1.TokenCreation) error {
+	if s.IsSet("max-leases") {
+		request.MaxLeases = new(s.Uint64("max-leases"))
+	}
+	if s.IsSet("max-tickets") {
+		request.MaxTickets = new(s.Uint64("max-tickets"))
+	}
+	headStart, err := readMaxPriority(s)
+	if err != nil {
+		return err
+	}
+	if headStart != nil {
+		request.MaxHeadStart = *headStart
+	}
+	if s.IsSet("expires") {
+		const endOfDay = true
+		until, err := s.TimeFlag("expires", endOfDay)
+		if err != nil {
+			return err
+		}
+		request.Expires = &until
+	}
+	return nil
+}
+
+// readMaxPriority returns --max-head-start in seconds, or nil if the flag is not set. The flag and the API call a
+// priority in the queue a head start.
+func readMaxPriority(s *command.Session) (*uint32, error) {
+	if !s.IsSet("max-head-start") {
+		return nil, nil
+	}
+	seconds, err := s.ScaledFlag("max-head-start", noun.InSeconds, 0, base.MaxTTL)
+	return &seconds, err
+}
+
+// noteEarlierExpiry tells the user if a new token expires sooner than they asked for. A nil time means never.
+func noteEarlierExpiry(s *command.Session, requested, granted *time.Time) {
+	if granted == nil {
+		return
+	}
+	if requested == nil || requested.Sub(*granted) > time.Second {
+		s.Note("the token expires at %s, because it can't outlive the token that created it",
+			humanize.FormatTime(*granted))
+	}
+}
+
+// noteUnknownCustomer warns if a customer has no contract. That is not an error, because the contract may be
+// loaded later.
+func noteUnknownCustomer(s *command.Session, name string) {
+	all, err := contracts.ReadAll(s)
+	belongsToCustomer := func(c apiv1.Contract) bool { return c.Customer == name }
+	if err != nil || slices.ContainsFunc(all.Value.Contracts, belongsToCustomer) {
+		return
+	}
+	// Contracts keep a customer's original name, so also look for a customer that was renamed.
+	renamed, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*customerAnswer, error) {
+		return c.Customer(s.Ctx(), name, o...)
+	})
+	if err != nil || renamed.Value.Contract == "" {
+		s.Note("customer %q has no contract, so its tokens can't access anything yet; "+
+			"`licet contract list` shows the customers", name)
+	}
+}
+
+// printToken prints a new token. The secret goes to the file of --out, or else to the output.
+func printToken(s *command.Session, answer *client.Answer[apiv1.Token]) error {
+	file := s.String("out")
+	if file != "" && answer.Value.Token != "" {
+		if err := s.Save(file, []byte(answer.Value.Token+"\n"), command.SecretMode); err != nil {
+			return tokenNotSavedError(answer.Value, err)
+		}
+		redacted := answer.Value
+		redacted.Token = ""
+		return s.PrintValue(map[string]any{"token": redacted, "file": file}, func(p *command.Page) {
+			showNewToken(p, redacted)
+			p.Paragraph("The token is in %s.", command.Sanitise(file))
+		})
+	}
+	return command.PrintAnswer(s, answer, func(p *command.Page, token apiv1.Token) {
+		showNewToken(p, token)
+		if token.Token != "" {
+			p.Paragraph("token (shown only once)\n%s", command.Sanitise(token.Token))
+		}
+	})
+}
+
+func showNewToken(p *command.Page, token apiv1.Token) {
+	if p.Brief {
+		access := humanize.JoinNonEmpty(", for ", string(token.Role), noun.TokenScope(token))
+		p.Confirm("create", "token %s (number %d) with the role %s", token.Name, token.ID, access)
+	} else {
+		showToken(p, token)
+	}
+}
+
+func tokenNotSavedError(token apiv1.Token, err error) error {
+	next := fmt.Sprintf("The token was created, but could not be saved. "+
+		"Revoke it with `licet token revoke %d`, and create another one.", token.ID)
+	return command.Failf(command.ExitInternal, next, "%v", err)
+}

@@ -1,0 +1,82 @@
+package accounts
+
+import (
+	"math"
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// applyGroupTotal updates the allocations and license keys of a group's instances if its total has changed.
+func (s *State) applyGroupTotal(group contracts.Group, total base.Quantities, lastToEnd *signed.Contract) {
+	isOutdated := func(c *contracts.Contract) bool { return !appliedTotal(c).Equal(total) }
+	if !slices.ContainsFunc(group, isOutdated) {
+		return
+	}
+	instances := s.InstancesOf(group, math.MaxInt)
+	for _, old := range instances {
+		c := s.ContractNamed(old.Contract)
+		oldTotal := appliedTotal(c)
+		next := store.Edit(old)
+		if len(instances) == 1 { // several instances keep their allocations
+			next.Allocation = s.soleInstanceAllocation(old, oldTotal, total)
+		}
+		// Even with the same allocation, the license key can change, because its limits never exceed the total.
+		sameLimits := loweredLimits(old.Allocation, oldTotal).Equal(loweredLimits(old.Allocation, total))
+		if !sameLimits || !next.Allocation.Equal(old.Allocation) {
+			s.storeWithRevisedKey(old, next, c.UserGrant, lastToEnd)
+		}
+		// An episode is a period in which an area denies new users for lack of licenses. More licenses end it.
+		grownAreas := total.ExcessOver(oldTotal)
+		for _, area := range grownAreas {
+			s.EndEpisodeIfLicenseFree(next, area.Name)
+		}
+	}
+}
+
+// appliedTotal returns what a contract's group granted when its instances were last updated.
+func appliedTotal(c *contracts.Contract) base.Quantities {
+	return base.QuantitiesFromProto(c.UserGrant.GetTotal())
+}
+
+// storeWithRevisedKey stores an instance whose limits have changed, and raises the revision of its license key. If the
+// dates have changed too, it leaves the revision to setGrant, so that the revision rises only once.
+func (s *State) storeWithRevisedKey(old, next *Instance, applied *fsmpb.UserGrant, lastToEnd *signed.Contract) {
+	sameDates := applied.ExpiryMs == lastToEnd.Expiry.UnixMilli() && applied.GraceDays == lastToEnd.GraceDays
+	if sameDates {
+		next.KeyRevisionOffset++
+	}
+	s.updateAllocatedTotals(old.Contract, old.Allocation, next.Allocation)
+	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+}
+
+// soleInstanceAllocation returns the allocation of a group's only instance after the group's total has changed (rule
+// I9). If the instance had all licenses of an area, it gets the area's new total. If it had all licenses of every
+// area, it also gets any new area.
+func (t *Tables) soleInstanceAllocation(i *Instance, oldTotal, total base.Quantities) base.Quantities {
+	unallocated := oldTotal.ExcessOver(i.Allocation)
+	hadEverything := len(unallocated) == 0
+	quota := t.totalSiteQuota(i.Contract, i.Site)
+	next := i.Allocation
+	oldAndNewAreas := areaNames(oldTotal.Plus(total))
+	for _, area := range oldAndNewAreas {
+		allocated := i.Allocation.Get(area)
+		mayAddArea := hadEverything && len(next) < signed.MaxAreas
+		mayHave := next.Has(area) || mayAddArea
+		hadWholeArea := allocated == oldTotal.Get(area)
+		if !hadWholeArea || !mayHave {
+			continue
+		}
+		users := total.Get(area)
+		if quota != nil {
+			// The site's quota limits growth, but takes nothing away that is already allocated.
+			users = min(users, max(allocated, quota.Areas.Get(area)))
+		}
+		next = next.With(base.Quantities{{Name: area, N: users}})
+	}
+	return next
+}

@@ -1,0 +1,84 @@
+package accounts
+
+import (
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/store"
+)
+
+// moveIntoGroup moves a contract to the group that it belongs to, and returns the group's name.
+func (s *State) moveIntoGroup(c *contracts.Contract) string {
+	// The application that a contract names normally determines its group. If a hosted customer's contract names none,
+	// chooseGroup chooses a group once.
+	orderedByHostedCustomer := c.Order != nil
+	if orderedByHostedCustomer && c.ChosenGroup == "" && c.Doc.Application == "" {
+		c = s.chooseGroup(c, s.partnerCandidates(c))
+	}
+	name := c.GroupName()
+	if c.UserGrant.GetGroup() == name {
+		return name
+	}
+	// The usage statistics need the counts of both groups from before the move. Any member stands for its group.
+	s.rememberActiveAccounts(c.Key())
+	others := s.GroupNamed(name)
+	if len(others) > 0 {
+		s.rememberActiveAccounts(others[0].Key())
+	}
+	next := store.Edit(c)
+	next.UserGrant = s.grantAsLastMember(c, name, others)
+	s.contracts().SetContract(next)
+	if len(others) > 0 {
+		// The contract may answer license requests that were opened under another contract of its new group.
+		s.AnswerLicenseRequests(next)
+	}
+	return name
+}
+
+// grantAsLastMember returns a copy of a contract's UserGrant that puts it into a group, behind the other members.
+func (t *Tables) grantAsLastMember(c *contracts.Contract, groupName string, others contracts.Group) *fsmpb.UserGrant {
+	old := c.UserGrant
+	if old == nil {
+		old = t.firstGrant(c)
+	}
+	grant := store.Clone(old)
+	grant.Group = groupName
+	for _, other := range others {
+		grant.Position = max(grant.Position, other.UserGrant.Position+1)
+	}
+	return grant
+}
+
+// firstGrant returns the UserGrant of a contract that has never been in a group. Such a contract can have instances
+// from before an upgrade.
+func (t *Tables) firstGrant(c *contracts.Contract) *fsmpb.UserGrant {
+	allocated, _ := t.Allocated.Get(c.Key())
+	// Before the upgrade, reducing a contract changed neither allocations nor license keys. The instances may thus have
+	// more users than the contract grants, and these count towards the total that was last applied.
+	overallocated := allocated.ExcessOver(c.Users)
+	grant := &fsmpb.UserGrant{
+		Total:      c.Users.Plus(overallocated).Proto(),
+		ExpiryMs:   c.Doc.Expiry.UnixMilli(),
+		GraceDays:  c.Doc.GraceDays,
+		ValuesOnly: c.Users.Sum() == 0, // without users, the contract only sets custom values (rule I11)
+	}
+	if c.Doc.TrialDays > 0 && len(allocated) > 0 {
+		grant.TrialAreas = areaNames(c.Users) // the areas in which users may have to be blocked after the trial
+	}
+	return grant
+}
+
+func areaNames(areas base.Quantities) []string {
+	return lists.Map(areas, func(x base.Quantity) string { return x.Name })
+}
+
+// needsGroup reports whether a contract has, or has had, named users or instances.
+func (t *Tables) needsGroup(c *contracts.Contract) bool {
+	return c.UserGrant != nil || len(c.Users) > 0 || t.hasInstances(contracts.Group{c})
+}
+
+func (t *Tables) hasInstances(g contracts.Group) bool {
+	const limit = 1
+	return len(t.InstancesOf(g, limit)) > 0
+}
