@@ -15,6 +15,9 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
+// This file writes the history in the export of one person's data: the audit entries about that person, without other
+// people's data. If the caller is one of several customers on a vendor's cluster, it gets only its own entries.
+
 // writeHistory adds the audit entries about the person. It returns the ranges of entries that this node
 // doesn't have.
 func (f *personFile) writeHistory() []apiv1.AuditRange {
@@ -40,7 +43,7 @@ func (f *personFile) customerPart(entry *trail.Write) *trail.Write {
 	if part := entry.FilterForCustomer(f.belongings); part != nil {
 		return part
 	}
-	// A renewal has only the number of its lease, so Within can't tell whose it is.
+	// A renewal has only the number of its lease, so FilterForCustomer can't tell whose it is.
 	body, _ := fsm.DecodeBody(entry.Body())
 	renewedLease := subject.Reference{Lease: body.GetRenew().GetLease()}
 	if f.ownSeats[renewedLease] {
@@ -103,8 +106,8 @@ func (f *personFile) trimOutcome(outcome *fsmpb.Outcome) {
 	outcome.Index = 0
 	outcome.Term = 0
 	outcome.Rules = 0
-	outcome.Watched = nil
-	outcome.Followed = nil
+	outcome.Watched = nil  // changes of monitored pools
+	outcome.Followed = nil // changes of pools that follow their contracts
 	for _, item := range append([]*fsmpb.Outcome{outcome}, outcome.GetBulk().GetOutcomes()...) {
 		isOtherPerson := func(c *fsmpb.SeatChange) bool { return !f.isPerson(c.User) }
 		item.SeatChanges = slices.DeleteFunc(seats.SeatChanges(item), isOtherPerson)

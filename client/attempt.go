@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// A call of the API consists of one or more attempts, possibly at different nodes. This file makes a single attempt: it
-// builds the HTTP request, reads the response, and decides whether a failure allows another attempt.
+// A call of the API consists of one or more attempts, possibly at different nodes. This file makes a single attempt.
 
 // The most bytes that the client reads of a successful answer and of an error.
 const (

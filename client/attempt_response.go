@@ -18,6 +18,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// This file interprets the result of one attempt to call the API. For a failure, it decides whether another attempt may
+// help, and whether the request is in doubt, which means that it may have been carried out all the same.
+
 // readResponse turns an HTTP response into a reply or a failure.
 func readResponse(endpoint string, r *request, response *http.Response) (*reply, *attemptFailure) {
 	meta := parseMeta(response.Header)

@@ -12,10 +12,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// This file starts and ends a Seat. In between, the goroutine of Seat.run renews its lease.
-//
-// Points in time, such as the variables named sent, are readings of the client's clock, and have the type
-// time.Duration. A lease's TTL counts from when its request was sent, because the cluster can't have granted it sooner.
+// This file has the Seat and the methods that a program calls on it. Client.Hold starts a Seat, and the goroutine of
+// Seat.run then renews its lease. Points in time are readings of the client's clock, and have the type time.Duration.
 
 // The reasons why a seat is no longer held; see Seat.Err.
 var (
@@ -66,6 +64,7 @@ type Seat struct {
 	done        chan struct{}
 	checkInErr  error
 	releaseOnce sync.Once
+	// Each of these features has its own file, such as seat_idle.go.
 	idle        idleState
 	partition   partitionState
 	sleep       sleepState

@@ -8,6 +8,12 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// This file gets the lease for a Seat. If no seat is free, a request that may queue gets a ticket. The client then
+// waits until the ticket is offered seats, and claims them.
+//
+// Variables named sent hold the time at which a request was sent, as a reading of the client's clock (a time.Duration).
+// A lease's TTL counts from then, because the cluster can't have granted the lease sooner.
+
 // obtainLease checks out seats, and waits for them if the request is queued. It returns the lease, and when the
 // successful request was sent.
 func (c *Client) obtainLease(

@@ -9,6 +9,11 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// This file creates and starts a Seat.
+//
+// Variables named sent hold the time at which a request was sent, as a reading of the client's clock (a time.Duration).
+// A lease's TTL counts from then, because the cluster can't have granted the lease sooner.
+
 // Hold checks out seats and renews their lease until the Seat is closed (rules K1, K2). The seats
 // are also released when ctx is done, so a project connection ends with its context (rule T1). If
 // the program crashes, the renewals stop and the seats are free one lease time (TTL) later.
@@ -36,16 +41,16 @@ func (c *Client) Hold(ctx context.Context, checkout apiv1.Checkout, onTicket ...
 	// Check out through a copy of the client, which differs in two ways. It asks for a home node, the node that
 	// extends the lease during a network partition. And it fills in newSeatResume with the lease's mark, a record on
 	// this machine with which the user's next program can take over the lease.
-	holder := *c
-	holder.wantsHomeNode = true
-	holder.newSeatResume = new(resumeState)
-	lease, sent, err := holder.obtainLease(ctx, checkout, onTicket)
+	checkoutClient := *c
+	checkoutClient.wantsHomeNode = true
+	checkoutClient.newSeatResume = new(resumeState)
+	lease, sent, err := checkoutClient.obtainLease(ctx, checkout, onTicket)
 	if err != nil {
-		holder.newSeatResume.mark.RecordProgramStopped() // leave any resumable lease to the next program
+		checkoutClient.newSeatResume.mark.RecordProgramStopped() // leave any resumable lease to the next program
 		return nil, err
 	}
 	s := c.newSeat(ctx, checkout, lease)
-	s.resume = holder.newSeatResume
+	s.resume = checkoutClient.newSeatResume
 	s.sleep.lastReading = sent
 	s.adoptLease(sent, lease)
 	go s.run()

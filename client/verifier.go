@@ -68,7 +68,7 @@ type Verifier struct {
 	Now func() time.Time
 
 	mu sync.Mutex
-	// latestTime is the latest time seen, and stored is the value last written to the mark. Both are
+	// latestTime is the latest time seen, and storedTime is the value last written to the mark. Both are
 	// zero until the mark is loaded.
 	latestTime, storedTime time.Time
 	markLoaded             bool

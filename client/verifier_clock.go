@@ -6,6 +6,9 @@ import (
 	"time"
 )
 
+// A user could turn the clock back to keep using an expired license. To detect that, a Verifier saves the latest time
+// that it has seen. This saved time is called the mark.
+
 // advanceClockMark returns the time to check documents against, and any problem with the clock. It first advances the
 // mark to the clock and to signedAt, which is a time from a signed document, or zero.
 func (v *Verifier) advanceClockMark(signedAt time.Time) (time.Time, error) {
@@ -68,7 +71,7 @@ func (v *Verifier) loadMark() error {
 	return nil
 }
 
-// storeMark saves v.latest, unless it has advanced by less than minMarkAdvance since it was last saved.
+// storeMark saves v.latestTime, unless it has advanced by less than minMarkAdvance since it was last saved.
 func (v *Verifier) storeMark() error {
 	if !v.storedTime.IsZero() && v.latestTime.Sub(v.storedTime) < minMarkAdvance {
 		return nil

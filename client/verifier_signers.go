@@ -9,6 +9,11 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// The cluster signs documents such as borrow tokens. A Verifier trusts the cluster's key either directly or through a
+// proof, which is a chain of signatures from the vendor's key to the cluster's.
+//
+// In this file, text is the user's whole input. It holds a document, and perhaps its proof and accompanying documents.
+
 // signers holds the keys that may have signed a document.
 type signers struct {
 	keys []ed25519.PublicKey
@@ -44,7 +49,7 @@ func (s signers) checkExpiry(kind error, now time.Time) error {
 	return fmt.Errorf("%w: contract %s expired on %s", kind, s.proof.Contract, s.proof.Expiry.Format(time.RFC3339))
 }
 
-// verifyGrant returns the grant for a borrow token, or nil if text has none.
+// verifyGrant returns the releases and custom values that a borrow token covers, or nil if text has no such document.
 func (s signers) verifyGrant(text, token string) (*signed.Grant, error) {
 	document, err := signed.ReceivedBeside(text, signed.GrantKind)
 	if err != nil || document == "" {
@@ -53,7 +58,8 @@ func (s signers) verifyGrant(text, token string) (*signed.Grant, error) {
 	return signed.VerifyGrant(document, s.keys, token)
 }
 
-// verifyValidity returns the validity for a borrow token, or nil if text has none.
+// verifyValidity returns the trial status and the end of a borrow token's contract, or nil if text has no such
+// document.
 func (s signers) verifyValidity(text, token string) (*signed.Validity, error) {
 	document, err := signed.ReceivedBeside(text, signed.ValidityKind)
 	if err != nil || document == "" {
@@ -62,7 +68,7 @@ func (s signers) verifyValidity(text, token string) (*signed.Validity, error) {
 	return signed.VerifyValidity(document, s.keys, token)
 }
 
-// verifyLock returns the lock for a borrow token, or nil if text has none.
+// verifyLock returns the document that locks a borrow token to one machine, or nil if text has none.
 func (s signers) verifyLock(text, token string) (*signed.Lock, error) {
 	document, err := signed.ReceivedBeside(text, signed.LockKind)
 	if err != nil || document == "" {

@@ -4,6 +4,13 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 )
 
+// This file applies an identity provider's SCIM requests to licet's accounts. An active account takes a license, and an
+// inactive one is called blocked.
+//
+// An application's licenses are divided into areas, and the type directory is the area that a request was sent to. The
+// external id is the provider's permanent id for a person. So a known id with a new name is a rename, whereas a known
+// name with a new id is another person.
+
 // addOrReuseAccount adds a user. If their external id belongs to an account with another name, it renames and reuses
 // that account where it can.
 func (d *directory) addOrReuseAccount(requested *userChange) (*accounts.Account, error) {

@@ -6,6 +6,8 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// This file works out the response (an Output) that a client's read operation (an Input) should get in a given state.
+
 // Read returns the response to a read from a view.
 func Read(s *Setup, in Input, v *fsm.View) (out Output) {
 	switch in.Kind {

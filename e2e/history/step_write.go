@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// This file translates a client's write operation (an Input) into a command for the state machine, and the command's
+// outcome into the response that the client should get (an Output).
+
 // Body returns the command for a write operation. token is needed only to return a borrow.
 func Body(s *Setup, in Input, token string) *fsmpb.Body {
 	holder := holderOf(in.Holder)

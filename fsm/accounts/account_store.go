@@ -6,12 +6,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file stores and deletes accounts, which are the named users of an application's instance. An account is either
+// active, and takes a license in its area of the application, or blocked. The totals count both kinds for each area.
+
 // NewAccount stores a new account. The caller has already validated it.
 func (s *State) NewAccount(i *Instance, name, area string, blocked fsmpb.BlockReason) *Account {
 	a := &Account{Serial: i.Serial, Name: name, Area: area, CreatedMs: s.Now.WallMs, ChangedMs: s.Now.WallMs}
 	for s.directoryIDTaken(a) {
-		// The directory id depends on the name and the time of creation. It is taken if another account was created
-		// under this name in the same millisecond, and then renamed.
+		// The directory id (for SCIM) depends on the name and the time of creation. It is taken if another account was
+		// created under this name in the same millisecond, and then renamed.
 		a.CreatedMs++
 	}
 	s.setBlockReason(a, blocked)

@@ -12,13 +12,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// An instance is one installation of an application. Its allocation says how many named users it may have in each area
-// (a class of users), and its license key passes these limits on to the application.
+// Contracts whose named users add up form a group. When one of them changes, starts or ends, this file recomputes the
+// group's total and expiry, and applies them to the group's instances (the installations of the application).
 //
-// Contracts whose named users add up form a group. When the group's total changes, its instances are updated. For
-// example, a customer has one instance with all their 10 users, and buys a second contract for 5. The allocation then
-// grows to 15, and the license key gets a new revision. Each contract has a UserGrant, which records the total and the
-// dates that were last applied, so that the next change can be compared with them.
+// Each contract has a UserGrant, which records the total and the dates that were last applied, so that the next change
+// can be compared with them.
 
 // UpdateChangedGroups updates the groups of the contracts that the command has changed, and their instances (rules I8
 // to I10).
@@ -66,7 +64,7 @@ func (s *State) updateGroup(group contracts.Group, expired *fsmpb.Expired) {
 			ExpiryMs:   lastToEnd.Expiry.UnixMilli(),
 			GraceDays:  lastToEnd.GraceDays,
 			Position:   c.UserGrant.Position,
-			ValuesOnly: c.UserGrant.ValuesOnly && c.Users.Sum() == 0,
+			ValuesOnly: c.UserGrant.ValuesOnly && c.Users.Sum() == 0, // the contract has never had users
 		}
 		if slices.Contains(current, c) {
 			grant.Own = c.Users.Proto() // the contract's part of the total
@@ -106,8 +104,8 @@ func (s *State) setGrant(c *contracts.Contract, grant *fsmpb.UserGrant) {
 	s.contracts().SetContract(next)
 }
 
-// ClearGrantDeadline runs when the DueMs of a contract's grant has come. It only stores the contract without that
-// deadline. UpdateChangedGroups then updates the group, after the other deadlines of the same moment.
+// ClearGrantDeadline runs when the DueMs of a contract's grant has come. Storing the contract without that deadline
+// marks it as changed. UpdateChangedGroups then updates the group, after the other deadlines of the same moment.
 func (s *State) ClearGrantDeadline(contract string) {
 	c := s.ContractNamed(contract)
 	grant := store.Clone(c.UserGrant)

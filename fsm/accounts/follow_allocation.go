@@ -11,7 +11,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// applyGroupTotal updates the allocations and license keys of a group's instances if its total has changed.
+// An instance is one installation of an application. Its allocation says how many named users it may have in each area
+// (a class of users), and its license key passes these limits on to the application.
+//
+// The users come from a group of contracts, and this file updates the instances when the group's total changes. For
+// example, a customer has one instance with all their 10 users, and buys a second contract for 5. The allocation then
+// grows to 15, and the license key gets a new revision.
+
+// applyGroupTotal updates the allocations and license keys of a group's instances if its total has changed. lastToEnd
+// is the contract that ends last, whose dates the keys get.
 func (s *State) applyGroupTotal(group contracts.Group, total base.Quantities, lastToEnd *signed.Contract) {
 	isOutdated := func(c *contracts.Contract) bool { return !appliedTotal(c).Equal(total) }
 	if !slices.ContainsFunc(group, isOutdated) {

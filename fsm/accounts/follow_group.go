@@ -8,6 +8,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Contracts whose named users add up form a group, such as a purchase of 10 users and a later one of 5 for the same
+// application. This file puts a contract into its group.
+//
+// A contract's UserGrant records the membership. It also has the group's total of users and its dates, as they were
+// last applied to the instances (the installations of the application).
+
 // moveIntoGroup moves a contract to the group that it belongs to, and returns the group's name.
 func (s *State) moveIntoGroup(c *contracts.Contract) string {
 	// The application that a contract names normally determines its group. If a hosted customer's contract names none,

@@ -12,13 +12,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Some applications keep their own accounts, and only report how many are active (rule I5). Such an application asks
-// for permission before it adds a user. The license is then promised to it, and counts as taken until a report confirms
-// the new count or promiseLifetimeMs has passed. A promise is stored as the expected total: with 7 active users, it is
-// 8.
+// Some instances (installations of an application) keep their own accounts, and only report how many are active (rule
+// I5). Such an instance asks for permission before it adds a user. If it has 7 active users, for example, licet
+// promises it a total of 8. The eighth license counts as taken until a report confirms it, or the promise expires.
 //
 // Counts are base.Quantities, with a number for each area of the application. a.With(b) overwrites a's numbers with
-// those in b.
+// those in b, and a.ExcessOver(b) has the areas in which a is greater.
 
 // promiseLifetimeMs is how long an application has to create an account after it got permission. During this time the
 // license stays taken, even if another copy of the application reports an older count (rule I6).
@@ -115,7 +114,7 @@ func (s *State) AddReportedUser(cmd *fsmpb.AddReported) (fsmpb.Result, *fsmpb.Re
 	}
 	promised := s.unexpiredPromises(i)
 	active := max(i.Active.Get(cmd.Area), promised.Get(cmd.Area))
-	if active >= s.ceilings(i).Get(cmd.Area) {
+	if active >= s.ceilings(i).Get(cmd.Area) { // the area is full, including any overdraft
 		return nil, s.denyAddition(i, cmd.Area, active)
 	}
 	raised := base.Quantities{{Name: cmd.Area, N: active + 1}}

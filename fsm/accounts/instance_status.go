@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file answers queries about instances. An instance is one installation of an application, and its allocation says
+// how many named users it may have in each area (a category of users). A reporting instance manages its accounts
+// itself, and only reports their number.
+
 // InstanceStatus is an instance with its account counts and the values derived from its contract.
 type InstanceStatus struct {
 	*Instance

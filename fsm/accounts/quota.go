@@ -9,12 +9,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file checks two kinds of quota:
-//
-//   - If a cluster hosts customers, each may have only so many instances and accounts (rule M6).
-//   - A site's quota limits how many of a contract's named users the site may have (rule P8).
-//
-// Named users are counted per area of the application.
+// If a cluster hosts customers, each may have only so many instances (installations of an application) and accounts
+// (named users). This file checks these quotas (rule M6).
 
 // instancesInQuota returns all instances of the contract's customer, or none if that customer has no quotas (rule M6).
 func (s *State) instancesInQuota(contract string) []*Instance {

@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A site's quota limits how many of a contract's named users the site's instances may have (rule P8). ShareTable stores
+// the quotas. All counts are base.Quantities, with a number for each area of the application. a.ExcessOver(b) is a - b
+// in the areas where a is greater.
+
 // checkSiteQuota refuses a new or changed instance if its site would exceed its quota (rule P8). old is nil
 // for a new instance.
 func (t *Tables) checkSiteQuota(old, next *Instance) *fsmpb.Refusal {

@@ -26,7 +26,7 @@ const (
 )
 
 // The quotas below apply no matter who sends the command, because an application's token need not name its customer.
-// MaxCustomerInstances is the exception.
+// The exception is MaxCustomerInstances, which an operator may exceed.
 const (
 	MaxCustomerInstances = 100
 	// MaxCustomerStagings and MaxCustomerStagedBytes limit the number and the total size of the account lists that a
@@ -41,7 +41,7 @@ const (
 	MaxCustomerSessions = 250
 	// MaxCustomerTickets limits a customer's tickets in all queues together.
 	MaxCustomerTickets = 10_000
-	// CustomerUsageDivisor is a divisor: one customer's usage statistics may fill a twentieth of Settings.UsageLimit.
+	// CustomerUsageDivisor limits one customer's usage statistics to a twentieth of Settings.UsageLimit.
 	CustomerUsageDivisor = 20
 )
 

@@ -10,11 +10,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A vendor's keys are ranked from senior to junior, and a key can't revoke one that is senior to it. The vendor changes
-// its keys with signed key rotation records, which identifiers call statements. A key's endorsements are the records in
-// which other keys have signed it. They let a program that knows only an older key trust the new one.
-//
-// A record can also set limits on the contracts that the added key may sign.
+// This file stores and looks up the keys with which vendors sign contracts. A vendor's keys are ranked from senior to
+// junior, and a key can't revoke one that is senior to it.
 //
 // The cluster's first vendor has the id "", and its keys are in Meta. All other vendors are in VendorTable.
 

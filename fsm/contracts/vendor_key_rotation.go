@@ -13,6 +13,13 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A vendor adds and revokes its signing keys with key rotation records (signed.Statement), each signed by one of its
+// existing keys. The keys are ranked from senior to junior, and a key can't revoke one that is senior to it. A record
+// can also set limits on the contracts that the added key may sign.
+//
+// A key keeps the records that added it, as its endorsements. They let a program that knows only an older key trust the
+// new one.
+
 // ChangeVendorKeys applies a key rotation record (a signed.Statement), which adds, revokes or replaces one of a
 // vendor's keys (rule C2). The signer must be in force, and must not be junior to the key that it revokes. Applying
 // a record twice changes nothing.

@@ -71,16 +71,15 @@ func (s *State) newSessionReplay(p *seats.Pool, f *fsmpb.ObservedFeature, steps 
 	return replay
 }
 
-// begin starts a session, and returns the new or shared lease that it uses. short is true if the log also has the
-// session's check-in.
-func (r *sessionReplay) begin(holder externalHolder, atMs int64, short bool) *seats.Lease {
+// begin starts a session, and returns the new or shared lease that it uses.
+func (r *sessionReplay) begin(holder externalHolder, atMs int64, checkInIsLogged bool) *seats.Lease {
 	key := newUserOnHost(holder.user, holder.client)
 	if existing := r.newestLease[key]; r.mayShareSeat(existing, holder, atMs) {
-		if short && holder.seats <= existing.Held.Count {
+		if checkInIsLogged && holder.seats <= existing.Held.Count {
 			r.extraSessions[existing.ID]++
 			return existing
 		}
-		if !short && r.endsInLog[existing.ID] {
+		if !checkInIsLogged && r.endsInLog[existing.ID] {
 			// The session outlasts the existing lease, so its new lease takes over the seat now.
 			r.EndExternalLease(r.pool, existing, atMs)
 			r.extraSessions[existing.ID] = alreadyEnded
@@ -88,7 +87,7 @@ func (r *sessionReplay) begin(holder externalHolder, atMs int64, short bool) *se
 	}
 	l := r.beginExternalLease(r.pool, holder, atMs)
 	r.newestLease[key] = l
-	r.endsInLog[l.ID] = short
+	r.endsInLog[l.ID] = checkInIsLogged
 	return l
 }
 

@@ -1,5 +1,7 @@
 package notices
 
+// The comments in this file refer to the fields of a Notice, such as Pool, Product and Size.
+
 // NoticeKind says what a notification is about. The values must stay stable, because webhooks filter by them.
 type NoticeKind string
 

@@ -13,6 +13,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A checkout that names no pool has a Choice, which describes the pools that the caller may use. This file lists these
+// pools in the order in which licet tries them.
+
 // candidatePools returns the pools of a choice that have the product of a request, in the order of trying.
 func (t *Tables) candidatePools(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*Pool) {
 	switch {

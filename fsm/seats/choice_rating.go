@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// If a checkout names no pool, licet tries it in each pool that the caller may use. This file rates the answers, so
+// that the request gets the best seat, or else the most helpful denial.
+
 // merit ranks what a pool would answer. licet takes the first pool with the highest merit.
 type merit int
 
@@ -73,7 +76,8 @@ func (r *Request) ratePool() poolRating {
 	case code.Is(refusals.NotForYou):
 		rating.merit = personExcluded
 	case code.Is(refusals.NotYet), lacksBorrowToMove(refusal):
-		// A pool without the borrow to move ranks this low so that the pool with the borrow gives the answer.
+		// A request to move a borrow from another machine should be answered by the pool that has the borrow. So the
+		// other pools rank as low as one that isn't open yet.
 		rating.merit = poolNotOpenYet
 		// Decide stops at the first denial, so check whether the pool would exclude the person anyway.
 		if r.resolveProduct() != nil || r.checkRestriction() != nil {

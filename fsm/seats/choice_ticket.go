@@ -8,20 +8,17 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A ticket whose request named no pool waits in the queue of every pool that could serve it (rule Q7), and has the same
-// time of arrival in each. It is still one row, which belongs to one pool, its home pool. The other pools count and
-// index it as they do their own tickets. Such a ticket has a "choice" of pools, and the index Tables.choosers
-// finds it by vendor and product.
+// A ticket is a queued request, which waits until a pool offers it seats. If the request named no pool, the ticket has
+// a choice: it waits in the queue of every pool that could serve it, with the same time of arrival in each (rule Q7).
 //
-// A holding is a seat that several leases share. An invitation is an offer to join a holding, and has no seats of its
-// own.
+// The ticket is stored only once, under its home pool. The other pools count and index it as they do their own tickets.
 
 // ticketChoice holds the extra data of a ticket whose request named no pool. It is immutable.
 type ticketChoice struct {
 	// scope limits the pools to choose among: to those that the caller may use, and to one vendor.
 	scope *fsmpb.Choice
-	// otherPoolIDs holds the ids of the pools in which it waits besides its home pool, in ascending order. An
-	// offer has none.
+	// otherPoolIDs holds the pools in which the ticket waits besides its home pool, in ascending order. It is empty
+	// once the ticket has an offer.
 	otherPoolIDs []uint64
 	// nextContractStartMs is the wall time at which one more pool can serve the ticket because its contract starts, or
 	// 0.
@@ -36,7 +33,7 @@ func (t *Ticket) PoolIDs() []uint64 {
 	return append([]uint64{t.PoolID}, t.choice.otherPoolIDs...)
 }
 
-// isQueuedIn reports whether a pool is among a ticket's Queues. The ticket must have a choice.
+// isQueuedIn reports whether a pool is among a ticket's PoolIDs. The ticket must have a choice.
 func (t *Ticket) isQueuedIn(pool uint64) bool {
 	_, found := slices.BinarySearch(t.choice.otherPoolIDs, pool)
 	return found || t.PoolID == pool

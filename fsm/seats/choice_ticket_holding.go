@@ -4,7 +4,13 @@ import (
 	"slices"
 )
 
-// inviteArrivedTickets lets the tickets that have come to a pool join their holdings there (rule H3).
+// The leases of one project, person or host can share a seat, which is called a holding. A queued request (a ticket)
+// that can join a holding needs no free seat. It gets an invitation, which is an offer without seats of its own.
+//
+// This file invites the tickets that wait in several pools, because their holding can be in any of them.
+
+// inviteArrivedTickets invites each ticket that has just entered a pool's queue, if its holding is in that pool (rule
+// H3).
 func (s *State) inviteArrivedTickets() {
 	for len(s.arrivedTickets) > 0 {
 		k := s.arrivedTickets[0]

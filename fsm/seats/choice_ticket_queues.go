@@ -11,6 +11,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A queued request (a ticket) that named no pool waits in the queue of every pool that could serve it, until one of
+// them offers it seats (rule Q7). This file keeps that set of queues up to date as pools and contracts change.
+//
+// The ticket is stored under one of the pools, its home pool. Ticket.choice lists the others, and its scope says which
+// pools the caller may use.
+
 // waitInAllPools lets a new ticket wait in all pools of a choice. The ticket keeps to the vendor of its first pool,
 // even if another vendor later sells a product of the same name.
 func (s *State) waitInAllPools(ticket *Ticket, c *fsmpb.Choice) *Ticket {
@@ -140,6 +146,7 @@ func (s *State) rejectTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) (en
 // WidenQueues adds the tickets that named no pool to each pool of a contract that has become able to serve them.
 // It makes no offers.
 func (s *State) WidenQueues(contract string) {
+	// choosers is the index of the tickets that named no pool.
 	if s.choosers.Keys.Len() == 0 {
 		return
 	}

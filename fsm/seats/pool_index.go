@@ -8,12 +8,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file keeps the derived data in step with the definitions of pools. An unshared pool "promises" seats, which its
-// contracts set aside for it. A pool with several contracts or with units has a stock, which divides its size among
-// them. A line is a product as a contract lists it.
-//
-// When a definition changes, the old one is taken out of all counts, and the new one is added. The same functions do
-// both: their parameter sign is 1 to add a pool, and -1 to take it out.
+// This file stores pools, and keeps the indexes in step with their definitions. A pool that has several contracts or
+// counts units also has a stock, which says how much of its size comes from each contract.
 
 // ReplacePool stores next in place of old, which may be nil. It updates the indexes and counts that
 // depend on the definition.

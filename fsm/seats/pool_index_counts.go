@@ -6,6 +6,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Some counts depend on the definitions of pools. When a definition changes, the old one is taken out of these counts,
+// and the new one is added. The same functions do both: sign is 1 to add a pool, and -1 to take it out.
+//
+// A contract has counts for each of its products (lines). Seats are promised if the contract sets them aside for one
+// pool, which it does unless the pool is shared. A pool's stock, if it has one, divides its size among its contracts.
+
 // countPool adds a pool to the counts that depend on its definition if sign is 1, and takes it out if sign is -1.
 func (t *Tables) countPool(p *Pool, sign int64) {
 	t.countFreeReservedSeats(p, sign)

@@ -21,11 +21,11 @@ import (
 // rules a definition needs, because a cluster with older rules doesn't know the newer settings.
 
 // NormalisePool validates a pool definition and returns a copy with the defaults filled in.
-func NormalisePool(cmd *fsmpb.Pool) (*fsmpb.Pool, error) {
-	if cmd == nil {
+func NormalisePool(definition *fsmpb.Pool) (*fsmpb.Pool, error) {
+	if definition == nil {
 		return nil, fmt.Errorf("pool: the value is missing")
 	}
-	p := store.Clone(cmd)
+	p := store.Clone(definition)
 	p.TtlMin = cmp.Or(p.TtlMin, DefaultTTLMin)
 	p.TtlMax = cmp.Or(p.TtlMax, DefaultTTLMax)
 	p.OfferTtl = cmp.Or(p.OfferTtl, DefaultOfferTTL)

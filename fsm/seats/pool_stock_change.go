@@ -12,12 +12,10 @@ import (
 )
 
 // A pool can draw its seats from several contracts. For example, a pool of 30 editor seats may get 20 from contract A
-// and 10 from contract B. This division is the pool's stock. The product "editor" in a contract is called a line, and
-// the 30 seats are the pool's demand for that line. The contracts promise their parts to the pool, which means that
-// they set them aside, unless the pool is shared. Each seat in use is charged to the contracts that it comes from.
+// and 10 from contract B. This division is the pool's stock, and the 30 seats are its demand for the editor.
 //
-// This file checks and applies a new definition of such a pool. In all functions, next is the new definition, and old
-// is the stored one, or nil for a new pool.
+// This file checks a new definition of such a pool. In all functions, next is the pool's new definition, and old is the
+// stored one, or nil for a new pool.
 
 // checkAndAssignStock checks the definition of a pool that has or had a stock, and gives next its stock
 // (rules P1, P8, U1, U2).
@@ -73,6 +71,7 @@ func (s *State) contractsRefusal(old, next *Pool) *fsmpb.Refusal {
 	return nil
 }
 
+// checkMoreContracts validates the contracts that a pool lists after its first one.
 func checkMoreContracts(p *fsmpb.Pool) error {
 	if err := plain.CheckRange("number of more_contracts", uint64(len(p.MoreContracts)), 0,
 		MaxMoreContracts); err != nil {

@@ -10,6 +10,12 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
+// A pool has one size for all its products and contracts, so they must all count in the same way. For example, a pool
+// can't combine a contract that counts users with one that counts hosts. Nor can it combine an ordinary product with
+// one that is paid for in units, where each seat takes several units from a common supply.
+//
+// In all functions, next is the pool's new definition, and old is the stored one, or nil for a new pool.
+
 // CountingRefusal checks that one pool size can count all the products and contracts of a pool: they must agree on what
 // a seat is. It checks only what the pool gains, and accepts the combinations that the pool already had.
 func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {

@@ -10,6 +10,13 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
+// This file checks that a pool's contracts have enough seats for its new definition, next. A demand is what the pool
+// wants of one product, which a contract calls a line. Unless the pool is shared, the contracts promise these seats to
+// it, which means that they set them aside.
+//
+// For example, a contract has 50 editor seats, of which 30 are promised to other pools. A pool of size 25 then has a
+// demand with wanted = 25 and covered = 20, and is refused.
+
 // demandRefusal refuses a pool that wants more of a line than its contracts have, or that gives up a
 // contract without which it can't keep its promise. A reduction always passes.
 func (s *State) demandRefusal(old, next *Pool, d *demand, oldDemands []*demand) *fsmpb.Refusal {

@@ -10,6 +10,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Each seat in use counts against one of its pool's contracts, and the seat's Charge records which one. When a new
+// definition drops a contract from the pool, that contract's seats must move to the remaining contracts. They move one
+// occupant at a time. An occupant is a lease, a group of leases that share a seat, or an offer to a queued request.
+//
+// In all functions, next is the pool's new definition, and old is the stored one, or nil for a new pool.
+
 // droppedContractsRefusal checks that all seats in use can move off the contracts that a pool gives up. It finds out
 // by moving them in a copy of the state.
 func (s *State) droppedContractsRefusal(old, next *Pool) *fsmpb.Refusal {
@@ -23,9 +29,8 @@ func (s *State) droppedContractsRefusal(old, next *Pool) *fsmpb.Refusal {
 	return stateCopy.leaveDroppedContracts(old, poolCopy)
 }
 
-// leaveDroppedContracts moves the seats of the contracts that a pool has just given up. It stops with a refusal if
-// some find no room in the other contracts, even as overdraft (rule P1). An occupant is whatever has seats: a lease, a
-// group of leases that share a seat, or an offer to a queued request.
+// leaveDroppedContracts moves the seats of the contracts that a pool has just given up. It stops with a refusal if some
+// find no room in the other contracts, even as overdraft (rule P1).
 func (s *State) leaveDroppedContracts(old, next *Pool) *fsmpb.Refusal {
 	dropped := func(c *contracts.Contract) bool { return !next.DrawsOn(c.Key()) }
 	if old == nil || !slices.ContainsFunc(s.ContractsOfPool(old), dropped) {
@@ -52,7 +57,7 @@ func (s *State) leaveDroppedContracts(old, next *Pool) *fsmpb.Refusal {
 func (s *State) unmovedSeatsRefusal(next *Pool, occ occupant, dropped func(*contracts.Contract) bool) *fsmpb.Refusal {
 	from := s.contractsOfCharge(next, occ.held.Charge)
 	key := from[slices.IndexFunc(from, dropped)].Key()
-	line := cmp.Or(occ.held.Charge.GetUnits(), occ.product)
+	line := cmp.Or(occ.held.Charge.GetUnits(), occ.product) // the product that the contract counts
 	used := s.UseOf(next).usedOfLine(key, line)
 	return refusals.New(refusals.ContractInUse, "pool", next.Name, "contract", key, "line", line, "used", used)
 }

@@ -10,8 +10,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file keeps the hourly usage statistics of pools. Their table has a limited size, so each new row first evicts
-// old ones: those of a customer who has reached their quota, and then the oldest of the whole cluster.
+// This file records the hourly usage statistics of pools. usage_hourly_eviction.go limits their size.
 
 // Usage is the use of one product or a whole pool during one hour. Hours without a change have no
 // row; their use equals Open in the next row. It is immutable.

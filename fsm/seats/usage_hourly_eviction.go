@@ -11,11 +11,18 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// UsageTable has a row for each hour in which the use of a pool's product changed. The table's size is limited, so each
+// new row first evicts old ones: those of a customer who has reached their quota, and then the oldest of the cluster.
+//
+// A missing row normally means that nothing changed in that hour. So evictions record how far they have got, and
+// UsageFrom tells readers where the complete statistics begin.
+
 // evictOldestUsage evicts the oldest usage rows while they exceed the age or count limit, and leaves room
 // for one more.
 func (s *State) evictOldestUsage() {
 	limits := s.Meta.Settings
 	lastExpired := s.CurrentHour() - int64(limits.UsageHours) //nolint:gosec // G115: the setting is bounded
+	// ForgetAtOnce limits the work of one command.
 	for range base.ForgetAtOnce {
 		oldest, ok := s.usageAge.Keys.Min()
 		mayStay := oldest.hour > lastExpired && !s.usageIsFull()

@@ -9,13 +9,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file meters the monthly use of each line of a contract. A line is either a product, whose seats are counted, or
-// an area, whose named users (accounts) are counted. A variable called row holds the statistics of one month. A
-// variable called meter only identifies a line, through its Contract, Product and Area.
-//
-// Follows reports whether the cluster has adopted a change of the rules. Until it has, the older behaviour applies.
-// Two changes matter here. rules.MetersHaveDetails adds seat hours. rules.MetersFollowContracts measures overdraft
-// against what the contract granted at the time, and keeps metering the lines that a revision has dropped.
+// This file defines the monthly usage statistics of contracts. They count the seats of each product, and the named
+// users (accounts) in each area of an application.
 
 // afterAllMonths comes after the month of every row.
 const afterAllMonths = 1 << 40

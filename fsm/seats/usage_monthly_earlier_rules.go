@@ -4,8 +4,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// meterPeakOnly is meterUse for the older rules without seat hours, under which only a new month or a new peak changes
-// the row. To save looking up the row, it caches the month's end and peak beside the product's counts of seats.
+// meterPeakOnly updates a product's monthly statistics under the rules before rules.MetersHaveDetails. before is the
+// number of seats that were in use before the change.
+//
+// These rules record no seat hours, so only a new month or a new peak changes the month's row. To save looking up the
+// row, the month's end and peak are cached beside the product's counts of seats.
 func (s *State) meterPeakOnly(contract, product string, before uint64) {
 	counts := s.UseOfLine(contract, product)
 	if s.Now.WallMs < counts.CachedMonthEndMs && counts.inUse() <= counts.CachedPeak {

@@ -11,6 +11,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file reads the monthly usage statistics of contracts, for billing.
+//
+// A line of a contract is a product, whose seats are counted, or an area, whose named users (accounts) are counted. A
+// Meter called row holds one line's statistics for one month, whereas a Meter called meter only identifies the line.
+
 // Metered returns the use of each product and area of a contract in a month, even if that month has
 // no rows. Those that a revision has dropped come last, if they were used in that month. Seat hours
 // are counted up to the month's end, or up to until if that is earlier.

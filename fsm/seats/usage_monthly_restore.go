@@ -11,6 +11,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file corrects the monthly usage statistics of contracts after a backup is restored, or the clock is set back.
+//
+// A line of a contract is a product, whose seats are counted, or an area, whose named users (accounts) are counted. A
+// Meter called row holds one line's statistics for one month, whereas a Meter called meter only identifies the line.
+
 // MergeMeters merges the meters of present, the state that a restore replaces, into the restored backup s, because
 // the use since the backup must still be billed. backupMs is when the backup was taken.
 func (s *State) MergeMeters(present *Tables, backupMs int64) {

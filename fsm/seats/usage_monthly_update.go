@@ -7,6 +7,16 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file updates the monthly usage statistics of a contract when its use changes. Use beyond what the contract
+// grants is overdraft.
+//
+// A line of a contract is a product, whose seats are counted, or an area, whose named users (accounts) are counted. A
+// Meter called row holds one line's statistics for one month, whereas a Meter called meter only identifies the line.
+//
+// Follows reports whether the cluster has adopted a change of the rules. rules.MetersHaveDetails adds seat hours.
+// rules.MetersFollowContracts measures overdraft against what the contract granted at the time, and keeps metering the
+// lines that a revision of the contract has dropped.
+
 // meterUse updates the month's row after a product's use has changed. before is the number of seats in
 // use before the change.
 func (s *State) meterUse(contract, product string, before uint64) {
@@ -112,7 +122,7 @@ func (t *Tables) seatTimeStartMs(month int64) int64 {
 // and then removes another therefore raises no peak. Only areas that the contract has or had get
 // rows, because a reporting instance can invent any number of others.
 func (s *State) MeterAccounts() {
-	// RecountedContracts has the earlier numbers of active accounts of each contract that the command has touched.
+	// AccountCountsBefore has the earlier numbers of active accounts of each contract that the command has touched.
 	for _, before := range s.AccountCountsBefore {
 		c, _ := s.ContractTable.Get(before.Contract)
 		now := s.ActiveAccounts(before.Contract)

@@ -8,12 +8,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A withdrawn lease has ended for its holder, but keeps its seats while somebody may still use them: until its home
-// nodes confirm (rule S4), its job has stopped (rule V8), or its borrow token has expired (rule K10).
+// When licet ends a lease early, somebody may still be using its seats. The lease is then withdrawn: it has ended for
+// its holder, but its seats stay taken while it waits for one or both of the following.
 //
-// A home node is a node that may extend the lease during a network partition. Lease.HomeNodes lists these nodes
-// (Anchors), and has the log index of the withdrawal (Withdrawn). Its field AwaitsHolder is set while the seats also
-// wait for a job or a borrow token, even if the lease has no home node.
+// It waits for its home nodes to confirm the withdrawal, because these nodes may extend the lease during a network
+// partition (rule S4). HomeNodes.Anchors lists them.
+//
+// It waits for its holder while a job still uses its shared resources (rule V8), or its borrow token still works
+// offline (rule K10). HomeNodes.AwaitsHolder is then set. Despite its name, Lease.HomeNodes stores every withdrawal,
+// even that of a lease without a home node.
 
 // Withdrawn reports whether a lease has ended for its holder, but still keeps its seats (rule S4).
 func (l *Lease) Withdrawn() bool { return l.HomeNodes != nil && l.HomeNodes.Withdrawn != 0 }

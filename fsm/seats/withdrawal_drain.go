@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// When a pool has ended or is being deleted, licet drains it, which means that it ends the pool's leases. A lease whose
+// seats may still be in use is only withdrawn: it ends for its holder, but its seats stay taken (see withdrawal.go).
+
 // endOrWithdrawLease ends a lease whose pool or contract has ended, and reports whether its seats are free at once.
 func (s *State) endOrWithdrawLease(p *Pool, l *Lease, done *fsmpb.Expired) (freed bool) {
 	if s.licenseEnded(l) {
@@ -33,8 +36,8 @@ func (l *Lease) isDrained(p *Pool) bool {
 	return !mustBeRevoked
 }
 
-// poolKey returns a lease's key in leasesByPool. The keys put the leases that an ended pool still has to end (drain)
-// first: the active leases, and then the withdrawn borrows, which end only if the pool is deleted.
+// poolKey returns a lease's key in leasesByPool. The leases that still have to be drained sort first: the active
+// leases, and then the withdrawn borrows, which end only if the pool is deleted.
 func (l *Lease) poolKey() PoolKey {
 	const (
 		activeLeases     = 0

@@ -50,12 +50,14 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	if err != nil {
 		return apiv1.Lease{}, err
 	}
+	// A borrow can be locked (tied) to one computer. Those of other computers are of no use here.
 	localBorrows := slices.DeleteFunc(slices.Clone(storedBorrows), Entry.isTiedToOtherMachine)
 	if len(localBorrows) > 0 {
 		// Unless the user asks for a number of seats, an existing borrow must be large enough for their programs.
 		r.Checkout.Count = cmp.Or(r.Checkout.Count, s.largestRunningCount(r))
 	}
-	// This also records in each entry whether the cluster still has its lease.
+	// Return an existing borrow if it meets the request. confirmBorrows also records in each entry whether the cluster
+	// still has its lease.
 	if existing := r.confirmBorrows(ctx, c, localBorrows); existing != nil {
 		return *existing, nil
 	}

@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/client"
 )
 
+// Before a user borrows a seat for offline use, this file finds the seats that they already have on this computer. The
+// Store has an Entry for each earlier borrow, and for the lease of each running program.
+
 // findClusterBorrows returns the request's borrows, including those that its cluster granted under other addresses.
 // If the request names no user, it fills one in.
 func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Request) ([]Entry, error) {

@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/client"
 )
 
+// A user who borrows a seat for offline use may already have one: an earlier borrow, or the lease of a running program.
+// Each of these has an Entry on this computer. This file chooses one for the cluster to swap for the new borrow, so
+// that the user needs no second seat.
+
 // borrowReplacing borrows in place of the first entry whose lease the cluster still has. It returns the new lease and
 // the replaced entry, which is empty if nothing was replaced.
 func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries []Entry) (*apiv1.Lease, Entry, error) {
@@ -107,8 +111,8 @@ func (r Request) isTooSmallFor(e Entry) bool {
 	return !e.Lease.Borrow && r.Checkout.Count != 0 && r.Checkout.Count < e.Lease.Count
 }
 
-// maySkipLease reports whether borrowing may continue after the cluster has denied replacing a lease with this code.
-// Another pool may grant the seat.
+// maySkipLease reports whether to try the next entry after the cluster has denied replacing a lease with this code.
+// That helps if only this lease can't be replaced, or if its pool forbids the borrow and the user has named no pool.
 func (r Request) maySkipLease(code apiv1.Code) bool {
 	poolDenies := code == apiv1.CodeBorrowNotAllowed || code == apiv1.CodeBorrowBarred
 	mayTryOtherPool := poolDenies && r.Checkout.Pool == ""

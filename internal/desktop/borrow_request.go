@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/client"
 )
 
+// This file sends the checkout for a borrow, which is a lease that works offline. It has fallbacks for clusters whose
+// version can't lock a borrow to a computer, or can't swap an existing lease for the borrow.
+
 // requestBorrow sends the checkout for a borrow. Its fingerprint identifies the computer to lock the borrow to. If the
 // cluster is too old for fingerprints, it tries again without one, and the borrow is then bound to the host name.
 func requestBorrow(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (*apiv1.Lease, error) {

@@ -117,8 +117,8 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 	})
 }
 
-// hidesNamesAt reports whether people appear under pseudonyms for their usage at a time. source.DisplayName returns
-// either the name that it is given or a pseudonym, and decides alike for everybody. So any name will do as a test.
+// hidesNamesAt reports whether people appear under pseudonyms for their usage at a time. The answer is the same for
+// everybody, so it tests whether source.DisplayName replaces an arbitrary name.
 func (b *bill) hidesNamesAt(at time.Time) bool {
 	const anyName = ""
 	return b.source.DisplayName("person", anyName, at) != anyName

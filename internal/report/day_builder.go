@@ -22,9 +22,11 @@ type dayBuilder struct {
 	// date is the day that is being built. Reading may start before the run's period, to learn which leases and tickets
 	// exist when the period begins. Until then, date is zero.
 	date time.Time
-	// dayStartsAfterSeq is the number of an audit entry after which a reader finds all of that day's events.
+	// dayStartsAfterSeq says where the day begins in the audit trail: all its events come from entries with higher
+	// numbers.
 	dayStartsAfterSeq uint64
-	// seqBeforeLastEvent becomes the next day's dayStartsAfterSeq.
+	// seqBeforeLastEvent is the number just before that of the latest event's audit entry. It becomes the next day's
+	// dayStartsAfterSeq.
 	seqBeforeLastEvent uint64
 	pools              map[string]*poolDay
 	onDayFinished      func(*dayrecord.Record) error
@@ -42,11 +44,11 @@ type poolDay struct {
 	hasDenials bool
 }
 
-// newDayBuilder returns a builder that starts where the report does. It calls onDayFinished with each finished day.
-func (r *reportRun) newDayBuilder(onDay func(*dayrecord.Record) error) (*dayBuilder, error) {
+// newDayBuilder returns a builder that starts where the report does. It calls onFinish with each finished day.
+func (r *reportRun) newDayBuilder(onFinish func(*dayrecord.Record) error) (*dayBuilder, error) {
 	err := r.seek(r.question.From)
 	pools := map[string]*poolDay{}
-	return &dayBuilder{reportRun: r, seqBeforeLastEvent: r.startAfterSeq, pools: pools, onDayFinished: onDay}, err
+	return &dayBuilder{reportRun: r, seqBeforeLastEvent: r.startAfterSeq, pools: pools, onDayFinished: onFinish}, err
 }
 
 // readNewEntries processes the audit entries that it has not seen yet.
@@ -188,6 +190,7 @@ func (b *dayBuilder) buildRecord(until time.Time, reader *dayReader) *dayrecord.
 			dayrecord.SeatTimePage: b.encodeSeatTime(pool, until),
 		}
 		for kind, encoded := range pages {
+			// Each name has a space on both sides, so that a search can match whole names.
 			products := " " + strings.Join(slices.Sorted(maps.Keys(pool.products)), " ") + " "
 			record.Pages[dayrecord.PageKey{Pool: name, Kind: kind}] = dayrecord.Page{
 				Products:   products,

@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// Seat time is the number of seats multiplied by the time for which they were in use. This file adds it up for each
+// consumer of a pool during one day, and encodes the sums as a section (a page) of that day's record.
+
 // consumer says who is charged for seat time. Its groups are joined into one string, so that it can be a map key.
 type consumer struct{ product, user, costCentre, groups string }
 

@@ -8,6 +8,9 @@ import (
 	"time"
 )
 
+// licet runs a user's program under a guard process (see guard_unix.go). The two exchange these messages as JSON over a
+// socket.
+
 // startMessage is licet's first message to the guard. Path and Args are bytes, because they need not be UTF-8.
 type startMessage struct {
 	Terms
@@ -24,7 +27,7 @@ type controlMessage struct {
 
 // guardReport is a message from the guard to licet. The guard sends one when the program starts, and one when it exits.
 type guardReport struct {
-	// Witness is the pid of the witness process.
+	// Witness is the pid of the guard's helper process, which detects signals to licet's whole process group.
 	Witness int
 	// Ended is false in the report that the program has started.
 	Ended bool

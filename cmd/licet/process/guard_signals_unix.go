@@ -9,6 +9,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// The guard process forwards the signals that licet receives to the job, which is the user's program with all the
+// processes that it starts.
+//
+// A signal to licet's whole process group, such as Ctrl-C, has already reached the program, and must not arrive twice.
+// To recognise such a signal, the guard keeps a helper process in that group, the witness. If the witness got a signal
+// too, the signal was sent to the group.
+
 // forwardPending forwards the pending signals to the program or, if it has exited, to the remaining processes. It
 // skips processes that already received a signal through their process group.
 func (g *guard) forwardPending() {
@@ -34,8 +41,8 @@ func (g *guard) forwardPending() {
 	g.signalsDuringStart = nil
 }
 
-// cancelRemainingProcesses forwards the cancel signal, if there was one, to the processes that outlive the program. It
-// spares them if the program handled Ctrl-C and exited normally.
+// cancelRemainingProcesses runs when the program has exited. If a signal had told the job to end, it forwards that
+// signal to the remaining processes. It spares them if the program handled Ctrl-C and exited normally.
 func (g *guard) cancelRemainingProcesses(programExit syscall.WaitStatus) {
 	fromKeyboard := g.cancelSentToGroup && (g.cancelSignal == syscall.SIGINT || g.cancelSignal == syscall.SIGQUIT)
 	killedBySignal := programExit.Signal() > 0

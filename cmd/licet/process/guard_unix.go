@@ -15,12 +15,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// licet runs a user's program under a guard process, which pauses or ends the job if licet can't keep its seat. The job
-// is the program with all the processes that it starts. licet and the guard exchange JSON messages over a socket.
-//
-// The guard also forwards the signals that licet receives. But a signal to licet's whole process group, such as Ctrl-C,
-// has already reached the program, and must not arrive twice. To tell the two cases apart, the guard keeps a helper
-// process in that group, the witness. If the witness got a signal too, the signal was sent to the group.
+// licet runs a user's program under a guard process. The program and all the processes that it starts are the job.
+// licet keeps sending the guard the deadline until which the job may use its seat. If that deadline passes, the guard
+// pauses or ends the job. The guard also forwards licet's signals (see guard_signals_unix.go).
 
 // guardName lacks the word licet, so that killing licet by name doesn't kill the guard.
 const guardName = "seat-guard"

@@ -209,7 +209,7 @@ func (p Process) startNode(
 	if err != nil {
 		return nil, err
 	}
-	courier, err := newNotificationSender(c, p.Version)
+	sender, err := newNotificationSender(c, p.Version)
 	if err != nil {
 		return nil, err
 	}
@@ -232,7 +232,7 @@ func (p Process) startNode(
 	options.Certificates = certificates
 	options.Clock = p.Clock
 	options.Version = p.Version
-	options.DeliverNotification = courier.Deliver
+	options.DeliverNotification = sender.Deliver
 	customise(&options)
 	node, err := cluster.Start(options)
 	started.Store(node)

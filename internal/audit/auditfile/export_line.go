@@ -90,14 +90,12 @@ func FormatTime(entry *trail.Write) string {
 // identifies the entry.
 func ShortExportLine(entry *trail.Write) []byte {
 	text := appendJSON(nil, entryLine{
-		Seq:       entry.Seq,
-		Time:      FormatTime(entry),
-		Index:     entry.Index,
-		Actor:     entry.Actor(),
-		RequestID: entry.RequestID(),
-		Kind: kindName(
-			entry,
-		),
+		Seq:          entry.Seq,
+		Time:         FormatTime(entry),
+		Index:        entry.Index,
+		Actor:        entry.Actor(),
+		RequestID:    entry.RequestID(),
+		Kind:         kindName(entry),
 		Outcome:      OutcomeCode(entry),
 		Chain:        hex.EncodeToString(entry.Chain[:]),
 		EncodedEntry: []byte{},

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
+// This file extracts the search terms of an audit entry, such as the names of users and pools. The terms go into a
+// Bloom filter for each block of entries, so that a search can skip the blocks that lack a term.
+
 // VisitTerms visits the terms by which a search can find an entry: its request id, actor, kind and outcome, lease ids,
 // and all strings in its command and outcome except unindexedFields. Including all strings keeps stored filters valid
 // when a later release searches more fields. A term is valid only during its visit.
@@ -30,8 +33,8 @@ const maxDepth = 16
 // LeaseTerm is the term under which a search finds the entries of a lease.
 func LeaseTerm(lease uint64) string { return strconv.FormatUint(lease, 10) }
 
-// unindexedFields are common fields that no search uses. Packed files store their filters, so a future search for one
-// of these fields would have to read all blocks.
+// unindexedFields are common fields that no search uses. Filters are stored in the compacted files, so a future search
+// for one of these fields would have to read all blocks.
 var unindexedFields = []protoreflect.Name{"product", "client", "contract", "machine", "job"}
 
 // termFields says, by field number, which fields of a protobuf message hold search terms. It is computed once, because

@@ -19,7 +19,8 @@ type Search struct {
 	index *Index
 	// packProbes and indexProbes are the terms, hashed for the filters of packed files and of the index.
 	packProbes, indexProbes []auditfile.Probe
-	// knownMatches has entry numbers, in ascending order.
+	// knownMatches has the numbers of the entries that the caller already knows to match, in ascending order. They are
+	// read without loading any filters.
 	knownMatches []uint64
 	files        []auditdir.File
 	layouts      *auditfile.LayoutCache

@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// A client that polls for a seat fills the audit trail with equal denials. This file groups such denials into series,
+// so that compaction (folding) can drop the repeats in the middle of a series.
+
 const (
 	// seriesSpan is the longest series of equal denials. Series end on the quarter hour, so that
 	// counts by the hour are exact in every time zone.

@@ -22,9 +22,7 @@ const (
 	SeatKinds = "checkout,check_in,return_borrow,confirm_borrow,claim_offer,leave_queue,bulk,expire,renew,keep_ticket"
 )
 
-// Entry turns one entry of the audit trail into sentences and tables. Each kind of entry has a template with a verb
-// in two forms, such as "created/create", and an object, such as "{pool:pool.name}". The placeholders in braces are
-// filled with values from the entry's JSON.
+// Entry turns one entry of the audit trail into sentences and tables.
 type Entry struct {
 	*Narrator
 	// row is the entry as the API returns it.

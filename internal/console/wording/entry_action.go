@@ -9,6 +9,10 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file writes the main sentence about an audit entry, which says who did what. Each kind of entry has a template
+// with a verb in two forms, such as "created/create", and an object, such as "{pool:pool.name}". The placeholders in
+// braces are filled with values from the entry's JSON.
+
 // describeAction says who did what, or tried to. It names at most limit changes.
 func (e *Entry) describeAction(limit int) ui.Phrase {
 	template := e.findTemplate()
@@ -36,7 +40,8 @@ func (e *Entry) findTemplate() entryTemplate {
 	return entryTemplate{verb: "made/make", object: "a change that this version of licet doesn't know"}
 }
 
-// meetsCondition reports whether a template's condition holds. A condition is empty, "changes", PATH or PATH=VALUE.
+// meetsCondition reports whether a template's condition holds. An empty condition always holds, "changes" requires that
+// the entry lists changes, PATH requires a non-empty value, and PATH=VALUE requires that value.
 func (e *Entry) meetsCondition(condition string) bool {
 	path, want, hasValue := strings.Cut(condition, "=")
 	switch {

@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file looks up values in the JSON of an audit entry, and formats them for the sentences that describe the entry.
+
+// decodeValues returns the fields of an entry's request (its Subject), with those of its result below "result".
 func decodeValues(row apiv1.AuditRow) map[string]any {
 	values := decodeObject(row.Subject)
 	values["result"] = decodeObject(row.Result)

@@ -31,12 +31,12 @@ func (k *keeper) hasResources() bool { return k.firstResourceLease.Load() != nil
 
 // withResources adds the application's shared resources to a message for the application. It leaves them out if the
 // message would become too long for the libraries to read.
-func (k *keeper) withResources(l line) line {
+func (k *keeper) withResources(message line) line {
 	first := k.firstResourceLease.Load()
 	if first == nil {
-		return l
+		return message
 	}
-	full := slices.Clone(l)
+	full := slices.Clone(message)
 	for i, resource := range rig.ResourcesOf(*first) {
 		prefix := fmt.Sprintf("resource.%d.", i)
 		full = append(full, prefix+"number", fmt.Sprint(resource.Number), prefix+"name", rig.Name(resource))
@@ -45,7 +45,7 @@ func (k *keeper) withResources(l line) line {
 		}
 	}
 	if len(full.String()) > maxLineBytes {
-		return l
+		return message
 	}
 	return full
 }
@@ -69,8 +69,8 @@ func replacesForSameResources(l apiv1.Lease) *apiv1.Replaced {
 	return &apiv1.Replaced{Lease: l.ID, Handle: l.Handle, SeatNumbers: l.SeatNumbers}
 }
 
-// checkout gets a seat from the local store of borrowed seats or from the cluster. If k.wantsActivation is set, it
-// first tries to borrow the seat.
+// checkout gets a seat from the local store of borrowed seats or from the cluster. If the application wants an
+// activated seat, which the keeper borrows and keeps extending for offline use, checkout tries that first.
 func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Request) (*desktop.Seat, error) {
 	if k.wantsActivation {
 		seat, err := k.store.Activate(ctx, c, r)

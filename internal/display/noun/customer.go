@@ -7,9 +7,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// A vendor can host its customers' licenses on its own cluster. To do so, it adds an order: a signed contract, with
-// optional limits for the pool. The cluster then sets up the customer's pools and credentials. This file describes
-// customers and orders, for the command line and the console.
+// A vendor can host its customers' licenses on its own cluster. This file describes these customers, for the command
+// line and the console.
 
 type customer = apiv1.Customer
 

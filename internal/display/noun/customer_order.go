@@ -12,6 +12,10 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// A vendor can host its customers' licenses on its own cluster. To do so, it adds an order: a signed contract, with
+// optional limits for the pool. The cluster then sets up the customer's pools and credentials. This file describes the
+// result, for the command line and the console.
+
 // DescribeSetup describes the contract, pools and credentials that a customer has after an order. It shows no
 // secrets.
 func DescribeSetup(setup apiv1.CustomerSetup, order apiv1.CustomerOrder, now time.Time) []string {

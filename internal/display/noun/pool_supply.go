@@ -5,10 +5,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// A pool gets its seats from one or more contracts, which together are its supply. This file displays the supply, warns
-// of problems with it, and works out a pool's definition when a contract is added or removed.
-//
-// A pool's size limits all its products together. A product's cap limits that product alone, and 0 means no cap.
+// A pool gets its seats from one or more contracts, which together are its supply. This file displays the supply.
 
 // ContractsOf lists the contracts of a pool, in the order in which it draws on them.
 func ContractsOf(d apiv1.PoolDefinition) []string {

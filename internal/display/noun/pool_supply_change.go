@@ -11,6 +11,11 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// This file works out a pool's new definition when a contract is added or removed.
+//
+// A pool's size limits all its products together. A product's cap limits that product alone, and 0 means no cap.
+// Supply.Now is the number of seats that the pool's contracts give it today.
+
 // WithContract returns a pool's definition with one more contract. The size and the caps grow by the
 // contract's unallocated seats, unless the contract only starts when the pool's other contracts have
 // ended.

@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file warns of problems with the contracts that supply a pool with seats, and with pools that count units. In
+// such a pool, a seat of each product costs a certain number of units.
+
 // WarnAhead is how long in advance licet warns that a pool will shrink. The first notification is sent at
 // the same time.
 const WarnAhead = 60 * 24 * time.Hour

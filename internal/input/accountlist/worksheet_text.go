@@ -8,7 +8,8 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// cellText collects the text of a cell, which the XML may split into several differently formatted runs.
+// cellText collects the text of a cell in an Excel workbook from the events of an XML parser. The XML may split the
+// text into several differently formatted runs.
 type cellText struct {
 	buffer []byte
 	// inText is set within a text or value element, and inPhonetic within a pronunciation hint, which is skipped.
@@ -48,7 +49,7 @@ func (c *cellText) take() string {
 
 var escapes = lazy.Regexp(`(_x[[:xdigit:]]{4}_)+`)
 
-// unescape reads _x000D_ and the like, which stand for a unit of UTF-16 each.
+// unescape decodes Excel's escape sequences, such as _x000D_. Each stands for one UTF-16 code unit.
 func unescape(text string) string {
 	if !strings.Contains(text, "_x") {
 		return text

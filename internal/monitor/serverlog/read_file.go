@@ -8,6 +8,10 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
+// This file reads one file of a FlexNet or RLM license server into a Reader. A debug log lists checkouts and denials, a
+// report log records the same events in more detail for one vendor's daemon, and a license file says how many seats
+// there are. A log's entries are split at gaps in time, into pieces that the Reader merges later.
+
 // inputFile is the state of reading one file. Its content shows whether it is a debug log, a report log or a
 // license file.
 type inputFile struct {

@@ -77,27 +77,29 @@ func (p *parser) parseFlexNetLine(line string, truncated bool) bool {
 func (p *parser) beginFeature(name, rest string, truncated bool) {
 	const previousIsTruncated = false // this heading follows it
 	p.endFeature(previousIsTruncated)
-	e := &parsedFeature{Feature: Feature{Name: name, Daemons: p.daemons}, host: p.host}
+	parsed := &parsedFeature{Feature: Feature{Name: name, Daemons: p.daemons}, host: p.host}
 	p.daemonList.followedByFeature = true // lmstat lists a server's vendor daemons before its features
-	p.parsedFeatures = append(p.parsedFeatures, e)
+	p.parsedFeatures = append(p.parsedFeatures, parsed)
 	switch totals := flexTotals().FindStringSubmatch(rest); {
 	case p.isDown():
-		e.skipReason = "the license server reports " + quote(p.serverError)
+		parsed.skipReason = "the license server reports " + quote(p.serverError)
 	case totals != nil:
 		issued := totals[1]
 		inUse := totals[2]
 		nonReserved := totals[3]
-		e.Issued = parseSeats(issued)
-		e.InUse = parseSeats(inUse)
-		e.unlistedSeats = e.InUse
+		parsed.Issued = parseSeats(issued)
+		parsed.InUse = parseSeats(inUse)
+		parsed.unlistedSeats = parsed.InUse
 		excludesReserved := nonReserved != ""
-		p.flexNetState = flexNetState{feature: e, totalExcludesReserved: excludesReserved, omitsHolders: p.omitsHolders}
+		p.flexNetState = flexNetState{
+			feature: parsed, totalExcludesReserved: excludesReserved, omitsHolders: p.omitsHolders,
+		}
 	case strings.HasPrefix(strings.ToLower(rest), "(uncounted"):
-		e.skipReason = reasonUncounted
+		parsed.skipReason = reasonUncounted
 	case truncated:
-		e.skipReason = reasonTruncated
+		parsed.skipReason = reasonTruncated
 	default:
-		e.skipReason = "the license server reports " + quote(rest)
+		parsed.skipReason = "the license server reports " + quote(rest)
 		if p.featureError == "" {
 			p.featureError = rest
 		}

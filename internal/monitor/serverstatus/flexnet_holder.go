@@ -4,6 +4,12 @@ import (
 	"strings"
 )
 
+// This file parses the line that FlexNet's lmstat prints for each holder of seats:
+//
+//	ann ws-1 /dev/tty (v2.0) (server/27000 101), start Mon 3/2 9:05, 2 licenses
+//
+// The line has the user, the machine, the display, the version, and the server with its handle for the checkout (101).
+
 // parseFlexNetHolder reads the line of somebody who has seats, such as ann's in the example above. It returns false for
 // any other line, including a queued request in the same format.
 func parseFlexNetHolder(line string) (HolderLine, bool) {
@@ -28,8 +34,8 @@ func parseFlexNetHolder(line string) (HolderLine, bool) {
 	if count := flexSeats().FindStringSubmatch(rest); count != nil {
 		seats = parseSeats(count[1])
 	}
-	mark := version + " " + handle + " " + start
-	return HolderLine{User: user, Machine: machine, RawHolder: holder, CheckoutID: mark, Seats: seats}, true
+	checkoutID := version + " " + handle + " " + start
+	return HolderLine{User: user, Machine: machine, RawHolder: holder, CheckoutID: checkoutID, Seats: seats}, true
 }
 
 // maxNameWords is how many words a user's name can have.

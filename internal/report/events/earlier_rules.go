@@ -51,9 +51,9 @@ func (l *Ledger) inferChanges(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 		l.inferCheckIn(outcome.GetLeaseEnded().Lease, checkedIn)
 	case outcome.GetTicket().GetTicket() != nil:
 		l.inferTicket(outcome.GetTicket())
+		// Skip inferOffers for a command that only keeps a ticket alive. It frees no seats, and it lists no changes
+		// under any rules, so the entry may come from later rules, whose offers must not be inferred.
 		if body.GetKeepTicket() != nil {
-			// Keeping a ticket alive frees no seats, so no offer can follow. Such an entry also lists no changes under
-			// later rules, where offers must not be inferred.
 			return
 		}
 	case outcome.GetProject().GetProject() != nil:
@@ -142,6 +142,7 @@ func (l *Ledger) hasJustExpired(end time.Time) bool {
 	return !l.Now.Before(end) && l.Now.Sub(end) <= maxExpiryDelay
 }
 
+// inferTicket adds, updates or removes a ticket, according to the status that a command returned.
 func (l *Ledger) inferTicket(status *fsmpb.TicketStatus) {
 	record := status.Ticket
 	if status.Gone || record.Ask == nil {

@@ -7,6 +7,10 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// A lease lingers if its seats stay reserved for its user for a while after the check-in. Audit entries from early
+// revisions of the state machine's rules don't say when a lease starts to linger, or when its user takes the seats
+// back. This file infers both.
+
 // inferCheckIn ends a lease, or lets it linger if its user checked it in and the pool has a linger time.
 func (l *Ledger) inferCheckIn(id uint64, checkedIn bool) {
 	lease := l.Leases[id]
@@ -25,6 +29,7 @@ func (l *Ledger) takeOverLingeringLease(record *fsmpb.LeaseRecord) {
 	}
 }
 
+// noteLingering adds a lease to its user's lingering leases, which are sorted by id.
 func (s *inferenceState) noteLingering(lease *Lease) {
 	key := lease.UserKey()
 	i, _ := slices.BinarySearchFunc(s.lingeringByUser[key], lease.ID, func(l *Lease, id uint64) int {

@@ -7,6 +7,10 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// When seats become free, a pool offers them to a queued request (a ticket), and they count as in use from then on.
+// Audit entries from early revisions of the state machine's rules don't record these offers, so this file infers them
+// by going through the queue as the state machine did.
+
 // inferOffers holds free seats for waiting requests (rules Q1, Q2). The audit entries don't record who got an offer,
 // but one must have been made, because no request waits while seats are free. That inference doesn't hold for shared
 // pools or pools with reservations, so their offers count only from the first audit entry that mentions them.

@@ -40,7 +40,8 @@ type Ledger struct {
 	// FirstSeq and LastSeq number the first and the latest audit entry. StartTime and Now are their times.
 	FirstSeq, LastSeq, MissingEntries uint64
 	StartTime, Now                    time.Time
-	// lastGapEnd is zero if a snapshot has been loaded since the last gap in the entries.
+	// lastGapEnd is the time of the first entry after the latest gap. It is zero if there was no gap, or a snapshot has
+	// been loaded since. lastOverdueSweep is when endOverdueLeases last ran.
 	lastGapEnd       time.Time
 	lastOverdueSweep time.Time
 	// LastEntryOmitsChanges is true if the last audit entry changed more seats than it lists.

@@ -6,6 +6,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// The outcome of a command in the audit trail lists what happened to leases and to queued requests (tickets). This file
+// applies these changes to the Ledger, which emits the events that reports count.
+
 // applyListedChanges applies an outcome that lists its changes of seats and pools, and emits its denial, if any.
 func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	changes := outcome.SeatChanges
@@ -20,6 +23,8 @@ func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	l.applyMonitoredPools(outcome, newPools)
 	l.applyContractDrivenPools(outcome)
 	for _, change := range changes {
+		// A ledger that counts only totals sums up simultaneous changes, and emits them as one event. That pending sum
+		// must be emitted before any change that is applied on its own.
 		addedToTotal := l.addToTotal(change, outcome)
 		if !addedToTotal {
 			l.FlushPendingChange()
@@ -29,6 +34,7 @@ func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	}
 	l.applyMonitoredPools(outcome, changedPools)
 	l.LastEntryOmitsChanges = l.LastEntryOmitsChanges || outcome.SeatChangesOmitted > 0
+	// The command itself may have created, changed or deleted a pool.
 	if changed := outcome.GetPool(); changed.GetPool().GetPool() != nil {
 		l.definePool(changed.Pool, changed.Deleted)
 	}

@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// The audit trail that a Ledger reads can have gaps, so the ledger may never see the end of a lease. This file detects
+// gaps, and ends the leases that would otherwise stay active for ever.
+
 // advanceTo moves the ledger to an audit entry's number and time, and notes any gap before the entry. A compacted entry
 // stands for all numbers from FirstSeq to Seq, so those are not a gap.
 func (l *Ledger) advanceTo(entry *trail.Write) {

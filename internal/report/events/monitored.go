@@ -13,13 +13,13 @@ import (
 // This file handles what happened outside the cluster and was recorded afterwards: at another license server that licet
 // monitors, or at a node that a network partition had isolated. The protobuf messages say "watch" for "monitor".
 
-// applyMonitoredPools applies the pools in an observation of a monitored server. The ledger calls it twice: with
-// created set, for the new pools, before it applies the seats, and afterwards for the changed pools. In that order, a
-// pool whose data was stale doesn't briefly count its former holders.
-func (l *Ledger) applyMonitoredPools(outcome *fsmpb.Outcome, created bool) {
+// applyMonitoredPools applies either the new pools (wantNew) or the changed pools in an observation of a monitored
+// server. The ledger applies new pools before the observation's seats, which need them. It applies changed pools after
+// the seats, so that a pool isn't marked as up to date while it still has outdated holders.
+func (l *Ledger) applyMonitoredPools(outcome *fsmpb.Outcome, wantNew bool) {
 	for _, record := range outcome.Watched {
 		isNew := record.Id != 0 // the record of a changed pool has no ID
-		if record.Pool == nil || isNew != created {
+		if record.Pool == nil || isNew != wantNew {
 			continue
 		}
 		if isNew {
@@ -55,7 +55,8 @@ func (l *Ledger) beginExternalLease(change *fsmpb.SeatChange) {
 		CostCentre: change.CostCentre,
 	}}
 	if !atMonitoredServer {
-		// An isolated node granted one of its standby seats. The change doesn't say when that lease ends.
+		// An isolated node granted one of the seats that are set aside for a partition. The change doesn't say when
+		// that lease ends.
 		status.EndsMs = l.Now.UnixMilli()
 		status.Lease.Count = 1
 	}

@@ -54,6 +54,6 @@ func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature,
 	for _, feature := range features {
 		feature.findParallelUsers()
 	}
-	findPrerequisites(log, features, until)
+	findPrerequisites(log, features, until) // such as the main program that a toolbox needs
 	return slices.DeleteFunc(features, func(f *loggedFeature) bool { return len(f.entryIndexes) == 0 }), daemons
 }

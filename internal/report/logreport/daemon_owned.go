@@ -5,6 +5,9 @@ import (
 	"strings"
 )
 
+// A license server's log shows which features (products) were used. An OwnedFeature says how many seats of a feature
+// the company has. This file matches the two by name and by daemon, the process that serves one vendor's features.
+
 // mergeOwnedFeatures merges the features that the company owns into the list of features from the log. It sets their
 // seats and display names, and adds the owned features that nobody used. absent names the owned features whose usage is
 // unknown, because this log doesn't mention them and their daemon may write to another log.
@@ -43,6 +46,7 @@ func mergeOwnedFeatures(
 	return list, absent
 }
 
+// isServedBy reports whether a daemon may serve the feature. If the feature names no daemons, any of them may.
 func (o OwnedFeature) isServedBy(daemon *loggedDaemon) bool {
 	same := func(name string) bool { return strings.EqualFold(name, daemon.name) }
 	return len(o.Daemons) == 0 || slices.ContainsFunc(o.Daemons, same)

@@ -31,16 +31,18 @@ type BusyDays struct {
 func (p *PoolUsage) warnOfBusyDays(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
 	sizeThatMeetsTarget := p.Simulation.ScenarioFor(p.changeToMeetTarget).Size
 	wanted := max(p.SeatsNeeded(), sizeThatMeetsTarget)
-	floor := demand.MinimumSeats()
+	minSeats := demand.MinimumSeats()
 	if !p.mayShrink() {
-		floor = p.Size
+		minSeats = p.Size
 	}
-	dates, otherDaysSeats := p.exceptionalDays(demand, floor, wanted)
+	dates, otherDaysSeats := p.exceptionalDays(demand, minSeats, wanted)
 	if len(dates) == 0 {
 		return
 	}
+	// There are two estimates for the other days: their highest peak, and a replay of their requests. The replay can
+	// need fewer seats, because the target allows some requests to go unserved.
 	replayedSeats := seatsIgnoringDates(demand, dates, seatsFor)
-	busy := &BusyDays{Pool: p.Pool, SeatsForOtherDays: max(min(replayedSeats, otherDaysSeats), floor)}
+	busy := &BusyDays{Pool: p.Pool, SeatsForOtherDays: max(min(replayedSeats, otherDaysSeats), minSeats)}
 	for _, date := range dates {
 		busy.Days = append(busy.Days, date.Format(time.DateOnly))
 	}
@@ -73,10 +75,11 @@ func (p *PoolUsage) dailyDemand() []stats.Point {
 func isFarAbove(a, b uint64) bool { return a > b+max(1, b/4) }
 
 // exceptionalDays returns the few days whose demand was far above the rest, and the seats that cover the peak of all
-// other days. floor is the fewest seats that the pool may have, and wanted is the number that all days together need.
+// other days. minSeats is the fewest seats that the pool may have, and wanted is the number that would be recommended
+// if all days counted.
 func (p *PoolUsage) exceptionalDays(
 	demand *replay.Demand,
-	floor, wanted uint64,
+	minSeats, wanted uint64,
 ) (dates []time.Time, otherDaysSeats uint64) {
 	days := slices.DeleteFunc(p.dailyDemand(), func(point stats.Point) bool { return point.Peak == 0 })
 	slices.SortStableFunc(days, func(a, b stats.Point) int { return cmp.Compare(b.Peak, a.Peak) })
@@ -87,7 +90,7 @@ func (p *PoolUsage) exceptionalDays(
 	// seatsWithout returns the seats for the highest peak that remains without the n busiest days.
 	seatsWithout := func(n int) uint64 {
 		reserved := demand.ReservedSeats() + demand.Definition.Watch.GetReserved() // by licet or a monitored server
-		return max(days[n].Peak+reserved, floor)
+		return max(days[n].Peak+reserved, minSeats)
 	}
 	count := countExceptionalDays(seatsWithout, maxCount, wanted)
 	for _, point := range days[:count] {

@@ -12,7 +12,7 @@ import (
 // pool (its Demand) are replayed, this file decides whether each attempt after a denial is a retry or new work.
 //
 // New work comes as often after a checkout as after a denial, so a pause that is much more common after denials points
-// to a retry.
+// to a retry. Pauses are compared in classes of similar length (see retry_evidence.go).
 
 const (
 	// An attempt within promptRetryWindow of a denial is always a retry. One within likelyRetryWindow is a retry unless
@@ -75,7 +75,8 @@ func (r *Request) gotSeatAtOnce() bool {
 
 // requester records how long one user of a product pauses after denials and after checkouts.
 type requester struct {
-	// openRequest is the request that a prompt retry continues. latestRequest is nil if the Demand left it out.
+	// openRequest is the request to which a prompt retry is added as another attempt. latestRequest is the user's last
+	// request, or nil if the Demand didn't store it.
 	openRequest, latestRequest             *Request
 	lastAttemptMs                          int64
 	pausesAfterDenial, pausesAfterCheckout pauseCounts

@@ -6,6 +6,10 @@ import (
 	"time"
 )
 
+// This file has the statistical test that tells retries from new work, by the pause between a user's attempts to get a
+// seat. New work comes as often after a successful checkout as after a denial. So if pauses of some length are much
+// more common after denials, the attempts that follow them are mostly retries.
+
 // pauseLimits divides the pauses between attempts into classes: class 0 is up to 10 minutes, class 1 from there up to
 // 20, and so on. An attempt after a pause above the last limit is never a retry.
 var pauseLimits = [...]time.Duration{

@@ -6,6 +6,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// A replay of a pool's recorded requests (its Demand) must not count a retry as new work. LinkRetries finds the retries
+// of each requester. This file finds those that look like another requester's, because they come from another host.
+
 // LinkRetriesAcrossHosts treats a request as a retry if its user has just given up on another host, as happens when a
 // scheduler restarts a job. It returns how many retries it found.
 func (d *Demand) LinkRetriesAcrossHosts() (linked int) {

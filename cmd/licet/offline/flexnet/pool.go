@@ -34,7 +34,7 @@ func (c *converter) buildDefinition(base *apiv1.PoolDefinition) *apiv1.PoolDefin
 	}
 	c.mergeIncludeAll()
 	if c.outputBytesLeft < 0 {
-		return pool // the conversion will fail anyway
+		return pool // the output has exceeded its size limit, so the conversion will fail
 	}
 	var usable bool
 	pool.Restriction, usable = c.convertAccess(&c.globalRules.useAccess, "the pool")
@@ -89,7 +89,8 @@ func (c *converter) mergeIncludeAll() {
 }
 
 // convertAccess converts INCLUDE and EXCLUDE options to a restriction. usable is false if every INCLUDE entry is
-// excluded or can't be converted, because an empty list would allow everybody.
+// excluded or can't be converted. The caller must then leave out the restricted thing, because an empty list would
+// allow everybody. what names that thing in the warning.
 func (c *converter) convertAccess(access *accessLists, what string) (r *apiv1.Restriction, usable bool) {
 	// EXCLUDE takes precedence over INCLUDE.
 	include, exclude := &access.include, &access.exclude

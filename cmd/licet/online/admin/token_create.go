@@ -20,6 +20,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file has `licet token create` and `licet token bootstrap`.
+
 func tokenCreateVerb() command.Verb {
 	return command.Verb{
 		Name: "create", Usage: "create a token with a role", Args: []string{"NAME"}, Run: tokenCreate,

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// tokenRevoke runs `licet token revoke`.
 func tokenRevoke(s *command.Session) error {
 	id, err := readTokenID(s)
 	if err != nil {

@@ -38,6 +38,7 @@ func tokenUpdateVerb() command.Verb {
 	}
 }
 
+// tokenUpdate runs `licet token update`.
 func tokenUpdate(s *command.Session) error {
 	id, err := readTokenID(s)
 	if err != nil {

@@ -70,7 +70,7 @@ func auditExport(s *command.Session) error {
 // row, and its decoded form is a trail.Write.
 type exporter struct {
 	out io.Writer
-	// encoder.Next is the number of the entry that should come next, or 0 if any entry may.
+	// encoder.NextSeq is the number of the entry that should come next, or 0 if any entry may.
 	encoder  auditfile.ExportEncoder
 	from, to time.Time
 	// setbacks record when the cluster's clock was set back. They correct an entry's time before it is compared with

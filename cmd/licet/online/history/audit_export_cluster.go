@@ -14,6 +14,10 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
+// This file reads the entries for `licet audit export` from the cluster, page by page. The API calls an entry a row,
+// and its decoded form is a trail.Write. Each entry has a chain hash, which covers all entries up to it. To be
+// verifiable, an export also needs the hash that precedes its first entry, and the one at the end of each gap.
+
 // exportPageSize is the number of entries in one request.
 const exportPageSize = 1000
 

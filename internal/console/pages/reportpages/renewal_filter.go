@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
+// The renewal page says what to order when contracts are renewed. This file limits the page to one vendor, one
+// contract, or one monitored server (another license server whose usage licet records).
+
 // RenewalSelection chooses the products of a renewal. Any field may be empty.
 type RenewalSelection struct{ Vendor, Contract, Server string }
 

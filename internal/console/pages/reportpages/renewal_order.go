@@ -13,6 +13,8 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
+// This file builds the renewal page's table of how many seats to order of each product, and what they will cost.
+
 // addOrderTable adds and returns the table of what to order. It also adds the total costs to the page, and names the
 // products that have no price.
 func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, currency string) *ui.Section {
@@ -64,6 +66,7 @@ func (p *productInfo) describeRenewalExpiries() (expiries []string) {
 		expiries = append(expiries, contract.ID+": "+humanize.LastDay(contract.Expiry))
 	}
 	for _, pool := range p.pools {
+		// Only a monitored pool has a Watch. An empty one has no expiries.
 		expiries = append(expiries, noun.LicenseExpiries(cmp.Or(pool.Watch, new(apiv1.Watch)))...)
 	}
 	return expiries
