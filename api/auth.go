@@ -7,18 +7,15 @@ import (
 	"crypto/x509"
 	"errors"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -44,10 +41,6 @@ func NewRootToken(name, token string) Token {
 func NewMetricsToken(name, token string) Token {
 	return Token{sha256.Sum256([]byte(token)), roles.Principal{Kind: roles.ByFile, ID: name, Role: roles.Scraper}}
 }
-
-func hasRight(p roles.Principal, right roles.Right) bool { return p.DenialReason(right) == "" }
-
-func isCompanySignIn(p roles.Principal) bool { return p.Kind == roles.ByIssuer }
 
 // maxUnseenTokens is how many API tokens may plausibly have been created while this node lagged behind the cluster.
 // Tokens are numbered consecutively. If a token's id is at most this far ahead of the newest one that the node knows,
@@ -108,9 +101,6 @@ func (s *service) identifyCaller(c *call) (roles.Principal, error) {
 	return p, err
 }
 
-// isJWT reports whether a token has the two dots of a JSON Web Token (RFC 7515, section 7.1).
-func isJWT(token string) bool { return strings.Count(token, ".") == 2 }
-
 // verifyLicenseKey authenticates an instance, which is one installation of an application, by its license key. A key
 // that is merely out of date is accepted, so that the application can fetch the current one itself (rule I4). A key
 // that an administrator has replaced is rejected.
@@ -137,49 +127,6 @@ func (s *service) verifyLicenseKey(text string) (roles.Principal, error) {
 		return roles.Principal{}, problem
 	}
 	return roles.LicenseeOf(key.Serial), nil
-}
-
-// verifyOIDCToken verifies an OpenID Connect token. This may need a request to the issuer.
-func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error) {
-	// If the token is valid but grants no role, VerifyOIDCToken returns an error together with a principal that names
-	// the person. The two cases below let such a person in despite the error.
-	principal, err := s.VerifyOIDCToken(c.ctx, token)
-	if assigned := s.assignedRoleToken(c, principal); assigned != nil {
-		principal.Role = assigned.Role
-		principal.Scope = assigned.Scope
-		principal.ExpiryMs = assigned.ExpiryMs
-		c.roleTokenID = assigned.ID
-		s.tokenUses.recordUse(s, assigned)
-		return principal, nil
-	}
-	// A person needs no role for the routes about their own data.
-	needsNoRole := c.isPersonalRoute && principal.Person != ""
-	if err == nil || needsNoRole {
-		return principal, nil
-	}
-	return roles.Principal{}, problems.WithChallenge(err)
-}
-
-// assignedRoleToken returns the role that an operator has assigned to the person, which licet stores as a token. That
-// role replaces the one from the issuer's groups. It returns nil if this request is to use the issuer's role.
-func (s *service) assignedRoleToken(c *call, principal roles.Principal) *tokens.Token {
-	token := s.Node.View().TokenOfPerson(names.Person(principal.Person))
-	if token == nil || token.Expired(s.Node.Wall().UnixMilli()) || keepsClientRole(principal, token, c.requiredRight) {
-		return nil
-	}
-	return token
-}
-
-// keepsClientRole reports whether a person exercises a right with the role client from the issuer, although they were
-// assigned another role. For example, a person who was made an auditor can still check out seats.
-func keepsClientRole(fromIssuer roles.Principal, assigned *tokens.Token, right roles.Right) bool {
-	if fromIssuer.Role != roles.Client || !hasRight(fromIssuer, right) {
-		return false
-	}
-	if right == roles.MayHaveSeats && assigned.Role != roles.Operator {
-		return true // only operators use their assigned role for seats
-	}
-	return !hasRight(assigned.Principal(), right)
 }
 
 // hasUnguessableCredential reports whether the credential is safe from brute force: an API token or a client
@@ -292,86 +239,4 @@ func clientCertificate(r *http.Request) *x509.Certificate {
 		return nil
 	}
 	return r.TLS.VerifiedChains[0][0]
-}
-
-// authorise checks that the caller has the route's right. For a read by a scoped principal, it also
-// sets c.scopeTarget, which is checked once there is a view.
-func (s *service) authorise(c *call, rt *route) error {
-	principal := c.principal
-	// A personal route serves a person's own data, for which they need no right. If the route also names a right,
-	// callers who are not people can use it with that right, which is checked below.
-	onlyForPeople := rt.right == ""
-	if rt.personal && (onlyForPeople || c.personName() != "") {
-		return c.requirePerson()
-	}
-	if reason := principal.DenialReason(rt.right); reason != "" {
-		denied := problems.Forbidden(principal, reason)
-		if rt.right == roles.MayChangeVendorKeys {
-			denied.Next = "Use a token with the role vendor. " +
-				"An operator can create one with `licet token create NAME --role vendor`."
-		}
-		return denied
-	}
-	// A write needs no target, because authoriseCommand checks the scope against its command.
-	readsOneObject := rt.kind == read && rt.scopeParam != ""
-	if principal.Scoped() && readsOneObject {
-		c.scopeTarget = c.scopeTargetInPath(rt)
-	}
-	return nil
-}
-
-// scopeTargetInPath returns the object that the request's path names, with the right that the route needs for it.
-func (c *call) scopeTargetInPath(rt *route) *fsm.ReadTarget {
-	target := fsm.ReadTarget{Right: rt.right}
-	id := c.PathValue(rt.scopeParam)
-	// An invalid number becomes 0, which is in nobody's scope. The handler reports the mistake.
-	idAsNumber := func() uint64 {
-		number, _ := strconv.ParseUint(id, 10, 64)
-		return number
-	}
-	switch rt.scopeParam {
-	case "pool":
-		target.Pool = id
-	case "id":
-		target.Contract = id
-	case "serial":
-		target.Instance = idAsNumber()
-	case "lease":
-		target.Lease = idAsNumber()
-	case "ticket":
-		target.Ticket = idAsNumber()
-	}
-	return &target
-}
-
-// checkScope checks that the object named in the path is within the caller's scope.
-func (c *call) checkScope(v *fsm.View) error {
-	if c.scopeTarget == nil || v.MayRead(c.principal, *c.scopeTarget) {
-		return nil
-	}
-	return problems.Forbidden(c.principal, "the object is outside the caller's scope")
-}
-
-// authoriseCommand checks that the caller may propose the command. If the command refers to something that
-// this node has not seen yet, the check is left to the leader.
-func (c *call) authoriseCommand(v *fsm.View, body *fsmpb.Body) error {
-	verdict, reason := v.Authorise(c.principal, body)
-	// A dry run is never proposed, so the leader can't check it.
-	uncheckable := verdict == fsm.Undecided && c.dryRun
-	if verdict == fsm.Denied || uncheckable {
-		return problems.Forbidden(c.principal, reason)
-	}
-	return nil
-}
-
-// authoriseLocally is like authoriseCommand, with this node's own state. A node that is not ready
-// doesn't forbid a checkout, because it may not know yet that the token was given access to the pool.
-func (s *service) authoriseLocally(c *call, body *fsmpb.Body) error {
-	err := c.authoriseCommand(s.Node.View(), body)
-	if err != nil && body.GetCheckout() != nil {
-		if notReady := s.Node.Ready(); notReady != nil {
-			return notReady
-		}
-	}
-	return err
 }

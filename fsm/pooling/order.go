@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -23,74 +21,6 @@ import (
 //
 // A purchase is a contract that is neither a trial nor has ended. In an order, a size or an expiry of 0 means that the
 // order doesn't set it. A placement holds the contract and the order whose products are being put into pools.
-
-// MarkRevision tells Settle that a new revision of a contract has come into force, and which products the revision
-// adds. old is the previous revision, or nil for a new contract.
-func MarkRevision(s *seats.State, old, next *contracts.Contract) {
-	mark := seats.FollowMark{Contract: next.Key(), AddedProducts: Products(next.Doc), Order: next.Order}
-	if old != nil {
-		wasOrdered := next.Order.GetRevision() >= next.Doc.Revision // the shop has sent this revision or a later one
-		mark.EndsTrial = isTrial(old) && !isTrial(next) && wasOrdered
-		// A revision normally inherits the order of the previous one; only a restored backup brings a different order.
-		// An inherited order is delivered again only if a purchase now replaces a trial, to lift the trial's limits.
-		alreadyDelivered := old.Order.GetRevision() == next.Order.GetRevision()
-		if alreadyDelivered && !mark.EndsTrial {
-			mark.Order = nil
-		}
-	}
-	// If the previous revision had ended, all products count as added.
-	if old != nil && !old.HasEnded(s.Now) {
-		oldProducts := Products(old.Doc)
-		mark.AddedProducts = slices.DeleteFunc(
-			mark.AddedProducts,
-			func(name string) bool { return slices.Contains(oldProducts, name) },
-		)
-	}
-	s.SchedulePoolUpdate(mark)
-}
-
-// MarkOrder records the order whose revision has just been loaded, and marks it for delivery. old is the contract as
-// it was before, or nil. Orders can arrive out of sequence, so loaded need not be the revision in force.
-func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Order) {
-	current := store.Edit(s.ContractNamed(loaded.Key()))
-	order := store.Clone(given)
-	order.Revision = loaded.Doc.Revision
-	arrivedLate := current.Order.GetRevision() > order.Revision
-	if arrivedLate {
-		yieldToLaterOrder(order, loaded, current)
-	}
-	// The stored order remembers the last pool that any order named, in case a backup without that pool is restored.
-	lastNamedPool := cmp.Or(order.Pool, current.Order.GetPool())
-	current.Order = store.Clone(order)
-	current.Order.Pool = lastNamedPool
-	s.ContractState(s.Current).SetContract(current)
-	endsTrial := old != nil && isTrial(old) && !isTrial(current)
-	s.SchedulePoolUpdate(seats.FollowMark{Contract: current.Key(), Order: order, EndsTrial: endsTrial})
-}
-
-// yieldToLaterOrder changes an order that has arrived after a later one, whose size and expiry take precedence. loaded
-// is the revision that came with the late order, and current is the stored contract, which has the later order.
-func yieldToLaterOrder(order *fsmpb.Order, loaded, current *contracts.Contract) {
-	if isTrial(loaded) && !isTrial(current) {
-		// The limits of a late trial must not apply to the purchase that has replaced it.
-		order.Size = 0
-		order.ValidUntilMs = 0
-	}
-	later := current.Order
-	order.Revision = later.Revision
-	order.Size = cmp.Or(later.Size, order.Size)
-	order.ValidUntilMs = cmp.Or(later.ValidUntilMs, order.ValidUntilMs)
-}
-
-// CheckOrder validates the fields of an order.
-func CheckOrder(order *fsmpb.Order) error {
-	return cmp.Or(
-		plain.CheckOptional(signed.CheckName, "pool", order.Pool),
-		plain.CheckRange("size", order.Size, 0, signed.MaxQuantity),
-		plain.ErrorIf(order.ValidUntilMs < 0 || order.ValidUntilMs > base.MaxDateMs,
-			"valid_until: it is not between 1970 and 9900"),
-	)
-}
 
 // deliverOrder puts the products of an order into pools (rule M11). added lists the products that are new in the
 // order's contract. It first updates the pools that the contract already has, then lets the contract join other pools,

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -12,7 +11,6 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/fsm/store"
 )
 
 // A borrow's token works offline even if a restore or a recovery has lost its lease. So the state records the early
@@ -29,61 +27,6 @@ const (
 	borrowExtended  = "extended"  // a later borrow of the same machine has replaced it
 	borrowEnded     = "ended"     // it has expired, or was ended early
 )
-
-// hashBorrower hashes the fields that stay the same when a borrow is extended. An ending is indexed by this hash, and
-// so also applies to the machine's earlier tokens. The hash uses the pool's name, because a restore may lose the pool.
-func hashBorrower(pool, product, user, machine string) uint64 {
-	return loginHash(user) ^ store.Hash64(pool+" "+product+" "+machine)
-}
-
-// borrowerHash returns the hash under which a lease's end is recorded, or 0 if its machine is unknown.
-func (l *Lease) borrowerHash() uint64 {
-	switch machine := l.machineKey(); {
-	case machine == "":
-		return 0
-	case len(l.OtherLogins()) > 0:
-		// The borrow has several logins, so its ending must match whichever one a token names.
-		return hashBorrower(l.Pool, l.Product, anyLogin, machine)
-	default:
-		return hashBorrower(l.Pool, l.Product, l.User, machine)
-	}
-}
-
-// endIsRecorded reports whether the state has an ending for a borrow, or for a later one that has extended it.
-func (t *Tables) endIsRecorded(l *Lease) bool {
-	_, hasOwnEnding := t.EndingTable.Get(l.ID)
-	endedForUser := t.borrowerHasEndingSince(l, l.User)
-	endedForAllLogins := t.borrowerHasEndingSince(l, anyLogin)
-	return hasOwnEnding || endedForUser || endedForAllLogins
-}
-
-// borrowerHasEndingSince reports whether an ending is indexed under a user for the borrow l, or for a later borrow with
-// the same pool, product and machine.
-func (t *Tables) borrowerHasEndingSince(l *Lease, user string) bool {
-	borrower := hashBorrower(l.Pool, l.Product, user, l.machineKey())
-	// The index is sorted by borrower and then by lease id. From returns the first key at or after its argument.
-	first, ok := t.endedBorrows.FirstFrom(PoolKey{group: borrower, ID: l.ID})
-	return ok && first.group == borrower
-}
-
-// issuedHere reports whether this cluster issued a token. A valid signature doesn't prove that: a rebuilt cluster has
-// the keys of its predecessor, and may have reused the predecessor's lease ids.
-func (t *Tables) issuedHere(token *signed.Borrow) bool {
-	// Besides the cluster's id, the Cluster field may have marks that say that the token needs further documents: a
-	// vendor's grant or a machine lock. Attaching nil in place of each document removes its mark.
-	unmarked := *token
-	unmarked.Attach(nil)
-	unmarked.AttachLock(nil)
-	return unmarked.Cluster == t.Meta.ClusterID
-}
-
-// isLeaseOf reports whether a token was issued for the lease l, which has the id that the token names. If another
-// cluster issued the token, the ids may match by chance, so the pool and the start or end must match too.
-func (t *Tables) isLeaseOf(token *signed.Borrow, l *Lease) bool {
-	sameTime := l.SinceMs/1000 == token.Issued.Unix() || l.EndsMs/1000 == token.Expiry.Unix()
-	sameBorrow := l.Borrow && l.Pool == token.Pool && sameTime
-	return t.issuedHere(token) || sameBorrow
-}
 
 // ConfirmBorrow says what has become of a borrow, and counts it again if it was forgotten and its seats are free.
 func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Refusal) {
@@ -103,6 +46,25 @@ func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Re
 		return r.grantResult(s.grant(r)), nil
 	}
 	return &fsmpb.Outcome_Borrow{Borrow: &fsmpb.BorrowStatus{Lease: token.Lease, State: state}}, nil
+}
+
+// issuedHere reports whether this cluster issued a token. A valid signature doesn't prove that: a rebuilt cluster has
+// the keys of its predecessor, and may have reused the predecessor's lease ids.
+func (t *Tables) issuedHere(token *signed.Borrow) bool {
+	// Besides the cluster's id, the Cluster field may have marks that say that the token needs further documents: a
+	// vendor's grant or a machine lock. Attaching nil in place of each document removes its mark.
+	unmarked := *token
+	unmarked.Attach(nil)
+	unmarked.AttachLock(nil)
+	return unmarked.Cluster == t.Meta.ClusterID
+}
+
+// isLeaseOf reports whether a token was issued for the lease l, which has the id that the token names. If another
+// cluster issued the token, the ids may match by chance, so the pool and the start or end must match too.
+func (t *Tables) isLeaseOf(token *signed.Borrow, l *Lease) bool {
+	sameTime := l.SinceMs/1000 == token.Issued.Unix() || l.EndsMs/1000 == token.Expiry.Unix()
+	sameBorrow := l.Borrow && l.Pool == token.Pool && sameTime
+	return t.issuedHere(token) || sameBorrow
 }
 
 // verifyWithLock verifies the command's token and returns its content. If the token is locked to a machine, the
@@ -184,16 +146,6 @@ func (r *Request) borrowState(token *signed.Borrow) string {
 	return borrowEnded
 }
 
-// tokenHasEnding is endIsRecorded for a token whose lease is not stored.
-func (r *Request) tokenHasEnding(token *signed.Borrow) bool {
-	ask := r.Ask
-	presented := &Lease{
-		ID: token.Lease, Pool: ask.Pool, Product: ask.Product, User: ask.User, Client: ask.Client,
-		Details: &LeaseDetails{machine: ask.Machine, fingerprint: ask.Fingerprint, locked: token.Lock != nil},
-	}
-	return r.Tables.endIsRecorded(presented)
-}
-
 // ownBorrowAfter returns the borrow that the request's machine has now, if it is newer than a lease, or else nil.
 func (r *Request) ownBorrowAfter(lease uint64) *Lease {
 	if refusal := r.resolvePool(); refusal != nil {
@@ -262,69 +214,4 @@ func (r *Request) canKeepResources() bool {
 	// The replaced borrow's token still works, so the forgotten borrow must include all of that borrow's resources.
 	isLeftOut := func(n uint32) bool { return !slices.Contains(numbers, n) }
 	return !slices.ContainsFunc(replacedNumbers, isLeftOut)
-}
-
-// returnForgotten records the return of a forgotten borrow. The return frees no seat, so it doesn't count towards the
-// contract's limit on early returns.
-func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refusal) {
-	if s.Now.WallMs >= token.Expiry.UnixMilli() {
-		return alreadyEndedResult(token.Lease), nil
-	}
-	r := &Request{Tables: s.Tables, Ask: s.checkoutForToken(token, nil)}
-	if r.resolvePool() == nil && r.contract.ReturnPolicy(token.Product) == contracts.ReturnsNever {
-		return nil, refusals.New(refusals.BorrowNotReturnable, "lease", token.Lease,
-			"until", token.Expiry.Format(time.RFC3339), "contract", r.contract.Key(), "product", token.Product)
-	}
-	s.rememberEnding(&Lease{ID: token.Lease, Pool: token.Pool, Borrow: true}, CauseReturned, "")
-	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: token.Lease}}, nil
-}
-
-// updateRestoredBorrow ends a borrow of a backup if it was revoked, moved or returned after the backup was taken. s is
-// the backup's state, and present is the state that the restore replaces.
-func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
-	if _, stillExists := present.LeaseTable.Get(l.ID); stillExists {
-		return
-	}
-	// The borrow may be missing from the present state because it was extended. Normally keepLaterBorrows then
-	// replaces it with the extension, which it matches by machine. A borrow whose machine is unknown can't be
-	// matched, so it must end here, or its seats would count twice.
-	machineUnknown := l.machineKey() == ""
-	mayCountTwice := machineUnknown && !present.isForgotten(l.ID) && present.hasLivePool(l.PoolID)
-	if mayCountTwice || s.endIsRecorded(l) {
-		// Any other cause would count as an early return, which the present usage statistics already include.
-		s.EndLease(l, CauseReplaced)
-	}
-}
-
-// keepLaterBorrows adds the borrows that were granted after a backup to the backup's state s, as if their machines had
-// presented the tokens. present is the state that the restore replaces. Without this step, each restore would let the
-// same seats be borrowed once more.
-func (s *State) keepLaterBorrows(present *Tables) {
-	for _, l := range present.LeaseTable.Rows.Values() {
-		if !l.Borrow || present.LeaseHasEnded(l) {
-			continue
-		}
-		record := l.Record(new(fsmpb.LeaseRecord))
-		token := BorrowToken("", &fsmpb.LeaseStatus{Lease: record, EndsMs: l.EndsMs})
-		ask := s.checkoutForBorrowRecord(token, record)
-		r := &Request{Tables: s.Tables, Ask: ask, forgottenBorrowID: l.ID, restoredLogins: record.OtherLogins}
-		if r.findSeatsForForgotten(token) {
-			s.grant(r)
-		}
-	}
-}
-
-// checkoutForBorrowRecord is like checkoutForToken, but takes the fields that the token lacks from its lease.
-func (s *State) checkoutForBorrowRecord(token *signed.Borrow, record *fsmpb.LeaseRecord) *fsmpb.Checkout {
-	ask := s.checkoutForToken(token, &fsmpb.Checkout{
-		Machine: record.SpelledClient, Holder: record.Holder, Groups: record.Groups, CostCentre: record.CostCentre,
-		Fingerprint: record.Fingerprint, Replaces: &fsmpb.Replaced{SeatNumbers: record.SeatNumbers},
-	})
-	ask.Portable = ask.Portable && !record.Locked
-	ask.Ip = record.Ip
-	ask.VouchedGroups = record.VouchedGroups
-	ask.ReleasedMs = record.ReleasedMs
-	ask.Proof = record.Proof
-	ask.TrustedKeys = record.TrustedKeys
-	return ask
 }

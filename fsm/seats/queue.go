@@ -2,9 +2,7 @@ package seats
 
 import (
 	"cmp"
-	"slices"
 
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
@@ -21,98 +19,6 @@ import (
 // A claimant is a request or ticket that wants seats. A turn is a ticket's place in the queue. A ticket is passable
 // while its pool lets later requests overtake it (PassFor, rule Q6), and then holds nobody back.
 
-// scannedQueue is what a scan knows about one pool's queue: which later requests the skipped tickets hold back.
-type scannedQueue struct {
-	pool *Pool
-	// poolFull is true if a ticket waits because the pool is full. That holds back every later request.
-	poolFull bool
-	// blockedLanes lists the products and reservations that the earlier tickets wait for. They hold back only requests
-	// for the same seats.
-	blockedLanes []productLane
-	// reservationsCompete is true if a ticket waits for a seat that several reservations compete for.
-	reservationsCompete bool
-	// reservationsNeedingRoom has the reservations of tickets that wait for a named resource, and also need room in the
-	// pool.
-	reservationsNeedingRoom []string
-	// limits passes over the tickets that wait because of a limit for their user or group.
-	limits limitQueue
-}
-
-// productLane names a product and one of its reservations. reservation is empty for unreserved seats.
-type productLane struct{ product, reservation string }
-
-// holdsBack reports whether a claimant must wait behind earlier tickets. freeReserved is the number of free seats
-// in its reservation. If those are enough, only tickets in the same lane hold it back.
-func (q *scannedQueue) holdsBack(claimant Claimant, freeReserved uint64) bool {
-	if claimant.reservation != "" && claimant.count <= freeReserved {
-		return q.reservationsCompete ||
-			slices.Contains(q.blockedLanes, productLane{claimant.product, claimant.reservation})
-	}
-	sameProduct := func(lane productLane) bool { return lane.product == claimant.product }
-	return q.poolFull || slices.ContainsFunc(q.blockedLanes, sameProduct)
-}
-
-// blockLane holds back the later requests that want the same seats as a claimant.
-func (q *scannedQueue) blockLane(claimant Claimant) {
-	q.blockedLanes = append(q.blockedLanes, productLane{claimant.product, claimant.reservation})
-}
-
-// blockForShortage is like blockLane, but holds back the other products too if the whole pool is short of seats.
-func (q *scannedQueue) blockForShortage(claimant Claimant, shortage *Shortage) {
-	q.blockLane(claimant)
-	if shortage.wholePool {
-		q.poolFull = true
-	}
-}
-
-func (t *Tables) freeInReservation(p *Pool, claimant Claimant) uint64 {
-	if claimant.reservation == "" {
-		return 0
-	}
-	reserved := reservationNamed(p.Product(claimant.product), claimant.reservation).GetSeats()
-	used := t.UseOf(p).ofProduct(claimant.product).reservedInUse.Get(claimant.reservation)
-	return contracts.Excess(reserved, used)
-}
-
-// appendHeads appends to list the first waiting ticket of each lane of a pool, and those that may overtake it.
-func (t *Tables) appendHeads(p *Pool, list []laneHead, queue *scannedQueue) []laneHead {
-	// Each round searches the index for the next lane. maxUnseen is an upper bound for the tickets in the remaining
-	// lanes. It is only an optimisation: at 0, no search is needed to learn that there are no more lanes.
-	maxUnseen := t.UseOf(p).Waiting
-	from := waiterKey{pool: p.ID}
-	for maxUnseen > 0 {
-		first := queue.limits.nextWaiter(t.waiters, from)
-		if first.pool != p.ID {
-			return list // the pool has no more lanes
-		}
-		list = append(list, laneHead{first, queue})
-		if p.PassFor > 0 {
-			list = t.appendPassingTickets(list, laneHead{first, queue})
-		}
-		if p.hasSingleLane(first.product) {
-			maxUnseen -= t.UseOf(p).ofProduct(first.product).Waiting
-		}
-		// Continue after the end of this lane.
-		from = waiterKey{pool: p.ID, product: first.product, reservation: first.reservation, kind: first.kind}
-		from.turn = lastTurn
-	}
-	return list
-}
-
-// hasSingleLane reports whether all tickets for a product are sure to be in the same lane. Reservations, further
-// contracts and shared resources (an "own" contract) can each split them into several.
-func (p *Pool) hasSingleLane(productName string) bool {
-	product := p.Product(productName)
-	return product != nil && len(product.Reservations) == 0 && len(p.MoreContracts) == 0 &&
-		!contracts.IsResourceContract(p.Contract)
-}
-
-// laneHead is the first ticket of a lane, with its pool's queue.
-type laneHead struct {
-	waiterKey
-	queue *scannedQueue
-}
-
 // queueScan walks the queues of pools that compete for a contract's seats. It visits the head of
 // each lane, in the order of their turns.
 type queueScan struct {
@@ -128,87 +34,6 @@ type queueScan struct {
 	// offerIsDue is set by scanTicketsAhead if an earlier ticket is about to get seats, and the request must wait for
 	// that.
 	offerIsDue bool
-}
-
-// scanQueues starts a scan of the queues of some pools. It includes the other pools of their contracts only
-// where they compete for a product, so unrelated queues are not read.
-func (t *Tables) scanQueues(pools ...*Pool) *queueScan {
-	scan := &queueScan{tables: t}
-	for _, p := range pools {
-		var contestedProducts []string
-		for _, product := range p.Products {
-			if t.poolsCompete(p, product.Name) {
-				contestedProducts = append(contestedProducts, product.Name)
-			}
-		}
-		scan.addPool(p)
-		if len(contestedProducts) == 0 {
-			continue
-		}
-		scan.addContracts(p.Contracts(), func(other *Pool) bool {
-			if t.Follows(rules.QueuesAreServedLast) {
-				return true
-			}
-			// Earlier rules include the other pool only if either pool has several contracts or units (a Stock), or
-			// if tickets wait there for a contested product.
-			isAwaited := func(product string) bool { return t.UseOf(other).ofProduct(product).Waiting > 0 }
-			return p.Stock != nil || other.Stock != nil || slices.ContainsFunc(contestedProducts, isAwaited)
-		})
-	}
-	scan.sortHeads()
-	return scan
-}
-
-// addContracts includes the pools of some contracts that pass the filter. A pool with several contracts brings
-// in the queues of those, too.
-func (q *queueScan) addContracts(contracts []string, include func(*Pool) bool) {
-	for _, key := range contracts {
-		if slices.Contains(q.contracts, key) {
-			continue
-		}
-		q.contracts = append(q.contracts, key)
-		for _, p := range q.tables.poolsWithQueue(key) {
-			if include(p) {
-				q.addPool(p)
-				q.addContracts(p.Contracts(), include)
-			}
-		}
-	}
-}
-
-func (t *Tables) poolsWithQueue(contract string) []*Pool { return t.poolsIn(t.queues, contract) }
-
-// addPool includes a pool's queue in the scan, if the pool is active and has not ended.
-func (q *queueScan) addPool(p *Pool) {
-	if at, found := q.findPool(p.ID); !found && p.Active && !q.tables.PoolHasEnded(p) {
-		queue := &scannedQueue{pool: p, limits: limitQueue{tables: q.tables, pool: p}}
-		q.queues = slices.Insert(q.queues, at, queue)
-		q.heads = q.tables.appendHeads(p, q.heads, queue)
-	}
-}
-
-// sortHeads orders the heads by their turns. If one ticket is a head in several pools, the order of the pools decides.
-func (q *queueScan) sortHeads() {
-	slices.SortFunc(q.heads, func(a, b laneHead) int {
-		if a.id == b.id {
-			return q.tables.comparePools(a.queue.pool, b.queue.pool)
-		}
-		return a.compare(b.turn)
-	})
-}
-
-// findPool returns the position of a pool in q.queues, which is sorted by pool id, and whether the pool is there.
-func (q *queueScan) findPool(pool uint64) (int, bool) {
-	return slices.BinarySearchFunc(q.queues, pool,
-		func(b *scannedQueue, id uint64) int { return cmp.Compare(b.pool.ID, id) })
-}
-
-// queueOf returns a pool's queue, which is empty if the pool is not in the scan.
-func (q *queueScan) queueOf(p *Pool) *scannedQueue {
-	if i, found := q.findPool(p.ID); found {
-		return q.queues[i]
-	}
-	return new(scannedQueue)
 }
 
 // nextServable returns the first ticket that can get seats now, with those seats and their pool, or nil. It records
@@ -295,60 +120,6 @@ func (q *queueScan) holdsBack(p *Pool, claimant Claimant) bool {
 		return true // the remaining room is kept for tickets that wait for a named resource
 	}
 	return q.countAheadInOtherPools(p, claimant) > 0
-}
-
-// scanTicketsAhead scans the tickets that are ahead of a request, and returns the finished scan, or nil if there are
-// none.
-func (r *Request) scanTicketsAhead() *queueScan {
-	t := r.Tables
-	p := r.pool
-	if t.UseOf(p).Waiting == 0 && !t.poolsCompete(p, r.Ask.Product) {
-		return nil
-	}
-	scan := t.scanQueues(p)
-	hasTicket := r.TicketID != 0
-	hasPriority := r.Ask.HeadStart > 0
-	if hasTicket || hasPriority {
-		// The request may not be last in the queue, so leave out the tickets from its own turn on.
-		ownTurn := r.turn()
-		scan.heads = slices.DeleteFunc(scan.heads, func(x laneHead) bool { return x.compare(ownTurn) >= 0 })
-	}
-	if len(scan.heads) == 0 {
-		return nil
-	}
-	servable, _, servingPool := scan.nextServable()
-	if servable != nil {
-		// An earlier ticket could get seats now. A request that has a ticket itself always lets it go first. A new
-		// request does so if a contract of the pool has just begun, whose seats have not been offered to the queue yet.
-		awaitsNewContract := servingPool.ID == p.ID && t.stockIsDue(p)
-		scan.offerIsDue = hasTicket || awaitsNewContract
-	}
-	return scan
-}
-
-// yieldToTickets returns how many tickets are ahead of a request, and whether it must wait behind them (rule Q1). scan
-// comes from scanTicketsAhead. If those tickets claim seats of a contract, yieldToTickets also chooses r.seats anew, to
-// avoid them.
-func (r *Request) yieldToTickets(scan *queueScan) (ahead uint64, held bool) {
-	if scan == nil {
-		return 0, false
-	}
-	claimant := r.claimant()
-	ahead = r.Tables.UseOf(r.pool).Waiting + scan.countAheadInOtherPools(r.pool, claimant)
-	held = scan.offerIsDue || scan.holdsBack(r.pool, claimant)
-	if len(scan.claims) == 0 {
-		return ahead, held
-	}
-	// Search for seats again, this time without those that earlier tickets claim.
-	hadSeats := r.seats.Count > 0
-	shortage := r.findSeats(scan.claims)
-	if shortage == nil {
-		return ahead, held
-	}
-	// If the request had seats before, only the claims can have caused the shortage. A request can also get here
-	// without seats, when licet explains a denial. shortage.heldBack then says whether tickets hold seats back.
-	blockedByClaims := hadSeats || shortage.heldBack
-	return ahead + shortage.aheadInOtherPools, held || blockedByClaims
 }
 
 // makeOffer keeps seats of a pool for a waiting ticket, which leaves all other queues. An offer without seats is an

@@ -23,50 +23,6 @@ import (
 // of its seats.
 const MaxSharedResources = plain.MaxSharedResources
 
-func builtInContractOf(p *fsmpb.Pool) *contracts.Contract {
-	return contracts.NewResourceContract(&fsmpb.OwnSeats{Pool: p.Name, Product: p.Products[0].Name, Seats: p.Size})
-}
-
-// checkBuiltInContractAndProduct checks that a definition has only its built-in contract, and exactly one product.
-func checkBuiltInContractAndProduct(p *fsmpb.Pool) error {
-	switch {
-	case p.Contract != contracts.ResourceContractKey(p.Name) || len(p.MoreContracts) > 0:
-		return fmt.Errorf("contract: resource pool %s can only use its built-in contract %s",
-			p.Name, contracts.ResourceContractKey(p.Name))
-	case len(p.Products) != 1:
-		return errors.New("products: a resource pool has exactly one product; create a separate pool for each product")
-	}
-	return nil
-}
-
-// checkMonitoredDefinition checks p, the new definition of a stored monitored pool.
-func checkMonitoredDefinition(stored *Pool, p *fsmpb.Pool) error {
-	if err := checkBuiltInContractAndProduct(p); err != nil {
-		return err
-	}
-	if hasStandby(p.Products[0]) {
-		return errors.New("standby: a monitored pool can't have standby seats, because another server grants its seats")
-	}
-	return checkMonitoredChange(stored, p)
-}
-
-func checkResourcePool(p *fsmpb.Pool) error {
-	if err := checkBuiltInContractAndProduct(p); err != nil {
-		return err
-	}
-	product := p.Products[0]
-	setsIdleAfter := p.IdleAfter+product.IdleAfter != 0 // on the pool or on its product
-	switch {
-	case hasStandby(product):
-		return errors.New("standby: a resource pool can't have standby seats, " +
-			"because licet doesn't know which resources a site can reach")
-	case product.Seat != "" || setsIdleAfter:
-		return errors.New("seat, idle_after: a resource pool can't set these, because a job has its resource " +
-			"to itself until it finishes")
-	}
-	return plain.CheckRange("size", p.Size, 1, MaxSharedResources)
-}
-
 // PutAnyPool creates or changes a pool of a vendor's seats, or a resource pool.
 func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	supportsResourcePools := s.Follows(rules.VendorsAreMany)
@@ -122,6 +78,50 @@ func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 		s.MarkPoolStale(s.PoolByID(stored.ID))
 		o.GetPool().Pool = s.PoolByID(stored.ID).Proto()
 	}
+}
+
+func builtInContractOf(p *fsmpb.Pool) *contracts.Contract {
+	return contracts.NewResourceContract(&fsmpb.OwnSeats{Pool: p.Name, Product: p.Products[0].Name, Seats: p.Size})
+}
+
+// checkBuiltInContractAndProduct checks that a definition has only its built-in contract, and exactly one product.
+func checkBuiltInContractAndProduct(p *fsmpb.Pool) error {
+	switch {
+	case p.Contract != contracts.ResourceContractKey(p.Name) || len(p.MoreContracts) > 0:
+		return fmt.Errorf("contract: resource pool %s can only use its built-in contract %s",
+			p.Name, contracts.ResourceContractKey(p.Name))
+	case len(p.Products) != 1:
+		return errors.New("products: a resource pool has exactly one product; create a separate pool for each product")
+	}
+	return nil
+}
+
+// checkMonitoredDefinition checks p, the new definition of a stored monitored pool.
+func checkMonitoredDefinition(stored *Pool, p *fsmpb.Pool) error {
+	if err := checkBuiltInContractAndProduct(p); err != nil {
+		return err
+	}
+	if hasStandby(p.Products[0]) {
+		return errors.New("standby: a monitored pool can't have standby seats, because another server grants its seats")
+	}
+	return checkMonitoredChange(stored, p)
+}
+
+func checkResourcePool(p *fsmpb.Pool) error {
+	if err := checkBuiltInContractAndProduct(p); err != nil {
+		return err
+	}
+	product := p.Products[0]
+	setsIdleAfter := p.IdleAfter+product.IdleAfter != 0 // on the pool or on its product
+	switch {
+	case hasStandby(product):
+		return errors.New("standby: a resource pool can't have standby seats, " +
+			"because licet doesn't know which resources a site can reach")
+	case product.Seat != "" || setsIdleAfter:
+		return errors.New("seat, idle_after: a resource pool can't set these, because a job has its resource " +
+			"to itself until it finishes")
+	}
+	return plain.CheckRange("size", p.Size, 1, MaxSharedResources)
 }
 
 // swapContract replaces a contract's row without any effect on its pools. old is nil to create the row, and next is

@@ -4,14 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // This file replays the recorded demand for a pool with a different number of seats, to find out who would have waited.
@@ -28,6 +24,58 @@ var ErrNoPool = errors.New("the audit trail does not contain the pool's definiti
 
 // requestsPerStep is the number of requests between two calls of Demand.PauseOrStop.
 const requestsPerStep = 1024
+
+// WhatIf replays the demand up to a time. The pool has its latest definition throughout, plus extraSeats, which may be
+// negative.
+func (d *Demand) WhatIf(extraSeats int64, until time.Time) (Scenario, error) {
+	return d.Simulate(extraSeats, until, d.AllowsFastReplay())
+}
+
+// Simulate is like WhatIf, but lets the caller choose the fast allocator, which ignores the pool's rules.
+func (d *Demand) Simulate(extraSeats int64, until time.Time, fast bool) (Scenario, error) {
+	if err := d.finalise(); err != nil {
+		return Scenario{}, err
+	}
+	if d.Definition == nil {
+		return Scenario{}, ErrNoPool
+	}
+	size := int64(d.CurrentSeats()) + extraSeats //nolint:gosec // G115: a quantity is far below 2^63
+	if size < 1 {
+		return Scenario{}, fmt.Errorf("a change of %+d would leave none of the %d seats", extraSeats, d.CurrentSeats())
+	}
+	run := &simulation{
+		Demand:   d,
+		Scenario: Scenario{SeatChange: extraSeats, Size: uint64(size)},
+		untilMs:  until.UnixMilli(),
+	}
+	if len(d.Requests) == 0 {
+		return run.Scenario, nil
+	}
+	run.nowMs = d.Requests[0].AtMs
+	if fast {
+		run.allocator = newFastAllocator(d.resizedPool(run.Size))
+	} else {
+		run.allocator = newStateAllocator(run, d.resizedPool(run.Size))
+	}
+	run.replayRequests()
+	run.sumResults()
+	return run.Scenario, run.err
+}
+
+// simulation is one replay. It sends the recorded requests to an allocator in order of time, and sums up the results
+// in a Scenario.
+type simulation struct {
+	*Demand
+	Scenario
+	allocator allocator
+	// releases schedules everything that can free seats, and retries schedules the denied requests that will try
+	// again.
+	releases, retries schedule
+	nowMs, untilMs    int64
+	seatsHeld         uint64
+	lastShortageDay   int64
+	err               error
+}
 
 // replayState is what a replay needs to know about a request, beyond what was recorded.
 type replayState struct {
@@ -71,58 +119,6 @@ type allocator interface {
 func dependsOnUsage(code refusals.Code) bool {
 	return code == "" || code == refusals.PoolFull || code.Is(refusals.Scarce) ||
 		code == refusals.LimitReached || code == refusals.SeatInUse || code == refusals.SeatOutOfService
-}
-
-// simulation is one replay. It sends the recorded requests to an allocator in order of time, and sums up the results
-// in a Scenario.
-type simulation struct {
-	*Demand
-	Scenario
-	allocator allocator
-	// releases schedules everything that can free seats, and retries schedules the denied requests that will try
-	// again.
-	releases, retries schedule
-	nowMs, untilMs    int64
-	seatsHeld         uint64
-	lastShortageDay   int64
-	err               error
-}
-
-// WhatIf replays the demand up to a time. The pool has its latest definition throughout, plus extraSeats, which may be
-// negative.
-func (d *Demand) WhatIf(extraSeats int64, until time.Time) (Scenario, error) {
-	return d.Simulate(extraSeats, until, d.AllowsFastReplay())
-}
-
-// Simulate is like WhatIf, but lets the caller choose the fast allocator, which ignores the pool's rules.
-func (d *Demand) Simulate(extraSeats int64, until time.Time, fast bool) (Scenario, error) {
-	if err := d.finalise(); err != nil {
-		return Scenario{}, err
-	}
-	if d.Definition == nil {
-		return Scenario{}, ErrNoPool
-	}
-	size := int64(d.CurrentSeats()) + extraSeats //nolint:gosec // G115: a quantity is far below 2^63
-	if size < 1 {
-		return Scenario{}, fmt.Errorf("a change of %+d would leave none of the %d seats", extraSeats, d.CurrentSeats())
-	}
-	run := &simulation{
-		Demand:   d,
-		Scenario: Scenario{SeatChange: extraSeats, Size: uint64(size)},
-		untilMs:  until.UnixMilli(),
-	}
-	if len(d.Requests) == 0 {
-		return run.Scenario, nil
-	}
-	run.nowMs = d.Requests[0].AtMs
-	if fast {
-		run.allocator = newFastAllocator(d.resizedPool(run.Size))
-	} else {
-		run.allocator = newStateAllocator(run, d.resizedPool(run.Size))
-	}
-	run.replayRequests()
-	run.sumResults()
-	return run.Scenario, run.err
 }
 
 // replayRequests starts each request at its recorded time, and then runs on to the end of the replay.
@@ -204,27 +200,6 @@ func (s *simulation) startLease(request *Request) {
 	}
 }
 
-// nextAttempt returns the attempt that a request has reached in the replay, or nil if its user gives up. recorded is
-// false for the retries that the replay assumes after the recorded attempts.
-func (r *Request) nextAttempt() (next *attempt, recorded bool) {
-	switch last := int64(len(r.laterAttempts)); {
-	case r.attemptIndex <= last:
-		return r.attemptAt(int(r.attemptIndex)), true
-	case r.attemptIndex == last+1 && r.assumedRetryPauseMs > 0:
-		// The user retries until their patience ends, and at least once. The last recorded checkout has already used up
-		// one interval of that patience.
-		retries := max(1, patienceMs/r.assumedRetryPauseMs-1)
-		return &attempt{
-			checkout:   r.lastAttempt().checkout,
-			Quantity:   r.lastAttempt().Quantity,
-			AtMs:       r.lastAttempt().AtMs + retries*r.assumedRetryPauseMs,
-			intervalMs: r.assumedRetryPauseMs,
-			repeats:    retries - 1,
-		}, false
-	}
-	return nil, false
-}
-
 // tryCheckout makes one attempt to get a request's seats.
 func (s *simulation) tryCheckout(request *Request) {
 	attempt, _ := request.nextAttempt()
@@ -253,134 +228,6 @@ func (s *simulation) tryCheckout(request *Request) {
 		s.scheduleRetry(request, dependsOnUsage(code))
 	}
 	s.serveQueue()
-}
-
-// scheduleRetry schedules the next checkout of a denied request, or lets it give up. needsRelease is true if the denial
-// was due to the seats in use.
-//
-// To save time, it skips the checkouts that are bound to be denied too. For example, if a program retries every second
-// and the next seat is released in an hour, that hour's checkouts are counted as denials without being sent.
-func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
-	earliestChance := s.nowMs
-	worthSending := int64(0) // if no release can help, all repeats of the denied checkout would be denied too
-	current, recorded := request.nextAttempt()
-	if needsRelease {
-		earliestChance = min(s.releases.nextTime(), s.untilMs+1)
-		repeatsLeft := current.repeats - request.checkoutsSent
-		worthSending = current.checkoutsFrom(earliestChance, repeatsLeft)
-	}
-	s.skipCheckouts(request, current, recorded, worthSending)
-
-	// Go on to the later attempts, until one has a checkout that is worth sending.
-	for worthSending <= 0 {
-		previous := current
-		request.attemptIndex++
-		request.checkoutsSent = 0
-		current, recorded = request.nextAttempt()
-		if current == nil {
-			request.replayEndedMs = min(previous.AtMs, s.untilMs)
-			return
-		}
-		// A different checkout may succeed at any time, but the same one has to wait for its chance.
-		worthSending = 1 + current.repeats
-		if current.checkout == previous.checkout {
-			worthSending = current.checkoutsFrom(earliestChance, worthSending)
-		}
-		s.skipCheckouts(request, current, recorded, worthSending)
-	}
-	// The checkouts to send are the last ones of the attempt, so count back from its end.
-	nextCheckoutMs := current.AtMs - (worthSending-1)*current.intervalMs
-	s.retries.push(nextCheckoutMs, request)
-}
-
-// skipCheckouts advances a request within its current attempt, until only the given number of checkouts remain. The
-// checkouts that it passes count as denials, if they were recorded and belong in the report.
-func (s *simulation) skipCheckouts(request *Request, current *attempt, recorded bool, remaining int64) {
-	done := 1 + current.repeats - remaining
-	if recorded && dependsOnUsage(current.denialCode) && s.includesAttempt(current) {
-		s.Denials += uint64(max(0, done-request.checkoutsSent))
-	}
-	request.checkoutsSent = done
-}
-
-// checkoutsFrom returns how many of the attempt's last n checkouts happen at or after fromMs.
-func (a *attempt) checkoutsFrom(fromMs, n int64) int64 {
-	switch {
-	case a.AtMs < fromMs:
-		return 0
-	case a.intervalMs > 0:
-		return min(n, (a.AtMs-fromMs)/a.intervalMs+1)
-	}
-	return n
-}
-
-// sumResults fills in the Scenario. It goes from the newest request to the oldest, for two reasons. A retry can then
-// pass its result to the earlier request that it repeats, before that one is counted. And the totals for the recent
-// weeks are simply the running totals at the oldest request of those weeks.
-func (s *simulation) sumResults() {
-	for _, request := range slices.Backward(s.Requests) {
-		if earlier := request.retryOf; earlier != nil && earlier.replayServedMs == 0 {
-			earlier.replayServedMs = request.replayServedMs
-			earlier.replayEndedMs = request.replayEndedMs
-		}
-		servedFromQueue := request.replayQueuedMs != 0 && request.replayGrantedMs != 0
-		if servedFromQueue && (request.CountsInResults || request.retryOf != nil) {
-			s.ServedFromQueue++
-			s.AverageWaitSeconds += float64(request.replayGrantedMs-request.replayQueuedMs) / 1000
-		}
-		if !request.CountsInResults {
-			continue
-		}
-		s.RequestCount++
-		s.Jobs += calc.OneIf(request.isJob)
-		if request.firstDenial != "" {
-			s.countDelayed(request)
-		}
-		isRecent := s.untilMs-request.AtMs < core.RecentWeeks*calc.Week.Milliseconds()
-		if isRecent {
-			s.recentService = s.ServiceLevel()
-		}
-	}
-	// So far, the waiting times are totals. Turn them into averages.
-	s.AverageWaitSeconds /= float64(max(s.ServedFromQueue, 1))
-	s.JobWaitSeconds /= float64(max(s.Jobs, 1))
-	s.recentService.JobWaitSeconds /= float64(max(s.recentService.jobs, 1))
-}
-
-// countDelayed adds a request that got no seat at once to the results. Batch jobs are expected to wait, so they are
-// counted apart from people.
-func (s *simulation) countDelayed(request *Request) {
-	date := request.AtMs / calc.Day.Milliseconds()
-	shortage := events.IsShortage(request.firstDenial)
-	wasQueued := request.replayQueuedMs != 0
-	if date != s.lastShortageDay && (wasQueued || shortage) {
-		s.lastShortageDay = date
-		s.shortageDays++
-	}
-	// A wait ends when the request is served, or else when it gives up, or else with the replay.
-	secondsWaited := func(servedMs int64) float64 {
-		return float64(cmp.Or(servedMs, request.replayEndedMs, s.untilMs)-request.AtMs) / 1000
-	}
-	oneIfUnserved := calc.OneIf(s.outcomeOf(request, request.replayServedMs, s.untilMs) == unserved)
-	switch {
-	case request.isJob && (shortage || request.firstDenial == refusals.SeatsReserved):
-		s.JobWaitSeconds += secondsWaited(request.replayGrantedMs)
-		s.JobsLost += calc.OneIf(request.replayGrantedMs == 0 && request.replayEndedMs != 0)
-	case request.isJob:
-	// More seats would not have helped this job.
-	case shortage:
-		s.Unserved += oneIfUnserved
-		s.PeopleWaitSeconds += secondsWaited(request.replayServedMs)
-	default:
-		s.BlockedByRules += oneIfUnserved
-		switch request.firstDenial {
-		case refusals.SeatsReserved, refusals.BorrowLowWater:
-			s.blockedByReservation += oneIfUnserved
-		case refusals.LimitReached, refusals.LimitTooSmall, refusals.CountAboveLimit:
-			s.blockedByLimit += oneIfUnserved
-		default:
-		}
-	}
 }
 
 // leaseEndsAt reports whether a request that has its seats is due to check them in at exactly this time.

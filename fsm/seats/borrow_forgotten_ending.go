@@ -1,0 +1,72 @@
+package seats
+
+import (
+	"time"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// endIsRecorded reports whether the state has an ending for a borrow, or for a later one that has extended it.
+func (t *Tables) endIsRecorded(l *Lease) bool {
+	_, hasOwnEnding := t.EndingTable.Get(l.ID)
+	endedForUser := t.borrowerHasEndingSince(l, l.User)
+	endedForAllLogins := t.borrowerHasEndingSince(l, anyLogin)
+	return hasOwnEnding || endedForUser || endedForAllLogins
+}
+
+// tokenHasEnding is endIsRecorded for a token whose lease is not stored.
+func (r *Request) tokenHasEnding(token *signed.Borrow) bool {
+	ask := r.Ask
+	presented := &Lease{
+		ID: token.Lease, Pool: ask.Pool, Product: ask.Product, User: ask.User, Client: ask.Client,
+		Details: &LeaseDetails{machine: ask.Machine, fingerprint: ask.Fingerprint, locked: token.Lock != nil},
+	}
+	return r.Tables.endIsRecorded(presented)
+}
+
+// borrowerHasEndingSince reports whether an ending is indexed under a user for the borrow l, or for a later borrow with
+// the same pool, product and machine.
+func (t *Tables) borrowerHasEndingSince(l *Lease, user string) bool {
+	borrower := hashBorrower(l.Pool, l.Product, user, l.machineKey())
+	// The index is sorted by borrower and then by lease id. From returns the first key at or after its argument.
+	first, ok := t.endedBorrows.FirstFrom(PoolKey{group: borrower, ID: l.ID})
+	return ok && first.group == borrower
+}
+
+// hashBorrower hashes the fields that stay the same when a borrow is extended. An ending is indexed by this hash, and
+// so also applies to the machine's earlier tokens. The hash uses the pool's name, because a restore may lose the pool.
+func hashBorrower(pool, product, user, machine string) uint64 {
+	return loginHash(user) ^ store.Hash64(pool+" "+product+" "+machine)
+}
+
+// borrowerHash returns the hash under which a lease's end is recorded, or 0 if its machine is unknown.
+func (l *Lease) borrowerHash() uint64 {
+	switch machine := l.machineKey(); {
+	case machine == "":
+		return 0
+	case len(l.OtherLogins()) > 0:
+		// The borrow has several logins, so its ending must match whichever one a token names.
+		return hashBorrower(l.Pool, l.Product, anyLogin, machine)
+	default:
+		return hashBorrower(l.Pool, l.Product, l.User, machine)
+	}
+}
+
+// returnForgotten records the return of a forgotten borrow. The return frees no seat, so it doesn't count towards the
+// contract's limit on early returns.
+func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refusal) {
+	if s.Now.WallMs >= token.Expiry.UnixMilli() {
+		return alreadyEndedResult(token.Lease), nil
+	}
+	r := &Request{Tables: s.Tables, Ask: s.checkoutForToken(token, nil)}
+	if r.resolvePool() == nil && r.contract.ReturnPolicy(token.Product) == contracts.ReturnsNever {
+		return nil, refusals.New(refusals.BorrowNotReturnable, "lease", token.Lease,
+			"until", token.Expiry.Format(time.RFC3339), "contract", r.contract.Key(), "product", token.Product)
+	}
+	s.rememberEnding(&Lease{ID: token.Lease, Pool: token.Pool, Borrow: true}, CauseReturned, "")
+	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: token.Lease}}, nil
+}

@@ -1,0 +1,95 @@
+package seats
+
+import (
+	"cmp"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/store"
+)
+
+// addUse applies a change to a product's counts, in the pool and in its contracts.
+func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
+	poolUse, counts := t.UseOf(p).edit(product)
+	if delta.used != 0 {
+		t.addContractUse(p, poolUse, product, delta)
+	}
+	if delta.charge != nil {
+		store.AddSigned(&counts.usedWithCharge, delta.used)
+	}
+	if delta.reserved != 0 {
+		poolUse.addReservedUse(p, counts, delta)
+	}
+	counts.add(delta)
+	poolUse.add(delta)
+	t.setUse(poolUse, counts)
+	if delta.waiting != 0 {
+		t.indexQueueByContract(p, poolUse.Waiting > 0)
+		t.countSharedQueue(p, product, delta.waiting)
+	}
+}
+
+// addReservedUse counts delta.reserved seats as taken from their reservation. It then updates the number of free
+// reserved seats, in the product's counts and in u. Both must come from edit.
+func (u *PoolUse) addReservedUse(p *Pool, counts *productUse, delta useDelta) {
+	counts.reservedInUse = plusSignedQuantity(counts.reservedInUse, delta.reservation, delta.reserved)
+	u.freeReserved -= counts.freeReserved
+	counts.freeReserved = p.freeReservedSeats(p.Product(counts.Product), counts.reservedInUse)
+	u.freeReserved += counts.freeReserved
+}
+
+// plusSignedQuantity returns q with a change, which may be negative, added to the named quantity.
+func plusSignedQuantity(q base.Quantities, name string, change int64) base.Quantities {
+	n := uint64(change) //nolint:gosec // G115: a negative difference is added modulo 2^64
+	return q.Plus(base.Quantities{{Name: name, N: n}})
+}
+
+// addContractUse counts delta.used seats or units in the contracts to which they are charged, and in
+// poolUse.chargedByLine. The other counts of poolUse must not have changed yet.
+func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta useDelta) {
+	sign := int64(cmp.Compare(delta.used, 0)) // 1 if seats are taken, and -1 if they are freed
+	line := product
+	if unitLine := delta.charge.GetUnits(); unitLine != "" {
+		line = unitLine
+	}
+	amount := uint64(delta.used * sign) //nolint:gosec // G115: it is not negative
+	for _, part := range p.ChargedTo(delta.charge, amount) {
+		contract := part.Name
+		change := sign * int64(part.N) //nolint:gosec // G115: seats are far below 2^63
+		promised := p.PromiseIn(contract, line)
+		before := poolUse.usedOfLine(contract, line)
+		after := before
+		store.AddSigned(&after, change)
+
+		lineUse := store.Edit(t.UseOfLine(contract, line))
+		lineUse.add(change, delta.isStandby)
+		// Replace this pool's part of the total that pools use beyond their promises.
+		beyondPromise := lineUse.beyondPromiseCounter(p)
+		*beyondPromise -= contracts.Excess(before, promised)
+		*beyondPromise += contracts.Excess(after, promised)
+		t.setLineUse(contract, line, lineUse)
+		if delta.charge != nil {
+			poolUse.chargedByLine = plusSignedQuantity(poolUse.chargedByLine, lineKey(contract, line), change)
+		}
+
+		// A product that takes units from another line is also counted under its own name, in units and in seats.
+		if line != product {
+			productLineUse := store.Edit(t.UseOfLine(contract, product))
+			if !delta.isStandby {
+				store.AddSigned(&productLineUse.unitsInUse, change)
+			}
+			seatChange := sign * int64(seatsIn(delta.charge, part.N)) //nolint:gosec // G115: as above
+			productLineUse.add(seatChange, delta.isStandby)
+			t.setLineUse(contract, product, productLineUse)
+		}
+	}
+}
+
+// freeReservedSeats returns how many reserved seats of a product are free, including those that a monitored server
+// reserves.
+func (p *Pool) freeReservedSeats(x *fsmpb.PoolProduct, inUse base.Quantities) uint64 {
+	unused := func(r *fsmpb.Reservation) uint64 { return contracts.Excess(r.Seats, inUse.Get(r.Name)) }
+	return p.Monitoring.GetReserved() + lists.Sum(x.GetReservations(), unused)
+}

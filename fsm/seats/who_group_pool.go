@@ -1,0 +1,82 @@
+package seats
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+)
+
+// RematchGroups updates the limits, reservations and queues of pools after the members of their groups have changed.
+func (s *State) RematchGroups(pools []*Pool, changed *fsmpb.PoolChanged) {
+	// Pools can compete for seats, so all indexes must be right before any ticket is served.
+	for _, p := range pools {
+		s.reassignLanes(p) // a ticket's lane is the reservation that it may use
+		s.RecountLimits(p)
+		s.MarkContractsChanged(p.Contracts()...)
+	}
+	for _, p := range pools {
+		s.DropImpossibleTickets(p, changed)
+		s.widenQueue(p) // adds the tickets that name no pool, if this pool can now serve them
+	}
+	// Mark all waiting pools as changed before waking any, because a ticket that several of them can serve must get
+	// its offer from the first (rule K8).
+	for _, p := range pools {
+		if s.UseOf(p).Waiting > 0 {
+			lists.AddOnce(&s.changedPools, p.ID)
+		}
+	}
+	for _, p := range pools {
+		s.WakePool(p)
+	}
+}
+
+// ResolveTrust fills in whether a pool accepts the groups that callers claim, if its definition doesn't say (rule W2).
+func (t *Tables) ResolveTrust(spec *fsmpb.Pool, old *Pool) {
+	switch {
+	case spec.TrustCallerGroups != nil:
+		// Keep the explicit setting.
+	case old != nil:
+		spec.TrustCallerGroups = old.TrustCallerGroups
+	case t.Follows(rules.PoolsKnowWhoAsks):
+		spec.TrustCallerGroups = new(false)
+	}
+}
+
+// indexAccessRules notes which groups a pool names, and whether it has limits.
+func (t *Tables) indexAccessRules(d store.Direction, p *Pool) {
+	t.LimitCount += int(d) * len(p.Limits)
+	for _, name := range p.lookup.groups {
+		store.UpdateIndex(&t.groupPools, d, store.OwnedID{Owner: plain.Lower(name), ID: p.ID})
+	}
+}
+
+// poolsUsingGroup returns the pools in whose rules a name refers to this group.
+func (t *Tables) poolsUsingGroup(group *Group) []*Pool {
+	unaffected := func(p *Pool) bool {
+		return !slices.ContainsFunc(p.lookup.groups, func(name string) bool {
+			return equalFold(name, group.Name) && t.GroupIn(p, name) == group
+		})
+	}
+	if group.Customer != "" {
+		return slices.DeleteFunc(t.CustomerPools(group.Customer), unaffected)
+	}
+	return slices.DeleteFunc(t.poolsNamingAnyCase(group.Name), unaffected)
+}
+
+// PoolsNaming returns the names of the pools whose rules name a group, sorted.
+func (t *Tables) PoolsNaming(g *Group) []string {
+	return lists.SortedSet(namesOfPools(t.poolsUsingGroup(g)))
+}
+
+// GroupIsNamed reports whether the rules of any pool have a group of this name, ignoring case.
+func (t *Tables) GroupIsNamed(group string) bool {
+	group = plain.Lower(group)
+	// The index has a key for each group name (Owner) and pool. From returns the first key at or after its
+	// argument.
+	first, _ := t.groupPools.FirstFrom(store.OwnedID{Owner: group})
+	return first.Owner == group
+}
