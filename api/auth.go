@@ -20,9 +20,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file finds out who the caller is (the principal), and checks what they may do. A principal's role gives it
-// rights, such as reading pools. Its scope can limit those rights to certain objects, such as one pool or the seats of
-// one user.
+// This file finds out who the caller is (the principal), from a bearer token or a client certificate. A principal has a
+// role, and a scope that can limit the role to certain objects, such as one pool. auth_rights.go enforces both.
 
 // Token is a bearer token from the node's configuration, together with its principal.
 type Token struct {

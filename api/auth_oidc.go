@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file authenticates people who sign in through their company's identity provider (the issuer). A person's role
+// normally follows from their groups at the issuer, but an operator can assign them another role in licet.
+
 // verifyOIDCToken verifies an OpenID Connect token. This may need a request to the issuer.
 func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error) {
 	// If the token is valid but grants no role, VerifyOIDCToken returns an error together with a principal that names

@@ -9,6 +9,10 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
+// This file checks what an authenticated caller (the principal) may do. A principal's role gives it rights, such as
+// reading pools. Its scope can limit those rights to certain objects, such as one pool or the seats of one user.
+// Checking a scope needs a view, which is a snapshot of the cluster's state.
+
 // authorise checks that the caller has the route's right. For a read by a scoped principal, it also
 // sets c.scopeTarget, which is checked once there is a view.
 func (s *service) authorise(c *call, rt *route) error {

@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
-// This file matches a request to its route, runs the checks that all routes share, and calls the handler.
+// This file defines routes, and matches a request to its route. route_serve.go then serves the request.
 
 // routeKind says whether a route is a read or a write, which determines its standard parameters. A route
 // that is neither calls the node directly, and has none.

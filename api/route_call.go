@@ -37,9 +37,10 @@ type call struct {
 	form        *request.Form
 	// rawBody is the body if it is not JSON.
 	rawBody []byte
-	// decodeBudgetBytes is this request's part of service.decodeBudget.
+	// The node limits the memory for receiving and for decoding bodies. decodeBudgetBytes is this request's part of
+	// service.decodeBudget.
 	decodeBudgetBytes int64
-	// releaseReceiveBudget is nil if no body was read.
+	// releaseReceiveBudget gives back its part of service.receiveBudget. It is nil if no body was read.
 	releaseReceiveBudget func()
 	// requestID identifies a write across its retries. It comes from the Idempotency-Key header.
 	requestID string
@@ -65,7 +66,8 @@ type call struct {
 	seenIndex      uint64
 	consistency    ReadConsistency
 	responseHeader *headerWriter
-	exchange       *exchange
+	// exchange is the request's http.ResponseWriter.
+	exchange *exchange
 	// trustedVendorKeys are the vendor keys that a checkout names beside its pool.
 	trustedVendorKeys []string
 }

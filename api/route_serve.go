@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file serves a request whose route is known. It runs the checks that all routes share, collects their results in
+// a call, and passes that to the route's handler.
+
 const maxStreamDuration = time.Hour
 
 // serveRoute checks a request, calls its handler and writes the response.

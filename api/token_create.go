@@ -19,6 +19,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file creates API tokens. Each has a role, and a scope that can limit it to a site, a customer or some pools.
+
 // defaultBootstrapName is the default name of the first token.
 const defaultBootstrapName = "bootstrap"
 
@@ -59,8 +61,8 @@ func readNewToken(form *request.Form) *fsmpb.CreateToken {
 			ReadOnly: form.Bool("read_only"),
 			Groups:   form.Texts("groups", roles.MaxRequestGroups, request.CheckGroup),
 			Customer: form.OptionalText("customer", plain.CheckLine),
-			Only:     form.OptionalText("only", signed.CheckName),
-			Names:    form.Bool("names"),
+			Only:     form.OptionalText("only", signed.CheckName), // limits the role to one task
+			Names:    form.Bool("names"),                          // shows real names in reports
 			Vendor:   form.OptionalText("vendor", signed.CheckName),
 		},
 	}

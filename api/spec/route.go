@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// This file turns the routes in the YAML files into OpenAPI paths, and into the route table of package api.
+// This file defines how the YAML files describe a route. route_openapi.go and route_table.go generate from that.
 
 // kind is a set of route properties that works like a mixin. The YAML files define named kinds for what several routes
 // share. A route lists them under `kinds`, and adds properties of its own.

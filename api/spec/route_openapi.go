@@ -9,6 +9,10 @@ import (
 	"strings"
 )
 
+// This file turns the routes in the YAML files into OpenAPI paths. An object is an ordered YAML map, and entry makes
+// one of its pairs. A kind is a set of route properties that works like a mixin; resolveKinds merges all kinds of a
+// route into one.
+
 // buildPaths returns OpenAPI's section "paths", which has the operations by path and method.
 func (s *source) buildPaths() (object, error) {
 	var paths object

@@ -8,6 +8,9 @@ import (
 	"strings"
 )
 
+// This file turns the routes in the YAML files into the route table of package api. A kind is a set of route properties
+// that works like a mixin; resolveKinds merges all kinds of a route into one.
+
 // generateRouteTable generates the Go source of the routes that package api serves.
 func (s *source) generateRouteTable() ([]byte, error) {
 	text := generatedGoHeader + `package api

@@ -14,13 +14,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// An order is a contract revision from a vendor's shop, which may also name a pool, a size and an expiry. Loading it
-// only marks the contract. At the end of the command, Settle "delivers" the order by putting its products into
-// pools. A pool "follows" its contracts if they determine its size. It is "fixed" if the customer may not change its
-// size or expiry. Contract.Order keeps the latest order, whose Revision is the contract revision that came with it.
+// When a vendor's shop sells a contract, it sends an order, which may name a pool, a size and an expiry (0 if not set).
+// This file delivers the order by putting the contract's products into pools. A placement holds the contract and the
+// order during that work.
 //
-// A purchase is a contract that is neither a trial nor has ended. In an order, a size or an expiry of 0 means that the
-// order doesn't set it. A placement holds the contract and the order whose products are being put into pools.
+// A pool "follows" its contracts if they determine its size, and is "fixed" if the customer may not change its size or
+// expiry. A purchase is a contract that is neither a trial nor has ended.
 
 // deliverOrder puts the products of an order into pools (rule M11). added lists the products that are new in the
 // order's contract. It first updates the pools that the contract already has, then lets the contract join other pools,

@@ -13,6 +13,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// When a contract gets a new revision, its pools may have to change. This file only schedules that work, as a
+// seats.FollowMark. Settle does it at the end of the command.
+//
+// A revision from a vendor's shop comes with an order, which may name a pool, a size and an expiry (0 if not set).
+// Delivering the order applies these to the pools. Contract.Order keeps the latest order, whose Revision is the
+// contract revision that came with it.
+
 // MarkRevision tells Settle that a new revision of a contract has come into force, and which products the revision
 // adds. old is the previous revision, or nil for a new contract.
 func MarkRevision(s *seats.State, old, next *contracts.Contract) {

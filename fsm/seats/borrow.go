@@ -11,13 +11,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A borrow is a lease for offline use, which lasts for days and needs no renewal. This file decides when a borrow ends.
+// A borrow is a lease for offline use, which lasts for days and needs no renewal. Nobody can take it back, so it must
+// end before its contract is known to have no room for it (rule K10). For example, if a contract shrinks from 10 seats
+// to 5 on 1 June, only 5 borrowed seats may last beyond that date.
 //
-// Nobody can take a signed borrow back, so it must end before its contract is known to have no room for it (rule K10).
-// For example, if a contract shrinks from 10 seats to 5 on 1 June, only 5 borrowed seats may last beyond that date.
-//
-// A lease's charge divides its seats among contracts. Each part has a contract's key (Name) and an amount (N). A line
-// is what a contract grants of one product. If a product is priced in units, each seat costs units of another line.
+// A lease's seats can come from several contracts. Pool.ChargedTo returns a part for each, with the contract's key
+// (Name) and an amount (N). A line is what a contract grants of one product. If a seat of cad costs 5 credits, 2 seats
+// take 2 from the line cad, and 10 units from the line credits.
 
 // borrowEndsMs returns when a borrow of the request's seats would end. It never outlasts its pool or contract (rule
 // C5), or the time for which the contract has room for it (rule K10).

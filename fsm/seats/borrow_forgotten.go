@@ -13,18 +13,15 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// A borrow's token works offline even if a restore or a recovery has lost its lease. So the state records the early
-// ends of borrows, and counts a forgotten borrow again when its machine presents the token (rule K15).
-//
-// A borrow is "forgotten" if the state has lost its lease in this way. An "ending" is the stored record of an early
-// end. Extending a borrow replaces its lease with one that has a higher id, so a machine can have several valid
-// tokens.
+// A borrow is a lease for offline use, which its machine proves with a signed token. The token keeps working even if a
+// restore or a recovery has lost the lease. Such a borrow is "forgotten". This file gives it a lease again when its
+// machine presents the token, so that its seats count as in use (rule K15).
 
 // The states of a borrow whose token is presented.
 const (
 	borrowCounted   = "counted"   // the state has its lease
 	borrowUncounted = "uncounted" // the token is valid, but the state has no lease for it
-	borrowExtended  = "extended"  // a later borrow of the same machine has replaced it
+	borrowExtended  = "extended"  // its machine has extended it, which gave it a new lease with a higher id
 	borrowEnded     = "ended"     // it has expired, or was ended early
 )
 

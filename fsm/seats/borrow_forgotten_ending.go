@@ -10,6 +10,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A borrow (a lease for offline use) has a signed token, with which its machine can bring back a lease that a restore
+// has lost, or "forgotten". That must not work for a borrow that was returned or revoked, so the state keeps a record
+// of each early end: an ending (rule K15).
+//
+// Extending a borrow replaces its lease with one that has a higher id. If lease 7 was extended as lease 9, the ending
+// of 9 must therefore apply to the token of 7 too.
+
 // endIsRecorded reports whether the state has an ending for a borrow, or for a later one that has extended it.
 func (t *Tables) endIsRecorded(l *Lease) bool {
 	_, hasOwnEnding := t.EndingTable.Get(l.ID)
@@ -32,7 +39,7 @@ func (r *Request) tokenHasEnding(token *signed.Borrow) bool {
 // the same pool, product and machine.
 func (t *Tables) borrowerHasEndingSince(l *Lease, user string) bool {
 	borrower := hashBorrower(l.Pool, l.Product, user, l.machineKey())
-	// The index is sorted by borrower and then by lease id. From returns the first key at or after its argument.
+	// The index is sorted by borrower and then by lease id. FirstFrom returns the first key at or after its argument.
 	first, ok := t.endedBorrows.FirstFrom(PoolKey{group: borrower, ID: l.ID})
 	return ok && first.group == borrower
 }

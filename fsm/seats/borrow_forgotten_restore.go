@@ -5,6 +5,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// Restoring a backup doesn't affect the signed tokens with which machines use borrowed seats offline. This file
+// therefore brings the backup's borrows up to date, from the state that the restore replaces (rule K15).
+
 // updateRestoredBorrow ends a borrow of a backup if it was revoked, moved or returned after the backup was taken. s is
 // the backup's state, and present is the state that the restore replaces.
 func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {

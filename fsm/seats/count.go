@@ -7,15 +7,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file keeps the running totals of seats. Each seat is counted twice: in its pool (PoolUse), and in the contract
-// that it comes from (LineUse). The comments use these terms:
-//
-//   - A line is a product with its quantity in a contract. Some products take units from another line: one seat of
-//     "cad" might cost 5 units of the line "credits".
-//   - A promise is the number of seats that a contract sets aside for an unshared pool. Shared pools have no promise,
-//     and compete for the rest.
-//   - A stock divides a pool's size among its contracts. A simple pool, with one contract and no units, needs none.
-//   - A charge names the contracts that a seat comes from, in a pool with a stock.
+// This file has the running totals of a pool's seats, for the whole pool and for each product. Readers share the stored
+// totals, so a change works on a copy (see PoolUse.edit). count_line.go has the totals of contracts.
 
 // use holds the seat counts of a pool or of one of its products.
 type use struct {
@@ -27,7 +20,7 @@ type use struct {
 	// Waiting is the number of tickets without an offer.
 	Waiting      uint64
 	freeReserved uint64
-	// These copy the latest usage row, to save a lookup.
+	// These copy the hour and the peak of the latest hourly usage row, to save a lookup.
 	cachedHour      int64
 	cachedHighWater uint64
 }
@@ -58,7 +51,8 @@ type productUse struct {
 	use
 	// reservedInUse counts the seats taken from each reservation (rule P7).
 	reservedInUse base.Quantities
-	// usedWithCharge is the part of Used that has a charge.
+	// usedWithCharge is the part of Used that has a charge: a record of which contracts the seats come from. Seats
+	// without a charge come from the pool's first contract.
 	usedWithCharge uint64
 }
 
@@ -73,7 +67,7 @@ type PoolUse struct {
 	use
 	// Products holds every product with a non-zero count, even if it has been removed from the pool.
 	Products []*productUse
-	// chargedByLine counts the seats and units that have a charge, for each contract and line (lineKey).
+	// chargedByLine counts the seats and units that have a charge, by contract and product (lineKey).
 	chargedByLine base.Quantities
 }
 

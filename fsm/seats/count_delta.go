@@ -6,6 +6,12 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// This file has the amounts in which seats are counted: what somebody holds (SeatCount), and how taking or freeing
+// those seats changes the totals (useDelta).
+//
+// An amount can have a charge, which says how many of its seats come from each contract. If the product is priced in
+// units, such as 5 credits for a seat, the charge has that cost too.
+
 // SeatCount describes the seats that a lease, project token or offer holds.
 type SeatCount struct {
 	// Count is the number of seats, or their cost if the product takes units: 2 seats at 5 units each count as 10.

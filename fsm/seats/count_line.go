@@ -5,12 +5,18 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file has the running totals of a contract's lines. A line is one product with its quantity, such as 10 seats of
+// cad. If an unshared pool has 6 of those seats, they are promised to it. Shared pools have no promise, and compete for
+// the other 4.
+//
+// A pool has a stock (Pool.Stock) if it takes seats from several contracts, or pays for them in units such as credits.
+
 // LineUse holds the seat counts of one product over all pools of a contract (rule P1). It is derived
 // data and immutable.
 type LineUse struct {
 	// promised counts the seats that are promised to unshared pools, and Used those in use in all pools.
 	promised, Used uint64
-	// standby is the part of Used that standby leases have.
+	// standby is the part of Used that nodes have taken in advance of a network partition. It is not usage.
 	standby uint64
 	// sharedUse and excessUse count the seats that pools use beyond their promises. sharedUse is for pools that are
 	// shared or have a stock. excessUse is for all other pools, which exceed their promise only after it was reduced.
@@ -21,44 +27,44 @@ type LineUse struct {
 	poolsWithStock uint64
 	// unitsInUse counts the units of another product that the product's seats use (rule U2).
 	unitsInUse uint64
-	// These copy the latest meter row, to save a lookup.
+	// These copy the latest row of monthly usage (Meter), to save a lookup.
 	CachedMonthEndMs int64
 	CachedPeak       uint64
 }
 
-func (d *LineUse) inUse() uint64 { return d.Used - d.standby }
+func (u *LineUse) inUse() uint64 { return u.Used - u.standby }
 
-func (d *LineUse) add(n int64, standby bool) {
-	store.AddSigned(&d.Used, n)
+func (u *LineUse) add(n int64, standby bool) {
+	store.AddSigned(&u.Used, n)
 	if standby {
-		store.AddSigned(&d.standby, n)
+		store.AddSigned(&u.standby, n)
 	}
 }
 
-func (d *LineUse) isZero() bool {
-	return d.promised == 0 && d.Used == 0 && d.sharedUse == 0 && d.excessUse == 0 &&
-		d.sharedPoolTickets == 0 && d.poolsWithStock == 0
+func (u *LineUse) isZero() bool {
+	return u.promised == 0 && u.Used == 0 && u.sharedUse == 0 && u.excessUse == 0 &&
+		u.sharedPoolTickets == 0 && u.poolsWithStock == 0
 }
 
 // usedBeyondPromises returns how much of a line pools use beyond their promises. Earlier rules overlook the excess.
-func (t *Tables) usedBeyondPromises(d *LineUse) uint64 {
+func (t *Tables) usedBeyondPromises(u *LineUse) uint64 {
 	if t.Follows(rules.ExcessIsShared) {
-		return d.sharedUse + d.excessUse
+		return u.sharedUse + u.excessUse
 	}
-	return d.sharedUse
+	return u.sharedUse
 }
 
-// beyondPromiseCounter returns the field of d that counts the seats which p uses beyond its promise.
-func (d *LineUse) beyondPromiseCounter(p *Pool) *uint64 {
+// beyondPromiseCounter returns the field of u that counts the seats which p uses beyond its promise.
+func (u *LineUse) beyondPromiseCounter(p *Pool) *uint64 {
 	if p.Shared || p.Stock != nil {
-		return &d.sharedUse
+		return &u.sharedUse
 	}
-	return &d.excessUse
+	return &u.excessUse
 }
 
 // Equal compares the counts, and not the cache.
-func (d *LineUse) Equal(other *LineUse) bool {
-	counts := *d
+func (u *LineUse) Equal(other *LineUse) bool {
+	counts := *u
 	counts.CachedMonthEndMs = other.CachedMonthEndMs
 	counts.CachedPeak = other.CachedPeak
 	return counts == *other
@@ -68,14 +74,14 @@ var noLineUse = new(LineUse)
 
 // UseOfLine returns the counts of a product over all pools of a contract. They are all zero if it is unused.
 func (t *Tables) UseOfLine(contract, product string) *LineUse {
-	if d, ok := store.LookUp(t.Draws, store.NameKey(contract, product)); ok {
-		return d
+	if u, ok := store.LookUp(t.Draws, store.NameKey(contract, product)); ok {
+		return u
 	}
 	return noLineUse
 }
 
-func (t *Tables) setLineUse(contract, product string, d *LineUse) {
-	store.SetOrDelete(!d.isZero(), t.Draws, store.NameKey(contract, product), d)
+func (t *Tables) setLineUse(contract, product string, u *LineUse) {
+	store.SetOrDelete(!u.isZero(), t.Draws, store.NameKey(contract, product), u)
 }
 
 // countSharedQueue adds to the tickets that wait for a product in the shared pools of a contract.

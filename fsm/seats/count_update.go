@@ -10,6 +10,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file updates the running totals when seats are taken or freed. Each seat is counted twice: in its pool
+// (PoolUse), and in the line of the contract that it comes from (LineUse). A line is one product with its quantity.
+//
+// Normally a seat of cad comes from the line cad of the pool's first contract. Otherwise the seat has a charge, which
+// names its contracts and any cost in units, such as 5 units of the line "credits".
+
 // addUse applies a change to a product's counts, in the pool and in its contracts.
 func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 	poolUse, counts := t.UseOf(p).edit(product)
@@ -65,7 +71,8 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 
 		lineUse := store.Edit(t.UseOfLine(contract, line))
 		lineUse.add(change, delta.isStandby)
-		// Replace this pool's part of the total that pools use beyond their promises.
+		// A promise is what the contract sets aside for a pool. Replace this pool's part of the total that pools use
+		// beyond their promises.
 		beyondPromise := lineUse.beyondPromiseCounter(p)
 		*beyondPromise -= contracts.Excess(before, promised)
 		*beyondPromise += contracts.Excess(after, promised)

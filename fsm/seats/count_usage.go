@@ -5,6 +5,9 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 )
 
+// Commands take and free seats through changeUse. Besides the running totals, it updates two histories: the pool's
+// hourly usage, and the contracts' meters, which record monthly usage for billing.
+
 // changeUse is like addUse, but also marks the pool's queue to be served, and updates the hourly and monthly usage.
 func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 	s.markUseChange(p, product, delta)
@@ -38,16 +41,16 @@ func (s *State) markUseChange(p *Pool, product string, delta useDelta) {
 // the counts from before the change.
 func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
 	poolBefore := s.UseOf(p)
-	unitLine := delta.charge.GetUnits() // empty if the product takes no units
+	unitLine := delta.charge.GetUnits() // the product in whose units a seat is priced, such as "credits", or ""
 	type contractCounts struct {
-		contract              string
-		productDraw, unitDraw *LineUse
+		contract           string
+		ofProduct, ofUnits *LineUse
 	}
 	contractsBefore := make([]contractCounts, 0, 1)
 	for _, part := range p.ChargedTo(delta.charge, 0) { // only the names matter here, not the amounts
-		before := contractCounts{contract: part.Name, productDraw: s.UseOfLine(part.Name, product)}
+		before := contractCounts{contract: part.Name, ofProduct: s.UseOfLine(part.Name, product)}
 		if unitLine != "" {
-			before.unitDraw = s.UseOfLine(part.Name, unitLine)
+			before.ofUnits = s.UseOfLine(part.Name, unitLine)
 		}
 		contractsBefore = append(contractsBefore, before)
 	}
@@ -60,12 +63,12 @@ func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
 		s.updateHourlyUsage(p, wholePool, poolBefore.InUse())
 	}
 	for _, before := range contractsBefore {
-		s.meterUse(before.contract, product, before.productDraw.inUse())
+		s.meterUse(before.contract, product, before.ofProduct.inUse())
 		if unitLine != "" {
 			// Meter the units of the whole line, and also this product's part of them.
-			s.meterUse(before.contract, unitLine, before.unitDraw.inUse())
+			s.meterUse(before.contract, unitLine, before.ofUnits.inUse())
 			inUnits := &Meter{Contract: before.contract, Product: product + contracts.UnitsSuffix}
-			s.updateMeter(inUnits, before.productDraw.unitsInUse, s.UseOfLine(before.contract, product).unitsInUse)
+			s.updateMeter(inUnits, before.ofProduct.unitsInUse, s.UseOfLine(before.contract, product).unitsInUse)
 		}
 	}
 }

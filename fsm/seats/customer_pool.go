@@ -8,12 +8,9 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// A cluster can host the pools of several customers. This file says whom a pool belongs to, and keeps one customer
-// from gaining access to another's pools, groups or history.
-//
-// The operator, such as a vendor, runs the cluster. A hosted customer manages their own pools in it, and their commands
-// carry their id in Command.Customer. The operator can mark a pool as "fixed", so that its customer can't change its
-// size, expiry or contracts.
+// A cluster's operator, such as a vendor, can host several customers, who manage their own pools. This file checks a
+// pool's new definition, so that a customer gains no access to the contracts or groups of others. Command.Customer is
+// the customer who sent the current command, or empty.
 
 // checkAndResolveOwnership checks a pool's new definition: it must not take another customer's contract or pool name,
 // or exceed the customer's quota. It also fills in next.Fixed and next.privateGroups. old is nil for a new pool.

@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
+// A cluster's operator, such as a vendor, can host customers who manage their own pools. The operator can mark a pool
+// as "fixed", so that its customer can't change its size, expiry or contracts. This file enforces that.
+
 // resolveFixed fills in whether a pool is fixed. Only operators may change that, or the size, the end or the
 // contracts of a fixed pool (rule M5).
 func (s *State) resolveFixed(old, next *Pool) *fsmpb.Refusal {

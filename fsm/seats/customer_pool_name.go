@@ -12,6 +12,10 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
+// This file decides who may reuse the name of a deleted pool, in a cluster that hosts several customers or sites. For
+// example, if Acme deletes its pool "design" and another customer could create a pool of that name, Acme's API tokens
+// would give access to the new pool, and the new owner would see Acme's history.
+
 // MaxFormerPools is how many names of deleted pools each customer keeps.
 const MaxFormerPools = 200
 

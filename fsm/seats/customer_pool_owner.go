@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
+// A cluster can host several customers. This file finds out which of them owns a pool or an API token. A pool belongs
+// to the customer of its first contract.
+
 // CustomerPools returns a customer's pools, sorted by name.
 func (t *Tables) CustomerPools(customer string) (list []*Pool) {
 	for _, key := range store.NamesOwnedBy(t.ContractsByCustomer, customer) {

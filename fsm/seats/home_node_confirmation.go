@@ -9,6 +9,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A lease's home node can keep extending the lease during a network partition, so the seats stay taken until that node
+// confirms that it has stopped. One confirmation covers two sets of the node's leases: those that were withdrawn (for
+// example, revoked) up to a log index, and the other, running leases that end by a certain time. The index
+// leasesByHomeNode finds both sets.
+//
+// A lease records each of its home nodes in an Anchor. Times are on the lease clock, by which leases expire.
+
 // ApplyConfirmation removes a home node from the leases that it has stopped extending (rule S3). One call handles
 // at most base.ExpireLimit leases.
 func (s *State) ApplyConfirmation(c *fsmpb.Confirmation) {

@@ -7,13 +7,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file maintains the indexes over leases and tickets. A ticket is a queued request, and its Ask is the checkout
-// that waits. A function with a store.Direction either adds entries or removes them.
+// This file maintains the indexes over leases and tickets. A ticket is a queued request: its Ask is the checkout that
+// waits, and its turn is its place in the queue. A function with a store.Direction either adds entries or removes them.
 //
-// Waiting tickets are grouped into lanes. The tickets of a lane compete for the same seats, and are ordered by their
-// turns, which are their places in the queue.
-//
-// To add an index over leases or tickets, add a field to Tables, list it in Each, and fill it in indexLease or
+// To add an index over leases or tickets, add a field to Tables, list it in Tables.Each, and fill it in indexLease or
 // indexTicket. Loading, copying and checking then need no further code.
 
 // indexLease adds a lease to the indexes or removes it. It does not change the seat counts.
@@ -119,7 +116,7 @@ func (t *Tables) reindexTicket(p *Pool, old, next *Ticket) {
 		t.indexWaiting(store.Remove, p, old)
 	case next.IsWaiting():
 		t.indexWaiting(store.Add, p, next)
-	default:
+	default: // the ticket has got an offer
 		t.indexWaiting(store.Remove, p, next)
 	}
 }

@@ -9,6 +9,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file groups a pool's waiting tickets (queued requests) into lanes. The tickets of a lane compete for the same
+// seats, and are ordered by their turns, which are their places in the queue. For example, tickets for cad and for sim
+// are in different lanes, so a free seat of sim can be offered without reading all tickets for cad.
+
 // indexLane adds a ticket to its lane, or removes it.
 func (t *Tables) indexLane(d store.Direction, p *Pool, ticket *Ticket) {
 	w := t.waiterKeyOf(p, ticket)

@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file looks up and lists pools. If the cluster hosts several customers, Tables.OnlyCustomer can name the one
+// whose pools the reader may see.
+
 // Pool looks up a pool by name. It returns a refusal if there is none.
 func (t *Tables) Pool(name string) (PoolStatus, *fsmpb.Refusal) {
 	p, refusal := t.findPool(name)

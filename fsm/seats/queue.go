@@ -11,16 +11,13 @@ import (
 // This file decides which ticket (a request that waits in a queue) gets the next free seats. No request may get a seat
 // that an earlier ticket could use, but a ticket must not block seats that it can't use (rule Q1).
 //
-// Tickets that compete for the same seats form a lane: they have the same pool, product and reservation. Normally only
-// a lane's first ticket, its head, can be next. A queueScan visits the heads in order until one can get seats. For each
-// head that it skips, it records which later requests must wait as well: they are "held back". For example, a
-// ticket that needs 3 seats while 2 are free holds back a later request for 1 seat, or it might never get its 3.
-//
-// A claimant is a request or ticket that wants seats. A turn is a ticket's place in the queue. A ticket is passable
-// while its pool lets later requests overtake it (PassFor, rule Q6), and then holds nobody back.
+// Tickets that compete for the same seats form a lane, and normally only a lane's first ticket, its head, can be next.
+// A queueScan visits the heads until one can get seats. For each head that it skips, it records which later requests
+// must wait as well: they are "held back". For example, a ticket that needs 3 seats while 2 are free holds back a later
+// request for 1 seat, or it might never get its 3.
 
 // queueScan walks the queues of pools that compete for a contract's seats. It visits the head of
-// each lane, in the order of their turns.
+// each lane, in the order of the queue.
 type queueScan struct {
 	tables *Tables
 	heads  []laneHead
@@ -45,7 +42,9 @@ func (q *queueScan) nextServable() (*Ticket, SeatCount, *Pool) {
 			continue // Before rules.Revision4, a ticket can outlive its product.
 		}
 		ticket, _ := q.tables.TicketTable.Get(head.id)
+		// The claimant describes the seats that the ticket wants.
 		claimant := q.tables.ClaimantOf(queue.pool, ticket.Ask, head.reservation)
+		// A pool may let later requests overtake a ticket for a while (rule Q6). The ticket then holds nobody back.
 		passable := q.tables.MayBePassed(queue.pool, ticket)
 		if short := q.tables.awaitedSeat(queue.pool, claimant); short != nil {
 			// The ticket waits for one particular resource, such as a test rig, so later requests may have the others.
@@ -78,7 +77,9 @@ func (q *queueScan) nextServable() (*Ticket, SeatCount, *Pool) {
 // reason is that the ticket has expired.
 func (q *queueScan) skip(first laneHead, claimant Claimant, shortage *Shortage) {
 	queue := first.queue
-	servedLast := q.tables.Follows(rules.QueuesAreServedLast) // false only while a cluster follows earlier rules
+	// servedLast is true under the current rules. Earlier rules, which apply until an upgrade is complete, record only
+	// which product is scarce, and not which seats the ticket claims.
+	servedLast := q.tables.Follows(rules.QueuesAreServedLast)
 	if q.tables.isOverbooked(queue.pool) && claimant.count <= q.tables.freeInReservation(queue.pool, claimant) {
 		// The ticket's reservation has room, but the pool has fewer seats in service than are reserved.
 		queue.reservationsCompete = true

@@ -6,6 +6,10 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 )
 
+// A ticket (a queued request) that can't get its seats yet holds back the later requests that want the same seats. This
+// file records which seats those are, while a queueScan goes through a pool's queue. A Claimant describes what a new or
+// queued request wants. Tickets for the same product and reservation form a lane.
+
 // scannedQueue is what a scan knows about one pool's queue: which later requests the skipped tickets hold back.
 type scannedQueue struct {
 	pool *Pool
@@ -50,6 +54,7 @@ func (q *scannedQueue) blockForShortage(claimant Claimant, shortage *Shortage) {
 	}
 }
 
+// freeInReservation returns the number of free seats in the claimant's reservation, or 0 if it has none.
 func (t *Tables) freeInReservation(p *Pool, claimant Claimant) uint64 {
 	if claimant.reservation == "" {
 		return 0

@@ -4,6 +4,9 @@ import (
 	"slices"
 )
 
+// This file keeps a checkout from jumping the queue. Even if seats are free, a request must leave them to any earlier
+// ticket (queued request) that needs them.
+
 // scanTicketsAhead scans the tickets that are ahead of a request, and returns the finished scan, or nil if there are
 // none.
 func (r *Request) scanTicketsAhead() *queueScan {

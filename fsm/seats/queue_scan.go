@@ -8,6 +8,10 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// This file prepares a queueScan, by collecting the tickets (queued requests) that could be served next. The tickets of
+// a pool that compete for the same seats form a lane, and the scan normally needs only the first of each lane, its
+// head. A ticket's turn is its place in the queue.
+
 // scanQueues starts a scan of the queues of some pools. It includes the other pools of their contracts only
 // where they compete for a product, so unrelated queues are not read.
 func (t *Tables) scanQueues(pools ...*Pool) *queueScan {
@@ -121,7 +125,7 @@ func (t *Tables) appendHeads(p *Pool, list []laneHead, queue *scannedQueue) []la
 }
 
 // hasSingleLane reports whether all tickets for a product are sure to be in the same lane. Reservations, further
-// contracts and shared resources (an "own" contract) can each split them into several.
+// contracts and shared resources (such as test rigs) can each split them into several.
 func (p *Pool) hasSingleLane(productName string) bool {
 	product := p.Product(productName)
 	return product != nil && len(product.Reservations) == 0 && len(p.MoreContracts) == 0 &&

@@ -10,17 +10,14 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// In a pool of shared resources, each seat is a thing such as a test rig or a phone (fsmpb.OwnSeat), and has a number.
-// Such a pool has one product, and may list its resources with their names in Pool.Seats.
+// In a pool of shared resources, each seat is a numbered thing such as a test rig or a phone (fsmpb.OwnSeat), and the
+// pool has one product. This file handles the two cases in which a count of free seats is not enough: a request names
+// one particular resource (Checkout.Seat), or some resources are out of service.
 //
-// The pool decides whether to grant a request by counting seats, like any other pool. It picks the numbers only when
-// it creates the lease, and the counts guarantee that enough numbers are free. An offer to a waiting ticket therefore
-// has no number, unless the ticket asks for one particular resource.
-//
-// A claimant is a new or queued request.
+// A ticket is a queued request. A Claimant describes what a new or queued request wants.
 
-// sizeInService returns how many seats of a pool can be in use now. A seat that is out of service counts until its
-// job has ended (rule V7).
+// sizeInService returns how many seats of a pool can be in use now. A resource that was taken out of service while in
+// use still counts until its holder checks it in (rule V7).
 func (t *Tables) sizeInService(p *Pool) uint64 {
 	if len(p.Seats) == 0 {
 		return p.Size

@@ -8,6 +8,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// In a pool of shared resources, each seat is a thing such as a test rig or a phone (fsmpb.OwnSeat), and has a number.
+// The pool may list its resources with their names in Pool.Seats. This file keeps track of the numbers that are taken.
+//
+// The pool decides whether to grant a request by counting seats, like any other pool. It picks the numbers only when it
+// creates the lease, and the counts guarantee that enough numbers are free. An offer to a ticket (a queued request)
+// therefore has no number, unless the ticket asks for one particular resource.
+
 // assignResources picks the resources for a new lease, and marks them as taken. It prefers the resource that the
 // request names, then those that the user had before, and then the lowest free ones. It skips any that are out of
 // service.

@@ -14,7 +14,7 @@ import (
 
 // This file defines resource pools. A resource pool hands out things that the organisation owns, such as test rigs,
 // instead of a vendor's seats. Every pool needs a contract, so a resource pool gets a built-in, unsigned one
-// (contracts.OwnContract).
+// (contracts.NewResourceContract).
 //
 // A monitored pool, which mirrors another license server, has a built-in contract too. Changes to its definition
 // therefore take the same path.

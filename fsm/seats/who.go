@@ -12,8 +12,7 @@ import (
 )
 
 // A pool's access rules (restrictions, reservations and limits) each apply to certain users or hosts. This file has the
-// lists that name them (Who), the matching of a caller against such lists (Requester), and summaries of whom a pool's
-// rules name.
+// lists that name them, and validates their entries. who_requester.go matches a caller against the lists.
 
 // Who says whom a restriction, reservation, limit or group is about (rule W1). A request matches if
 // any entry does. All lists are sorted.
@@ -88,7 +87,7 @@ func parseNetwork(text string) (netip.Prefix, bool) {
 	return network.Masked(), err == nil && !network.Addr().Is4In6()
 }
 
-// normalNetworks sorts networks in their canonical form. It keeps invalid entries, so that CheckNetwork reports them.
+// normalNetworks returns the networks sorted and in canonical form. Invalid entries stay for CheckNetwork to report.
 func normalNetworks(list []string) []string {
 	return lists.SortedSet(lists.Map(list, func(text string) string {
 		if network, ok := parseNetwork(text); ok {

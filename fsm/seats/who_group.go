@@ -109,7 +109,7 @@ func (w Who) Without(others Who) Who {
 
 func memberCount(w Who) uint64 { return uint64(w.Len()) } //nolint:gosec // G115: a length is not negative
 
-// Group looks up a group of the view's customer, or of the cluster if it has none. It returns a refusal if there is
+// Group looks up a group of t.OnlyCustomer, or of the cluster if that is empty. It returns a refusal if there is
 // no such group.
 func (t *Tables) Group(name string) (*Group, *fsmpb.Refusal) {
 	if g := t.FindGroup(t.OnlyCustomer, name); g != nil {
@@ -118,7 +118,7 @@ func (t *Tables) Group(name string) (*Group, *fsmpb.Refusal) {
 	return nil, refusals.New(refusals.GroupNotFound, "group", fmt.Sprintf("%.64s", name))
 }
 
-// Groups returns up to limit groups of the view's customer, or of the cluster if it has none. They are in name
+// Groups returns up to limit groups of t.OnlyCustomer, or of the cluster if that is empty. They are in name
 // order, starting after the given name.
 func (t *Tables) Groups(after string, limit int) []*Group {
 	return t.CustomerGroups(t.OnlyCustomer, after, limit)

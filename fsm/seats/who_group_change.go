@@ -15,6 +15,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file creates, changes and deletes the groups that pools can name in their rules. A group belongs to one of the
+// customers that the cluster hosts, or to the whole cluster if its Customer is empty. A Who holds a group's members.
+
 // ChangeGroup creates, changes or deletes a group. Holders keep their seats, which from then on
 // count for the limits of their new groups.
 func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusal) {

@@ -10,11 +10,14 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A pool's restrictions, reservations and limits can name groups of users and hosts. This file finds the pools that use
+// a group, and updates them and their tickets (queued requests) when the group changes.
+
 // RematchGroups updates the limits, reservations and queues of pools after the members of their groups have changed.
 func (s *State) RematchGroups(pools []*Pool, changed *fsmpb.PoolChanged) {
 	// Pools can compete for seats, so all indexes must be right before any ticket is served.
 	for _, p := range pools {
-		s.reassignLanes(p) // a ticket's lane is the reservation that it may use
+		s.reassignLanes(p) // a ticket may now match another reservation
 		s.RecountLimits(p)
 		s.MarkContractsChanged(p.Contracts()...)
 	}
@@ -75,7 +78,7 @@ func (t *Tables) PoolsNaming(g *Group) []string {
 // GroupIsNamed reports whether the rules of any pool have a group of this name, ignoring case.
 func (t *Tables) GroupIsNamed(group string) bool {
 	group = plain.Lower(group)
-	// The index has a key for each group name (Owner) and pool. From returns the first key at or after its
+	// The index has a key for each group name (Owner) and pool. FirstFrom returns the first key at or after its
 	// argument.
 	first, _ := t.groupPools.FirstFrom(store.OwnedID{Owner: group})
 	return first.Owner == group

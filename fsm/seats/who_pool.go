@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 )
 
+// This file summarises a pool's access rules: its restrictions, reservations and limits. Each rule has a Who, which
+// lists the users, groups and hosts to which it applies.
+
 // RestrictionsOf returns all restrictions of a pool. Some may be nil.
 func RestrictionsOf(p *fsmpb.Pool) []*fsmpb.Restriction {
 	list := []*fsmpb.Restriction{p.Restriction}
@@ -43,14 +46,14 @@ type poolLookup struct {
 	outOfService []*fsmpb.OwnSeat
 }
 
-func newPoolLookup(p *fsmpb.Pool) (n poolLookup) {
+func newPoolLookup(p *fsmpb.Pool) (lookup poolLookup) {
 	for _, who := range WhosOf(p) {
-		n.groups = append(n.groups, who.Groups...)
-		n.needsOrigin = n.needsOrigin || len(who.Groups)+len(who.networks) > 0
+		lookup.groups = append(lookup.groups, who.Groups...)
+		lookup.needsOrigin = lookup.needsOrigin || len(who.Groups)+len(who.networks) > 0
 	}
-	n.groups = lists.SortedSet(n.groups)
-	n.resources, n.outOfService = indexResources(p.Seats)
-	return n
+	lookup.groups = lists.SortedSet(lookup.groups)
+	lookup.resources, lookup.outOfService = indexResources(p.Seats)
+	return lookup
 }
 
 // hasRevision4AccessRules reports whether a pool has access rules that need rules.Revision4.

@@ -12,6 +12,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file decides whether a pool's access rules apply to a caller. Each rule has a Who, which is a set of sorted
+// lists of users, e-mail domains, groups, hosts and networks. A user's name is either a login (ann) or an e-mail
+// address (ann@example.org).
+
 // Requester describes a user who requests or holds seats, as a pool's access rules see them.
 type Requester struct {
 	Tables *Tables
@@ -54,21 +58,21 @@ func (t *Tables) HolderOf(p *Pool, l *Lease) *Requester {
 }
 
 // Machine returns the name of the requester's host.
-func (a *Requester) Machine() string { return a.machine }
+func (r *Requester) Machine() string { return r.machine }
 
 // Matches reports whether any entry of w names the requester (rule W1).
-func (a *Requester) Matches(w Who) bool {
-	return a.IsOneOf(w.Users) || matchDomain(w.domains, a.domain()) || slices.ContainsFunc(w.Groups, a.InGroup) ||
-		a.onMachine(w.Machines) || a.inNetwork(w.networks)
+func (r *Requester) Matches(w Who) bool {
+	return r.IsOneOf(w.Users) || matchDomain(w.domains, r.domain()) || slices.ContainsFunc(w.Groups, r.InGroup) ||
+		r.onMachine(w.Machines) || r.inNetwork(w.networks)
 }
 
 // emailAddress returns the user's e-mail address. If the pool's login domain is example.org, ann becomes
 // ann@example.org. Without a login domain, a login stays as it is.
-func (a *Requester) emailAddress() string {
-	if a.Pool.LoginDomain == "" || strings.Contains(a.User, "@") {
-		return a.User
+func (r *Requester) emailAddress() string {
+	if r.Pool.LoginDomain == "" || strings.Contains(r.User, "@") {
+		return r.User
 	}
-	return a.User + "@" + a.Pool.LoginDomain
+	return r.User + "@" + r.Pool.LoginDomain
 }
 
 // personIn returns the name by which a pool identifies a user (rule W1). If the pool's login domain is example.org,
@@ -91,28 +95,28 @@ func LoginOf(user string) string {
 func loginHash(user string) uint64 { return store.Hash64(LoginOf(user)) }
 
 // domain returns the domain of the user's e-mail address, or "" if they have only a login.
-func (a *Requester) domain() string { return domainOf(a.emailAddress()) }
+func (r *Requester) domain() string { return domainOf(r.emailAddress()) }
 
 // IsOneOf reports whether a list has the user. A login stands for its address at the pool's login
 // domain, or at any domain if the pool has none.
-func (a *Requester) IsOneOf(users []string) bool {
-	if sortedContains(users, a.User) {
+func (r *Requester) IsOneOf(users []string) bool {
+	if sortedContains(users, r.User) {
 		return true
 	}
-	if len(users) == 0 || !a.LoginsMatchEmails {
+	if len(users) == 0 || !r.LoginsMatchEmails {
 		return false
 	}
-	loginDomain := a.Pool.LoginDomain
-	if at := strings.LastIndexByte(a.User, '@'); at >= 0 {
+	loginDomain := r.Pool.LoginDomain
+	if at := strings.LastIndexByte(r.User, '@'); at >= 0 {
 		// The user is an address, so look for its login.
-		domainFits := loginDomain == "" || loginDomain == domainOf(a.User)
-		return domainFits && sortedContains(users, a.User[:at])
+		domainFits := loginDomain == "" || loginDomain == domainOf(r.User)
+		return domainFits && sortedContains(users, r.User[:at])
 	}
 	// The user is a login, so look for its address.
 	if loginDomain != "" {
-		return sortedContains(users, a.emailAddress())
+		return sortedContains(users, r.emailAddress())
 	}
-	return anyHasPrefix(users, a.User+"@")
+	return anyHasPrefix(users, r.User+"@")
 }
 
 // anyHasPrefix reports whether an entry of a sorted list begins with prefix.
@@ -123,15 +127,15 @@ func anyHasPrefix(sorted []string, prefix string) bool {
 
 // InGroup reports whether the requester is in a group (rule W2). The node may vouch for that, the caller may claim
 // it if the pool trusts callers, or a stored group may list the requester.
-func (a *Requester) InGroup(name string) bool {
-	if a.listsGroup(a.vouchedGroups, name) {
+func (r *Requester) InGroup(name string) bool {
+	if r.listsGroup(r.vouchedGroups, name) {
 		return true
 	}
-	if a.Pool.TrustsCaller() && a.listsGroup(a.claimedGroups, name) {
+	if r.Pool.TrustsCaller() && r.listsGroup(r.claimedGroups, name) {
 		return true
 	}
-	g := a.Tables.GroupIn(a.Pool, name)
-	return g != nil && a.Matches(g.Who())
+	g := r.Tables.GroupIn(r.Pool, name)
+	return g != nil && r.Matches(g.Who())
 }
 
 // ShortHostName returns a host's name without its domain.
@@ -145,11 +149,11 @@ func ShortHostName(machine string) string {
 
 // onMachine reports whether a list has the requester's host. A name without a domain matches that name in any domain,
 // so ws-17 and ws-17.lab.example match each other.
-func (a *Requester) onMachine(machines []string) bool {
+func (r *Requester) onMachine(machines []string) bool {
 	if len(machines) == 0 {
 		return false
 	}
-	name := strings.TrimSuffix(a.machine, ".")
+	name := strings.TrimSuffix(r.machine, ".")
 	// The host ws-17.lab.example matches its full name, *.lab.example and ws-17.
 	if matchDomain(machines, name) || sortedContains(machines, ShortHostName(name)) {
 		return true
@@ -167,11 +171,11 @@ func (a *Requester) onMachine(machines []string) bool {
 	return false
 }
 
-func (a *Requester) inNetwork(networks []string) bool {
+func (r *Requester) inNetwork(networks []string) bool {
 	if len(networks) == 0 {
 		return false
 	}
-	ip, err := netip.ParseAddr(a.ip)
+	ip, err := netip.ParseAddr(r.ip)
 	return err == nil && slices.ContainsFunc(networks, func(text string) bool {
 		network, _ := parseNetwork(text)
 		return network.Contains(ip)
@@ -180,10 +184,10 @@ func (a *Requester) inNetwork(networks []string) bool {
 
 // reservationFor returns the name of the product's first reservation that matches the requester, or "" if none does
 // (rule P7).
-func (a *Requester) reservationFor(product *fsmpb.PoolProduct) string {
-	for _, r := range product.GetReservations() {
-		if a.Matches(WhoOf(r)) {
-			return r.Name
+func (r *Requester) reservationFor(product *fsmpb.PoolProduct) string {
+	for _, reservation := range product.GetReservations() {
+		if r.Matches(WhoOf(reservation)) {
+			return reservation.Name
 		}
 	}
 	return ""

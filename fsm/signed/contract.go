@@ -45,7 +45,7 @@ type Contract struct {
 	Answers []uint64 `json:"answers,omitempty"`
 
 	// The remaining fields need a newer format than ContractKind. They are hidden from JSON here, and the payload
-	// types of the newer formats (fullContract, termsContract and applicationContract) encode them instead.
+	// types of the newer formats (see contract_format.go) encode them instead.
 
 	// TrialDays, if not 0, makes the contract a trial. A trial expires this many days of 24 hours
 	// after a cluster imports it, or at Expiry if that is earlier.

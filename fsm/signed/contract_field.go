@@ -11,6 +11,8 @@ import (
 	"unicode/utf8"
 )
 
+// This file has the checks of single fields, which contracts share with other documents.
+
 // MaxName is the maximum length of the name of a contract, instance, area, product or actor, in
 // bytes.
 const MaxName = 64

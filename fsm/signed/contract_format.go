@@ -9,6 +9,8 @@ import (
 	"time"
 )
 
+// This file converts between a Contract and its signed document, whose payload is JSON.
+
 // A signed document begins with a prefix, its kind, which names its format. Each contract format extends the one
 // before it.
 const (

@@ -13,6 +13,10 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
+// The audit trail is a directory of files, whose numbered entries are linked by a chain of hashes. The Writer appends
+// to the newest file, which is plain text with one entry on each line. Older files are packed (compressed). This file
+// finds where to continue when a node starts, and cuts off what a crash has left incomplete.
+
 // Repair describes a file that Open repaired.
 type Repair struct {
 	TruncatedBytes int64

@@ -13,6 +13,11 @@ import (
 	"github.com/licet/licet/internal/audit/fold"
 )
 
+// This file converts one plain audit file into a packed one, which is compressed and signed. Each line of a plain file
+// is a record: the header, an entry, or a gap, which stands for entries that the node never had. Packing drops
+// ("folds") routine entries, such as the heartbeats that renew leases. The next entry that is kept says how many were
+// folded.
+
 // packJob packs one file. Each entry passes through three stages: checker verifies its hash chain, folder decides
 // whether to fold it, and out writes it if it remains. Folded entries are verified too, because the file's signature
 // also vouches for them.

@@ -75,14 +75,14 @@ func (e Entry) confirmation() apiv1.BorrowConfirmation {
 
 // confirmBorrows asks the cluster about each borrow, and records its state in the entry. It stops at the first borrow
 // that meets the request and returns its lease, or else nil.
-func (r Request) confirmBorrows(ctx context.Context, c *client.Client, earlier []Entry) *apiv1.Lease {
+func (r Request) confirmBorrows(ctx context.Context, c *client.Client, borrows []Entry) *apiv1.Lease {
 	usable := []apiv1.BorrowState{apiv1.BorrowStateCounted, stateUnknown}
 	// An uncounted borrow still works, but doesn't satisfy a user who asks to move the pool's seat to this machine.
 	if !asksToMove(r.Checkout) {
 		usable = append(usable, apiv1.BorrowStateUncounted)
 	}
-	for i := range earlier {
-		e := &earlier[i]
+	for i := range borrows {
+		e := &borrows[i]
 		e.stateInCluster = e.ConfirmWithCluster(ctx, c)
 		if slices.Contains(usable, e.stateInCluster) && r.isMetBy(*e) {
 			return &e.Lease
@@ -97,9 +97,9 @@ func (e Entry) isMissingInCluster() bool {
 }
 
 // removeEndedAndExplain is called after a request to borrow has failed, and deletes the entries that confirmBorrows
-// found to have ended. If the cluster doesn't have the newest borrow, earlier[0], removeEndedAndExplain also changes
+// found to have ended. If the cluster doesn't have the newest borrow, borrows[0], removeEndedAndExplain also changes
 // err, to tell the user whether that borrow still works.
-func removeEndedAndExplain(err error, earlier []Entry) {
+func removeEndedAndExplain(err error, borrows []Entry) {
 	denial, ok := errors.AsType[*client.Error](err)
 	if !ok || isInconclusive(err) {
 		return // after a lost response, the earlier borrows may be the user's only working seats
@@ -109,7 +109,7 @@ func removeEndedAndExplain(err error, earlier []Entry) {
 	seatIsGone := isSeatShortage(err) || slices.Contains([]apiv1.Code{
 		apiv1.CodeBorrowLowWater, apiv1.CodeContractEnded, apiv1.CodePoolEnded,
 	}, denial.Code)
-	for i, e := range earlier {
+	for i, e := range borrows {
 		result := "still works until " + humanize.FormatTime(e.Lease.Ends)
 		presumedEnded := e.stateInCluster == stateMissing && seatIsGone
 		if e.stateInCluster == apiv1.BorrowStateEnded || presumedEnded {

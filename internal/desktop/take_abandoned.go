@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
+// A process keeps its lease as a locked Entry in the Store. If the process dies, the lease is abandoned, but takes up a
+// seat until it expires. This file lets the user's next checkout take over that seat.
+
 // lockExistingOnly is the flag with which Entry.tryLock doesn't create a missing lock file.
 const lockExistingOnly = 0
 

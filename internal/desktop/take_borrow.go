@@ -10,6 +10,10 @@ import (
 	"github.com/licet/licet/client"
 )
 
+// This file gives a program a seat from a borrow: a lease that was checked out for offline use, and is kept as an Entry
+// in the Store. Holding a borrow verifies its signed token and returns a seat. Closing that seat leaves the borrow in
+// place for the next program.
+
 // holdBorrowRepairingClock calls holdStoredBorrow, and tries once more if it could repair a clock mark.
 func (s Store) holdBorrowRepairingClock(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
 	seat, err := s.holdStoredBorrow(ctx, c, r)

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/internal/report/events"
 )
 
+// This file decides which pools a report shows. r.question has the report's parameters, and r.source.MaySeePool the
+// user's access. r.source.State is the cluster's current state, and may be nil.
+
 // applyFilters hides the pools that don't match the question's vendor, server or product of units, in the same way as
 // pools that the user may not see. The history knows a product only by name, so these filters have to select pools.
 func (r *reportRun) applyFilters() {
@@ -44,8 +47,8 @@ func (r *reportRun) restrictToServer(server string) {
 	}
 }
 
-// restrictToUnitPools handles a question about a product that only grants units, which other products consume. Nobody
-// checks out such a product, so a usage report shows the pools that count its units instead.
+// restrictToUnitPools handles a question about a product such as "credits", in whose units the seats of other products
+// are priced. Nobody checks out credits, so a usage report shows the pools that spend them instead.
 func (r *reportRun) restrictToUnitPools() {
 	units := r.question.Product
 	pools := map[string]bool{}
@@ -81,10 +84,10 @@ func (r *reportRun) matchesVendor(pool string) bool {
 
 // restrictTo hides all pools that wanted rejects.
 func (r *reportRun) restrictTo(wanted func(*fsmpb.Pool) bool) {
-	covers := r.source.MaySeePool
+	wasVisible := r.source.MaySeePool
 	r.source.MaySeePool = func(p *fsmpb.Pool, at time.Time) bool {
 		return wanted(p) &&
-			(covers == nil || covers(p, at))
+			(wasVisible == nil || wasVisible(p, at))
 	}
 }
 

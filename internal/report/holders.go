@@ -8,8 +8,8 @@ import (
 	"github.com/licet/licet/internal/report/events"
 )
 
-// This file builds the report on who has seats. The leases come from a ledger, which is normally rebuilt from the audit
-// trail. The methods of reportRun add what only the cluster's current state knows, and HolderList makes the list.
+// This file builds the report on who has seats. The leases come from an events.Ledger, which is normally rebuilt from
+// the audit trail.
 
 // Holder is an active lease, with any signs that it is idle.
 type Holder struct {

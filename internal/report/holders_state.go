@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// The report on who has seats lists the leases in a ledger, which is normally rebuilt from the audit trail. This file
+// adds what only the cluster's current state knows. r.question has the report's parameters.
+
 // readCustomerSeats fills the ledger for one of the customers that a vendor hosts on its cluster. It avoids the audit
 // trail, which covers all customers. Instead, it takes the active leases from the state, and passes the recent
 // checkouts to visit from the day records, which are stored by pool.

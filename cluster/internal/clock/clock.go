@@ -53,7 +53,7 @@ type Clock struct {
 	fault          *failure.Error
 
 	// smoothed is the time used for stamps. It advances with the steady clock, so it doesn't follow the wall clock
-	// backwards. It had this value when the steady clock read smoothedAt.
+	// backwards. smoothedAt is the steady time at which it was last updated.
 	smoothed, smoothedAt time.Time
 	// unreportedJumpMs is the part of a jump that no entry has reported yet, in milliseconds.
 	unreportedJumpMs int64

@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/cluster/internal/failure"
 )
 
+// This file decides whether the node's wall clock can be trusted. Nodes compare their clocks regularly. Between
+// comparisons, the steady (monotonic) clock shows whether the wall clock has jumped.
+
 // RecordComparison records how far the other nodes' clocks differ from this one, and keeps the map. This
 // clock is trusted only if more nodes agree with it than disagree, counting this node. Nodes that
 // didn't answer don't count.

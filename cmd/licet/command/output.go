@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
+// This file prints a command's results in the form that --output selects. Commands collect their text and tables in a
+// Page (output_page.go).
+
 // Forms of output.
 const (
 	OutputTable = "table"

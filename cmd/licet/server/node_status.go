@@ -9,8 +9,7 @@ import (
 	"github.com/licet/licet/internal/metrics"
 )
 
-// This file converts what package cluster knows about this node and the other members into the types of the API and of
-// the metrics.
+// This file converts what package cluster knows about this node into the types of the API and of the metrics.
 
 // Status implements api.Node.
 func (n Node) Status(context.Context) apiv1.NodeStatus {
@@ -89,13 +88,13 @@ func (n Node) addVitals(status *apiv1.NodeStatus) {
 	if vitals.Disk.Size > 0 {
 		status.Disk = &apiv1.DiskSpace{FreeBytes: vitals.Disk.Free, SizeBytes: vitals.Disk.Size}
 	}
-	// Reach compares how much history the node expects to keep with how much it should keep.
+	// ReachDays is how much history the node expects to have room for, and WantedDays how much it should keep.
 	if retention := vitals.TrailRetention; retention != nil {
 		status.History = &apiv1.HistoryReach{
 			ReachDays:  uint64(retention.ExpectedSpan.Hours() / 24),
 			WantedDays: uint64(retention.Wanted.Hours() / 24),
 		}
-		status.History.KeepsRenewals = !retention.DropsHeartbeats // folding drops renewals from old audit files
+		status.History.KeepsRenewals = !retention.DropsHeartbeats // renewals are heartbeats
 		if !retention.OldestEntryTime.IsZero() {
 			status.History.Since = &retention.OldestEntryTime
 		}

@@ -10,6 +10,8 @@ import (
 	"github.com/licet/licet/cluster"
 )
 
+// This file converts what package cluster knows about the cluster's members into the types of the API.
+
 // unhealthyAfter is how long a healthy member can be without contact to the leader.
 const unhealthyAfter = 2 * time.Second
 

@@ -12,7 +12,9 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// PackWriter writes a packed file, in the format that pack.go describes.
+// PackWriter writes a packed audit file: compressed blocks of records, then a Bloom filter of each block's search
+// terms, and a table of contents. A record is an entry, or a gap for entries that the node never had. pack.go has the
+// details.
 type PackWriter struct {
 	Contents
 	out          io.Writer

@@ -9,7 +9,9 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// A node appends audit entries to one open file. Closed files are later packed, which compresses them.
+// A node appends audit entries to one open file. Closed files are later packed: they are compressed, and lose their
+// heartbeats, such as renewals. Dropping those is called folding. A cluster that still follows the rules of an earlier
+// release neither folds nor packs.
 
 const (
 	day = 24 * time.Hour

@@ -9,8 +9,10 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// Search finds the stored leases that a checkout may resume at an isolated site. It keeps their marks locked until it
-// is closed, so that no other program resumes them. A Mark is the local record of one such lease.
+// Search finds the stored leases that a checkout may resume at a site that a network partition has isolated. A Mark is
+// this machine's record of one such lease. The caller gets a mark from Next, asks a node to extend its lease, and then
+// calls ClaimMark. The search owns (keeps locked) the unclaimed marks until it is closed, so that no other program
+// resumes them.
 type Search struct {
 	store       Store
 	checkout    apiv1.Checkout
@@ -48,10 +50,10 @@ func (s Store) HasResumableLease(checkout apiv1.Checkout, nodes []string) bool {
 
 // Next returns a further mark whose program has stopped, or nil if there is none at the moment.
 func (search *Search) Next() *Mark {
-	first := search.replacedMark
+	replaced := search.replacedMark
 	search.replacedMark = nil
-	if first != nil && first.reloadAndValidate() && first.pollProgramStopped() {
-		return first
+	if replaced != nil && replaced.reloadAndValidate() && replaced.pollProgramStopped() {
+		return replaced
 	}
 	for _, m := range search.store.listMarks() {
 		if !m.read() || !search.matches(m) {

@@ -4,6 +4,13 @@ import (
 	"strings"
 )
 
+// This file reads who asked for how many seats of which feature, from a line in the debug log of a FlexNet or RLM
+// license server. After a keyword such as "OUT:" or "DENIED:", the text looks like this:
+//
+//	"solver" ann@ws-1  (4 licenses)        FlexNet
+//	solver v2.0 by ann@ws-1 (4 licenses)   RLM
+//	(1) solver v2.0 to bob@ws-2            RLM, for a denial
+
 // request has the details of a checkout, a check-in, a denial or a queued request.
 type request struct {
 	feature, user, host string

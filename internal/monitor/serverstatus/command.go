@@ -76,13 +76,14 @@ func eventToProto(e apiv1.LogEvent) *fsmpb.LogEvent {
 // (rule N1).
 func holderToProto(h apiv1.ObservedHolder) *fsmpb.ObservedLine {
 	line := &fsmpb.ObservedLine{
-		Key:    hashOf(h.User, h.Client, h.Rest, h.Mark),
+		Key:    hashOf(h.User, h.Client, h.Rest, h.Mark), // Mark tells a user's checkouts apart
 		Seats:  h.Seats,
 		User:   names.Person(h.User),
 		Client: h.Client,
 	}
-	// If a user name has spaces, its later words may have been mistaken for the host. Words therefore keeps the text
-	// after the user. It ends at the first slash, which no user or host has, but a display such as /dev/tty does.
+	// The server prints "USER HOST ...", so "Ann Adler ws-1 /dev/tty" arrives as the User "Ann", the Client "Adler" and
+	// the Rest "ws-1 /dev/tty". Words keeps "Adler ws-1", so that the full name can still be matched. The slash begins
+	// the display, since no user or host has one.
 	rest, _, _ := strings.Cut(h.Rest, "/")
 	if words := truncateName(names.Person(h.Client + " " + rest)); words != h.Client {
 		line.Words = words

@@ -13,13 +13,17 @@ import (
 	"github.com/licet/licet/internal/report/internal/varint"
 )
 
+// This file encodes and decodes the events that a day record keeps for a pool, such as grants and denials. An event has
+// two parts: numbers that differ each time, and details (its kind and its request), which recur whenever the same user
+// asks for the same product.
+
 // AppendEvent encodes an event of a day: its time, IDs and count, and then its details as one string. Many events
 // have the same details.
 func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
 	message, leaseMessage := marshalEventMessages(event)
 	//nolint:gosec // G115: a time before midnight wraps around here, and wraps back when it is decoded
 	sinceMs := uint64(event.At.UnixMilli() - date.UnixMilli())
-	// Repeats and Seats share one number, because no event has both.
+	// Only a SeatTimeUsed event stores Seats, and it has no Repeats, so the two share one number.
 	count := event.Repeats + uint64(max(event.Seats, 0))
 	b = varint.AppendNumbers(b, sinceMs, event.LeaseID, event.TicketID, count)
 	details := varint.AppendNumbers(nil, uint64(max(event.Kind, 0)), event.UnitsPerSeat)

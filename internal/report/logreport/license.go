@@ -118,6 +118,8 @@ func (f *loggedFeature) joinSuite(suite *loggedFeature, moved map[*loggedFeature
 		return
 	}
 	f.Package = suite.Feature
+	// A suite that appears in the log already has its own checkouts and check-ins, so it takes over only the requests
+	// that got no seat.
 	suiteNeverLogged := len(suite.entryIndexes) == 0
 	for _, i := range componentOnly {
 		kind := f.log.Entries[i].Kind

@@ -12,6 +12,10 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
+// This file adapts recommendations to the licenses that a company can order. A license can be for a package of
+// features, its components. For example, if one license of "office" gives 2 seats of "write", and write needs 9 seats,
+// the company needs 5 licenses. A suite, whose components share its seats, needs no such conversion.
+
 // recommendFromBusiestComponent gives a package that isn't a suite its recommendation, once its components have theirs.
 func (f *loggedFeature) recommendFromBusiestComponent() {
 	if f.license.IsSuite || len(f.components) == 0 {

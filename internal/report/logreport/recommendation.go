@@ -105,6 +105,7 @@ func (f *loggedFeature) explainMissingLines() {
 			"The log has no check-in for %s after more than two weeks. If lines are missing, you need fewer seats.",
 			phrase.CountOf(f.stuckCheckouts, "checkout"))
 	}
+	// Substituted counts the denials after which the program used another feature or server instead.
 	overOnePercent := 100*f.Substituted > f.Checkouts
 	if overOnePercent {
 		f.usage.AddReasonf(recommend.MediumCertainty,

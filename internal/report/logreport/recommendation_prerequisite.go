@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
+// A license server's log understates the demand for a feature (a licensed product) if users first need another feature
+// that is scarce. This file detects such a prerequisite, and adds a warning to the recommendation.
+
 // findPrerequisites sets the prerequisite of each feature that has one. For example, if users mostly check out a
 // toolbox while they hold the main program, and that program is often denied, it is the toolbox's prerequisite: its
 // shortage holds down the use of the toolbox. Only the recent weeks count.

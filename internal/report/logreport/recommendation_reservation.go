@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
+// A license server such as FlexNet can reserve seats of a feature for certain users. Nobody else can use a reserved
+// seat while it is idle, so such seats are needed on top of the logged usage. The log lists the reservations, but only
+// the server's status says how many of them are idle.
+
 // assumeReservations estimates f.idleReservedSeats, unless the server's status has supplied that number. It assumes
 // that the log's reserved seats were idle, as far as the peak leaves room for that. It returns all reserved seats that
 // it has found in the log.

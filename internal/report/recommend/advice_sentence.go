@@ -9,6 +9,12 @@ import (
 	"github.com/licet/licet/internal/report/internal/phrase"
 )
 
+// This file words a product's recommendation, once planOrder has decided how many seats to move, buy and drop. It sets
+// Advice, which is the kind of recommendation, and Sentence.
+//
+// The target limits how many requests may go unserved. A polled pool mirrors another license server whose usage licet
+// knows only from polling its status.
+
 // chooseAdvice picks the most urgent advice that applies.
 func (b *builder) chooseAdvice() {
 	shortPools := b.poolsWhere(func(p *PoolUsage) bool { return p.Shortfall > 0 })

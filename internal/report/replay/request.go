@@ -15,7 +15,8 @@ import (
 // linked in three ways:
 //
 //   - Somebody who is denied and promptly tries again makes several attempts, which belong to one Request.
-//   - A later Request that repeats a failed one is a retry, and points to the failed one with retryOf.
+//   - Somebody who gives up, but comes back after a longer pause, makes a retry: a new Request, which points to the
+//     failed one with retryOf.
 //   - A Request of somebody who is already waiting points to the waiting one with primary.
 
 // Request is one user's wish for seats. Times are Unix milliseconds, and 0 for what has not happened.

@@ -12,12 +12,9 @@ import (
 
 // This file replays the recorded demand for a pool with a different number of seats, to find out who would have waited.
 //
-// A Request is one user's wish for seats, and consists of attempts. An attempt is a series of 1+repeats identical
-// checkouts, intervalMs apart, and its AtMs is the time of the last one. For example, a program that was denied at
-// 9:00, 9:01 and 9:02 made one attempt with two repeats, at 9:02.
-//
-// A Request has both what really happened (such as grantedMs, queuedMs and dequeuedMs), and what happens in the current
-// replay (its progress). Points in time are Unix milliseconds.
+// A Request is one user's wish for seats, for which they may make several attempts. It has both what really happened
+// (such as grantedMs), and what happens in the current replay (such as replayGrantedMs). Points in time are Unix
+// milliseconds.
 
 // ErrNoPool means that the audit trail does not contain the pool's definition.
 var ErrNoPool = errors.New("the audit trail does not contain the pool's definition")

@@ -10,6 +10,10 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// This file sums up who had to wait in a finished replay. A request's times, such as replayGrantedMs, are Unix
+// milliseconds, and 0 for what never happened. replayServedMs is when its user got a seat, possibly through another of
+// their requests.
+
 // sumResults fills in the Scenario. It goes from the newest request to the oldest, for two reasons. A retry can then
 // pass its result to the earlier request that it repeats, before that one is counted. And the totals for the recent
 // weeks are simply the running totals at the oldest request of those weeks.

@@ -1,5 +1,11 @@
 package replay
 
+// This file decides when a request tries again, after a replay of the recorded demand has denied it.
+//
+// A Request consists of attempts. An attempt is a series of 1+repeats identical checkouts, intervalMs apart, and its
+// AtMs is the time of the last one. For example, a program that was denied at 9:00, 9:01 and 9:02 made one attempt with
+// two repeats, at 9:02. The request's attemptIndex and checkoutsSent say how far the replay has come.
+
 // scheduleRetry schedules the next checkout of a denied request, or lets it give up. needsRelease is true if the denial
 // was due to the seats in use.
 //

@@ -10,8 +10,7 @@ import (
 )
 
 // This file computes the hourly statistics of seats in use, queues and denials. A pool has seats of one or more
-// products, and a ticket is a request in the pool's queue. A monitored pool mirrors another license server, which
-// grants the seats while licet only observes it.
+// products, and a ticket is a request in the pool's queue.
 
 // wholePool takes the place of a product's name where all products of a pool are meant together.
 const wholePool = ""
@@ -26,7 +25,7 @@ type Change struct {
 	partitionSeatMs uint64
 	// definition is set if the change defines or deletes the pool.
 	definition *fsmpb.PoolRecord
-	// A deniedForShortage is a lack of seats, as opposed to a rule of the pool.
+	// A shortage is a lack of seats, as opposed to a rule of the pool.
 	deniedForShortage, queuedForShortage bool
 	poolDeleted                          bool
 }
@@ -44,7 +43,7 @@ func ChangeOf(event *events.Event) (c Change, ok bool) {
 	case events.Queued:
 		c.ticketDelta = 1
 		c.queuedForShortage = events.IsShortage(event.Reason)
-	case events.ServerQueued: // the request waits in a monitored server's own queue, so it has no ticket
+	case events.ServerQueued: // the request waits in another license server's queue, so it has no ticket
 		c.queuedForShortage = true
 	case events.TicketMoved: // the ticket comes from another pool's queue, so it is not a new request
 		c.ticketDelta = 1

@@ -4,10 +4,14 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// This file accumulates one hour of statistics for one Label, such as a pool or a whole site. Each pool or product that
+// feeds a counter is a contribution. A monitored pool mirrors another license server, which grants the seats while
+// licet only observes it.
+
 // hourCounter counts the current hour of one Label.
 type hourCounter struct {
 	Hour
-	// The time of the seats and the queue has been added to Hour up to countedUntilMs.
+	// Hour's SeatMs and WaitMs include the current seats and queue up to countedUntilMs.
 	seatsInUse, queueLength, countedUntilMs int64
 	// A contribution is live until its pool or product is deleted. After that, it stays in contributionCount until its
 	// last seat is free.

@@ -9,6 +9,10 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// This file connects pools to the Aggregator's hourly counters. For example, the pool design at the site lyon feeds its
+// own counter and the sum for lyon. If the pool moves to paris, its seats are detached from those counters and attached
+// to new ones.
+
 // trackedPool is what the aggregator knows about a pool.
 type trackedPool struct {
 	// definition has only a name if no audit entry has defined the pool.

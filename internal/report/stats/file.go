@@ -43,8 +43,8 @@ type DayHeader struct {
 	// From and To are the part of the day that the file covers. To is a whole hour.
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
-	// LastSetbackSeq is the number of the latest audit entry that set the cluster's clock back, among those for which
-	// the file's times have been corrected.
+	// When the cluster's clock is set back, earlier times have to be corrected. LastSetbackSeq is the audit entry of
+	// the latest such setback that the file takes into account.
 	LastSetbackSeq uint64        `json:"setback,omitempty"`
 	Remarks        []core.Remark `json:"remarks,omitempty"`
 }

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
+// This file has `licet cluster replace ID` without a new node: a node that has lost its data, has left or was removed
+// starts with an empty data directory, and joins again.
+
 // rejoinNode adds a node again under its own name, and waits until the node has the cluster's data.
 func (r *replacement) rejoinNode(wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(r.Ctx(), wait)
