@@ -17,15 +17,37 @@ import (
 //
 // Follows reports whether the cluster has adopted a change of the rules. Until it has, the old behaviour must stay.
 
-// signedRevision is a revision's number and the id of the key that signed it.
-type signedRevision struct {
-	Number uint64
-	signer string
-	// contentHash shows whether a document with the same number is a repeat. Earlier rules leave it 0.
-	contentHash uint64
+// CheckRevision checks that incoming may follow prior, which is nil for a new contract (rule C3). With
+// replacesRevoked, any revision may replace one whose key was revoked: a thief could have signed the
+// highest possible revision. It also checks the binding, which is the signed document that ties a contract to a
+// cluster.
+func (s *State) CheckRevision(prior, incoming *Contract, replacesRevoked bool) *fsmpb.Refusal {
+	startsAfresh := prior == nil || (replacesRevoked && s.SignerRevoked(prior))
+	if startsAfresh {
+		return s.checkBinding(prior, incoming)
+	}
+	id := incoming.Key()
+	revision := incoming.Doc.Revision
+	current := prior.Doc.Revision
+	switch {
+	case revision < current:
+		return refusals.New(refusals.RevisionStale, "contract", id, "revision", revision, "current", current)
+	case revision == current && signed.Payload(incoming.Document) != signed.Payload(prior.Document):
+		return refusals.New(refusals.RevisionConflict, "contract", id, "revision", revision, "next", revision+1)
+	case s.RepeatsRevision(prior, incoming):
+		return nil
+	}
+	return s.checkBinding(prior, incoming)
 }
 
-func (c *Contract) contentHash() uint64 { return store.Hash64(signed.Payload(c.Document)) }
+// RepeatsRevision reports whether importing incoming would change nothing. The same revision is still a change if it
+// brings a new binding or replaces a revoked signature.
+func (s *State) RepeatsRevision(prior, incoming *Contract) bool {
+	if incoming.Doc.Revision != prior.Doc.Revision || s.SignerRevoked(prior) {
+		return false
+	}
+	return incoming.Binding == "" || incoming.Binding == prior.Binding
+}
 
 // PriorRevision returns the revision with which CheckRevision should compare an incoming one. present is the stored
 // contract. For a new contract, present and the result are nil.
@@ -65,38 +87,6 @@ func (s *State) notAboveHighestRefusal(present, incoming *Contract) *fsmpb.Refus
 	return s.staleRefusal(present, incoming)
 }
 
-// CheckRevision checks that incoming may follow prior, which is nil for a new contract (rule C3). With
-// replacesRevoked, any revision may replace one whose key was revoked: a thief could have signed the
-// highest possible revision. It also checks the binding, which is the signed document that ties a contract to a
-// cluster.
-func (s *State) CheckRevision(prior, incoming *Contract, replacesRevoked bool) *fsmpb.Refusal {
-	startsAfresh := prior == nil || (replacesRevoked && s.SignerRevoked(prior))
-	if startsAfresh {
-		return s.checkBinding(prior, incoming)
-	}
-	id := incoming.Key()
-	revision := incoming.Doc.Revision
-	current := prior.Doc.Revision
-	switch {
-	case revision < current:
-		return refusals.New(refusals.RevisionStale, "contract", id, "revision", revision, "current", current)
-	case revision == current && signed.Payload(incoming.Document) != signed.Payload(prior.Document):
-		return refusals.New(refusals.RevisionConflict, "contract", id, "revision", revision, "next", revision+1)
-	case s.RepeatsRevision(prior, incoming):
-		return nil
-	}
-	return s.checkBinding(prior, incoming)
-}
-
-// RepeatsRevision reports whether importing incoming would change nothing. The same revision is still a change if it
-// brings a new binding or replaces a revoked signature.
-func (s *State) RepeatsRevision(prior, incoming *Contract) bool {
-	if incoming.Doc.Revision != prior.Doc.Revision || s.SignerRevoked(prior) {
-		return false
-	}
-	return incoming.Binding == "" || incoming.Binding == prior.Binding
-}
-
 // lastRevision returns the revision that starts last, which may still be pending. It returns nil for a nil contract.
 func (c *Contract) lastRevision() *Contract {
 	for c != nil && c.Next != nil {
@@ -124,6 +114,16 @@ func (t *Tables) revisionToExceed(c *Contract) *Contract {
 func (t *Tables) HighestRevisionNumber(c *Contract) uint64 {
 	return max(t.revisionToExceed(c).Doc.Revision, c.HighestReplaced.Number)
 }
+
+// signedRevision is a revision's number and the id of the key that signed it.
+type signedRevision struct {
+	Number uint64
+	signer string
+	// contentHash shows whether a document with the same number is a repeat. Earlier rules leave it 0.
+	contentHash uint64
+}
+
+func (c *Contract) contentHash() uint64 { return store.Hash64(signed.Payload(c.Document)) }
 
 // RememberHighestRevision sets incoming.HighestReplaced if incoming replaces a revision with a higher number. That can
 // be old itself, or the revision that old remembers. Revisions that were signed with a revoked key don't count.

@@ -15,7 +15,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -75,18 +74,6 @@ func collectMarkedPurchases(t *seats.Tables, marks []seats.FollowMark, added map
 	return customers
 }
 
-// resizeFollowing resizes those of the named pools that exist and follow their contracts.
-func (u *poolUpdate) resizeFollowing(pools []string) {
-	for _, name := range lists.SortedSet(pools) {
-		if p, ok := u.PoolTable.Get(name); ok && isFollowing(p) {
-			u.resize(p)
-		}
-	}
-}
-
-// isFollowing reports whether a pool follows its contracts, which means that they determine its size and products.
-func isFollowing(p *seats.Pool) bool { return p.GetFollow() && !p.Deleting }
-
 func isTrial(c *contracts.Contract) bool { return c.Doc.TrialDays > 0 }
 
 // editableCopy returns a copy of a pool whose definition may be changed.
@@ -94,64 +81,6 @@ func editableCopy(p *seats.Pool) *seats.Pool {
 	next := store.Edit(p)
 	next.Pool = store.Clone(p.Pool)
 	return next
-}
-
-// resize gives a following pool the size that its contracts grant. An ended pool keeps its last size.
-func (u *poolUpdate) resize(p *seats.Pool) {
-	if u.LastContract(p).HasEnded(u.Now) {
-		return
-	}
-	next := editableCopy(p)
-	u.pruneContracts(next)
-	// The pool stays larger than its contracts grant while additional seats are still held.
-	granted, excessInUse := u.FollowedSize(p, next)
-	next.Oversized = excessInUse > 0
-	next.Size = min(granted+excessInUse, signed.MaxQuantity)
-	// A pool that is smaller than its reservations is invalid, and the administrator couldn't save changes to it.
-	next.Size = max(next.Size, lists.Sum(p.Products, reservedSeats))
-	if next.Size != p.Size || next.Oversized != p.Oversized || !slices.Equal(next.Contracts(), p.Contracts()) {
-		u.replacePool(p, next)
-	}
-}
-
-func reservedSeats(x *fsmpb.PoolProduct) uint64 {
-	return lists.Sum(x.Reservations, (*fsmpb.Reservation).GetSeats)
-}
-
-// pruneContracts removes the contracts that supply no seats from an edited pool, unless none would be left. A pool
-// uses its contracts in order, so pruneContracts also puts purchases before trials (rule U3).
-func (u *poolUpdate) pruneContracts(next *seats.Pool) {
-	var purchases, trials []string
-	for _, c := range u.ContractsOfPool(next) {
-		if !u.poolNeedsContract(next, c) {
-			continue
-		}
-		if isTrial(c) {
-			trials = append(trials, c.Key())
-		} else {
-			purchases = append(purchases, c.Key())
-		}
-	}
-	if keys := slices.Concat(purchases, trials); len(keys) > 0 {
-		next.Contract = keys[0]
-		next.MoreContracts = keys[1:]
-	}
-}
-
-// poolNeedsContract reports whether a contract must stay in a pool: it supplies one of the pool's products, has a
-// pending revision, or has seats in use there.
-func (u *poolUpdate) poolNeedsContract(p *seats.Pool, c *contracts.Contract) bool {
-	// A new revision may count a product's seats in a way that this pool can't serve. The contract then stays in this
-	// pool until the product has another pool.
-	withoutPool := UnpooledProducts(u.Tables, c)
-	belongsHere := func(product string) bool {
-		return u.TakesProductFrom(p, c, product) || slices.Contains(withoutPool, product)
-	}
-	if !c.HasEnded(u.Now) && slices.ContainsFunc(productNames(p), belongsHere) {
-		return true
-	}
-	hasPendingRevision := c.Next != nil
-	return hasPendingRevision || u.UsesContract(p, c.Key())
 }
 
 // replacePool stores next as a new revision of old.
@@ -187,53 +116,6 @@ func (u *poolUpdate) recordChange(p *seats.Pool) {
 		MoreContracts: p.MoreContracts,
 		Products:      addedProducts,
 	}})
-}
-
-// StartFollowing turns on Follow for each of a customer's pools that already has all the seats of its contracts. It
-// skips a pool for which an administrator has set Follow to either value. Call it before the contracts change, because
-// a pool no longer has all their seats once they have grown.
-func StartFollowing(s *seats.State, customer string) {
-	for _, p := range s.CustomerPools(customer) {
-		if p.Follow == nil && !p.Deleting && !contracts.IsResourceContract(p.Contract) && hasAllSeats(s.Tables, p) {
-			next := editableCopy(p)
-			next.Follow = new(true)
-			// Unlike replacePool, keep the pool's revision. This also runs when the cluster adopts new rules, which can
-			// be part of a command that edits this pool and expects the old revision (rule E4).
-			s.RedefinePool(p, next)
-			s.SchedulePoolUpdate(seats.FollowMark{Pool: p.Name})
-		}
-	}
-}
-
-// hasAllSeats reports whether a pool has room for all seats of its purchased contracts, and every product of those
-// contracts is in some pool. If the pool has no current purchase, its last contract is checked instead.
-func hasAllSeats(t *seats.Tables, p *seats.Pool) bool {
-	counted := purchasesOf(t, p)
-	if len(counted) == 0 {
-		counted = append(counted, t.LastContract(p))
-	}
-	var granted uint64
-	for _, c := range counted {
-		if len(UnpooledProducts(t, c)) > 0 {
-			return false
-		}
-		// Products that are paid for with the same units share one line of the contract, which counts only once.
-		for _, name := range chargedLines(c.Doc, productNames(p)) {
-			line, _ := c.ProductLine(name)
-			granted += line.Quantity
-			if p.Shared {
-				granted += line.Overdraft
-			}
-		}
-	}
-	return p.Size >= min(granted, signed.MaxQuantity)
-}
-
-// purchasesOf returns a pool's contracts, without trials and those that have ended.
-func purchasesOf(t *seats.Tables, p *seats.Pool) []*contracts.Contract {
-	return slices.DeleteFunc(t.ContractsOfPool(p), func(c *contracts.Contract) bool {
-		return isTrial(c) || c.HasEnded(t.Now)
-	})
 }
 
 func productNames(p *seats.Pool) []string { return lists.Map(p.Products, (*fsmpb.PoolProduct).GetName) }

@@ -14,34 +14,6 @@ import (
 // A borrow is a lease for offline use on one machine. A user whose machine is lost or broken moves the borrow to
 // another machine in one step (rule K13). The move is part of a checkout, which is Request.Ask.
 
-// maxListedMachines is how many of a user's machines a response names.
-const maxListedMachines = 10
-
-// hostKey returns the key under which the index of borrowers lists a machine. It ignores the domain, so pc1 and
-// pc1.acme.example have the same key.
-func hostKey(machine string) string { return "host " + ShortHostName(machine) }
-
-// oldestBorrowOnSourceHost returns the user's oldest borrow on the host MoveFrom, or on any host if MoveFrom is empty.
-// It prefers an exact match. Otherwise, pc1 and pc1.acme.example match each other, but two different domains don't.
-func (r *Request) oldestBorrowOnSourceHost() *Lease {
-	from := plain.Lower(r.Ask.MoveFrom)
-	if from == "" {
-		return r.borrowOn(anyMachine)
-	}
-	var similar *Lease
-	for l := range r.borrowsOf(r.Ask.User, hostKey(from)) {
-		host := strings.TrimSuffix(l.hostName(), ".") // a fully qualified name may end with a dot
-		if host == from {
-			return l
-		}
-		oneLacksDomain := ShortHostName(host) == from || host == ShortHostName(from)
-		if oneLacksDomain && similar == nil {
-			similar = l
-		}
-	}
-	return similar
-}
-
 // planBorrowMove makes the request replace the user's borrow on another machine, if it asks for a move.
 func (r *Request) planBorrowMove() *fsmpb.Refusal {
 	if !r.Ask.Move {
@@ -76,6 +48,31 @@ func (r *Request) borrowMoveRefusal(l *Lease) *fsmpb.Refusal {
 	return nil
 }
 
+// oldestBorrowOnSourceHost returns the user's oldest borrow on the host MoveFrom, or on any host if MoveFrom is empty.
+// It prefers an exact match. Otherwise, pc1 and pc1.acme.example match each other, but two different domains don't.
+func (r *Request) oldestBorrowOnSourceHost() *Lease {
+	from := plain.Lower(r.Ask.MoveFrom)
+	if from == "" {
+		return r.borrowOn(anyMachine)
+	}
+	var similar *Lease
+	for l := range r.borrowsOf(r.Ask.User, hostKey(from)) {
+		host := strings.TrimSuffix(l.hostName(), ".") // a fully qualified name may end with a dot
+		if host == from {
+			return l
+		}
+		oneLacksDomain := ShortHostName(host) == from || host == ShortHostName(from)
+		if oneLacksDomain && similar == nil {
+			similar = l
+		}
+	}
+	return similar
+}
+
+// hostKey returns the key under which the index of borrowers lists a machine. It ignores the domain, so pc1 and
+// pc1.acme.example have the same key.
+func hostKey(machine string) string { return "host " + ShortHostName(machine) }
+
 // mentionOwnBorrow adds to a denial for lack of seats that the user has a borrow on another machine.
 func (r *Request) mentionOwnBorrow(refusal *fsmpb.Refusal) {
 	// BorrowLowWater means that the remaining seats are kept for online use.
@@ -93,6 +90,9 @@ func (r *Request) mentionOwnBorrow(refusal *fsmpb.Refusal) {
 		refusal.Facts = append(refusal.Facts, refusals.New("", facts...).Facts...)
 	}
 }
+
+// maxListedMachines is how many of a user's machines a response names.
+const maxListedMachines = 10
 
 // MovableBorrows returns up to maxListedMachines borrows that a checkout could move, from all pools that it may use.
 func (t *Tables) MovableBorrows(ask *fsmpb.Checkout, mayRevoke bool) (movable []*Lease) {

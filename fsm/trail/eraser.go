@@ -1,16 +1,10 @@
 package trail
 
 import (
-	"fmt"
 	"math"
 	"strings"
-	"unicode/utf8"
 
-	"google.golang.org/protobuf/proto"
-
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -154,108 +148,4 @@ func (e *Eraser) isForgottenActor(actor string, at *Location) bool {
 		return e.IsForgottenWord(actor, at) || e.RowThatForgot(withoutHash(actor), at) != 0
 	}
 	return strings.HasPrefix(actor, "cert-") && e.RowThatForgot(actor, at) != 0
-}
-
-// locationOf returns the Location of an audit row. It works out to which customer the row belongs only if that matters:
-// if somebody was forgotten for one customer, or if OnMatch wants the location.
-func (e *Eraser) locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) *Location {
-	if len(e.names.byCustomer) == 0 && e.OnMatch == nil {
-		return &Location{Row: row}
-	}
-	return new(locationOf(row, body, o))
-}
-
-// EraseOutcome erases from o the people who were forgotten after the given row. It reports whether o changed.
-func (e *Eraser) EraseOutcome(o *fsmpb.Outcome, row uint64) bool {
-	return e.EraseMessage(o, e.locationOf(row, nil, o))
-}
-
-// ForPool returns a function that erases names from a summary of a pool's audit rows after the given row. A summary
-// doesn't say from which row a name came, so only the pool's owner shows to which customer the name belongs.
-//
-// exact is false if there is no single owner: pool is "", or the pool has changed owners since that row. The function
-// then erases the forgotten people of every customer. That may be too many, so if it changes a summary, the caller
-// must rebuild that summary from the audit rows.
-func (e *Eraser) ForPool(pool string, after uint64) (erase func(proto.Message) bool, exact bool) {
-	noPool := pool == "" && len(e.names.byCustomer) > 0
-	changedOwner := e.poolTransfers[pool] > after
-	ownerUnknown := noPool || changedOwner
-	at := &Location{Row: after, Pools: []string{pool}, matchesAnyCustomer: ownerUnknown}
-	erase = func(m proto.Message) bool { return e.EraseMessage(m, at) }
-	return erase, !ownerUnknown
-}
-
-// EraseMessage erases from m the people who were forgotten at a location. It reports whether m changed.
-func (e *Eraser) EraseMessage(m proto.Message, at *Location) bool {
-	return rewriteFields(m.ProtoReflect(), at, e.eraseText)
-}
-
-// eraseText returns the value that a personal field has after the erasure. kind says what the field holds.
-func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string {
-	if kind == actorField {
-		// If a person was forgotten for one customer, only that customer's own actors are erased. One of the vendor's
-		// staff may have the same name, and may appear in the customer's rows, for example by creating a token. So
-		// add the actor to a copy of the location, where belongsTo checks it.
-		at = store.Edit(at)
-		at.requiredActor = text
-	}
-	switch {
-	case kind == personField && e.RowThatForgot(text, at) != 0:
-		// Use a distinct address for each person, so that reports still count people and address lists stay valid.
-		return fmt.Sprintf("%s-%d@%[1]s.invalid", base.ErasedName, e.RowThatForgot(text, at))
-	case kind == groupNameField && e.IsForgottenWord(text, at),
-		kind == labelField && e.isForgottenText(text, at),
-		kind == actorField && e.isForgottenActor(text, at),
-		kind == directoryIDField && e.RowThatForgot(base.NameInDirectoryID(text), at) != 0:
-		return base.ErasedName
-	case kind == proseField:
-		return e.EraseProse(text, at)
-	}
-	return text
-}
-
-// HideOthers prepares a message for the export of one person's data. It uses the Eraser the other way round: the names
-// that the Eraser matches are that person's and stay, and all other people's names are replaced.
-func (e *Eraser) HideOthers(m proto.Message) {
-	anywhere := &Location{matchesAnyCustomer: true}
-	rewriteFields(m.ProtoReflect(), anywhere, func(kind personalKind, text string, _ *Location) string {
-		if kind == personField && e.RowThatForgot(text, anywhere) == 0 {
-			return "somebody else"
-		}
-		return text
-	})
-}
-
-// EraseProse replaces each forgotten name in free text with an asterisk, where the name is a whole word. A longer
-// placeholder could push the text over its length limit.
-func (e *Eraser) EraseProse(text string, at *Location) string {
-	for from := 0; from < len(text); from++ {
-		if !wordStartsAt(text, from) {
-			continue
-		}
-		// Try the longest candidate first, because a name can have several words.
-		for to := min(len(text), from+plain.MaxLine); to > from; to-- {
-			if wordEndsAt(text, to) && e.isForgottenText(text[from:to], at) {
-				text = text[:from] + "*" + text[to:]
-				break
-			}
-		}
-	}
-	return text
-}
-
-// wordSeparators are the characters that can stand on either side of a name in free text.
-const wordSeparators = " ,;:!?()<>[]{}\"'`/=*#|&«»“”„‘’\u00a0\u202f"
-
-// wordStartsAt reports whether a name can start at byte i. That includes a mention such as @ann.
-func wordStartsAt(text string, i int) bool {
-	before, _ := utf8.DecodeLastRuneInString(text[:i])
-	return i == 0 || before == '@' || strings.ContainsRune(wordSeparators, before)
-}
-
-// wordEndsAt reports whether a name can end before byte i. A full stop ends a name in "ask ann.", but not in "ann.lee".
-func wordEndsAt(text string, i int) bool {
-	after, size := utf8.DecodeRuneInString(strings.TrimLeft(text[i:], "."))
-	atEnd := size == 0
-	return atEnd || strings.ContainsRune(wordSeparators, after)
 }

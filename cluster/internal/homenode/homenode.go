@@ -39,10 +39,6 @@ import (
 // File stores the node's record in the data directory. It exists only once the node has been a home node.
 const File = "anchor.json"
 
-// saveEvery is how often new progress is saved. A lease that was checked out within that time before a
-// crash may not survive a network partition.
-const saveEvery = time.Second
-
 // Options give a HomeNode access to the node's clocks and state.
 type Options struct {
 	// Now reads the wall clock and the steady clock.
@@ -289,30 +285,6 @@ func (h *HomeNode) limitToExtensions(view *fsm.View, c *fsmpb.Confirmation) *fsm
 	return c
 }
 
-// Save writes the record if it has changed. Unless force is set, it writes at most once per saveEvery.
-func (h *HomeNode) Save(force bool) error { return h.ensureSaved(h.recordProgress(force)) }
-
-// recordProgress updates the record in memory, and returns the version to write, or 0 if no write is needed.
-func (h *HomeNode) recordProgress(force bool) (version uint64) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	_, steady := h.options.Now()
-	if !force && steady.Sub(h.updatedAt) < saveEvery {
-		return 0
-	}
-	// While extensions may be running, keep saving, so that the file has a recent reading of the lease clock.
-	mayBeExtending := h.current.LongestExtension != 0
-	if !mayBeExtending && h.clock.lastCommitEntry() == h.current.LastCommit {
-		return 0
-	}
-	view, next := h.viewAndDraftRecord()
-	h.dropExpiredExtensions(view)
-	if len(h.extensions) == 0 && !steady.Before(h.oldExtensionsEnd) {
-		next.LongestExtension = 0 // all extensions have run out, including those of the previous process
-	}
-	return h.setRecord(next)
-}
-
 // viewAndDraftRecord returns the node's state, and a copy of the record that is updated to that state. The copy takes
 // effect only if the caller passes it to setRecord.
 func (h *HomeNode) viewAndDraftRecord() (*fsm.View, record) {
@@ -335,38 +307,4 @@ func (h *HomeNode) dropExpiredExtensions(view *fsm.View) {
 	maps.DeleteFunc(h.extensions, func(lease uint64, ext extension) bool {
 		return !steady.Before(ext.expiresAt) || view.LeaseOutlasts(lease, ext.expiresByMs)
 	})
-}
-
-// setRecord replaces the record in memory, and returns its version. The caller holds h.mu.
-func (h *HomeNode) setRecord(next record) uint64 {
-	h.clock.saveTo(&next)
-	h.current = next
-	_, h.updatedAt = h.options.Now()
-	h.version++
-	return h.version
-}
-
-// ensureSaved returns once a version, or a later one, is on disk.
-func (h *HomeNode) ensureSaved(version uint64) error {
-	if h.savedVersion.Load() >= version {
-		return nil
-	}
-	h.writeMu.Lock()
-	defer h.writeMu.Unlock()
-	if h.savedVersion.Load() >= version {
-		return nil
-	}
-	h.mu.Lock()
-	newest := h.current
-	newestVersion := h.version
-	h.mu.Unlock()
-	text, err := json.Marshal(newest)
-	if err != nil {
-		return err
-	}
-	if err := h.writeFile(h.path, append(text, '\n')); err != nil {
-		return err
-	}
-	h.savedVersion.Store(newestVersion)
-	return nil
 }

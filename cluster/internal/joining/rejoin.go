@@ -5,24 +5,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/licet/licet/cluster/clusterpb"
-	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/guard"
-	"github.com/licet/licet/cluster/internal/homenode"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/inspection"
 	"github.com/licet/licet/cluster/internal/peers"
-	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/rights"
-	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/internal/system/pace"
 )
 
@@ -76,40 +69,6 @@ func (j *Joiner) Rejoin() (err error) {
 func mayHaveOtherVoters(members []identity.Member, ownID string) bool {
 	isOtherVoter := func(m identity.Member) bool { return m.Voter && m.ID != ownID }
 	return len(members) == 0 || slices.ContainsFunc(members, isOtherVoter)
-}
-
-// deleteFormerMemberFiles deletes the log and the other files of the old membership. It deletes the identity last, so
-// that an interrupted start repeats this step.
-func deleteFormerMemberFiles(dataDir string) error {
-	files := []string{
-		raftstore.File, raftstore.SnapshotDir, guard.ProgressFile, timekeeper.StopwatchFile,
-		homenode.File, identity.File,
-	}
-	for _, name := range files {
-		if err := os.RemoveAll(filepath.Join(dataDir, name)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// unreadableLogEnd stands for the end of a log that exists but can't be read.
-var unreadableLogEnd = identity.LogPosition{Index: 1}
-
-// inspectCopy reads a copy's log. If that fails, the result has no members.
-func inspectCopy(o core.Options) *inspection.Inspection {
-	// A copy may lack the lock file, which an inspection needs and locking creates.
-	if own, err := identity.Lock(o.DataDir, o.ID); err == nil {
-		_ = own.Close() // the caller locks it again and reports any error
-	}
-	log, err := inspection.Read(o, 0)
-	if err == nil {
-		return log
-	}
-	if _, err := os.Stat(filepath.Join(o.DataDir, raftstore.File)); errors.Is(err, fs.ErrNotExist) {
-		return new(inspection.Inspection)
-	}
-	return &inspection.Inspection{LogEnd: unreadableLogEnd}
 }
 
 // resumeOrLeave polls the other nodes until one of two things happens. If most voters turn out to be copies, this copy

@@ -3,7 +3,6 @@
 package writer
 
 import (
-	"context"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -21,7 +20,6 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/input/names"
 )
 
 // Writer is the part of a node that gets commands into the log. It is safe for concurrent use.
@@ -208,6 +206,23 @@ func rejectExpired(batch []*proposal) []*proposal {
 	return kept
 }
 
+// rejectUnreadable refuses the proposals that a voter with an older release can't decode, and returns the others.
+func (w *Writer) rejectUnreadable(batch []*proposal) []*proposal {
+	gate := w.upgrade.Gate()
+	if gate == nil { // no command needs to be checked
+		return batch
+	}
+	kept := batch[:0]
+	for _, p := range batch {
+		if fault := gate.AdaptOrReject(p.command); fault != nil {
+			p.done <- answer{err: fault}
+		} else {
+			kept = append(kept, p)
+		}
+	}
+	return kept
+}
+
 // Commit stamps an entry, replicates it and returns its outcomes. term is the term that this node leads, or 0 if it
 // leads none. Commit returns once the entry is on disk on a quorum and applied here (rule E3), or once that can no
 // longer be known (rule E2). It reports the timing to traced.
@@ -286,94 +301,4 @@ func (w *Writer) submitToRaft(entry *fsmpb.Entry) (raft.ApplyFuture, *failure.Er
 	w.core.Metrics.EntryBytes.Observe(float64(len(data)))
 	// gofail: var beforePropose struct{}
 	return w.core.Raft.Apply(data, w.core.Options.RequestTimeout), nil
-}
-
-// enqueue hands a command to one of the leader's batchers. It never forwards.
-func (w *Writer) enqueue(p *proposal) *failure.Error {
-	if p.mayWait && w.core.IsServingLeader() {
-		if accepted := w.renewalCommitQueue.TryEnqueue(p); accepted {
-			return nil // proposeRenewals makes the checks of checkMayCommit later
-		}
-		// The queue for renewals is full, so treat this one like any other command.
-	}
-	if fault := w.checkMayCommit(p); fault != nil {
-		return fault
-	}
-	if !w.commitQueue.TryEnqueue(p) {
-		return failure.Errorf(
-			failure.Overloaded,
-			"%d writes are waiting, which is the maximum.",
-			w.core.Options.QueueLimit,
-		)
-	}
-	return nil
-}
-
-// checkMayCommit checks that this node can commit a command, and that its principal has the right.
-func (w *Writer) checkMayCommit(p *proposal) *failure.Error {
-	if fault := w.core.Clock.Fault(); fault != nil && w.core.Raft.State() == raft.Leader {
-		return fault
-	}
-	if !w.core.IsServingLeader() || w.core.Stopping.Load() {
-		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", w.core.Options.ID)
-	}
-	return w.Authorise(p.principal, p.command, p.body)
-}
-
-// awaitAnswer waits for a proposal's answer. It returns OutcomeUnknown if ctx ends or the node stops
-// first.
-func (w *Writer) awaitAnswer(ctx context.Context, p *proposal) answer {
-	select {
-	case a := <-p.done:
-		return a
-	case <-ctx.Done():
-		return answer{err: failure.Errorf(failure.OutcomeUnknown,
-			"The request timed out before its outcome was known.")}
-	case <-w.core.Stopped:
-		return answer{err: failure.Errorf(failure.OutcomeUnknown, "Node %s stopped before the outcome was known.",
-			w.core.Options.ID)}
-	}
-}
-
-// rejectUnreadable refuses the proposals that a voter with an older release can't decode, and returns the others.
-func (w *Writer) rejectUnreadable(batch []*proposal) []*proposal {
-	gate := w.upgrade.Gate()
-	if gate == nil { // no command needs to be checked
-		return batch
-	}
-	kept := batch[:0]
-	for _, p := range batch {
-		if fault := gate.AdaptOrReject(p.command); fault != nil {
-			p.done <- answer{err: fault}
-		} else {
-			kept = append(kept, p)
-		}
-	}
-	return kept
-}
-
-// Authorise checks on the leader that a principal may run a command. A follower passes on a command about an object
-// that it doesn't know, because it may be lagging. The leader has the last word, and allows only what its state grants.
-// body is the command's decoded body.
-func (w *Writer) Authorise(principal roles.Principal, command *fsmpb.Command, body *fsmpb.Body) *failure.Error {
-	if principal.Kind == roles.ByProcess { // the command comes from a node itself
-		return nil
-	}
-	if command.GetActor() != principal.Actor() {
-		return rights.ForbiddenError(principal, "the command names another caller")
-	}
-	principal, fault := w.rights.VerifiedPrincipal(principal)
-	if fault != nil {
-		return fault
-	}
-	if principal.Role == roles.Root {
-		return nil
-	}
-	if principal.Scope.User != "" {
-		principal.Users = names.Spellings(principal.Scope.User)
-	}
-	if verdict, reason := w.core.View().Authorise(principal, body); verdict != fsm.Granted {
-		return rights.ForbiddenError(principal, reason)
-	}
-	return nil
 }

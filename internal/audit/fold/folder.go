@@ -5,15 +5,6 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// pendingEntry is an entry that is kept unless a later repeat of the same denial replaces it.
-type pendingEntry struct {
-	// entry is nil once it was replaced.
-	entry *trail.Write
-	// repeats counts the earlier denials that the entry replaces.
-	hashBefore auditfile.Hash
-	repeats    uint64
-}
-
 // Folder drops heartbeats and repeated denials from a stream of audit entries. Each entry that it keeps records in a
 // trail.Fold how many entries were dropped before it.
 type Folder struct {
@@ -23,6 +14,15 @@ type Folder struct {
 	NextSeq uint64
 	repeats RepeatDetector
 	pending []*pendingEntry
+}
+
+// pendingEntry is an entry that is kept unless a later repeat of the same denial replaces it.
+type pendingEntry struct {
+	// entry is nil once it was replaced.
+	entry *trail.Write
+	// repeats counts the earlier denials that the entry replaces.
+	hashBefore auditfile.Hash
+	repeats    uint64
 }
 
 // AddEntry adds the next entry, with the hash chain before it. If keep is set, the entry is never dropped.
