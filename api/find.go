@@ -67,7 +67,7 @@ func (s *service) find(c *call) (*response, error) {
 func (s *nameSearch) matchPerson(name, otherText string) *apiv1.FoundPerson {
 	rank, found := s.pattern.Rank(name)
 	if !found && otherText != "" {
-		found = s.pattern.Matches(otherText) // the person keeps the worst rank, which their name has got
+		found = s.pattern.Matches(otherText) // rank stays at its worst value, because the name didn't match
 	}
 	if !found || auditindex.IsErasedName(name) {
 		return nil

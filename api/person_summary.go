@@ -84,7 +84,8 @@ func (s *summary) addBlockedName() {
 
 func (s *summary) seesPool(pool string) bool { return s.seesSeats(s.isCaller, pool) }
 
-// rememberCheckout keeps a request, unless it already has one for the same product. Pass the newest first.
+// rememberCheckout keeps one request for each product, from which addPredictions works out whether the person would get
+// a seat now. The first request wins, so pass the newest first.
 func (s *summary) rememberCheckout(checkout pastCheckout) {
 	sameProduct := func(a pastCheckout) bool { return a.Product == checkout.Product }
 	if len(s.recentCheckouts) < maxItemsPerPerson && !slices.ContainsFunc(s.recentCheckouts, sameProduct) {

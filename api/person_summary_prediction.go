@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// This file tells a help desk whether a person would get a seat now. It runs the checks of a checkout on the person's
+// recent requests. The API calls each prediction a "chance".
+
 // maxPredictions is the number of recently used products for which a summary predicts a checkout.
 const maxPredictions = 5
 

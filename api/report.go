@@ -49,7 +49,7 @@ func (s *service) getReport(c *call) (*response, error) {
 	return s.streamFromTrail(c, v, "application/x-ndjson", func(stream *trailStream) {
 		source.Path = stream.auditDir
 		source.LastSeq = stream.lastSeq
-		// The calculation calls Yield regularly, so that the stream can report progress.
+		// The calculation calls OnProgress regularly, so that the stream can report progress.
 		source.OnProgress = func(percent int) error {
 			return stream.yield(func() { stream.writeLine(report.Line{Percent: percent}) })
 		}

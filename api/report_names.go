@@ -17,11 +17,13 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
+// This file decides whether a report shows real names or pseudonyms.
+
 // newReportNamer returns the function that gives a person or machine its name in a report: the real name or
 // a pseudonym (rule R5). what is "person" or "machine", and at is the time of the event.
 //
 // A caller with the right to see names sees those of the last PseudonymDays, or all names if they explicitly ask
-// (question.Names). newReportNamer records either kind of access in the audit trail.
+// (question.ShowRealNames). newReportNamer records either kind of access in the audit trail.
 func (s *service) newReportNamer(
 	c *call, v *fsm.View, question report.Question,
 ) (func(what, name string, at time.Time) string, error) {

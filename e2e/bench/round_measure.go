@@ -9,6 +9,9 @@ import (
 	"time"
 )
 
+// This file measures one load on a running system (licet or etcd). It warms the nodes up, runs the load, waits for the
+// work that the nodes have postponed, and checks what they have stored.
+
 // measure takes one sample, and checks that all acknowledged operations were stored.
 func measure(ctx context.Context, sys system, spec loadSpec, l load) (sample, error) {
 	do, err := sys.operation(spec)

@@ -10,9 +10,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A sync (syncRun) makes an instance's accounts match a list of people from a company directory. The directory can give
-// each person a permanent id, the ExternalId. With these ids, a sync can tell a renamed person from a new person who
-// has got somebody's old name (rule A3). Before rules.IdsTellPeopleApart, the ids served only to detect renames.
+// Accounts can come from a company directory, as a list with one entry for each person. An entry can have a permanent
+// id, the ExternalId, which tells two people apart even if one has got the other's old name (rule A3). This file
+// compares and stores these ids. Until a cluster has adopted rules.IdsTellPeopleApart, they serve only to detect
+// renames.
 
 // CheckExternalID validates the permanent id that a directory gives a person. The id may be empty.
 func CheckExternalID(field, id string) error { return plain.CheckOptional(plain.CheckLine, field, id) }

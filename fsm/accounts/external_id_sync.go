@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A sync (syncRun) makes an instance's accounts match a list of people from a company directory. This file handles
+// changes of names, which it detects by each person's permanent id, the ExternalId (rule A3). A known id with a new
+// name is a renamed person. A known name with a new id is a newcomer who has got a predecessor's name.
+
 // renaming is an account that a sync lists under a new name.
 type renaming struct {
 	account   *Account

@@ -119,7 +119,7 @@ func (t *Tables) HighestRevisionNumber(c *Contract) uint64 {
 type signedRevision struct {
 	Number uint64
 	signer string
-	// contentHash shows whether a document with the same number is a repeat. Earlier rules leave it 0.
+	// contentHash tells this revision from a different document with the same number. Earlier rules leave it 0.
 	contentHash uint64
 }
 

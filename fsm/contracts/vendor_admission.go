@@ -13,6 +13,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A cluster accepts the contracts that its vendors' keys have signed. The "first vendor" is the one with whose keys the
+// cluster was created. An administrator adds the others.
+
 // AddVendor adds a vendor (rule V1). Adding it again changes nothing, unless it was removed.
 func (s *State) AddVendor(cmd *fsmpb.AdmitVendor) (fsmpb.Result, *fsmpb.Refusal) {
 	keys, keysErr := parseVendorKeys(cmd.Keys)

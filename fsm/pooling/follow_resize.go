@@ -10,6 +10,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file adjusts a pool's size and its list of contracts after those contracts have changed (rule P11).
+
 // resizeFollowing resizes those of the named pools that exist and follow their contracts.
 func (u *poolUpdate) resizeFollowing(pools []string) {
 	for _, name := range lists.SortedSet(pools) {
@@ -29,7 +31,7 @@ func (u *poolUpdate) resize(p *seats.Pool) {
 	}
 	next := editableCopy(p)
 	u.pruneContracts(next)
-	// The pool stays larger than its contracts grant while additional seats are still held.
+	// After a contract has shrunk, more seats may be in use than it grants. The pool keeps room for them for now.
 	granted, excessInUse := u.FollowedSize(p, next)
 	next.Oversized = excessInUse > 0
 	next.Size = min(granted+excessInUse, signed.MaxQuantity)

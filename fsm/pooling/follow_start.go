@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A pool "follows" its contracts if they determine its size and products (rule P11). If an administrator has given a
+// pool all the seats that were bought, licet assumes that the pool should get later purchases too.
+
 // StartFollowing turns on Follow for each of a customer's pools that already has all the seats of its contracts. It
 // skips a pool for which an administrator has set Follow to either value. Call it before the contracts change, because
 // a pool no longer has all their seats once they have grown.

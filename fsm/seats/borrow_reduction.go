@@ -84,7 +84,7 @@ func (r *Request) onlyExtends() bool {
 func (r *Request) extensionEndsMs(c *contracts.Contract, line base.Quantity, untilMs int64) int64 {
 	t := r.Tables
 	old := r.reusedLease
-	// ReducedAfter has the id of the last lease that was granted before a line was reduced. Lease ids only grow.
+	// ReducedAfterLease has the id of the last lease that was granted before a line was reduced. Lease ids only grow.
 	// The reduced line may be the product, or the units that its seats cost.
 	lastIDBeforeReduction := max(
 		c.ReducedAfterLease.Get(old.Product),

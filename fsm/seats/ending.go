@@ -9,6 +9,10 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// A program may lose its lease because the lease was revoked or idle, or because the license has ended. rememberEnding
+// stores the reason, and WhyEnded reports it when the program next asks about the lease. A borrow is a lease for
+// offline use.
+
 // rememberEnding remembers why a lease was taken from its holder. reason is an optional note for the holder.
 func (s *State) rememberEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 	if !s.needsEndingRecord(l, cause) {

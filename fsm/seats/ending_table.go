@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file stores the reasons why leases have ended. Their number is limited for the cluster and for each customer, so
+// indexes by age (endingAge and endingsOf) find the one to forget next.
+
 // MaxEndings is how many leases the state remembers after it has ended them, to tell their holders why.
 const MaxEndings = 10_000
 

@@ -82,7 +82,7 @@ func (t *Tables) countFree(p *Pool, r *Request) (uint64, refusals.NoneFree) {
 	if _, shortage := t.FitSeats(p, claimant); shortage != nil {
 		return 0, t.whyNoneFree(p, product, shortage)
 	}
-	queue := r.scanTicketsAhead()
+	queue := r.scanTicketsAhead() // the queued requests that come first
 	// fits reports whether a checkout of count seats would be granted now, without overtaking the queue.
 	fits := func(count uint64) bool {
 		r.Ask.Count = count

@@ -8,6 +8,10 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
+// This file chooses the reason that a pool's status gives for having no free seat. A pool gets its seats from
+// contracts, which may supply other pools too. lineSupplyOf adds up what those contracts can give this pool of one
+// product.
+
 // whyNoneFree translates a shortage into the reason why no seat is free now.
 func (t *Tables) whyNoneFree(p *Pool, product string, shortage *Shortage) refusals.NoneFree {
 	counts := t.UseOf(p).countsOf(product)

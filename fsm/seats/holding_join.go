@@ -10,6 +10,10 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// Leases that share a seat are called sessions, and their seat is a Holding. This file decides whether a request joins
+// an existing ("open") holding, and so needs no further seat. The seat belongs to a person, a machine or a project. A
+// project's seat is called its token.
+
 // checkHolding finds the holding that a request joins, and records it in the request. It denies the request only if a
 // project's token allows no other connection (rules T2, T3, T4).
 func (r *Request) checkHolding() *fsmpb.Refusal {

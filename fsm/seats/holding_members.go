@@ -7,6 +7,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Leases that share a seat are called sessions, and their seat is a Holding. A key says whose seat it is, such as a
+// person's or a project's. If the sessions per seat are limited, a key can have several holdings, and only the last one
+// gains and loses sessions.
+//
+// This file adds, removes and lists sessions. A queued request (a ticket) that could share a holding gets an invitation
+// to join it, so these changes can affect the queue.
+
 // addSession creates a lease that shares seats. If it joins no holding, it opens one with the given
 // seats.
 func (s *State) addSession(r *Request, held SeatCount) *Lease {
@@ -52,8 +59,9 @@ func (s *State) newHoldingFor(r *Request, held SeatCount) *Holding {
 	return holding
 }
 
-// preferFreeingEndedSeats prepares for the removal of a lease that may share seats. Only the last holding of a key can
-// close, so it moves any seats of an ended contract there.
+// preferFreeingEndedSeats prepares for the removal of a lease that may share seats. Suppose that a person has two
+// holdings, and the contract of the first has ended. Only the last holding can close, so the ended contract's seats
+// move there, and are the next to be freed.
 func (s *State) preferFreeingEndedSeats(p *Pool, l *Lease) {
 	const endedContractLast = true
 	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), endedContractLast)

@@ -5,6 +5,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Leases that share a seat are called sessions, and their seat is a Holding. A key says whose seat it is, such as a
+// person's or a project's. If the sessions per seat are limited, a key can have several holdings, and only the last one
+// gains and loses sessions.
+//
+// A session belongs to the key, not to one holding. So the contracts behind each of the key's holdings must allow all
+// of its sessions (rules H1, U1).
+
 // placeSession decides what a session does with the seats that it was given, if its key has a holding already. There
 // are three outcomes:
 //   - It sets r.joinedHolding, and the session joins that holding.

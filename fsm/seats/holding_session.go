@@ -5,6 +5,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// Leases that share a seat are called sessions, and their seat is a Holding. This file has what a lease stores about
+// its sharing. The lease finds its holding by a key, which names the project, person or machine whose seat it is.
+
 // session holds data that few leases need: how they share a seat, and how long they have been idle. It
 // is immutable.
 type session struct {

@@ -5,6 +5,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A lingering lease has been checked in, but keeps its seats for the same user for a while (rule K3). This file offers
+// those seats to the user's queued requests (tickets). To find the users quickly, the index lingerWaits lists everybody
+// who has both a lingering lease and a ticket in a pool.
+
 // offerLingering looks for a ticket that can use a lingering lease of its own user, and offers it that lease's seats.
 // It tries up to MaxPassing tickets of each person, stops after one offer, and reports whether it has made one.
 func (s *State) offerLingering(p *Pool) bool {
@@ -13,7 +17,7 @@ func (s *State) offerLingering(p *Pool) bool {
 	}
 	for key, ok := s.lingerWaits.FirstFrom(PoolKey{Pool: p.ID}); ok &&
 		key.Pool == p.ID; key, ok = s.nextLingerWait(key) {
-		user := key.group
+		user := key.group // the hash of the person's login
 		tickets := lists.Where(s.ticketsUnder(s.ticketUsers, p, user), suited)
 		for _, ticket := range lists.UpTo(MaxPassing, tickets) {
 			if offered := s.offerLingeringTo(p, ticket); offered {
@@ -40,8 +44,8 @@ func (s *State) offerLingeringTo(p *Pool, ticket *Ticket) bool {
 	return true
 }
 
-// lingerWaitKey returns a person's key in the index lingerWaits, which lists the people who have both a lingering lease
-// and a ticket in a pool. user is the loginHash of their name.
+// lingerWaitKey returns a person's key in lingerWaits. user is the loginHash of their name, and goes into the key's
+// general-purpose field group.
 func lingerWaitKey(pool, user uint64) PoolKey { return PoolKey{Pool: pool, group: user} }
 
 // nextLingerWait returns the key of the next person in lingerWaits.
@@ -55,7 +59,7 @@ func (t *Tables) updateLingerWaits(pool, user uint64) {
 	if t.LingeringLeases.Keys.Len() == 0 && t.lingerWaits.Keys.Len() == 0 {
 		return // there is nobody to add or remove
 	}
-	// From returns the first key at or after the given one, which may belong to somebody else.
+	// FirstFrom returns the first key at or after the given one, which may belong to somebody else.
 	lease, _ := t.LingeringLeases.FirstFrom(lingerKey{pool: pool, loginHash: user})
 	ticket, _ := t.ticketUsers.FirstFrom(ticketKey{pool: pool, nameHash: user})
 	hasLease := lease.pool == pool && lease.loginHash == user

@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file visits leases and tickets (places in a queue) in the order of their ids. Tables can be a view that is
+// limited to one customer (OnlyCustomer). PoolDefinitions then returns only that customer's pools.
+
 // ascendLeases visits in id order the view's leases that match the filter, until visit returns false.
 func (t *Tables) ascendLeases(f *LeaseFilter, visit func(*Lease) bool) {
 	ids, indexed := t.indexedLeaseIDs(f.Pool)

@@ -14,7 +14,7 @@ import (
 
 // A restriction says who may use a pool or a product, with lists that include and exclude users, domains, groups, hosts
 // and networks. A Who holds five such lists. A restriction also has two lists of e-mail addresses, which are matched
-// like its lists of users. This file validates restrictions, applies them, and explains their denials.
+// like its lists of users. This file validates and normalises restrictions, and matches domains.
 
 // Included returns whom a restriction includes, apart from its e-mail addresses.
 func Included(r *fsmpb.Restriction) Who {

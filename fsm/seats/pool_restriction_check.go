@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
+// A restriction says who may use a pool or a product, with lists that include and exclude users, domains, groups, hosts
+// and networks. This file applies restrictions to a request, and explains their denials.
+
 // checkRestriction denies a user who is blocked, or whom the pool or the product excludes (rules P5, R7).
 func (r *Request) checkRestriction() *fsmpb.Refusal {
 	if r.Tables.IsBlockedInPool(r.pool.Pool, r.Ask.User) {

@@ -12,8 +12,12 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// A program can demand a proof that its seat comes from its vendor. Only a bound contract, which the vendor has signed
-// for this cluster, can give such a proof. ProofChain returns nil for any other contract.
+// A program can demand a proof that its seat comes from its vendor. The proof is a chain of signed documents
+// (ProofChain). It includes the binding, with which the vendor ties a contract to this cluster. ProofChain is nil for a
+// contract that isn't bound. This file chooses the contract whose proof goes into a response.
+//
+// Vendors rotate their keys, and sign each new key with an older one. A key "vouches for" the contracts that it has
+// signed, and for those of its successors.
 
 // ProvingContract returns the contract whose binding proves the lease, project or ticket of an
 // outcome, or "" (rule C6).

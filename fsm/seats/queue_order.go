@@ -10,9 +10,8 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// A ticket is a request that waits in the queue of one or more pools until it is offered seats. This file decides when
-// that happens: it defines the order of the tickets (turn), lets small requests pass a large one that is stuck
-// (appendPassingTickets), and estimates the waiting time (queuePace).
+// A ticket is a request that waits in a pool's queue until it is offered seats. This file defines the order of the
+// tickets, and checks the priorities that change it.
 
 // turn is a ticket's place in every queue in which it waits. A priority (HeadStart) is a number of seconds: a ticket
 // with priority 60 is placed as if it had arrived a minute earlier. Later requests can thus get ahead of a ticket only

@@ -5,6 +5,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A ticket is a request that waits in a pool's queue until it is offered seats. This file estimates how long that
+// takes.
+
 // paceWeight is roughly the number of intervals between offers that a pace averages.
 const paceWeight = 8
 

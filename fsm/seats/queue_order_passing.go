@@ -1,5 +1,9 @@
 package seats
 
+// A ticket is a request that waits in a pool's queue until it is offered seats. Tickets are normally served in order,
+// and a ticket's place is its turn. If the first ticket needs more seats than are free, a pool can let smaller requests
+// pass it for a while.
+
 // MaxPassing is the maximum number of tickets that one call of appendPassingTickets examines. It starts with the
 // smallest requests, so if the free seats are too few for those, they are also too few for the rest.
 const MaxPassing = 64

@@ -19,8 +19,8 @@ import (
 // maxReplacedSessions is how many sessions that share a seat can make way for one borrow.
 const maxReplacedSessions = 64
 
-// findReplacedLeases finds the leases that the request replaces. If it names none, or one that has ended, it may still
-// replace its machine's borrow (rule K11), or what is left of the ended lease in a monitored pool (rule O4).
+// findReplacedLeases finds the leases that the request replaces. Normally the request names one. If it doesn't,
+// planBorrowReplacement lets a request to borrow replace the borrow that its machine already has (rule K11).
 func (r *Request) findReplacedLeases() *fsmpb.Refusal {
 	t := r.Tables
 	named := r.Ask.Replaces
@@ -37,7 +37,8 @@ func (r *Request) findReplacedLeases() *fsmpb.Refusal {
 	return notReplacedRefusal(named.Lease, "the handle is not that lease's")
 }
 
-// replaceLeaseOrOwnBorrow plans to replace l, unless l is an ordinary lease and there is a borrow to replace instead.
+// replaceLeaseOrOwnBorrow normally plans to replace l. But if l is not a borrow, an existing borrow takes precedence in
+// two cases: the request moves it here from another machine, or all logins of this machine share it.
 func (r *Request) replaceLeaseOrOwnBorrow(l *Lease) *fsmpb.Refusal {
 	if l.Borrow {
 		return r.planReplacement(l)
@@ -55,6 +56,7 @@ func (r *Request) replaceLeaseOrOwnBorrow(l *Lease) *fsmpb.Refusal {
 // pool).
 func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 	t := r.Tables
+	// A pool can monitor another license server, whose status output then lists the lease.
 	listedByMonitoredServer := len(l.StatusLines()) > 0
 	if listedByMonitoredServer && (l.PoolID != r.pool.ID || r.Ask.Count < l.Count()) {
 		return notReplacedRefusal(l.ID,

@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// A checkout can replace an existing lease in one step (rule K9). This file checks whether it may. There are further
+// conditions for replacing a borrow, which is a lease for offline use: its signed token can't be taken back.
+
 // whyNotReplace returns the reason why the request may not replace a lease, or "" if it may.
 func (r *Request) whyNotReplace(l *Lease) string {
 	p := r.Tables.PoolByID(l.PoolID)

@@ -5,6 +5,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A checkout can name a lease to replace (rule K9). If that lease has ended, another lease may still occupy the
+// requester's seats, and the checkout replaces that one. Failing that, planBorrowReplacement treats the checkout like
+// one that names no lease. The result is noted in the request: replacedLeases will end, and the seats of reusedLease
+// count as free.
+
 // findInPlaceOfEndedLease finds what a request replaces if the lease that it names no longer exists.
 func (r *Request) findInPlaceOfEndedLease() *fsmpb.Refusal {
 	// After a backup was restored, the requester's shared resource (such as a test rig) may be held by an earlier lease

@@ -6,6 +6,9 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// Nodes set standby seats aside for network partitions. The cluster asks for such seats back if a checkout would
+// otherwise be denied or use a contract's overdraft (rule S9). This file detects those cases.
+
 // LacksPurchasedSeats reports whether a checkout would find no seats, or only overdraft seats, which a contract
 // allows beyond the purchased quantity. It changes nothing.
 func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {

@@ -10,10 +10,8 @@ import (
 )
 
 // A pool's limits cap the seats of a user, a host or a group (rule W3). A limit has one counter for each of its
-// subjects: "two seats for each person" has a counter for each user. Tables.Tallies stores the counters' values.
-//
-// Several leases can share a seat, such as two programs of one user. These leases are called sessions, and their seat
-// is a holding. A holding must count only once, so Tallies also stores how many of its sessions each counter has.
+// subjects: "two seats for each person" has a counter for each user. Tables.Tallies stores the counters' values. This
+// file validates limits, and finds the counters that apply to a request.
 
 // MaxLimits is the maximum number of limits in a pool.
 const MaxLimits = 1000

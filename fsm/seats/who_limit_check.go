@@ -7,6 +7,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file checks a request against a pool's limits for users, hosts and groups (rule W3). A limit such as "two seats
+// for each person" has a counter for each user, whose value is in Tables.Tallies.
+//
+// A ticket is a queued request, and its offer is the seats that are ready for it. A holding is a seat that several
+// leases share.
+
 // checkLimits denies a request that would take a user, a host or a group beyond a limit (rule
 // W3). While a ticket waits, it only checks that the request could ever fit.
 func (r *Request) checkLimits() *fsmpb.Refusal {

@@ -12,6 +12,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file counts seats towards a pool's limits for users, hosts and groups (rule W3). A limit such as "two seats for
+// each person" has a counter for each user. Tables.Tallies stores the counters' values.
+//
+// Several leases can share a seat, such as two programs of one user. These leases are called sessions, and their seat
+// is a holding. A holding must count only once, so Tallies also stores how many of its sessions each counter has.
+
 // tallyLease adds a lease to the limits of its pool, or removes it. A standby lease, which a node keeps in
 // reserve for a network partition, doesn't count.
 func (t *Tables) tallyLease(d store.Direction, l *Lease) {

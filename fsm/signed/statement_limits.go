@@ -9,6 +9,9 @@ import (
 	"time"
 )
 
+// A vendor can let a reseller sign contracts with a key of their own. The key rotation record (Statement) that adds
+// this key then limits what the reseller may sell. This file checks a contract against such limits.
+
 // Limits restricts the contracts that a key may sign, by customer, quantity and end date. A limited
 // key can't sign key rotation records, except to revoke itself.
 type Limits struct {

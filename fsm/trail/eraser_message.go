@@ -10,6 +10,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file erases the names of forgotten people from protobuf messages. A person is forgotten for the whole cluster or
+// for one customer, and only in the audit rows before the request to forget them. So each message comes with a
+// Location, which gives its audit row and shows to which customer it belongs. An actor is the sender of a command.
+
 // EraseMessage erases from m the people who were forgotten at a location. It reports whether m changed.
 func (e *Eraser) EraseMessage(m proto.Message, at *Location) bool {
 	return rewriteFields(m.ProtoReflect(), at, e.eraseText)

@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/fsm/plain"
 )
 
+// This file erases people's names from free text, such as an administrator's note. The Eraser has only hashes of the
+// names, so it can't search for them. Instead, it looks up every run of words in the text.
+
 // EraseProse replaces each forgotten name in free text with an asterisk, where the name is a whole word. A longer
 // placeholder could push the text over its length limit.
 func (e *Eraser) EraseProse(text string, at *Location) string {

@@ -13,6 +13,9 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
+// This file rewrites one audit file for Erase, to drop expired entries or to erase names. The trail's Writer keeps
+// running meanwhile, and may pack (compress) or delete the file at any time.
+
 // rewriteFile passes the entries of a file through transform, and leaves out those up to lastExpired.
 func (e Erasure) rewriteFile(
 	f auditdir.File,

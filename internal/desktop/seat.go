@@ -10,11 +10,8 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// A borrow is a seat that this machine may use offline. It is saved as an Entry in a local directory, the store.
-//
-// A borrow can include shared resources, such as test rigs (apiv1.LentSeat). The cluster can't stop two local jobs
-// from using the same one, so each resource has a lock file in the store. The lock belongs to the resource and not to
-// the entry, because a borrow may be extended while a job runs.
+// A seat comes from the cluster, or from the store: a local directory of borrows, which this machine may use offline. A
+// borrow can include shared resources, such as test rigs. A job holds a lock file for each resource that it uses.
 
 // Seat is the seat of a job or an application.
 type Seat struct {

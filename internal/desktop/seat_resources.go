@@ -17,6 +17,12 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
+// A borrow is a seat that this machine may use offline. It is saved as an Entry in a local directory, the store.
+//
+// A borrow can include shared resources, such as test rigs (apiv1.LentSeat). The cluster can't stop two local jobs from
+// using the same one, so each resource has a lock file in the store. The lock belongs to the resource and not to the
+// entry, because a borrow may be extended while a job runs.
+
 // KillGrace is how long a job may keep running after its `licet run` process was killed.
 const KillGrace = 11 * time.Second
 

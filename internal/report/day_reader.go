@@ -16,9 +16,7 @@ import (
 )
 
 // A day record stores one day's events. For each pool, it has two kinds of page: one with the requests, and one with
-// the time for which seats were used. A node stores the records of past days. The records of other periods are built on
-// demand. A vendor may host many customers on one cluster. Their reports need the same records, so those of a short
-// period in the past are built once and cached (see canCacheForCustomers).
+// the time for which seats were used.
 
 // dayReader reads the events of a report's period pool by pool, from one kind of page. It uses the stored day
 // records, and builds the missing ones from the audit entries.

@@ -9,6 +9,12 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// This file collects the day records for a report's period. A day record has the events of one day of UTC. A node
+// stores the records of past days, and builds any others from the audit entries.
+//
+// Two caches save some of that work. One has the days up to now that are not stored yet (addCurrentDays). The other is
+// for clusters that host many customers, whose reports all need the same short periods of the past (sharedDayRecords).
+
 // openRecords opens the stored records of the period, and builds the records for the time before, between and after
 // them.
 func (r *dayReader) openRecords() error {

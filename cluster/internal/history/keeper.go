@@ -89,7 +89,7 @@ func Start(
 	o auditdir.Options, log hclog.Logger, fail func(error), sign func(Checkpoint) (string, error),
 ) (*Keeper, error) {
 	if sign != nil {
-		// Seal signs a file after it has been compacted.
+		// SignPack signs a file after it has been compacted.
 		o.SignPack = func(row, index uint64, chain, kept auditfile.Hash) (string, error) {
 			return sign(Checkpoint{Entry: row, Index: index, Chain: chain, KeptEntriesHash: kept[:]})
 		}
@@ -108,15 +108,15 @@ func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper
 	// The statistics and the search index share the outcomes that Submit keeps.
 	state.stats.Outcomes = &state.outcomes
 	state.index.Outcomes = &state.outcomes
-	// The files call Broken with the number of an entry that ends a gap or restores a backup. Earlier entries then
-	// no longer show who holds seats, so maintenance must save a new snapshot of the seats.
+	// OnDiscontinuity gets the number of an entry that ends a gap or restores a backup. Earlier entries then no longer
+	// show who holds seats, so maintenance must save a new snapshot of the seats.
 	o.OnDiscontinuity = state.seatSnapshotNeededAt.Store
 	files, repairs, err := audit.Open(o)
 	if err != nil {
 		return nil, fmt.Errorf("can't open the audit trail: %w", err)
 	}
 	for _, r := range repairs {
-		wasDamaged := r.DamagedCopyPath != "" // Aside is the path of a copy of the damaged file
+		wasDamaged := r.DamagedCopyPath != ""
 		if !wasDamaged {
 			log.Info("the last write to the audit trail was incomplete; writing the entry again",
 				"file", r.File, "bytes", r.TruncatedBytes)

@@ -5,6 +5,10 @@ import (
 	"time"
 )
 
+// During a network partition, a home node extends leases without the cluster. Its record holds the promises that it
+// must still keep after a restart. This file saves the record in two steps, so that h.mu is never held during a write:
+// setRecord changes the record in memory and returns a version number, and ensureSaved writes that version to disk.
+
 // saveEvery is how often new progress is saved. A lease that was checked out within that time before a
 // crash may not survive a network partition.
 const saveEvery = time.Second

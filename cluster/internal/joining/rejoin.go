@@ -173,8 +173,12 @@ func (j *Joiner) findLeader(
 	return leader, nil
 }
 
-// checkLogCanBeDeleted returns an error if deleting this node's log could lose writes or lead to a second
-// cluster. An elected leader has every acknowledged write, but a recovered one may not.
+// checkLogCanBeDeleted returns an error if deleting this node's log, whose last position is end, could lose writes or
+// lead to a second cluster.
+//
+// An elected leader has every acknowledged write. But if the cluster was recovered without this node, the node may have
+// writes that the recovery lost. The leader reports where the log ended at its latest recovery, so the two logs can be
+// compared only if that is the one recovery that this node has missed.
 func (j *Joiner) checkLogCanBeDeleted(
 	own *identity.Identity, end identity.LogPosition, leader *clusterpb.ProbeReply,
 ) error {

@@ -15,6 +15,9 @@ import (
 	"github.com/licet/licet/cluster/internal/timekeeper"
 )
 
+// This file reads and clears the data directory of a node that must rejoin its cluster, because the directory is a copy
+// or belongs to a former member (see Rejoin).
+
 // inspectCopy reads a copy's log. If that fails, the result has no members.
 func inspectCopy(o core.Options) *inspection.Inspection {
 	// A copy may lack the lock file, which an inspection needs and locking creates.

@@ -13,6 +13,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file has the caller's side of a write on the leader: the checks before a command (a proposal) is queued for the
+// Raft log, and the wait for its outcome. A principal is the authenticated caller.
+
 // enqueue hands a command to one of the leader's batchers. It never forwards.
 func (w *Writer) enqueue(p *proposal) *failure.Error {
 	if p.mayWait && w.core.IsServingLeader() {

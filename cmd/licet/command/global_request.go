@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file has the flags that the commands for reading and changing the cluster's state share, and sends requests
+// according to those flags.
+
 // ReadFlags adds the flags of commands that read the cluster's state: --stale and --min-index.
 func ReadFlags(more ...cli.Flag) []cli.Flag {
 	return append(

@@ -102,12 +102,13 @@ func (check deadlockCheck) failsForever(
 			return o.pool == pool && strings.Contains(o.resourceNames, "/"+check.checkout.Seat+"/")
 		})
 	}
-	return check.blockedByOwnSeats(ctx, c, pool, condition) || check.blockedByHeldSeats(ctx, c, pool, condition)
+	return check.blockedByOwnSeats(ctx, c, pool, condition) || check.blockedByOuterSeats(ctx, c, pool, condition)
 }
 
-// blockedByHeldSeats reports whether the request would still exceed the condition's limit after all unrelated jobs have
-// released their seats. The kind of limit decides which of the held seats count against it.
-func (check deadlockCheck) blockedByHeldSeats(
+// blockedByOuterSeats reports whether the outer seats would keep the request above the condition's limit, even after
+// all unrelated jobs have released theirs. The kind of limit decides which seats count. For the pool's size, the job's
+// own seats count too.
+func (check deadlockCheck) blockedByOuterSeats(
 	ctx context.Context, c *client.Client, pool string, condition apiv1.Condition,
 ) bool {
 	var heldWeight, limit uint64

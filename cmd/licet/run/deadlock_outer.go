@@ -15,6 +15,9 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
+// A job that `licet run` has started can call `licet run` again. The inner job must not wait for seats that the outer
+// jobs hold, so it learns of them through an environment variable.
+
 const (
 	// heldVariable tells a nested `licet run` which seats the enclosing jobs hold. It is a comma-separated list of
 	// outerSeat values in heldFormat.
@@ -48,6 +51,8 @@ func newOuterSeat(l apiv1.Lease) outerSeat {
 	}
 }
 
+// weightOfLease returns how much of its pool a lease takes: its units if the pool counts units, and otherwise its
+// seats.
 func weightOfLease(l apiv1.Lease) uint64 { return max(l.Count, l.Units, 1) }
 
 func (o outerSeat) String() string {

@@ -8,6 +8,11 @@ import (
 	"github.com/licet/licet/client"
 )
 
+// A job that needs several products keeps the seats that it already has while it waits for the next product. This file
+// detects when those seats are what keeps it waiting. A condition is the check that the request has failed. A weight is
+// an amount of seats, or of units if the pool's products are paid for in units. check.ownWeight is what the job already
+// holds in the request's pool.
+
 // blockedByOwnSeats reports whether a limit, a reservation or a contract's units leave no room for the request beside
 // the job's other seats.
 func (check deadlockCheck) blockedByOwnSeats(

@@ -135,12 +135,12 @@ func (w *walker) walkPacked(source *os.File) error {
 	return nil
 }
 
-// visitEntry visits an entry. If the entry covers folded entries with numbers up to w.after, it first removes those
-// numbers from the entry's range.
+// visitEntry visits an entry. If the entry stands for folded entries with numbers up to w.afterSeq, visitEntry first
+// removes those numbers from the entry's range.
 func (w *walker) visitEntry(entry *trail.Write, hashBefore *auditfile.Hash) {
 	if entry.FirstSeq() <= w.afterSeq {
-		// Fold.Rows counts the folded entries. The hash chain is stored only after the last of them (Fold.Before), so
-		// it is unknown if the shortened range still includes any.
+		// OmittedRows counts the folded entries. Only the last one's chain hash is stored (PreviousChain). So the hash
+		// before the shortened range is known only if no folded entry remains in the range.
 		entry.Fold.OmittedRows = entry.Seq - w.afterSeq - 1
 		hashBefore = nil
 		if entry.Fold.OmittedRows == 0 {

@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
+// This file is the part of Walk that reads plain audit files. Each line is a JSON record: the file's header, an entry,
+// or a gap that stands for missing entries. Each entry stores a chain hash, which covers all entries up to it.
+
 func (w *walker) walkPlain(source *os.File, f File) error {
 	// In a node's own file, skip ahead to the wanted entries. An exported file is read from its beginning.
 	if !f.Exported {

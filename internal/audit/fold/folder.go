@@ -20,9 +20,10 @@ type Folder struct {
 type pendingEntry struct {
 	// entry is nil once it was replaced.
 	entry *trail.Write
-	// repeats counts the earlier denials that the entry replaces.
+	// hashBefore is the hash chain before the entry.
 	hashBefore auditfile.Hash
-	repeats    uint64
+	// repeats counts the earlier denials that the entry replaces.
+	repeats uint64
 }
 
 // AddEntry adds the next entry, with the hash chain before it. If keep is set, the entry is never dropped.
@@ -36,6 +37,7 @@ func (f *Folder) AddEntry(entry *trail.Write, hashBefore auditfile.Hash, keep bo
 	p := &pendingEntry{entry: entry, hashBefore: hashBefore}
 	f.pending = append(f.pending, p)
 	if !isHeartbeat {
+		// A series tracks the repeats of one denial.
 		if series := f.repeats.trackEntry(entry); series != nil {
 			series.add(p, keep)
 		}

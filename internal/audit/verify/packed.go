@@ -11,9 +11,13 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// packSummary describes a packed file, which is a compressed audit file without heartbeats and repeated denials.
-// keptHash is the computed hash of the entries that remain, which continues from file to file (see
-// auditfile.NextKeptHash).
+// A packed file ("compacted" in messages) is a compressed audit file from which heartbeats and repeated denials were
+// dropped. Its signed checkpoint has two hashes, both of which continue from file to file. The chain hash covers all
+// entries that were ever written. The kept hash covers only the entries that packing has kept, so nobody can remove
+// another entry and pretend that packing dropped it.
+
+// packSummary describes a packed file that has been checked: its first and last entry, and the kept hash that the
+// verifier has computed at its end.
 type packSummary struct {
 	firstSeq, lastSeq uint64
 	keptHash          auditfile.HexHash

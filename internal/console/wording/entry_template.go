@@ -8,7 +8,7 @@ package wording
 type entryTemplate struct {
 	kind string
 	// condition limits the template to some entries of its kind. It is empty, or has one of these forms:
-	//   - "force": the entry has a value in this field. Fields are named as in object.
+	//   - "force": the entry has a value in this field. Fields are named as in object, so "a|b" means either.
 	//   - "what=backup": the field has exactly this value.
 	//   - "changes": the entry has changed some fields of its object.
 	condition string

@@ -23,7 +23,8 @@ var ErrInUse = errors.New("another program is using the lease")
 const mustExist = 0
 
 // Mark is the local record of a lease that may be resumed: a directory with a lock file and lease.json. Only the
-// process that holds the lock may start a program with the lease.
+// process that holds the lock, the mark's owner, may start a program with the lease. To resume the lease is to start
+// another program with it, once the previous program has stopped.
 //
 // Its methods are not safe for concurrent use. RecordProgramStopped, Unlock and Remove do nothing on a nil Mark.
 type Mark struct {

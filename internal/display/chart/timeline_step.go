@@ -6,6 +6,8 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file divides time into the columns of a usage chart: hours, days, weeks or months.
+
 // Step is the time that a column stands for, in the reader's calendar.
 type Step string
 

@@ -1,9 +1,13 @@
 package accountlist
 
+// This file lists the column titles that licet recognises in a list of users that was exported from an identity
+// provider, a directory or a staff database. The titles show which column has the login, and which columns say whether
+// a user is still active or has left.
+
 // plainLoginRank is the index in loginTitles of explicit titles such as "login" and "username".
 const plainLoginRank = 2
 
-// Column titles, in the form that titleKey returns.
+// Column titles, in the form that titleKey returns: in lower case, without spaces or punctuation.
 var (
 	// principalTitles name Microsoft's user principal name, such as ann@example.com.
 	principalTitles = wordSet(`

@@ -12,7 +12,7 @@ import (
 )
 
 // The hourly statistics contain no names, so their Ledger need not know who has a seat. To save memory, it can keep
-// one total for each product of a pool instead of every lease. That works from rules.Revision5 on, in which
+// one total for each product of a pool instead of every lease. That needs rules.ChangesAddUp, under which
 // each change says exactly how many seats it takes or frees.
 
 // CanSwitchToTotals reports whether the ledger still tracks single leases, has reached a view's last audit entry, and

@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
+// A feature is a product in the log of another vendor's license server. This file collects its requests. A logPlayer
+// supplies them, by turning the log's lines into events like those of licet's own audit trail.
+
 // collectDemand collects the year's requests for a replay, which simulates them with other numbers of seats. If there
 // are too many, it collects only the latest.
 func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Demand {

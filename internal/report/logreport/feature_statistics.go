@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// A feature is a product in the log of another vendor's license server. This file computes its usage statistics with
+// the same code that reports on licet's own pools.
+
 // computeStatistics counts the feature's lines in the log, its use of seats, and its true denials: the requests that
 // got no seat soon afterwards either.
 func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Location) error {

@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// This file works out how many seats the sessions in a FlexNet or RLM debug log took. The log has a line for each
+// This file works out which sessions in a FlexNet or RLM debug log shared a seat. The log has a line for each
 // checkout and check-in, even if several sessions share a seat. The license file says which sessions share (the sharing
 // rule). Without that file, licet replays the log with and without sharing, to see which fits. If both do, licet
 // recommends a range of seats. A holder is a user on a host, given as an index into the log's Holders.

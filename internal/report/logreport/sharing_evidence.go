@@ -7,6 +7,10 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// The debug log of a FlexNet or RLM server doesn't say which sessions share a seat (the sharing rule). This file tests
+// a possible rule against the log of one feature, or product. Under the right rule, usage never exceeds the server's
+// seats, and denials happen at the peak. A holder is a user on a host.
+
 // sharingEvidence is what the last 12 months of a log look like under one rule.
 type sharingEvidence struct {
 	peak uint64

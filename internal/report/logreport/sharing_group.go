@@ -7,6 +7,10 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// A FlexNet or RLM debug log has a line for each session's checkout and check-in, even if several sessions share a
+// seat. This file converts sessions to seats under a given sharing rule, such as "a user's sessions on one host share a
+// seat". A holder is a user on a host, given as an index into the log's Holders.
+
 // applySharing records a session's checkout or check-in in its group. It returns the group's holder, and by how many
 // seats the group has grown or shrunk.
 func (p *logPlayer) applySharing(entry serverlog.Entry) (holder uint32, seats uint64) {

@@ -79,7 +79,7 @@ func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 	if a.run.err != nil {
 		return nil
 	}
-	// Waits has the waiting times of the tickets that got an offer in this entry.
+	// OfferWaitsMs has the waiting times of the tickets that got an offer in this entry.
 	if madeOffers := a.state.OfferWaitsMs() != nil; madeOffers {
 		a.mayHaveOffers = true
 	}

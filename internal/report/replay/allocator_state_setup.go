@@ -16,6 +16,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// A replay sends a pool's recorded requests to a copy of the pool with another size, to see who would have got seats.
+// This file sets up that copy, in a private instance of licet's state machine.
+
 // newStateAllocator creates a state machine that has only the given pool and a contract for it.
 func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 	a := &stateAllocator{

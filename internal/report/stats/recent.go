@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// A Change gives a pool's new definition, or says by how much the seats in use or the queue of a product have grown or
+// shrunk. To save memory, old changes are "collapsed" into their sum: +3, +2 and -1 seats become one change of +4.
+
 const (
 	// RecentPeriod is how far back a node remembers single changes.
 	RecentPeriod = 25 * time.Hour
@@ -23,9 +26,11 @@ type RecentChanges struct {
 	changesByPool map[string][]numberedChange
 	// From is the time since which every single change is known.
 	From, LastEntryAt time.Time
-	CoversAllHistory  bool
-	Remarks           []core.Remark
-	// lastNumber is the number of the newest change.
+	// CoversAllHistory is true if nothing happened before From.
+	CoversAllHistory bool
+	// Remarks describe flaws in the history, such as gaps.
+	Remarks []core.Remark
+	// lastNumber is the number of the newest change. uncollapsedCount is how many changes are still stored singly.
 	lastNumber, uncollapsedCount int
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// groupImport runs `licet group import`, which creates or replaces the groups that a YAML file lists.
 func groupImport(s *command.Session) error {
 	if s.IsSet("request-id") {
 		return s.Usagef("--request-id can't be used here, because each group is a separate request; " +

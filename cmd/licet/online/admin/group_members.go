@@ -12,6 +12,8 @@ import (
 	"github.com/licet/licet/internal/input/accountlist"
 )
 
+// This file reads the members that are passed to `licet group create`, `add` and `remove`.
+
 // memberFlags returns the flags that name a group's members.
 func memberFlags() []cli.Flag {
 	return command.ReplaceFlags(append([]cli.Flag{

@@ -15,7 +15,7 @@ import (
 )
 
 // This file has the console's tables of seats in use (leases), queued requests (tickets) and open projects, and the
-// forms that revoke a seat and convert a project.
+// form that converts a project.
 
 // untitledButtonColumn is the heading of a table's last column, which has each row's button.
 const untitledButtonColumn = ""

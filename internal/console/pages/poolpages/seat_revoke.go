@@ -36,6 +36,7 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 	form.AddText("reason", "Reason", &reason).
 		SetHint("Optional. The reason is sent to the program and recorded in the audit trail.")
 
+	// Here ctx marks the request as a dry run, so Revoke only reports what would happen.
 	form.DryRun = func(ctx context.Context) ([]string, error) {
 		revocation, err := req.Client.Revoke(ctx, lease.ID, reason)
 		if err != nil {

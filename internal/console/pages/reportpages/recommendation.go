@@ -120,7 +120,7 @@ func (p *productInfo) noteBusyNow(page *ui.Page, used uint64) {
 	}
 }
 
-// addSimulationCharts charts how pools would have fared with other sizes (their Trial), and returns the charted pools.
+// addSimulationCharts charts how pools would have fared with other sizes, and returns the charted pools.
 // If onlyPool is empty, it charts the first few pools and every pool with a shortage.
 func (p *productInfo) addSimulationCharts(page *ui.Page, onlyPool string) (drawn []recommend.PoolResult) {
 	if p.recommendation == nil {
