@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
-	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
@@ -61,16 +59,6 @@ func (t *Tables) IsOvertaken(present, next *Contract) bool {
 	higherIsLoaded := index < len(backlog.GetLoaded())
 	fillsGap := !found && higherIsLoaded && next.Doc.Revision > backlog.Floor
 	return fillsGap && !t.hasRevokedBacklog(present)
-}
-
-// CheckOvertaken checks the binding of an overtaken revision, which is the document that ties it to one cluster. The
-// revision may date from before the contract was bound, so the error is that of a lower revision, and not that of a
-// wrong binding.
-func (s *State) CheckOvertaken(present, next *Contract) *fsmpb.Refusal {
-	if s.checkBinding(present, next) != nil {
-		return s.LowerRevisionRefusal(present, next)
-	}
-	return nil
 }
 
 // hasRevokedBacklog reports whether a revision in the contract's backlog was signed with a key that has since been
@@ -154,133 +142,4 @@ func (s *State) SetBacklog(key string, b *fsmpb.Backlog) {
 		c.Backlog = b
 		s.SetContract(c)
 	}
-}
-
-// ReplayBacklog returns the contract that would have resulted if the overtaken revision, late, had arrived in
-// order. present is the stored contract, and b is its backlog including the late revision.
-func (s *State) ReplayBacklog(present, late *Contract, b *fsmpb.Backlog) (*Contract, *fsmpb.Refusal) {
-	index, _ := findInBacklog(b, late.Doc.Revision)
-	revisions, err := s.verifyBacklog(present, b)
-	if err != nil {
-		return nil, s.conflictRefusal(present, late)
-	}
-	beforeGap := revisions[:len(b.Base)]
-	loaded := revisions[len(b.Base):]
-	successor := loaded[index+1] // it exists, because the late revision was overtaken
-	if successor.restates(late) {
-		return nil, s.staleRefusal(present, late)
-	}
-	result := s.contractBeforeGap(beforeGap, b.TrialMs)
-	for i, revision := range loaded {
-		// Replay each revision at the time when it arrived, or now if the clock has been set back since.
-		arrival := base.Clock{WallMs: min(b.Loaded[i].LoadedMs, s.Now.WallMs)}
-		inForce := s.revisionInForceAt(result, arrival.WallMs)
-		result, _ = Schedule(inForce, revision, arrival)
-		result.InheritTrial(inForce, arrival.WallMs)
-		replacesLate := inForce != nil && inForce.Document == late.Document && late.StartMs() <= arrival.WallMs
-		if replacesLate && result.ExpiresBeforeRenewal(inForce, s.Now) {
-			// This revision ends before the late one starts. It may refund the late one, or it may be an order for the
-			// period before it. The cluster can't tell which, so it refuses the late revision.
-			return nil, s.LowerRevisionRefusal(present, late)
-		}
-	}
-	return s.revisionInForceAt(result, s.Now.WallMs), nil
-}
-
-// contractBeforeGap rebuilds a contract from the revisions in its backlog's Base, and from the recorded start of its
-// trial. It returns nil if the contract's very first revision was missing.
-func (s *State) contractBeforeGap(revisions []*Contract, trialStartMs int64) *Contract {
-	c := linkRevisions(revisions)
-	if c == nil {
-		return nil
-	}
-	// The recorded start may be too late if the clock has been set back since.
-	latestStartMs := max(s.Now.WallMs, c.StartMs())
-	c.BeginTrial(min(trialStartMs, latestStartMs))
-	return c
-}
-
-// restates reports whether c directly follows a revision and has the same dates, which makes the earlier revision
-// irrelevant. A trial is never irrelevant, because later revisions inherit its start.
-func (c *Contract) restates(before *Contract) bool {
-	followsDirectly := c.Doc.Revision-1 == before.Doc.Revision
-	sameDates := c.Doc.Start.Equal(before.Doc.Start) && c.Doc.Expiry.Equal(before.Doc.Expiry)
-	return followsDirectly && sameDates && before.Doc.TrialDays == 0
-}
-
-// verifyBacklog verifies and parses the documents of a backlog. It returns the revisions of Base, followed by those of
-// Loaded.
-func (t *Tables) verifyBacklog(present *Contract, b *fsmpb.Backlog) (list []*Contract, err error) {
-	for _, loaded := range slices.Concat(b.Base, b.Loaded) {
-		if stored := present.RevisionWithDocument(loaded.Document); stored != nil {
-			// Prefer the stored revision, which may have got a new binding since.
-			loaded = stored.asBacklogEntry()
-		}
-		c, err := t.VerifyContract(loaded.Document, loaded.Binding)
-		if err != nil {
-			return nil, err
-		}
-		if c.Key() != present.Key() {
-			return nil, signed.ErrMalformed
-		}
-		list = append(list, c)
-	}
-	return list, nil
-}
-
-// revisionInForceAt returns the revision of c, which may be nil, that is in force at wall time ms.
-func (s *State) revisionInForceAt(c *Contract, ms int64) *Contract {
-	for c != nil && c.Next != nil && c.Next.StartMs() <= ms {
-		next := store.Edit(c.Next)
-		next.InheritTrial(c, next.StartMs())
-		s.RememberHighestRevision(c, next)
-		c = next
-	}
-	return c
-}
-
-// LowerRevisionRefusal returns the error for a revision that is lower than the contract's highest and can't be
-// scheduled. The error is normally revision_stale, which a vendor's shop treats as success. It is revision_conflict if
-// the cluster may never have seen the document, and the document would still grant something.
-func (t *Tables) LowerRevisionRefusal(present, next *Contract) *fsmpb.Refusal {
-	if mayBeUnseenRevision(present.Backlog, next) && !next.HasEnded(t.Now) && !present.covers(next, t.Now) {
-		return t.conflictRefusal(present, next)
-	}
-	return t.staleRefusal(present, next)
-}
-
-// mayBeUnseenRevision reports whether the cluster may never have loaded the document of a lower revision.
-func mayBeUnseenRevision(backlog *fsmpb.Backlog, next *Contract) bool {
-	revision := next.Doc.Revision
-	index, found := findInBacklog(backlog, revision)
-	if found {
-		// The number is known, but the content may differ.
-		return signed.Payload(backlog.Loaded[index].Document) != signed.Payload(next.Document)
-	}
-	inGap := revision > backlog.GetFloor() && index < len(backlog.GetLoaded())
-	return revision <= backlog.GetAbandoned() || inGap
-}
-
-// covers reports whether c or one of its pending revisions makes a lower revision irrelevant, by starting at the same
-// time or by spanning all of the lower revision's remaining time.
-func (c *Contract) covers(lower *Contract, now base.Clock) bool {
-	for ; c != nil; c = c.Next {
-		spansRemainingTime := c.StartMs() <= max(lower.StartMs(), now.WallMs) && !c.Doc.Expiry.Before(lower.Doc.Expiry)
-		if c.Doc.Revision > lower.Doc.Revision && (spansRemainingTime || c.StartMs() == lower.StartMs()) {
-			return true
-		}
-	}
-	return false
-}
-
-func (t *Tables) staleRefusal(present, next *Contract) *fsmpb.Refusal {
-	return refusals.New(refusals.RevisionStale,
-		"contract", next.Key(), "revision", next.Doc.Revision, "current", t.HighestRevisionNumber(present))
-}
-
-// conflictRefusal refuses an overtaken revision that may or may not have been cancelled.
-func (t *Tables) conflictRefusal(present, next *Contract) *fsmpb.Refusal {
-	top := t.HighestRevisionNumber(present)
-	return refusals.New(refusals.RevisionConflict,
-		"contract", next.Key(), "revision", next.Doc.Revision, "current", top, "next", top+1)
 }

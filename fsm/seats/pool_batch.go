@@ -25,61 +25,6 @@ import (
 // maxBatchBytes limits the old and new pools of a PutPools, so that its audit row fits into a frame of a snapshot.
 const maxBatchBytes = 512 << 10
 
-// poolBatch has the pools that one command has defined, and whose queues it has yet to serve.
-type poolBatch struct {
-	outcomes []*fsmpb.Outcome
-	// serveQueues has, for each outcome, the function that adjusts the queues to the new definition.
-	serveQueues []func()
-}
-
-// add defines one pool, and records the changes in an outcome of its own. define is a function such as definePool: it
-// stores the definition, and returns a function that serves the pool's queues later.
-func (b *poolBatch) add(
-	s *State, put *fsmpb.PutPool, define func(*fsmpb.Outcome, *fsmpb.PutPool) func(),
-) *fsmpb.Refusal {
-	item := new(fsmpb.Outcome)
-	before := s.PoolVersion(put.Pool.Name)
-	s.Recorder.SwitchTo(item) // changes to leases and tickets are now recorded in item
-	serveQueues := define(item, put)
-	b.serveQueues = append(b.serveQueues, serveQueues)
-	b.outcomes = append(b.outcomes, item)
-	if before != nil {
-		item.Before, item.After = store.Difference(before, s.PoolVersion(put.Pool.Name))
-	}
-	return item.Refusal
-}
-
-// defineAllOrNone defines several pools, or changes nothing. Whether a pool may grow depends on the changes before it,
-// so defineAll first runs on a copy of the state.
-func (s *State) defineAllOrNone(defineAll func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb.Result, *fsmpb.Refusal) {
-	trial := s.fork()
-	*trial.Current = *s.Current // the copy runs the same command
-	if refusal := defineAll(trial, new(poolBatch)); refusal != nil {
-		return nil, refusal
-	}
-	batchOutcome := s.Recorder.Outcome
-	batch := new(poolBatch)
-	_ = defineAll(s, batch) // it has just succeeded on the copy
-	// Serve the queues last. Otherwise a shared pool would take the seats before their new pool has them.
-	batch.serveAllQueues(s)
-	// If FollowMarks has entries, the end of the command will resize pools to match their contracts. Those changes
-	// belong in the last pool's outcome too, so the recorder must then stay there.
-	if len(s.FollowMarks) == 0 {
-		s.Recorder.SwitchTo(batchOutcome)
-	}
-	return &fsmpb.Outcome_Bulk{Bulk: &fsmpb.BulkDone{Outcomes: batch.outcomes}}, nil
-}
-
-// serveAllQueues adjusts the queues to the new definitions, and offers free seats to waiting requests. It records the
-// offers in the last pool's outcome, because readers of a bulk command look only at the outcomes of its items.
-func (b *poolBatch) serveAllQueues(s *State) {
-	for i, item := range b.outcomes {
-		s.Recorder.SwitchTo(item)
-		b.serveQueues[i]()
-	}
-	s.ServeQueues()
-}
-
 // PutPools creates or changes all the pools of a command, or none (rule P12). If it refuses one of them, the refusal's
 // fact "definition" names that pool.
 func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
@@ -114,6 +59,27 @@ func poolFlexibility(p *fsmpb.Pool) int {
 
 // takesTheRest reports whether a definition sets no size, and takes what its contracts have left (rule P11).
 func takesTheRest(p *fsmpb.Pool) bool { return p.GetFollow() && p.Size == 0 }
+
+// defineAllOrNone defines several pools, or changes nothing. Whether a pool may grow depends on the changes before it,
+// so defineAll first runs on a copy of the state.
+func (s *State) defineAllOrNone(defineAll func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb.Result, *fsmpb.Refusal) {
+	trial := s.fork()
+	*trial.Current = *s.Current // the copy runs the same command
+	if refusal := defineAll(trial, new(poolBatch)); refusal != nil {
+		return nil, refusal
+	}
+	batchOutcome := s.Recorder.Outcome
+	batch := new(poolBatch)
+	_ = defineAll(s, batch) // it has just succeeded on the copy
+	// Serve the queues last. Otherwise a shared pool would take the seats before their new pool has them.
+	batch.serveAllQueues(s)
+	// If FollowMarks has entries, the end of the command will resize pools to match their contracts. Those changes
+	// belong in the last pool's outcome too, so the recorder must then stay there.
+	if len(s.FollowMarks) == 0 {
+		s.Recorder.SwitchTo(batchOutcome)
+	}
+	return &fsmpb.Outcome_Bulk{Bulk: &fsmpb.BulkDone{Outcomes: batch.outcomes}}, nil
+}
 
 // defineTogether defines pools that may exchange seats in any direction. Until it is a pool's turn, a stand-in holds
 // only the seats that the pool is going to keep.
@@ -165,75 +131,6 @@ func (s *State) defineActive(o *fsmpb.Outcome, put *fsmpb.PutPool) (serve func()
 	}
 }
 
-// standIn returns a stored pool without the allotments that its new definition is sure to give up, or nil for a new
-// pool. It must not release more, because definePool always lets a pool keep what it has (rule C4).
-func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
-	old, exists := t.PoolTable.Get(put.Pool.Name)
-	spec, err := NormalisePool(t.withFollowedSize(put.Pool))
-	if !exists || err != nil || contracts.IsResourceContract(old.Contract) {
-		// A new pool has no seats yet, an invalid definition will be refused, and a resource pool shares no seats.
-		return old
-	}
-	next := &Pool{Pool: spec}
-	p := store.Edit(old)
-	p.Pool = store.Clone(old.Pool)
-	// If the pool was or will be shared, or takes only what the others leave, no seats need to be kept for it. Making
-	// the stand-in shared frees them all, while it still counts against its site's quota.
-	p.Shared = old.Shared || next.Shared || takesTheRest(put.Pool)
-	if next.Site != old.Site {
-		p.Site = "" // frees the quota of the site that the pool leaves
-	}
-	allotmentsAreCurrent := !t.stockIsDue(old)
-	fillsInSameOrder := !p.Shared && slices.Equal(old.Contracts(), next.Contracts()) && allotmentsAreCurrent
-	p.Stock = t.keptStock(old, next, fillsInSameOrder)
-	return p
-}
-
-// keptStock returns the allotments of old, each reduced to the most that the definition next may need of it.
-//
-// An unshared pool takes seats from its contracts in order. fillsInSameOrder says that next will do so as old did, so a
-// later contract supplies only what the earlier ones don't. For example, a pool with 10 + 10 seats from two contracts
-// that shrinks to 12 keeps 10 + 2. Otherwise either contract may be needed in full, and the pool keeps 10 + 10.
-func (t *Tables) keptStock(old, next *Pool, fillsInSameOrder bool) *fsmpb.Stock {
-	stock := new(fsmpb.Stock)
-	fromEarlierContracts := map[string]uint64{} // seats by line
-	for key, allotted := range old.allotments {
-		stillNeeded := contracts.Excess(t.maxDemandOn(next, key), fromEarlierContracts[key.line])
-		kept := &fsmpb.Allotment{Contract: key.contract, Line: key.line, N: min(allotted, stillNeeded)}
-		stock.Allotments = append(stock.Allotments, kept)
-		// Don't rely on a contract that has ended or is overbooked. The later contracts may have to replace its seats.
-		if fillsInSameOrder && t.coversPromises(key) {
-			fromEarlierContracts[key.line] += kept.N
-		}
-	}
-	return stock
-}
-
-// maxDemandOn returns the most that a pool's definition can ask of a contract's line.
-func (t *Tables) maxDemandOn(p *Pool, key contractLine) (n uint64) {
-	if !p.DrawsOn(key.contract) {
-		return 0
-	}
-	for _, product := range p.Products {
-		// A product's seats may cost units of the line that Uses names. If so, all products of the pool cost those
-		// units, even products that this contract lacks (rule U2). The whole pool can then draw on the line.
-		if t.ContractNamed(key.contract).Doc.Terms[product.Name].Uses == key.line {
-			return p.MaxInUse()
-		}
-		if product.Name == key.line {
-			n = p.capOf(product)
-		}
-	}
-	return n
-}
-
-// coversPromises reports whether a contract's line grants all that pools promise of it.
-func (t *Tables) coversPromises(key contractLine) bool {
-	c := t.ContractNamed(key.contract)
-	line, _ := c.ProductLine(key.line)
-	return !c.HasEnded(t.Now) && t.UseOfLine(key.contract, key.line).promised <= line.Quantity
-}
-
 // swapPool stores p in place of the pool with the same name, updates the counts of promised seats, and returns the
 // replaced pool. It does nothing if p is nil.
 func (s *State) swapPool(p *Pool) *Pool {
@@ -246,4 +143,38 @@ func (s *State) swapPool(p *Pool) *Pool {
 	s.SetPool(store.Edit(p))
 	s.countPool(p, 1)
 	return stored
+}
+
+// poolBatch has the pools that one command has defined, and whose queues it has yet to serve.
+type poolBatch struct {
+	outcomes []*fsmpb.Outcome
+	// serveQueues has, for each outcome, the function that adjusts the queues to the new definition.
+	serveQueues []func()
+}
+
+// add defines one pool, and records the changes in an outcome of its own. define is a function such as definePool: it
+// stores the definition, and returns a function that serves the pool's queues later.
+func (b *poolBatch) add(
+	s *State, put *fsmpb.PutPool, define func(*fsmpb.Outcome, *fsmpb.PutPool) func(),
+) *fsmpb.Refusal {
+	item := new(fsmpb.Outcome)
+	before := s.PoolVersion(put.Pool.Name)
+	s.Recorder.SwitchTo(item) // changes to leases and tickets are now recorded in item
+	serveQueues := define(item, put)
+	b.serveQueues = append(b.serveQueues, serveQueues)
+	b.outcomes = append(b.outcomes, item)
+	if before != nil {
+		item.Before, item.After = store.Difference(before, s.PoolVersion(put.Pool.Name))
+	}
+	return item.Refusal
+}
+
+// serveAllQueues adjusts the queues to the new definitions, and offers free seats to waiting requests. It records the
+// offers in the last pool's outcome, because readers of a bulk command look only at the outcomes of its items.
+func (b *poolBatch) serveAllQueues(s *State) {
+	for i, item := range b.outcomes {
+		s.Recorder.SwitchTo(item)
+		b.serveQueues[i]()
+	}
+	s.ServeQueues()
 }

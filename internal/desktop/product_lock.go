@@ -26,29 +26,6 @@ const productLockTimeout = client.DefaultTimeout
 // errNewBorrow means that a checkout was given up, because the user has borrowed a seat meanwhile.
 var errNewBorrow = errors.New("the user has borrowed a seat")
 
-// productLockPath names a lock for each product, so that one vendor's outage doesn't delay another's programs.
-func (s Store) productLockPath(r Request) string {
-	sum := sha256.Sum256([]byte(r.Checkout.Product))
-	return filepath.Join(s.dir, fmt.Sprintf("product-%x.lock", sum[:6]))
-}
-
-// lockProductExclusive takes the product's lock exclusively, and returns the function that unlocks it.
-func (s Store) lockProductExclusive(ctx context.Context, r Request) func() {
-	return awaitLock(ctx, s.productLockPath(r), productLockTimeout)
-}
-
-// lockProductShared takes the product's lock in shared mode, and returns the function that unlocks it.
-func (s Store) lockProductShared(ctx context.Context, r Request) func() {
-	if s.makeDirectory() != nil {
-		return func() {} // nobody can borrow either
-	}
-	ctx, cancel := context.WithTimeout(ctx, productLockTimeout)
-	defer cancel()
-	lock := flock.New(s.productLockPath(r))
-	_, _ = lock.TryRLockContext(ctx, lockRetryInterval) // a checkout without the lock is better than none
-	return func() { _ = lock.Close() }
-}
-
 // checkoutWithLock asks the cluster for a seat. It shares the product's lock until Track has stored the seat, or until
 // the request is queued. It fails with errNewBorrow if a borrow appears that is not among the known files.
 func (s Store) checkoutWithLock(
@@ -78,6 +55,29 @@ func (s Store) checkoutWithLock(
 		return nil, err
 	}
 	return &Seat{Seat: seat, CheckoutClient: c, unlockProduct: unlockProduct}, nil
+}
+
+// productLockPath names a lock for each product, so that one vendor's outage doesn't delay another's programs.
+func (s Store) productLockPath(r Request) string {
+	sum := sha256.Sum256([]byte(r.Checkout.Product))
+	return filepath.Join(s.dir, fmt.Sprintf("product-%x.lock", sum[:6]))
+}
+
+// lockProductExclusive takes the product's lock exclusively, and returns the function that unlocks it.
+func (s Store) lockProductExclusive(ctx context.Context, r Request) func() {
+	return awaitLock(ctx, s.productLockPath(r), productLockTimeout)
+}
+
+// lockProductShared takes the product's lock in shared mode, and returns the function that unlocks it.
+func (s Store) lockProductShared(ctx context.Context, r Request) func() {
+	if s.makeDirectory() != nil {
+		return func() {} // nobody can borrow either
+	}
+	ctx, cancel := context.WithTimeout(ctx, productLockTimeout)
+	defer cancel()
+	lock := flock.New(s.productLockPath(r))
+	_, _ = lock.TryRLockContext(ctx, lockRetryInterval) // a checkout without the lock is better than none
+	return func() { _ = lock.Close() }
 }
 
 // hasNewBorrow reports whether a borrow outside the known files covers the request.

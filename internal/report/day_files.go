@@ -1,17 +1,14 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
-	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
-	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
@@ -24,6 +21,26 @@ const (
 	// maxDayRecords bounds the files, also when a wrong clock jumps by years.
 	maxDayRecords = 5 * 366
 )
+
+// UpdateDayRecords stores a record for each whole day that has none yet, and deletes the records whose audit entries
+// are gone. The files must have all entries up to source.LastSeq, and source.Now is that entry's time. It must not run
+// at the same time as EraseDayRecords or audit.Erase.
+func UpdateDayRecords(source Source) error {
+	today := source.Now.UTC().Truncate(calc.Day)
+	firstWholeDay, err := source.firstWholeDayOfTrail()
+	if core.IsNoEntries(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	from := calc.Later(firstWholeDay, today.Add(-maxDayRecords*calc.Day))
+	stored, err := source.pruneDayRecords(from, today)
+	if err != nil {
+		return err
+	}
+	return source.writeMissingDayRecords(from, today, stored)
+}
 
 // dayRecordPath returns the file of a day's record. The name includes how often the cluster's clock has been set
 // back. A setback can move audit entries to other days, so the records from before it must no longer be found.
@@ -56,26 +73,6 @@ func dayRecordFiles(dir string) (paths []string) {
 		paths = append(paths, filepath.Join(dir, dayRecordDir, e.Name()))
 	}
 	return paths
-}
-
-// UpdateDayRecords stores a record for each whole day that has none yet, and deletes the records whose audit entries
-// are gone. The files must have all entries up to source.LastSeq, and source.Now is that entry's time. It must not run
-// at the same time as EraseDayRecords or audit.Erase.
-func UpdateDayRecords(source Source) error {
-	today := source.Now.UTC().Truncate(calc.Day)
-	firstWholeDay, err := source.firstWholeDayOfTrail()
-	if core.IsNoEntries(err) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	from := calc.Later(firstWholeDay, today.Add(-maxDayRecords*calc.Day))
-	stored, err := source.pruneDayRecords(from, today)
-	if err != nil {
-		return err
-	}
-	return source.writeMissingDayRecords(from, today, stored)
 }
 
 // firstWholeDayOfTrail returns the first day that the audit trail covers from midnight on.
@@ -131,78 +128,4 @@ func (s Source) writeMissingDayRecords(from, today time.Time, stored map[string]
 		return err
 	}
 	return builder.readNewEntries()
-}
-
-// EraseDayRecords removes the names of forgotten users from the day records (rule R4), and deletes the records that
-// start before a time (rule R3). dir is the audit directory. pauseOrStop is called between steps; it may pause, and its
-// error ends the work.
-func EraseDayRecords(dir string, eraser *trail.Eraser, beforeMs int64, pauseOrStop func() error) error {
-	for _, path := range dayRecordFiles(dir) {
-		eraseErr := eraseDayRecord(path, eraser, beforeMs, pauseOrStop)
-		stopErr := pauseOrStop()
-		if err := cmp.Or(eraseErr, stopErr); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// eraseDayRecord rewrites one file without the forgotten names. It deletes the file if it is too old, is damaged, or
-// can't be erased with certainty.
-func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, pauseOrStop func() error) error {
-	allPages := func(_, _ []byte, _ int) bool { return true }
-	allPools := dayrecord.GroupMask(nil)
-	scratch := new([]byte)
-	record, err := dayrecord.Open(path, scratch, allPools, allPages)
-	if err != nil {
-		return os.Remove(path)
-	}
-	defer record.Close()
-	if record.Date.UnixMilli() < beforeMs {
-		return os.Remove(path)
-	}
-	// Both are numbers of audit entries: one from before this day, and the last one that forgot a user.
-	forgottenSinceDayBegan := record.StartsAfterSeq < eraser.Last()
-	if !forgottenSinceDayBegan {
-		return nil
-	}
-	changed := false
-	for key, page := range record.Pages {
-		erased, hadName, ok := eraseDayPage(record, key, eraser)
-		if !ok {
-			return os.Remove(path)
-		}
-		page.Compressed = dayrecord.Compress(erased)
-		changed = changed || hadName
-		record.Pages[key] = page
-		if err := pauseOrStop(); err != nil {
-			return err
-		}
-	}
-	if !changed {
-		return nil
-	}
-	return record.Write(path)
-}
-
-// eraseDayPage returns the encoded events of one page of a record without the forgotten names, and whether it had any.
-// ok is false if the page is damaged. It is also false if a name was erased although the pool's customer is unknown,
-// because the name might belong to a namesake at another customer, who has not been forgotten.
-func eraseDayPage(record *dayrecord.Record, key dayrecord.PageKey, eraser *trail.Eraser) (
-	erased []byte, hadName, ok bool,
-) {
-	erase, customerKnown := eraser.ForPool(key.Pool, record.StartsAfterSeq)
-	encoded, err := record.ReadPage(key, nil)
-	if err != nil {
-		return nil, false, false
-	}
-	err = new(dayrecord.Decoder).Decode(encoded, record.Date, func(event *events.Event) {
-		// erase changes the message, and reports whether it had a forgotten name.
-		if erase(event.Checkout) || erase(event.Definition) {
-			hadName = true
-		}
-		erased = dayrecord.AppendEvent(erased, record.Date, event)
-	})
-	uncertain := hadName && !customerKnown
-	return erased, hadName, err == nil && !uncertain
 }

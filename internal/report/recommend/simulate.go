@@ -5,10 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
-	"github.com/licet/licet/fsm/contracts"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/replay"
@@ -169,63 +165,6 @@ func (p *PoolUsage) addReliabilityCaveats(search *seatSearch, target replay.Targ
 	p.warnOfBusyDays(search.Demand, seatsFor)
 	p.addRetryAlternatives(search.Demand, seatsFor)
 	return search.err
-}
-
-// tryLargerPool checks whether a shortage can be fixed without buying seats. For example, two products may each use 10
-// seats, but be in a pool of only 10. If a pool of 20 with a cap of 10 on each product meets the target, licet
-// recommends that instead. demand is a copy, so that its definition can be replaced.
-func (p *PoolUsage) tryLargerPool(demand replay.Demand, target replay.Target, until time.Time) {
-	pool := demand.Definition.Pool
-	hasNoVendor := contracts.IsResourceContract(pool.Contract) // a pool of shared resources, such as test rigs
-	countsUnits := demand.Definition.Stock.GetUnits() != ""
-	if p.Shortfall == 0 || len(pool.Products) == 1 || pool.Shared || hasNoVendor || countsUnits {
-		return
-	}
-	demand.Definition = proto.CloneOf(demand.Definition)
-	demand.Definition.Pool.Size = 0
-	for _, product := range demand.Definition.Pool.Products {
-		product.Cap = seats.UsableSeats(p.Definition.Pool, product.Name)
-		demand.Definition.Pool.Size += product.Cap
-	}
-	if scenario, err := demand.WhatIf(0, until); err == nil && target.MetBy(scenario) {
-		p.Shortfall = 0
-		p.blockedByRules = true
-		p.sizeThatAvoidsBuying = demand.Definition.Pool.Size
-	}
-}
-
-// chooseChange decides what to recommend, given the best change that the search has found: more seats (p.Shortfall),
-// other rules (p.blockedByRules), fewer seats (p.SpareSeats), or nothing. length is the period that was replayed.
-func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target replay.Target, length time.Duration) {
-	blocked := today.BlockedByReservation() + today.BlockedByLimit()
-	requestsByPeople := today.RequestCount - today.Jobs
-	p.changeToMeetTarget = best
-	const tolerance = 2 * calc.Day
-	partial := length < p.CoveredTime-tolerance
-	oftenShort := today.DaysWithShortage() >= minShortageDays
-	if !oftenShort && partial {
-		// A partial replay may miss the days with a shortage, so consult the statistics.
-		oftenShort = p.shortageDays() >= minShortageDays
-	}
-	short := best > 0 && oftenShort
-	switch {
-	case short && !target.MetBy(today.IgnoringReservations()):
-		// The pool misses the target even apart from the requests that reservations have blocked.
-		p.Shortfall = uint64(best) //nolint:gosec // G115: a pool is short only if best is positive.
-	case short:
-		// Reservations are the only reason for the shortage.
-		p.blockedByRules = true
-	case !target.AllowsUnserved(blocked, requestsByPeople):
-		// Reservations and limits block too many people.
-		p.blockedByRules = true
-	case best > 0 || !p.mayShrink():
-		// The shortage is rare, or the pool must not shrink, so it keeps its size.
-	case partial || p.DeletedPoolsPeak > 0:
-		// The replay lacks older requests, or those of the product's deleted pools, so keep seats for the peak.
-		p.SpareSeats = min(uint64(-best), p.seatsAbovePeak())
-	default:
-		p.SpareSeats = min(uint64(-best), p.Size-1) // at least one seat stays
-	}
 }
 
 // WithAvoidedDenials fills in DenialsAvoided, by comparing each scenario with the one that has today's seats.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
@@ -76,23 +75,6 @@ type endedLease struct {
 	id uint64
 	*Request
 }
-
-// productTerms is what a product's events have shown about its license terms.
-type productTerms struct {
-	model signed.Model
-	terms signed.Terms
-	// unitsPerSeat is the value that the audit trail last recorded.
-	unitsPerSeat uint64
-}
-
-// queueHosts has the hosts from which one user has asked to queue on one day.
-type queueHosts struct {
-	day   int64
-	hosts []string
-}
-
-// isFarm reports whether the user queues from so many hosts that they are probably a compute farm. q may be nil.
-func (q *queueHosts) isFarm() bool { return q != nil && len(q.hosts) >= minFarmHosts }
 
 // Add processes an event. It ignores a lease or a ticket that it already knows.
 func (d *Demand) Add(event *events.Event) {
@@ -238,164 +220,6 @@ func (d *Demand) endLease(event *events.Event) {
 	}
 	d.justEndedLeases = append(d.justEndedLeases, endedLease{event.LeaseID, request})
 	delete(d.requestsByLease, event.LeaseID)
-}
-
-// requesterKeyOf returns who made an event's request.
-func (d *Demand) requesterKeyOf(event *events.Event) requesterKey {
-	key := requesterKey{event.Product, event.User, event.Checkout.Project, event.Checkout.Seat, event.Checkout.Job}
-	if key.job == "" && !d.OnlyDenied {
-		// Not all jobs have names, so tell them apart by host. Otherwise a replay would mistake a compute farm's jobs
-		// for one user's retries, and lose demand.
-		key.job = event.Host
-	}
-	return key
-}
-
-// addAttempt adds a checkout to the request that its user still has open, or else starts a new request. It returns
-// nil if the request is left out.
-func (d *Demand) addAttempt(event *events.Event) *Request {
-	current := attempt{
-		checkout:   event.Checkout,
-		AtMs:       event.At.UnixMilli(),
-		repeats:    int64(min(event.Repeats, maxRepeats)),
-		denialCode: event.Reason,
-		wasQueued:  event.Kind == events.Queued || event.Kind == events.ServerQueued,
-	}
-	d.learnFromCheckout(event)
-	if current.AtMs < d.StartMs {
-		// The lease or ticket was already active when the events began, so treat it as requested at that moment.
-		atStart := attempt{checkout: asInSnapshot(event), AtMs: d.StartMs, wasQueued: current.wasQueued}
-		return d.appendRequest(&Request{attempt: atStart, predatesStart: true})
-	}
-	d.noteQueueHost(event)
-	history := d.findOrAddRequester(event)
-	history.closeUnlessContinuedBy(event, max(d.AllowedWait, promptRetryWindow))
-	if request := history.openRequest; request != nil && request.queuedMs == 0 {
-		// The open request was denied and never queued, so this checkout is a retry of it. If the event stands for
-		// several checkouts, assume that they were evenly spaced.
-		sinceLastMs := max(0, current.AtMs-request.lastAttempt().AtMs)
-		current.intervalMs = sinceLastMs / (1 + current.repeats)
-		request.laterAttempts = append(request.laterAttempts, current)
-		d.AttemptCount++
-		history.lastAttemptMs = current.AtMs
-		return request
-	}
-	return d.startRequest(event, history, current)
-}
-
-// closeUnlessContinuedBy closes the user's open request if it has moved to another pool, or if they were no longer
-// waiting for it at the event's checkout.
-func (r *requester) closeUnlessContinuedBy(event *events.Event, maxPause time.Duration) {
-	if r.openRequest == nil {
-		return
-	}
-	if r.openRequest.movedToOtherPool || !r.openRequest.isContinuedBy(event, maxPause) {
-		r.openRequest = nil
-	}
-}
-
-// startRequest adds a new request with its first attempt. It returns nil if OnlyDenied leaves the request out.
-func (d *Demand) startRequest(event *events.Event, history *requester, first attempt) *Request {
-	denied := first.denialCode != ""
-	// The pause since the user's previous request later helps to decide whether this one is a late retry.
-	previousDenied, pause := history.notePause(event)
-	history.lastAttemptMs = first.AtMs
-	// While the user has an open request, even a successful checkout matters, because it ends their wait.
-	affectsDenials := denied || history.openRequest != nil
-	if d.OnlyDenied && !affectsDenials {
-		history.latestRequest = nil
-		return nil
-	}
-	history.latestRequest = &Request{
-		attempt:          first,
-		primary:          history.openRequest,
-		site:             event.Site,
-		requester:        history,
-		previousDenied:   previousDenied,
-		pauseAfterDenial: pause,
-		SeatsInUseBefore: d.seatsInUse,
-	}
-	if history.openRequest == nil && denied {
-		history.openRequest = history.latestRequest
-	}
-	return d.appendRequest(history.latestRequest)
-}
-
-// appendRequest stores a request, unless OnlyDenied leaves it out. It returns the request either way.
-func (d *Demand) appendRequest(request *Request) *Request {
-	if !request.gotSeatAtOnce() || !d.OnlyDenied {
-		d.Requests = append(d.Requests, request)
-		d.AttemptCount++
-	}
-	return request
-}
-
-// asInSnapshot returns the checkout of a request from before StartMs. Such a request is read either from its audit
-// entry or from a snapshot of the seats in use, which has fewer details about leases. Dropping those details makes a
-// replay give the same result for both.
-func asInSnapshot(event *events.Event) *fsmpb.Checkout {
-	checkout := event.Checkout
-	if event.Kind == events.Queued || event.Kind == events.ServerQueued {
-		return checkout
-	}
-	return &fsmpb.Checkout{
-		Product: checkout.Product,
-		User:    event.User,
-		Client:  checkout.Client,
-		Machine: checkout.Machine,
-		Project: checkout.Project,
-		Count:   max(checkout.Count, 1),
-	}
-}
-
-// learnFromCheckout records what an event's checkout shows about the pool (usesNamedSeatsOrPriority and
-// contractsExhaustedMs), and about its product's cost and license model. It returns what is now known about the
-// product.
-func (d *Demand) learnFromCheckout(event *events.Event) *productTerms {
-	product := d.termsByProduct[event.Product]
-	if product == nil {
-		product = &productTerms{model: signed.Floating}
-		d.termsByProduct[event.Product] = product
-	}
-	if event.Checkout.Seat != "" || event.Checkout.HeadStart > 0 {
-		d.usesNamedSeatsOrPriority = true
-	}
-	if event.Reason == refusals.QuantityReached && d.includesProduct(event.Product) {
-		d.contractsExhaustedMs = event.At.UnixMilli()
-	}
-	product.unitsPerSeat = cmp.Or(event.UnitsPerSeat, product.unitsPerSeat)
-	product.inferLicenseModel(event)
-	return product
-}
-
-// inferLicenseModel updates the guess of how a product is licensed. The first guess is floating seats. The other models
-// license projects: Mono allows one connection to a project, and Team several.
-func (p *productTerms) inferLicenseModel(event *events.Event) {
-	if event.Reason == refusals.ProjectBusy {
-		p.model = signed.Mono // no other model causes this denial
-		return
-	}
-	// A checkout for a project was valid if it succeeded, or failed only because of the seats in use.
-	acceptsProjects := event.Checkout.Project != "" && dependsOnUsage(event.Reason)
-	if acceptsProjects && p.model == signed.Floating {
-		p.model = signed.Team // until a denial shows that it is Mono
-	}
-}
-
-// noteQueueHost counts the hosts from which a user queues on one day, to recognise compute farms.
-func (d *Demand) noteQueueHost(event *events.Event) {
-	if !event.Checkout.Queue || event.Checkout.Job != "" || d.queueHosts[event.Checkout.User].isFarm() {
-		return
-	}
-	user := d.queueHosts[event.Checkout.User]
-	today := event.At.UnixMilli() / calc.Day.Milliseconds()
-	if user == nil || user.day != today {
-		user = &queueHosts{day: today}
-		d.queueHosts[event.Checkout.User] = user
-	}
-	if !slices.Contains(user.hosts, event.Host) {
-		user.hosts = append(user.hosts, event.Host)
-	}
 }
 
 // includesAttempt reports whether an attempt is in the report's period, and for its product.

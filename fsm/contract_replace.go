@@ -1,0 +1,68 @@
+package fsm
+
+import (
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/store"
+)
+
+// replaceContract puts next into force in place of old, which is nil for a new contract. next is a
+// new revision, or the same revision with a new signature.
+func (s *State) replaceContract(old, next *contracts.Contract) {
+	next.InheritTrial(old, s.Now.WallMs)
+	if len(next.Doc.Extra) > 0 {
+		next.ApplyExtraSeats(s.Now.WallMs)
+	}
+	s.contracts().AssignCustomer(old, next)
+	contracts.InheritGroup(old, next)
+	if old != nil {
+		s.carryOverContractHistory(old, next)
+		s.IndexContract(store.Remove, old)
+	}
+	next.Ended = s.Now.WallMs >= next.EndsMs()
+	revivesContract := old != nil && old.HasEnded(s.Now) && !next.Ended
+	if revivesContract {
+		// End the leases and tickets that are left in ended pools, or they would become valid again (rule K2).
+		for _, p := range s.ContractPools(next.Key()) {
+			if s.PoolHasEnded(p) {
+				s.seats().DrainFully(p, new(fsmpb.PoolChanged))
+			}
+		}
+	}
+	s.contracts().SetContract(next)
+	s.seats().RematchForNewCustomer(old, next)
+	s.applyContractToPools(next)
+	pooling.MarkRevision(s.seats(), old, next)
+	s.accounts().AnswerLicenseRequests(next)
+}
+
+// carryOverContractHistory records what must be remembered of the revision old when next replaces it.
+func (s *State) carryOverContractHistory(old, next *contracts.Contract) {
+	s.contracts().RememberHighestRevision(old, next)
+	s.rememberFormerRevision(old, next)
+	s.contracts().NoteReductions(old, next)
+	s.seats().FreezePastOverdrafts(old, next)
+	next.Backlog = old.Backlog
+	next.DateChanges = old.DateChanges
+	// New dates make the contract's license keys outdated. That doesn't apply to a contract that shares its named
+	// users with a group of contracts (UserGrant), because its keys have the group's dates.
+	datesChanged := !next.Doc.Expiry.Equal(old.Doc.Expiry) || next.Doc.GraceDays != old.Doc.GraceDays
+	if datesChanged && next.UserGrant == nil {
+		next.DateChanges++
+	}
+}
+
+// applyContractToPools applies a contract change to its pools. It marks ended pools, drops tickets that can
+// never be served, and offers any new seats.
+func (s *State) applyContractToPools(c *contracts.Contract) {
+	for _, p := range s.ContractPools(c.Key()) {
+		p = s.seats().Restock(p)
+		s.UpdateEndingPools(p)
+		if s.HasTickets(p) {
+			s.seats().DropImpossibleTickets(p, new(fsmpb.PoolChanged))
+		}
+	}
+	s.seats().MarkContractsChanged(c.Key())
+	s.seats().WakeContracts(c.Key())
+}

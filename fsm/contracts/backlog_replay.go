@@ -1,0 +1,93 @@
+package contracts
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// ReplayBacklog returns the contract that would have resulted if the overtaken revision, late, had arrived in
+// order. present is the stored contract, and b is its backlog including the late revision.
+func (s *State) ReplayBacklog(present, late *Contract, b *fsmpb.Backlog) (*Contract, *fsmpb.Refusal) {
+	index, _ := findInBacklog(b, late.Doc.Revision)
+	revisions, err := s.verifyBacklog(present, b)
+	if err != nil {
+		return nil, s.conflictRefusal(present, late)
+	}
+	beforeGap := revisions[:len(b.Base)]
+	loaded := revisions[len(b.Base):]
+	successor := loaded[index+1] // it exists, because the late revision was overtaken
+	if successor.restates(late) {
+		return nil, s.staleRefusal(present, late)
+	}
+	result := s.contractBeforeGap(beforeGap, b.TrialMs)
+	for i, revision := range loaded {
+		// Replay each revision at the time when it arrived, or now if the clock has been set back since.
+		arrival := base.Clock{WallMs: min(b.Loaded[i].LoadedMs, s.Now.WallMs)}
+		inForce := s.revisionInForceAt(result, arrival.WallMs)
+		result, _ = Schedule(inForce, revision, arrival)
+		result.InheritTrial(inForce, arrival.WallMs)
+		replacesLate := inForce != nil && inForce.Document == late.Document && late.StartMs() <= arrival.WallMs
+		if replacesLate && result.ExpiresBeforeRenewal(inForce, s.Now) {
+			// This revision ends before the late one starts. It may refund the late one, or it may be an order for the
+			// period before it. The cluster can't tell which, so it refuses the late revision.
+			return nil, s.LowerRevisionRefusal(present, late)
+		}
+	}
+	return s.revisionInForceAt(result, s.Now.WallMs), nil
+}
+
+// contractBeforeGap rebuilds a contract from the revisions in its backlog's Base, and from the recorded start of its
+// trial. It returns nil if the contract's very first revision was missing.
+func (s *State) contractBeforeGap(revisions []*Contract, trialStartMs int64) *Contract {
+	c := linkRevisions(revisions)
+	if c == nil {
+		return nil
+	}
+	// The recorded start may be too late if the clock has been set back since.
+	latestStartMs := max(s.Now.WallMs, c.StartMs())
+	c.BeginTrial(min(trialStartMs, latestStartMs))
+	return c
+}
+
+// restates reports whether c directly follows a revision and has the same dates, which makes the earlier revision
+// irrelevant. A trial is never irrelevant, because later revisions inherit its start.
+func (c *Contract) restates(before *Contract) bool {
+	followsDirectly := c.Doc.Revision-1 == before.Doc.Revision
+	sameDates := c.Doc.Start.Equal(before.Doc.Start) && c.Doc.Expiry.Equal(before.Doc.Expiry)
+	return followsDirectly && sameDates && before.Doc.TrialDays == 0
+}
+
+// verifyBacklog verifies and parses the documents of a backlog. It returns the revisions of Base, followed by those of
+// Loaded.
+func (t *Tables) verifyBacklog(present *Contract, b *fsmpb.Backlog) (list []*Contract, err error) {
+	for _, loaded := range slices.Concat(b.Base, b.Loaded) {
+		if stored := present.RevisionWithDocument(loaded.Document); stored != nil {
+			// Prefer the stored revision, which may have got a new binding since.
+			loaded = stored.asBacklogEntry()
+		}
+		c, err := t.VerifyContract(loaded.Document, loaded.Binding)
+		if err != nil {
+			return nil, err
+		}
+		if c.Key() != present.Key() {
+			return nil, signed.ErrMalformed
+		}
+		list = append(list, c)
+	}
+	return list, nil
+}
+
+// revisionInForceAt returns the revision of c, which may be nil, that is in force at wall time ms.
+func (s *State) revisionInForceAt(c *Contract, ms int64) *Contract {
+	for c != nil && c.Next != nil && c.Next.StartMs() <= ms {
+		next := store.Edit(c.Next)
+		next.InheritTrial(c, next.StartMs())
+		s.RememberHighestRevision(c, next)
+		c = next
+	}
+	return c
+}

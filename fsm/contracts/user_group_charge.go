@@ -1,0 +1,56 @@
+package contracts
+
+import (
+	"github.com/licet/licet/fsm/base"
+)
+
+// Charge returns the part of a total for the whole group, such as its active users, that is charged to one contract.
+// The total fills the contracts in order, and then their overdrafts. Any remainder is charged to the first contract
+// that has the area. For example, if two contracts grant 10 users each and 14 are active, the first is charged 10 and
+// the second 4. The function doesn't read the clock, so its result can't change between commands, unnoticed by the
+// usage statistics.
+func (g Group) Charge(contract string, total base.Quantities) (part base.Quantities) {
+	if len(g) < 2 {
+		return total
+	}
+	for _, area := range total {
+		charged := g.chargeInArea(contract, area)
+		if charged > 0 {
+			part = append(part, base.Quantity{Name: area.Name, N: charged})
+		}
+	}
+	return part
+}
+
+// chargeInArea is PartChargedTo for the total of one area.
+func (g Group) chargeInArea(contract string, area base.Quantity) uint64 {
+	// The payers are the contracts that contribute users to the area now. If there are none, they are the contracts
+	// that list the area, or else all contracts.
+	payers := g.filterOrAll(func(c *Contract) bool { return c.contribution().Has(area.Name) })
+	payers = payers.filterOrAll(func(c *Contract) bool { return c.Users.Has(area.Name) })
+	var charged uint64
+	remaining := area.N
+	// fill assigns up to room of the remaining users to c. Only the part of the requested contract is added up.
+	fill := func(c *Contract, room uint64) {
+		n := min(remaining, room)
+		remaining -= n
+		if c.Key() == contract {
+			charged += n
+		}
+	}
+	for _, c := range payers {
+		fill(c, c.contribution().Get(area.Name))
+	}
+	for _, c := range payers {
+		fill(c, c.Doc.UserOverdraft[area.Name])
+	}
+	if payers[0].Key() == contract {
+		charged += remaining
+	}
+	return charged
+}
+
+// contribution returns the named users that the contract currently adds to its group.
+func (c *Contract) contribution() base.Quantities {
+	return base.QuantitiesFromProto(c.UserGrant.GetOwn())
+}

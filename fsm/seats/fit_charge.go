@@ -1,0 +1,65 @@
+package seats
+
+import (
+	"cmp"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+)
+
+// ranksBefore reports whether group a serves a request better than group b. For a borrow, the group whose bought seats
+// last longer is better, because a borrow can't outlast its contract. Otherwise the lower tier wins: for example,
+// a group with free bought seats is better than one that would need its overdraft.
+func (t *Tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
+	untilA := t.borrowableUntilMs(a, ask)
+	untilB := t.borrowableUntilMs(b, ask)
+	if untilA != untilB {
+		return untilA > untilB
+	}
+	tierA := a.lastingUntil(untilA).tierFor(a.amountNeeded(ask))
+	tierB := b.lastingUntil(untilB).tierFor(b.amountNeeded(ask))
+	return tierA < tierB
+}
+
+// borrowableUntilMs returns until when a borrow can last on a group's bought seats. It is 0 if those are too few, and
+// for other requests.
+func (t *Tables) borrowableUntilMs(group sources, ask *fsmpb.Checkout) (ms int64) {
+	if ask.BorrowDays == 0 || !t.Follows(rules.BorrowsGetLastingSeats) {
+		return 0
+	}
+	for _, src := range group {
+		until := min(src.usableUntilMs(), t.Now.WallMs+int64(ask.BorrowDays)*base.DayMs)
+		if until > ms && group.lastingUntil(until).free(boughtTier) >= group.amountNeeded(ask) {
+			ms = until
+		}
+	}
+	return ms
+}
+
+// chargeFor says to which contracts of a group a request's seats are charged. It is nil in a pool without a stock.
+func (t *Tables) chargeFor(p *Pool, group sources, ask *fsmpb.Checkout) *fsmpb.Charge {
+	if p.Stock == nil {
+		return nil
+	}
+	// Prefer the contracts that last as long as the seats are needed.
+	parts := group.splitUntil(group.amountNeeded(ask), t.seatsNeededUntilMs(p, group, ask))
+	charge := group.charge(parts)
+	if !t.Follows(rules.SeatsMoveAsRequests) {
+		// Earlier rules read the program's release date from the charge when seats move to another contract.
+		charge.ReleasedMs = ask.ReleasedMs
+	}
+	return charge
+}
+
+// seatsNeededUntilMs returns the wall time at which the requested lease or borrow would end, without renewals.
+func (t *Tables) seatsNeededUntilMs(p *Pool, group sources, ask *fsmpb.Checkout) int64 {
+	if ask.BorrowDays == 0 {
+		ttlSeconds := cmp.Or(ask.Ttl, p.TtlDefault)
+		return t.Now.WallMs + int64(ttlSeconds)*1000
+	}
+	if untilMs := t.borrowableUntilMs(group, ask); untilMs != 0 {
+		return untilMs
+	}
+	return t.Now.WallMs + int64(ask.BorrowDays)*base.DayMs
+}

@@ -1,0 +1,57 @@
+package seats
+
+import (
+	"math"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+)
+
+// withdrawOffers turns a pool's offers back into waiting tickets, which keep their places (rule
+// P6). It deletes expired offers.
+func (s *State) withdrawOffers(p *Pool, changed *fsmpb.PoolChanged) {
+	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
+		switch {
+		case !ticket.Offered:
+			// The ticket is waiting already.
+		case s.ticketExpired(ticket):
+			s.removeTicket(p, ticket, CauseRanOut)
+			countAndListID(&changed.Tickets, &changed.TicketsTotal, ticket.ID)
+		default:
+			s.returnToQueues(p, ticket)
+		}
+	}
+}
+
+// withdrawDisallowedOffers withdraws the offers that their contracts would no longer grant. Another contract of the
+// pool may serve their tickets (rule U1).
+func (s *State) withdrawDisallowedOffers(p *Pool) {
+	if len(p.MoreContracts) == 0 || !s.Follows(rules.SeatsMoveAsRequests) {
+		return
+	}
+	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
+		if ticket.Held.Count > 0 && !s.ticketExpired(ticket) && !s.chargeAllows(p, ticket.Held, ticket.Ask) {
+			s.returnToQueues(p, ticket)
+		}
+	}
+}
+
+// returnToQueues withdraws an offer. Its ticket waits again in its place, in all the queues that could serve it.
+func (s *State) returnToQueues(p *Pool, ticket *Ticket) {
+	ticket = s.withdrawOffer(p, ticket)
+	if ticket.choice != nil {
+		s.UpdateTicketQueues(ticket)
+	}
+}
+
+// withdrawOffer turns an offer back into a ticket that waits in the same pool, and returns that ticket.
+func (s *State) withdrawOffer(p *Pool, ticket *Ticket) *Ticket {
+	next := store.Edit(ticket)
+	next.Offered = false
+	next.Held = SeatCount{}
+	next.ResourceNumber = 0
+	next.EndsMs = s.newTicketEndMs(p)
+	s.setTicket(p, ticket, next)
+	return next
+}
