@@ -17,7 +17,7 @@ import (
 )
 
 // A vendor can host its customers on its own cluster. For each purchase, the vendor's shop sends an order with a signed
-// contract, and this file sets up the customer's contract, pools and tokens. A renewal is an order with a later
+// contract, and addCustomer sets up the customer's contract, pools and tokens. A renewal is an order with a later
 // revision of the same contract. So is a refund, whose revision has an end date in the past.
 //
 // Orders may arrive twice or in the wrong sequence. For example, a refund (revision 2) can overtake the purchase that

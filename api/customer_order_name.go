@@ -9,6 +9,12 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 )
 
+// A vendor's shop sends an order, with a signed contract, for each purchase of a hosted customer. This file keeps two
+// buyers from getting the same customer name.
+//
+// A refund is an order too: a later revision of the contract, with an end date in the past. It can arrive before the
+// purchase that it cancels.
+
 // claimCustomerName rejects the order if its customer name already belongs to another buyer. Only the customer's name
 // says who owns a contract (rule M1), so two buyers called "Acme" would see each other's data.
 func (o *order) claimCustomerName() error {

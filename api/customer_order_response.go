@@ -11,6 +11,8 @@ import (
 	"github.com/licet/licet/internal/connection"
 )
 
+// This file builds the response to an order, with which a vendor's shop sets up a hosted customer.
+
 // buildResponse describes the customer's pools and tokens after the order.
 func (o *order) buildResponse() (resp *response, err error) {
 	record := o.customerRecord()

@@ -12,11 +12,14 @@ import (
 	"github.com/licet/licet/internal/connection"
 )
 
+// This file creates the API tokens of a hosted customer when the vendor's shop sends an order for them. The shop may
+// repeat an order, and must then get the same tokens and secrets again.
+
 // createTokens ensures that the customer has an administrator's token, and a token for desktops if the contract
 // has seats.
 func (o *order) createTokens() error {
 	if o.revisionHasEnded() {
-		return nil
+		return nil // a refund needs no tokens
 	}
 	administrator, desktops := o.tokenCommands()
 	if err := o.ensureToken(administrator); err != nil {
@@ -50,7 +53,8 @@ func (o *order) tokenCommands() (administrator, desktops *fsmpb.CreateToken) {
 	return administrator, desktops
 }
 
-// ensureToken creates a token unless the customer has one of its kind.
+// ensureToken creates a token unless the customer has one with the same role. Even a revoked token can count, so that
+// repeating an order doesn't undo a revocation.
 func (o *order) ensureToken(command *fsmpb.CreateToken) error {
 	customerView := o.plannedState.ForCustomer(o.customer)
 	now := o.Node.Wall().UnixMilli()

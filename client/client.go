@@ -124,7 +124,7 @@ type Client struct {
 	// highestLogIndex is the highest log index in any answer to a write.
 	highestLogIndex *atomic.Uint64
 	onRollback      func(seen, met uint64) // Options.SetBack
-	// anyNodeResponded shows that the endpoints are right.
+	// anyNodeResponded is true once any node has answered, which shows that the configured endpoints are correct.
 	anyNodeResponded *atomic.Bool
 	// vendorKeys holds the parsed Options.VendorKeys.
 	vendorKeys []ed25519.PublicKey
@@ -163,22 +163,22 @@ func New(options Options) (*Client, error) {
 		errs = append(errs, errors.New("ca, certificate, key: can't be combined with a custom HTTP client; "+
 			"set them on that client"))
 	}
-	var vendors []ed25519.PublicKey
+	var vendorKeys []ed25519.PublicKey
 	if options.VendorKeys != nil {
-		if vendors, err = ParsePublicKeys(options.VendorKeys); err != nil {
+		if vendorKeys, err = ParsePublicKeys(options.VendorKeys); err != nil {
 			errs = append(errs, fmt.Errorf("vendor keys: %w", err))
 		}
 	}
-	members := newDiscovery(options, endpoints)
-	httpClient, err := newHTTPClient(options, members)
+	memberDiscovery := newDiscovery(options, endpoints)
+	httpClient, err := newHTTPClient(options, memberDiscovery)
 	errs = append(errs, err)
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
 	timeout := cmp.Or(options.Timeout, DefaultTimeout)
 	token, currentToken := options.tokens()
-	dir := cmp.Or(options.ResumeDir, connection.UserDirectory(os.Getenv))
-	marks := resume.Store{Dir: dir, BootID: resume.CurrentBootID(), Now: newClock()}
+	resumeDir := cmp.Or(options.ResumeDir, connection.UserDirectory(os.Getenv))
+	resumeStore := resume.Store{Dir: resumeDir, BootID: resume.CurrentBootID(), Now: newClock()}
 	return &Client{
 		endpoints:            endpoints,
 		token:                token,
@@ -187,7 +187,7 @@ func New(options Options) (*Client, error) {
 		http:                 httpClient,
 		onDelay:              options.Waiting,
 		clock:                newClock(),
-		vendorKeys:           vendors,
+		vendorKeys:           vendorKeys,
 		prefersProvableSeats: options.ProvableSeats,
 		highestLogIndex:      new(atomic.Uint64),
 		onRollback:           options.SetBack,
@@ -195,9 +195,9 @@ func New(options Options) (*Client, error) {
 		currentToken:         currentToken,
 		anyNodeResponded:     new(atomic.Bool),
 		preferredEndpoint:    new(atomic.Pointer[string]),
-		discovery:            members,
+		discovery:            memberDiscovery,
 		reauthenticate:       options.Reauthenticate,
-		resumeStore:          marks,
+		resumeStore:          resumeStore,
 	}, nil
 }
 

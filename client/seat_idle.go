@@ -5,9 +5,8 @@ import (
 	"time"
 )
 
-// This file has the events that a Seat reports to its program, and the handling of idle seats. An idle seat goes
-// through these steps: a renewal brings a warning (applyRenewal), the seat is released (reportReleased), and the Seat
-// checks out again when the user is back (regainAfterIdle).
+// This file tracks whether somebody is using the program that holds a Seat. seat_idle_renewal.go handles the pool's
+// warning about an idle seat, and seat_idle_regain.go gets a new seat when the user is back.
 
 const (
 	// maxIdleTime is the longest idle time that a renewal can report.

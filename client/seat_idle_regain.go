@@ -9,6 +9,10 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// A Seat can be without a lease for a while: after the pool has reclaimed it as idle (released), or after it has
+// expired while the machine slept (lapsed). This file checks out a new lease, and tells the program when to pause and
+// resume.
+
 // reportReleased tells the program that it has no seat.
 func (s *Seat) reportReleased() {
 	s.idle.warned = false

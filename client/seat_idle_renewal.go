@@ -7,6 +7,10 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// This file applies the cluster's response to the renewal of a Seat's lease. The response normally moves the deadline,
+// but can also warn that the seat is idle and will be reclaimed. Times are readings of the client's clock, which are
+// Durations.
+
 // applyRenewal updates the Seat from the response to a renewal that was sent at the given time.
 func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 	s.renewalID = ""
@@ -25,7 +29,7 @@ func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 		s.limitDeadlineToExpiry(renewal.Ends, time.Time{}, seconds(renewal.TTL))
 	}
 	s.clearOutage()
-	hasHomeNode := renewal.Anchor != ""
+	hasHomeNode := renewal.Anchor != "" // a home node can extend the lease during a network partition
 	s.prepareForPartition(hasHomeNode)
 	s.idle.timeoutSeconds.Store(renewal.IdleAfter)
 	s.updateIdleWarning(renewal.Warned, oldDeadline)
@@ -40,7 +44,7 @@ func (s *Seat) updateIdleWarning(isWarned bool, oldDeadline time.Duration) {
 	case isWarned && wasWarned:
 		// A repeated idle warning must not postpone the deadline that the user was given.
 		s.deadline = min(s.deadline, oldDeadline)
-		s.sharedDeadline.Store(int64(s.deadline))
+		s.sharedDeadline.Store(int64(s.deadline)) // the copy that other goroutines read
 	case isWarned:
 		s.emit(SeatEvent{Kind: SeatWarned, Left: max(s.deadline-s.client.clock(), 0)})
 	case wasWarned:

@@ -130,7 +130,7 @@ func (n *Node) open() error {
 	if err := o.Certificates.Bind(o.ID, o.Site); err != nil {
 		return err
 	}
-	n.timekeeper.ResumeStopwatches()
+	n.timekeeper.ResumeStopwatches() // they measure durations that must survive a restart
 	if n.upgrade.Features, err = feature.Open(o.DataDir, o.ID, o.Version); err != nil {
 		return err
 	}
@@ -256,7 +256,7 @@ func (n *Node) run() {
 	n.core.Leader = leaderwatch.New(n.core.Ctx, n.core.Raft, maxWaitForLeader, n.core.LogLeaderChange)
 	n.core.Leader.Site = cmp.Or(o.Site, o.ID)
 	n.core.Leader.Links = n.core.Links
-	n.members.CreatePilot()
+	n.members.CreatePilot() // the pilot promotes and removes members automatically while this node leads
 	n.writer.Start()
 	n.reader.Start()
 	n.startRPCServer()

@@ -14,8 +14,6 @@ import (
 // until their start dates. A revision is overtaken if it arrives after one with a higher number. The contract's backlog
 // keeps the revisions that are needed to put such a late arrival in its proper place. In this file, present is the
 // revision in force, and next is the one that arrives.
-//
-// The file ends with the command that sets a site's quota of a contract.
 
 // putContract imports a contract or its next revision (rules C2, C3, C4).
 func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
@@ -38,8 +36,8 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	}
 	mayBePending := cmd.Waits && exists // whether the revision may wait for its start date
 	mayJoinOtherPending := mayBePending && s.Follows(rules.RenewalsSurviveRevisions)
-	reported := next // the revision that the result describes
-	var dropped []uint64
+	reported := next     // the revision that the result describes
+	var dropped []uint64 // the numbers of the revisions that next cancels
 	switch {
 	case s.IsOvertaken(present, next), mayJoinOtherPending:
 		dropped, o.Refusal = s.scheduleRevision(present, next, backlog)

@@ -7,6 +7,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file puts a revision of a contract into force, and updates the pools and requests that depend on the contract.
+
 // replaceContract puts next into force in place of old, which is nil for a new contract. next is a
 // new revision, or the same revision with a new signature.
 func (s *State) replaceContract(old, next *contracts.Contract) {
@@ -31,9 +33,9 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 		}
 	}
 	s.contracts().SetContract(next)
-	s.seats().RematchForNewCustomer(old, next)
+	s.seats().RematchForNewCustomer(old, next) // group names in the pools' rules refer to the customer's groups
 	s.applyContractToPools(next)
-	pooling.MarkRevision(s.seats(), old, next)
+	pooling.MarkRevision(s.seats(), old, next) // notes the products that the revision adds, which may need pools
 	s.accounts().AnswerLicenseRequests(next)
 }
 
@@ -57,7 +59,7 @@ func (s *State) carryOverContractHistory(old, next *contracts.Contract) {
 // never be served, and offers any new seats.
 func (s *State) applyContractToPools(c *contracts.Contract) {
 	for _, p := range s.ContractPools(c.Key()) {
-		p = s.seats().Restock(p)
+		p = s.seats().Restock(p) // divides the pool's seats among its contracts again
 		s.UpdateEndingPools(p)
 		if s.HasTickets(p) {
 			s.seats().DropImpossibleTickets(p, new(fsmpb.PoolChanged))

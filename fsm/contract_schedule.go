@@ -12,6 +12,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A contract has one revision in force, and may have pending ones, such as next year's renewal. This file fits a newly
+// arrived revision in among them.
+//
+// present is the revision that was in force so far, next is the new one, and inForce is the one that is in force
+// afterwards. next is overtaken if a higher revision has arrived before it. The contract's backlog then has the
+// revisions that must be applied again in order.
+
 // scheduleRevision puts next into force, or among the pending revisions (rule C3). It returns the numbers of the
 // renewals that next cancels. backlog includes next.
 func (s *State) scheduleRevision(
@@ -63,12 +70,12 @@ func cancelledRenewals(renewals []*contracts.Contract, kept, next *contracts.Con
 	return numbers
 }
 
-// leavesGap reports whether replacing present with next leaves the contract without seats for a while: present has
-// started, but next has not. This happens if a refund should have ended present first, but the refund arrived out of
+// leavesGap reports whether replacing present with inForce leaves the contract without seats for a while: present has
+// started, but inForce has not. This happens if a refund should have ended present first, but the refund arrived out of
 // order, or no Expire command has applied it yet.
-func (s *State) leavesGap(present, next *contracts.Contract) bool {
+func (s *State) leavesGap(present, inForce *contracts.Contract) bool {
 	now := s.Now.WallMs
-	return s.Follows(rules.RevisionsMayArriveLate) && present.StartMs() <= now && now < next.StartMs()
+	return s.Follows(rules.RevisionsMayArriveLate) && present.StartMs() <= now && now < inForce.StartMs()
 }
 
 // endContractNow ends a contract that is about to be replaced, and returns the ended contract. Its leases move to other

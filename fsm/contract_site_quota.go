@@ -11,8 +11,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// putSiteQuota sets or removes a site's quota. A site that is already above its new quota keeps what it
-// has, but can't grow.
+// putSiteQuota sets or removes a site's quota, which limits how many of a contract's named users (by area) and seats
+// (by product) the site can have. A site that is already above its new quota keeps what it has, but can't grow. The
+// stored formats call a quota a share.
 func (s *State) putSiteQuota(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal) {
 	areas, areasErr := base.ParseAreas("areas", cmd.Share.GetAreas())
 	products, productsErr := base.ParseAreas("products", cmd.Share.GetProducts())

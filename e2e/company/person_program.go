@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// This file simulates the programs that a company's employees run, to generate a history of seat usage. A program
+// checks out a seat, renews its lease, and checks in or crashes. Each step schedules the next in simulated time.
+
 // program is one run of a program that needs a seat.
 type program struct {
 	Request

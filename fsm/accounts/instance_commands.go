@@ -18,9 +18,6 @@ import (
 // An instance is one installation of an application. It is allocated named-user licenses in areas, which are categories
 // of users. Contracts whose licenses add up form a group, whose leading contract decides whether the instances work.
 // An episode is a period in which an area denies users, and causes one notification.
-//
-// Either the cluster manages an instance's users, or the instance keeps its own accounts. In the second case, the
-// instance reports its numbers of active users whenever it activates its license key.
 
 // CreateInstance allocates users of a contract to a new instance (rules I1, I4).
 func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.Refusal) {

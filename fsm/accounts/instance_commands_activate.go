@@ -13,6 +13,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// An instance is one installation of an application, and activates its license key with the cluster. Either the cluster
+// manages the instance's users, or the instance keeps its own accounts. In the second case, each activation reports the
+// number of active users in each area (a class of users).
+
 // ActivateInstance verifies a license key and records the instance's report (rules I4, I5, I6).
 func (s *State) ActivateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fsmpb.Refusal) {
 	active, err := base.ParseAreas("active", cmd.Active)

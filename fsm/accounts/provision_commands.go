@@ -6,6 +6,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file applies the changes that an identity provider makes to accounts through SCIM (rule A10). An account uses a
+// license of one area (a class of users), and each area has its own SCIM address (URL).
+//
+// To move a user, the provider enables them at the new area's address and disables them at the old one, in either
+// order. So an account records at which addresses the provider has listed it (scimListedAreas), and at which it has
+// enabled it (scimEnabledAreas). The most recently changed area comes last.
+//
+// An episode is a period in which an area denies users. It triggers one notification, and ends when a license is freed.
+
 // enableInArea applies a provider's activation at an area's SCIM address.
 func (s *State) enableInArea(i *Instance, a *Account, area string) (fsmpb.Result, *fsmpb.Refusal) {
 	if refusal := checkArea(i, area); refusal != nil {
@@ -71,7 +80,6 @@ func (s *State) activateOrQueue(i *Instance, a *Account, area string) *Account {
 		return s.changeAndEndEpisode(i, a, area, NotBlocked)
 	}
 	a = s.changeAndEndEpisode(i, a, area, BlockedByLimit)
-	// An episode is a period in which an area denies users. It triggers one notification.
 	s.beginEpisodeOnce(i, area, refusals.SeatLimitReached)
 	return a
 }

@@ -7,6 +7,12 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file chooses the error for a revision of a contract (next) that has a lower number than the stored one
+// (present). Such a revision is either a harmless repeat, or was overtaken by a higher one on its way.
+//
+// The contract's backlog tells which numbers the cluster has missed: those above Floor that Loaded skips, and possibly
+// any up to Abandoned.
+
 // LowerRevisionRefusal returns the error for a revision that is lower than the contract's highest and can't be
 // scheduled. The error is normally revision_stale, which a vendor's shop treats as success. It is revision_conflict if
 // the cluster may never have seen the document, and the document would still grant something.

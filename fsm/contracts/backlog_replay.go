@@ -9,22 +9,28 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A contract's revisions can arrive out of order, such as 1, 2, 4 and then 3. Revision 3 was then overtaken by 4. This
+// file works out the contract as if they had arrived in order (rule C3).
+//
+// The contract's backlog has the documents for that. Its Base is the contract before the gap (after revision 2), and
+// Loaded has the later revisions (3 and 4). Revisions that wait for their start date are linked through Contract.Next.
+
 // ReplayBacklog returns the contract that would have resulted if the overtaken revision, late, had arrived in
 // order. present is the stored contract, and b is its backlog including the late revision.
 func (s *State) ReplayBacklog(present, late *Contract, b *fsmpb.Backlog) (*Contract, *fsmpb.Refusal) {
-	index, _ := findInBacklog(b, late.Doc.Revision)
+	lateIndex, _ := findInBacklog(b, late.Doc.Revision)
 	revisions, err := s.verifyBacklog(present, b)
 	if err != nil {
 		return nil, s.conflictRefusal(present, late)
 	}
 	beforeGap := revisions[:len(b.Base)]
-	loaded := revisions[len(b.Base):]
-	successor := loaded[index+1] // it exists, because the late revision was overtaken
+	afterGap := revisions[len(b.Base):]
+	successor := afterGap[lateIndex+1] // it exists, because the late revision was overtaken
 	if successor.restates(late) {
 		return nil, s.staleRefusal(present, late)
 	}
 	result := s.contractBeforeGap(beforeGap, b.TrialMs)
-	for i, revision := range loaded {
+	for i, revision := range afterGap {
 		// Replay each revision at the time when it arrived, or now if the clock has been set back since.
 		arrival := base.Clock{WallMs: min(b.Loaded[i].LoadedMs, s.Now.WallMs)}
 		inForce := s.revisionInForceAt(result, arrival.WallMs)

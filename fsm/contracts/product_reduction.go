@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// A new revision of a contract can grant fewer seats of a product. Seats that were borrowed before such a reduction can
+// still be extended, up to the new quantity (rule C4). So the contract remembers which leases came before it.
+
 // NoteReductions runs when the revision next is about to replace old. For each product that loses seats, it records the
 // id of the newest lease. Ids only grow, so licet can later tell which seats were borrowed before the reduction. The
 // other products keep the id from their last reduction, if they had one.

@@ -4,11 +4,15 @@ import (
 	"github.com/licet/licet/fsm/base"
 )
 
-// Charge returns the part of a total for the whole group, such as its active users, that is charged to one contract.
-// The total fills the contracts in order, and then their overdrafts. Any remainder is charged to the first contract
-// that has the area. For example, if two contracts grant 10 users each and 14 are active, the first is charged 10 and
-// the second 4. The function doesn't read the clock, so its result can't change between commands, unnoticed by the
-// usage statistics.
+// The named users of the contracts in a Group add up, but usage is reported for each contract. This file divides a
+// group's users among its contracts, separately for each area (a class of users).
+
+// Charge returns the part of a group's total, such as its active users, that is charged to one contract. The total
+// fills the contracts in order, and then their overdrafts. Any remainder is charged to the first contract that has the
+// area. For example, if two contracts grant 10 users each and 14 are active, the first is charged 10 and the second 4.
+//
+// Charge must not read the clock. Its result could then change between commands, and the usage statistics would miss
+// that change.
 func (g Group) Charge(contract string, total base.Quantities) (part base.Quantities) {
 	if len(g) < 2 {
 		return total
@@ -22,7 +26,7 @@ func (g Group) Charge(contract string, total base.Quantities) (part base.Quantit
 	return part
 }
 
-// chargeInArea is PartChargedTo for the total of one area.
+// chargeInArea is Charge for the total of one area.
 func (g Group) chargeInArea(contract string, area base.Quantity) uint64 {
 	// The payers are the contracts that contribute users to the area now. If there are none, they are the contracts
 	// that list the area, or else all contracts.

@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file decides which contracts form a Group, whose named users add up (rule I8). GroupName says where a contract
+// belongs. Once the contract has been entered into that group, its UserGrant records the group's name.
+
 // GroupName returns the name of the group to which the contract belongs. Only the vendor's signature or order can
 // put two contracts into one group. Otherwise a customer could run an application on a cheaper one's licenses.
 func (c *Contract) GroupName() string {

@@ -6,6 +6,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// licet reads the status of a monitored license server at intervals, and mirrors each checkout as an external lease.
+// Comparing two such observations shows which leases end and begin. The server's log adds when they did so, and the
+// short checkouts that began and ended in between (rule O8).
+//
+// This file first plans a step for each event of the log, and then applies the steps in order.
+
 // replayLog ends and begins external leases in the order of a log, and records the log's denials and queue events.
 // Leases that are not in the log end first and begin last, so that a seat which changes hands causes no false peak.
 //

@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file stores, deletes and lists deliveries. A Delivery is the sending of one notification to one receiver. Outbox
+// indexes the waiting deliveries, and DeadDeliveries counts those that were given up.
+
 // setDelivery stores a delivery, and updates Outbox and DeadDeliveries.
 func (s *State) setDelivery(d *Delivery) {
 	if old, ok := s.DeliveryTable.Get(d.ID); ok && old.countsAsDead() {

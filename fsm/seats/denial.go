@@ -54,6 +54,7 @@ func (d *Denial) LacksSeats() bool {
 	return code == refusals.CountAboveLimit && refusals.Fact(d.Refusal, "why") != nil
 }
 
+// denialPrefix returns the start of the table keys of a person's denials of a product, in all pools.
 func denialPrefix(product, person string) string { return product + "\x00" + person + "\x00" }
 
 func (d *Denial) key() string {

@@ -8,36 +8,32 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// Only FitSeats decides whether there are seats for a request. Checkouts, the queue, the count of free seats and
-// explanations all call it. A pool with one contract is the case of one source.
+// FitSeats decides whether there are free seats for a request, which a Claimant describes. Checkouts, the queue, the
+// count of free seats and explanations all call it.
 //
-// A source is what one contract can give the pool. Sources whose seats can be added up form a group, and a request
-// (ask) takes all its seats from one group. A source's seats come in tiers, which are used in order: the seats set
-// aside for this pool (promised), all bought seats, and the overdraft. A shared pool has no promised seats.
+// The request must fit into the pool's own limits, and into the pool's contracts. A source is what one contract can
+// give the pool. Sources whose seats can be added up form a group, and a request takes all its seats from one group. In
+// the usual case, a pool has one contract, and so one group with one source.
 //
-// A line of a contract is one product that it grants. A product can be paid for with the units of another line. For
-// example, a contract has a line of 100 "credits", and a seat of "cad" has a cost of 5 credits. A request for 2 seats
-// then has a weight of 10. Plain seats have no cost, and their weight is their number. A pool has a Stock only if it
-// has several contracts or counts units.
-//
-// contracts.Excess(a, b) is a-b, but never below 0. t.Follows reports whether the cluster has adopted a change of the
-// rules.
+// A seat can cost units of another product. For example, if a seat of "cad" costs 5 "credits", a request for 2 seats
+// needs 10 credits. That amount is the request's weight (claimant.count). Without units, the weight is the number of
+// seats.
 
 // FitSeats looks for free seats for a claimant. If several groups of contracts have them, it takes the best one (see
 // ranksBefore). If none has, it returns the shortage of the first group.
 func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstShortage *Shortage) {
-	all := t.usableSources(p, claimant, make(sources, 0, 1))
+	poolSources := t.usableSources(p, claimant, make(sources, 0, 1))
 	lowestWeight := claimant.count
 	comparesCosts := t.Follows(rules.AllCostsAreWeighed) // earlier rules take the first group that fits
 	// Take the seats that earlier tickets are waiting for out of the sources.
-	aheadInOtherPools, heldBack := claimant.earlierClaims.deductFrom(t, p, claimant, all)
+	aheadInOtherPools, heldBack := claimant.earlierClaims.deductFrom(t, p, claimant, poolSources)
 	var best sources
 	var unitsOverLimit uint64
-	for group := range all.groups {
+	for group := range poolSources.groups {
 		// Each group has its own cost per seat, so weigh the request again.
 		claimant.count = group.amountNeeded(claimant.ask)
 		fitted, shortage := t.fitPoolAndGroup(p, group, claimant)
-		// The request was checked against the user's limits and the low-water mark only at the lowest cost, so a more
+		// The request was checked against the limits on its user and on borrowing only at the lowest cost, so a more
 		// expensive group needs both checks again.
 		costsMore := comparesCosts && claimant.count > lowestWeight
 		switch {
@@ -45,7 +41,7 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstSho
 			firstShortage = cmp.Or(firstShortage, shortage)
 		case costsMore && !claimant.ignoreLimits &&
 			t.RequesterOf(p, claimant.ask).wouldExceedLimit(claimant.product, claimant.count):
-			unitsOverLimit = claimant.count
+			unitsOverLimit = claimant.count // skip the group, and remember why for the denial
 		case costsMore && t.belowLowWater(p, claimant):
 			continue // at this group's cost, too much of the pool would be borrowed
 		case best == nil, comparesCosts && t.ranksBefore(group, best, claimant.ask):
@@ -77,21 +73,23 @@ func (t *Tables) fitPoolAndGroup(p *Pool, group sources, claimant Claimant) (Sea
 	return seats, shortage
 }
 
-// fitPool is the part of FitSeats that looks at the pool's own limits. Seats that are reserved for others count
-// as used (rule P7).
+// fitPool checks a request against the pool's size, the product's cap and the reservations. It returns the seats that
+// the request would take, and a shortage if they aren't free. Seats that are reserved for others count as used (rule
+// P7).
 func (t *Tables) fitPool(p *Pool, claimant Claimant) (SeatCount, *Shortage) {
 	product := p.Product(claimant.product)
 	total := t.UseOf(p)
 	counts := total.ofProduct(claimant.product)
-	freeReserved := t.freeInReservation(p, claimant)
+	ownReserved := t.freeInReservation(p, claimant)
 	seats := SeatCount{Count: claimant.count}
-	seats.reserved = min(freeReserved, claimant.count)
+	seats.reserved = min(ownReserved, claimant.count)
 	if seats.reserved > 0 {
 		seats.reservation = claimant.reservation
 	}
 	size := p.Size
 	wantsSharedResource := len(p.Seats) > 0 || claimant.ask.GetSeat() != ""
 	if wantsSharedResource {
+		// Each seat stands for a thing, such as a test rig, which may be busy or out of service.
 		if shortage := t.awaitedSeat(p, claimant); shortage != nil {
 			return seats, shortage
 		}
@@ -102,18 +100,18 @@ func (t *Tables) fitPool(p *Pool, claimant Claimant) (SeatCount, *Shortage) {
 		productLimit = min(productLimit, product.Cap)
 	}
 	switch {
-	case t.PoolIsStale(p):
+	case t.PoolIsStale(p): // the pool monitors another license server, and has no current data from it
 		return seats, &Shortage{Code: refusals.PoolStale, wholePool: true}
 	case total.Used+claimant.count > size:
 		return seats, &Shortage{Code: refusals.PoolFull, used: total.Used, limit: size, wholePool: true}
 	case counts.Used+claimant.count > productLimit:
 		return seats, &Shortage{Code: refusals.CapReached, used: counts.Used, limit: productLimit}
-	case claimant.count <= freeReserved && t.Follows(rules.ReservationsGiveWay):
+	case claimant.count <= ownReserved && t.Follows(rules.ReservationsGiveWay):
 		// The claimant's own reservation covers the request. Ignore the other reservations, or a pool with too few
 		// seats for all of them would serve none.
-	case total.freeReserved > freeReserved:
+	case total.freeReserved > ownReserved:
 		// Some of the free seats are reserved for others.
-		return seats, t.reservedShortage(p, claimant, freeReserved, size, productLimit)
+		return seats, t.reservedShortage(p, claimant, ownReserved, size, productLimit)
 	}
 	return seats, nil
 }
@@ -151,7 +149,7 @@ func (t *Tables) belowLowWater(p *Pool, claimant Claimant) bool {
 	return borrowed+claimant.count > p.borrowLimit(claimant.product)
 }
 
-// borrowLimit returns how much of a product can be borrowed.
+// borrowLimit returns how much of a product can be borrowed: its seats in the pool, minus the low-water mark.
 func (p *Pool) borrowLimit(product string) uint64 {
 	x := p.Product(product)
 	return contracts.Excess(min(p.Size, cmp.Or(x.Cap, p.Size)), x.LowWater)

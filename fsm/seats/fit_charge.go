@@ -8,6 +8,13 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// This file chooses the contracts to which a request's seats are charged, if its pool has several. A request (ask)
+// takes all its seats from one group of contracts. ranksBefore chooses the group, and chargeFor the contracts within
+// it.
+//
+// A contract's seats are used in tiers: first the seats set aside for this pool, then all bought seats, and last the
+// overdraft.
+
 // ranksBefore reports whether group a serves a request better than group b. For a borrow, the group whose bought seats
 // last longer is better, because a borrow can't outlast its contract. Otherwise the lower tier wins: for example,
 // a group with free bought seats is better than one that would need its overdraft.
@@ -22,8 +29,8 @@ func (t *Tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
 	return tierA < tierB
 }
 
-// borrowableUntilMs returns until when a borrow can last on a group's bought seats. It is 0 if those are too few, and
-// for other requests.
+// borrowableUntilMs returns the latest time, up to the requested end of a borrow, until which a group has enough bought
+// seats. It is 0 if the group has too few even now, or if the request is not for a borrow.
 func (t *Tables) borrowableUntilMs(group sources, ask *fsmpb.Checkout) (ms int64) {
 	if ask.BorrowDays == 0 || !t.Follows(rules.BorrowsGetLastingSeats) {
 		return 0
@@ -37,7 +44,8 @@ func (t *Tables) borrowableUntilMs(group sources, ask *fsmpb.Checkout) (ms int64
 	return ms
 }
 
-// chargeFor says to which contracts of a group a request's seats are charged. It is nil in a pool without a stock.
+// chargeFor says to which contracts of a group a request's seats are charged. It returns nil for a pool without a
+// Stock. Such a pool has one contract and plain seats, so there is nothing to record.
 func (t *Tables) chargeFor(p *Pool, group sources, ask *fsmpb.Checkout) *fsmpb.Charge {
 	if p.Stock == nil {
 		return nil

@@ -8,6 +8,11 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// This file prepares the input of FitSeats: how much a request (ask) needs, and which contracts could supply it.
+//
+// A seat can cost units of another product. For example, if a seat of "cad" costs 5 "credits", a request for 2 seats
+// needs 10 credits. That amount is the request's weight. The cost can differ between the contracts of one pool.
+
 // Claimant holds the parts of a new request or ticket that matter for counting seats.
 type Claimant struct {
 	product string
@@ -28,7 +33,7 @@ type Claimant struct {
 // count assumes the lowest one.
 func (t *Tables) ClaimantOf(p *Pool, ask *fsmpb.Checkout, reservation string) Claimant {
 	claimant := Claimant{product: ask.Product, count: ask.Count, reservation: reservation, ask: ask}
-	if p.Stock != nil {
+	if p.Stock != nil { // the pool has several contracts, or counts units
 		terms := t.leadContract(p, ask).Doc.Terms[ask.Product] // of the first contract that can serve the request
 		claimant.count = weightAtCost(ask.Count, terms.Cost)
 	}
@@ -53,8 +58,9 @@ func (t *Tables) costsMayDiffer(p *Pool) bool {
 	return len(p.MoreContracts) > 0 && p.Stock.GetUnits() != "" && t.Follows(rules.AllCostsAreWeighed)
 }
 
-// usableSources returns the sources for a claimant, without the groups that could not serve it even if all seats were
-// free. If that would leave no group, it returns them all. buffer is an empty slice that saves an allocation, or nil.
+// usableSources returns what each of the pool's contracts can give a claimant. A request takes all its seats from one
+// group of contracts, so the result leaves out the groups that would be too small even if all seats were free. If that
+// would leave no group, it has them all. buffer is an empty slice that saves an allocation, or nil.
 func (t *Tables) usableSources(p *Pool, claimant Claimant, buffer sources) sources {
 	all := t.sourcesFor(p, claimant.ask, buffer)
 	if len(all) < 2 || !t.Follows(rules.AllCostsAreWeighed) || p.Product(claimant.product) == nil {

@@ -5,9 +5,14 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// This file works out the most seats that a request (the claimant) could get if none were in use. It subtracts with
+// contracts.Excess(a, b), which is a-b, but never below 0.
+
 // maxSeats returns the most seats that a claimant could ever get. A ticket for more would wait for ever.
 func (t *Tables) maxSeats(p *Pool, claimant Claimant) (n uint64) {
 	limit := t.poolLimitFor(p, claimant)
+	// A request takes all its seats from one group of contracts. Weights are in units if a seat costs several units,
+	// and otherwise in seats.
 	for group := range t.sourcesFor(p, claimant.ask, make(sources, 0, 1)).groups {
 		maxWeight := min(limit, group.capacity())
 		weightPerSeat := weightAtCost(1, group[0].cost)
@@ -40,7 +45,8 @@ func (t *Tables) poolLimitFor(p *Pool, claimant Claimant) uint64 {
 	return limit
 }
 
-// ReservedSeats adds up the reservations of a product, except for the claimant's own.
+// ReservedSeats adds up the reservations of product. If that is the requested product, it leaves out the requester's
+// own reservation.
 func ReservedSeats(product, requestedProduct *fsmpb.PoolProduct, ownReservation string) (n uint64) {
 	for _, r := range product.Reservations {
 		isOwn := product == requestedProduct && r.Name == ownReservation

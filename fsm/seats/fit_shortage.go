@@ -9,6 +9,12 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
+// This file describes why FitSeats has found no seats for a request (the claimant).
+//
+// A contract has a line for each product. Part of a line can be promised to (set aside for) particular pools, and
+// shared pools compete for the rest. A seat can cost units of another product. For example, if a seat of "cad" costs 5
+// "credits", a request for 2 seats needs 10 credits.
+
 // Shortage says which limit left a claimant without seats.
 type Shortage struct {
 	Code        refusals.Code
@@ -31,7 +37,8 @@ type Shortage struct {
 	awaitedResource *fsmpb.OwnSeat
 }
 
-// contractShortage returns the shortage if a claimant needs more than the sources have, and otherwise nil.
+// contractShortage returns the shortage if a claimant needs more than a group of contracts can give the pool, including
+// their overdraft. Otherwise it returns nil.
 func (t *Tables) contractShortage(p *Pool, group sources, claimant Claimant) *Shortage {
 	// The seats come from the line of the product's units if it has any, and otherwise from its own line.
 	line := cmp.Or(group[0].unitLine, claimant.product)
@@ -53,7 +60,7 @@ func (t *Tables) contractShortage(p *Pool, group sources, claimant Claimant) *Sh
 		leftByOtherPools := lists.Sum(group, func(x source) uint64 { return x.leftByOtherPools })
 		shortage.onlyUnpromised = need > leftByOtherPools
 	}
-	if p.Stock == nil {
+	if p.Stock == nil { // the pool has one contract, and plain seats
 		t.describeSingleContract(shortage, p.Contract, line)
 	}
 	return shortage

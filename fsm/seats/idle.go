@@ -41,10 +41,11 @@ func (l *Lease) Idleness() Idleness {
 	return l.session.Idleness
 }
 
-// updateIdleness records in next, the renewed copy of l, for how many seconds the program has been idle. limit is
-// the pool's idle time, or 0 if it has none. If the seat is to be reclaimed, it undoes the extension (rule L2).
-func (s *State) updateIdleness(p *Pool, l, next *Lease, seconds, limit uint32) {
-	if limit == 0 {
+// updateIdleness runs at each renewal. next is the renewed copy of l, and already has its new end. updateIdleness
+// records in it for how many seconds the program has been idle, and undoes the extension if the seat is to be reclaimed
+// (rule L2). timeoutSeconds is 0 if the pool doesn't reclaim idle seats.
+func (s *State) updateIdleness(p *Pool, l, next *Lease, seconds, timeoutSeconds uint32) {
+	if timeoutSeconds == 0 {
 		next.setIdleness(Idleness{})
 		return
 	}
@@ -52,7 +53,7 @@ func (s *State) updateIdleness(p *Pool, l, next *Lease, seconds, limit uint32) {
 	ageMs := max(s.Now.WallMs-l.SinceMs, 0)
 	ageSeconds := min(ageMs/1000, MaxIdle)
 	idleness := Idleness{seconds: min(seconds, uint32(ageSeconds))}
-	idleness.overdue = idleness.seconds >= limit
+	idleness.overdue = idleness.seconds >= timeoutSeconds
 	if idleness.overdue && s.otherSessionsAreIdle(l) {
 		// With IdleAlways, a pool reclaims idle seats even if nobody is waiting.
 		idleness.Warned = p.IdleAlways || s.queueNeedsSeats(p, l)
@@ -108,6 +109,7 @@ func (l *Lease) setIdleness(to Idleness) {
 // indexSession updates the indexes that depend on a lease's holding and idleness.
 func (t *Tables) indexSession(d store.Direction, l *Lease) {
 	idleness := l.Idleness()
+	// members lists the sessions of each holding, and idlers the overdue leases of each pool.
 	if key := l.HoldingKey(); key != "" {
 		store.UpdateIndex(&t.members, d, sessionKey{key, idleness.overdue, l.ID})
 	}
@@ -119,6 +121,7 @@ func (t *Tables) indexSession(d store.Direction, l *Lease) {
 	}
 }
 
+// secondsLeft returns the time until a lease ends unless it is renewed.
 func (t *Tables) secondsLeft(l *Lease) uint32 {
 	seconds := (l.EndsMs - t.Now.LeaseMs()) / 1000
 	return uint32(min(max(seconds, 0), math.MaxUint32))

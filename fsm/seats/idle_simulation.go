@@ -7,6 +7,11 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 )
 
+// A pool normally reclaims an idle seat only if that helps a ticket, which is a request in the queue. This file finds
+// out whether it would. A lease is warned once licet has decided to reclaim its seat.
+//
+// Several leases can use one seat. That seat is called a holding, and its leases are its sessions.
+
 // queueNeedsSeats reports whether ending the idle lease l would help to serve a waiting ticket (rule L3). It simulates
 // this on two copies of the state, one with l and one without, so that every rule about seats and queues applies.
 //
@@ -43,7 +48,7 @@ func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
 // ticketsAwaitSeatsOf reports whether any ticket waits for seats that a pool has. A ticket counts even if its user has
 // reached a limit on their seats, because reclaiming an idle seat may bring them below the limit.
 func (t *Tables) ticketsAwaitSeatsOf(p *Pool) bool {
-	hasWaitingTickets := func(b *scannedQueue) bool { return t.UseOf(b.pool).Waiting > 0 }
+	hasWaitingTickets := func(queue *scannedQueue) bool { return t.UseOf(queue.pool).Waiting > 0 }
 	return slices.ContainsFunc(t.scanQueues(p).queues, hasWaitingTickets)
 }
 

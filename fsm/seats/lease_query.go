@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file looks up, describes, lists and searches leases. A withdrawn lease has been ended, but keeps its seats
-// because its program may still be running. Leases run on the lease clock, which pauses while there is no leader.
+// This file looks up and lists leases. A withdrawn lease has been ended, but keeps its seats because its program may
+// still be running. Leases run on the lease clock, which pauses while there is no leader.
 
 // Lease looks up a lease by its id. It returns a refusal if the lease has ended or never existed.
 func (t *Tables) Lease(id uint64) (*fsmpb.LeaseStatus, *fsmpb.Refusal) {

@@ -5,6 +5,8 @@ import (
 	"iter"
 )
 
+// This file has the index that finds leases by the name of their user or project.
+
 // leaseNameKey is the key of Tables.leaseTerms, which finds a lease by the name of its user or project. Hashes can
 // collide, so a search must also compare the lease.
 type leaseNameKey struct{ hash, id uint64 }

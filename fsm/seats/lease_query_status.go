@@ -4,6 +4,10 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// This file describes a lease for API responses. Leases run on the lease clock, which pauses while there is no leader,
+// but a status shows wall times. A withdrawn lease has been ended, but keeps its seats because its program may still be
+// running.
+
 // StatusOfLease describes a stored lease, even if it has ended.
 func (t *Tables) StatusOfLease(l *Lease) *fsmpb.LeaseStatus {
 	return t.leaseStatus(t.PoolByID(l.PoolID), l)

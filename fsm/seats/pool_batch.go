@@ -19,8 +19,7 @@ import (
 // replaced by a stand-in that has only the seats that it keeps: 10 for A, and 5 for B. Then the new definitions are
 // stored one by one, and at the end the waiting requests are served.
 //
-// An allotment is what a pool has of one product (line) of a contract, and a pool's Stock lists its allotments. Unless
-// the pool is shared, its allotments are "promised" to it, so no other pool can have them.
+// A contract's seats are normally set aside for one pool. A shared pool has none of its own, and uses what is left.
 
 // maxBatchBytes limits the old and new pools of a PutPools, so that its audit row fits into a frame of a snapshot.
 const maxBatchBytes = 512 << 10
@@ -113,10 +112,11 @@ func (s *State) defineTogether(batch *poolBatch, puts []*fsmpb.PutPool) *fsmpb.R
 	return nil
 }
 
-// defineActive is definePool for any kind of pool, and activates a new one.
+// defineActive stores the definition of any kind of pool. It returns a function for the end of the batch, which serves
+// the pool's queue, and activates the pool if it is new.
 func (s *State) defineActive(o *fsmpb.Outcome, put *fsmpb.PutPool) (serve func()) {
 	if contracts.IsResourceContract(put.Pool.Contract) || len(put.Pool.Seats) > 0 {
-		// A resource pool shares no seats, so its queue needn't wait for the other pools.
+		// A pool of resources, such as test rigs, exchanges no seats, so its queue needn't wait for the other pools.
 		s.PutAnyPool(o, put)
 		return func() {}
 	}
@@ -131,8 +131,8 @@ func (s *State) defineActive(o *fsmpb.Outcome, put *fsmpb.PutPool) (serve func()
 	}
 }
 
-// swapPool stores p in place of the pool with the same name, updates the counts of promised seats, and returns the
-// replaced pool. It does nothing if p is nil.
+// swapPool stores p in place of the pool with the same name, and returns the replaced pool. It updates the counts of
+// the seats that are set aside in each contract. It does nothing if p is nil.
 func (s *State) swapPool(p *Pool) *Pool {
 	if p == nil {
 		return nil

@@ -8,28 +8,35 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// standIn returns a stored pool without the allotments that its new definition is sure to give up, or nil for a new
-// pool. It must not release more, because definePool always lets a pool keep what it has (rule C4).
+// While one command redefines several pools, each is replaced by a stand-in that has only the seats that the pool will
+// keep. If a pool shrinks from 10 seats to 5, its stand-in has 5, and the other pools can grow by the rest.
+//
+// An allotment is what a pool has of one product (line) of a contract, and a pool's Stock lists its allotments. Unless
+// the pool is shared, its allotments are promised to it, so no other pool can have them.
+
+// standIn returns a copy of the stored pool without the allotments that the new definition is sure to give up, or nil
+// for a new pool. If in doubt, the copy keeps an allotment. definePool always lets a pool keep what it has (rule C4),
+// so releasing too much could give the same seats to two pools.
 func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	old, exists := t.PoolTable.Get(put.Pool.Name)
-	spec, err := NormalisePool(t.withFollowedSize(put.Pool))
+	definition, err := NormalisePool(t.withFollowedSize(put.Pool))
 	if !exists || err != nil || contracts.IsResourceContract(old.Contract) {
 		// A new pool has no seats yet, an invalid definition will be refused, and a resource pool shares no seats.
 		return old
 	}
-	next := &Pool{Pool: spec}
-	p := store.Edit(old)
-	p.Pool = store.Clone(old.Pool)
+	next := &Pool{Pool: definition}
+	reduced := store.Edit(old)
+	reduced.Pool = store.Clone(old.Pool)
 	// If the pool was or will be shared, or takes only what the others leave, no seats need to be kept for it. Making
 	// the stand-in shared frees them all, while it still counts against its site's quota.
-	p.Shared = old.Shared || next.Shared || takesTheRest(put.Pool)
+	reduced.Shared = old.Shared || next.Shared || takesTheRest(put.Pool)
 	if next.Site != old.Site {
-		p.Site = "" // frees the quota of the site that the pool leaves
+		reduced.Site = "" // frees the quota of the site that the pool leaves
 	}
 	allotmentsAreCurrent := !t.stockIsDue(old)
-	fillsInSameOrder := !p.Shared && slices.Equal(old.Contracts(), next.Contracts()) && allotmentsAreCurrent
-	p.Stock = t.keptStock(old, next, fillsInSameOrder)
-	return p
+	fillsInSameOrder := !reduced.Shared && slices.Equal(old.Contracts(), next.Contracts()) && allotmentsAreCurrent
+	reduced.Stock = t.keptStock(old, next, fillsInSameOrder)
+	return reduced
 }
 
 // keptStock returns the allotments of old, each reduced to the most that the definition next may need of it.
@@ -70,7 +77,7 @@ func (t *Tables) maxDemandOn(p *Pool, key contractLine) (n uint64) {
 	return n
 }
 
-// coversPromises reports whether a contract's line grants all that pools promise of it.
+// coversPromises reports whether a contract has not ended, and its line has all the seats that are promised to pools.
 func (t *Tables) coversPromises(key contractLine) bool {
 	c := t.ContractNamed(key.contract)
 	line, _ := c.ProductLine(key.line)

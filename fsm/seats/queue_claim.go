@@ -31,8 +31,8 @@ func (c contractClaim) covers(src source, product string) bool {
 	return src.Key() == c.contract && (c.line == src.unitLine || c.line == product)
 }
 
-// leavesFor returns how much of a source a later request in pool p may still take. Normally, a request in another pool
-// than the ticket's may take the seats that are promised to that pool.
+// leavesFor returns how much of a source a later request in pool p may still take. A request in the ticket's own pool
+// gets nothing. A request in another pool normally keeps the unused seats that are promised to p.
 func (c contractClaim) leavesFor(p *Pool, src source) uint64 {
 	if c.pool == p.ID || c.promised {
 		return 0
@@ -45,22 +45,23 @@ type contractClaims []contractClaim
 
 // withClaimsOf returns the list with the claims of a ticket that lacks seats: one claim for each contract that it could
 // use.
-func (list contractClaims) withClaimsOf(t *Tables, p *Pool, claimant Claimant, ticket uint64) contractClaims {
-	// Both lists have the same sources in the same order. unclaimed has only what earlier tickets leave of each.
-	all := t.usableSources(p, claimant, nil)
-	unclaimed := slices.Clone(all)
-	claimant.earlierClaims.deductFrom(t, p, claimant, unclaimed)
+func (list contractClaims) withClaimsOf(t *Tables, p *Pool, claimant Claimant, ticketID uint64) contractClaims {
+	// Both lists have the same sources in the same order. afterClaims has only what earlier tickets leave of each.
+	beforeClaims := t.usableSources(p, claimant, nil)
+	afterClaims := slices.Clone(beforeClaims)
+	claimant.earlierClaims.deductFrom(t, p, claimant, afterClaims)
 	// A group is a run of sources whose seats can be combined for one request.
 	groupStart := 0
-	for group := range unclaimed.groups {
+	for group := range afterClaims.groups {
 		needed := group.amountNeeded(claimant.ask) // in seats or units
 		line := group.lineToClaim(claimant.product, needed)
-		groupBeforeClaims := all[groupStart : groupStart+len(group)]
+		groupBeforeClaims := beforeClaims[groupStart : groupStart+len(group)]
 		for _, src := range groupBeforeClaims {
+			// A contract that has shrunk may have fewer seats free than it has promised to the ticket's pool.
 			owedToPool := min(src.unusedPromise, needed)
 			promiseBroken := src.free[overdraftTier] < owedToPool
 			list = append(list, contractClaim{
-				ticketID: ticket, pool: p.ID, reservation: claimant.reservation, contract: src.Key(), line: line,
+				ticketID: ticketID, pool: p.ID, reservation: claimant.reservation, contract: src.Key(), line: line,
 				promised: promiseBroken,
 			})
 		}
@@ -87,45 +88,47 @@ func (list contractClaims) withoutClaimsOf(ticket *Ticket) contractClaims {
 	return list
 }
 
-// deductFrom reduces all, the sources of a later request in pool p, by what the waiting tickets have claimed.
-// heldBack is true if a claim leaves too little of a source for the request. aheadInOtherPools counts the tickets
-// of other pools that have such a claim.
+// deductFrom subtracts the waiting tickets' claims from available, which has the sources of a later request in pool p.
+// It changes those sources in place.
+//
+// heldBack is true if a claim leaves too little of a source for the request. aheadInOtherPools counts the tickets of
+// other pools that have such a claim.
 func (list contractClaims) deductFrom(
-	t *Tables, p *Pool, claimant Claimant, all sources,
+	t *Tables, p *Pool, claimant Claimant, available sources,
 ) (aheadInOtherPools uint64, heldBack bool) {
 	if len(list) == 0 {
 		return 0, false
 	}
 	// A request that fits into its reservation needn't wait for its pool's tickets that can't use that reservation.
 	fitsReservation := claimant.reservation != "" && claimant.count <= t.freeInReservation(p, claimant)
-	var lastRival contractClaim
+	var lastCounted contractClaim
 	boughtSeatWithheld := false
 	for _, claim := range list {
-		i := slices.IndexFunc(all, func(src source) bool { return claim.covers(src, claimant.product) })
+		i := slices.IndexFunc(available, func(src source) bool { return claim.covers(src, claimant.product) })
 		protectedByReservation := fitsReservation && claim.pool == p.ID && claim.reservation != claimant.reservation
 		if i < 0 || protectedByReservation {
 			continue
 		}
-		src := &all[i]
-		left := claim.leavesFor(p, *src)
+		src := &available[i]
+		leftForRequest := claim.leavesFor(p, *src)
 		seatCost := max(src.cost, 1) // cost is 0 unless the product is priced in units
-		if src.free[boughtTier] >= left+seatCost {
+		if src.free[boughtTier] >= leftForRequest+seatCost {
 			boughtSeatWithheld = true // the claim takes at least one free seat that is not overdraft
 		}
-		src.limitTo(left, claim.line)
-		if left >= claimant.ask.Count*seatCost {
+		src.limitTo(leftForRequest, claim.line)
+		if leftForRequest >= claimant.ask.Count*seatCost {
 			continue // the claim leaves enough for the request
 		}
 		heldBack = true
 		// A ticket has a claim for each contract, and they are adjacent in the list.
-		alreadyCounted := claim.pool == lastRival.pool && claim.ticketID == lastRival.ticketID
+		alreadyCounted := claim.pool == lastCounted.pool && claim.ticketID == lastCounted.ticketID
 		if claim.pool != p.ID && !alreadyCounted {
 			aheadInOtherPools++
-			lastRival = claim
+			lastCounted = claim
 		}
 	}
 	if boughtSeatWithheld && heldBack {
-		all.dropOverdraft()
+		available.dropOverdraft()
 	}
 	return aheadInOtherPools, heldBack
 }

@@ -24,7 +24,7 @@ func (s *State) WakePool(p *Pool) {
 	if len(p.Limits) > 0 {
 		s.updatePoolInvitations(p)
 	}
-	s.inviteArrivedTickets()
+	s.inviteArrivedTickets()       // tickets that are new in a pool may be able to share a seat there
 	isSimplePool := p.Stock == nil // it has one contract, and counts seats rather than units
 	if isSimplePool && slices.Contains(s.FreedContracts, p.Contract) {
 		// The contract's other pools compete for the seats that were freed, so serve all of them.
@@ -130,8 +130,9 @@ func (q *queueScan) nextPossibleOffer() possibleOffer {
 	return possibleOffer{ticket: ticket, seats: seats, pool: pool}
 }
 
-// offerFirst makes an offer to the first ticket that can get seats, in the scan or in one of changedPools. It
-// returns false if there is none. It also removes the pools that can make no offer from changedPools.
+// offerFirst makes one offer, and returns false if no ticket can get seats. It chooses the oldest ticket that can,
+// among the queues in scan and those of changedPools. Along the way, it removes the pools that can make no offer from
+// changedPools.
 func (s *State) offerFirst(scan *queueScan) bool {
 	first := scan.nextPossibleOffer()
 	poolsWithOffers := s.changedPools[:0]

@@ -1,5 +1,12 @@
 package seats
 
+// This file keeps a request from taking the seats that a ticket (a queued request) in another pool waits for. For
+// example, pools A and B use one contract, which has 2 seats free. If a ticket in A waits for 3, a later request in B
+// for 1 seat must wait too.
+//
+// The code applies only before rules.QueuesAreServedLast, and remains so that old logs replay in the same way.
+// queue_claim.go has today's version.
+
 // scarceProduct is a product whose contract quantity is too small for a waiting ticket. Later
 // requests must not take that product, in any pool (rule Q1).
 type scarceProduct struct {
@@ -14,8 +21,8 @@ type scarceProduct struct {
 // countAheadInOtherPools counts the tickets in other pools behind which a request in pool p (the claimant) must wait.
 // It considers the tickets that the scan has skipped because their contract has too few seats.
 func (q *queueScan) countAheadInOtherPools(p *Pool, claimant Claimant) (n uint64) {
-	for _, x := range q.scarceProducts {
-		if x.poolID != p.ID && q.tables.holdsBackOtherPool(x, p, claimant) {
+	for _, scarce := range q.scarceProducts {
+		if scarce.poolID != p.ID && q.tables.holdsBackOtherPool(scarce, p, claimant) {
 			n++
 		}
 	}
@@ -26,7 +33,7 @@ func (q *queueScan) countAheadInOtherPools(p *Pool, claimant Claimant) (n uint64
 // p (rule Q1). Tickets have no claim on seats that are allocated to the claimant's pool.
 func (t *Tables) holdsBackOtherPool(scarce scarceProduct, p *Pool, claimant Claimant) bool {
 	ticketPool := t.PoolByID(scarce.poolID)
-	if isSimplePool := p.Stock == nil; isSimplePool {
+	if isSimplePool := p.Stock == nil; isSimplePool { // it has one contract, and counts seats rather than units
 		shortageAffectsPool := p.Shared || !scarce.onlyUnpromised
 		return scarce.product == claimant.product && ticketPool.DrawsOn(p.Contract) && shortageAffectsPool
 	}

@@ -28,7 +28,7 @@ func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusals.BadInput(err)
 	}
 	for _, request := range cmd.Requests {
-		if request.Lease != 0 {
+		if request.Lease != 0 { // the node granted this standby lease
 			s.AssignStandby(request)
 		} else {
 			s.recordOutageDenial(request)
@@ -108,7 +108,7 @@ func (s *State) storeReportedStandby(request *fsmpb.OutageRequest, old, next *Le
 	s.beginStandbyUse(p, old, next)
 	countedFromMs := s.Now.WallMs
 	if old.Standby() == nil {
-		// beginUnreportedStandbyUse has already begun to count the lease as in use.
+		// The report is late: beginUnreportedStandbyUse has already made this an ordinary lease, and metered it.
 		countedFromMs = old.SinceMs
 	}
 	s.meterOutage(request, next, countedFromMs)
@@ -131,7 +131,7 @@ func (s *State) beginStandbyUse(p *Pool, old, next *Lease) {
 // the lease as it is stored afterwards.
 func (s *State) beginUnreportedStandbyUse(p *Pool, l *Lease) *Lease {
 	if l.Standby() == nil {
-		return l
+		return l // it is an ordinary lease already
 	}
 	reportMayFollow := l.Renewals == 0 && !l.Standby().Abandoned
 	if reportMayFollow {

@@ -8,6 +8,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// During a network partition (an outage), an isolated node grants standby seats, which it has taken in advance. The
+// cluster learns of their use only afterwards. This file adds that past use to the meters, which sum up each contract's
+// usage by product and month.
+
 // meterOutage accounts for the time that a standby seat was used before countedFromMs, when normal metering took over.
 // It adds the time to the usage meters, and to the grant that the caller has just recorded for the audit trail.
 func (s *State) meterOutage(request *fsmpb.OutageRequest, l *Lease, countedFromMs int64) {
@@ -21,6 +25,7 @@ func (s *State) meterOutage(request *fsmpb.OutageRequest, l *Lease, countedFromM
 	endMs := min(countedFromMs, lastRenewalMs+int64(ttlSeconds)*1000)
 	usedMs := uint64(max(endMs-l.SinceMs, 0))
 	const oneSeat = 1
+	// Each element has a contract's key (Name), and the seats or units that are charged to it (N).
 	for _, charged := range p.ChargedTo(request.Charge, oneSeat) {
 		contract := charged.Name
 		s.addPastUseToMeter(contract, l.Product, oneSeat, usedMs)

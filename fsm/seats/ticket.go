@@ -9,23 +9,24 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A ticket is a place in a pool's queue. When seats are kept for the ticket, it has an offer, which its holder claims
-// to get a lease. An invitation is an offer to join a holding, which is a seat that several leases share.
+// A ticket is a place in a pool's queue. A checkout that finds no free seats gets one (enqueue), and its program keeps
+// it alive (KeepTicket). When seats become free, the ticket gets an offer, which the program turns into a lease
+// (ClaimOffer).
 //
-// A request (Ask) that names no pool has a "choice": its ticket waits in the queues of several pools at once. Tickets
-// expire by the lease clock, Now.LeaseMs, which stands still while the cluster has no leader.
+// Several leases can share one seat, which is then called a holding. An offer to join a holding is an invitation.
 //
-// Seats that become free are offered to the queue at the end of each command. A cluster that still follows an earlier
-// revision of the rules offers them at once, in WakePool. Under the current rules, WakePool does nothing.
+// Free seats are offered to the queue at the end of each command. The calls of WakePool matter only to a cluster that
+// follows earlier rules, under which seats are offered at once.
 
 // Ticket is a checkout that waits for seats or has an offer (rules Q1 to Q5). It is immutable.
 type Ticket struct {
 	ID      uint64
-	Ask     *fsmpb.Checkout
+	Ask     *fsmpb.Checkout // the request
 	SinceMs int64
 	// TurnMs is the ticket's time of arrival, moved earlier by any priority (HeadStart). TurnMs and ID order the queue.
 	TurnMs int64
-	// EndsMs is when the ticket is dropped or its offer ends, on the lease clock.
+	// EndsMs is when the ticket is dropped or its offer ends. It is on the lease clock (Now.LeaseMs), which stands
+	// still while the cluster has no leader.
 	EndsMs  int64
 	Offered bool
 	// Held is the seats that are kept for the offer.
@@ -36,7 +37,7 @@ type Ticket struct {
 	PoolID uint64
 	// apiToken is the id of the API token that created the ticket, or 0 if that token has no limits.
 	apiToken uint64
-	// choice is nil unless the request named no pool (rule Q7).
+	// choice is set if the request named no pool. The ticket then waits in several pools at once (rule Q7).
 	choice *ticketChoice
 	store.Hashed
 }

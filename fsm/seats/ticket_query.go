@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file looks up and lists tickets. A ticket is the place of a request (Ask) in a pool's queue, and has an offer
+// once seats are kept for it. A ticket's turn decides its order in the queue.
+
 // FindTicket finds a ticket that has not expired. A missing ticket with an issued id is reported as gone.
 func (t *Tables) FindTicket(id uint64) (*Ticket, *fsmpb.Refusal) {
 	ticket, ok := t.TicketTable.Get(id)
@@ -27,7 +30,8 @@ func (t *Tables) FindTicket(id uint64) (*Ticket, *fsmpb.Refusal) {
 	return nil, refusals.New(refusals.TicketNotFound, "ticket", id)
 }
 
-// ticketOfHolder finds a ticket and checks the caller's handle.
+// ticketOfHolder finds a ticket, and checks that it belongs to the caller. holder is the hash of the secret handle that
+// the caller has presented.
 func (t *Tables) ticketOfHolder(id uint64, holder []byte) (*Ticket, *Pool, *fsmpb.Refusal) {
 	if err := checkHandleHash(holder); err != nil {
 		return nil, nil, refusals.BadInput(err)
@@ -58,10 +62,11 @@ func (t *Tables) ticketsOfUser(p *Pool, user string) iter.Seq[*Ticket] {
 	return lists.Where(t.ticketsUnder(t.ticketUsers, p, loginHash(user)), samePerson)
 }
 
-// ticketsUnder yields in queue order the tickets of a pool that an index keeps under the hash of a name.
-func (t *Tables) ticketsUnder(x store.Index[ticketKey], p *Pool, nameHash uint64) iter.Seq[*Ticket] {
-	ticketID := func(k ticketKey) (uint64, bool) { return k.id, k.pool == p.ID && k.nameHash == nameHash }
-	return store.RowsBy(t.TicketTable, x, ticketKey{pool: p.ID, nameHash: nameHash}, ticketID)
+// ticketsUnder yields a pool's tickets for one name, such as a user's login, in queue order. index holds only hashes of
+// the names, so the caller must compare the name itself.
+func (t *Tables) ticketsUnder(index store.Index[ticketKey], p *Pool, nameHash uint64) iter.Seq[*Ticket] {
+	idWhileInRange := func(k ticketKey) (uint64, bool) { return k.id, k.pool == p.ID && k.nameHash == nameHash }
+	return store.RowsBy(t.TicketTable, index, ticketKey{pool: p.ID, nameHash: nameHash}, idWhileInRange)
 }
 
 // PoolTickets returns up to limit tickets of a pool in id order, including offers and expired tickets.

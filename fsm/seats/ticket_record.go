@@ -5,6 +5,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file converts a Ticket, which is a place in a pool's queue, to and from its stored form.
+
 // Message returns the ticket's record for snapshots and the checksum. The record is stored in e.
 func (t *Ticket) Message(e *store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindTicket, t.record(&e.TicketRecord)
@@ -51,7 +53,7 @@ func ticketFromProto(r *fsmpb.TicketRecord, p *Pool) *Ticket {
 	if r.Choice != nil {
 		ticket.choice = &ticketChoice{scope: r.Choice, otherPoolIDs: r.OtherPools, nextContractStartMs: r.WakeMs}
 	}
-	if ticket.Offered && !r.Joins {
+	if ticket.Offered && !r.Joins { // an offer to join a seat that is already in use holds no seats
 		ticket.Held = newSeatCount(r.GetAsk().GetCount(), r.Reserved, r.Reservation, r.Charge)
 	}
 	return ticket

@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A ticket is a place in a pool's queue, and has an offer once seats are kept for it. This file takes offers back after
+// a pool or its contracts have changed.
+
 // withdrawOffers turns a pool's offers back into waiting tickets, which keep their places (rule
 // P6). It deletes expired offers.
 func (s *State) withdrawOffers(p *Pool, changed *fsmpb.PoolChanged) {
@@ -40,7 +43,7 @@ func (s *State) withdrawDisallowedOffers(p *Pool) {
 // returnToQueues withdraws an offer. Its ticket waits again in its place, in all the queues that could serve it.
 func (s *State) returnToQueues(p *Pool, ticket *Ticket) {
 	ticket = s.withdrawOffer(p, ticket)
-	if ticket.choice != nil {
+	if ticket.choice != nil { // the request named no pool
 		s.UpdateTicketQueues(ticket)
 	}
 }

@@ -4,10 +4,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// An API token can be limited to a number of leases and tickets, and to a list of pools. Each entry of that list is a
-// pool's name, the wildcard "*" for all pools, or a wildcard such as "acme:*" for all pools of one vendor.
-//
-// The first vendor is the one with whose keys the cluster was created. Its id is empty.
+// An API token can be limited to a number of leases and tickets (places in a queue). To enforce that, each lease and
+// ticket records the token that created it.
 
 // ClearAPITokens removes the API token ids from all leases and tickets. After restoring another
 // cluster's backup, those ids would name the wrong tokens.

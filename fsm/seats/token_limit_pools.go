@@ -14,6 +14,11 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
+// An API token can be limited to a list of pools. Each entry of that list is a pool's name, the wildcard "*" for all
+// pools, or a wildcard such as "acme:*" for all pools of one vendor.
+//
+// The first vendor is the one with whose keys the cluster was created. Its id is empty.
+
 // ScopeCoversPool reports whether a client token's scope covers a pool. A scope with a customer covers only that
 // customer's pools (rule M4).
 func (t *Tables) ScopeCoversPool(scope roles.Scope, name string) bool {

@@ -11,8 +11,11 @@ import (
 	"time"
 )
 
-// The prefixes of the documents in a proof, which is a chain of trust from a vendor's key to a
-// cluster's response.
+// A proof lets a program that knows only its vendor's key trust a cluster's response. The vendor signs a Binding, which
+// names the cluster's key. Each time that key is rotated, the cluster signs a Successor. With its current key, it signs
+// a Proof of the response. This file defines these documents, and VerifyProof checks the chain.
+
+// The prefixes of the documents in a proof.
 const (
 	// BindingKind is the prefix of a binding.
 	BindingKind = "licet-binding-v1"

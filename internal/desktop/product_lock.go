@@ -26,8 +26,11 @@ const productLockTimeout = client.DefaultTimeout
 // errNewBorrow means that a checkout was given up, because the user has borrowed a seat meanwhile.
 var errNewBorrow = errors.New("the user has borrowed a seat")
 
-// checkoutWithLock asks the cluster for a seat. It shares the product's lock until Track has stored the seat, or until
-// the request is queued. It fails with errNewBorrow if a borrow appears that is not among the known files.
+// checkoutWithLock asks the cluster for a seat, while it holds the product's lock in shared mode. It unlocks if the
+// request fails or is queued. Otherwise the returned Seat keeps the lock until Store.Track has stored its lease.
+//
+// knownFiles lists the files that the store had when the caller last looked for a borrow. If a suitable borrow appears
+// in any other file, the checkout fails with errNewBorrow, so that the caller can use the borrow instead.
 func (s Store) checkoutWithLock(
 	ctx context.Context, c *client.Client, r Request, knownFiles []string, onTicket ...func(apiv1.Ticket),
 ) (*Seat, error) {
@@ -46,6 +49,7 @@ func (s Store) checkoutWithLock(
 	unlockWhenQueued := []func(apiv1.Ticket){func(apiv1.Ticket) { unlockProduct() }}
 	seat, err := s.checkout(checkoutCtx, c, r, slices.Concat(unlockWhenQueued, onTicket)...)
 	stopWatching()
+	// If only checkoutCtx has ended, the watcher above has found a borrow.
 	if ctx.Err() == nil && checkoutCtx.Err() != nil {
 		err = errNewBorrow // the cancellation has also released any seat that was granted at the last moment
 	}
@@ -80,7 +84,7 @@ func (s Store) lockProductShared(ctx context.Context, r Request) func() {
 	return func() { _ = lock.Close() }
 }
 
-// hasNewBorrow reports whether a borrow outside the known files covers the request.
+// hasNewBorrow reports whether the store has a borrow that can serve the request, and whose file is not in knownFiles.
 func (s Store) hasNewBorrow(ctx context.Context, r Request, knownFiles []string) bool {
 	added := slices.DeleteFunc(
 		s.All(),

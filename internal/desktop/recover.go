@@ -14,8 +14,9 @@ import (
 // The cluster may have a borrow for this machine that the store lacks, because a response was lost or the user's
 // directory was deleted. Borrowing again gets its token back, and takes no second seat (rule K11).
 
-// recoverBorrow restores a missing borrow whose lease number is above knownLease, and reports whether there was one. It
-// fails if the cluster doesn't respond, because there may still be a borrow to recover.
+// recoverBorrow restores a missing borrow, and reports whether there was one. The borrow must be newer than the lease
+// with the id knownLease; 0 accepts any. It fails if the cluster doesn't respond, because there may still be a borrow
+// to recover.
 func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, knownLease uint64) (bool, error) {
 	r.Checkout = apiv1.Checkout{
 		Pool: r.Checkout.Pool, Product: r.Checkout.Product, Vendor: r.Checkout.Vendor,
@@ -91,9 +92,9 @@ func (s Store) takeOrRecover(
 		if lease.Seat == string(signed.SeatMachine) && !inPartition {
 			// The product is licensed per machine, and another login may have borrowed this machine's seat.
 			// Recover that borrow, so that the machine doesn't occupy two seats.
-			seat.releaseProductLock()
+			seat.releaseProductLock() // borrowing needs the lock that the checkout still holds
 			r.Checkout.Pool = lease.Pool
-			recoverOnce() // Track later switches the running program to the borrow
+			recoverOnce() // Store.Track later switches the running program to the borrow
 		}
 		return seat, nil // don't call leaveQueue: ending queueCtx would release the seat
 	}

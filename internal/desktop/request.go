@@ -8,9 +8,8 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// This file finds the entries of the Store that fit a request. An entry is either the ordinary lease of a program on
-// this machine, or a borrow: a seat with a signed token that works offline. Several vendors may have a product of the
-// same name, and an entry doesn't always record its vendor, so the cluster sometimes has to be asked.
+// The Store is a directory with the seats of this desktop. Each Entry is either the ordinary lease of a program, or a
+// borrow: a seat with a signed token that works offline. This file finds the entries that fit a request.
 
 // Request describes the seats that a program or a user wants. It selects entries in the store, and has the checkout
 // that is sent to the cluster.
@@ -102,8 +101,9 @@ func (s Store) EndpointsOf(r Request) []string {
 	return nil
 }
 
-// replaceableLeases returns the request's ordinary leases that a new lease or borrow may replace. It leaves out the
-// shared resources of a licet-seat that has died, because its application may still be using them.
+// replaceableLeases returns the request's ordinary leases that a new lease or borrow may replace. It leaves out a lease
+// of shared resources, such as test rigs, if the helper process that held it has died, because the application may
+// still be using them.
 func (s Store) replaceableLeases(r Request) []Entry {
 	return slices.DeleteFunc(s.productEntries(r), func(e Entry) bool {
 		// The program that holds the lease must be able to switch to the replacement. Earlier releases can't.

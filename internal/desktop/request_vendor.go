@@ -10,6 +10,10 @@ import (
 	"github.com/licet/licet/client"
 )
 
+// Several vendors may have a product of the same name. An Entry, which is a lease or a borrowed seat stored on this
+// desktop, doesn't always record its vendor. This file then asks the cluster which pools belong to the vendor, and
+// compares them with the entry's pool.
+
 // filterByVendor drops the entries of other vendors. It asks the cluster only if it is in doubt.
 func (r Request) filterByVendor(
 	ctx context.Context, c *client.Client, entries []Entry, options ...client.ReadOption,

@@ -9,6 +9,10 @@ import (
 	"github.com/licet/licet/internal/report/events"
 )
 
+// A day record is a file with one day's events, in compressed pages for each pool. It saves reports from reading the
+// audit trail. When licet forgets a user, their name must be erased from these files too. Deleting a record is always
+// safe, because it can be rebuilt from the audit trail.
+
 // EraseDayRecords removes the names of forgotten users from the day records (rule R4), and deletes the records that
 // start before a time (rule R3). dir is the audit directory. pauseOrStop is called between steps; it may pause, and its
 // error ends the work.

@@ -10,6 +10,8 @@ import (
 	"github.com/licet/licet/config"
 )
 
+// This file chooses the addresses on which a new node listens, and those that it advertises to other nodes and clients.
+
 // chooseAddresses sets the listen and advertise addresses of the node port and of the API.
 func (inst *installer) chooseAddresses() error {
 	host, err := inst.chooseAdvertisedHost()

@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file is `licet cluster revoke-node --finish`, which the operator runs a few days after revoking a stolen node. A
+// revocation stores its progress in markers, which are API tokens that exist only for their names (see revoke.go).
+
 // finish is the second phase of a revocation. It invalidates the old tokens, signing keys and CA that begin has kept
 // for running programs.
 func (r *revocation) finish() error {

@@ -10,6 +10,8 @@ import (
 	"github.com/licet/licet/internal/desktop"
 )
 
+// This file implements heldSeats for a seatSet, which has one request for each of a job's products.
+
 // heldSeats is a running job's view of its seats. A job is the program that `licet run` starts.
 type heldSeats interface {
 	// Lost is closed when a seat is lost for good, and Err then says why.

@@ -87,7 +87,8 @@ func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
 	}()
 }
 
-// acquireAndKeepSeat gets a seat and holds it until ctx ends. It replaces a borrowed seat that ends before then.
+// acquireAndKeepSeat gets a seat for log.request, and holds it until ctx ends. It replaces a borrowed seat that ends
+// before then. log tells the user about any wait, and send passes updates to the event loop.
 func (set *seatSet) acquireAndKeepSeat(
 	ctx context.Context, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
 ) error {

@@ -8,6 +8,8 @@ import (
 	"github.com/licet/licet/internal/desktop"
 )
 
+// This file releases the seats of the job that `licet run` has started.
+
 // checkIn releases a seat. If that fails, it prints a note and returns the error.
 func (set *seatSet) checkIn(seat *desktop.Seat) error {
 	err := seat.Close()

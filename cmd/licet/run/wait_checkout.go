@@ -11,7 +11,11 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
-// acquireSeat waits for a seat, unless that wait could never end.
+// This file checks out one seat for the job that `licet run` starts. If no seat is free, the request gets a ticket,
+// which is a place in the queue. On a desktop, a seat that the user has borrowed for offline use can serve instead.
+
+// acquireSeat checks out a seat for log.request, and waits in the queue if necessary. It fails if the job would wait
+// for its own seats. log tells the user about the wait, and send tells the seatSet's event loop.
 func (set *seatSet) acquireSeat(
 	ctx context.Context, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
 ) (*desktop.Seat, error) {

@@ -8,6 +8,9 @@ import (
 	"time"
 )
 
+// This file implements net.Conn for the simulated network. Each write becomes a packet in the peer's queue, which the
+// peer can read from its arrival time on.
+
 // conn is an end of a connection. Its network's lock guards it.
 type conn struct {
 	network *Network

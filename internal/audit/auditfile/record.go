@@ -38,7 +38,7 @@ type Header struct {
 	Version int `json:"licet_audit"`
 	// Node is the node that wrote the file.
 	Node string `json:"node"`
-	// HashBefore is the chain hash of the entry before FirstSeq.
+	// FirstSeq is the number of the file's first entry, and HashBefore is the chain hash of the entry before it.
 	FirstSeq   uint64  `json:"first"`
 	HashBefore HexHash `json:"before"`
 	// OldestRetainedSeq is the first entry that the node had in its files when it started this one. It distinguishes a
@@ -84,11 +84,12 @@ type entryLine struct {
 	RequestID string `json:"request_id"`
 	Kind      string `json:"kind"`
 	Outcome   string `json:"outcome"`
-	// Subject is the request.
+	// DenialFacts has the details of a denial, Subject is the request, and Chain is the entry's chain hash.
 	DenialFacts map[string]any  `json:"facts,omitempty"`
 	Subject     json.RawMessage `json:"subject,omitempty"`
 	Chain       string          `json:"chain,omitempty"`
-	// The next three fields hold the entry's trail.Fold. Only exported lines have them.
+	// The next three fields describe the entries that were dropped (folded) before this one; see trail.Fold. Only
+	// exported lines have them.
 	FoldedEntries  uint64   `json:"folded,omitempty"`
 	LastFoldedHash *HexHash `json:"chain_before,omitempty"`
 	FoldedRepeats  uint64   `json:"repeats,omitempty"`

@@ -11,6 +11,8 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// This file turns the path of a changed field in an audit entry into a label for the console.
+
 // describeField returns the label for a field path, and the name of the field, which decides how values are formatted.
 // For example, "products.cad.cap" gives "cap of cad" and "cap". In a contract or a quota, a product has no fields, and
 // "products.cad" is its number of seats.

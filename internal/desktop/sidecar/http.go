@@ -97,7 +97,7 @@ func (s *Service) errorResponse(err error) (int, result) {
 	return http.StatusServiceUnavailable, body
 }
 
-// request has the fields of a request's body. active is the number of active users in each area, which is a
+// request has the fields of a request's body. activeByArea is the number of active users in each area, which is a
 // category of users in the license.
 type request struct {
 	user, area   string

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// This file decides whether each user in an imported list is active. Directories express that in many ways, such as
+// This file reads the cells that say whether a user in an imported list is active. Directories use many forms, such as
 // "Enabled: No", "Status: suspended" or "End date: 2026-03-31", and one list can have several such columns.
 
 // stateColumn is a column that says whether accounts are active.

@@ -5,6 +5,12 @@ import (
 	"strings"
 )
 
+// An imported list of users can have several columns that say whether a user is active, such as "Enabled" and "End
+// date". This file combines them into one state for each row, and the most restrictive state wins.
+//
+// A column is decisive if it can confirm that a user is active. "Enabled: Yes" does so, but an end date in the future
+// doesn't.
+
 // rowState combines the state columns of a row. It fails if the row leaves the state unclear.
 func (t *table) rowState(r row) (state accountState, err error) {
 	var emptyColumn column // a column that needs a value but has none
@@ -48,7 +54,7 @@ func (t *table) cellState(c stateColumn, cell string) (accountState, error) {
 	switch {
 	case !ok && c.isEndDate():
 		reason := "is not in a known date format"
-		if c.dates.parseAndLearnOrder(cell) != nil {
+		if c.dates.parseAndLearnOrder(cell) != nil { // the cell is a date, but an ambiguous one
 			reason = "may or may not have passed, depending on whether the day or the month comes first"
 		}
 		return stateActive, fmt.Errorf(
@@ -69,7 +75,7 @@ func (t *table) disabledState(c stateColumn, cell string) accountState {
 	switch {
 	case c.activeValues != nil:
 		return stateInactive
-	case c.isEndDate() && c.dates.parseAndLearnOrder(cell) != nil:
+	case c.isEndDate() && c.dates.parseAndLearnOrder(cell) != nil: // the cell is a date, and not a word
 		return stateEnded
 	case c.cellWord(cell) == "locked":
 		return stateLocked

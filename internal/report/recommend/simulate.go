@@ -91,6 +91,7 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 		changeToServeAll = search.smallestChange(servesEverybody, changeToServeAll)
 	}
 
+	// bestChange is what the replays call for. The next three steps decide how much of it to recommend.
 	p.chooseChange(search.scenario(0), bestChange, target, until.Sub(demand.From))
 	p.tryLargerPool(*demand, target, until)
 	p.keepSeatsIfDenied(demand, until)

@@ -11,37 +11,43 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// chooseChange decides what to recommend, given the best change that the search has found: more seats (p.Shortfall),
-// other rules (p.blockedByRules), fewer seats (p.SpareSeats), or nothing. length is the period that was replayed.
-func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target replay.Target, length time.Duration) {
+// Replaying a pool's requests shows how many seats would meet the target, which limits the unserved requests. This file
+// turns that number into a recommendation.
+
+// chooseChange decides what to recommend: more seats (p.Shortfall), other rules (p.blockedByRules), fewer seats
+// (p.SpareSeats), or nothing. today is the result of a replay with today's seats. bestChange is the change of seats
+// that meets the target, such as +3 or -2. replayed is the length of the replayed period.
+func (p *PoolUsage) chooseChange(
+	today replay.Scenario, bestChange int64, target replay.Target, replayed time.Duration,
+) {
 	blocked := today.BlockedByReservation() + today.BlockedByLimit()
 	requestsByPeople := today.RequestCount - today.Jobs
-	p.changeToMeetTarget = best
+	p.changeToMeetTarget = bestChange
 	const tolerance = 2 * calc.Day
-	partial := length < p.CoveredTime-tolerance
+	isPartialReplay := replayed < p.CoveredTime-tolerance
 	oftenShort := today.DaysWithShortage() >= minShortageDays
-	if !oftenShort && partial {
+	if !oftenShort && isPartialReplay {
 		// A partial replay may miss the days with a shortage, so consult the statistics.
 		oftenShort = p.shortageDays() >= minShortageDays
 	}
-	short := best > 0 && oftenShort
+	hasShortage := bestChange > 0 && oftenShort
 	switch {
-	case short && !target.MetBy(today.IgnoringReservations()):
+	case hasShortage && !target.MetBy(today.IgnoringReservations()):
 		// The pool misses the target even apart from the requests that reservations have blocked.
-		p.Shortfall = uint64(best) //nolint:gosec // G115: a pool is short only if best is positive.
-	case short:
+		p.Shortfall = uint64(bestChange) //nolint:gosec // G115: a pool is short only if bestChange is positive.
+	case hasShortage:
 		// Reservations are the only reason for the shortage.
 		p.blockedByRules = true
 	case !target.AllowsUnserved(blocked, requestsByPeople):
 		// Reservations and limits block too many people.
 		p.blockedByRules = true
-	case best > 0 || !p.mayShrink():
+	case bestChange > 0 || !p.mayShrink():
 		// The shortage is rare, or the pool must not shrink, so it keeps its size.
-	case partial || p.DeletedPoolsPeak > 0:
+	case isPartialReplay || p.DeletedPoolsPeak > 0:
 		// The replay lacks older requests, or those of the product's deleted pools, so keep seats for the peak.
-		p.SpareSeats = min(uint64(-best), p.seatsAbovePeak())
+		p.SpareSeats = min(uint64(-bestChange), p.seatsAbovePeak())
 	default:
-		p.SpareSeats = min(uint64(-best), p.Size-1) // at least one seat stays
+		p.SpareSeats = min(uint64(-bestChange), p.Size-1) // at least one seat stays
 	}
 }
 

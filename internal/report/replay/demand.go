@@ -34,7 +34,7 @@ type Demand struct {
 	core.Span
 	// AllowedWait is how soon a request must get a seat to count as served.
 	AllowedWait time.Duration
-	// Yield, if it is set, is called between the steps of a replay. Its error ends the replay.
+	// PauseOrStop, if it is set, is called between the steps of a replay. Its error ends the replay.
 	PauseOrStop func() error
 
 	// StartMs is where the events begin. Earlier events only describe the leases and tickets that were active then.
@@ -57,14 +57,17 @@ type Demand struct {
 	// justEndedLeases has the leases that ended in the latest millisecond, because a new lease may be replacing one of
 	// them.
 	justEndedLeases []endedLease
-	queueHosts      map[string]*queueHosts // by user
-	termsByProduct  map[string]*productTerms
+	// queueHosts has the hosts from which each user has queued, to recognise compute farms.
+	queueHosts     map[string]*queueHosts
+	termsByProduct map[string]*productTerms
 	// contractsExhaustedMs is the time of the last denial because all seats of the pool's contracts were in use. It is
 	// 0 if the pool's size or contracts have changed since. contractLimit is how many seats the contracts supplied at
 	// that time.
-	contractsExhaustedMs         int64
-	contractLimit                uint64
-	usesNamedSeatsOrPriority     bool
+	contractsExhaustedMs int64
+	contractLimit        uint64
+	// usesNamedSeatsOrPriority is true if any request asked for a particular seat, or for priority in the queue.
+	usesNamedSeatsOrPriority bool
+	// finalised is true if finalise has run since the last event.
 	finalised                    bool
 	seatsInUse, MaxSeatsPerLease uint64
 	// RetriesAcrossHosts is true if a user's attempt on another host can count as a retry.
@@ -153,8 +156,8 @@ func (d *Demand) addLease(event *events.Event) {
 	if d.requestsByLease[event.LeaseID] != nil || irrelevant {
 		return
 	}
-	// A lease shows which of a product's sessions share one seat, such as all of one user. A borrowed seat is never
-	// shared, so its lease doesn't show that (rule H1).
+	// Learn from the lease how the product's seats are counted, for example one for all programs of a user. A borrowed
+	// seat is never shared, so its lease doesn't show that (rule H1).
 	if lease := event.LeaseRecord; !lease.GetBorrow() {
 		product := d.learnFromCheckout(event)
 		product.terms = signed.Terms{Seat: signed.SeatKind(lease.GetSeat()), Sessions: lease.GetSessions()}

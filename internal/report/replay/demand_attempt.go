@@ -7,6 +7,14 @@ import (
 	"github.com/licet/licet/internal/report/events"
 )
 
+// This file groups a pool's checkouts (attempts) into requests, so that a user who keeps trying counts only once.
+//
+// A denied request stays open while its user keeps trying or waiting. If Ann is denied at 9:00 and gets a seat at 9:02,
+// that is one request with two attempts. If she queues at 9:00 and again at 9:02, those are two requests, and the first
+// is the primary request of the second.
+//
+// With Demand.OnlyDenied, the caller only counts denials, so requests that got a seat at once are left out.
+
 // addAttempt adds a checkout to the request that its user still has open, or else starts a new request. It returns
 // nil if the request is left out.
 func (d *Demand) addAttempt(event *events.Event) *Request {
@@ -24,19 +32,19 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 		return d.appendRequest(&Request{attempt: atStart, predatesStart: true})
 	}
 	d.noteQueueHost(event)
-	history := d.findOrAddRequester(event)
-	history.closeUnlessContinuedBy(event, max(d.AllowedWait, promptRetryWindow))
-	if request := history.openRequest; request != nil && request.queuedMs == 0 {
+	user := d.findOrAddRequester(event)
+	user.closeUnlessContinuedBy(event, max(d.AllowedWait, promptRetryWindow))
+	if request := user.openRequest; request != nil && request.queuedMs == 0 {
 		// The open request was denied and never queued, so this checkout is a retry of it. If the event stands for
 		// several checkouts, assume that they were evenly spaced.
 		sinceLastMs := max(0, current.AtMs-request.lastAttempt().AtMs)
 		current.intervalMs = sinceLastMs / (1 + current.repeats)
 		request.laterAttempts = append(request.laterAttempts, current)
 		d.AttemptCount++
-		history.lastAttemptMs = current.AtMs
+		user.lastAttemptMs = current.AtMs
 		return request
 	}
-	return d.startRequest(event, history, current)
+	return d.startRequest(event, user, current)
 }
 
 // closeUnlessContinuedBy closes the user's open request if it has moved to another pool, or if they were no longer
@@ -51,30 +59,30 @@ func (r *requester) closeUnlessContinuedBy(event *events.Event, maxPause time.Du
 }
 
 // startRequest adds a new request with its first attempt. It returns nil if OnlyDenied leaves the request out.
-func (d *Demand) startRequest(event *events.Event, history *requester, first attempt) *Request {
-	denied := first.denialCode != ""
+func (d *Demand) startRequest(event *events.Event, user *requester, first attempt) *Request {
+	denied := first.denialCode != "" // a queued attempt has a code too
 	// The pause since the user's previous request later helps to decide whether this one is a late retry.
-	previousDenied, pause := history.notePause(event)
-	history.lastAttemptMs = first.AtMs
+	previousDenied, pause := user.notePause(event)
+	user.lastAttemptMs = first.AtMs
 	// While the user has an open request, even a successful checkout matters, because it ends their wait.
-	affectsDenials := denied || history.openRequest != nil
+	affectsDenials := denied || user.openRequest != nil
 	if d.OnlyDenied && !affectsDenials {
-		history.latestRequest = nil
+		user.latestRequest = nil
 		return nil
 	}
-	history.latestRequest = &Request{
+	user.latestRequest = &Request{
 		attempt:          first,
-		primary:          history.openRequest,
+		primary:          user.openRequest,
 		site:             event.Site,
-		requester:        history,
+		requester:        user,
 		previousDenied:   previousDenied,
 		pauseAfterDenial: pause,
 		SeatsInUseBefore: d.seatsInUse,
 	}
-	if history.openRequest == nil && denied {
-		history.openRequest = history.latestRequest
+	if user.openRequest == nil && denied {
+		user.openRequest = user.latestRequest
 	}
-	return d.appendRequest(history.latestRequest)
+	return d.appendRequest(user.latestRequest)
 }
 
 // appendRequest stores a request, unless OnlyDenied leaves it out. It returns the request either way.

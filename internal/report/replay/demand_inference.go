@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// Replaying a pool's requests needs facts that its events don't state, such as how a product is licensed, and whether a
+// user is really a compute farm. This file infers them from the checkouts.
+
 // productTerms is what a product's events have shown about its license terms.
 type productTerms struct {
 	model signed.Model

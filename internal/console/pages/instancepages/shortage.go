@@ -13,7 +13,7 @@ import (
 )
 
 // An instance is one installation of an application. A contract grants named-user licenses for each area of the
-// application, and an instance has an allocation of them. This file reports full areas, and raises their allocations.
+// application, and an instance has an allocation of them. This file adds notes about full areas to a page.
 
 // NoteShortages adds a note for each area of an instance that has too few named-user licenses (rules A3, A6).
 // It also warns if the running copies of the application (the senders) report different numbers of users. contracts is
