@@ -260,21 +260,21 @@ func (n *Node) run() {
 	n.writer.Start()
 	n.reader.Start()
 	n.startRPCServer()
-	n.goBackground(func() { n.core.Leader.Run(n.core.Ctx) })
-	n.goBackground(n.term.Run)
-	n.goBackground(n.timekeeper.TrackLeaderContact)
-	n.goBackground(n.grace.SavePeriodically)
-	n.goBackground(n.standby.Run)
-	n.goBackground(n.guard.SaveProgressPeriodically)
-	n.goBackground(n.reader.TrackCatchUp)
-	n.goBackground(n.members.WatchDiskSpace)
-	n.goBackground(n.archive.MaintainTrail)
-	n.goBackground(n.keys.DeleteObsoleteKeysPeriodically)
-	n.goBackground(n.upgrade.WatchRollback)
-	n.goBackground(n.watchCounts)
-	n.goBackground(n.endpoints.Watch)
-	n.goBackground(n.watch.WatchLinks)
-	n.goBackground(func() {
+	n.running.Go(func() { n.core.Leader.Run(n.core.Ctx) })
+	n.running.Go(n.term.Run)
+	n.running.Go(n.timekeeper.TrackLeaderContact)
+	n.running.Go(n.grace.SavePeriodically)
+	n.running.Go(n.standby.Run)
+	n.running.Go(n.guard.SaveProgressPeriodically)
+	n.running.Go(n.reader.TrackCatchUp)
+	n.running.Go(n.members.WatchDiskSpace)
+	n.running.Go(n.archive.MaintainTrail)
+	n.running.Go(n.keys.DeleteObsoleteKeysPeriodically)
+	n.running.Go(n.upgrade.WatchRollback)
+	n.running.Go(n.watchCounts)
+	n.running.Go(n.endpoints.Watch)
+	n.running.Go(n.watch.WatchLinks)
+	n.running.Go(func() {
 		n.joining.JoinOrCreate(n.core.Ctx)
 		n.watch.WatchMembership()
 	})
@@ -291,7 +291,7 @@ func (n *Node) startRPCServer() {
 			PermitWithoutStream: true,
 		}))
 	clusterpb.RegisterNodeServer(n.rpc, &server{node: n})
-	n.goBackground(func() {
+	n.running.Go(func() {
 		if err := n.rpc.Serve(n.core.Options.Port.RPCListener()); err != nil && n.core.Ctx.Err() == nil {
 			n.core.Fail(fmt.Errorf("the node port failed: %w", err))
 		}
@@ -300,15 +300,6 @@ func (n *Node) startRPCServer() {
 
 // Endpoints returns the URLs of the members' APIs, and a digest that changes with them.
 func (n *Node) Endpoints() (urls []string, digest string) { return n.endpoints.List() }
-
-// goBackground runs f in a goroutine that Stop waits for.
-func (n *Node) goBackground(f func()) {
-	n.running.Add(1)
-	go func() {
-		defer n.running.Done()
-		f()
-	}()
-}
 
 // Ready returns an *Error that says why the node can't serve now, or nil.
 func (n *Node) Ready() error {

@@ -428,7 +428,7 @@ var bounds = []bound{
 		next, ok := x.now.LeaseDue.Keys.Min()
 		return x.did("expire") && ok && next.Ms <= x.now.Now.LeaseMs()
 	}},
-	{"FewLeases", (*boundsRun).crowd, func(x crossing) bool {
+	{"MaxSortedLeases", (*boundsRun).crowd, func(x crossing) bool {
 		return x.did("checkout") && len(x.now.Leases(seats.LeaseFilter{
 			Pool:  x.body.GetCheckout().Pool,
 			Limit: 10,

@@ -137,7 +137,7 @@ func WriteRequest(ctx context.Context, r Request, path, moveFrom string) error {
 	return store.SaveRequest(ctx, request, path)
 }
 
-// LoadResponse stores the seat in a response file, and returns the end of its period. Call Activate afterwards.
+// LoadResponse stores the seat from a response file, and returns the end of its period. Call Activate afterwards.
 func LoadResponse(ctx context.Context, r Request, path string) (time.Time, error) {
 	store, request, err := r.prepare()
 	if err != nil {

@@ -28,7 +28,7 @@ type ContractStatus struct {
 
 func (t *Tables) contractStatus(c *contracts.Contract) ContractStatus {
 	// The named users of a customer's contracts can add up. Instances then draw on the whole group of contracts, and
-	// PartChargedTo computes this contract's part of the total.
+	// the status has only this contract's part of the total.
 	group := t.GroupOf(c.Key())
 	groupTotal := t.groupAllocation(group)
 	allocated := group.Charge(c.Key(), groupTotal)

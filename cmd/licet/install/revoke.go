@@ -21,7 +21,7 @@ import (
 //
 // The progress is stored in the cluster as markers. A marker is an API token that exists only for its name:
 //   - RevocationBegun: the first phase has started. If this is the last marker, that phase was interrupted.
-//   - RevocationDone(node): the first phase is complete.
+//   - RevocationDoneName(node): the first phase is complete.
 //   - RevocationFinished: the second phase is complete.
 
 // stepTimeout is how long one step may take. It allows for a leader election.

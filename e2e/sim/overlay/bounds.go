@@ -17,7 +17,8 @@ import (
 // the real ones. TestSmallBounds in fsm checks that it crosses each of these.
 var smallBounds = map[string]int{
 	// Queues and pools.
-	"MaxQueue": 2, "MaxPoolProducts": 3, "MaxReservations": 1, "MaxMoreContracts": 1, "MaxEntries": 2, "FewLeases": 1, "MaxBulk": 3,
+	"MaxQueue": 2, "MaxPoolProducts": 3, "MaxReservations": 1, "MaxMoreContracts": 1, "MaxEntries": 2,
+	"MaxSortedLeases": 1, "MaxBulk": 3,
 	"MaxChoices": 2, "MaxPassing": 2, "MaxMoves": 2,
 	// Work for one command.
 	"ExpireLimit": 1, "sweepLimit": 1, "ForgetAtOnce": 2, "erasureBatch": 5, "PostedAtOnce": 1, "scanBatch": 2,

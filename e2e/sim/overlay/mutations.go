@@ -185,7 +185,7 @@ var mutations = []mutation{
 	}},
 	// Seats that ride out a cut: first the anchor's half, then the cluster's.
 	{name: "an anchor extends beyond the bound", edits: []edit{
-		{"cluster/internal/homenode/homenode.go", "LeaseMs: leaseMs,", "LeaseMs: leaseMs - 3000,"},
+		{"cluster/internal/homenode/homenode.go", "LeaseMs:        leaseMs,", "LeaseMs: leaseMs - 3000,"},
 	}, test: "load cuts"},
 	{name: "an anchor extends beyond its pool's end", edits: []edit{
 		{"fsm/seats/home_node_extension.go", "poolEndMs-home.WallMs", "poolEndMs"},
@@ -506,7 +506,7 @@ var mutations = []mutation{
 	{name: "a seat moves at its old cost", edits: []edit{
 		{
 			"fsm/seats/move.go",
-			"held.Count = group.weight(ask)\n",
+			"held.Count = group.amountNeeded(ask)\n",
 			"held.Count, group[0].cost = occ.held.Count, occ.held.Charge.GetCost()\n",
 		},
 	}, test: "./fsm/seats TestTogether.*"},
