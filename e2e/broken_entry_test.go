@@ -20,7 +20,7 @@ func buggy(t *testing.T) *edition {
 	dir, replaced := t.TempDir(), map[string]string{}
 	for name, bug := range map[string]struct{ after, when string }{
 		"seats/pool.go":   {"s.ReplacePool(old, next)\n", "next.Size == 5"},
-		"seats/expiry.go": {"l, _ := s.LeaseTable.Get(next.ID())\n", `l.User == "unlucky"`},
+		"seats/expiry.go": {"l, _ := s.LeaseTable.Get(id)\n", `l.User == "unlucky"`},
 	} {
 		source, err := filepath.Abs(filepath.Join("..", "fsm", name))
 		if err != nil {

@@ -444,7 +444,7 @@ var bounds = []bound{
 	{"maxForgotten", (*boundsRun).forget, func(x crossing) bool {
 		return replaced(x.did("forget_person"), x.was.ForgottenTable.Len(), fsm.MaxForgotten)
 	}},
-	{"forgetAtOnce, MinRequestLimit", (*boundsRun).lowerLimits, func(x crossing) bool {
+	{"ForgetAtOnce, MinRequestLimit", (*boundsRun).lowerLimits, func(x crossing) bool {
 		return uint64(x.now.WriteTable.Len()) > x.now.Meta.Settings.RequestLimit
 	}},
 	{"MinUsageLimit", (*boundsRun).lowerLimits, func(x crossing) bool {

@@ -119,7 +119,8 @@ var indexes = cmp.Options{
 	// Snapshots have compared the rows. The others are a function, what is only cached, and when the indexes were built.
 	cmp.FilterPath(func(p cmp.Path) bool {
 		return slices.Contains([]string{
-			".Rows", ".Less", ".hint", ".hour", ".highWater", ".MonthEnds", ".Peak", ".RecountIndex",
+			".Rows", ".Less", ".hint", ".cachedHour", ".cachedHighWater", ".CachedMonthEndMs", ".CachedPeak",
+			".RecountIndex",
 		}, p.Last().String())
 	}, cmp.Ignore()),
 }
