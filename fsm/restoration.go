@@ -80,13 +80,15 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 	case s.Meta.ClusterID == "":
 		return s.base().RefusedOutcome(refusals.New(refusals.NotInitialised))
 	case s.PositionInEntry > 0:
-		// The audit rows of earlier commands in this entry would be lost before any view held them.
+		// A Raft log entry can have several commands, and their audit rows become visible only after the last one. A
+		// restore drops the state's rows, so those of earlier commands would be lost unseen.
 		refusal := refusals.BadInput(errors.New("a restore must be the first command of its log entry"))
 		return s.base().RefusedOutcome(refusal)
 	}
 	restored, refusal, err := s.loadRestorationParts(cmd)
 	if restored == nil {
-		// Either there is a refusal, or err says that only a newer build can read the backup.
+		// Either there is a refusal, or err says that only a newer build can read the backup. In the second case, the
+		// loop that applies the log entry finds the error, discards this outcome, and fails the whole entry.
 		s.unreadableBackupErr = err
 		return s.base().RefusedOutcome(refusal)
 	}
@@ -106,52 +108,46 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 	return &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
 }
 
-// TakeOverFrom turns s, the state of a backup, into the successor of the present state. The contents and
-// settings come from the backup. The cluster's identity, audit trail and counters continue.
+// TakeOverFrom turns s, the state of a backup, into the successor of the present state.
 //
-//   - The present API tokens stay, so revoked ones stay revoked. Another cluster without a permanent
-//     operator token takes the backup's tokens instead.
-//   - The present records of hosted customers stay, so suspended and removed ones stay so.
-//   - People who are blocked stay blocked (rule R7), and replaced license keys stay invalid (rule I14).
-//   - Later revisions of contracts stay. So do later contracts, if the backup is the cluster's own (rule C3).
-//   - The cluster id and vendor keys stay, but keys that the backup has revoked are revoked too.
-//     Vendors that only the backup has are added. If the present state has revoked a contract's
-//     key, it must have the same or a higher revision to replace it, or the restore fails (rule C2).
-//   - The backup's signing keys are added to the cluster's, so license keys and borrow tokens still
-//     verify. A key that either side has retired stays retired.
-//   - The wall clock continues, and a backup with a later time is set back to it (rule D5). The
-//     lease clock resumes from the backup, so leases keep their remaining time (rule D2). Monitored
-//     pools are stale.
-//   - Later leases are forgotten, and those that have ended since the backup stay ended (rule K14).
-//   - New serial numbers, lease ids and other ids are higher than any issued since the backup
-//     (rules I3, K6). For another cluster's backup these are unknown, so the counters skip more ids
-//     than that cluster could have issued.
-//   - The present audit trail gains one row. All request ids are forgotten, because their effects
-//     are either undone or part of the backup.
+// Suppose that on Friday an operator restores Monday's backup. They want Monday's pools and settings back. But a token
+// that was revoked on Tuesday must stay revoked, Wednesday's purchase must not be lost, and Thursday's lease ids must
+// not be issued again. So the steps below carry over from the present state whatever a restore must not undo.
 //
 // The caller must be the only user of s, and must discard s after an error.
 func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	otherCluster := s.Meta.ClusterID != present.Meta.ClusterID
 	backupClock := s.Now
 	lastBackupLease := s.Counters.LastLease
+	// The date becomes Friday's. Leases don't age in between, so they keep their remaining time (rule D2). setback is
+	// nil unless the backup's clock was ahead, and had to be set back (rule D5).
 	setback := s.continueClock(present, r.NowMs)
 	wallMs := s.Now.WallMs
 	s.Actor = r.Actor
+	// Keep the cluster's id and the later revisions of contracts. Merge the vendors and keys of both states, so that
+	// signed documents still verify. A key that either state has revoked or retired stays so. If the present state has
+	// revoked the key that signed a contract in the backup, and has no replacement contract, this fails (rule C2).
 	if err := s.mergeIdentity(present, r.SigningKey); err != nil {
 		return err
 	}
 	if otherCluster {
+		// The other cluster's later ids are unknown, so skip more than it could have issued (rules I3, K6).
 		s.skipIDs(wallMs - backupClock.WallMs)
 	}
+	// Revoked API tokens stay revoked, and suspended customers stay suspended. Only a cluster that was newly set up for
+	// the restore, and has no permanent operator token, takes the backup's tokens.
 	s.carryOverTokensAndCustomers(present, otherCluster)
 	if !otherCluster && s.Follows(rules.RestoresKeepContracts) {
-		s.carryOverLaterContracts(present)
+		s.carryOverLaterContracts(present) // Wednesday's purchase (rule C3)
 	}
-	s.dropOutsideKnowledge() // what the backup knows about other machines is out of date
+	// Monday's data from monitored license servers is out of date, and so is its list of the nodes that may extend each
+	// lease during a network partition.
+	s.dropOutsideKnowledge()
+	// Contracts for named users can be combined in groups. Each contract stays in the group that it has on Friday.
 	s.accounts().UpdateRestoredGroups(present.ContractTable.Rows.Values())
 	s.seats().MergeMeters(&present.Tables, backupClock.WallMs) // the usage since the backup must still be billed
-	s.notices().GiveUpOldDeliveries()
-	s.dropRestorationParts() // the backup may itself contain staged parts
+	s.notices().GiveUpOldDeliveries()                          // don't send notifications whose retry period is over
+	s.dropRestorationParts()                                   // the backup may itself contain staged parts
 
 	// backupRow is the last row of this cluster's audit trail that the backup includes. Read it before continueTrail
 	// overwrites the counter.
@@ -163,8 +159,10 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	s.resizeFollowingPools() // the pools that take their size from their contracts
 
 	s.seats().NoteForgotten(lastBackupLease, wallMs) // records which lease ids the restore has lost
+	// Ended leases stay ended (rule K14), blocked people stay blocked (rule R7), erased names stay erased, and replaced
+	// license keys stay invalid (rule I14).
 	s.repeatIrreversibleChanges(present, otherCluster, backupRow)
-	s.accounts().ScheduleReviews()
+	s.accounts().ScheduleReviews() // as after any command, reschedule the timed checks of the affected named users
 	if setback != nil {
 		s.base().RecordClockSetback(setback)
 	}
@@ -178,12 +176,13 @@ func (s *State) recordRestoration(r Restoration) {
 	s.PositionInEntry = 0
 	s.RecountIndex = r.Index // loading the backup has rebuilt all counts and indexes
 	outcome := &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
-	const idNotReused = false
-	s.trail().RecordWrite(trail.RequestKey(r.Actor, r.RequestID), r.Actor, r.Backup.auditBody(), outcome, idNotReused)
+	const reusedID = false
+	s.trail().RecordWrite(trail.RequestKey(r.Actor, r.RequestID), r.Actor, r.Backup.auditBody(), outcome, reusedID)
 }
 
 // continueTrail drops the backup's audit rows, and continues the numbers and the hash chain of the present audit trail.
-// Each id counter gets the higher of its two values.
+// Retries are recognised by their rows, so all request ids are forgotten: their effects are either undone or part of
+// the backup. Each id counter gets the higher of its two values, so that no id is issued twice.
 func (s *State) continueTrail(present *View) {
 	for _, w := range s.WriteTable.Rows.Values() {
 		s.trail().DropWrite(w)
@@ -195,5 +194,5 @@ func (s *State) continueTrail(present *View) {
 	}
 	s.Counters.LastAuditRow = presentCounters.LastAuditRow
 	s.Counters.ChainHead = presentCounters.ChainHead
-	s.Counters.ChainBase = presentCounters.ChainHead
+	s.Counters.ChainBase = presentCounters.ChainHead // the hash before the state's oldest row, which is yet to come
 }

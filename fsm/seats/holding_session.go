@@ -5,20 +5,29 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// Leases that share a seat are called sessions, and their seat is a Holding. This file has what a lease stores about
-// its sharing. The lease finds its holding by a key, which names the project, person or machine whose seat it is.
+// Ann opens a program three times. If the product is licensed per person, her three leases share one seat. The seat
+// then belongs to a Holding, which the leases find by a key. This file has what a lease stores about that sharing.
+//
+//	the lease                             its number of seats   the key of its Holding
+//	has seats of its own                  Lease.Held            none
+//	shares a person's or machine's seat   session.sharedSeats   stored in session.holdingKey
+//	shares a project's seat               0                     computed from the pool and project
+//
+// A lease has two forms: a Lease in memory, and a LeaseRecord for storage. Each form has a HoldingKey function.
 
-// session holds data that few leases need: how they share a seat, and how long they have been idle. It
-// is immutable.
+// session is an optional, immutable part of a Lease. It combines two unrelated things that few leases need: how the
+// lease shares a person's or machine's seat, and how long its program has been idle.
 type session struct {
-	// holdingKey is empty for a project, and for a lease with seats of its own; the next four fields are then empty,
-	// too.
+	// holdingKey and the next four fields are set only if the lease shares a person's or machine's seat.
 	holdingKey string
+	// sharing has kind, which says whose leases share a seat, and sessionsPerSeat, how many may (0 for any number).
 	sharing
 	machine     string
 	sharedSeats uint64
-	// byLogin is true if the key has the user's login (see LoginOf) instead of their whole name.
+	// byLogin is true if the key has "ann" for the user "ann@example.com", so that both names share one seat.
 	byLogin bool
+	// Idleness has the idle time (seconds), whether that is too long for the pool (overdue), and whether the lease was
+	// therefore not extended (Warned).
 	Idleness
 }
 
@@ -64,8 +73,8 @@ func sessionFromProto(r *fsmpb.LeaseRecord) *session {
 	return result
 }
 
-// HoldingKey returns a key that is the same for all leases that share seats, or "" if the lease has
-// seats of its own.
+// HoldingKey returns a key that is the same for all leases that share seats, or "" if the lease has seats of its own.
+// Leases share only if they ask for the same number of seats, so the count is part of the key.
 func HoldingKey(r *fsmpb.LeaseRecord) string {
 	switch {
 	case r.Project != "":
@@ -91,7 +100,8 @@ func (l *Lease) HoldingKey() string {
 	return l.session.holdingKey
 }
 
-// Count returns how many seats the lease has or shares. It is 0 for a project's connection.
+// Count returns how many seats the lease has or shares, or 0 for a project's lease. Held.Count is in units, of which a
+// seat may cost several, and Held.seats converts it to seats.
 func (l *Lease) Count() uint64 {
 	if l.session == nil {
 		return l.Held.seats()

@@ -10,6 +10,19 @@ import (
 // This file maintains the indexes over leases and tickets. A ticket is a queued request: its Ask is the checkout that
 // waits, and its turn is its place in the queue. A function with a store.Direction either adds entries or removes them.
 //
+// The indexes answer these questions without a scan:
+//
+//	leasesByPool, TicketsByPool           Which leases or tickets does a pool have?
+//	leaseTerms                            Which leases match a search term, which is a user or a project?
+//	ticketUsers, ticketsByProjectOrHost   What is this user, project or host waiting for?
+//	WaitingTickets                        Which tickets have no offer of seats yet?
+//	TokenLeases, tokenTickets             How close is an API token to its limits?
+//	LeaseDue                              Which lease or ticket expires next?
+//	Deadlines                             Which borrow (a lease for offline use) expires next?
+//	LingeringLeases                       Which seats are still kept for a user after a check-in?
+//	lingerWaits                           Who has both such a seat and a ticket that might use it?
+//	standby, standbyCounts                Which seats are set aside to be granted during a network partition?
+//
 // To add an index over leases or tickets, add a field to Tables, list it in Tables.Each, and fill it in indexLease or
 // indexTicket. Loading, copying and checking then need no further code.
 
@@ -39,9 +52,11 @@ func (t *Tables) indexLease(d store.Direction, l *Lease) {
 	t.indexLeaseEnd(d, l)
 }
 
-// indexLeaseEnd updates the indexes for the fields that change during a lease: its end, its
-// home nodes, whether it lingers, and whether it is a standby seat for a network partition.
+// indexLeaseEnd is the part of indexLease for all the fields that can change during a lease: its end, whether it
+// lingers, its home nodes (which may extend it during a network partition), and whether it is a standby seat.
 func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
+	// A borrow ends on a date. Other leases, and tickets, expire by a clock that stops while the cluster has no leader.
+	// Times on the two clocks can't be compared, so each clock has its own index.
 	if l.Borrow {
 		store.UpdateIndex(&t.Deadlines, d, borrowDeadline(l))
 		t.indexBorrow(d, l)
@@ -116,12 +131,13 @@ func (t *Tables) reindexTicket(p *Pool, old, next *Ticket) {
 		t.indexWaiting(store.Remove, p, old)
 	case next.IsWaiting():
 		t.indexWaiting(store.Add, p, next)
-	default: // the ticket has got an offer
+	default: // the ticket has got an offer; next has the same request and turn as old, and so the same keys
 		t.indexWaiting(store.Remove, p, next)
 	}
 }
 
-// indexWaiting adds or removes the entries that a ticket has only while it waits for an offer.
+// indexWaiting adds or removes the entries that a ticket has only while it waits for an offer. Its lane is the part of
+// the queue that competes for the same seats: the tickets with the same product, reservation and kind of request.
 func (t *Tables) indexWaiting(d store.Direction, p *Pool, ticket *Ticket) {
 	t.indexLane(d, p, ticket)
 	store.UpdateIndex(&t.WaitingTickets, d, ticketKey{pool: p.ID, turn: ticket.turn()})

@@ -20,8 +20,17 @@ import (
 // stored one by one, and at the end the waiting requests are served.
 //
 // A contract's seats are normally set aside for one pool. A shared pool has none of its own, and uses what is left.
+//
+// For the audit trail, the command's outcome contains one outcome for each pool. s.Recorder writes changes to leases
+// and queued requests into the outcome that it was last switched to:
+//
+//	step                  what it does                              recorded in the outcome of
+//	poolBatch.add         stores A's definition, and then B's       A, and then B
+//	poolBatch.finishAll   adjusts A's queue, and then B's           A, and then B
+//	                      offers free seats to waiting requests     B, the last pool
 
-// maxBatchBytes limits the old and new pools of a PutPools, so that its audit row fits into a frame of a snapshot.
+// maxBatchBytes limits the old and new definitions in a PutPools. The command's audit entry contains them, and
+// snapshots limit the size of an entry.
 const maxBatchBytes = 512 << 10
 
 // PutPools creates or changes all the pools of a command, or none (rule P12). If it refuses one of them, the refusal's
@@ -71,9 +80,10 @@ func (s *State) defineAllOrNone(defineAll func(*State, *poolBatch) *fsmpb.Refusa
 	batch := new(poolBatch)
 	_ = defineAll(s, batch) // it has just succeeded on the copy
 	// Serve the queues last. Otherwise a shared pool would take the seats before their new pool has them.
-	batch.serveAllQueues(s)
-	// If FollowMarks has entries, the end of the command will resize pools to match their contracts. Those changes
-	// belong in the last pool's outcome too, so the recorder must then stay there.
+	batch.finishAll(s)
+	// finishAll has left the recorder on the last pool's outcome. Switch back, unless more changes are to come:
+	// FollowMarks is the pending work for pools that take their size from their contracts. That work is done at the end
+	// of the command, and must also be recorded in a pool's outcome.
 	if len(s.FollowMarks) == 0 {
 		s.Recorder.SwitchTo(batchOutcome)
 	}
@@ -84,7 +94,8 @@ func (s *State) defineAllOrNone(defineAll func(*State, *poolBatch) *fsmpb.Refusa
 // only the seats that the pool is going to keep.
 func (s *State) defineTogether(batch *poolBatch, puts []*fsmpb.PutPool) *fsmpb.Refusal {
 	standIns := lists.Map(puts, s.standIn)
-	// Store all the stand-ins, which frees the seats that change hands.
+	// Store all the stand-ins, which frees the 5 seats that B gives up. For a new pool, both the stand-in and the
+	// original are nil.
 	originals := make([]*Pool, len(puts))
 	for i, standIn := range standIns {
 		originals[i] = s.swapPool(standIn)
@@ -95,7 +106,7 @@ func (s *State) defineTogether(batch *poolBatch, puts []*fsmpb.PutPool) *fsmpb.R
 			s.swapPool(old) // puts the original back, because the new definition is checked against it
 			batchBytes += old.Proto().SizeVT()
 		}
-		if refusal := batch.add(s, put, s.defineActive); refusal != nil {
+		if refusal := batch.add(s, put, s.defineBatchPool); refusal != nil {
 			name := &fsmpb.Fact_Text{Text: put.Pool.Name}
 			refusal.Facts = append(refusal.Facts, &fsmpb.Fact{Name: "definition", Value: name})
 			return refusal
@@ -112,17 +123,18 @@ func (s *State) defineTogether(batch *poolBatch, puts []*fsmpb.PutPool) *fsmpb.R
 	return nil
 }
 
-// defineActive stores the definition of any kind of pool. It returns a function for the end of the batch, which serves
-// the pool's queue, and activates the pool if it is new.
-func (s *State) defineActive(o *fsmpb.Outcome, put *fsmpb.PutPool) (serve func()) {
+// defineBatchPool stores the definition of any kind of pool. It returns the pool's entry for poolBatch.finishers, which
+// also activates the pool if it is new.
+func (s *State) defineBatchPool(o *fsmpb.Outcome, put *fsmpb.PutPool) (finish func()) {
 	if contracts.IsResourceContract(put.Pool.Contract) || len(put.Pool.Seats) > 0 {
-		// A pool of resources, such as test rigs, exchanges no seats, so its queue needn't wait for the other pools.
+		// A pool of resources, such as test rigs, exchanges no seats. So define it as if it were not in a batch, which
+		// leaves nothing to finish.
 		s.PutAnyPool(o, put)
 		return func() {}
 	}
-	serveQueues := s.definePool(o, put)
+	adjustQueue := s.definePool(o, put)
 	return func() {
-		serveQueues()
+		adjustQueue()
 		if put.Create {
 			active, _ := s.ActivatePool(&fsmpb.ActivatePool{Pool: put.Pool.Name, Active: true}) // the pool exists
 			activated := active.(*fsmpb.Outcome_Pool).Pool
@@ -148,20 +160,19 @@ func (s *State) swapPool(p *Pool) *Pool {
 // poolBatch has the pools that one command has defined, and whose queues it has yet to serve.
 type poolBatch struct {
 	outcomes []*fsmpb.Outcome
-	// serveQueues has, for each outcome, the function that adjusts the queues to the new definition.
-	serveQueues []func()
+	// finishers has a function for each pool, which adjusts its queue to the new definition and completes its outcome.
+	finishers []func()
 }
 
-// add defines one pool, and records the changes in an outcome of its own. define is a function such as definePool: it
-// stores the definition, and returns a function that serves the pool's queues later.
+// add defines one pool, and records the changes in an outcome of its own. define is a function such as defineBatchPool.
 func (b *poolBatch) add(
 	s *State, put *fsmpb.PutPool, define func(*fsmpb.Outcome, *fsmpb.PutPool) func(),
 ) *fsmpb.Refusal {
 	item := new(fsmpb.Outcome)
 	before := s.PoolVersion(put.Pool.Name)
 	s.Recorder.SwitchTo(item) // changes to leases and tickets are now recorded in item
-	serveQueues := define(item, put)
-	b.serveQueues = append(b.serveQueues, serveQueues)
+	finish := define(item, put)
+	b.finishers = append(b.finishers, finish)
 	b.outcomes = append(b.outcomes, item)
 	if before != nil {
 		item.Before, item.After = store.Difference(before, s.PoolVersion(put.Pool.Name))
@@ -169,12 +180,12 @@ func (b *poolBatch) add(
 	return item.Refusal
 }
 
-// serveAllQueues adjusts the queues to the new definitions, and offers free seats to waiting requests. It records the
+// finishAll adjusts the queues to the new definitions, and offers free seats to waiting requests. It records the
 // offers in the last pool's outcome, because readers of a bulk command look only at the outcomes of its items.
-func (b *poolBatch) serveAllQueues(s *State) {
+func (b *poolBatch) finishAll(s *State) {
 	for i, item := range b.outcomes {
 		s.Recorder.SwitchTo(item)
-		b.serveQueues[i]()
+		b.finishers[i]()
 	}
 	s.ServeQueues()
 }

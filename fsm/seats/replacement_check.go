@@ -9,8 +9,15 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// A checkout can replace an existing lease in one step (rule K9). This file checks whether it may. There are further
-// conditions for replacing a borrow, which is a lease for offline use: its signed token can't be taken back.
+// Ann has a seat in a full pool, and wants to borrow it for a trip. If she checked it in first, the queue would get it.
+// So a checkout can replace a lease in one step (rule K9). This file checks whether it may.
+//
+// A borrow is a lease for offline use. Its signed token can't be taken back, so replacing a borrow must not be a way
+// around the contract's limits on early returns. If Ann has borrowed a seat until Friday, her next borrow can be:
+//
+//	a move           to another machine    counts as an early return, which borrowMoveRefusal checks
+//	an extension     on the same machine   keeps the seat until Friday, even if she asks for less
+//	anything else                          is denied unless it lasts until Friday
 
 // whyNotReplace returns the reason why the request may not replace a lease, or "" if it may.
 func (r *Request) whyNotReplace(l *Lease) string {
@@ -34,7 +41,7 @@ func (r *Request) whyNotReplace(l *Lease) string {
 }
 
 // mayTakeOverLease reports whether a lease is the requester's to replace. A lease of another person or machine
-// qualifies only if it is a borrow that the request moves here, or the borrow that all logins of this machine share.
+// qualifies only in a move, or if the product lets all users of a machine share one borrow, and this is that borrow.
 func (r *Request) mayTakeOverLease(l *Lease) bool {
 	return !r.isForOtherHolder(l) || r.movesBorrow || l == r.borrowSharedByLogins()
 }
@@ -44,7 +51,9 @@ func (r *Request) isForOtherHolder(l *Lease) bool {
 	t := r.Tables
 	p := t.PoolByID(l.PoolID)
 	if l.User == UnnamedUser && p.Monitoring == nil && t.Follows(rules.SitesKeepStandbySeats) {
-		// A standby seat, which is set aside for network partitions, names no user. Having its handle is enough.
+		// This is a standby seat, which a node sets aside to grant during a network partition. It has no user to
+		// compare, so its handle is enough. (In a monitored pool, an unnamed lease mirrors another server's checkout
+		// instead. The rules check is only for replaying old log entries.)
 		return false
 	}
 	return t.personIn(p, l.User) != t.personIn(p, r.Ask.User) ||
@@ -58,17 +67,17 @@ func (p *Pool) resourcesStillSuit(l *Lease, ask *fsmpb.Checkout) bool {
 	return p.canReuse(l, ask) && !slices.ContainsFunc(l.ResourceNumbers(), removed)
 }
 
-// coverReplacedBorrow refuses a borrow that would free the seats of the borrow that it replaces any sooner, because
-// a copy of the old token goes on working. If the request continues the same borrow, it first raises r.endsMs to that
-// borrow's end.
+// coverReplacedBorrow makes sure that a new borrow accounts for all that the replaced borrow's token still allows: it
+// must last as long, have as many seats, and be no easier to return. For an extension it raises r.endsMs, the new
+// borrow's end, if necessary. It denies any other request that falls short, except for a move.
 func (r *Request) coverReplacedBorrow() *fsmpb.Refusal {
 	if len(r.replacedLeases) == 0 || !r.replacedLeases[0].Borrow || r.movesBorrow {
 		return nil
 	}
-	old := r.replacedLeases[0]
+	old := r.replacedLeases[0] // the list is longer only for leases that share a seat
 	if r.extendsBorrow() && r.keepsContracts(old) {
-		// The old borrow occupies these seats until its end anyway, so the new one may keep them as long. The new token
-		// still stops working when the pool or contract ends.
+		// The seats are charged to the same contracts as before, where they are taken until Friday anyway. If the pool
+		// or contract ends on Thursday, the new token stops working then, but the seats stay taken for the old token.
 		r.endsMs = max(r.endsMs, old.EndsMs)
 	}
 	next := &Lease{PoolID: r.pool.ID, Product: old.Product, Borrow: true, Held: r.seats, EndsMs: r.endsMs}
@@ -78,6 +87,8 @@ func (r *Request) coverReplacedBorrow() *fsmpb.Refusal {
 	case r.Ask.Count < old.Count():
 		return notReplacedRefusal(old.ID, "it has more seats")
 	}
+	// A contract allows any number of early returns, a limited number (its term "moves"), or none. Under a laxer
+	// policy, Ann could return the new borrow at once, and keep working with the old token.
 	oldPolicy := r.Tables.returnPolicyOf(old)
 	newPolicy := r.Tables.returnPolicyOf(next)
 	switch {

@@ -10,9 +10,13 @@ import (
 	"time"
 )
 
-// This file reads the new lines of one log file for Follow. A cursor records how far each file has been read: oldCursor
-// by the previous run, and newCursor by now. Log rotation renames files, so a cursor identifies a file by its head,
-// which is its first text.
+// licet monitors another license server by calling Follow on its log again and again. Each call is a run, and collects
+// the new lines in an Update. This file reads one log file for a run.
+//
+// A cursor records how far each file has been read. oldCursor is where the previous run ended. newCursor starts as a
+// copy of it, and advances. Log rotation renames files, so a cursor identifies a file by its head: its first text, as
+// far as that has been read. Suppose that a run reads 100 bytes of debug.log, which then grows and becomes debug.log.1.
+// The next run recognises debug.log.1 and continues at byte 100, and reads the new debug.log from its start.
 //
 // If a log is truncated while the server keeps writing at its old offset, the file begins with NULs. The head then
 // follows them.
@@ -66,9 +70,11 @@ func (u *Update) startOffset(f logFile, head fileHead, compressed bool) (int64, 
 		return offset, true // a known file continues where the last read ended
 	}
 	if u.oldCursor.offsetIn(head) > 0 {
-		// Only the previous cursor knows the head, so this run has already read a newer copy of the file.
+		// newCursor knew this head when the run began. The run has since read a longer copy of the file, and recorded a
+		// longer head, which this short copy no longer matches.
 		return 0, false
 	}
+	// isRotated is true for any suffix after the log's name, but rotationSuffix matches only the likes of .1 and .old.
 	if f.isRotated() && !rotationSuffix().MatchString(f.suffix) {
 		return 0, false // the file may be another server's log
 	}
@@ -91,8 +97,11 @@ func (u *Update) readFrom(f logFile, file *os.File, head fileHead, start int64) 
 	return u.parse(f, io.NewSectionReader(file, start, max(size-start, 0)), head, start)
 }
 
-// parse adds the entries in content, which begins at the file offset start, and advances the cursor. The first run adds
-// no entries. It only checks that the file is a log, and learns which daemons write to it.
+// parse adds the entries in content, which begins at the file offset start, and advances the cursor. It also records
+// each entry's offset (u.lineOffsets) and file (u.segments), so that CursorBefore can resume at any entry.
+//
+// The first run adds no entries, because monitoring starts at the end of the log. It only checks that the file is a
+// log, and learns its daemons.
 func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64) error {
 	parser := &debugParser{names: &u.Names, announcementsSeenBy: map[uint32]int{}}
 	end := start
@@ -119,6 +128,7 @@ func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64)
 		firstLine, _, _ := bytes.Cut(head.text, []byte("\n"))
 		return notALogError(f.name, string(bytes.TrimSpace(firstLine)))
 	}
+	// A license server runs a daemon for each vendor. Remember whose checkouts this log covers, for Update.Daemons.
 	for _, e := range parser.entries {
 		if e.Kind == Checkout {
 			u.newCursor.addDaemon(u.Features[e.FeatureIndex].Daemon)
@@ -126,6 +136,7 @@ func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64)
 	}
 	u.newCursor = u.newCursor.withOffset(head, end)
 	if !u.IsFirstRun && len(parser.entries) > 0 {
+		// Log lines may lack the date or the year. The guess can be most of a day off, which assignTimes corrects.
 		parser.guessMissingDates(f.modTime)
 		u.assignTimes(parser.entries, f.modTime)
 		u.Entries = append(u.Entries, parser.entries...)
@@ -143,7 +154,7 @@ func (u *Update) assignTimes(entries []Entry, written time.Time) {
 	if timeIsStale || written.After(u.now) {
 		written = u.now
 	}
-	normaliseTimes(entries, nil)
+	normaliseTimes(entries, nil) // without a time zone, this only keeps the times from going backwards
 	last := entries[len(entries)-1]
 	shiftTimes(entries, written.Unix()-last.At)
 }

@@ -11,21 +11,27 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// LoadSnapshot makes the ledger continue from a seat snapshot, which lists all pools, leases and tickets as of one
-// audit entry. It ends the leases that the snapshot lacks, and begins those that only the snapshot has. It calls
-// pauseOrStop after each item, and stops if pauseOrStop returns an error.
+// LoadSnapshot makes the ledger continue from a seat snapshot, which lists all pools, leases and tickets (queued
+// requests) as of one audit entry. It calls pauseOrStop after each item, and stops if that returns an error.
+//
+// The ledger reads the audit trail, tracks who has which seats, and emits the events that reports count. A snapshot
+// supplies what the ledger hasn't read, such as checkouts before its first entry. If the ledger has leases 1 and 2, and
+// the snapshot has 2 and 3, then lease 1 ends, lease 2 continues, and lease 3 begins.
 func (l *Ledger) LoadSnapshot(snapshot audit.SeatSnapshot, pauseOrStop func() error) error {
-	l.FlushPendingChange()
+	l.FlushPendingChange() // emits a buffered event while l.Now is still its time
 	l.Now = calc.TimeFromMs(snapshot.WallMs)
 	l.LastSeq = snapshot.Seq
+	// The snapshot is complete, so missing or abridged audit entries before it no longer matter.
 	l.lastGapEnd = time.Time{}
 	l.LastEntryOmitsChanges = false
 	if l.FirstSeq == 0 {
 		// The ledger has read nothing yet, so its history begins here.
 		l.FirstSeq = snapshot.Seq + 1
 		l.StartTime = l.Now
-		l.lastOverdueSweep = l.Now
+		l.lastOverdueSweep = l.Now // starts the interval between searches for expired leases
 	}
+	// So far, the ledger may have tracked only a total for each pool and product. The snapshot's leases take the place
+	// of those totals, or their seats would count twice.
 	l.dropTotals()
 	if err := l.removeAbsent(snapshot, pauseOrStop); err != nil {
 		return err
@@ -50,7 +56,8 @@ func (l *Ledger) AddSnapshotItem(outcome *fsmpb.Outcome) {
 	}
 }
 
-// restoreLease adds a lease of a seat snapshot.
+// restoreLease adds a lease of a seat snapshot. A product can cost several of a pool's units for each seat, and the
+// ledger counts the units: 2 seats at a cost of 5 count as 10.
 func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkout) {
 	record := status.Lease
 	cost := int64(max(record.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
@@ -68,8 +75,12 @@ func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkou
 	}
 }
 
-// addedSeats returns how many seats a new lease adds to those in use. The leases of a project share one seat, which
-// the first of them adds. Other leases that share a seat add nothing while that seat has room.
+// addedSeats returns how many seats a new lease adds to those in use:
+//
+//	the lease                           first lease    further leases
+//	has seats of its own                record.Count   record.Count
+//	shares a person's or host's seats   record.Count   0 while those seats have room
+//	shares a project's seat             1              0, because record.Sessions is 0
 func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
 	shared := l.sharedHoldings[sharedKeyOf(record)]
 	if shared != nil {
@@ -81,7 +92,7 @@ func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
 		}
 	}
 	if record.Project != "" && l.sharedHoldings[SharedKey{record.Pool, record.Project}] == nil {
-		return 1 // the first lease of its project
+		return 1 // the same lookup as above, so this is the project's first lease; its Count is 0
 	}
 	return int64(record.Count) //nolint:gosec // G115: a quantity is far below 2^63
 }
@@ -104,7 +115,7 @@ func (l *Ledger) restoreTicket(status *fsmpb.TicketStatus) {
 	}
 	l.setOffer(queued, offeredSeats)
 	queued.expiresAt = calc.TimeFromMs(status.EndsMs)
-	l.markOfferDue(l.poolByTicket[queued.id])
+	l.markOfferDue(l.poolByTicket[queued.id]) // the change may free seats for other tickets
 }
 
 // removeAbsent ends the leases, tickets and pools that a seat snapshot lacks.
@@ -112,8 +123,9 @@ func (l *Ledger) removeAbsent(snapshot audit.SeatSnapshot, pauseOrStop func() er
 	if len(l.Pools) == 0 {
 		return nil
 	}
-	// Start with everything, and strike out what the snapshot has. Lingering leases are ended too, and LoadSnapshot
-	// then adds them again.
+	// Start with everything, and strike out what the snapshot has. A lingering lease (checked in, but still kept for
+	// its user) is not struck out: AddSnapshotItem skips known leases, so it marks one as lingering only by adding it
+	// anew.
 	leases := maps.Clone(l.Leases)
 	tickets := maps.Clone(l.poolByTicket)
 	pools := maps.Clone(l.Pools)
