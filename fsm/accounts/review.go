@@ -11,11 +11,18 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A review is deferred work on an instance. Commands only schedule it, so that their own work stays bounded, and an
-// Expire command carries it out. A review has two tasks:
-//   - It gives free licenses to waiting users (rule A11).
-//   - It drops outdated user counts. Several copies of an application (senders) can report counts for one instance.
-//     If they disagree, the count of a sender that doesn't report again expires (rule I13).
+// An instance is one installation of an application with named users (accounts). Suppose that all its 10 licenses are
+// taken, and Ann waits for one. The command that deletes Bob doesn't activate Ann, because its work must stay bounded.
+// It only schedules a review of the instance (ScheduleReviews). A later Expire command carries the review out
+// (ReviewInstances), and gives Ann the license (rule A11).
+//
+// A review also drops outdated user counts. Several copies of an application (senders) can report counts for one
+// instance. If one reports 8 users and another 9, the count of a sender that doesn't report again expires (rule I13).
+//
+// Two indexes save a scan of all instances:
+//
+//	reviewCandidates  by contract: the instances whose review a command may have to schedule, move or cancel
+//	reviewsDue        by time: the instances whose review is scheduled
 //
 // A group is a list of contracts whose named-user licenses add up (rule I8). Its leading contract is the current one
 // that ends last.
@@ -41,6 +48,8 @@ func (t *Tables) indexReviewCandidate(i *Instance) {
 	store.UpdateIndex(&t.reviewCandidates, store.AddIf(pending), store.OwnedID{Owner: i.Contract, ID: i.Serial})
 }
 
+// hasUsersAwaitingLicense reports whether an instance has users like Ann. The search term QueuedIn finds the waiting
+// users who get a free license automatically, and not only at the next directory sync.
 func (t *Tables) hasUsersAwaitingLicense(i *Instance) bool {
 	return t.hasAccountsWith(i.Serial, QueuedIn)
 }
@@ -61,13 +70,17 @@ func (t *Tables) NextReviewMs() (ms int64, ok bool) {
 // although its users and contracts don't.
 func (s *State) MarkGroupForReview(contract string) {
 	if s.reviewCandidates.Keys.Len() > 0 {
-		s.rememberActiveAccounts(contract) // adds the group to AccountCountsBefore
+		// Before a command changes a group, it saves the counts of each of the group's contracts in
+		// AccountCountsBefore, for the usage statistics. That list therefore doubles as the list of changed contracts.
+		s.rememberActiveAccounts(contract)
 	}
 }
 
 // ScheduleReviews runs at the end of a command. It reschedules the reviews in the groups whose users, limits or
 // contracts the command has changed, which AccountCountsBefore lists.
 func (s *State) ScheduleReviews() {
+	// Reviews came with the rules change ProvidersAssignAreas. It applies today, but not when old log entries are
+	// replayed.
 	if s.reviewCandidates.Keys.Len() == 0 || !s.Follows(rules.ProvidersAssignAreas) {
 		return
 	}
@@ -98,7 +111,8 @@ func (s *State) scheduleReview(i *Instance) {
 func (t *Tables) reviewTimes(i *Instance) (times []int64) {
 	for _, report := range i.Senders {
 		if report.ExpiresMs != 0 {
-			times = append(times, report.ExpiresMs+t.Now.PauseMs) // converts the lease clock to wall time
+			// ExpiresMs is on the lease clock, which stops while there is no leader, and so is PauseMs behind.
+			times = append(times, report.ExpiresMs+t.Now.PauseMs)
 		}
 	}
 	if !t.hasUsersAwaitingLicense(i) {
@@ -130,8 +144,8 @@ func (t *Tables) activatableAccounts(i *Instance, limit int) (list []*Account) {
 	}
 	ceilings := t.ceilings(i) // how many active users each area (class of users) may have
 	for _, area := range ceilings {
-		free := int(t.freeBelowCeiling(ceilings, i, area.Name)) //nolint:gosec // G115: at most MaxQuantity
-		queue := t.FindAccounts(i.Serial, QueuedIn, area.Name, 0)
+		free := int(t.freeBelowCeiling(ceilings, i, area.Name))   //nolint:gosec // G115: at most MaxQuantity
+		queue := t.FindAccounts(i.Serial, QueuedIn, area.Name, 0) // 0 skips none
 		list = append(list, lists.UpTo(min(free, limit-len(list)), queue)...)
 	}
 	return list

@@ -13,7 +13,13 @@ import (
 // file works out the contract as if they had arrived in order (rule C3).
 //
 // The contract's backlog has the documents for that. Its Base is the contract before the gap (after revision 2), and
-// Loaded has the later revisions (3 and 4). Revisions that wait for their start date are linked through Contract.Next.
+// Loaded has the revisions since (3 and 4). A Contract value is one revision. Pending revisions, which wait for their
+// start date, are linked through Contract.Next.
+//
+// The late revision can be rejected in two ways:
+//
+//	stale     it no longer matters, so the vendor has nothing to do
+//	conflict  licet can't tell whether it still applies, so the vendor must sign it again with a higher number
 
 // ReplayBacklog returns the contract that would have resulted if the overtaken revision, late, had arrived in
 // order. present is the stored contract, and b is its backlog including the late revision.
@@ -21,25 +27,28 @@ func (s *State) ReplayBacklog(present, late *Contract, b *fsmpb.Backlog) (*Contr
 	lateIndex, _ := findInBacklog(b, late.Doc.Revision)
 	revisions, err := s.verifyBacklog(present, b)
 	if err != nil {
+		// The history can't be replayed, for example because a signing key has been revoked since.
 		return nil, s.conflictRefusal(present, late)
 	}
 	beforeGap := revisions[:len(b.Base)]
-	afterGap := revisions[len(b.Base):]
-	successor := afterGap[lateIndex+1] // it exists, because the late revision was overtaken
+	sinceGap := revisions[len(b.Base):]
+	successor := sinceGap[lateIndex+1] // it exists, because the late revision was overtaken
 	if successor.restates(late) {
 		return nil, s.staleRefusal(present, late)
 	}
 	result := s.contractBeforeGap(beforeGap, b.TrialMs)
-	for i, revision := range afterGap {
+	for i, revision := range sinceGap {
 		// Replay each revision at the time when it arrived, or now if the clock has been set back since.
 		arrival := base.Clock{WallMs: min(b.Loaded[i].LoadedMs, s.Now.WallMs)}
 		inForce := s.revisionInForceAt(result, arrival.WallMs)
+		// Schedule puts the revision in force, or links it as pending. A trial keeps its original start.
 		result, _ = Schedule(inForce, revision, arrival)
 		result.InheritTrial(inForce, arrival.WallMs)
 		replacesLate := inForce != nil && inForce.Document == late.Document && late.StartMs() <= arrival.WallMs
 		if replacesLate && result.ExpiresBeforeRenewal(inForce, s.Now) {
-			// This revision ends before the late one starts. It may refund the late one, or it may be an order for the
-			// period before it. The cluster can't tell which, so it refuses the late revision.
+			// For example, the late revision 3 renews the contract for 2027, which has begun, and revision 4 expires at
+			// the end of 2026. The vendor may have meant 4 to cancel the renewal, or only to change the seats for 2026.
+			// licet can't tell which. LowerRevisionRefusal reports a conflict, or stale if 3 would add nothing.
 			return nil, s.LowerRevisionRefusal(present, late)
 		}
 	}
@@ -72,7 +81,7 @@ func (c *Contract) restates(before *Contract) bool {
 func (t *Tables) verifyBacklog(present *Contract, b *fsmpb.Backlog) (list []*Contract, err error) {
 	for _, loaded := range slices.Concat(b.Base, b.Loaded) {
 		if stored := present.RevisionWithDocument(loaded.Document); stored != nil {
-			// Prefer the stored revision, which may have got a new binding since.
+			// Prefer the stored revision. Its binding, the document that ties it to one cluster, may be newer.
 			loaded = stored.asBacklogEntry()
 		}
 		c, err := t.VerifyContract(loaded.Document, loaded.Binding)
@@ -87,7 +96,9 @@ func (t *Tables) verifyBacklog(present *Contract, b *fsmpb.Backlog) (list []*Con
 	return list, nil
 }
 
-// revisionInForceAt returns the revision of c, which may be nil, that is in force at wall time ms.
+// revisionInForceAt returns the revision of c, which may be nil, that is in force at wall time ms. Each pending
+// revision that has started takes over the trial's start and the highest revision number so far. Only copies
+// (store.Edit) are changed, never the state.
 func (s *State) revisionInForceAt(c *Contract, ms int64) *Contract {
 	for c != nil && c.Next != nil && c.Next.StartMs() <= ms {
 		next := store.Edit(c.Next)

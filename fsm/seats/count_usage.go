@@ -5,14 +5,21 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 )
 
-// Commands take and free seats through changeUse. Besides the running totals, it updates two histories: the pool's
-// hourly usage, and the contracts' meters, which record monthly usage for billing.
+// Commands take and free seats through changeUse. Suppose that Ann checks out 2 seats of "cad", and her contract prices
+// each at 5 units of the product "credits". Then delta.used is 2 (-2 when she checks in), delta.charge names the
+// contract and the units, and three things change:
+//
+//	running totals  what is in use now, in the pool and in each line (one product of one contract)
+//	hourly usage    the pool's peak in this hour
+//	monthly meters  for billing: 2 seats of cad, 10 credits, and cad's part of all credits, also 10
 
-// changeUse is like addUse, but also marks the pool's queue to be served, and updates the hourly and monthly usage.
+// changeUse applies a change to the running totals (addUse). If seats are taken or freed, it also records the usage.
 func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 	s.markUseChange(p, product, delta)
 	if delta.used == 0 || delta.isStandby {
-		s.addUse(p, product, delta) // the usage stays the same
+		// A ticket that only waits is not usage. Nor is a standby seat, which a node holds in case of a network
+		// partition.
+		s.addUse(p, product, delta)
 		return
 	}
 	s.endShortageEpisode(p, product) // a seat is or was free, so the next denial begins a new shortage
@@ -23,25 +30,25 @@ func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 // shrinking a pool whose size includes seats that are no longer granted.
 func (s *State) markUseChange(p *Pool, product string, delta useDelta) {
 	if delta.offered > 0 && s.needsMarks() {
-		// MarkPoolChanged would also schedule a search for tickets that can now share a seat which is already held. An
-		// offer never makes that possible, so mark only the queue.
+		// Seats were offered to a ticket. MarkPoolChanged would also schedule a search for tickets that can now share a
+		// held seat, which an offer never makes possible. So do only its other half: list the queue to be served.
 		lists.AddOnce(&s.changedPools, p.ID)
 	} else {
-		s.MarkPoolChanged(p)
+		s.MarkPoolChanged(p) // also checks needsMarks, and so does nothing if the cluster has no tickets
 	}
 	if delta.used < 0 {
-		s.markFreedContracts(p, product)
+		s.markFreedContracts(p, product) // tickets in other pools of these contracts may get the seats
 		if p.Oversized {
-			s.SchedulePoolUpdate(FollowMark{Pool: p.Name})
+			s.SchedulePoolUpdate(FollowMark{Pool: p.Name}) // recompute the pool's size
 		}
 	}
 }
 
-// addUseAndRecordUsage calls addUse, and updates the pool's hourly usage and the contracts' monthly meters. Both need
-// the counts from before the change.
+// addUseAndRecordUsage updates the running totals, the hourly usage and the monthly meters. A new hour or month starts
+// from the totals before the change. Totals are immutable, so pointers taken before addUse keep those numbers.
 func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
 	poolBefore := s.UseOf(p)
-	unitLine := delta.charge.GetUnits() // the product in whose units a seat is priced, such as "credits", or ""
+	unitProduct := delta.charge.GetUnits() // "credits" in the example, or "" if seats aren't priced in units
 	type contractCounts struct {
 		contract           string
 		ofProduct, ofUnits *LineUse
@@ -49,8 +56,8 @@ func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
 	contractsBefore := make([]contractCounts, 0, 1)
 	for _, part := range p.ChargedTo(delta.charge, 0) { // only the names matter here, not the amounts
 		before := contractCounts{contract: part.Name, ofProduct: s.UseOfLine(part.Name, product)}
-		if unitLine != "" {
-			before.ofUnits = s.UseOfLine(part.Name, unitLine)
+		if unitProduct != "" {
+			before.ofUnits = s.UseOfLine(part.Name, unitProduct)
 		}
 		contractsBefore = append(contractsBefore, before)
 	}
@@ -64,9 +71,10 @@ func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
 	}
 	for _, before := range contractsBefore {
 		s.meterUse(before.contract, product, before.ofProduct.inUse())
-		if unitLine != "" {
-			// Meter the units of the whole line, and also this product's part of them.
-			s.meterUse(before.contract, unitLine, before.ofUnits.inUse())
+		if unitProduct != "" {
+			// Meter all credits, and then cad's part of them. meterUse looks up a line's new total by itself. Cad's
+			// part is not a line, so updateMeter must be given both numbers.
+			s.meterUse(before.contract, unitProduct, before.ofUnits.inUse())
 			inUnits := &Meter{Contract: before.contract, Product: product + contracts.UnitsSuffix}
 			s.updateMeter(inUnits, before.ofProduct.unitsInUse, s.UseOfLine(before.contract, product).unitsInUse)
 		}

@@ -14,9 +14,18 @@ import (
 // It prefers the recent changes that a running node keeps in memory (r.recent), and otherwise replays the audit
 // entries. Either source feeds a stats.Aggregator, which adds the changes up by hour.
 //
-// r.question has the period that the user asked for. r.From and r.Until bound the data that has been found so far.
+// For example, a user asks for 8:00 to 18:00, the cluster's history begins at 9:00, and the stored files end at 15:00.
+// The report r then computes the rest with a temporary report, part:
+//
+//	      asked for (question.From, question.To)  data found (From, Until)
+//	part  15:00 to 18:00                          15:00 to 18:00, set by seek and readEvents
+//	r     8:00 to 18:00                           9:00 to 18:00, once part is done
+//
+// r.visitedUntil is the cursor, which moves from 15:00 to 18:00: all earlier hours have been passed to r.emit. A zero
+// question.To means that the period has no end. Remarks tell the report's reader about missing data.
 
-// computeHoursUntil computes and visits the hours up to a time, or up to the report's end if to is zero.
+// computeHoursUntil computes and emits the hours from the cursor up to a time, and advances the cursor. to is either
+// r.question.To, which may be zero, or the end of a hole in the stored files.
 func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 	// part is the same report, limited to the period to compute.
 	part := &reportRun{source: r.source, question: r.question, percentDone: r.percentDone, unitPools: r.unitPools}
@@ -28,6 +37,8 @@ func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 		IncludesPool: r.source.MaySeePool,
 		AfterHour:    func(time.Time) error { return r.reportProgress() },
 	}
+	// If the recent changes hold the cluster's whole history, Covers is true even for a period that ended before they
+	// begin. Leave such a period to computeFromEntries, which reports that it has no entries.
 	inRecentChanges := r.recent.Covers(r.visitedUntil) && !part.isPastEnd(r.recent.From)
 	if inRecentChanges {
 		r.computeFromRecent(part, aggregator)
@@ -59,6 +70,8 @@ func (r *hourReader) computeFromRecent(part *reportRun, aggregator *stats.Aggreg
 
 // computeFromEntries feeds the audit entries of part to the aggregator, and extends the report to the end of part.
 func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggregator) error {
+	// seek finds where to start reading. If the audit trail doesn't reach back to the cursor, part.From is later than
+	// the cursor.
 	if err := part.seek(r.visitedUntil); err != nil {
 		return err
 	}
@@ -80,7 +93,9 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggre
 		return cmp.Or(r.reportProgress(), aggregator.Err)
 	}
 	err := part.readEvents(aggregator.AddEvent)
-	stepStart := r.visitedUntil.Truncate(r.question.Step()) // the start of the report's current hour or day
+	// Reading began at a snapshot before the cursor, so drop the remarks from before the hour or day (the report's
+	// step) that the cursor is in. Reading stopped at the end of part, so no upper bound is needed.
+	stepStart := r.visitedUntil.Truncate(r.question.Step())
 	var noEnd time.Time
 	r.addRemarks(part.remarks, stepStart, noEnd)
 	r.Rows += part.Rows

@@ -65,13 +65,15 @@ type record struct {
 	EndedMs int64 `json:"ended_ms"`
 	// LongestExtension is the longest extension that may still be running.
 	LongestExtension time.Duration `json:"owed_ns"`
-	// LastCommit is the last entry that made this node a lease's home node.
+	// LastCommit is the log entry of the last checkout or renewal that the cluster committed with this node as the home
+	// node. A new value proves that the node has reached a quorum.
 	LastCommit Entry `json:"answered"`
 	// The lease clock was at most LeaseMs when the node's wall clock showed WallMs.
 	LeaseMs int64 `json:"lease_ms"`
 	WallMs  int64 `json:"wall_ms"`
-	// LapsedMs is set after a long outage of the node. Leases that ended by then have no holder any more,
-	// and an operator may have marked the site as down.
+	// LapsedMs is set if the node was down for longer than LongestExtension, so that all its extensions ran out. It
+	// must not revive leases that ended by this time: an operator may have freed their seats by marking the site as
+	// down.
 	LapsedMs int64 `json:"lapsed_ms,omitempty"`
 }
 
@@ -90,7 +92,8 @@ type extension struct {
 type HomeNode struct {
 	options Options
 	path    string
-	clock   leaseClock
+	// clock estimates the lease clock, which an isolated node can't read, from the node's last commit.
+	clock leaseClock
 
 	// writeMu is held while the file is written, and savedVersion is the last version that reached the disk.
 	writeMu      sync.Mutex
@@ -101,7 +104,7 @@ type HomeNode struct {
 	// at once, but sends no reply that depends on the change until it is on disk.
 	mu        sync.Mutex
 	current   record
-	updatedAt time.Time
+	updatedAt time.Time // when current last changed, on the steady clock
 	// version counts the changes of current.
 	version uint64
 	// extensionVersion is the version that must be on disk before a client gets an extension.
@@ -142,7 +145,8 @@ func Open(dir string, options Options) (*HomeNode, error) {
 	return h, nil
 }
 
-// CommittedEntries returns the entries that the node should apply, even if no leader tells it to.
+// CommittedEntries returns two entries that are known to be committed: the Applied of the previous process, and the
+// latest LastCommit. A node that restarts during a partition can apply its log up to them without a leader.
 func (h *HomeNode) CommittedEntries() [2]Entry { return h.clock.committedEntries() }
 
 // Extend answers a renewal without the cluster. nodeName is this node's name in the leases. The outcome is nil if the
@@ -157,6 +161,13 @@ func (h *HomeNode) Extend(renewal *fsmpb.Renew, nodeName string) (*fsmpb.Outcome
 
 // extendInMemory does the work of Extend in memory. It also returns the version of the record that must be on disk
 // before the client gets the outcome, or 0 if nothing needs to be saved.
+//
+// view.Extend decides whether the lease may be extended. In the package's example, these ends result:
+//
+//	endsMs               10:00  lease clock   the committed end, which is all that the leader knows
+//	result.EndsMs        10:05  wall clock    tells the client when the extension ends
+//	granted.expiresAt    10:05  steady clock  tells this node when it may confirm the lease's end
+//	granted.expiresByMs  10:05  lease clock   shows whether a committed renewal covers the extension
 func (h *HomeNode) extendInMemory(renewal *fsmpb.Renew, nodeName string) (*fsmpb.Outcome, uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -181,12 +192,14 @@ func (h *HomeNode) extendInMemory(renewal *fsmpb.Renew, nodeName string) (*fsmpb
 		h.extendedSinceStart[renewal.Lease] = true
 	}
 	ttl := time.Duration(result.Lease.Ttl) * time.Second
-	// Tell the client when the extension and the grace period end, both on the wall clock.
+	// Extensions can be repeated only during the partition grace period, of which RideFor seconds are left. Tell the
+	// client when this extension and that period end.
 	result.EndsMs = wall.Add(ttl).UnixMilli()
 	graceSecondsLeft := int64(result.Anchor.RideFor)
 	result.Anchor.UntilMs = (wall.Unix() + graceSecondsLeft) * 1000
 
-	// Remember the extension. withDrift adds a margin, because clocks run at slightly different speeds.
+	// recordExtension only serves IsExtending. It is trackExtension that holds back confirmations, so its times get a
+	// margin (withDrift) for clocks that run at slightly different speeds.
 	h.clock.recordExtension(steady.Add(ttl))
 	granted := extension{
 		endsMs:      endsMs,
@@ -228,8 +241,8 @@ func (h *HomeNode) trackExtension(lease uint64, granted extension, ttl time.Dura
 // MayResume reports whether a new program may take over the lease of one that has ended (rule S7).
 //
 // A node that has restarted during a partition may run on an old copy of its disk, and so may have forgotten that it
-// confirmed the lease's end. Until it has committed a write again, it therefore trusts only the leases that it has
-// extended since the restart, because a program was still running on them.
+// confirmed the lease's end. Until its next commit, it therefore trusts only the leases that it has extended since the
+// restart. A program was still renewing those, which it would have stopped doing had its lease ended.
 func (h *HomeNode) MayResume(lease uint64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -14,10 +14,20 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// Clients can't renew while the cluster has no leader, so that time must not count against leases. Each node
-// therefore records when it last heard from a leader, and the next leader asks for these times. For example, the last
-// log entry is from 10:00, the leader fails at 10:02, and the next one is elected at 10:05. Only the first two minutes
-// count against leases.
+// Clients can't renew while the cluster has no leader, so that time must not count against leases. For example, the
+// last log entry is from 10:00, the leader fails at 10:02, and the next one is elected at 10:05. Only the first two
+// minutes count. The log doesn't show them, so each node measures on its steady (monotonic) clock, and the new leader
+// asks with a probe. The reply has the answer in two forms:
+//
+//	field      kept in        meaning                                          example  used by
+//	LedMs      t.Stopwatches  how long a leader lasted after the last entry    2 min    LastLeaderTimeMs
+//	ContactMs  t.contact      how long ago the node heard from the old leader  3 min    leaders of older versions
+//
+// The stopwatches are saved in a file, so they survive restarts. The same loop advances two more of them:
+//
+//	UpgradeReadyFor  how long all members have supported the newest rules (RulesKnownMs in the reply)
+//	JumpHeld         how long this node's wall clock has been so far ahead of the cluster's time that following it
+//	                 would end a contract (hasJumpToHold)
 
 // ContactInterval is how often leader contact is recorded. An outage can look this much longer than it
 // was.
@@ -28,8 +38,8 @@ const ContactInterval = 100 * time.Millisecond
 // use, and it is safe for concurrent use.
 type leaderContact struct {
 	mu sync.Mutex
-	// term is the newest term seen. lastInTerm is the last contact in that term, and beforeTerm the last in an earlier
-	// one.
+	// term is the newest Raft term seen. lastInTerm is the last contact in that term, and lastBeforeTerm the last in an
+	// earlier one.
 	term           uint64
 	lastInTerm     time.Time
 	lastBeforeTerm time.Time
@@ -58,8 +68,7 @@ func (c *leaderContact) lastBefore(term uint64) time.Time {
 	return c.lastBeforeTerm
 }
 
-// TrackLeaderContact records contact with the leader (rule D2), and advances the stopwatches, which measure durations
-// across restarts.
+// TrackLeaderContact records contact with the leader (rule D2) and advances the stopwatches, until the node stops.
 func (t *Timekeeper) TrackLeaderContact() {
 	for pace.SleepUntilBeat(t.core.Ctx, ContactInterval) {
 		t.recordContact()
@@ -68,7 +77,8 @@ func (t *Timekeeper) TrackLeaderContact() {
 
 // recordContact is one round of TrackLeaderContact. It records nothing while the cluster has no working leader.
 func (t *Timekeeper) recordContact() {
-	resumedAt := t.core.Clock.Pulse() // when the process last resumed after a hang
+	// The clock detects a hang of the process by missing pulses. Pulse returns when the last hang ended.
+	resumedAt := t.core.Clock.Pulse()
 	term := t.core.Raft.CurrentTerm()
 	// lastContact and contactSteady are the same moment, on Raft's clock and on the node's steady clock. For the leader
 	// itself, that moment is now.
@@ -112,8 +122,9 @@ func (t *Timekeeper) DescribeTime(reply *clusterpb.ProbeReply, view *fsm.View, b
 	}
 }
 
-// LastLeaderTimeMs returns the cluster's time when it last had a leader, according to the members that
-// answered. It uses only steady clocks, so a wrong wall clock can't shorten leases (rule D2).
+// LastLeaderTimeMs returns the cluster's time when it last had a leader (10:02 in the example), or 0 if no entry has
+// set the time yet. It adds to the last entry's time the longest LedMs that a member has measured from the same entry.
+// Those come from steady clocks, so a wrong wall clock can't shorten leases (rule D2).
 func (t *Timekeeper) LastLeaderTimeMs(answers map[string]peers.ProbeResult) int64 {
 	view := t.core.View()
 	if view.Clock().WallMs == 0 {

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// MaxRequests bounds the requests that a report keeps for one pool.
+// MaxRequests bounds the attempts, and so also the requests, that a report keeps for one pool.
 const MaxRequests = 1_000_000
 
 // maxRepeats bounds an event's Repeats. The audit trail merges identical denials into one entry, and counts them.
@@ -37,12 +37,13 @@ type Demand struct {
 	// PauseOrStop, if it is set, is called between the steps of a replay. Its error ends the replay.
 	PauseOrStop func() error
 
-	// StartMs is where the events begin. Earlier events only describe the leases and tickets that were active then.
+	// StartMs is where the recorded history begins. A lease or ticket that was already active counts as requested then.
 	StartMs int64
 	// OnlyDenied leaves out the requests that got a seat at once. That is enough for counting denials, but not for a
 	// replay.
 	OnlyDenied bool
-	Gaps       core.Gaps
+	// Gaps are the periods that the audit trail lacks. Attempts in them are not counted.
+	Gaps core.Gaps
 
 	// Definition is the pool's latest definition.
 	Definition   *fsmpb.PoolRecord
@@ -54,21 +55,23 @@ type Demand struct {
 	// serverQueue is for a pool that monitors another license server. It has each user's requests in that server's
 	// queue, the oldest first.
 	serverQueue map[requesterKey][]*Request
-	// justEndedLeases has the leases that ended in the latest millisecond, because a new lease may be replacing one of
-	// them.
+	// justEndedLeases has the leases that ended in the latest millisecond. A checkout can name a lease whose place it
+	// takes (rule K9). That appears as a release and a grant at the same time, but continues one request.
 	justEndedLeases []endedLease
 	// queueHosts has the hosts from which each user has queued, to recognise compute farms.
-	queueHosts     map[string]*queueHosts
+	queueHosts map[string]*queueHosts
+	// termsByProduct has what the events have shown about each product's cost and license model.
 	termsByProduct map[string]*productTerms
-	// contractsExhaustedMs is the time of the last denial because all seats of the pool's contracts were in use. It is
-	// 0 if the pool's size or contracts have changed since. contractLimit is how many seats the contracts supplied at
-	// that time.
+	// contractsExhaustedMs is the time of the last denial because the pool's contracts had no seat left, or 0 if the
+	// pool's size or contracts have changed since. Such a denial shows that the pool has fewer seats than its size
+	// says. If a pool of size 20 then peaks at 15, contractLimit is 15, and counts as its real size. 0 means no limit.
 	contractsExhaustedMs int64
 	contractLimit        uint64
 	// usesNamedSeatsOrPriority is true if any request asked for a particular seat, or for priority in the queue.
 	usesNamedSeatsOrPriority bool
 	// finalised is true if finalise has run since the last event.
-	finalised                    bool
+	finalised bool
+	// seatsInUse is the total after the latest event, and MaxSeatsPerLease is the size of the largest lease so far.
 	seatsInUse, MaxSeatsPerLease uint64
 	// RetriesAcrossHosts is true if a user's attempt on another host can count as a retry.
 	RetriesAcrossHosts bool
@@ -231,8 +234,10 @@ func (d *Demand) includesAttempt(attempted *attempt) bool {
 	return d.ContainsTime(at) && !d.Gaps.Overlap(at, at) && d.includesProduct(attempted.checkout.Product)
 }
 
-// finalise works out what can only be known after the last event, such as which requests are jobs and which are
-// retries.
+// finalise works out what can only be known after the last event.
+//
+// Add has merged only the attempts of an open request. If Ann gives up and comes back later, she starts a new request,
+// which she might not have made had she got a seat. Whether it is such a retry is judged from her whole history.
 func (d *Demand) finalise() error {
 	if d.AttemptCount > MaxRequests {
 		return core.Faultf(core.TooLong, "pool %s has more than %d requests in this period", d.Pool, MaxRequests)
@@ -242,14 +247,18 @@ func (d *Demand) finalise() error {
 	}
 	d.Requests = slices.DeleteFunc(d.Requests, func(r *Request) bool { return r.movedToOtherPool })
 	slices.SortStableFunc(d.Requests, func(a, b *Request) int { return cmp.Compare(a.AtMs, b.AtMs) })
-	d.markJobs()
+	d.markJobs() // unlike people, batch jobs are meant to wait
 	d.LinkRetries()
 	if !d.OnlyDenied {
+		// Only a replay needs the rest. A scheduler may restart a denied job on another host, so link those retries
+		// too, if the history shows that pattern.
 		linked := 0
 		if d.retriesChangeHosts() {
 			linked = d.LinkRetriesAcrossHosts()
 		}
 		d.RetriesAcrossHosts = linked > 0
+		// With another number of seats, other requests are denied. So estimate how long denied users would have kept
+		// their seats, and whether served users would have retried.
 		d.FillInAssumptions()
 		d.contractLimit = d.findContractLimit()
 	}
@@ -257,5 +266,5 @@ func (d *Demand) finalise() error {
 	return nil
 }
 
-// DefaultAllowedWait is how soon a denied user must get a seat. Otherwise the denial counts as a true denial.
+// DefaultAllowedWait is the default for Demand.AllowedWait.
 const DefaultAllowedWait = 10 * time.Minute
