@@ -11,17 +11,26 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
-// A Seat keeps a lease alive for a running program. This file gets the Seat a new lease if the old one is gone through
-// no fault of the program, usually because the cluster was restored from a backup that is older than the lease.
+// A Seat keeps a lease alive for a running program. Say that the program got its lease at 10:00, and an operator then
+// restores the backup of 09:00. The next renewal fails, because the cluster has forgotten the lease. replaceLease asks
+// for another while the program keeps working, and the renewal loop, Seat.run, acts on the result:
 //
-// Some leases are for shared resources, such as test rigs or phones, which Lease.SeatNumbers identifies and package rig
-// handles. The program is using those particular devices, so the new lease must have the same ones.
+//	a new lease           the program notices nothing
+//	a repairable failure  the loop retries until the old lease's deadline, and then asks recoversAfterDeadline
+//	a final denial        pauseOrLose pauses the program until a seat is free, or ends the Seat
+//
+// A Seat also needs a new lease after its machine has slept or its program was idle. acquireNewLease gets that one.
+//
+// Some leases are for shared resources, such as test rigs or phones (package rig). The program is using those
+// particular devices, so the new lease must have the same ones. In the API, the field Seat is a resource's name, and
+// SeatNumbers has the resources' numbers.
 
 // IsForgotten reports whether a request failed because the cluster has no record of its lease, as after the restore
 // of a backup or a recovery (rule K14). Nobody has ended such a lease, so its holder should check out again. A Seat
 // does that by itself.
 func IsForgotten(err error) bool {
 	code := CodeOf(err)
+	// A cluster that doesn't give this cause finds no lease with the id, or finds somebody else's (CodeNotHolder).
 	return leaseEndCause(err) == "forgotten" || code == apiv1.CodeLeaseNotFound || code == apiv1.CodeNotHolder
 }
 
@@ -95,8 +104,9 @@ func (s *Seat) checkOutReplacement(ctx context.Context, old apiv1.Lease, renewal
 		state.requestID = newRequestID()
 		state.sentAt = s.client.clock()
 	}
-	reportedForgotten := leaseEndCause(renewalErr) == "forgotten"
-	lease, _, err := s.checkOutAgain(WithRequestID(ctx, state.requestID), reportedForgotten, nil)
+	// A cluster that gives this cause is new enough to select shared resources by number.
+	knownToAcceptNumbers := leaseEndCause(renewalErr) == "forgotten"
+	lease, _, err := s.checkOutAgain(WithRequestID(ctx, state.requestID), knownToAcceptNumbers, nil)
 	if !isTemporary(err) {
 		// The outcome is known, so a further attempt is a new request (rule E2).
 		state.oldLeaseID = 0
@@ -146,9 +156,10 @@ func (s *Seat) pauseOrLose(denial error) {
 		s.endAsLost(denial)
 		return
 	}
-	// End the seat's remaining time, tell the program to pause, and queue for a new seat.
+	// Show other goroutines that the deadline has passed, and tell the program to pause.
 	s.sharedDeadline.Store(0)
 	s.reportLapsed()
+	// Queue for a new seat. Keep reading the clock, so that the wait is not mistaken for the machine sleeping.
 	s.runWatchingClock(func() { s.waitForSeat(s.needsLease) })
 }
 
@@ -159,7 +170,7 @@ func (s *Seat) mayPause() bool { return s.sleep.programCanPause.Load() && s.Leas
 // recoversAfterDeadline reports whether the Seat asks for another lease when its own has run out, instead of being
 // lost. It does so in three cases:
 //   - The machine has slept.
-//   - The pool has warned that the seat is idle.
+//   - The pool has warned that the seat is idle. The user will need a seat again when they come back.
 //   - A forgotten lease has not been replaced yet, and the program can pause.
 func (s *Seat) recoversAfterDeadline(slept bool) bool {
 	if slept || s.idle.warned {
@@ -171,7 +182,7 @@ func (s *Seat) recoversAfterDeadline(slept bool) bool {
 // needsLease reports whether the Seat is still open, and has not switched to a borrowed lease.
 func (s *Seat) needsLease() bool { return s.leaseCtx.Err() == nil }
 
-// discardResult releases the new lease of a renewal that came too late.
+// discardResult releases any new lease from a renewal that ended after Seat.run had given up on it.
 func (s *Seat) discardResult(r renewalResult) {
 	if r.newLease != nil {
 		s.releaseLease(*r.newLease)
@@ -180,30 +191,30 @@ func (s *Seat) discardResult(r renewalResult) {
 
 // acquireNewLease checks out a new lease, and continues with it.
 func (s *Seat) acquireNewLease(ctx context.Context, onTicket ...func(apiv1.Ticket)) error {
-	const reportedForgotten = false
-	lease, sent, err := s.checkOutAgain(ctx, reportedForgotten, onTicket)
+	const knownToAcceptNumbers = false
+	lease, sent, err := s.checkOutAgain(ctx, knownToAcceptNumbers, onTicket)
 	if err == nil {
 		s.adoptLease(sent, lease)
 	}
 	return err
 }
 
-// checkOutAgain repeats the Seat's request. It queues only if the caller passes an onTicket function. A program that
-// held shared resources is using those particular ones, so no others will do.
+// checkOutAgain repeats the Seat's original checkout, and adds a selection of the old lease's shared resources, if any.
+// It fails if it gets other resources. It queues only if the caller passes an onTicket function.
 //
-// reportedForgotten is true if the cluster itself gave "forgotten" as the cause of the old lease's end. The results
-// are the new lease and the reading of the client's clock when its request was sent.
+// knownToAcceptNumbers is true if the cluster has shown that it can select resources by number. The results are the new
+// lease and the reading of the client's clock when its request was sent.
 func (s *Seat) checkOutAgain(
-	ctx context.Context, reportedForgotten bool, onTicket []func(apiv1.Ticket),
+	ctx context.Context, knownToAcceptNumbers bool, onTicket []func(apiv1.Ticket),
 ) (*apiv1.Lease, time.Duration, error) {
 	checkout := s.checkout
 	old := s.Lease()
 	checkout.Queue = len(onTicket) > 0
 	request := rig.RequestSame(checkout, old) // if old has a single resource, this puts its name into request.Seat
-	withoutSelection := request
+	withoutSelection := request               // the fallback for an old cluster
 	withoutSelection.Seat = checkout.Seat
 	selectsByName := request.Seat != checkout.Seat
-	selectsByNumber := selectsResourcesByNumber(old, reportedForgotten)
+	selectsByNumber := selectsResourcesByNumber(old, knownToAcceptNumbers)
 	if selectsByNumber {
 		request.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle, SeatNumbers: old.SeatNumbers}
 	}
@@ -223,11 +234,10 @@ func (s *Seat) checkOutAgain(
 }
 
 // selectsResourcesByNumber reports whether to ask for the old lease's shared resources by their numbers.
-func selectsResourcesByNumber(old apiv1.Lease, reportedForgotten bool) bool {
+func selectsResourcesByNumber(old apiv1.Lease, knownToAcceptNumbers bool) bool {
 	if len(rig.ResourcesOf(old)) > 1 {
 		return true // a request can have only one name
 	}
-	// Older clusters reject numbers, so a single resource is normally requested by name alone. But a cluster that
-	// reports leases as forgotten is new enough.
-	return reportedForgotten && old.SeatNumbers != nil
+	// Older clusters reject numbers, so if in doubt, request a single resource by name alone.
+	return knownToAcceptNumbers && old.SeatNumbers != nil
 }

@@ -8,14 +8,60 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A vendor changes a contract by signing a new revision with a higher number (rule C3). A Contract is one revision. The
-// stored one is in effect, and its Next field chains the pending ones in the order of their start dates.
+// A vendor changes a contract by signing a new revision with a higher number (rule C3). This file keeps an old document
+// from undoing a newer one. A Contract is one revision:
 //
-// A revision can start after one with a higher number. For example, revision 2 is next year's renewal, and revision 3
-// adds seats for this year. Next year, revision 2 replaces revision 3. Revision 3 must not be loaded again then,
-// because it would end the renewal. So the contract remembers it in the field HighestReplaced.
+//	present   the revision in effect; its Next field chains the pending ones by their start dates
+//	incoming  the revision that is being loaded
+//	prior     the present or pending revision with which incoming is compared
 //
-// Follows reports whether the cluster has adopted a change of the rules. Until it has, the old behaviour must stay.
+// Say that revision 2 is next year's renewal, and revision 3 adds seats for this year. This year, 3 is present and 2 is
+// pending, and a new revision must exceed 3. Next year, 2 replaces 3. Loading 3 again would then end the renewal, so
+// the contract remembers it in the field HighestReplaced.
+//
+// The check therefore has two steps. PriorRevision compares incoming with HighestReplaced, and selects prior.
+// CheckRevision then compares incoming with prior. In both, a lower number is stale, and the same number with other
+// content is a conflict. A revision that has merely arrived late goes to CheckOvertaken instead.
+//
+// Today, every check of the rules (Follows) in this file is true. The other branches replay old log entries.
+
+// PriorRevision returns the revision with which CheckRevision should compare incoming, or refuses incoming because of
+// HighestReplaced. For a new contract, present and the result are nil.
+func (s *State) PriorRevision(present, incoming *Contract) (*Contract, *fsmpb.Refusal) {
+	if present == nil {
+		return nil, nil
+	}
+	if !s.Follows(rules.RenewalsSurviveRevisions) {
+		return present.lastRevision(), nil
+	}
+	// A revision that the cluster already has is compared with itself, so it can always be loaded again.
+	for known := present; known != nil; known = known.Next {
+		if signed.Payload(known.Document) == signed.Payload(incoming.Document) {
+			return known, nil
+		}
+	}
+	if refusal := s.checkAboveHighestReplaced(present, incoming); refusal != nil {
+		return nil, refusal
+	}
+	return s.revisionToExceed(present), nil
+}
+
+// checkAboveHighestReplaced refuses a revision whose number doesn't exceed present.HighestReplaced, such as revision 3
+// next year. A number that a revoked key has signed doesn't count, because a thief may have chosen it.
+func (s *State) checkAboveHighestReplaced(present, incoming *Contract) *fsmpb.Refusal {
+	revision := incoming.Doc.Revision
+	highest := present.HighestReplaced
+	if revision > highest.Number || s.VendorKeysOf(incoming.Vendor).Revoked(highest.signer) {
+		return nil
+	}
+	reusesNumber := revision == highest.Number && highest.contentHash != incoming.contentHash()
+	if reusesNumber {
+		nextFree := s.HighestRevisionNumber(present) + 1
+		return refusals.New(refusals.RevisionConflict,
+			"contract", incoming.Key(), "revision", revision, "next", nextFree)
+	}
+	return s.staleRefusal(present, incoming)
+}
 
 // CheckRevision checks that incoming may follow prior, which is nil for a new contract (rule C3). With
 // replacesRevoked, any revision may replace one whose key was revoked: a thief could have signed the
@@ -28,11 +74,11 @@ func (s *State) CheckRevision(prior, incoming *Contract, replacesRevoked bool) *
 	}
 	id := incoming.Key()
 	revision := incoming.Doc.Revision
-	current := prior.Doc.Revision
+	priorNumber := prior.Doc.Revision
 	switch {
-	case revision < current:
-		return refusals.New(refusals.RevisionStale, "contract", id, "revision", revision, "current", current)
-	case revision == current && signed.Payload(incoming.Document) != signed.Payload(prior.Document):
+	case revision < priorNumber:
+		return refusals.New(refusals.RevisionStale, "contract", id, "revision", revision, "current", priorNumber)
+	case revision == priorNumber && signed.Payload(incoming.Document) != signed.Payload(prior.Document):
 		return refusals.New(refusals.RevisionConflict, "contract", id, "revision", revision, "next", revision+1)
 	case s.RepeatsRevision(prior, incoming):
 		return nil
@@ -49,44 +95,6 @@ func (s *State) RepeatsRevision(prior, incoming *Contract) bool {
 	return incoming.Binding == "" || incoming.Binding == prior.Binding
 }
 
-// PriorRevision returns the revision with which CheckRevision should compare an incoming one. present is the stored
-// contract. For a new contract, present and the result are nil.
-func (s *State) PriorRevision(present, incoming *Contract) (*Contract, *fsmpb.Refusal) {
-	if present == nil {
-		return nil, nil
-	}
-	if !s.Follows(rules.RenewalsSurviveRevisions) {
-		return present.lastRevision(), nil
-	}
-	// A revision that the cluster already has is compared with itself, so it can always be loaded again.
-	for stored := present; stored != nil; stored = stored.Next {
-		if signed.Payload(stored.Document) == signed.Payload(incoming.Document) {
-			return stored, nil
-		}
-	}
-	if refusal := s.notAboveHighestRefusal(present, incoming); refusal != nil {
-		return nil, refusal
-	}
-	return s.revisionToExceed(present), nil
-}
-
-// notAboveHighestRefusal refuses a revision whose number doesn't exceed present.HighestReplaced. A replaced revision
-// that was signed with a revoked key doesn't count.
-func (s *State) notAboveHighestRefusal(present, incoming *Contract) *fsmpb.Refusal {
-	revision := incoming.Doc.Revision
-	highest := present.HighestReplaced
-	if revision > highest.Number || s.VendorKeysOf(incoming.Vendor).Revoked(highest.signer) {
-		return nil
-	}
-	reusesNumber := revision == highest.Number && highest.contentHash != incoming.contentHash()
-	if reusesNumber {
-		nextFree := s.HighestRevisionNumber(present) + 1
-		return refusals.New(refusals.RevisionConflict,
-			"contract", incoming.Key(), "revision", revision, "next", nextFree)
-	}
-	return s.staleRefusal(present, incoming)
-}
-
 // lastRevision returns the revision that starts last, which may still be pending. It returns nil for a nil contract.
 func (c *Contract) lastRevision() *Contract {
 	for c != nil && c.Next != nil {
@@ -95,8 +103,9 @@ func (c *Contract) lastRevision() *Contract {
 	return c
 }
 
-// revisionToExceed returns the revision that a new one must exceed, or nil for a nil contract. That is the
-// revision that starts last, unless an unrevoked key has signed one with a higher number.
+// revisionToExceed returns the revision that a new one must exceed, or nil for a nil contract. That is the revision
+// that starts last (2 in the example), unless an unrevoked key has signed a higher one (3, this year). If the last
+// one's own key is revoked, CheckRevision decides whether it still counts.
 func (t *Tables) revisionToExceed(c *Contract) *Contract {
 	toExceed := c.lastRevision()
 	if !t.Follows(rules.RenewalsSurviveRevisions) {
@@ -119,7 +128,8 @@ func (t *Tables) HighestRevisionNumber(c *Contract) uint64 {
 type signedRevision struct {
 	Number uint64
 	signer string
-	// contentHash tells this revision from a different document with the same number. Earlier rules leave it 0.
+	// contentHash tells this revision from a different document with the same number. Before
+	// rules.RevisionsMayArriveLate it stays 0, so every document with that number counts as different.
 	contentHash uint64
 }
 

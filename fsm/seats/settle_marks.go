@@ -6,13 +6,16 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// Commands don't serve the queues themselves. They mark what has changed, and ServeQueues looks only at the marked
-// pools, contracts and holdings at the end of the command.
+// When a user releases a seat, a queued request (a ticket) should get it. The command only marks what it has changed.
+// At the end of the command, ServeQueues (settle.go) looks at the marked pools, contracts and holdings. A holding is a
+// seat that several leases share. A ticket that can join one needs no free seat, and gets an invitation.
 //
-// A ticket is a request that waits in a pool's queue, and an offer keeps free seats for a ticket. A holding is a seat
-// that several leases share. An invitation is an offer to join a holding.
+// A freed seat can matter to other pools too. Say that a contract has 10 seats, of which 6 are set aside for pool A.
+// Pools B and C are shared: they have no seats of their own, and compete for the other 4. A release in A marks only A.
+// A release in B, while C has tickets, marks the whole contract.
 //
-// "Earlier rules" are those before rules.QueuesAreServedLast, under which each command serves the queues as it goes.
+// Today, rules.QueuesAreServedLast applies. The branches for earlier rules replay old log entries, whose commands
+// served the queues as they went.
 
 // marks records what the current command has changed. It is empty between commands.
 type marks struct {
@@ -25,8 +28,8 @@ type marks struct {
 	changedContracts []string
 	// joinable lists the holdings whose invitations may be out of date.
 	joinable []holdingMark
-	// arrivedTickets lists the tickets that named no pool and have just entered another pool's queue. They may be able
-	// to join a holding in that pool.
+	// arrivedTickets lists, by pool id and ticket id, the tickets that have just entered a further queue, and may be
+	// able to join a holding there. A request that names no pool can wait in several.
 	arrivedTickets []PoolKey
 }
 
@@ -59,7 +62,8 @@ func (s *State) markFreedContracts(p *Pool, product string) {
 		return
 	}
 	if !s.Follows(rules.QueuesAreServedLast) {
-		// Earlier rules mark at most one contract, and none for a pool with several contracts or with units (Stock).
+		// The command reads this mark when it serves p's queue, but only if p has no Stock. A pool has a Stock if it
+		// has several contracts, or counts units such as credits instead of seats.
 		if p.Stock == nil {
 			s.FreedContracts = []string{p.Contract}
 		}
@@ -72,8 +76,9 @@ func (s *State) markFreedContracts(p *Pool, product string) {
 	}
 }
 
-// freedSeatsMayLeavePool reports whether other pools may get the seats that p frees. They may if they compete with p
-// for the contract's seats, or if p uses more seats than are set aside for it.
+// freedSeatsMayLeavePool reports whether other pools may get the seats that p frees. They may if the pools compete, as
+// B and C do, and as all do if the contract is reduced to 5 seats. They also may if p uses more than is set aside for
+// it, as when A has shrunk to 4 seats with 6 still in use.
 func (s *State) freedSeatsMayLeavePool(p *Pool, product string) bool {
 	if s.poolsCompete(p, product) {
 		return true
@@ -81,6 +86,7 @@ func (s *State) freedSeatsMayLeavePool(p *Pool, product string) bool {
 	if p.Shared {
 		return false // nothing is set aside for a shared pool
 	}
+	// This is p's only contract, because a pool with several always counts as competing.
 	setAside := p.PromiseIn(p.Contract, product)
 	return s.UseOf(p).ofProduct(product).Used > setAside
 }

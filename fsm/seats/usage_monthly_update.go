@@ -7,20 +7,25 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file updates the monthly usage statistics of a contract when its use changes. Use beyond what the contract
-// grants is overdraft.
+// This file keeps the monthly statistics of each line of a contract. A line is a product, whose seats are counted, or
+// an area, which is a category of named users (accounts).
 //
-// A line of a contract is a product, whose seats are counted, or an area, whose named users (accounts) are counted. A
-// Meter called row holds one line's statistics for one month, whereas a Meter called meter only identifies the line.
+// Say that a contract grants 10 seats. March begins with 8 in use, the use rises to 12 after an hour, and falls to 9
+// two hours later. March's row then has Open 8, Peak 12, Overdraft 2, and 8*1 + 12*2 = 32 seat hours so far.
 //
-// Follows reports whether the cluster has adopted a change of the rules. rules.MetersHaveDetails adds seat hours.
-// rules.MetersFollowContracts measures overdraft against what the contract granted at the time, and keeps metering the
-// lines that a revision of the contract has dropped.
+// The type Meter has two roles:
+//
+//	row   one line's statistics for one month, created at the month's first change
+//	line  only identifies a line, by Contract and Product; if Area is true, Product is the area's name
+//
+// Today, every check of the rules (Follows) in this file is true. The other branches replay old log entries, from
+// before seat hours (MetersHaveDetails), or before the statistics allowed for changed contracts
+// (MetersFollowContracts).
 
 // meterUse updates the month's row after a product's use has changed. before is the number of seats in
 // use before the change.
 func (s *State) meterUse(contract, product string, before uint64) {
-	meteringHasBegun := s.Meta.Rules != 0 // revision 0 of the rules has no meters
+	meteringHasBegun := s.Meta.Rules != 0 // the oldest log entries are not metered
 	if !meteringHasBegun {
 		return
 	}
@@ -33,20 +38,21 @@ func (s *State) meterUse(contract, product string, before uint64) {
 }
 
 // updateMeter records in this month's row that a line's use has changed from before to after, and returns the row.
-func (s *State) updateMeter(meter *Meter, before, after uint64) *Meter {
+func (s *State) updateMeter(line *Meter, before, after uint64) *Meter {
 	month := base.MonthOf(s.Now.Wall())
-	key := meter.keyOf(month)
+	key := line.keyOf(month)
 	row, hasRow := s.MeterTable.Get(key)
-	// The contract can be missing after a restore, if the backup doesn't have it.
-	c, hasContract := s.ContractTable.Get(meter.Contract)
+	// The contract can be missing after a restore, if the backup doesn't have it. The new use then raises neither the
+	// peak nor the overdraft.
+	c, hasContract := s.ContractTable.Get(line.Contract)
 	var overdraft uint64
 	if hasContract {
-		overdraft = s.overdraftAtChange(c, meter, row, month, before, after)
+		overdraft = s.overdraftAtChange(c, line, row, month, before, after)
 	}
 	switch {
 	case !hasRow:
 		row = &Meter{
-			Contract: meter.Contract, Product: meter.Product, Area: meter.Area, Month: month,
+			Contract: line.Contract, Product: line.Product, Area: line.Area, Month: month,
 			Peak: before, Open: before,
 		}
 		s.pruneMeters(row)
@@ -64,27 +70,28 @@ func (s *State) updateMeter(meter *Meter, before, after uint64) *Meter {
 	return row
 }
 
-// overdraftAtChange measures a line's overdraft when its use changes. row is the month's row, or nil at the month's
-// first change, which also measures the use with which the month began.
-func (s *State) overdraftAtChange(c *contracts.Contract, meter, row *Meter, month int64, before, after uint64) uint64 {
+// overdraftAtChange returns the overdraft to record when a line's use changes, such as 2 for the rise from 8 to 12. row
+// is nil at the month's first change.
+func (s *State) overdraftAtChange(c *contracts.Contract, line, row *Meter, month int64, before, after uint64) uint64 {
 	isFirstChange := row == nil
 	if !s.Follows(rules.MetersFollowContracts) {
 		// The older rules measure the overdraft only at a new peak.
 		switch {
 		case isFirstChange:
-			return meter.overdraftOf(c, max(before, after))
+			return line.overdraftOf(c, max(before, after))
 		case after > row.Peak:
-			return meter.overdraftOf(c, after)
+			return line.overdraftOf(c, after)
 		}
 		return 0
 	}
 	var overdraft uint64
 	if isFirstChange {
-		overdraft = s.openingOverdraft(c, meter, month, before)
+		// The month may have begun in overdraft, so compare its opening use with what the contract granted then.
+		overdraft = s.openingOverdraft(c, line, month, before)
 	}
 	// A falling use causes no new overdraft. An unchanged use can, if the contract has just been reduced.
 	if after >= before {
-		overdraft = max(overdraft, meter.overdraftOf(c, after))
+		overdraft = max(overdraft, line.overdraftOf(c, after))
 	}
 	return overdraft
 }
@@ -118,9 +125,9 @@ func (t *Tables) seatTimeStartMs(month int64) int64 {
 	return max(t.Meta.SeatHoursRecordedSinceMs, MonthBegins(month).UnixMilli())
 }
 
-// MeterAccounts records the peaks of accounts at the end of a command. A sync that adds one account
-// and then removes another therefore raises no peak. Only areas that the contract has or had get
-// rows, because a reporting instance can invent any number of others.
+// MeterAccounts records the peaks of named users. It runs at the end of a command, so a command that adds one user and
+// then removes another raises no peak. Only areas that the contract has or had get rows, because an application that
+// reports its own user counts can invent any number of others.
 func (s *State) MeterAccounts() {
 	// AccountCountsBefore has the earlier numbers of active accounts of each contract that the command has touched.
 	for _, before := range s.AccountCountsBefore {
@@ -129,18 +136,18 @@ func (s *State) MeterAccounts() {
 		// An area that is in both lists is measured twice, and the second time changes nothing.
 		for _, areas := range [...]base.Quantities{before.Active, now} {
 			for _, area := range areas {
-				meter := &Meter{Contract: before.Contract, Product: area.Name, Area: true}
+				line := &Meter{Contract: before.Contract, Product: area.Name, Area: true}
 				oldUse := before.Active.Get(area.Name)
 				newUse := now.Get(area.Name)
-				if oldUse != newUse && s.isMetered(c, meter) {
-					s.updateMeter(meter, oldUse, newUse)
+				if oldUse != newUse && s.isMetered(c, line) {
+					s.updateMeter(line, oldUse, newUse)
 				}
 			}
 		}
 	}
 }
 
-// isMetered reports whether an area gets rows: the contract grants it, or it has rows from an earlier revision.
+// isMetered reports whether an area gets rows: the contract grants it, or did so earlier and has left rows.
 func (t *Tables) isMetered(c *contracts.Contract, area *Meter) bool {
 	if area.grantedBy(c) {
 		return true

@@ -13,10 +13,17 @@ import (
 )
 
 // This file counts seats towards a pool's limits for users, hosts and groups (rule W3). A limit such as "two seats for
-// each person" has a counter for each user. Tables.Tallies stores the counters' values.
+// each person" has a counter for each user. A Requester is the user, host and groups behind a lease (HolderOf) or a
+// request (RequesterOf), and determines which counters apply.
 //
-// Several leases can share a seat, such as two programs of one user. These leases are called sessions, and their seat
-// is a holding. A holding must count only once, so Tallies also stores how many of its sessions each counter has.
+// Leases that share seats are called sessions, and together form a holding. They belong to one user, machine or
+// project. Say that the vendor allows three sessions per seat, and Ann runs four programs. Tables.Tallies then has two
+// numbers for her counter:
+//
+//	counter.Key              2 seats, which is what the limit restricts
+//	counter.sessionCountKey  4 sessions, which shows that a fifth needs no new seat
+//
+// A holdingRef has a holding's key. It also embeds the vendor's terms for sharing, which include sessionsPerSeat.
 
 // tallyLease adds a lease to the limits of its pool, or removes it. A standby lease, which a node keeps in
 // reserve for a network partition, doesn't count.
@@ -29,19 +36,19 @@ func (t *Tables) tallyLease(d store.Direction, l *Lease) {
 	t.HolderOf(p, l).tally(d, l.Product, count, ref)
 }
 
-// talliedSeatsOf returns how many seats a lease counts for, and its holding. If the lease shares its seats, the count
-// comes from the holding.
+// talliedSeatsOf returns how many seats a lease uses, and its holding, if any. A session's own Held.Count is 0, because
+// its seats are recorded in HoldingTable.
 func (t *Tables) talliedSeatsOf(l *Lease) (uint64, holdingRef) {
 	ref := holdingRef{key: l.HoldingKey()}
 	if !ref.namesHolding() {
 		return l.Held.Count, ref
 	}
-	rowKey := ref.key
+	rowKey := ref.key // a project has a single row, for any number of sessions
 	if l.Project == "" {
-		// The sessions of a project all share one row of HoldingTable. Other sessions get a further row whenever a seat
-		// is full, and these rows are numbered. Read row 0, which is the last to be deleted.
+		// A user's or machine's holding has numbered rows with equal counts: Ann's fourth session has opened row 1.
+		// Read row 0, which is the last to be deleted.
 		rowKey = holdingRowKey(ref.key, 0)
-		ref.sharing = l.session.sharing
+		ref.sharing = l.session.sharing // sets ref.sessionsPerSeat
 	}
 	if holding, ok := t.HoldingTable.Get(rowKey); ok {
 		return holding.Held.Count, ref
@@ -61,8 +68,8 @@ func (t *Tables) tallyOffer(d store.Direction, ticket *Ticket) {
 	}
 }
 
-// tally adds seats to the requester's limits, or removes them. Seats that several leases share count once
-// for each limit that has any of these leases.
+// tally adds seats to the requester's counters, or removes them. A session changes the number of seats only if it needs
+// a new seat: Ann's count rises when a fourth program starts, and falls when three are left.
 func (a *Requester) tally(d store.Direction, product string, count uint64, ref holdingRef) {
 	for _, counter := range a.LimitCounters(product) {
 		if ref.namesHolding() {
@@ -85,7 +92,8 @@ func (a *Requester) tallySession(d store.Direction, counter LimitCounter, ref ho
 	return sessions
 }
 
-// sessionCountKey returns the key under which Tallies stores how many sessions of a holding this counter has.
+// sessionCountKey returns the key under which Tallies stores how many sessions of a holding this counter has. Sessions
+// that were granted with different values of sessionsPerSeat are counted apart.
 func (c LimitCounter) sessionCountKey(p *Pool, ref holdingRef) string {
 	return c.Key(p) + "\x00" + ref.key + strconv.FormatUint(uint64(ref.sessionsPerSeat), 10)
 }
@@ -123,7 +131,9 @@ func (t *Tables) RecountLimits(p *Pool) {
 	}
 }
 
-// CountsAlike reports whether two definitions of a pool put every seat into the same counters.
+// CountsAlike reports whether two definitions of a pool put every seat into the same counters. Besides the limits, that
+// depends on how the pool identifies users (LoginDomain), and on whether it accepts the groups that clients send
+// (TrustsCaller).
 func CountsAlike(old, next *Pool) bool {
 	if len(old.Limits)+len(next.Limits) == 0 {
 		return true

@@ -13,9 +13,15 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 )
 
-// A borrow is a lease that lasts for days and works offline. The Store has an Entry, a file on this computer, for each
-// of the user's borrows, and for the ordinary lease of each running program. A checkout can name one of these leases to
-// replace, so that the cluster swaps it for the new borrow without needing a free seat.
+// Before a trip, a user borrows a seat: they get a lease that lasts for days, with a signed token that works offline.
+// If they already have a seat, the cluster swaps its lease for the borrow, and so needs no free seat.
+//
+// The Store has a file, an Entry, for each of the user's borrows and for the lease of each running program. A new
+// borrow can end an earlier entry in three ways:
+//
+//	replaced    the one entry, called old, whose lease the cluster has swapped for the new borrow
+//	superseded  a borrow that the cluster no longer has or counts, so that only its file is left to delete
+//	returned    any other borrow of this computer from the same pool, which is given back to the cluster
 
 // The error codes that this package adds to those of the client.
 const (
@@ -30,7 +36,7 @@ const day = 24 * time.Hour
 // else the lease of a program that they run here, so that they never tie up two seats. If a stored borrow already
 // covers the request, Borrow returns that one.
 func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.Lease, error) {
-	// The vendor may forbid an early return, so every step that can fail comes before the checkout.
+	// The vendor may forbid an early return, so find out before the checkout whether the store is writable.
 	file, err := s.createTemp()
 	if err != nil {
 		return apiv1.Lease{}, storageError(err)
@@ -45,12 +51,12 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 		return apiv1.Lease{}, storageError(err)
 	}
 
-	// Find the borrows and the running programs' leases that the new borrow could replace.
+	// Find the stored borrows that this cluster has granted. This also fills in r's user, if it was omitted.
 	storedBorrows, err := s.findClusterBorrows(ctx, c, &r)
 	if err != nil {
 		return apiv1.Lease{}, err
 	}
-	// A borrow can be locked (tied) to one computer. Those of other computers are of no use here.
+	// The user's directory may roam between computers. A borrow that is tied to another one is of no use here.
 	localBorrows := slices.DeleteFunc(slices.Clone(storedBorrows), Entry.isTiedToOtherMachine)
 	if len(localBorrows) > 0 {
 		// Unless the user asks for a number of seats, an existing borrow must be large enough for their programs.
@@ -61,6 +67,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	if existing := r.confirmBorrows(ctx, c, localBorrows); existing != nil {
 		return *existing, nil
 	}
+	// The candidates are the local borrows, and then the leases of running programs.
 	replaceable, err := s.candidatesForReplacement(ctx, c, r, localBorrows)
 	if err != nil {
 		return apiv1.Lease{}, err
@@ -72,6 +79,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	// Cancelling the checkout would release the new seats, and with them the replaced ones.
 	lease, old, err := r.borrowReplacing(context.WithoutCancel(ctx), c, replaceable)
 	if err != nil {
+		// Delete the borrows that have ended. If the cluster lacks the newest one, add to err whether it still works.
 		removeEndedAndExplain(err, localBorrows)
 		return apiv1.Lease{}, err
 	}
@@ -80,7 +88,8 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	entry := r.newBorrowEntry(*lease, old, c.Endpoints(), keys.Value.SigningKeys)
 	stillNeeded := func(other Entry) bool { return !entry.supersedes(other) }
 	superseded := slices.DeleteFunc(slices.Clone(localBorrows), stillNeeded)
-	entry.inheritSlots(append(superseded, old)) // their running programs now count against the new borrow
+	// Each program on a borrow locks a file, its slot. The programs on these entries now count against the new one.
+	entry.inheritSlots(append(superseded, old))
 	if err := s.commitEntry(file, &entry); err != nil {
 		if len(localBorrows) == 0 && lease.Replaced == 0 {
 			// Undo only a first borrow. After a replacement, the earlier token still works and needs the seat.
@@ -113,7 +122,7 @@ func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, 
 		switch {
 		case other.path == old.path: // it was removed above
 		case other.Lease.Pool != e.Lease.Pool: // the user keeps a borrow from another pool
-		case other.isMissingInCluster(): // there is nothing to return
+		case other.isMissingInCluster(): // there is nothing to return; Borrow has removed it if it is superseded
 		case other.Lease.ID == e.Lease.Replaced && other.IsFromCluster(e.Endpoints):
 			other.Remove() // the cluster has already ended this lease by replacing it
 		case !other.isTiedToOtherMachine():
@@ -122,7 +131,9 @@ func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, 
 	}
 }
 
-// newBorrowEntry makes the entry of a new borrow. old is the entry that it replaces, or empty.
+// newBorrowEntry makes the entry of a new borrow. old is the entry that it replaces, or empty. MachineDigest lets this
+// computer recognise the entry as its own. ForCurrentUser means that the user has borrowed for themselves, as they do
+// from within an application or by naming no user.
 func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string, keys []apiv1.PublicKey) Entry {
 	e := Entry{
 		Endpoints:      endpoints,
@@ -136,7 +147,8 @@ func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string
 		// The program with the replaced lease is still running. Reserve its seats until it switches to the borrow.
 		e.Predecessor = &Predecessor{filepath.Base(lock), old.Lease.Count}
 	}
-	if r.Checkout.Pool == "" { // the cluster doesn't check the vendor of a request that names a pool
+	if r.Checkout.Pool == "" {
+		// The requested vendor can be trusted only here, because the cluster checks it only when it chooses the pool.
 		e.Vendor = cmp.Or(e.Vendor, r.Checkout.Vendor)
 	}
 	for _, key := range keys {

@@ -13,8 +13,20 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// Nodes exchange their status in probes. This file writes the membership fields of a probe reply, and checks other
-// nodes' replies for signs that this node must stop, or that the other node belongs to another cluster.
+// Nodes exchange their status in probes. This file uses them to keep two clusters from granting the same seats. Say
+// that nodes A and B are down, and an operator runs `licet cluster recover`, which makes C the only member. If A and B
+// come back, they could form a quorum of their own. C's reply to their probes tells them to stop.
+//
+// A node can be outside the cluster in these ways:
+//
+//	removed     it was taken out normally, as by `licet cluster remove`
+//	dropped     a recovery took it out, like A and B; it is "left behind" while it has its old data
+//	former      it was either removed or dropped
+//	superseded  it has learnt that the cluster continues without it, and so it stops ("retires")
+//	foreign     it has another cluster id
+//
+// The caller is the node that sent the probe. That is this node in the functions that read a reply, which come first.
+// From DescribeMembership on, this node writes the reply, and the caller is the other node.
 
 // HandleProbeReply stops this node if a reply shows that the cluster continues without it. If the reply comes from
 // this node's cluster, it records the sender's status and compares the two states.
@@ -25,7 +37,7 @@ func (g *Guard) HandleProbeReply(reply *clusterpb.ProbeReply) {
 	ownCluster, _ := g.core.Identity.Cluster()
 	foreign := identity.IsOtherCluster(ownCluster, reply.Cluster)
 	if m, member := g.core.FindMember(reply.Node); member && string(m.Address) == reply.Address {
-		g.recordForeignNode(reply, foreign)
+		g.updateForeignMark(reply, foreign)
 	}
 	if err := g.retireIfSuperseded(reply); err != nil {
 		g.core.Fail(err)
@@ -38,6 +50,31 @@ func (g *Guard) HandleProbeReply(reply *clusterpb.ProbeReply) {
 	g.compareState(reply)
 }
 
+// recordReply records what a member reports in its answer to a probe.
+func (g *Guard) recordReply(reply *clusterpb.ProbeReply) {
+	servers := g.core.Members() // the same list as RaftServers, with plain addresses
+	members := map[string]bool{}
+	for _, m := range servers {
+		members[string(m.ID)] = true
+	}
+	// A node without members is still creating or joining a cluster. It records which features its peers support, so
+	// that a new cluster starts with the newest rules even if its first leader misses a probe.
+	isRelevant := func(id string) bool { return members[id] || len(members) == 0 }
+	if !isRelevant(reply.Node) || reply.Node == g.core.Options.ID {
+		return
+	}
+	if members[reply.Node] {
+		g.reconcileMembership(reply) // stops this node if it was replaced, or its data was rolled back
+		if g.core.Gossip != nil {
+			g.core.Gossip.AddMember(reply.Node, reply.Gossip.GetAddress())
+		}
+		g.Progress.record(reply.Node, MemberProgress{reply.Admission, reply.LastTerm, reply.AppliedIndex}, servers)
+	}
+	if err := g.upgrade.Features.Record(reply.Node, feature.AnnouncementOf(reply), isRelevant); err != nil {
+		g.core.FailAfterWriteError(err)
+	}
+}
+
 // wasLeftBehind reports whether a reply comes from a member that `licet cluster recover` dropped, and that still has
 // its data from before the recovery.
 func (g *Guard) wasLeftBehind(reply *clusterpb.ProbeReply) bool {
@@ -45,9 +82,9 @@ func (g *Guard) wasLeftBehind(reply *clusterpb.ProbeReply) bool {
 		reply.Recovery.GetAtMs() < g.core.Identity.Recovery().AtMs
 }
 
-// recordForeignNode keeps Raft away from a member's address while another cluster answers there. Raft connections
+// updateForeignMark keeps Raft away from a member's address while another cluster answers there. Raft connections
 // also carry the cluster id for this purpose (see AddressAndGreeting), but older versions neither send nor check it.
-func (g *Guard) recordForeignNode(reply *clusterpb.ProbeReply, foreign bool) {
+func (g *Guard) updateForeignMark(reply *clusterpb.ProbeReply, foreign bool) {
 	if !foreign {
 		g.Outsiders.foreign.Delete(reply.Node)
 		return
@@ -68,14 +105,16 @@ func (g *Guard) retireIfSuperseded(reply *clusterpb.ProbeReply) error {
 	case !bothHaveCluster || reply.Node == g.core.Options.ID:
 		return nil
 	case reply.Cluster == ownCluster:
+		// Compare the two nodes' last recoveries. This is where A and B learn that they have missed one.
 		return g.reconcileRecoveries(reply)
 	default:
 		return g.retireIfDuplicateCluster(ownCluster, reply)
 	}
 }
 
-// retireIfDuplicateCluster returns an error if this node belongs to an older cluster, but created a second one while
-// the first couldn't reach it.
+// retireIfDuplicateCluster handles a node that an older cluster knows as a present or former member, but that has since
+// created a second cluster. It returns an error if the second cluster is empty, or the older one still counts on this
+// node.
 func (g *Guard) retireIfDuplicateCluster(ownCluster string, reply *clusterpb.ProbeReply) error {
 	theirsIsNewer := reply.Cluster > ownCluster // cluster ids start with a timestamp
 	if theirsIsNewer || !reply.CallerIsOrWasMember() {
@@ -85,6 +124,7 @@ func (g *Guard) retireIfDuplicateCluster(ownCluster string, reply *clusterpb.Pro
 		"To rejoin the older cluster, %s: %w",
 		g.core.Options.ID, ownCluster, reply.Node, reply.Cluster, g.core.RejoinAdvice(), identity.ErrNotMember)
 	view := g.core.View()
+	// A state without a cluster id is not initialised yet, and proves nothing. Otherwise, list up to one contract.
 	hasNoContracts := view.ClusterID() != "" && len(view.Contracts("", 1)) == 0
 	switch {
 	case hasNoContracts:
@@ -97,6 +137,7 @@ func (g *Guard) retireIfDuplicateCluster(ownCluster string, reply *clusterpb.Pro
 			"%w. To keep cluster %s instead, shut down the older cluster, or run `licet cluster remove %s` there",
 			err, ownCluster, g.core.Options.ID)
 	}
+	// Keep running: the older cluster has removed this node, or this reply doesn't show that it still has a leader.
 	return nil
 }
 
@@ -137,7 +178,7 @@ func (g *Guard) DescribeMembership(
 func (g *Guard) recordAndDescribeCaller(
 	caller string, request *clusterpb.ProbeRequest, reply *clusterpb.ProbeReply, members []raft.Server,
 ) {
-	g.recordCaller(caller, request)
+	g.recordCaller(caller, request) // notes its address, if this node may belong in the caller's cluster
 	reply.Former = g.core.Identity.IsFormerMember(caller)
 	reply.Removed = g.core.Identity.WasRemoved(caller)
 	if !identity.IsOtherCluster(reply.Cluster, request.Cluster) {
@@ -149,29 +190,4 @@ func (g *Guard) recordAndDescribeCaller(
 	// The admission number may come from an uncommitted list of members. That is safe, because the old member's removal
 	// is committed before its replacement is added.
 	reply.CallerAdmission = g.core.AdmissionOf(caller)
-}
-
-// recordReply records what a member reports in its answer to a probe.
-func (g *Guard) recordReply(reply *clusterpb.ProbeReply) {
-	servers := g.core.Members()
-	members := map[string]bool{}
-	for _, m := range servers {
-		members[string(m.ID)] = true
-	}
-	// A node without members is still creating or joining a cluster. It records which features its peers support, so
-	// that a new cluster starts with the newest rules even if its first leader misses a probe.
-	isRelevant := func(id string) bool { return members[id] || len(members) == 0 }
-	if !isRelevant(reply.Node) || reply.Node == g.core.Options.ID {
-		return
-	}
-	if members[reply.Node] {
-		g.reconcileMembership(reply)
-		if g.core.Gossip != nil {
-			g.core.Gossip.AddMember(reply.Node, reply.Gossip.GetAddress())
-		}
-		g.Progress.record(reply.Node, MemberProgress{reply.Admission, reply.LastTerm, reply.AppliedIndex}, servers)
-	}
-	if err := g.upgrade.Features.Record(reply.Node, feature.AnnouncementOf(reply), isRelevant); err != nil {
-		g.core.FailAfterWriteError(err)
-	}
 }
