@@ -15,11 +15,21 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// An observation is the status of another license server, such as FlexNet. It lists the server's features, with a
-// status line for each holder of seats. It can also bring the events that the server has logged since a stored cursor.
+// A company has 10 seats of a feature on another license server, such as FlexNet. licet mirrors the feature in a
+// monitored pool of size 10. If the server's status has lines for holders of 7 seats, these become leases, and 3 seats
+// are free. Batch jobs check those out from licet before they ask the server, or queue with a ticket until licet offers
+// them seats. A job's status line is later matched to its lease, so that the job counts once.
 //
-// licet mirrors each feature in a monitored pool, whose field Monitoring (a fsmpb.Watch) has the feature's properties.
-// The pool's latest observation is stored as a fsmpb.SightingRecord. Once that observation expires, the pool is stale.
+// An observation is one reading of the status, with any events that the server has logged since a stored cursor.
+// Besides the size and the leases, it updates two records for each pool:
+//
+//	fsmpb.Watch (Pool.Monitoring)  the feature's properties, such as reserved seats and expiry dates
+//	fsmpb.SightingRecord           which status lines were seen, and until when the observation is valid
+//
+// When its observation expires, a pool is stale, and stops granting seats. PoolIsStale sees that at once from the
+// clock, whereas Watch.Stale is only set by a later command.
+//
+// Follows(rules.X) is true today. It is false only for log entries from before change X, which must replay as they ran.
 
 // Limits and defaults for observations.
 const (
@@ -90,6 +100,7 @@ func (s *State) observeFeature(
 		// The name is taken by a pool that doesn't mirror this server.
 		result.Foreign = append(result.Foreign, p.Name)
 	case s.PoolHasEnded(p):
+		// The pool has passed its end date, or is being deleted.
 		result.Ended = append(result.Ended, p.Name)
 	case cmd.Partial && f.Issued < p.Size:
 		// The status is incomplete because a server is down. That server probably has the missing seats, so the
@@ -164,8 +175,8 @@ func (s *State) updatePool(p *seats.Pool, f *fsmpb.ObservedFeature, validFor uin
 	}
 	capacityMayDiffer := old.Size != p.Size || old.Monitoring.Reserved != f.Reserved || old.Monitoring.Stale
 	if !capacityMayDiffer && s.PoolIsStale(p) {
-		// The previous observation has expired, which stopped the queue, but no command has set Watch.Stale yet. So the
-		// code above may have seen nothing to update. Mark the pool as changed, so that its queue is served again.
+		// The queue stopped when the previous observation expired, and must be served again. A change of capacity,
+		// which includes clearing Watch.Stale, has updated the pool above. Without one, mark the pool here.
 		s.MarkPoolChanged(p)
 	}
 	lineKeys := s.syncLeases(p, f, log)
@@ -174,11 +185,13 @@ func (s *State) updatePool(p *seats.Pool, f *fsmpb.ObservedFeature, validFor uin
 		s.WithdrawOffersWithoutSeat(p)
 	}
 	if capacityMayDiffer {
+		// A ticket for 8 seats can't be served if only 5 remain. The list of dropped tickets isn't needed here.
 		s.DropImpossibleTickets(p, new(fsmpb.PoolChanged))
 	}
 }
 
-// storeObservation replaces a pool's SightingRecord. lineKeys identify the feature's status lines.
+// storeObservation replaces a pool's SightingRecord. lineKeys let the next observation tell old status lines from new
+// ones. The record expires by the lease clock, which stands still while the cluster has no leader.
 func (s *State) storeObservation(p *seats.Pool, f *fsmpb.ObservedFeature, validFor uint32, lineKeys []uint64) {
 	next := &fsmpb.SightingRecord{
 		Pool:    p.ID,
@@ -188,9 +201,12 @@ func (s *State) storeObservation(p *seats.Pool, f *fsmpb.ObservedFeature, validF
 		Cursor:  s.LastObservation(p).GetCursor(),
 	}
 	if s.Follows(rules.OldLinesFillNoNewJobs) {
-		// Remember the newest lease, because a job that starts later can't own any of these status lines.
+		// The server may go on listing a job that has ended. Remember the newest lease, so that the next observation
+		// doesn't match such a line to a job that started after this one (rule O3).
 		next.LastLease = s.Counters.LastLease
 	}
+	// Note whether the server takes two seats or one for a user's two sessions on one host, so that licet counts the
+	// logged checkouts in the same way (rule O8).
 	next.CountsSessions = s.Follows(rules.LoggedSessionsShareSeats) && s.usesSeatPerSession(p, f)
 	s.SetObservation(p, next)
 }

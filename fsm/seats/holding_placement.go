@@ -5,57 +5,63 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Leases that share a seat are called sessions, and their seat is a Holding. A key says whose seat it is, such as a
-// person's or a project's. If the sessions per seat are limited, a key can have several holdings, and only the last one
-// gains and loses sessions.
+// A contract can let Ann's running programs (her sessions) share a seat. That seat is a Holding, and its key says whose
+// it is. With at most two sessions per seat, her third session opens a second holding under the same key. Only the last
+// holding gains and loses sessions.
 //
-// A session belongs to the key, not to one holding. So the contracts behind each of the key's holdings must allow all
-// of its sessions (rules H1, U1).
+// Each seat is charged to contracts, and "allows" a session if those contracts would grant its checkout. Sessions
+// belong to the key, not to one holding, so each of Ann's holdings must allow all of her sessions (rules H1, U1).
+//
+// For example, Ann runs release 2024 on a seat whose contract covers nothing newer. She starts release 2025, which
+// can't join, and so gets a free seat of a newer contract. If that seat allows release 2024 too, both sessions share it
+// and the old seat becomes free. Otherwise, the new session keeps the new seat to itself.
 
-// placeSession decides what a session does with the seats that it was given, if its key has a holding already. There
-// are three outcomes:
-//   - It sets r.joinedHolding, and the session joins that holding.
+// placeSession is called just before a session's lease is created, if the request has joined no holding and has been
+// given newSeats instead. There are three outcomes:
+//   - It sets r.joinedHolding, and the session joins that holding instead of taking further seats.
 //   - It clears r.holdingRef, and the session keeps the seats to itself.
 //   - It leaves r as it is, and the session opens another holding.
-func (s *State) placeSession(r *Request, held SeatCount) {
+func (s *State) placeSession(r *Request, newSeats SeatCount) {
 	p := r.pool
-	open := s.Holding(r.holdingRef.key)
-	if open == nil {
+	last := s.Holding(r.holdingRef.key)
+	if last == nil {
 		return
 	}
-	hasRoom := s.roomIn(p, open, r.holdingRef) > 0
-	mayJoin := s.mayJoinHolding(p, open, r.Ask)
-	occ := holdingOccupant(open)
+	hasRoom := s.roomIn(p, last, r.holdingRef) > 0
+	oldSeatsAllowSession := s.mayJoinHolding(p, last, r.Ask)
+	existingSessions := holdingOccupant(last)
 	switch {
-	case hasRoom && mayJoin:
-		// Join even if the room was kept for an invited ticket: the queue gets the seats in held instead. Only the last
-		// holding gains sessions, so opening another one would leave this room unused for good (rule H3).
-		r.joinedHolding = open
+	case hasRoom && oldSeatsAllowSession:
+		// The room may have been offered to a queued request. Join all the same, and leave newSeats to the queue. Only
+		// the last holding gains sessions, so opening another would leave this room unused for good (rule H3).
+		r.joinedHolding = last
 		return
 	case !s.Follows(rules.SessionsFitTheirSeats):
-		// Earlier rules always open another holding.
+		// This case only replays old log entries, which always opened another holding.
 		return
-	case !s.chargeAllowsSessions(p, held, occ):
-		// The new seats would not suit the other sessions.
+	case !s.chargeAllowsSessions(p, newSeats, existingSessions):
+		// The new seats don't allow the existing sessions, so they can neither replace a holding nor become one.
 		r.holdingRef = holdingRef{}
 		return
 	}
-	isOnlyHolding := open.Number == 0
+	isOnlyHolding := last.Number == 0
 	if hasRoom && isOnlyHolding {
-		// Try to swap the holding's seats for the new ones, which suit all sessions, so that the person needs only one.
-		if swapped := s.tryRecharge(p, occ, held); swapped {
+		// As in the example, only the new seats allow all sessions, so move the holding to them. The swap fails if they
+		// cost more units, and the pool or its limits have no room for the difference.
+		if swapped := s.tryRecharge(p, existingSessions, newSeats); swapped {
 			r.joinedHolding = s.Holding(r.holdingRef.key)
 			return
 		}
 	}
-	// All holdings of a key must suit all its sessions, and cost the same.
-	if !mayJoin || held.Count != open.Held.Count {
+	// Sessions aren't tied to one holding, so a key's holdings must be interchangeable. Open another only if the old
+	// seats allow the new session too, and count as much as the new seats.
+	if !oldSeatsAllowSession || newSeats.Count != last.Held.Count {
 		r.holdingRef = holdingRef{}
 	}
 }
 
-// withRelease returns x with the software release date of a joining session, if that is the newest so far. Only
-// earlier rules use it.
+// withRelease returns a holding's seats with the release date of a joining session's program, if that is the newest so
+// far. It only serves to replay old log entries. Today, each lease keeps its own release date.
 func (x SeatCount) withRelease(releasedMs int64) SeatCount {
 	if x.Charge != nil && x.Charge.ReleasedMs < releasedMs {
 		x.Charge = store.Clone(x.Charge)

@@ -7,11 +7,21 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file checks a request against a pool's limits for users, hosts and groups (rule W3). A limit such as "two seats
-// for each person" has a counter for each user, whose value is in Tables.Tallies.
+// This file checks a request against a pool's limits for users, hosts and groups (rule W3). A limit such as "12 for
+// each person" has a counter for each user. counter.Seats is the 12, and Tables.Tallies has how much of it is in use.
+//
+// A request's weight is what it adds to a counter, normally its number of seats. But some vendors sell units, and a
+// seat may cost 5 units in one contract and 8 in another. Weights and limits are then in units. If Ann already uses 5
+// of her 12, she can have the cheap seat, but not the expensive one.
+//
+// A Request is a checkout that is being decided. The checks use three parts of it:
+//
+//	Ask        what the client sent
+//	Requester  who asks, which selects the counters
+//	Claimant   how much they need: its count is the weight at the lowest cost, here 5
 //
 // A ticket is a queued request, and its offer is the seats that are ready for it. A holding is a seat that several
-// leases share.
+// leases (sessions) share. toJoin names the holding that a request would join, and is empty if there is none.
 
 // checkLimits denies a request that would take a user, a host or a group beyond a limit (rule
 // W3). While a ticket waits, it only checks that the request could ever fit.
@@ -35,8 +45,9 @@ func (r *Request) checkLimits() *fsmpb.Refusal {
 
 // checkRoomInCounters denies a request if its seats, added to those in use, would exceed the limit of a counter.
 func (r *Request) checkRoomInCounters(claimant Claimant, counters []LimitCounter) *fsmpb.Refusal {
-	// The new lease takes over the seats of the user's lingering or replaced lease, or of the ticket's offer.
-	// Take those seats out of the counters until the check is done, so that they don't count twice.
+	// The new lease may take over seats that the counters already include: those of a lease that it replaces, of one
+	// that lingers (is kept for the user after a check-in), or of the ticket's offer. Leave them out during the check,
+	// so that they don't count twice. adoptLingeringLease only notes the lingering lease in r.
 	r.adoptLingeringLease()
 	r.countReusedSeats(store.Remove)
 	defer r.countReusedSeats(store.Add)
@@ -45,32 +56,32 @@ func (r *Request) checkRoomInCounters(claimant Claimant, counters []LimitCounter
 		r.Tables.tallyOffer(store.Remove, ticket)
 		defer r.Tables.tallyOffer(store.Add, ticket)
 	}
-	var joinedHolding holdingRef
+	var toJoin holdingRef
 	if r.joinedHolding != nil {
-		joinedHolding = r.holdingRef
+		toJoin = r.holdingRef
 	}
-	count := r.Tables.limitWeight(r.pool, claimant, joinedHolding, ticket)
-	if counter, used, full := r.Tables.fullCounter(r.pool, counters, count, joinedHolding); full {
-		return r.refuseLimit(refusals.LimitReached, counter, used, count)
+	weight := r.Tables.limitWeight(r.pool, claimant, toJoin, ticket)
+	if counter, used, full := r.Tables.fullCounter(r.pool, counters, weight, toJoin); full {
+		return r.refuseLimit(refusals.LimitReached, counter, used, weight)
 	}
 	return nil
 }
 
-// limitWeight returns how much a request (the claimant) adds to a counter. Normally that is claimant.count. But if the
-// pool counts units, a seat may cost 5 units in one contract and 8 in another. The result then depends on which seats
-// the request gets: those of the holding that it joins, else those offered to its ticket (which may be nil), else free
-// ones.
-func (t *Tables) limitWeight(p *Pool, claimant Claimant, joinedHolding holdingRef, ticket *Ticket) uint64 {
+// limitWeight returns a request's weight, which depends on the seats that it gets: those of the holding that it joins,
+// else those offered to its ticket (which may be nil), else free ones.
+func (t *Tables) limitWeight(p *Pool, claimant Claimant, toJoin holdingRef, ticket *Ticket) uint64 {
 	if !t.Follows(rules.AllCostsAreWeighed) {
-		return claimant.count // earlier rules ignore differences in cost
+		return claimant.count // only to replay old log entries, which ignored differences in cost
 	}
 	switch {
-	case joinedHolding.namesHolding():
-		return t.Holding(joinedHolding.key).Held.Count
+	case toJoin.namesHolding():
+		return t.Holding(toJoin.key).Held.Count
 	case ticket != nil && ticket.Held.Count > 0:
 		return ticket.Held.Count
 	case t.costsMayDiffer(p):
-		// unitsOverLimit is set if a contract has free seats, but they would cost more units than a limit allows.
+		// FitSeats skips expensive seats that would exceed a limit. If only those are free, unitsOverLimit is their
+		// whole weight (8 for Ann), with which the caller finds the full counter. If FitSeats does choose expensive
+		// seats, they are within the limits, so the lowest weight gives the same answer.
 		if _, shortage := t.FitSeats(p, claimant); shortage != nil && shortage.unitsOverLimit != 0 {
 			return shortage.unitsOverLimit
 		}
@@ -79,25 +90,25 @@ func (t *Tables) limitWeight(p *Pool, claimant Claimant, joinedHolding holdingRe
 }
 
 // wouldExceedLimit reports whether further seats would exceed one of the requester's limits.
-func (a *Requester) wouldExceedLimit(product string, count uint64) bool {
-	_, _, full := a.Tables.fullCounter(a.Pool, a.LimitCounters(product), count, holdingRef{})
+func (a *Requester) wouldExceedLimit(product string, weight uint64) bool {
+	_, _, full := a.Tables.fullCounter(a.Pool, a.LimitCounters(product), weight, holdingRef{})
 	return full
 }
 
-// fullCounter returns the first counter that has no room for count more seats, and that counter's value. A request
-// that joins a holding needs no room in a counter that already includes the shared seat.
+// fullCounter returns the first counter that has no room for weight, and that counter's value.
 func (t *Tables) fullCounter(
-	p *Pool, counters []LimitCounter, count uint64, joinedHolding holdingRef,
+	p *Pool, counters []LimitCounter, weight uint64, toJoin holdingRef,
 ) (_ LimitCounter, used uint64, full bool) {
 	for _, counter := range counters {
-		if joinedHolding.namesHolding() {
-			otherSessions, _ := t.Tallies.Get(counter.sessionCountKey(p, joinedHolding))
-			if !joinedHolding.needsNewSeat(otherSessions) {
+		if toJoin.namesHolding() {
+			// A shared seat counts once. With three sessions per seat, only the first, fourth and so on need room.
+			otherSessions, _ := t.Tallies.Get(counter.sessionCountKey(p, toJoin))
+			if !toJoin.needsNewSeat(otherSessions) {
 				continue
 			}
 		}
 		used, _ = t.Tallies.Get(counter.Key(p))
-		if used+count > counter.Seats {
+		if used+weight > counter.Seats {
 			return counter, used, true
 		}
 	}
@@ -105,31 +116,30 @@ func (t *Tables) fullCounter(
 }
 
 // ticketExceedsLimit reports whether serving a ticket would exceed a limit. Such a ticket gets no offer, and holds back
-// only requests that count towards the same limits (rule W3). joinedHolding is empty unless the ticket would share a
-// seat.
-func (t *Tables) ticketExceedsLimit(p *Pool, ticket *Ticket, joinedHolding holdingRef) bool {
+// only requests that count towards the same limits (rule W3).
+func (t *Tables) ticketExceedsLimit(p *Pool, ticket *Ticket, toJoin holdingRef) bool {
 	if len(p.Limits) == 0 {
 		return false
 	}
 	counters := t.RequesterOf(p, ticket.Ask).LimitCounters(ticket.Ask.Product)
-	_, _, full := t.fullCounter(p, counters, t.limitWeightOfAsk(p, ticket.Ask, joinedHolding), joinedHolding)
+	_, _, full := t.fullCounter(p, counters, t.limitWeightOfAsk(p, ticket.Ask, toJoin), toJoin)
 	return full
 }
 
 // limitWeightOfAsk is limitWeight for a request without an offer.
-func (t *Tables) limitWeightOfAsk(p *Pool, ask *fsmpb.Checkout, joinedHolding holdingRef) uint64 {
+func (t *Tables) limitWeightOfAsk(p *Pool, ask *fsmpb.Checkout, toJoin holdingRef) uint64 {
 	reservation := t.ReservationFor(p, p.Product(ask.Product), ask)
 	claimant := t.ClaimantOf(p, ask, reservation)
-	return t.limitWeight(p, claimant, joinedHolding, nil)
+	return t.limitWeight(p, claimant, toJoin, nil)
 }
 
 // refuseLimit returns the denial for a request that exceeds a counter. It also turns limits off for the request's
 // remaining checks, and sets the cost per seat that the denial reports.
-func (r *Request) refuseLimit(code refusals.Code, counter LimitCounter, used, count uint64) *fsmpb.Refusal {
+func (r *Request) refuseLimit(code refusals.Code, counter LimitCounter, used, weight uint64) *fsmpb.Refusal {
 	// When licet explains a checkout, it goes on after a denial. Later checks should not report the same limit again.
 	r.ignoreLimits = true
 	if r.pool.Stock.GetUnits() != "" && r.Tables.Follows(rules.AllCostsAreWeighed) {
-		r.unitsPerSeat = count / r.Ask.Count
+		r.unitsPerSeat = weight / r.Ask.Count
 	}
 	// The person and the machine are the request's own, so the denial need not name them.
 	whose := "all whom it names"

@@ -9,29 +9,37 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// A request's "origin" is what the receiving node knows about the caller: their IP address, and the groups that the
-// node has verified ("vouched" groups), as opposed to those that the client merely claims.
+// A pool may admit only the network 10.1.0.0/16 or the group cad, so it needs facts that a client can't just claim.
+// These are a request's origin: the IP address that the receiving node saw, and the groups that it verified ("vouched"
+// groups). This file passes the origin on:
+//
+//	AddObservedOrigin  from the command to the request (ask), for the pool's access rules
+//	recordOrigin       from the request to the command's outcome, for reports
+//	leaseDetailsOf     from the request to its lease, for later checks of the holder
+//
+// Follows(rules.X) is true today. It is false only for log entries from before change X, which must replay as they ran.
 
 // MaxVouchedGroups bounds the groups that a node vouches for in one command.
 const MaxVouchedGroups = plain.MaxEntries
 
-// AddObservedOrigin adds to a normalised request what the receiving node observed of the caller, such as their IP
-// address and verified groups (rule W1). These facts are in the command but outside its body, so that a retry from
-// another address still counts as the same request (rule E1). It also sets the flags that select the current rules.
+// AddObservedOrigin fills in the fields of a normalised request that a command's body can't set: two compatibility
+// flags, the demand for a proof, and the origin (rule W1). The node puts the origin outside the body, so that a retry
+// from another address still counts as the same request (rule E1).
 func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 	if !s.Follows(rules.PoolsKnowWhoAsks) {
 		return
 	}
-	// A queued request (a ticket) is stored with these flags. Tickets from earlier rules lack them, and so keep their
-	// behaviour. Logins lets the login ann match ann@example.org in a pool's rules. Apart keeps a ticket from waiting
-	// behind tickets that need other contracts of the pool (rule Q1).
+	// A queued request (a ticket) is stored with these two flags, so a ticket from before an upgrade lacks them and
+	// keeps its old behaviour. Logins lets the login ann match ann@example.org in access rules.
 	ask.Logins = true
+	// Apart keeps a ticket from waiting behind tickets that need other contracts of the pool (rule Q1). It is one of
+	// several changes to queues that QueuesAreServedLast stands for.
 	ask.Apart = s.Follows(rules.QueuesAreServedLast) && ask.Queue
 
 	c := s.Command
 	if s.Follows(rules.ProofsGetBoundSeats) {
 		// A proof is a signed response which shows that a seat comes from the program's vendor. A caller asks for one
-		// either explicitly, or by naming the vendor keys that they trust (rule C6).
+		// explicitly, or by naming the vendor keys that they trust, and then gets only seats that have one (rule C6).
 		ask.TrustedKeys = s.knownVendorKeys(slices.Concat(ask.Choice.GetVendorKeys(), c.GetTrustedKeys()))
 		ask.Proof = c.GetProof() || len(ask.TrustedKeys) > 0
 	}
@@ -68,9 +76,9 @@ func (s *State) recordOrigin(p *Pool, ask *fsmpb.Checkout) {
 		return
 	}
 	requester := s.RequesterOf(p, ask)
-	recorded := PublicAsk(ask)
+	recorded := PublicAsk(ask) // a copy without secrets and without the fields that AddObservedOrigin sets
 	recorded.Ip = ask.Ip
-	// Of the groups that the pool's rules mention, record those that the requester is in.
+	// Of the groups that the pool's access rules mention, record those that the requester is in.
 	for _, name := range p.lookup.groups {
 		if requester.InGroup(name) && len(recorded.VouchedGroups) < MaxVouchedGroups {
 			recorded.VouchedGroups = append(recorded.VouchedGroups, name)
@@ -90,18 +98,20 @@ func leaseDetailsOf(r *Request) *LeaseDetails {
 	if r.pool.lookup.needsOrigin {
 		details.ip = strings.Clone(r.Ask.Ip)
 	}
-	// Client is the host name as it was sent, and Machine is its normalised spelling. The lease already has Client, so
-	// store Machine only if it differs by more than the domain and the case.
+	// Client is the host name as it was sent, and Machine is its canonical name (rule N1). A lease without a machine
+	// falls back on Client in lower case, which is enough if both give the same short host name.
 	if r.Ask.Machine != "" && ShortHostName(r.Ask.Machine) != ShortHostName(plain.Lower(r.Ask.Client)) {
 		details.machine = r.Ask.Machine
 	}
 	details.needsProof = r.Ask.Proof
 	details.trustedKeys = r.Ask.TrustedKeys
-	// The program's release date limits the contracts to which the lease can move. Earlier rules keep it only for
-	// projects.
+	// If its contract ends, the lease can move only to one that covers the program's release date. Old log entries kept
+	// the date only for products that are licensed per project.
 	if r.Ask.Project != "" || r.Tables.Follows(rules.SeatsMoveAsRequests) {
 		details.releasedMs = r.Ask.ReleasedMs
 	}
+	// A borrowed seat can be locked to a host's fingerprint. If several logins on that host share the seat, the others
+	// keep their access when one of them extends the borrow.
 	details.fingerprint, details.locked = r.leaseLock()
 	details.otherLogins = r.inheritedLogins()
 	return NewLeaseDetails(details)

@@ -13,10 +13,20 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// This file works out which sessions in a FlexNet or RLM debug log shared a seat. The log has a line for each
-// checkout and check-in, even if several sessions share a seat. The license file says which sessions share (the sharing
-// rule). Without that file, licet replays the log with and without sharing, to see which fits. If both do, licet
-// recommends a range of seats. A holder is a user on a host, given as an index into the log's Holders.
+// Ann opens a program three times on one host, and the debug log of a FlexNet or RLM server shows three checkouts. Do
+// her sessions take three seats or one? That depends on the sharing rule, which the log doesn't show. Unless the
+// license file settles it, gatherEvidence replays the log under each rule, to see which fits. With 10 seats, it might
+// find:
+//
+//	                     unshared  shared  under the right rule
+//	peak                 14        10      it is within the server's seats
+//	lastExcessAt         today     0       0 (never): this is when more than 10 seats were last in use
+//	denials at the peak  1         40      far more (explainsDenials), because only a full server denies seats
+//
+// So these sessions share. If both rules fit, licet uses the likelier one, and widens its recommendation to a range
+// that covers the other, the alternative.
+//
+// A holder is a user on a host. A daemon is the part of the server that serves one vendor's features.
 
 // sharingByUserAndHost is the rule that licet tries if it knows of none.
 var sharingByUserAndHost = serverlog.Sharing{Shared: true, SameUser: true, SameHost: true}
@@ -68,22 +78,25 @@ func (f *loggedFeature) inferSharingFromLog(until time.Time) (alternative *serve
 	return alternative
 }
 
-// compareSharing says whether sharing is likely, and whether that conclusion is certain, from the evidence without
-// sharing and with the usual rule.
+// compareSharing says whether sharingByUserAndHost is likelier than no sharing, and whether that answer is certain.
 func (f *loggedFeature) compareSharing(unshared, shared sharingEvidence, until time.Time) (likely, certain bool) {
 	switch {
 	case unshared.exceedsServerSeats(until), shared.explainsDenials(unshared):
+		// Without sharing, usage has recently exceeded the server's seats, or fits the denials much worse.
 		return true, true
 	case unshared.denialsWhileHolding >= minEvidence && !unshared.hasMultiSeatCheckout:
-		// With sharing, a holder who has a seat would not have been denied another session.
+		// Holders who had a seat were denied another session. With sharing, that session would have needed no free
+		// seat, unless it asked for more seats than they had.
 		return false, true
 	case unshared.explainsDenials(shared), unshared.peak == shared.peak:
 		// Sharing fits the denials worse, or makes no difference.
 		return false, true
 	case f.Seats > 0:
-		// The server's seats are known, so prefer the rule that has kept within them for longer.
+		// Any excess is too old to be proof, because the server may have had more seats then. Prefer the rule that has
+		// kept within today's seats for longer.
 		return unshared.lastExcessAt > shared.lastExcessAt, false
 	}
+	// The server's seats are unknown, so guess from the users' habits (see findParallelUsers).
 	usersOpenSeveralWindows := len(f.daemon.parallelUsers) >= minEvidence && !unshared.hasMultiSeatCheckout
 	return usersOpenSeveralWindows, false
 }
