@@ -12,8 +12,17 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This file builds the warnings about revisions, pools and seats for an order, the request that sets up a hosted
-// customer.
+// A vendor can serve its customers from its own cluster. After a sale, it sends an order: a request that loads a
+// revision (a numbered version) of the customer's contract, and puts the seats into pools. This file warns the vendor
+// if the result may not be what the customer has paid for.
+//
+// The order's commands (o.steps) have been tried on a copy of o.initialState, which gave o.plannedState. A revision
+// with a future start is pending, and Next links each revision to the following pending one. For example, if revision 1
+// is in force and the order brings revision 2:
+//
+//	o.contract           2  the order's revision
+//	o.previousRevision   1  in force before the order; nil for a new contract
+//	o.currentRevision()  2  in force after the order; still 1 if revision 2 is pending
 
 // warnings says why the customer may not get all that the order's contract grants. For example, an order doesn't
 // activate a pool that an administrator has deactivated.
@@ -27,13 +36,14 @@ func (o *order) warnings() []string {
 	)
 }
 
-// revisionWarnings warns about each future revision (a renewal) that the order has cancelled. A revision with the
-// same start as the order's is only amended, and gets no warning (rule C3).
+// revisionWarnings warns about each pending revision (a renewal) that the order has cancelled. That happens if the
+// order shortens the contract, or extends it to the renewal's expiry or beyond. A revision with the same start as the
+// order's is dropped too, but the order only amends it, so it gets no warning (rule C3).
 func (o *order) revisionWarnings() (list []string) {
 	var amended uint64
-	for earlier := o.previousRevision; earlier != nil; earlier = earlier.Next {
-		if earlier.StartMs() == o.contract.StartMs() {
-			amended = earlier.Doc.Revision
+	for existing := o.previousRevision; existing != nil; existing = existing.Next {
+		if existing.StartMs() == o.contract.StartMs() {
+			amended = existing.Doc.Revision
 		}
 	}
 	for _, step := range o.steps {
@@ -107,15 +117,16 @@ func (o *order) seatWarnings() (list []string) {
 	return list
 }
 
-// unpooledProducts returns the order's products that are in no pool. The products of a future revision get their
-// pools when it starts, provided that the upgrade is finalised.
+// unpooledProducts returns the order's products that are in no pool. It normally checks only the revision in force,
+// because the cluster puts the products of a pending revision into pools when that revision starts.
 func (o *order) unpooledProducts() []string {
 	current := o.currentRevision()
 	switch {
 	case current.HasEnded(o.plannedState.Now):
 		return nil
 	case o.loadCommand.Order == nil:
-		// The upgrade is not finalised, so even the products of a future revision need their pools now.
+		// The command has no Order while the cluster follows the rules of an older release of licet, which creates no
+		// pools by itself. Even the products of a pending revision then need their pools now.
 		return pooling.UnpooledProducts(&o.plannedState.Tables, o.contract)
 	default:
 		return pooling.UnpooledProducts(&o.plannedState.Tables, current)

@@ -12,11 +12,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Contracts whose named users add up form a group. When one of them changes, starts or ends, this file recomputes the
-// group's total and expiry, and applies them to the group's instances (the installations of the application).
+// A customer buys 100 named users until June, and later 20 more until December. Their instances (the installations of
+// the application) must follow these contracts: they may have 120 users until June and 20 afterwards, and their license
+// keys expire in December.
 //
-// Each contract has a UserGrant, which records the total and the dates that were last applied, so that the next change
-// can be compared with them.
+// Contracts add up like this if they have the same vendor, customer and application, and are then called a group. When
+// one of them changes, starts or ends, this file recomputes the group's total and expiry, and applies them to the
+// instances. Each contract's UserGrant records what was last applied, so that the next change can be compared with it.
 
 // UpdateChangedGroups updates the groups of the contracts that the command has changed, and their instances (rules I8
 // to I10).
@@ -24,11 +26,14 @@ import (
 // When a trial has ended, the users beyond the purchased number must be blocked. Only the Expire command does that, and
 // it passes its result as expired. Other commands pass nil, which schedules the blocking for the next Expire.
 func (s *State) UpdateChangedGroups(expired *fsmpb.Expired) {
+	// Follows is true under today's rules. Old log entries are replayed without groups.
 	if len(s.ChangedContracts) == 0 || !s.Follows(rules.InstancesFollowContracts) {
 		return
 	}
 	var groups []string
 	for _, key := range lists.SortedSet(slices.Clone(s.ChangedContracts)) {
+		// Only a contract that has or had named users or instances needs a group. If it changes groups, both totals
+		// change.
 		if c := s.ContractNamed(key); c != nil && s.needsGroup(c) {
 			oldGroup := c.UserGrant.GetGroup()
 			newGroup := s.moveIntoGroup(c)
@@ -51,6 +56,7 @@ func (s *State) UpdateAllGroups() {
 
 // updateGroup applies what a group grants now to its instances, and records it in each contract.
 func (s *State) updateGroup(group contracts.Group, expired *fsmpb.Expired) {
+	// The usage statistics need each contract's active users from before the change. Any member stands for its group.
 	s.rememberActiveAccounts(group[0].Key())
 	total := group.Users(s.Now)
 	// The license keys get the expiry and the grace period of the contract that ends last.
@@ -58,17 +64,22 @@ func (s *State) updateGroup(group contracts.Group, expired *fsmpb.Expired) {
 	s.applyGroupTotal(group, total, lastToEnd)
 	current := group.Current(s.Now)
 	for _, c := range group {
+		// Position and ValuesOnly help to decide whose custom values (the vendor's settings for the application) apply.
+		// Position is the order of joining the group. ValuesOnly marks a contract that has never granted a user, and so
+		// only sets such values (rule I11).
 		grant := &fsmpb.UserGrant{
 			Group:      c.UserGrant.Group,
 			Total:      total.Proto(),
 			ExpiryMs:   lastToEnd.Expiry.UnixMilli(),
 			GraceDays:  lastToEnd.GraceDays,
 			Position:   c.UserGrant.Position,
-			ValuesOnly: c.UserGrant.ValuesOnly && c.Users.Sum() == 0, // the contract has never had users
+			ValuesOnly: c.UserGrant.ValuesOnly && c.Users.Sum() == 0,
 		}
 		if slices.Contains(current, c) {
 			grant.Own = c.Users.Proto() // the contract's part of the total
 		}
+		// TrialAreas are the areas (categories of users) in which users may still have their licenses from c as a
+		// trial.
 		var moreToBlock bool
 		grant.TrialAreas, moreToBlock = s.blockExcessTrialUsers(group, c, expired)
 		// DueMs schedules the next update of the group.
@@ -82,7 +93,8 @@ func (s *State) updateGroup(group contracts.Group, expired *fsmpb.Expired) {
 }
 
 // needsUpdateAtStart reports whether a contract has yet to start, and its start can affect a trial or change the total
-// of several contracts.
+// of several contracts. The total of a single contract doesn't change then: its users count in advance, so that
+// administrators can prepare the instances.
 func (t *Tables) needsUpdateAtStart(group contracts.Group, c *contracts.Contract, grant *fsmpb.UserGrant) bool {
 	if t.Now.WallMs >= c.StartMs() {
 		return false

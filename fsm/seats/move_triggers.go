@@ -9,10 +9,15 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// This file decides when seats in use move to another contract of their pool: when their contract has ended, and at a
-// lease's renewal. A pool's stock divides its size among its contracts, and a line is one product of a contract.
+// A pool can draw on several contracts, and each seat in use is charged to one of them. Suppose that contract A ends in
+// June and B in December. Programs with A's seats should keep running in July, so licet moves their seats to B: at a
+// lease's last renewals before A ends (moveOnRenewal), or else once A has ended (SettleStock).
 //
-// Follows reports whether the cluster has adopted a change of the rules. Old log entries are replayed without it.
+// Seats move one occupant at a time: a lease, several leases that share a seat, or an offer to a queued request. A line
+// is one product of a contract. A pool's stock divides its size among its contracts, and Stock.DueMs says when the
+// leader's Expire command next calls SettleStock.
+//
+// Under today's rules, every call of Follows returns true. The other branches serve to replay old log entries.
 
 // SettleStock brings a pool up to date after one of its contracts has begun or ended. Seats of an ended contract
 // move to the others, or end (rule U1). The Expire command calls it at the deadline that setStockDue has set, and
@@ -24,17 +29,20 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 		for _, occ := range s.occupants(p, ended) {
 			movedOrEnded := done.Moved + uint64(len(done.Leases))
 			if movedOrEnded >= base.ExpireLimit || s.Recorder.NearlyFull() {
-				// This command has done as much as it may. The next Expire continues a millisecond later.
+				// This command has done as much as it may, or its record of changes is nearly full. The next Expire
+				// continues a millisecond later.
 				s.setStockDue(p, s.Now.WallMs+1)
 				return
 			}
 			s.leaveEndedContracts(p, occ, ended, done)
 		}
+		// The first restock found seats of an ended contract, and so made the pool due again at once. Repeat it now
+		// that the seats have moved.
 		p = s.clearDeadlineAndRestock(p)
 		if s.usesEndedContract(p) && s.Follows(rules.IsolatedSeatsBlockNothing) {
-			// The remaining leases have been ended, but their home nodes could extend them during a network partition.
-			// Their seats are freed when those nodes confirm the end, so nothing is left to do until the next contract
-			// begins.
+			// Some seats can neither move nor be freed yet. A lease's home node may extend it during a network
+			// partition, so its seats stay taken until that node confirms the end. Running again at once wouldn't help,
+			// so wait until the next contract begins.
 			p = s.setStockDue(p, s.nextContractStartMs(p))
 		}
 	}
@@ -42,8 +50,8 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 	s.WakeContracts(p.Contracts()...)
 }
 
-// clearDeadlineAndRestock cancels the pending call of SettleStock, and divides the pool's size among its contracts
-// again. It returns the updated pool.
+// clearDeadlineAndRestock divides the pool's size among its contracts again, and returns the updated pool. Restock sets
+// a new deadline: normally the next start of a contract, but now if seats of an ended contract are still in use.
 func (s *State) clearDeadlineAndRestock(p *Pool) *Pool {
 	const notDue = 0
 	return s.Restock(s.setStockDue(p, notDue))
@@ -79,12 +87,13 @@ func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
 			return true
 		}
 		wouldDeny := s.Follows(rules.SeatsMoveAsRequests) && s.fitness(c, ask) != servesRequest
-		return wouldDeny || s.yieldsToPurchases(c)
+		return wouldDeny || s.yieldsToPurchases(c) // a trial is used only while no purchased seat is free
 	}
+	// boughtTier allows only purchased seats, not the overdraft. If none is free, the lease stays where it is.
 	moved := s.tryMoveOccupant(p, occ, mustLeave, boughtTier)
 	ticketsWait := s.queues.Keys.Len() > 0
 	if moved && ticketsWait && !s.Follows(rules.QueuesAreServedLast) {
-		// Under earlier rules, a renewal can't offer the freed seats to a queue. Have the next Expire command do so.
+		// Today, every command ends by offering freed seats to the queues. Earlier rules leave that to the next Expire.
 		s.setStockDue(p, s.Now.WallMs)
 	}
 	l, _ = s.LeaseTable.Get(l.ID)
@@ -109,11 +118,12 @@ func (t *Tables) amountAboutToMove(p *Pool, line string) (n uint64) {
 	return n
 }
 
-// awaitsSettleStock reports whether SettleStock has yet to finish moving a pool's seats off an ended contract.
+// awaitsSettleStock reports whether SettleStock has yet to finish moving a pool's seats off a contract whose end date
+// has passed (HasEnded).
 func (t *Tables) awaitsSettleStock(p *Pool, c *contracts.Contract) bool {
 	if !c.Ended {
 		return true // the Expire command, which sets this flag, has not handled the contract's end yet
 	}
-	// If SettleStock has more to do, it is due again within a millisecond.
+	// An unfinished SettleStock is due again within a millisecond. A later deadline is only the start of a contract.
 	return p.Stock.DueMs != 0 && p.Stock.DueMs <= t.Now.WallMs+1
 }

@@ -8,23 +8,33 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// This file computes how much of a product a pool's contracts can supply, given what their other pools use or have been
-// promised. contracts.Excess(a, b) is a - b, or 0 if b is larger.
+// A pool may be unable to grant as many seats as its size says, because other pools draw on the same contracts. This
+// file computes how much of a product the contracts can supply to a pool, and why they can't supply more.
 //
-// Seats are charged to a line of a contract. Normally that is the product's own line. But a product can be priced in
-// units of another line: with a line of 30 "credits", a seat of "solver" may cost 3 and a seat of "mesher" 1. The
-// contract may also give "solver" a quantity of its own, such as 4 seats, which limits it to 12 of the credits.
+// Seats are charged to a line of a contract, normally the product's own. But a product can be priced in units of
+// another line, and all amounts are then in units. For example, a contract has a line of 30 credits. A seat of "solver"
+// costs 3, and "solver" also has a quantity of its own, 4 seats. 6 credits are promised to (set aside for) another
+// pool, and a third pool is using 15. Our pool runs one solver:
+//
+//	granted              30  the whole line
+//	openToPool           24  without the 6 that are promised to the other pool
+//	maxLineCapacity      24  the same, unless the pool's site has a lower quota
+//	maxCapacity          12  the same, but at most the solver's own 4 seats
+//	currentLineCapacity   9  what the third pool leaves of the 24
+//	currentCapacity       9  the same, but within the solver's own 4 seats
+//	free                  6  without the 3 that our pool is using
+//
+// contracts.Excess(a, b) is a - b, or 0 if b is larger.
 
 // lineSupply says how much of one product a pool's contracts supply, in seats or in units.
 type lineSupply struct {
 	// line is the line to which the product is charged.
 	line string
-	// free counts the seats that the pool could still take.
+	// free is what the pool could still take, including the overdraft (use beyond the purchase).
 	free uint64
 	// currentCapacity is free plus the seats in use. maxCapacity is the supply if other pools used nothing.
 	currentCapacity, maxCapacity uint64
-	// currentLineCapacity and maxLineCapacity are the same, but for the whole line. In the example above, the solver's
-	// maxCapacity is 12, and its maxLineCapacity is 30 (rule U2).
+	// currentLineCapacity and maxLineCapacity are the same, but ignore the product's own quantity (rule U2).
 	currentLineCapacity, maxLineCapacity uint64
 	// granted is the total of the contracts, and openToPool is the part that isn't promised to other pools.
 	granted, openToPool uint64
@@ -33,7 +43,7 @@ type lineSupply struct {
 }
 
 // lineSupplyOf adds up the sources from which a checkout of a product would take its seats. A source is what one
-// contract can give the pool.
+// contract can give the pool. Its amounts already allow for promises, the site's quota and the product's own quantity.
 func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 	poolSources := t.sourcesFor(p, &fsmpb.Checkout{Product: product}, make(sources, 0, 1))
 	supply := lineSupply{line: t.lineOf(p, product), overdrawn: len(poolSources) > 0}
@@ -47,7 +57,7 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 		supply.free += src.free[overdraftTier] // all free seats, including the overdraft
 		supply.maxCapacity += src.capacity
 
-		// Count the whole line, without the limit of the product's own quantity.
+		// Ask for the line itself, as a product that costs one unit, so that the product's own quantity doesn't apply.
 		const unitCost = 1
 		freeOfLine += src.freeInLine
 		supply.maxLineCapacity += t.newSource(p, src.Contract, supply.line, unitCost).capacity
@@ -64,8 +74,8 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 	return supply
 }
 
-// usedOfLine returns how much of a product is in use in a pool. If the product uses units, the pool's other products
-// of the same line count too.
+// usedOfLine returns how much of a product is in use in a pool. If the product uses units, the pool's other products of
+// the same line count too, because they share one supply.
 func (t *Tables) usedOfLine(p *Pool, product, line string) (used uint64) {
 	usesUnits := line != product
 	for _, other := range t.UseOf(p).Products {
@@ -82,12 +92,14 @@ func (t *Tables) exceedsOwnQuantity(contract, product string) bool {
 	return quantity > 0 && t.UseOfLine(contract, product).inUse() > quantity
 }
 
-// lineOf returns the line to which a pool charges a product's seats.
+// lineOf returns the line to which a pool charges a product's seats. Of several contracts, the one that best suits an
+// ordinary checkout decides.
 func (t *Tables) lineOf(p *Pool, product string) string {
 	return cmp.Or(t.definingContract(p, product).Doc.Terms[product].Uses, product)
 }
 
-// limitedBy says what keeps the pool from having more.
+// limitedBy says what keeps the pool from having more. In the example, that is the third pool (9 < 12). If the third
+// pool used nothing, it would be the solver's own quantity (12 < 24).
 func (x lineSupply) limitedBy() refusals.NoneFree {
 	switch {
 	case x.currentCapacity < x.maxCapacity:

@@ -8,8 +8,15 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// The Store is a directory with the seats of this desktop. Each Entry is either the ordinary lease of a program, or a
-// borrow: a seat with a signed token that works offline. This file finds the entries that fit a request.
+// A user who starts a program or borrows a seat may already have a seat on this desktop. This file looks for it in the
+// Store, a directory in which each Entry is either the ordinary lease of a running program, or a borrow: a seat with a
+// signed token that works offline.
+//
+// There are two kinds of program. A job is a command that `licet run` starts and holds a seat for. An application asks
+// for its seat itself, and may have a helper process hold it.
+//
+// An entry fits a request if it has the same product, vendor, cluster, pool and owner. The owner is a user on a host;
+// matchesOwner recognises them under other names too, for example after the host was renamed.
 
 // Request describes the seats that a program or a user wants. It selects entries in the store, and has the checkout
 // that is sent to the cluster.
@@ -19,16 +26,19 @@ type Request struct {
 	VendorKeys []byte
 	// Endpoints identify the cluster. For borrows, the vendor keys identify it too. Nil means any cluster.
 	Endpoints []string
-	// ForApplication is false for a job of `licet run`. An application notices at once if this process dies.
+	// ForApplication is true for an application, which notices at once if the process that holds its seat dies. It is
+	// false for a job, which may keep running.
 	ForApplication bool
 	// UserOmitted is true if no user name was given, so that the checkout has the login instead.
 	UserOmitted bool
-	// NoConnectionFile means that only a borrow can be used.
+	// NoConnectionFile means that this desktop lacks the file that says how to reach the cluster, so only a borrow can
+	// be used.
 	NoConnectionFile bool
 	// OnBorrowBusy is called when a job waits for a borrowed seat that another job has. Without it, the job asks the
 	// cluster.
 	OnBorrowBusy func()
-	// onlyExtend forbids a new borrow unless one is stored, because the user may have returned theirs meanwhile.
+	// onlyExtend is set when a borrow is extended in the background. The request then fails if no borrow is stored, so
+	// that it doesn't borrow a seat again that the user has returned.
 	onlyExtend bool
 }
 
@@ -45,10 +55,10 @@ func (r Request) verifier(e Entry) *client.Verifier {
 		Keys:   keys,
 		User:   r.Checkout.User,
 		Client: r.Checkout.Client,
-		Mark:   client.FileMark(e.clockMarkPath()),
+		Mark:   client.FileMark(e.clockMarkPath()), // the latest time seen, which reveals a clock that was set back
 	}
 	if r.matchesOwner(e) {
-		// The token may have another name for the same user or host, for example from before the host was renamed.
+		// The Verifier only compares names, so give it those under which this owner got the token.
 		v.User, v.Client = e.Lease.User, e.Lease.Client
 	}
 	v.Fingerprint = e.fingerprint(r.Checkout.Product)
@@ -70,6 +80,7 @@ func (r Request) filterByProduct(entries []Entry) (found []Entry) {
 		if e.Lease.Product != r.Checkout.Product || otherVendor || otherCluster {
 			continue
 		}
+		// A genuine token yields its content even with an error, such as that it has ended or is another user's.
 		e.verifiedBorrow, _ = r.verifier(e).VerifyBorrow(e.borrowText())
 		if e.verifiedBorrow != nil || !e.Lease.Borrow {
 			found = append(found, e)
@@ -106,7 +117,8 @@ func (s Store) EndpointsOf(r Request) []string {
 // still be using them.
 func (s Store) replaceableLeases(r Request) []Entry {
 	return slices.DeleteFunc(s.productEntries(r), func(e Entry) bool {
-		// The program that holds the lease must be able to switch to the replacement. Earlier releases can't.
+		// The program that holds the lease must be able to switch to the replacement. Earlier releases can't. Only
+		// ordinary leases have this flag, so the check also drops all borrows.
 		if !e.CanSwitchToBorrow || !r.matches(e) {
 			return true
 		}
@@ -129,6 +141,7 @@ func (s Store) defaultUser(r Request) string {
 		if r.matches(e) {
 			return login
 		}
+		// ForCurrentUser marks the seats that the logged-in person got for themselves, under whatever name.
 		underOtherName := r
 		underOtherName.Checkout.User = e.Lease.User
 		if e.ForCurrentUser && underOtherName.matches(e) {

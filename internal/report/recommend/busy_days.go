@@ -12,8 +12,15 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// A few exceptional days, such as a training course, can decide how many seats a pool seems to need. This file finds
-// such days, so that the recommendation can name them and say what the other days would need.
+// licet recommends a pool's size by replaying its past requests (the demand), to find how many seats meet the target, a
+// limit on unserved requests. A few exceptional days can decide the result. Suppose that a training course needed 40
+// and 38 seats on two days, and no other day more than 20. This file finds such days, so that the recommendation can
+// name them and offer a choice, here between 36 and 18 seats:
+//
+//	wanted          36  meets the target if all days count
+//	otherDaysSeats  20  covers the highest peak of the other days
+//	replayedSeats   18  meets the target on the other days
+//	minSeats         5  must stay in any case, for example for reservations
 
 // maxBusyDays is how many days can count as exceptions: one for each month.
 const maxBusyDays = 12
@@ -30,6 +37,7 @@ type BusyDays struct {
 // only on those days, or they are too few for those days. seatsFor returns the seats that a demand needs.
 func (p *PoolUsage) warnOfBusyDays(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
 	sizeThatMeetsTarget := p.Simulation.ScenarioFor(p.changeToMeetTarget).Size
+	// SeatsNeeded is the recommended size. It can miss the target, because licet adds no seats for a rare shortage.
 	wanted := max(p.SeatsNeeded(), sizeThatMeetsTarget)
 	minSeats := demand.MinimumSeats()
 	if !p.mayShrink() {
@@ -83,11 +91,12 @@ func (p *PoolUsage) exceptionalDays(
 ) (dates []time.Time, otherDaysSeats uint64) {
 	days := slices.DeleteFunc(p.dailyDemand(), func(point stats.Point) bool { return point.Peak == 0 })
 	slices.SortStableFunc(days, func(a, b stats.Point) int { return cmp.Compare(b.Peak, a.Peak) })
-	// A tenth of the days in use may be exceptional, within fixed bounds.
+	// A tenth of the days in use may be exceptional, but at least as many as can make licet recommend more seats.
 	maxCount := min(max(minShortageDays, len(days)/10), maxBusyDays, len(days))
 	// An empty day at the end keeps days[n] valid even if all days are left out.
 	days = append(days, stats.Point{})
-	// seatsWithout returns the seats for the highest peak that remains without the n busiest days.
+	// seatsWithout returns the seats for the highest peak that remains without the n busiest days. Reserved seats come
+	// on top, because not every request can use them.
 	seatsWithout := func(n int) uint64 {
 		reserved := demand.ReservedSeats() + demand.Definition.Watch.GetReserved() // by licet or a monitored server
 		return max(days[n].Peak+reserved, minSeats)
@@ -103,17 +112,23 @@ func (p *PoolUsage) exceptionalDays(
 	return dates, seatsWithout(count)
 }
 
-// countExceptionalDays returns how many of the busiest days are exceptional, at most maxCount. They end at the steepest
-// drop from one day to the next: if the days need 40, 38, 20, 19 and 18 seats, the result is 2. seatsWithout(n) is the
-// number of seats that are needed without the n busiest days.
+// countExceptionalDays returns how many of the busiest days are exceptional, at most maxCount. seatsWithout(n) is the
+// number of seats that are needed without the n busiest days. For example, with a maxCount of 3:
+//
+//	seats by day  wanted  result
+//	40 38 20 19   36      2  the exceptional days end at the steepest drop
+//	40 34 28 23   36      3  no drop is steep, but together the three days raise 23 to 36
+//	90 38 20 19   36      2  90 and 38 both count as 36, because leaving out only the first day saves nothing
+//	40 38 20 19   20      2  the days hardly raise wanted, but the user should know of the drop
+//	22 21 20 19   20      0  no day stands out
 func countExceptionalDays(seatsWithout func(n int) uint64, maxCount int, wanted uint64) int {
 	// Normally, no day is exceptional unless the loop finds a steep drop.
 	count := 0
 	ceiling := seatsWithout(0)
 	busiestDaysDecide := isFarAbove(min(ceiling, wanted), seatsWithout(maxCount))
 	if busiestDaysDecide {
-		// Far fewer seats would do without these days, so all are exceptional even if the demand falls gradually.
-		// Drops above the wanted number of seats don't matter then.
+		// These are the first three examples. All maxCount days are exceptional, unless the loop finds a steep drop
+		// that ends them sooner.
 		count = maxCount
 		ceiling = wanted
 	}
