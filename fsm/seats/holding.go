@@ -11,12 +11,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Holding has the seats that several leases share: a project's token, or the seat of a person, a
-// machine or a person on a machine (rules T1, H1). It is immutable.
+// Holding has the seats that several leases share. A contract can count all programs of a person, of a machine or of a
+// person on a machine as one seat (rule H1). The users of a project share one seat too, the project token (rule T1). A
+// Holding is immutable.
 //
 // The leases are called sessions, and a key says whose seat they share. If the sessions per seat are limited, one key
-// can have several holdings: with three sessions per seat, a person's seven sessions need three holdings. A session
-// belongs to the key, not to one holding. Only the last holding gains and loses sessions, so the others stay full.
+// can have several holdings: with three sessions per seat, Ann's seven sessions need three holdings. A session belongs
+// to the key, not to one holding. Only the last holding gains and loses sessions, so the others stay full.
 type Holding struct {
 	Pool, Product string
 	// Project is set for a project. Otherwise User, Machine or both are.
@@ -114,9 +115,13 @@ func (s *State) setHolding(holding *Holding) {
 	}
 }
 
-// The functions below matter in pools with several contracts (MoreContracts). A session belongs to no particular
-// holding of its key. So every holding must be charged to contracts that would grant all of the key's sessions, and
-// all holdings must cost the same (rules H1, U1).
+// The functions below matter in pools with several contracts (MoreContracts). Each seat is charged to the contract that
+// supplies it (Held.Charge), and contracts differ in what they allow.
+//
+// For example, contract A covers the program's releases up to 2024, and B covers all. If Ann's holding is charged to A,
+// her 2025 program can't join it, and needs a seat of B. A session belongs to no particular holding of its key, so
+// every holding's contracts must allow every session (rules H1, U1). mayJoinHolding checks a new session against the
+// existing seats, and chargeAllowsSessions checks new seats against the existing sessions.
 
 // HoldingsOf returns the holdings of a key, the last one first.
 func (t *Tables) HoldingsOf(key string) []*Holding {
@@ -129,6 +134,8 @@ func (t *Tables) mayJoinHolding(p *Pool, open *Holding, ask *fsmpb.Checkout) boo
 	case open == nil || len(p.MoreContracts) == 0:
 		return true
 	case open.Project != "" || !t.Follows(rules.SessionsFitTheirSeats):
+		// A project has only one token, so a user who can't join it is denied, and can't take another seat. Only
+		// releaseRefusal decides that here. Other holdings get here only when old log entries are replayed.
 		return t.releaseRefusal(p, open, ask) == nil
 	}
 	return !slices.ContainsFunc(t.HoldingsOf(open.Key()), func(holding *Holding) bool {
@@ -136,28 +143,30 @@ func (t *Tables) mayJoinHolding(p *Pool, open *Holding, ask *fsmpb.Checkout) boo
 	})
 }
 
-// chargeAllowsSessions reports whether the contracts of the seats in held would grant every lease of occ. An occupant
-// is anything that has seats, such as a holding.
-func (t *Tables) chargeAllowsSessions(p *Pool, held SeatCount, occ occupant) bool {
+// chargeAllowsSessions reports whether the contracts of newSeats would grant every lease of occ, the holding or single
+// lease that would move to those seats. In the example: could Ann's running sessions all use the seat of B?
+func (t *Tables) chargeAllowsSessions(p *Pool, newSeats SeatCount, occ occupant) bool {
 	if len(p.MoreContracts) == 0 {
 		return true
 	}
-	// Checking only the newest software release among the leases would not do. If no contract can give the vendor's
-	// proof of license for that release, it passes without one, although an older release may still need its proof.
+	// Check every lease, because the one with the newest release need not be the hardest to satisfy. An older program
+	// may depend on a signed proof of its license, which not every contract can give.
 	for _, l := range t.leasesOf(occ) {
 		ask := t.requestOf(occupant{product: occ.product, held: occ.held, lease: l})
-		if !t.chargeAllows(p, held, ask) {
+		if !t.chargeAllows(p, newSeats, ask) {
 			return false
 		}
 	}
 	return true
 }
 
-// releaseRefusal denies a request for a software release that the contracts of a holding don't cover.
+// releaseRefusal denies a request to join a holding if its program's release (version) is too new for one of the
+// holding's contracts, or if the holding has ended with one of them.
 func (t *Tables) releaseRefusal(p *Pool, holding *Holding, ask *fsmpb.Checkout) *fsmpb.Refusal {
 	for _, c := range t.contractsOfCharge(p, holding.Held.Charge) {
 		if c.HasEnded(t.Now) && !t.isMovable(holdingOccupant(holding)) {
-			// The holding's sessions have ended with the contract. It remains only until their nodes confirm the end.
+			// The holding can't move to another contract, because all its sessions have been ended. It remains only
+			// because an isolated node may still keep their programs running (rule S4).
 			return c.EndedRefusal()
 		}
 		r := &Request{Tables: t, Ask: ask, contract: c}

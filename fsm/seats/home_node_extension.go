@@ -8,16 +8,20 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// During a network partition, a lease's home node (Anchor in the stored records) answers renewals by itself, from its
-// last copy of the state (the view). Such an answer is an extension.
+// This file keeps a program running while a network partition isolates its site. Beforehand, the program has asked the
+// node that receives its requests to be a home node of its lease. A home node that can't commit a renewal answers it
+// alone, from its last copy of the state (the view). Such an answer is an extension.
 //
-// For example, the replicated log says that a lease ends at 10:00 (its committed end), and the pool's partition grace
-// period (RideOut) is one hour. The isolated node may then extend the lease until 11:00. The other nodes can't see
-// extensions, so they keep the seat taken until 11:00 too.
+// A program can switch nodes, so a lease can have several home nodes, each with a record of type Anchor. For example,
+// in a pool with a partition grace period (RideOut) of one hour:
 //
-// They free the seat earlier if the home node "confirms" 10:00, which is a promise to extend no lease with that
-// committed end or an earlier one. Confirming a log index promises the same for the leases that were ended early, for
-// example revoked, up to that index (rule S3).
+//	anchor.EndsMs   10:00  the committed end: the lease's end after the last committed request through this node
+//	anchor.UntilMs  11:00  the end of the grace period, until which this node may extend the lease
+//	Lease.EndsMs    10:00  the lease's end in the cluster; renewals through other nodes move it too
+//
+// The other nodes can't see extensions, so they keep the seat taken until 11:00, even if the program has crashed. To
+// free the seat sooner, a home node that can reach the cluster "confirms" 10:00. It thereby promises that leases with a
+// committed end up to 10:00 have no running extension, and will get none (rule S3).
 
 // maxExtensionSeconds is the maximum length in seconds of an extension that goes beyond the lease's committed end. It
 // is short because the home node can't confirm that end, or any later one, until the extension has expired.
@@ -40,8 +44,12 @@ type ExtensionInput struct {
 //
 //   - nil, if the node may not extend the lease.
 //   - A refusal, if the view shows that the holder has lost the lease, or that the TTL is not allowed.
-//   - The extended lease. Only then is committedEndMs set. If the extension lasts beyond that time, the caller must
-//     wait for it to expire before confirming that time, or a later log index than the view's.
+//   - The extended lease. Only then is committedEndMs set.
+//
+// In the example, a renewal at 10:20 extends the lease until 10:25 at most. That is beyond the committed end, so the
+// caller must not confirm 10:00 before the extension has expired. The cluster may also have revoked the lease
+// meanwhile. A node confirms revocations by their log index, so for just as long it must confirm no index beyond the
+// view's.
 func (t *Tables) Extend(cmd *fsmpb.Renew, home ExtensionInput) (o *fsmpb.Outcome, committedEndMs int64) {
 	l, refusal := t.leaseOfHolder(cmd.Lease, cmd.Holder)
 	if refusal != nil {
@@ -76,7 +84,8 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, home ExtensionInput) (o *fsmpb.Outcome
 	graceSeconds := uint32(min(secondsLeft, math.MaxUint32))
 	ttl = min(ttl, graceSeconds, longestExtensionTTL(anchor, home))
 	status := &fsmpb.LeaseStatus{
-		// An extension isn't counted as a renewal, but the response shows at least one.
+		// An extension isn't counted as a renewal. The client compares the counts of successive responses, and takes 0
+		// for "no count yet", so show at least 1.
 		Lease:     &fsmpb.LeaseRecord{Id: l.ID, Ttl: ttl, Renewals: max(l.Renewals, 1)},
 		IdleAfter: t.idleAfter(p, l.Product),
 		// Tell the client that the node is isolated (Riding), and for how long it can keep extending (RideFor).
@@ -85,8 +94,9 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, home ExtensionInput) (o *fsmpb.Outcome
 	return &fsmpb.Outcome{Result: &fsmpb.Outcome_Lease{Lease: status}}, anchor.EndsMs
 }
 
-// secondsLeftToExtend returns for how long a home node can keep extending a lease: until the grace period is over, or
-// the pool or its contracts end. The grace period is on the lease clock, and the pool's end is on the wall clock.
+// secondsLeftToExtend returns for how long a home node can keep extending a lease: in the example, just under 40
+// minutes at 10:20. It is less if the pool ends sooner, or a contract that supplies the lease's seats (chargeOf). The
+// grace period is on the lease clock, and the pool's end is on the wall clock.
 func (t *Tables) secondsLeftToExtend(p *Pool, l *Lease, anchor *fsmpb.Anchor, home ExtensionInput) int64 {
 	// UntilMs is the end of the grace period as recorded in the lease. The pool's setting may be shorter by now.
 	graceEndMs := min(anchor.UntilMs, anchor.EndsMs+int64(p.RideOut)*1000)

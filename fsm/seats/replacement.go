@@ -8,19 +8,28 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// A checkout can take the place of a lease in one step, so that the queue doesn't get the seats in between (rule
-// K9). That turns a running seat into a borrow, prolongs a borrow, and gives a program that has crashed its seat back.
+// Ann runs a program on her laptop, and wants to borrow its seat for a trip. (A borrow is a lease for offline use.) If
+// she checked the seat in first, somebody in the queue would get it. So her checkout names the running lease, presents
+// its secret handle, and replaces it in one step (rule K9). A checkout prolongs a borrow, or gives a crashed program
+// its seat back, in the same way.
 //
-// A borrow is a lease for offline use. Leases that share a seat are called sessions, and their seat is a holding.
+// If Ann's three programs share one seat, their leases are called sessions, and the seat is a holding. Her borrow then
+// replaces all three.
 //
-// A replacement has two steps. While the request is checked, findReplacedLeases and its helpers note the leases to end
-// in r.replacedLeases; they return nil unless the request must be denied. grantReplacing then ends those leases.
+// A replacement has two steps:
+//
+//  1. While the request is checked, findReplacedLeases chooses a lease, and planReplacement notes it in the Request.
+//     They and their helpers end no lease. They return nil unless the request must be denied.
+//  2. Once all checks have passed, grantReplacing ends r.replacedLeases, and creates the new lease.
+//
+// Today, every call of Follows in this file returns true. The other branches only replay old log entries.
 
 // maxReplacedSessions is how many sessions that share a seat can make way for one borrow.
 const maxReplacedSessions = 64
 
-// findReplacedLeases finds the leases that the request replaces. Normally the request names one. If it doesn't,
-// planBorrowReplacement lets a request to borrow replace the borrow that its machine already has (rule K11).
+// findReplacedLeases finds the leases that the request replaces. Normally the request names one. If it doesn't, and
+// asks to borrow, planBorrowReplacement looks for a borrow to replace: the one that its machine already has (rule K11),
+// or else one to move here from another of the user's machines.
 func (r *Request) findReplacedLeases() *fsmpb.Refusal {
 	t := r.Tables
 	named := r.Ask.Replaces
@@ -32,13 +41,18 @@ func (r *Request) findReplacedLeases() *fsmpb.Refusal {
 		return r.replaceLeaseOrOwnBorrow(l)
 	}
 	if code := refusals.Code(refusal.Code); code == refusals.LeaseEnded || code == refusals.LeaseNotFound {
+		// This is no reason for a denial. Another lease may hold the program's seats by now, for example after a
+		// restore, and is replaced instead. Otherwise the request goes on as if it had named none.
 		return r.findInPlaceOfEndedLease()
 	}
 	return notReplacedRefusal(named.Lease, "the handle is not that lease's")
 }
 
-// replaceLeaseOrOwnBorrow normally plans to replace l. But if l is not a borrow, an existing borrow takes precedence in
-// two cases: the request moves it here from another machine, or all logins of this machine share it.
+// replaceLeaseOrOwnBorrow chooses which lease to replace: normally l, which the request names. If l is an online lease,
+// the request replaces an existing borrow instead in two cases:
+//
+//   - Ann asks to move her borrow here from her old laptop (MoveFrom).
+//   - Seats are counted per machine, and somebody has already borrowed one on this laptop, which serves all its users.
 func (r *Request) replaceLeaseOrOwnBorrow(l *Lease) *fsmpb.Refusal {
 	if l.Borrow {
 		return r.planReplacement(l)
@@ -95,14 +109,16 @@ func (r *Request) canReplaceAllSessions(key string, sessions []*Lease) bool {
 	return shareOneSeat && !slices.ContainsFunc(sessions, r.isForOtherHolder)
 }
 
-// onlyChangesPool reports whether the request only moves its seats to another pool, in which nobody waits, and keeps
-// their contracts. Such a request takes nothing from the queued requests of other pools.
+// onlyChangesPool reports whether a replacement in another pool may bypass the queues. It may if nobody waits in the
+// new pool, and the seats come from the same contracts as before. Pools can share contracts, so with other contracts it
+// could take seats that somebody in a third pool is waiting for.
 func (r *Request) onlyChangesPool() bool {
 	return r.replacedInOtherPool != nil && r.Tables.UseOf(r.pool).Waiting == 0 &&
 		r.keepsContracts(r.replacedInOtherPool)
 }
 
-// keepsContracts reports whether the request's seats are charged just as those of a lease are.
+// keepsContracts reports whether the request has the same charge as a lease. A charge says how many seats come from
+// each contract.
 func (r *Request) keepsContracts(l *Lease) bool {
 	held := r.Tables.occupantOf(l).held
 	oldCharge := r.Tables.PoolByID(l.PoolID).ChargedTo(held.Charge, held.Count)
@@ -122,8 +138,8 @@ func (s *State) grantReplacing(r *Request) *Lease {
 	return lease
 }
 
-// endReplacedLeases ends the leases that a request replaces. A borrow that moves to another machine or pool is
-// remembered as returned, so that the holder of its old token can learn why it has ended.
+// endReplacedLeases ends the leases that a request replaces. Only a borrow that moves from another machine
+// (r.movesBorrow) counts as an early return (rule K13).
 func (s *State) endReplacedLeases(r *Request) {
 	cause := CauseReplaced
 	if r.movesBorrow {
@@ -131,6 +147,8 @@ func (s *State) endReplacedLeases(r *Request) {
 	}
 	for _, l := range r.replacedLeases {
 		if l.Borrow && (r.movesBorrow || l.PoolID != r.pool.ID) {
+			// The old borrow's offline token may still be presented. Keep a separate record that tells its holder that
+			// the borrow was returned, even if it has only changed pools.
 			s.rememberEnding(l, CauseReturned, "")
 		}
 		s.EndLease(l, cause)
