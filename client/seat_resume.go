@@ -9,14 +9,25 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
-// During a network partition, an isolated site can't grant ordinary new leases. So a Seat records its lease in a local
-// file, called a mark, and the user's next program can resume that lease (rule S7). Package resume decides when that is
-// safe.
+// Say a network partition isolates Ann's site, and she closes her program and starts it again. The isolated node can't
+// grant an ordinary new lease, but her old lease still exists. So a Seat records its lease in a local file, called a
+// mark, and her next program offers that lease in its checkout, to resume it (rule S7).
 //
-// This file has the checkout that offers such leases to an isolated node. seat_resume_state.go maintains the marks.
+// This file has that checkout. Two programs must never use one lease, so a mark can be:
+//
+//	locked     search.Next has found that its program has stopped, and keeps other programs away from it
+//	claimed    a node has agreed to resume the lease, and the new Seat owns the mark
+//	suspended  a request that may end the lease is under way, so nobody may resume it
+//
+// The calls go checkOutOnce, resumeOrCheckOut, tryResumableLeases, sendCheckout. They share one request, r:
+//
+//	r.resumeMark         the mark offered in the latest attempt, or nil
+//	r.isolatedEndpoints  the nodes that rejected the attempt because they are isolated
+//	r.endingLeases       the suspended marks
+//	r.inDoubt            an attempt has failed, but the cluster may still have applied it
 
-// isOpeningSeat reports whether the client checks out for a new Seat, and so may resume a lease. Only Hold sets
-// c.newSeatResume, in which it receives the mark of the resumed lease.
+// isOpeningSeat reports whether the client checks out for a new Seat, and so may resume a lease. Hold, which creates a
+// Seat, sets c.newSeatResume to receive the claimed mark.
 func (c *Client) isOpeningSeat() bool { return c.newSeatResume != nil }
 
 // resumeOrCheckOut sends a checkout. For a new Seat, it first offers to resume the leases of the user's stopped
@@ -37,7 +48,8 @@ func (c *Client) resumeOrCheckOut(
 	if !decidedByQuorum(answer, err) {
 		return answer, err
 	}
-	// The cluster is reachable, so the leases that the search has found needn't be resumed.
+	// The cluster is reachable, so nothing needs resuming. Delete the marks that the search has found, and check in the
+	// lease that the last attempt offered.
 	search.RemoveLockedMarks()
 	freed := c.checkInStoppedLease(ctx, r.resumeMark)
 	// The check-in has freed a seat, so repeat a denied checkout. That is pointless if the caller has set the request
@@ -71,8 +83,15 @@ func (c *Client) checkInStoppedLease(ctx context.Context, m *resume.Mark) bool {
 	return err == nil
 }
 
-// tryResumableLeases sends the checkout with each resumable lease in turn, and finally without one. It continues
-// only while isolated nodes reject the request.
+// tryResumableLeases sends the checkout with each resumable lease in turn, and finally without one. If Ann has the
+// marks A and B, it offers A, then B, then none. An attempt can end in these ways:
+//
+//	permanent error, such as a denial     return the error
+//	new lease or ticket                   return it
+//	lease resumed, and its mark claimed   return it
+//	lease resumed, but the claim fails    try the next
+//	rejected by an isolated node          try the next, or fail if this was the last
+//	any other temporary error             fail
 func (c *Client) tryResumableLeases(
 	ctx context.Context, checkout apiv1.Checkout, r *request, search *resume.Search,
 ) (*Answer[apiv1.CheckoutDone], error) {
@@ -98,7 +117,8 @@ func (c *Client) tryResumableLeases(
 			// other side of the partition. Offer the next lease to the same node.
 			r.isolatedEndpoints = []string{answer.Endpoint}
 		}
-		// Report the latest error, unless that would hide an attempt that may have succeeded.
+		// Report the latest error, unless that would hide an attempt that may have succeeded. After a failed claim, err
+		// is nil, but another attempt always follows.
 		if CodeOf(failure) != apiv1.CodeOutcomeUnknown {
 			failure = err
 		}
@@ -119,17 +139,20 @@ func (c *Client) tryResumableLeases(
 // claimResumeMark gives the new Seat the mark of the lease that an isolated node has agreed to resume. It returns
 // false if the mark is no longer usable.
 func (c *Client) claimResumeMark(ctx context.Context, search *resume.Search, mark *resume.Mark) bool {
-	started := search.ClaimMark(mark, resume.DelayOf(ctx))
-	if started {
+	// The delay is how long the program may outlive this process. The mark records it for the next search.
+	claimed := search.ClaimMark(mark, resume.DelayOf(ctx))
+	if claimed {
 		c.newSeatResume.mark = mark
 		c.newSeatResume.handle = mark.Handle
 	}
-	return started
+	return claimed
 }
 
 // waitOrResume waits in the queue for a seat. The queue can't serve an isolated site, so during an outage it tries
 // to resume a lease instead, and leaves the queue if that works.
 func (w *ticketWaiter) waitOrResume(ctx context.Context, checkout apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
+	// This copy of the checkout is only for resuming. It must not get a second ticket, or replace a lease, which would
+	// suspend that lease's mark.
 	checkout.Queue = false
 	checkout.Replaces = nil
 	callerHandler := outageHandler(ctx)

@@ -6,13 +6,25 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
-// This file authorises a caller (a principal) whose scope is limited to one site, one customer, or both. The target
-// describes the command or the read: the right that it needs, and the objects that it touches.
+// This file authorises a caller (a principal) whose scope is limited to one site, one customer, or both. For example,
+// the operator of the Paris site may manage the pools and instances (installed applications) in Paris, but not those in
+// Oslo. An object's customer is that of its contract.
+//
+// A check returns Granted, Denied or Undecided, with a reason unless it is Granted. Undecided means that the View, a
+// node's copy of the state, lacks the object, perhaps because it lags. On the leader, that counts as Denied.
 
-// authoriseSite limits a principal to the objects of its site and its customer.
+// authoriseSite limits a principal to the objects of its site and its customer. It first denies any change of site, and
+// then checks the object that the command or read is about. The target has only the fields that apply:
+//
+//	changesSite     the command changes an object's site
+//	poolChoice      a checkout lets licet choose the pool
+//	rejectsRequest  the command rejects a request for more licenses, on the vendor's behalf
+//	mayCreate       the command may create a pool or instance at t.site, under t.contract
+//	instanceSerial  the object is an existing instance
 func (v *View) authoriseSite(p roles.Principal, t target) (AuthResult, string) {
-	// The command that creates a pool can also replace one, and so move it to another site. A caller who is limited
-	// to a site needs no such check, because both the old and the new site are compared with their own below.
+	// The command that creates a pool can also replace one, and so move it from Paris to Oslo. Only a caller without a
+	// site needs this check. For the Paris operator, coversContracts requires that the new site is Paris, and
+	// authoriseSitePool requires the same of the old site.
 	movesPool := t.mayCreate && p.Scope.Site == "" && v.hasOtherSite(t.pool, t.site)
 	switch {
 	case t.changesSite, movesPool:
@@ -39,12 +51,13 @@ func (v *View) authoriseSite(p roles.Principal, t target) (AuthResult, string) {
 // authoriseSitePool is the last step of authoriseSite. It checks the pool that the target names, or that has its lease
 // or ticket.
 func (v *View) authoriseSitePool(p roles.Principal, t target) (AuthResult, string) {
-	pool, _, namesPool := v.poolOfTarget(t)
+	// hasPool is false if the target has no pool, or an unknown lease or ticket. The ignored result is the user.
+	pool, _, hasPool := v.poolOfTarget(t)
 	_, exists := v.PoolTable.Get(pool)
 	if t.mayCreate && !exists {
 		return Granted, "" // authoriseSite has already checked the new object's site and contracts
 	}
-	return scopeCheck{exists: namesPool && exists, inScope: v.CoversPool(p, pool), needsHandle: t.needsHandle}.result()
+	return scopeCheck{exists: hasPool && exists, inScope: v.CoversPool(p, pool), needsHandle: t.needsHandle}.result()
 }
 
 // coversContracts applies Covers to the target's site and each of its contracts.
@@ -63,7 +76,8 @@ func (v *View) hasOtherSite(pool, site string) bool {
 type scopeCheck struct {
 	// exists is true if the view has the object, and inScope if the principal's scope covers it.
 	exists, inScope bool
-	// needsHandle is true if the command has no effect without a secret handle. It may then name an unknown object.
+	// needsHandle is true for commands such as a check-in, which need the secret handle of a lease or ticket. They are
+	// safe to allow even if the view lacks the object, because the state machine checks the handle.
 	needsHandle bool
 }
 

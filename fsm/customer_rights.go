@@ -13,8 +13,15 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// A vendor can host several customers on one cluster. The checks in this file keep each customer from changing, or
-// learning about, what belongs to another. Such objects are called foreign.
+// A vendor can host several customers, say Acme and Bolt, on one cluster. To Acme, Bolt's pools, groups, tokens and
+// instances (installed applications) are foreign. This file limits three kinds of caller:
+//
+//	Acme's administrator  can't change foreign objects, or create a token for them
+//	a signed-in person    can't learn of other customers' pools
+//	the vendor's shop     can only place orders, and suspend or resume customers
+//
+// A View is a read-only copy of the state's tables, and may lag behind the leader. A scope lists what a token may
+// access.
 
 // authoriseCustomerAdmin limits a customer's administrator to their own groups and tokens (rules M3, M4). It returns
 // the result and its reason. Undecided means that this view may be too old to decide; on the leader it counts as
@@ -38,11 +45,13 @@ func (v *View) authoriseCustomerAdmin(p roles.Principal, t target) (AuthResult, 
 func (v *View) authoriseCustomerTokenScope(p roles.Principal, t target) (AuthResult, string) {
 	switch {
 	case t.newToken.Person != "":
-		// A person has only one role, so the new role could replace one that they have at another customer.
+		// A token with a Person has no secret: it gives its role to whoever signs in under that name. A person has only
+		// one role, so Acme could replace the role that somebody has at Bolt.
 		return Denied, "only operators can give a role to a sign-in account"
 	case t.newToken.Scope.Site != "":
-		// Quotas apply only to hosted customers, and a token with a site doesn't make its customer count as hosted.
-		// A customer could thus escape their quotas by giving every token a site.
+		// Quotas apply only to hosted customers. Today, a customer is hosted if they have a customer record. Before
+		// rules.CustomersHaveRecords, they needed a group or a token without a site, so Acme could have escaped its
+		// quotas by giving every token a site.
 		return Denied, "only operators can assign or remove a site"
 	case t.newToken.Scope.Names && !p.Scope.Names:
 		return Denied, "the caller can't see names in reports, so it can't grant that right"
@@ -110,7 +119,8 @@ func (v *View) MayKnowOfPool(users []string, pool string) bool {
 
 // poolNamesUser reports whether an include list of a pool, or of one of its products, matches a user.
 func (v *View) poolNamesUser(p *seats.Pool, user string) bool {
-	// Logins lets ann and ann@example.org match each other. Without a login domain, ann would match at any domain.
+	// If the pool's login domain is acme.com, ann in a list matches ann@acme.com. For a pool without a login domain,
+	// such matching is turned off, because it would also reveal the pool to ann@bolt.com.
 	requester := &seats.Requester{Tables: &v.Tables, Pool: p, User: user, LoginsMatchEmails: p.LoginDomain != ""}
 	includes := func(r *fsmpb.Restriction) bool {
 		return requester.IsOneOf(r.GetIncludeEmails()) || requester.Matches(seats.Included(r))
@@ -125,9 +135,9 @@ func (v *View) userHoldsOrWaits(p *seats.Pool, user string) bool {
 	return len(leases) > 0 || len(v.UserTicketStatuses(p, user, 1)) > 0
 }
 
-// shopMaySend reports whether a vendor's online shop may send a command. A shop places orders, and suspends or resumes
-// customers (rule M10). The content of the commands needs no closer check, because the server builds them: a shop's
-// token can't use the general API routes for these commands.
+// shopMaySend reports whether a vendor's online shop may send a command. A shop suspends or resumes customers, and
+// places orders, which add a contract, pools and the customer's tokens (rule M10). These coarse checks are enough,
+// because the server builds the commands: a shop's token can't use the general API routes for them.
 func shopMaySend(body *fsmpb.Body) bool {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_PutContract, *fsmpb.Body_PutPool, *fsmpb.Body_ActivatePool:

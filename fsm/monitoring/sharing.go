@@ -7,10 +7,16 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// The log of a monitored license server has a checkout for each session (a running program), even if the server lets
-// a user's sessions on one host share a seat. licet mirrors the server's seats as external leases. A short session,
-// whose checkout and check-in are both in the log, therefore joins the lease that the user already has on that host,
-// unless the server is known to count each session (rule O8).
+// licet monitors another license server, such as FlexNet, and mirrors its seats as external leases. The server's
+// regular status report decides who has seats. Its log adds the exact times, and the sessions (running programs) that
+// began and ended between two reports:
+//
+//	short session  no report has shown it; the log has its checkout and check-in
+//	long session   the new report shows it; the log has only its checkout
+//
+// Say Ann runs cad all day, and a second copy on the same host from 10:01 to 10:02. The log has two checkouts, even if
+// the server lets both share a seat. A second lease would overstate the peak use, so the short session joins Ann's
+// lease, unless the server is known to count each session (rule O8).
 
 type userOnHost struct{ user, host string }
 
@@ -40,18 +46,20 @@ type sessionReplay struct {
 	*State
 	pool           *seats.Pool
 	seatPerSession bool
-	// newestLease has the newest lease of each user on each host.
+	// newestLease has the newest lease, external or not, of each user on each host.
 	newestLease map[userOnHost]*seats.Lease
-	// extraSessions counts the sessions on a lease besides the first, by lease id.
+	// extraSessions has, by lease id, the number of short sessions that have joined a lease, less the check-ins since,
+	// or alreadyEnded.
 	extraSessions map[uint64]int
 	// endsInLog has the leases that the log will end.
 	endsInLog map[uint64]bool
 }
 
-// alreadyEnded replaces the count in extraSessions when a lease ends before its sessions do.
+// alreadyEnded marks a lease whose seat a long session has taken over. The check-ins of its sessions are then ignored.
 const alreadyEnded = -1
 
-// newSessionReplay prepares the replay of a log. It returns nil if the log has no steps to replay.
+// newSessionReplay prepares the replay of a log, or returns nil if the log is empty. Each step says which lease one
+// logged event begins or ends, if any.
 func (s *State) newSessionReplay(p *seats.Pool, f *fsmpb.ObservedFeature, steps []logStep) *sessionReplay {
 	if len(steps) == 0 {
 		return nil
@@ -71,28 +79,35 @@ func (s *State) newSessionReplay(p *seats.Pool, f *fsmpb.ObservedFeature, steps 
 	return replay
 }
 
-// begin starts a session, and returns the new or shared lease that it uses.
-func (r *sessionReplay) begin(holder externalHolder, atMs int64, checkInIsLogged bool) *seats.Lease {
+// begin starts a session, and returns the lease that it uses. A long session always gets a new lease, because the
+// leases must match the status report in the end. If the user has an existing lease whose seat may be shared:
+//
+//	short, fits into the existing lease  joins that lease
+//	short, needs more seats              gets a new lease
+//	long, the log ends the existing one  gets a new lease, and the existing one ends early
+//	long, the existing one stays         gets a new lease beside it
+func (r *sessionReplay) begin(holder externalHolder, atMs int64, isShort bool) *seats.Lease {
 	key := newUserOnHost(holder.user, holder.client)
 	if existing := r.newestLease[key]; r.mayShareSeat(existing, holder, atMs) {
-		if checkInIsLogged && holder.seats <= existing.Held.Count {
+		if isShort && holder.seats <= existing.Held.Count {
 			r.extraSessions[existing.ID]++
 			return existing
 		}
-		if !checkInIsLogged && r.endsInLog[existing.ID] {
-			// The session outlasts the existing lease, so its new lease takes over the seat now.
+		if !isShort && r.endsInLog[existing.ID] {
+			// End the existing lease now, or the seat would count twice until its check-in.
 			r.EndExternalLease(r.pool, existing, atMs)
 			r.extraSessions[existing.ID] = alreadyEnded
 		}
 	}
 	l := r.beginExternalLease(r.pool, holder, atMs)
 	r.newestLease[key] = l
-	r.endsInLog[l.ID] = checkInIsLogged
+	r.endsInLog[l.ID] = isShort
 	return l
 }
 
 // mayShareSeat reports whether a session that begins at atMs may use the seat of an existing lease, which may be nil.
 func (r *sessionReplay) mayShareSeat(existing *seats.Lease, holder externalHolder, atMs int64) bool {
+	// Follows is true today. It is false only for replaying old entries of licet's own log.
 	if existing == nil || existing.SinceMs > atMs || !r.Follows(rules.LoggedSessionsShareSeats) {
 		return false
 	}

@@ -10,11 +10,17 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// In a pool of shared resources, each seat is a numbered thing such as a test rig or a phone (fsmpb.OwnSeat), and the
-// pool has one product. This file handles the two cases in which a count of free seats is not enough: a request names
-// one particular resource (Checkout.Seat), or some resources are out of service.
+// In a pool of shared resources, each seat is a numbered thing such as a test rig, and the pool has one product. Here,
+// "resource" means one such thing (fsmpb.OwnSeat), and "seats" are counts. Counting free seats is not enough if a
+// request names one resource (Checkout.Seat), or if some resources are out of service.
 //
-// A ticket is a queued request. A Claimant describes what a new or queued request wants.
+// Say a pool has 3 rigs, and 1 seat is reserved for the QA team. A reservation keeps a number of seats, not particular
+// rigs. If one rig is broken, Ann, who is not in QA, can't get 2 rigs until it is repaired.
+//
+// A ticket is a queued request. When its turn comes, it gets an offer: seats are kept until its owner claims them. A
+// Claimant describes what a new or queued request wants, and which reservation it may use.
+//
+// Each Follows(rules.X) is true today. It is false only for replaying old log entries.
 
 // sizeInService returns how many seats of a pool can be in use now. A resource that was taken out of service while in
 // use still counts until its holder checks it in (rule V7).
@@ -23,8 +29,8 @@ func (t *Tables) sizeInService(p *Pool) uint64 {
 		return p.Size
 	}
 	size := uint64(len(p.Seats))
-	for _, seat := range p.lookup.outOfService {
-		if _, taken := t.holderOfResource(p.ID, seat.Number); !taken {
+	for _, resource := range p.lookup.outOfService {
+		if _, taken := t.holderOfResource(p.ID, resource.Number); !taken {
 			size--
 		}
 	}
@@ -36,8 +42,8 @@ func (t *Tables) resourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation stri
 	if len(p.lookup.outOfService) == 0 {
 		return nil
 	}
-	if seat := p.findResource(ask.Seat); seat.GetOutOfService() != "" {
-		return seat
+	if resource := p.findResource(ask.Seat); resource.GetOutOfService() != "" {
+		return resource
 	}
 	reservedForOthers := p.resourcesReservedOutside(reservation)
 	fitsOwnReservation := ask.Count <= reservationNamed(p.Products[0], reservation).GetSeats()
@@ -46,7 +52,7 @@ func (t *Tables) resourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation stri
 		reservedForOthers = 0
 	}
 	if ask.Count+reservedForOthers+uint64(len(p.lookup.outOfService)) > p.Size {
-		// Too few resources are in service. Any repair would help, so name the first.
+		// Too few are in service: Ann's 2 + 1 reserved + 1 broken exceed 3. Any repair would help, so name the first.
 		return p.lookup.outOfService[0]
 	}
 	return nil
@@ -55,6 +61,8 @@ func (t *Tables) resourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation stri
 // resourcesReservedOutside adds up the seats of all the pool's reservations except the named one.
 func (p *Pool) resourcesReservedOutside(reservation string) uint64 {
 	onlyProduct := p.Products[0]
+	// The arguments are the product to add up and the requested product. The reservation is left out only if they
+	// match.
 	return ReservedSeats(onlyProduct, onlyProduct, reservation)
 }
 
@@ -69,14 +77,14 @@ func (t *Tables) awaitedRepair(p *Pool, ticket *Ticket) *fsmpb.OwnSeat {
 // awaitedSeat returns why a claimant must wait for one particular resource, which is in use or out of service
 // (rules V6, V7). It returns nil if the claimant needn't.
 func (t *Tables) awaitedSeat(p *Pool, claimant Claimant) *Shortage {
-	if seat := t.resourceToRepair(p, claimant.ask, claimant.reservation); seat != nil {
-		return &Shortage{Code: refusals.SeatOutOfService, awaitedResource: seat}
+	if resource := t.resourceToRepair(p, claimant.ask, claimant.reservation); resource != nil {
+		return &Shortage{Code: refusals.SeatOutOfService, awaitedResource: resource}
 	}
-	if seat := p.findResource(claimant.ask.Seat); seat != nil {
-		lease, taken := t.holderOfResource(p.ID, seat.Number)
+	if resource := p.findResource(claimant.ask.Seat); resource != nil {
+		lease, taken := t.holderOfResource(p.ID, resource.Number)
 		heldByClaimant := claimant.reusedLease != nil && claimant.reusedLease.ID == lease
 		if taken && !heldByClaimant {
-			return &Shortage{Code: refusals.SeatInUse, awaitedResource: seat}
+			return &Shortage{Code: refusals.SeatInUse, awaitedResource: resource}
 		}
 	}
 	return nil
@@ -93,18 +101,20 @@ func (t *Tables) isOverbooked(p *Pool) bool {
 
 // leaseOnResource returns the lease that has the resource that a request names, or nil.
 func (t *Tables) leaseOnResource(p *Pool, ask *fsmpb.Checkout) *Lease {
-	seat := p.findResource(ask.Seat)
-	if seat == nil {
+	resource := p.findResource(ask.Seat)
+	if resource == nil {
 		return nil
 	}
-	id, _ := t.holderOfResource(p.ID, seat.Number)
+	id, _ := t.holderOfResource(p.ID, resource.Number)
 	l, _ := t.LeaseTable.Get(id)
 	return l
 }
 
 // needsRoomForResource reports whether later requests must leave one seat free for a claimant who waits for a named
-// resource (rule V6). That is necessary if the resource is in use under somebody else's reservation: its check-in then
-// frees only a reserved seat, which the claimant may not use.
+// resource (rule V6). The caller has found that the resource is taken, by a lease or an offer.
+//
+// Say all 3 rigs work, and Ann waits for rig 1, which QA holds under its reservation. QA's check-in frees the rig, but
+// only a reserved seat, which Ann may not use. So later requests may take only one of the 2 unreserved seats.
 func (t *Tables) needsRoomForResource(p *Pool, claimant Claimant) bool {
 	if len(p.Products[0].Reservations) == 0 || !t.Follows(rules.TicketsKeepTheirRoom) {
 		return false
@@ -125,14 +135,15 @@ func (t *Tables) takesRoomOf(ticketReservations []string, p *Pool, claimant Clai
 		if reservation == claimant.reservation {
 			return true
 		}
-		ticket := Claimant{product: claimant.product, reservation: reservation}
-		ticketNeedsUnreserved := t.freeInReservation(p, ticket) == 0
+		waiter := Claimant{product: claimant.product, reservation: reservation}
+		ticketNeedsUnreserved := t.freeInReservation(p, waiter) == 0
 		return ticketNeedsUnreserved && claimant.count > t.freeInReservation(p, claimant)
 	}
 	if !slices.ContainsFunc(ticketReservations, competes) {
 		return false
 	}
-	// Check whether the pool has room for the ticket's seat as well.
+	// Check whether the claimant would fit with one seat to spare, for Ann. Only one is kept, however many tickets
+	// wait.
 	claimant.count++
 	_, shortage := t.fitPool(p, claimant)
 	return shortage != nil
@@ -158,6 +169,7 @@ func (p *Pool) canReuse(l *Lease, ask *fsmpb.Checkout) bool {
 // WithdrawOffersWithoutSeat withdraws the offers for which a changed pool no longer has a seat, the latest first.
 // It applies to pools of shared resources and monitored pools.
 func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
+	// A pool that monitors another license server has a resource contract too.
 	if !contracts.IsResourceContract(p.Contract) || !s.Follows(rules.ResourcesHaveNames) {
 		return
 	}
@@ -174,8 +186,8 @@ func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
 // lostOfferedResource reports whether the resource that a ticket named and was offered has since been removed,
 // renumbered or taken out of service.
 func (p *Pool) lostOfferedResource(ticket *Ticket) bool {
-	seat := p.findResource(ticket.Ask.Seat)
-	return seat.GetNumber() != ticket.ResourceNumber || seat.GetOutOfService() != ""
+	resource := p.findResource(ticket.Ask.Seat)
+	return resource.GetNumber() != ticket.ResourceNumber || resource.GetOutOfService() != ""
 }
 
 // exceedsSizeInService reports whether more of a pool's seats are taken than are in service. In a pool that monitors

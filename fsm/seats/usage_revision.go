@@ -11,11 +11,18 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A Meter row records one month's use of a line of a contract: a product, or an area of named users. Use beyond what
-// the contract grants is overdraft. This file keeps the recorded overdraft correct when a contract is revised.
+// This file keeps the monthly usage report correct when a vendor revises a contract. Say a contract grants 10 seats of
+// cad, and 12 have been in use since January: an overdraft of 2. In April, a revision grants 15. February must still
+// show an overdraft of 2. But a month in which the use didn't change has no stored row, and is computed from the
+// current revision, which would give 0. So February's row is stored before the revision takes effect.
 //
-// A month in which the use didn't change has no row. Its overdraft is computed from the contract when it is read.
-// A Meter without a month and counts, called line below, only identifies a line.
+// A line is something that a contract grants: a product's seats, the units that those seats cost, or the named users of
+// an area (a class of users). The type Meter has two uses, and a row can also stand for its line:
+//
+//	row   the statistics of one line in one month
+//	line  only identifies a line, and has no month or counts
+//
+// Follows(rules.MetersFollowContracts) is true today. It is false only for replaying old log entries.
 
 // grantedBy reports whether a contract has the line that m measures.
 func (m *Meter) grantedBy(c *contracts.Contract) bool {
@@ -61,19 +68,21 @@ func (t *Tables) openingOverdraft(c *contracts.Contract, line *Meter, month int6
 	}
 	meteringBeganMs := t.Meta.PeaksRecordedSinceMs
 	startMs := max(MonthBegins(month).UnixMilli(), meteringBeganMs)
+	// c is the current revision, and Next leads to those that wait for their start. Past revisions are not consulted.
 	revision := c
 	for revision.Next != nil && revision.Next.StartMs() <= startMs {
 		revision = revision.Next
 	}
 	if !line.grantedBy(revision) {
-		// A revision has dropped the line, but perhaps only after this month, so the use may have been within the
-		// contract. Assume that the overdraft has not grown since it was last recorded.
+		// For a past month, revision is still c, which may be newer than the month. If c dropped cad in April,
+		// February's 12 seats were not all overdraft. Assume that the overdraft has not grown since it was last
+		// recorded.
 		return min(used, t.lastOverdraftBefore(line, month))
 	}
 	// If the contract had ended by then, count the extra seats of its last moment. Otherwise, extra seats that ended
 	// together with the contract would turn into overdraft.
 	lastValidMs := revision.Doc.Ends().UnixMilli() - 1
-	withExtras := store.Edit(revision)
+	withExtras := store.Edit(revision) // a copy
 	withExtras.ApplyExtraSeats(min(startMs, lastValidMs))
 	return line.overdraftOf(withExtras, used)
 }
@@ -105,6 +114,8 @@ func (s *State) storeAffectedMonths(old, next *contracts.Contract, thisMonth int
 	firstMeteredMonth := base.MonthOf(time.UnixMilli(s.Meta.PeaksRecordedSinceMs))
 	for _, line := range s.meteredLines(old) {
 		for month := max(oldestKeptMonth, firstMeteredMonth); month <= thisMonth; month++ {
+			// meterOfMonth returns the stored row, or else computes one. February gets overdraft 2 from old, and 0 from
+			// next.
 			row, _ := s.meterOfMonth(old, line, month)
 			// A dropped line stays in the usage report only if it has a row. It has none yet if its use hasn't changed
 			// since metering began.
@@ -118,8 +129,9 @@ func (s *State) storeAffectedMonths(old, next *contracts.Contract, thisMonth int
 	}
 }
 
-// startMeteringNewAreas stores a first row for each area that next adds, if instances have already reported users in
-// it. The row makes those users count from this month on, and not in earlier months.
+// startMeteringNewAreas stores a first row for each area that next adds, if the customer's applications have already
+// reported users in it. A month without a row takes its use from the next row's opening use (Open), or else from
+// today's use. The new row opens with 0, so the users don't count in earlier months.
 func (s *State) startMeteringNewAreas(old, next *contracts.Contract, thisMonth int64) {
 	for _, area := range next.Users {
 		row := &Meter{Contract: next.Key(), Product: area.Name, Area: true, Month: thisMonth}

@@ -7,8 +7,17 @@ import (
 	"slices"
 )
 
-// This file switches a running program's seat to a borrow (a lease for offline use) that another process has saved. The
-// store is a directory on this machine with a file (an Entry) for each lease and borrow.
+// Say Ann has cad open, and borrows its seat in another process before a flight. The borrow, a lease for offline use,
+// replaces cad's lease, so cad must switch to it to keep running. The same happens when she extends a borrow. The
+// processes communicate through the store, a local directory with a file (an Entry) for each lease and borrow.
+//
+// A Tracker watches the store for one running program:
+//
+//	t.request  what the program asked for
+//	t.seat     the program's seat, which stays the same across a switch
+//	t.entry    the stored lease or borrow that the seat uses now
+//
+// Every switch goes through syncWithStore, which calls reactToBorrowChanges unless t.returned is already closed.
 
 // reactToBorrowChanges switches to a better borrow if the store has changed. It closes t.returned if the current borrow
 // was returned, and no other can take its place. The caller holds t.mu.
@@ -21,6 +30,7 @@ func (t *Tracker) reactToBorrowChanges() {
 		return
 	}
 	t.lastFileNames = files
+	// A missing borrow may also have been replaced by a newer one, or the directory may be unreadable.
 	returned := borrowMissing && t.store.wasReturned(t.entry)
 	switched := t.switchToBestBorrow(borrowMissing)
 	if returned && !switched {
@@ -32,10 +42,12 @@ func (t *Tracker) reactToBorrowChanges() {
 // borrowMissing means that the current borrow has left the store. It reports whether it has switched.
 func (t *Tracker) switchToBestBorrow(borrowMissing bool) bool {
 	current := t.entry.Lease
+	// CanSwitchToBorrow is false for a job of `licet run` with shared resources, such as test rigs, because the borrow
+	// could be returned while the job runs.
 	if !current.Borrow && !t.entry.CanSwitchToBorrow {
 		return false
 	}
-	for _, e := range t.store.borrows(t.request) {
+	for _, e := range t.store.borrows(t.request) { // the newest first
 		isBetter := !current.Borrow || borrowMissing || e.Lease.Ends.After(current.Ends)
 		if !isBetter || !t.isCompatible(e) {
 			continue
@@ -53,6 +65,7 @@ func (t *Tracker) switchToBestBorrow(borrowMissing bool) bool {
 }
 
 // isCompatible reports whether a borrow has the same vendor and shared resources as the seat's current lease.
+// SeatNumbers identifies those resources within a pool, and is nil for ordinary seats.
 func (t *Tracker) isCompatible(e Entry) bool {
 	current := t.entry.Lease
 	if !reflect.DeepEqual(e.Lease.SeatNumbers, current.SeatNumbers) {
@@ -68,12 +81,13 @@ func (t *Tracker) isCompatible(e Entry) bool {
 // switchToBorrow switches the seat to a borrow, if the borrow covers the request and has room for the program. A
 // slot is the place of one program on a borrow that limits the number of programs.
 func (t *Tracker) switchToBorrow(e Entry) bool {
-	current := t.seat.slot.Load()
-	next, err := e.acquireSlot(t.seat.Context(), t.request.Checkout.Count, t.entry, current)
+	currentSlot := t.seat.slot.Load()
+	// Pass the entry and slot used so far, so that the program's own seats don't count against it.
+	next, err := e.acquireSlot(t.seat.Context(), t.request.Checkout.Count, t.entry, currentSlot)
 	if err != nil {
 		return false
 	}
-	isNewSlot := next != current // acquireSlot returns the current slot if that counts for this borrow too
+	isNewSlot := next != currentSlot // acquireSlot returns the current slot if that counts for this borrow too
 	if err := t.seat.UseBorrow(t.request.verifier(e), e.borrowText()); err != nil {
 		if isNewSlot {
 			next.release()
@@ -96,8 +110,9 @@ func (s Store) fileNames() (names []string) {
 	return names
 }
 
-// switchToBorrowBeforeLoss runs just before the seat would be lost, and looks for a borrow that has replaced its lease.
-// Switching to such a borrow ends ctx.
+// switchToBorrowBeforeLoss runs when the cluster reports that the seat's lease has ended. Ann's borrow may have
+// replaced the lease without having reached the store yet. The seat waits for this function until ctx is done, and is
+// not lost if either call of syncWithStore switches it to a borrow.
 func (t *Tracker) switchToBorrowBeforeLoss(ctx context.Context) {
 	// Another process may be borrowing right now. Take its lock only to wait until it has finished.
 	unlock := t.store.lockBorrowing(ctx)
@@ -107,6 +122,8 @@ func (t *Tracker) switchToBorrowBeforeLoss(ctx context.Context) {
 	canSwitch := t.entry.CanSwitchToBorrow
 	t.mu.Unlock()
 	t.syncWithStore()
+	// Recovery is only for a borrow that never reached the store. If one is stored, syncWithStore has just considered
+	// it.
 	stored := slices.DeleteFunc(t.store.borrows(t.request), Entry.hasExpired)
 	if !canSwitch || t.seat.CheckoutClient == nil || len(stored) > 0 {
 		return
