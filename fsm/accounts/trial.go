@@ -13,14 +13,17 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A customer may buy fewer named users than their trial had. When the trial ends, the newest users beyond the
-// purchase are blocked, and wait for a free license.
+// A customer may buy fewer named users than their trial had. For example, 25 users are active in an area (a category of
+// named users) during the trial, and the customer buys 10. When the trial ends, the 10 who got their licenses first
+// keep them. Users 11 to 25 are blocked, and wait for a free license.
 //
-// Only the Expire command, which applies deadlines, blocks these users. It does so in batches, and lists them in its
-// result, the parameter expired. Other commands pass nil, and only find out whether anybody has to be blocked.
+// A contracts.Group is a list of contracts whose named users add up, and their sum is the grant. A contract's
+// UserGrant.TrialAreas lists the areas that may still have users from its trial.
 //
-// An area is a category of named users. A contracts.Group is a list of contracts whose named users add up, and their
-// sum is the grant. A contract's UserGrant.TrialAreas lists the areas that may still have users from its trial.
+// Only the Expire command, which applies deadlines, blocks users. So the parameter expired is one of:
+//
+//	the result of an Expire command  block one batch of users, and list them in that result
+//	nil, for any other command       only find out whether anybody has to be blocked
 
 // trialIsOver reports whether a contract that has been a trial has ended, or has become a purchase.
 func trialIsOver(c *contracts.Contract) bool { return c.Doc.TrialDays == 0 || c.Ended }
@@ -63,6 +66,7 @@ func (s *State) areasDuringTrial(g contracts.Group, trial *contracts.Contract) [
 // area, and no renewal that is about to be applied.
 func (s *State) isGrantKnown(g contracts.Group, area string) bool {
 	renewalDue := func(c *contracts.Contract) bool { return c.Next != nil && c.Next.StartMs() <= s.Now.WallMs }
+	// Leading is the current contract that ends last.
 	return g.Leading(s.Now).InForce(s.Now) && !g.AreaHasEnded(area, s.Now) && !slices.ContainsFunc(g, renewalDue)
 }
 
@@ -86,7 +90,7 @@ func (s *State) blockBeyondGrant(g contracts.Group, area string, expired *fsmpb.
 	if budget == 0 {
 		return false
 	}
-	// Among the excess users, block the oldest first, so that they are the first to get a license again (rule A11).
+	// Users get a license again in the order in which they were blocked (rule A11), so start with user 11, not 25.
 	excess := s.activeByAge(instances, area)[granted:]
 	batch := excess[:min(len(excess), budget)]
 	for _, i := range instances {
@@ -104,7 +108,7 @@ func (s *State) blockTrialUsers(instance *Instance, area string, batch []*Accoun
 			continue
 		}
 		blocked := store.Edit(s.changeAccount(instance, account, area, BlockedByLimit))
-		blocked.waitsAfterTrial = true
+		blocked.waitsAfterTrial = true // puts the user in line for a free license
 		s.SetAccount(blocked)
 		listed.Names = append(listed.Names, account.Name)
 	}
@@ -129,17 +133,19 @@ func (t *Tables) activeByAge(instances []*Instance, area string) (list []*Accoun
 	return list
 }
 
-// withoutTrialUsers takes a group's active users by area, and subtracts the trial users who are about to be blocked.
-// A usage report would otherwise show them as an overdraft of the purchase.
+// withoutTrialUsers takes a group's active users by area, and subtracts the trial users who are about to be blocked. In
+// the example it returns 10, even while all 25 are active. A usage report would otherwise show 15 users as an overdraft
+// of the purchase.
 func withoutTrialUsers(g contracts.Group, active base.Quantities) base.Quantities {
 	for _, c := range g {
-		// Own is the contract's own part of the group's grant.
+		// Own is the contract's part of the grant. It is empty if the contract was not among the group's current ones
+		// at the last update. Such a trial covers no users, even if it is not marked as ended.
 		contributesUsers := len(c.UserGrant.GetOwn()) > 0
 		trialIsRunning := !trialIsOver(c) && contributesUsers
 		if trialIsRunning || len(c.UserGrant.GetTrialAreas()) == 0 {
 			continue
 		}
-		grantedByGroup := appliedTotal(c)
+		grantedByGroup := appliedTotal(c) // the grant as of the last update
 		for _, excess := range active.ExcessOver(grantedByGroup) {
 			if slices.Contains(c.UserGrant.TrialAreas, excess.Name) {
 				active = active.Minus(base.Quantities{excess})

@@ -16,6 +16,14 @@ import (
 // A borrow is a lease for offline use, which its machine proves with a signed token. The token keeps working even if a
 // restore or a recovery has lost the lease. Such a borrow is "forgotten". This file gives it a lease again when its
 // machine presents the token, so that its seats count as in use (rule K15).
+//
+// For example, a backup ends at lease 100, and a laptop then borrows lease 105. A restore of that backup skips all ids
+// that may have been issued since, and records them as a lost range, which isForgotten consults. When the laptop
+// presents its token, ConfirmBorrow turns the token into a checkout request (ask), and grants lease 105 again.
+//
+// A token can require two further signed documents: a lock, which ties it to one machine, and a grant, which has
+// contract terms. It says so with suffixes on its cluster's id, as in "ID.locked". Attach (for the grant) and then
+// AttachLock each store their document in the token and remove its suffix, even if the document is nil.
 
 // The states of a borrow whose token is presented.
 const (
@@ -35,7 +43,7 @@ func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Re
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	s.AddObservedOrigin(ask)
+	s.AddObservedOrigin(ask) // such as the caller's IP address
 	r := &Request{Tables: s.Tables, Ask: ask, apiToken: s.TokenWithLimits(s.Actor), forgottenBorrowID: token.Lease}
 	state := r.borrowState(token)
 	if state == borrowUncounted && r.findSeatsForForgotten(token) {
@@ -48,12 +56,11 @@ func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Re
 // issuedHere reports whether this cluster issued a token. A valid signature doesn't prove that: a rebuilt cluster has
 // the keys of its predecessor, and may have reused the predecessor's lease ids.
 func (t *Tables) issuedHere(token *signed.Borrow) bool {
-	// Besides the cluster's id, the Cluster field may have marks that say that the token needs further documents: a
-	// vendor's grant or a machine lock. Attaching nil in place of each document removes its mark.
-	unmarked := *token
-	unmarked.Attach(nil)
-	unmarked.AttachLock(nil)
-	return unmarked.Cluster == t.Meta.ClusterID
+	// Remove the suffixes from a copy, to get the plain id of the cluster.
+	bare := *token
+	bare.Attach(nil)
+	bare.AttachLock(nil)
+	return bare.Cluster == t.Meta.ClusterID
 }
 
 // isLeaseOf reports whether a token was issued for the lease l, which has the id that the token names. If another
@@ -77,8 +84,7 @@ func (t *Tables) verifyWithLock(cmd *fsmpb.ConfirmBorrow) (*signed.Borrow, error
 			return nil, err
 		}
 	}
-	// A token can come with two further documents. The vendor's grant doesn't matter here, so Attach gets nil.
-	// AttachLock fails if the token needs a lock and gets none.
+	// The grant doesn't matter here, but its suffix must go before AttachLock can see the lock's.
 	token.Attach(nil)
 	if !token.AttachLock(lock) {
 		return nil, fmt.Errorf("%w: the token's machine lock is missing", signed.ErrMalformed)
@@ -129,13 +135,15 @@ func (r *Request) borrowState(token *signed.Borrow) string {
 	if l, ok := t.LeaseTable.Get(token.Lease); ok && t.isLeaseOf(token, l) {
 		return unlessEnded(l, borrowCounted)
 	}
+	// An ending is a record that the borrow was returned, moved to another machine, or revoked.
 	if r.tokenHasEnding(token) || t.Now.WallMs >= token.Expiry.UnixMilli() {
 		return borrowEnded
 	}
 	if later := r.ownBorrowAfter(token.Lease); later != nil {
 		return unlessEnded(later, borrowExtended)
 	}
-	// A missing lease has ended, unless the state has lost it or has never known it.
+	// A missing lease has ended, unless this state can't have seen its end: the id is in a lost range, is higher than
+	// any that the state has issued, or comes from another cluster.
 	idNotReached := token.Lease > t.Counters.LastLease
 	if t.isForgotten(token.Lease) || idNotReached || !t.issuedHere(token) {
 		return borrowUncounted
@@ -158,10 +166,13 @@ func (r *Request) ownBorrowAfter(lease uint64) *Lease {
 // reports whether it found any. The machine is using the seats anyway, so the queue and the pool's rules on who may
 // borrow don't apply. If the backup has an earlier borrow of the same machine, the request replaces that borrow.
 func (r *Request) findSeatsForForgotten(token *signed.Borrow) bool {
+	// The lease gets its old id back, so that id must be one that a restore has set aside. Any other borrow stays valid
+	// without being counted.
 	_, idInUse := r.Tables.LeaseTable.Get(token.Lease)
 	if idInUse || !r.Tables.isForgotten(token.Lease) {
 		return false
 	}
+	// These steps of an ordinary checkout fill in r.pool, r.contract and r.reusedLease, the borrow to be replaced.
 	refusal := r.firstRefusal(
 		(*Request).resolvePool,
 		(*Request).checkPoolExpiry,
@@ -178,19 +189,22 @@ func (r *Request) findSeatsForForgotten(token *signed.Borrow) bool {
 		return false
 	}
 	r.ignoreLimits = true
+	// findSeats returns a shortage, or nil on success. Passing nil ignores the claims of queued requests.
 	if r.findSeats(nil) != nil {
 		return false
 	}
-	// r.endsMs now says until when the request can have the seats. The lease must end exactly with the token.
+	// findSeats has set r.endsMs to how long the seats can be borrowed. The lease must end exactly with the token.
 	if r.endsMs < token.Expiry.UnixMilli() {
 		return false
 	}
 	r.endsMs = token.Expiry.UnixMilli()
+	// A replaced borrow's token still works, so coverReplacedBorrow refuses a lease that would free its seats sooner.
 	return r.coverReplacedBorrow() == nil
 }
 
 // canKeepResources reports whether a forgotten borrow can have the same shared resources, such as test rigs, that its
-// machine is using. The request lists their seat numbers.
+// machine is using. Ask.Replaces has their numbers: it describes the lost lease, whereas r.reusedLease is an earlier
+// borrow that the state still has.
 func (r *Request) canKeepResources() bool {
 	numbers := lists.SortedSet(slices.Clone(r.Ask.Replaces.GetSeatNumbers()))
 	var replacedNumbers []uint32

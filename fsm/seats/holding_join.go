@@ -10,12 +10,20 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// Leases that share a seat are called sessions, and their seat is a Holding. This file decides whether a request joins
-// an existing ("open") holding, and so needs no further seat. The seat belongs to a person, a machine or a project. A
-// project's seat is called its token.
+// Several running programs can share one seat. For example, if a contract counts people and allows 2 sessions per seat,
+// Ann's first program opens a seat, her second joins it, and her third needs another. The shared seat is a Holding, its
+// leases are its sessions, and Holding.Connections counts them. This file decides whether a request (ask) joins an
+// existing ("open") holding.
+//
+// A holding can also belong to a project: a named piece of work, which takes one seat (its token) while anybody has it
+// open. The product's model then says whether it allows one session (Mono) or any number (Team).
+//
+//	Holding of           A request that can't join
+//	a person or machine  needs a seat of its own
+//	a project            is denied, because a project has at most one seat in a pool
 
-// checkHolding finds the holding that a request joins, and records it in the request. It denies the request only if a
-// project's token allows no other connection (rules T2, T3, T4).
+// checkHolding sets r.joinedHolding if the request can join a holding. It denies only a request that can't join its
+// open project (rules T2, T3, T4). In all other cases it returns nil, and the checkout continues.
 func (r *Request) checkHolding() *fsmpb.Refusal {
 	if r.Ask.Project == "" && len(r.contract.Doc.Terms) == 0 {
 		// Outside a project, only a contract's terms can let sessions share a seat.
@@ -35,6 +43,8 @@ func (r *Request) checkHolding() *fsmpb.Refusal {
 			return refusal
 		}
 	}
+	// The contracts that the seat is charged to must cover this session too. For a project, what matters is the
+	// program's version (its release), and releaseRefusal says why that is not covered.
 	if !r.Tables.mayJoinHolding(r.pool, open, r.Ask) {
 		if isProject {
 			return r.Tables.releaseRefusal(r.pool, open, r.Ask)
@@ -60,8 +70,8 @@ func (r *Request) openProjectRefusal(open *Holding) *fsmpb.Refusal {
 	return nil
 }
 
-// hasRoomIn reports whether a holding, which may be nil, has room for the request. Queued tickets that were invited
-// to join the holding come first, so there must be more room than they need.
+// hasRoomIn reports whether a holding, which may be nil, has room for the request. Earlier requests in the queue may
+// have been offered a place in it (an invitation). They come first, so there must be more room than they need.
 func (r *Request) hasRoomIn(open *Holding) bool {
 	room := r.Tables.roomIn(r.pool, open, r.holdingRef)
 	if room == unlimitedRoom {
@@ -107,6 +117,7 @@ func (t *Tables) holdingRefOf(p *Pool, ask *fsmpb.Checkout) holdingRef {
 		// Many different machines have this name, and they must not share a seat.
 		return holdingRef{}
 	}
+	// Sessions share only if they ask for the same number of seats.
 	ref.key = seatKey(p.Name, ask.Product, ref.user, ref.machine, ask.Count)
 	return ref
 }
@@ -125,7 +136,8 @@ func (t *Tables) roomIn(p *Pool, holding *Holding, ref holdingRef) uint64 {
 	case ref.sessionsPerSeat == 0:
 		return unlimitedRoom
 	case t.lingeringInHolding(ref.key) != nil:
-		// The only session has been checked in, and makes way for the next one.
+		// A lingering session was checked in, but keeps the seat for its user. Only a holding's last session lingers,
+		// and a new one replaces it, so all places are free.
 		return uint64(ref.sessionsPerSeat)
 	}
 	return uint64(ref.sessionsPerSeat) - min(uint64(ref.sessionsPerSeat), holding.Connections)

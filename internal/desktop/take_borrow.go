@@ -12,7 +12,12 @@ import (
 
 // This file gives a program a seat from a borrow: a lease that was checked out for offline use, and is kept as an Entry
 // in the Store. Holding a borrow verifies its signed token and returns a seat. Closing that seat leaves the borrow in
-// place for the next program.
+// place for the next program. Each of these functions leads to the next:
+//
+//	holdBorrowRepairingClock  tries again if the record of the local clock was wrong
+//	holdStoredBorrow          selects the stored borrows of the product
+//	holdFirstUsable           verifies their tokens, one by one
+//	attachToBorrow            takes this program's part of a borrow, which other programs may be using too
 
 // holdBorrowRepairingClock calls holdStoredBorrow, and tries once more if it could repair a clock mark.
 func (s Store) holdBorrowRepairingClock(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
@@ -35,6 +40,8 @@ func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request,
 	defer cancel()
 	for _, e := range s.borrows(r) {
 		state := e.ConfirmWithCluster(ctx, c)
+		// Repair only a borrow that the cluster confirms. Unknown means no answer, and missing means that an older
+		// cluster lacks the borrow and can't say why.
 		if state == stateUnknown || state == stateMissing || state == apiv1.BorrowStateEnded {
 			continue
 		}
@@ -47,7 +54,12 @@ func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request,
 	return anyReset
 }
 
-// holdStoredBorrow is like HoldOffline. If the request is a job's, it also asks the cluster briefly about the borrow.
+// holdStoredBorrow returns a seat from a stored borrow, with the same results as HoldOffline. For an application that
+// requests its own seat, it contacts no node. For a job, which is a command that `licet run` starts, it asks the
+// cluster up to two questions, and carries on if there is no quick answer:
+//
+//	in filterByVendor    Is a borrow that names no vendor from the requested one? Product names can coincide.
+//	in acquireResources  May the borrow's shared resources, such as test rigs, still be used?
 func (s Store) holdStoredBorrow(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
 	if r.ForApplication {
 		return s.HoldOffline(ctx, r)
@@ -111,6 +123,7 @@ func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries 
 func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, seat *Seat) error {
 	switch {
 	case !r.IsForThisMachine() && !r.matchesOwner(e):
+		// A request can name another host as its client. The borrow must then be for that host and the same user.
 		return fmt.Errorf("%w: %s", client.ErrOtherClient, e.Lease.Client)
 	case r.wantsOtherResource(e):
 		return errors.New("it is not seat " + r.Checkout.Seat)

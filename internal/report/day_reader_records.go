@@ -9,17 +9,25 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This file collects the day records for a report's period. A day record has the events of one day of UTC. A node
-// stores the records of past days, and builds any others from the audit entries.
+// This file collects the day records for a report's period. A day record has the events of one day of UTC, in sections
+// (pages) for each pool. A node stores the records of past days, and builds any others from the audit entries, which is
+// slower. For example, a report from Monday 22:00 until now, on Thursday, uses:
 //
-// Two caches save some of that work. One has the days up to now that are not stored yet (addCurrentDays). The other is
-// for clusters that host many customers, whose reports all need the same short periods of the past (sharedDayRecords).
+//	Monday from 22:00   built, because it is only part of a day
+//	Tuesday, Wednesday  stored
+//	Thursday so far     the cache of the current days (addCurrentDays), or else built
+//
+// If a cluster hosts many customers, their reports all need the same short periods of the past, such as that Monday
+// evening. A second cache (sharedDayRecords) builds those once for all customers.
+//
+// r.question.To is the end that the user asked for, or zero for none. r.Until is a result: how far the data reaches.
 
 // openRecords opens the stored records of the period, and builds the records for the time before, between and after
 // them.
 func (r *dayReader) openRecords() error {
 	coveredUntil := r.readFrom // r.records has the records up to this time
 	end := r.endTime(r.source.Now)
+	// A record's index is divided into groups of pools. A hosted customer needs only the groups with their own pools.
 	groups := dayrecord.GroupMask(r.source.customerPools)
 	for _, date := range r.source.daysWithRecord() {
 		if date.Before(coveredUntil) || date.Add(calc.Day).After(end) {
@@ -49,8 +57,10 @@ func (r *dayReader) openRecords() error {
 
 // addRemainingRecords adds the records for the time after the last stored one.
 func (r *dayReader) addRemainingRecords(coveredUntil time.Time) error {
-	// The audit trail, or a day in the user's time zone, may start in the middle of a day of UTC. The cache of the
-	// current days starts at midnight, so build the part before midnight separately.
+	// coveredUntil can be in the middle of a day, for example if the period has no stored record. The cache of the
+	// current days starts at midnight. So a hosted customer's report, which would otherwise read the entries of all
+	// customers, takes the time before midnight from the customers' cache. Other reports then use neither cache, and
+	// build all the rest below.
 	midnight := coveredUntil.Add(calc.Day - time.Nanosecond).Truncate(calc.Day) // coveredUntil, rounded up
 	if !r.isPastEnd(midnight) && r.canCacheForCustomers(coveredUntil, midnight) {
 		before, err := r.buildRecords(coveredUntil, midnight)
@@ -62,6 +72,7 @@ func (r *dayReader) addRemainingRecords(coveredUntil time.Time) error {
 	}
 	includesNow := !r.isPastEnd(r.source.Now)
 	if includesNow {
+		// On success, addCurrentDays appends to r.records and sets r.Until.
 		addedFromCache := r.source.Stats.addCurrentDays(r, coveredUntil)
 		if addedFromCache {
 			return r.stopErr // nil, unless the report was stopped meanwhile

@@ -21,6 +21,11 @@ import (
 // people in all. Otherwise it gives 10 seats of write and 10 seats of draw.
 //
 // A loggedFeature can be a package or a component. Servers ignore the case of names, so map keys are in lower case.
+//
+//	license.Seats  the seats of the feature's own licenses; 0 if none is known, or all have expired
+//	Seats          the seats that the report assumes, which may come from a package or be overridden
+//	packages       all packages that contain the feature
+//	Package        the one suite under which the report shows the feature
 
 // featuresLicensedBy lists the seats that some licenses give to features, either directly or through a package. A
 // feature with several licenses appears several times with a running total, so its last item has all its seats.
@@ -52,16 +57,17 @@ func featuresLicensedBy(licenses []*serverlog.License) (list []OwnedFeature) {
 // applyLicenses gives the features their licenses, and attributes the use of components to their packages.
 func applyLicenses(features []*loggedFeature, licenses []*serverlog.License) {
 	linkLicensedFeatures(features, licenses)
-	// moved has, for each suite, the indexes of the log entries that it takes over from its components.
-	moved := map[*loggedFeature][]uint32{}
+	// entriesForSuite has the indexes of the log entries that each suite takes over from its components. They are added
+	// at the end, so that every component is compared with only the lines that name the suite.
+	entriesForSuite := map[*loggedFeature][]uint32{}
 	for _, feature := range features {
 		isComponent := len(feature.packages) > 0
 		isPackage := len(feature.components) > 0
 		if isComponent && !isPackage {
-			feature.joinPackage(moved)
+			feature.joinPackage(entriesForSuite)
 		}
 	}
-	for suite, entries := range moved {
+	for suite, entries := range entriesForSuite {
 		suite.entryIndexes = slices.Sorted(slices.Values(append(entries, suite.entryIndexes...)))
 	}
 }
@@ -94,23 +100,30 @@ func linkLicensedFeatures(features []*loggedFeature, licenses []*serverlog.Licen
 }
 
 // joinPackage attributes the component f to its parent, which is its package with the most log entries.
-func (f *loggedFeature) joinPackage(moved map[*loggedFeature][]uint32) {
+func (f *loggedFeature) joinPackage(entriesForSuite map[*loggedFeature][]uint32) {
 	parent := slices.MaxFunc(f.packages, func(a, b *loggedFeature) int {
 		return len(a.entryIndexes) - len(b.entryIndexes)
 	})
+	// Sharing says which sessions count as one seat. A component without such a rule uses its package's.
 	f.license.Sharing = cmp.Or(f.license.Sharing, parent.license.Sharing)
 	if parent.license.IsSuite {
-		f.joinSuite(parent, moved)
+		f.joinSuite(parent, entriesForSuite)
 	} else {
 		f.inheritSeats(parent)
 	}
 }
 
-// joinSuite makes the report show the component f as part of a suite, unless f was also bought by itself. It adds to
-// moved the entries that count for the suite, although the log has them only under the component's name.
-func (f *loggedFeature) joinSuite(suite *loggedFeature, moved map[*loggedFeature][]uint32) {
+// joinSuite decides where the log entries of f, a component of a suite, count. An entry of "write" that has a matching
+// entry of "office" already counts for office. For the other entries (componentOnly), there are three cases:
+//
+//	write was also bought by itself  they count for write, which the report shows separately
+//	the log never names office       office takes over all of them
+//	otherwise                        office has its own checkouts, and takes over only denials and queueing
+func (f *loggedFeature) joinSuite(suite *loggedFeature, entriesForSuite map[*loggedFeature][]uint32) {
 	componentOnly := slices.DeleteFunc(slices.Clone(f.entryIndexes), f.loggedWithSuite)
 	isCheckout := func(i uint32) bool { return f.log.Entries[i].Kind == serverlog.Checkout }
+	// If the licenses give no seats for the suite, go by the log: a checkout without the suite suggests that the
+	// component has a license of its own.
 	usedWithoutSuite := suite.license.Seats == 0 && slices.ContainsFunc(componentOnly, isCheckout)
 	boughtByItself := f.license.Seats > 0 || usedWithoutSuite
 	if boughtByItself {
@@ -118,14 +131,12 @@ func (f *loggedFeature) joinSuite(suite *loggedFeature, moved map[*loggedFeature
 		return
 	}
 	f.Package = suite.Feature
-	// A suite that appears in the log already has its own checkouts and check-ins, so it takes over only the requests
-	// that got no seat.
 	suiteNeverLogged := len(suite.entryIndexes) == 0
 	for _, i := range componentOnly {
 		kind := f.log.Entries[i].Kind
 		gotNoSeat := kind == serverlog.Queued || kind == serverlog.Dequeued || kind.IsDenial()
 		if suiteNeverLogged || gotNoSeat {
-			moved[suite] = append(moved[suite], i)
+			entriesForSuite[suite] = append(entriesForSuite[suite], i)
 		}
 	}
 }

@@ -9,10 +9,17 @@ import (
 )
 
 // A user who is denied three times and then gets a seat wanted one seat, not four. So before the recorded requests of a
-// pool (its Demand) are replayed, this file decides whether each attempt after a denial is a retry or new work.
+// pool (its Demand) are replayed, this file decides whether each request after a denial is a retry or new work.
 //
-// New work comes as often after a checkout as after a denial, so a pause that is much more common after denials points
-// to a retry. Pauses are compared in classes of similar length (see retry_evidence.go).
+// New work comes as often after a checkout as after a denial. Suppose that a user comes back after 20 to 40 minutes
+// following a tenth of their checkouts. After 30 denials, 3 such returns are then expected. If 20 are observed, most of
+// them are retries. A retryEvidence holds these two numbers for one class of pause, and its showsRetries compares them.
+// If they are too close to tell, showsRetries returns its argument.
+//
+// pauseLimits defines the classes: class 0 is up to 10 minutes, class 1 is 10 to 20 minutes, and so on up to 8 hours.
+//
+// Most prompt retries were already merged into the denied Request when the events were read. This file links the
+// retries that became separate Requests, because they came later or followed a wait in the queue.
 
 const (
 	// An attempt within promptRetryWindow of a denial is always a retry. One within likelyRetryWindow is a retry unless
@@ -63,6 +70,7 @@ func (r *Request) markAsRetryOf(earlier *Request) {
 // apart, because linking them would hide one of the reasons.
 func (r *Request) mayBeRetryOf(earlier *Request) bool {
 	inTime := earlier.AtMs <= r.AtMs && r.AtMs-earlier.retryChainStartMs < calc.Day.Milliseconds()
+	// A request that predates the recorded events has no known pause. A queued batch job counts as work of its own.
 	if !inTime || r.predatesStart || r.isJob {
 		return false
 	}
@@ -80,8 +88,9 @@ type requester struct {
 	openRequest, latestRequest             *Request
 	lastAttemptMs                          int64
 	pausesAfterDenial, pausesAfterCheckout pauseCounts
-	// overlappingRequests counts the requests that were made while the previous one had its seats, and parallelStarts
-	// those of them that came as promptly as a retry.
+	// overlappingRequests counts the requests that were made while the previous one had its seats. If they are rare,
+	// the user runs one program at a time. parallelStarts counts those within promptRetryWindow. If they are frequent,
+	// what looks like the user's retries may be parallel jobs.
 	overlappingRequests, parallelStarts int32
 }
 
@@ -119,8 +128,9 @@ func (r *requester) notePause(event *events.Event) (denied *Request, pause time.
 	return nil, 0
 }
 
-// isFrequent reports whether something happened after more than a fifth of the requester's checkouts.
+// isFrequent reports whether overlappingRequests or parallelStarts, passed as times, exceeds a fifth of the requester's
+// checkouts.
 func (r *requester) isFrequent(times int32) bool {
-	checkouts := r.pausesAfterCheckout[0] // the first class includes all longer pauses
+	checkouts := r.pausesAfterCheckout[0] // element i counts the pauses of class i or above, so this is the total
 	return 5*times > checkouts
 }
