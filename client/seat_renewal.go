@@ -9,20 +9,30 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// This file keeps a Seat's lease alive. Points in time, such as now, sent and the deadline, are readings of the
-// client's clock, and have the type time.Duration.
+// This file keeps a Seat's lease alive. Each renewal moves the deadline, at which the program must stop using the seat.
+// If the deadline passes, the seat is normally lost for good. But if the machine was asleep, or the pool has reclaimed
+// the seat because the program was idle, the Seat regains it with another checkout.
 //
-// Each renewal moves the deadline, at which the program must stop using the seat. If the deadline passes, the seat is
-// normally lost for good. But if the machine was asleep, or the pool has reclaimed the seat because the program was
-// idle, the Seat regains it with another checkout.
+// A program can also keep its seat without renewals:
+//
+//	situation                                          s.ctx   s.leaseCtx
+//	the lease is being renewed                         live    live
+//	the lease has ended, but s.runsWithoutLease        live    live
+//	UseBorrow has switched to a seat for offline use   live    done
+//	the Seat is closed or lost                         done    done
+//
+// runsWithoutLease occurs only in a pool that monitors another license server, from which the program has its license.
+//
+// Points in time, such as now, sent and the deadline, are readings of the client's clock, of the type time.Duration.
 
 // run is the Seat's background goroutine. It keeps the lease alive, and finally checks it in unless the seat was
 // lost.
 func (s *Seat) run() {
 	defer close(s.done)
 	defer close(s.idle.events)
-	// A record on disk lets another program take over the lease if this one dies. Remove that record at the end, even
-	// if the seat was lost, because this program may still renew the lease with Resume.
+	// A record on disk (the mark) lets another program take over the lease if this one dies. Remove the mark even if
+	// the seat was lost. This program may get the lease back with Client.Resume, and a remaining mark would let a
+	// second program run on the same lease.
 	defer s.resume.removeMark()
 	s.keepRenewingLease()
 	if s.ctx.Err() == nil {
@@ -147,7 +157,8 @@ func (s *Seat) extendDeadline(sent, ttl time.Duration) {
 // error, if there is one.
 func (s *Seat) notRenewedError() error {
 	graceEnd := time.Duration(s.partition.graceEnd.Load()) // the end of the partition grace period, or 0
-	// A deadline that is within an election's time of graceEnd counts as the end of the grace period.
+	// During a network partition, an isolated node can extend the lease until graceEnd. If the deadline got within a
+	// few seconds of that limit, report the length of the outage as the cause, rather than a failed renewal.
 	gracePeriodOver := graceEnd != 0 && s.deadline >= graceEnd-maxElectionTime
 	if gracePeriodOver {
 		return &Error{
@@ -167,7 +178,8 @@ func (s *Seat) notRenewedError() error {
 	return fmt.Errorf("lease %d was not renewed in time: %w", s.Lease().ID, cause)
 }
 
-// endAsLost ends the seat, unless a borrow has taken the place of its lease.
+// endAsLost ends the seat, unless a borrow has taken the place of its lease. A shared resource, such as a test rig, is
+// checked in only by Close, because the program may still be using it.
 func (s *Seat) endAsLost(cause error) {
 	if s.leaseCtx.Err() == nil {
 		s.deferResourceCheckIn()

@@ -10,10 +10,17 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A vendor changes a contract by signing a new revision of it. One revision is in force, and others may be pending
-// until their start dates. A revision is overtaken if it arrives after one with a higher number. The contract's backlog
-// keeps the revisions that are needed to put such a late arrival in its proper place. In this file, present is the
-// revision in force, and next is the one that arrives.
+// A vendor changes a contract by signing a new, numbered revision of it. Suppose that revision 1 is in force, and
+// revision 3 arrives, a renewal for next January. Revision 3 is pending until then. If revision 2 arrives afterwards,
+// it was overtaken. The contract's backlog records the loaded revisions and when they arrived, so that licet can replay
+// them as if 2 had come just before 3.
+//
+//	present    the revision in force before the command, or nil for a new contract
+//	next       the revision that arrives
+//	baseline   the stored revision that next follows or repeats, which may be a pending one
+//
+// s.Follows is about the version of licet's own rules, and is true in an up-to-date cluster. The other branches remain
+// so that old log entries replay with the same result.
 
 // putContract imports a contract or its next revision (rules C2, C3, C4).
 func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
@@ -23,23 +30,24 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 		return
 	}
 	present, exists := s.ContractTable.Get(next.Key())
-	previous, refusal := s.checkNewRevision(present, next, cmd.ReplacesRevoked)
+	baseline, refusal := s.checkNewRevision(present, next, cmd.ReplacesRevoked)
 	if refusal != nil {
 		o.Refusal = refusal
 		return
 	}
-	backlog := s.BacklogWith(present, next)
-	if exists && s.contracts().RepeatsRevision(previous, next) {
+	backlog := s.BacklogWith(present, next) // a copy, which is stored only on success
+	if exists && s.contracts().RepeatsRevision(baseline, next) {
 		// Importing the same revision again changes nothing.
-		o.Result = s.accounts().ContractResult(previous)
+		o.Result = s.accounts().ContractResult(baseline)
 		return
 	}
-	mayBePending := cmd.Waits && exists // whether the revision may wait for its start date
-	mayJoinOtherPending := mayBePending && s.Follows(rules.RenewalsSurviveRevisions)
+	mayBePending := cmd.Waits && exists // the API sets Waits, so that a revision waits for its start date
+	usesSchedule := mayBePending && s.Follows(rules.RenewalsSurviveRevisions)
 	reported := next     // the revision that the result describes
 	var dropped []uint64 // the numbers of the revisions that next cancels
 	switch {
-	case s.IsOvertaken(present, next), mayJoinOtherPending:
+	case s.IsOvertaken(present, next), usesSchedule:
+		// The normal case for an existing contract: next takes effect now, or joins the pending revisions.
 		dropped, o.Refusal = s.scheduleRevision(present, next, backlog)
 		if o.Refusal != nil {
 			return
@@ -53,12 +61,13 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 		// Older rules keep only one pending revision.
 		s.contracts().SetNextRevision(present, next)
 	default:
+		// The contract is new, or the revision doesn't wait.
 		s.replaceContract(present, next)
 	}
 	s.contracts().SetBacklog(next.Key(), backlog)
-	outcomeListsChanges := s.seats().Recorder.Outcome != nil
-	if exists && outcomeListsChanges {
-		o.Before, o.After = store.Difference(previous.Version(), reported.Version())
+	recordsAuditDetails := s.seats().Recorder.Outcome != nil
+	if exists && recordsAuditDetails {
+		o.Before, o.After = store.Difference(baseline.Version(), reported.Version())
 	}
 	o.Result = s.accounts().ContractResult(reported)
 	o.GetContract().Dropped = dropped
@@ -80,7 +89,7 @@ func (s *State) checkNewRevision(
 	if refusal != nil {
 		return nil, refusal
 	}
-	previous, refusal := s.checkRevisionOrder(present, next, replacesRevoked)
+	baseline, refusal := s.checkRevisionOrder(present, next, replacesRevoked)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -88,25 +97,25 @@ func (s *State) checkNewRevision(
 	if present != nil && s.tokens().SeparatesCustomers(present.Customer(), s.CustomerFor(next)) {
 		return nil, refusals.New(refusals.CustomerDiffers, "what", "Contract "+next.Key())
 	}
-	return previous, nil
+	return baseline, nil
 }
 
 // checkRevisionOrder is the part of checkNewRevision that checks whether next may follow the stored revisions.
 func (s *State) checkRevisionOrder(
 	present, next *contracts.Contract, replacesRevoked bool,
-) (previous *contracts.Contract, refusal *fsmpb.Refusal) {
+) (baseline *contracts.Contract, refusal *fsmpb.Refusal) {
 	if s.IsOvertaken(present, next) {
 		// The revision has only arrived late, so its low number is acceptable.
 		return present, s.contracts().CheckOvertaken(present, next)
 	}
-	previous, refusal = s.contracts().PriorRevision(present, next)
+	baseline, refusal = s.contracts().PriorRevision(present, next)
 	if refusal == nil {
-		refusal = s.contracts().CheckRevision(previous, next, replacesRevoked)
+		refusal = s.contracts().CheckRevision(baseline, next, replacesRevoked)
 	}
 	if refusal.GetCode() == string(refusals.RevisionStale) && s.Follows(rules.RevisionsMayArriveLate) {
-		// A vendor's shop treats revision_stale as success. LowerRevisionRefusal reports a conflict instead if a
-		// purchase would be lost.
-		return previous, s.LowerRevisionRefusal(present, next)
+		// A vendor's online shop treats revision_stale as success. That would lose a purchase if the cluster has never
+		// seen next, and next grants something that present doesn't. LowerRevisionRefusal then reports a conflict.
+		return baseline, s.LowerRevisionRefusal(present, next)
 	}
-	return previous, refusal
+	return baseline, refusal
 }

@@ -10,11 +10,22 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file updates the running totals when seats are taken or freed. Each seat is counted twice: in its pool
-// (PoolUse), and in the line of the contract that it comes from (LineUse). A line is one product with its quantity.
+// This file updates the running totals when seats are taken or freed. Each seat is counted in its pool (PoolUse), and
+// in the line of the contract that it comes from (LineUse). A line is one product with its quantity.
 //
-// Normally a seat of cad comes from the line cad of the pool's first contract. Otherwise the seat has a charge, which
-// names its contracts and any cost in units, such as 5 units of the line "credits".
+// A useDelta describes the change, and is negative when seats are freed. Normally a seat of cad comes from the line cad
+// of the pool's first contract. Otherwise the delta has a charge, which names the contracts and any cost in units. For
+// a checkout of 2 seats of cad:
+//
+//	                         without a charge   charged at 5 "credits" per seat
+//	delta.used               2                  10
+//	the pool's Used          +2                 +10
+//	line cad, Used           +2                 +2
+//	line cad, unitsInUse                        +10
+//	line credits, Used                          +10
+//
+// A pool must also know how much it uses of each line (usedOfLine). It counts charged use by line in chargedByLine, and
+// by product in usedWithCharge. The rest, Used - usedWithCharge, belongs to its first contract.
 
 // addUse applies a change to a product's counts, in the pool and in its contracts.
 func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
@@ -32,6 +43,8 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 	poolUse.add(delta)
 	t.setUse(poolUse, counts)
 	if delta.waiting != 0 {
+		// The queue's length has changed. Pools can compete for a contract's seats, so track the queues by contract
+		// too.
 		t.indexQueueByContract(p, poolUse.Waiting > 0)
 		t.countSharedQueue(p, product, delta.waiting)
 	}
@@ -53,7 +66,7 @@ func plusSignedQuantity(q base.Quantities, name string, change int64) base.Quant
 }
 
 // addContractUse counts delta.used seats or units in the contracts to which they are charged, and in
-// poolUse.chargedByLine. The other counts of poolUse must not have changed yet.
+// poolUse.chargedByLine. Call it before changing the other counts of poolUse, from which it reads the earlier use.
 func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta useDelta) {
 	sign := int64(cmp.Compare(delta.used, 0)) // 1 if seats are taken, and -1 if they are freed
 	line := product
@@ -71,8 +84,8 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 
 		lineUse := store.Edit(t.UseOfLine(contract, line))
 		lineUse.add(change, delta.isStandby)
-		// A promise is what the contract sets aside for a pool. Replace this pool's part of the total that pools use
-		// beyond their promises.
+		// A promise is what the contract sets aside for a pool, and the line totals what pools use beyond their
+		// promises. If this pool is promised 6, and its use goes from 5 to 7, its part of that total goes from 0 to 1.
 		beyondPromise := lineUse.beyondPromiseCounter(p)
 		*beyondPromise -= contracts.Excess(before, promised)
 		*beyondPromise += contracts.Excess(after, promised)
@@ -84,6 +97,7 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 		// A product that takes units from another line is also counted under its own name, in units and in seats.
 		if line != product {
 			productLineUse := store.Edit(t.UseOfLine(contract, product))
+			// unitsInUse is for usage statistics, which omit seats that nodes keep on standby for a network partition.
 			if !delta.isStandby {
 				store.AddSigned(&productLineUse.unitsInUse, change)
 			}

@@ -19,13 +19,19 @@ import (
 // needs 10 credits. That amount is the request's weight (claimant.count). Without units, the weight is the number of
 // seats.
 
-// FitSeats looks for free seats for a claimant. If several groups of contracts have them, it takes the best one (see
-// ranksBefore). If none has, it returns the shortage of the first group.
+// FitSeats looks for free seats for a claimant, whose count must be its weight in the cheapest group. If a seat costs 5
+// credits in group A and 8 in group B, a request for 2 seats arrives with a weight of 10. FitSeats tries A with 10, and
+// B with 16.
+//
+// If several groups have room, it takes the best one, such as one that needs no overdraft (see ranksBefore). If none
+// has, it returns the first shortage that it found.
 func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstShortage *Shortage) {
 	poolSources := t.usableSources(p, claimant, make(sources, 0, 1))
 	lowestWeight := claimant.count
-	comparesCosts := t.Follows(rules.AllCostsAreWeighed) // earlier rules take the first group that fits
-	// Take the seats that earlier tickets are waiting for out of the sources.
+	comparesCosts := t.Follows(rules.AllCostsAreWeighed) // true today; old log entries take the first fit
+	// Reduce poolSources, in place, by the seats that earlier queued requests (tickets) are waiting for. The results
+	// only describe a shortage: heldBack says that such tickets leave too little for this request, and
+	// aheadInOtherPools is how many of them wait in other pools.
 	aheadInOtherPools, heldBack := claimant.earlierClaims.deductFrom(t, p, claimant, poolSources)
 	var best sources
 	var unitsOverLimit uint64
@@ -33,8 +39,8 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstSho
 		// Each group has its own cost per seat, so weigh the request again.
 		claimant.count = group.amountNeeded(claimant.ask)
 		fitted, shortage := t.fitPoolAndGroup(p, group, claimant)
-		// The request was checked against the limits on its user and on borrowing only at the lowest cost, so a more
-		// expensive group needs both checks again.
+		// The limits on the user and on borrowing were checked only at the lowest weight (10), so a more expensive
+		// group (16) needs both checks again. A caller that only asks what is free sets ignoreLimits.
 		costsMore := comparesCosts && claimant.count > lowestWeight
 		switch {
 		case shortage != nil:
@@ -45,6 +51,7 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstSho
 		case costsMore && t.belowLowWater(p, claimant):
 			continue // at this group's cost, too much of the pool would be borrowed
 		case best == nil, comparesCosts && t.ranksBefore(group, best, claimant.ask):
+			// The group has passed all checks, and is the first or the best so far.
 			best = group
 			seats = fitted
 		}
@@ -54,6 +61,7 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstSho
 		return seats, nil
 	}
 	// If no group was short of seats, there is no group, or each one costs too much. Report a general shortage then.
+	// onlyUnpromised says that it doesn't affect the seats that a contract has set aside for particular pools.
 	firstShortage = cmp.Or(firstShortage, &Shortage{Code: refusals.QuantityReached, onlyUnpromised: true})
 	firstShortage.unitsOverLimit = unitsOverLimit
 	firstShortage.aheadInOtherPools = aheadInOtherPools
@@ -89,7 +97,8 @@ func (t *Tables) fitPool(p *Pool, claimant Claimant) (SeatCount, *Shortage) {
 	size := p.Size
 	wantsSharedResource := len(p.Seats) > 0 || claimant.ask.GetSeat() != ""
 	if wantsSharedResource {
-		// Each seat stands for a thing, such as a test rig, which may be busy or out of service.
+		// Each seat stands for a thing, such as a test rig. The request has to wait if it needs a particular one that
+		// is busy or out of service.
 		if shortage := t.awaitedSeat(p, claimant); shortage != nil {
 			return seats, shortage
 		}

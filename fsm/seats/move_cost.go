@@ -15,39 +15,44 @@ import (
 // A move can change how much of the pool the seats take. For example, a product that is priced in units may cost 5
 // units per seat in the old contract, and 8 in the new one.
 
-// tryRecharge replaces an occupant's seats with held, and updates all counts. If the new seats cost more, the pool and
-// its limits must have room for the difference. Without that room, it returns false and changes nothing.
-func (s *State) tryRecharge(p *Pool, occ occupant, held SeatCount) bool {
+// tryRecharge charges an occupant to other contracts: it replaces the current seats, occ.held, with newSeats, and
+// updates all counts. If the new seats cost more (3 units each in the example), the pool and its limits must have room
+// for the difference. Without that room, it returns false and changes nothing.
+func (s *State) tryRecharge(p *Pool, occ occupant, newSeats SeatCount) bool {
+	// A charge names the contracts of the seats. The new charge keeps the release date of the program's version from
+	// the checkout, because a later move needs it to choose a contract. Moved makes renewals send the program the
+	// vendor's values from the new contract. Only log entries under older rules skip this step.
 	if s.Follows(rules.SeatsMoveAsRequests) {
-		held.Charge = store.Clone(held.Charge)
-		held.Charge.ReleasedMs = occ.held.Charge.GetReleasedMs()
-		held.Charge.Moved = true
+		newSeats.Charge = store.Clone(newSeats.Charge)
+		newSeats.Charge.ReleasedMs = occ.held.Charge.GetReleasedMs()
+		newSeats.Charge.Moved = true
 	}
 	next := occ
-	next.held = held
-	costChange := held.takenDelta().used - occ.held.takenDelta().used
-	if costChange != 0 && !s.canChangeCost(p, occ, held.Count) {
+	next.held = newSeats
+	costChange := newSeats.takenDelta().used - occ.held.takenDelta().used
+	if costChange != 0 && !s.canChangeCost(p, occ, newSeats.Count) {
 		return false
 	}
 	s.changeUse(p, occ.product, occ.useDelta().negative())
 	s.changeUse(p, occ.product, next.useDelta())
 	if occ.holding != nil && s.needsMarks() {
-		// Under its new contracts, waiting tickets may be able to join the holding. Mark the pool to have them checked.
+		// Tickets are waiting (needsMarks), and may be able to share the holding under its new contracts. Mark the pool
+		// to have them checked.
 		lists.AddOnce(&s.joinable, holdingMark{pool: p.ID})
 	}
 	if costChange == 0 {
-		s.setHeld(occ, held)
+		s.setHeld(occ, newSeats)
 	} else {
-		s.setHeldAtNewCost(occ, held, costChange)
+		s.setHeldAtNewCost(occ, newSeats, costChange)
 	}
 	return true
 }
 
 // setHeldAtNewCost is like setHeld, for seats that take costChange more units than before. It also updates the counts
 // for the limits on users and groups, and records the change in the audit trail.
-func (s *State) setHeldAtNewCost(occ occupant, held SeatCount, costChange int64) {
+func (s *State) setHeldAtNewCost(occ occupant, newSeats SeatCount, costChange int64) {
 	s.tallyOccupant(store.Remove, occ)
-	updated := s.setHeld(occ, held)
+	updated := s.setHeld(occ, newSeats)
 	s.tallyOccupant(store.Add, updated)
 	if occ.offer != nil {
 		s.recordTicket(CostChanged, NoCause, occ.offer, costChange)
@@ -61,7 +66,8 @@ func (t *Tables) canChangeCost(p *Pool, occ occupant, count uint64) bool {
 	increase := Claimant{product: occ.product, count: contracts.Excess(count, occ.held.Count)}
 	switch {
 	case occ.holding != nil && t.Holding(occ.holding.Key()).Number > 0:
-		// The same person or host has several holdings, numbered from 0, and they must all cost the same.
+		// A person or host with more sessions than one seat allows has several holdings, which must all cost the same.
+		// t.Holding returns the last of them, so a Number above 0 means that there are several.
 		return false
 	case increase.count == 0:
 		return true

@@ -8,17 +8,22 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// While one command redefines several pools, each is replaced by a stand-in that has only the seats that the pool will
-// keep. If a pool shrinks from 10 seats to 5, its stand-in has 5, and the other pools can grow by the rest.
+// One command can redefine several pools. Suppose that pools A and B have 10 seats each of a contract for 20, and are
+// to have 15 and 5. A can't grow while B has its 10. So each pool is first replaced by a stand-in with only the seats
+// that it will keep: 10 for A, and 5 for B. Then, pool by pool, the original is put back and redefined.
 //
-// An allotment is what a pool has of one product (line) of a contract, and a pool's Stock lists its allotments. Unless
-// the pool is shared, its allotments are promised to it, so no other pool can have them.
+// A stand-in must not release too much. A pool may always keep seats that its original has, even if the contract is
+// overbooked (rule C4). If B's stand-in had only 3, A could take 17, and B would still keep 5: 22 seats out of 20.
+//
+// An allotment is what a pool has of one product (line) of a contract, and a pool's Stock lists its allotments. They
+// are normally promised to the pool, so no other pool can have them. A shared pool has no promise, and uses what is
+// left.
 
 // standIn returns a copy of the stored pool without the allotments that the new definition is sure to give up, or nil
-// for a new pool. If in doubt, the copy keeps an allotment. definePool always lets a pool keep what it has (rule C4),
-// so releasing too much could give the same seats to two pools.
+// for a new pool. If in doubt, the copy keeps an allotment.
 func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	old, exists := t.PoolTable.Get(put.Pool.Name)
+	// A definition may omit its size, to take what its contracts have left. withFollowedSize fills that size in.
 	definition, err := NormalisePool(t.withFollowedSize(put.Pool))
 	if !exists || err != nil || contracts.IsResourceContract(old.Contract) {
 		// A new pool has no seats yet, an invalid definition will be refused, and a resource pool shares no seats.
@@ -27,13 +32,13 @@ func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	next := &Pool{Pool: definition}
 	reduced := store.Edit(old)
 	reduced.Pool = store.Clone(old.Pool)
-	// If the pool was or will be shared, or takes only what the others leave, no seats need to be kept for it. Making
-	// the stand-in shared frees them all, while it still counts against its site's quota.
+	// A pool that was shared has no promise to keep. One that will be shared, or takes only what the others leave,
+	// needs none. A shared stand-in frees all its seats, but still counts against its site's quota.
 	reduced.Shared = old.Shared || next.Shared || takesTheRest(put.Pool)
 	if next.Site != old.Site {
 		reduced.Site = "" // frees the quota of the site that the pool leaves
 	}
-	allotmentsAreCurrent := !t.stockIsDue(old)
+	allotmentsAreCurrent := !t.stockIsDue(old) // no change of its contracts is waiting to be applied
 	fillsInSameOrder := !reduced.Shared && slices.Equal(old.Contracts(), next.Contracts()) && allotmentsAreCurrent
 	reduced.Stock = t.keptStock(old, next, fillsInSameOrder)
 	return reduced
@@ -47,7 +52,7 @@ func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 func (t *Tables) keptStock(old, next *Pool, fillsInSameOrder bool) *fsmpb.Stock {
 	stock := new(fsmpb.Stock)
 	fromEarlierContracts := map[string]uint64{} // seats by line
-	for key, allotted := range old.allotments {
+	for key, allotted := range old.allotments { // an iterator, in the order of the stock
 		stillNeeded := contracts.Excess(t.maxDemandOn(next, key), fromEarlierContracts[key.line])
 		kept := &fsmpb.Allotment{Contract: key.contract, Line: key.line, N: min(allotted, stillNeeded)}
 		stock.Allotments = append(stock.Allotments, kept)
@@ -65,8 +70,8 @@ func (t *Tables) maxDemandOn(p *Pool, key contractLine) (n uint64) {
 		return 0
 	}
 	for _, product := range p.Products {
-		// A product's seats may cost units of the line that Uses names. If so, all products of the pool cost those
-		// units, even products that this contract lacks (rule U2). The whole pool can then draw on the line.
+		// The line may hold units, such as "credits", with which seats of this product are paid. If one product of a
+		// pool costs credits, all do (rule U2), so the whole pool can draw on the line.
 		if t.ContractNamed(key.contract).Doc.Terms[product.Name].Uses == key.line {
 			return p.MaxInUse()
 		}

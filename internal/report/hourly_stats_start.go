@@ -10,15 +10,22 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This file starts the run that reads audit entries for HourlyStats. The run must know which seats are in use, so it
-// begins either at the cluster's first entry or at a seat snapshot, a file with all seats as of a later entry.
+// HourlyStats sums up a node's audit trail by the hour, and stores one statistics file for each day. This file resumes
+// that work after a restart, an error, or a setback of the cluster's clock.
+//
+// A run reads the audit entries. It must know which seats are in use, so it begins either at the cluster's first entry
+// or at a seat snapshot, a file with all seats as of a later entry. Suppose that the stored statistics end at 14:00
+// (storedUntil). The run then begins at the last snapshot before 12:00, say at 9:30, and feeds two consumers:
+//
+//	h.aggregator   from 14:00   sums up the hours that are not stored yet
+//	h.recent       from 9:30    keeps recent changes in memory, for reports that need more detail than hours
 
 // startRun starts a run that continues where the stored statistics end. It leaves h.run nil if it has to wait for audit
 // entries or for a snapshot.
 func (h *HourlyStats) startRun(source Source) error {
 	h.run = nil
 	h.todayUnsaved = false
-	h.setbackSeq = newestSetbackSeq(source.ClockSetbacks)
+	h.setbackSeq = newestSetbackSeq(source.ClockSetbacks) // lets the caller detect a further setback
 	h.lastCountedSeq.Store(0)
 	if err := h.loadNewestDay(source.ClockSetbacks); err != nil {
 		return err
@@ -26,6 +33,8 @@ func (h *HourlyStats) startRun(source Source) error {
 	// Begin a little earlier, so that a report of the last hour finds its changes in memory.
 	storedUntil := h.today.To
 	run := &reportRun{source: source}
+	// seek sets the snapshot to begin with, if any (run.pendingSnapshot), the entry after which reading starts
+	// (run.startAfterSeq), and the earliest time that the audit trail can report on (run.From).
 	if err := run.seek(storedUntil.Add(-2 * time.Hour)); core.IsNoEntries(err) {
 		return nil
 	} else if err != nil {
@@ -34,19 +43,20 @@ func (h *HourlyStats) startRun(source Source) error {
 	hasSnapshot := run.pendingSnapshot != nil
 	startsAtFirstEntry := run.startAfterSeq == 0
 	if !hasSnapshot && !startsAtFirstEntry {
-		// The oldest entries are gone, so only a snapshot can say which seats were in use.
+		// The oldest entries are gone, so only a snapshot can say which seats were in use. Ask the node to take one.
 		h.neededSnapshotSeq.Store(run.startAfterSeq)
 		return nil
 	}
 	coversWholeHistory := !hasSnapshot
 	h.recent = stats.NewRecentChanges(run.From, coversWholeHistory)
 	if hasSnapshot {
-		// Single changes are known only from just after the snapshot.
+		// A snapshot doesn't list the changes that led to it.
 		h.recent.From = calc.TimeFromMs(run.pendingSnapshot.WallMs).Add(time.Millisecond)
 	}
 	if hasStoredDays := !storedUntil.IsZero(); hasStoredDays {
-		// Remarks tell a report's reader about missing data. Those from seek don't apply, because the files cover the
-		// time up to storedUntil. Only a gap after that time needs one.
+		// Remarks tell a report's reader about missing data. Drop those from seek, because the statistics files cover
+		// the time up to storedUntil. There is a gap only if the audit trail begins later, say at 16:00, and has lost
+		// entries. If it still has the cluster's first entry, nothing is missing.
 		run.remarks = nil
 		if run.From.After(storedUntil) && !startsAtFirstEntry {
 			run.addGapf(storedUntil, run.From,
@@ -55,7 +65,7 @@ func (h *HourlyStats) startRun(source Source) error {
 		}
 	}
 	h.attachRun(run, storedUntil)
-	return run.loadDueSnapshot(run.startAfterSeq)
+	return run.loadDueSnapshot(run.startAfterSeq) // loads run.pendingSnapshot, if there is one
 }
 
 // attachRun makes run the source of the statistics for the time after storedUntil.

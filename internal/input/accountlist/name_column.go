@@ -9,10 +9,20 @@ import (
 )
 
 // This file guesses which column of a user list has the names that people log in with. The difficulty is a column
-// titled "name". In a list that was written for licet, with the columns "name" and "area", it has logins. In the export
-// of a directory, it has full names. In a German or French staff list, it has surnames.
+// titled "name":
+//
+//	kind of list             header                   row                   choice
+//	written for licet        name,area,mail           ann,sales,a@x.com     name
+//	a directory's export     Name,userPrincipalName   Ann Adler,a@x.com     userPrincipalName
+//	a German staff list      Name,Login               Adler,ann             Login
+//	contradictory evidence   name,mail                Ann Adler,a@x.com     the user must choose
+//
+// There are two signs that a list was written for licet: "name" is in lower case (hasLicetTitle), or the header has a
+// column "area" beside any column that could hold user names (hasNameAndArea).
 
-// loginRank returns the index of a column's title in loginTitles, or -1. A lower rank is preferred.
+// loginRank rates a column's title, or returns -1 if the title doesn't suggest logins. A lower rank is preferred:
+// userPrincipalName is first, then sAMAccountName, then titles such as "login" (plainLoginRank), and then vaguer ones
+// such as "mail".
 func loginRank(c column) int {
 	return slices.IndexFunc(loginTitles, func(keys map[string]bool) bool { return keys[c.key] })
 }
@@ -136,7 +146,8 @@ func (s *nameSurvey) chooseColumn() (column, error) {
 	if useNameColumn {
 		return s.columnCalledName.column, nil
 	}
-	// The user must choose between two columns with equally good titles but different values.
+	// The user must choose between two columns with equally good titles but different values. Columns of equal rank are
+	// adjacent, so comparing each with its predecessor finds any difference among them.
 	for _, c := range usable[1:] {
 		if loginRank(c.column) == loginRank(best.column) && c.differsFromPrevious {
 			return column{}, s.ambiguityError(best, c)
@@ -177,7 +188,15 @@ func (s *nameSurvey) nameHasSurnames() bool {
 }
 
 // nameHasLogins reports whether the column "name" has logins rather than full names. login is the column that would be
-// used otherwise.
+// used otherwise. In a directory's export with the title "Name", the directory's login column always wins. In other
+// lists, the title and the number of full names decide:
+//
+//	title    no full names   a few   half or more
+//	"name"   true            true    ask
+//	"Name"   true            ask     false
+//
+// If login is a directory's column, "ask" becomes false. In an export of Active Directory, a single full name is enough
+// for such a column to win.
 //
 // Titles weigh more than values, because the same list is read again for each sync. If a few odd values could switch
 // the choice to the other column, the sync would replace all accounts.

@@ -7,16 +7,20 @@ import (
 	"github.com/licet/licet/internal/report/events"
 )
 
-// This file groups a pool's checkouts (attempts) into requests, so that a user who keeps trying counts only once.
+// This file groups a pool's checkouts (attempts) into requests, so that a user who keeps trying counts only once. A
+// denied request stays open while its user keeps trying or waiting:
 //
-// A denied request stays open while its user keeps trying or waiting. If Ann is denied at 9:00 and gets a seat at 9:02,
-// that is one request with two attempts. If she queues at 9:00 and again at 9:02, those are two requests, and the first
-// is the primary request of the second.
+//	Ann at 9:00   Ann at 9:02    result
+//	is denied     gets a seat    one request with two attempts
+//	queues        queues again   two requests; the first is the "primary" of the second
 //
-// With Demand.OnlyDenied, the caller only counts denials, so requests that got a seat at once are left out.
+// A person waits only once, so only the primary request counts in the results. Ann's wait ends when either request gets
+// a seat.
+//
+// With Demand.OnlyDenied, the caller only counts denials, so a request that got a seat at once is not stored.
 
-// addAttempt adds a checkout to the request that its user still has open, or else starts a new request. It returns
-// nil if the request is left out.
+// addAttempt adds a checkout to the request that its user still has open, or else starts a new request. It returns that
+// request, stored or not. The result is nil only with OnlyDenied, if a user who wasn't waiting got a seat.
 func (d *Demand) addAttempt(event *events.Event) *Request {
 	current := attempt{
 		checkout:   event.Checkout,
@@ -25,13 +29,13 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 		denialCode: event.Reason,
 		wasQueued:  event.Kind == events.Queued || event.Kind == events.ServerQueued,
 	}
-	d.learnFromCheckout(event)
+	d.learnFromCheckout(event) // notes the product's cost and license model
 	if current.AtMs < d.StartMs {
 		// The lease or ticket was already active when the events began, so treat it as requested at that moment.
 		atStart := attempt{checkout: asInSnapshot(event), AtMs: d.StartMs, wasQueued: current.wasQueued}
 		return d.appendRequest(&Request{attempt: atStart, predatesStart: true})
 	}
-	d.noteQueueHost(event)
+	d.noteQueueHost(event) // a user who queues from many hosts is a compute farm
 	user := d.findOrAddRequester(event)
 	user.closeUnlessContinuedBy(event, max(d.AllowedWait, promptRetryWindow))
 	if request := user.openRequest; request != nil && request.queuedMs == 0 {
@@ -58,7 +62,8 @@ func (r *requester) closeUnlessContinuedBy(event *events.Event, maxPause time.Du
 	}
 }
 
-// startRequest adds a new request with its first attempt. It returns nil if OnlyDenied leaves the request out.
+// startRequest creates a request with its first attempt. With OnlyDenied, it returns nil if the attempt neither begins
+// nor ends a wait.
 func (d *Demand) startRequest(event *events.Event, user *requester, first attempt) *Request {
 	denied := first.denialCode != "" // a queued attempt has a code too
 	// The pause since the user's previous request later helps to decide whether this one is a late retry.
@@ -85,7 +90,8 @@ func (d *Demand) startRequest(event *events.Event, user *requester, first attemp
 	return d.appendRequest(user.latestRequest)
 }
 
-// appendRequest stores a request, unless OnlyDenied leaves it out. It returns the request either way.
+// appendRequest stores a request, unless OnlyDenied is set and the request got a seat at once. It returns the request
+// either way, because the caller needs it to end the wait of its primary request.
 func (d *Demand) appendRequest(request *Request) *Request {
 	if !request.gotSeatAtOnce() || !d.OnlyDenied {
 		d.Requests = append(d.Requests, request)
