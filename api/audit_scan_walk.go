@@ -11,13 +11,21 @@ import (
 	"github.com/licet/licet/internal/audit/auditindex"
 )
 
-// This file moves an auditScan through the numbered entries of the audit trail. The scan has dealt with the entries
-// from coveredFrom to coveredTo, and extends that range one part at a time. A part is a range of entries, which the
-// scan can skip if the index shows that none of them matches.
+// This file moves an auditScan through the numbered entries of the audit trail, to fill one page of search results. The
+// scan has dealt with the entries from coveredFrom to coveredTo. Ranges include both ends, so the next entry is
+// coveredTo+1 going forward, and coveredFrom-1 going backward.
 //
 // Recent entries are in the replicated state, and older ones in this node's files, which may have gaps. The node
 // compacts its files by dropping routine entries such as renewals. Those leave no gap, because the next entry stands
-// for them: if 7 and 8 were dropped, the entry with Seq 9 has the FirstSeq 7.
+// for them: if 7 and 8 were dropped, the entry with Seq 9 has the FirstSeq 7. If the stored entry before that one is 4,
+// then 5..6 is a gap, which the page reports.
+//
+// The scan advances by one part at a time. A part is a range of entries, which the scan skips if the index shows that
+// none of them matches. Either kind of part fits into one read of scanBatchSize (1000) entries:
+//
+//	kind             extent                            read with
+//	compacted block  up to 256 stored entries          part.ReadEntries, from that block alone
+//	ordinary part    1..1000, 1001..2000, and so on    s.readEntries, from the state or any file
 
 // scanForward scans from the given entry towards the newest.
 func (s *auditScan) scanForward(after uint64) error {
@@ -55,7 +63,7 @@ func (s *auditScan) scanPartForward(part auditindex.Part) error {
 		// The whole part was read, so any rest of it is missing.
 		s.skipGapUpTo(part.To)
 	case len(entries) == 0:
-		// This node has no later entries at all.
+		// s.readEntries reads past gaps and past the part's end, so this node has no later entries at all.
 		s.skipGapUpTo(s.newestSeq)
 	}
 	return nil
@@ -67,17 +75,17 @@ func (s *auditScan) skipGapUpTo(seq uint64) {
 	s.coveredTo = seq
 }
 
-// isCompactedBlock reports whether a part is a block of a compacted file. Such a part has its own reader, and is read
-// in one call. Other parts are read in batches, with auditScan.readEntries.
+// isCompactedBlock reports whether a part is a block of a compacted file, rather than an ordinary part.
 func isCompactedBlock(part auditindex.Part) bool { return part.ReadEntries != nil }
 
-// scanBackward scans from the given entry towards the oldest, one block at a time. It leaves the
+// scanBackward scans from the given entry towards the oldest, and stops short of the entry s.stopSeq. It leaves the
 // collected entries in ascending order.
 func (s *auditScan) scanBackward(before uint64) error {
 	s.coveredTo = min(before-1, s.newestSeq)
 	s.coveredFrom = s.coveredTo + 1
 	for s.coveredFrom > s.stopSeq+1 && s.shouldContinue() {
-		// If the list of one user's entries covers this position, it chooses the part. Otherwise partAround does.
+		// A scan for a person's history may have the numbers of their recent entries, in userEntries. The part is then
+		// narrowed to their next entry, or skips to it. In other scans, this is just s.partAround(s.coveredFrom-1).
 		part := s.userEntries.Part(s.coveredFrom-1, s.partAround)
 		if part.CanSkip {
 			s.coveredFrom = part.From
@@ -122,8 +130,10 @@ func (s *auditScan) scanPartBackward(part auditindex.Part) error {
 	return nil
 }
 
-// partAround returns the part of the trail around an entry. It prefers the state's entries, because the files may
-// have compacted them.
+// partAround returns the part that contains an entry. Where a compacted block overlaps with the state, the state wins,
+// because it still has the dropped entries. The block is then replaced with ordinary parts, which are never skipped.
+//
+// For example, a block covers 700..2300, and the state begins at 1500. The parts are 700..1499, 1500..2000, 2001..3000.
 func (s *auditScan) partAround(seq uint64) auditindex.Part {
 	part := s.indexSearch.Part(seq)
 	overlapsState := isCompactedBlock(part) && part.To >= s.oldestStateSeq
@@ -131,12 +141,12 @@ func (s *auditScan) partAround(seq uint64) auditindex.Part {
 	case !overlapsState:
 		// Use the part as it is.
 	case seq < s.oldestStateSeq:
-		// End the part where the state's entries begin.
+		// 700..1499 in the example.
 		part = auditindex.Part{From: part.From, To: s.oldestStateSeq - 1}
 	default:
-		// Read the block that contains seq from the state. Entry numbers start at 1.
-		blockStart := (seq-1)/scanBatchSize*scanBatchSize + 1
-		part = auditindex.Part{From: max(blockStart, s.oldestStateSeq), To: blockStart + scanBatchSize - 1}
+		// 1500..2000 or 2001..3000: the thousand that contains seq, as far as the state has it.
+		partStart := (seq-1)/scanBatchSize*scanBatchSize + 1
+		part = auditindex.Part{From: max(partStart, s.oldestStateSeq), To: partStart + scanBatchSize - 1}
 	}
 	part.To = min(part.To, s.newestSeq)
 	return part
@@ -148,12 +158,13 @@ func (s *auditScan) readPart(part auditindex.Part, from, to uint64) ([]*trail.Wr
 		return s.readEntries(from-1, int(min(to-from+1, scanBatchSize)))
 	}
 	entries, err := part.ReadEntries(from, to)
-	return entries, cmp.Or(err, s.yield())
+	return entries, cmp.Or(err, s.yield()) // yield pauses the scan to let other requests run
 }
 
 // lastStoredSeqBefore returns the number of the last entry that this node has before the given one. It lets a scan jump
 // over a gap, which may be millions of entries long.
 func (s *auditScan) lastStoredSeqBefore(seq uint64) uint64 {
+	// Search by number alone. Times then need no corrections for clock changes, hence the nil.
 	const anyTime = math.MaxInt64
 	entry, err := auditdir.LastEntryBefore(anyTime, seq-1, nil, s.readEntries)
 	switch {

@@ -10,8 +10,17 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file applies the blocks on people to accounts, the named users of an installed application (an instance). A
-// block is on a login ("jdoe") or an e-mail address ("jdoe@example.com"), and is stored by its NameHash.
+// When an administrator blocks a person, that person's accounts lose their licenses. An account is a named user of an
+// installed application (an instance). This file decides whether a block applies to an account.
+//
+// A block is on a login ("jdoe") or an e-mail address ("jdoe@example.com"), and is stored by its NameHash. That is the
+// hash of the login, followed by the hash of the domain if there is one. BlocksOn can therefore match a login with an
+// address, in either direction. Equal names always match, and its argument loginDomain decides the rest:
+//
+//	loginDomain    the login jdoe is the same person as
+//	""             jdoe at any domain (except for a cluster-wide block, if several customers are hosted)
+//	"example.com"  jdoe@example.com only
+//	"@"            no address, because no address has that domain
 
 // anyBlock makes BlockedNameHash consider all blocks.
 func anyBlock(*Block) bool { return true }
@@ -32,11 +41,13 @@ func (t *Tables) BlockedNameHash(i *Instance, a *Account, chosen func(*Block) bo
 		return a.blockedNameHash
 	}
 	// The address must match exactly: a block on the login jdoe doesn't apply to an account "john" with the address
-	// jdoe@example.com. With a login domain that no address has, no login matches.
+	// jdoe@example.com.
 	const impossibleDomain = "@"
 	if address != "" && isBlocked(impossibleDomain, NameHash(address)) {
 		return NameHash(address)
 	}
+	// The address tells namesakes apart. An account "jdoe" with the address john@example.com matches a block on jdoe or
+	// jdoe@example.com, but not one on jdoe@other.example. Without an address, the domain is "".
 	_, accountDomain, _ := strings.Cut(address, "@")
 	if isBlocked(accountDomain, NameHash(a.Name)) {
 		return NameHash(a.Name)

@@ -16,7 +16,17 @@ import (
 // seat of its own. It gets an invitation, which is an offer without seats, for as long as the holding has room (rule
 // H3).
 //
-// Follows reports whether the cluster has adopted a change of the rules; until then, the earlier behaviour applies.
+// Suppose that a seat allows 2 sessions. Ann runs one, and her tickets A and B wait in that order:
+//
+//	event                                    invited  waiting
+//	the holding has room for 1 session       A        B
+//	her ticket P arrives, with priority      P        A, B
+//	her session ends, and so does the seat   nobody   P, A, B
+//
+// A holdingRef identifies the holding that a request would join, whether or not that holding exists.
+//
+// Every call of Follows is true today, and the other case only replays old log entries. QueuesAreServedLast stands for
+// a broad revision of the queues, so it guards more than its name says.
 
 // IsInvited reports whether the ticket has an invitation.
 func (t *Ticket) IsInvited() bool { return t.Offered && t.Held.Count == 0 }
@@ -89,10 +99,11 @@ func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, search invitationSea
 	}
 }
 
-// invitationsToChange returns the tickets that have an invitation to a holding and shouldn't, or that lack one.
+// invitationsToChange gives a holding's room to the first tickets that can join it. It returns the tickets for which
+// that is a change: when P arrives in the example, P gains an invitation and A loses one.
 func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, search invitationSearch) []*Ticket {
-	open := s.Holding(ref.key)
-	room := s.roomIn(p, open, ref)
+	holding := s.Holding(ref.key) // nil if nobody has the seat; room is then 0
+	room := s.roomIn(p, holding, ref)
 	if l := s.lingeringInHolding(ref.key); l != nil && s.Follows(rules.QueuesAreServedLast) {
 		// A lingering lease keeps the seat after its check-in. The next session replaces that lease, so leave it out
 		// of the counts while ticketCanJoin checks the pool's limits for users and groups.
@@ -103,7 +114,7 @@ func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, sea
 	var mismatched []*Ticket
 	forEachTicket := s.holdingTickets(p, ref, project)
 	forEachTicket(func(ticket *Ticket) (readNext bool) {
-		shouldBeInvited := room > 0 && s.ticketCanJoin(p, open, ref, ticket)
+		shouldBeInvited := room > 0 && s.ticketCanJoin(p, holding, ref, ticket)
 		if shouldBeInvited {
 			room--
 		}
@@ -113,9 +124,9 @@ func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, sea
 		if room > 0 || readAll {
 			return true
 		}
-		// The holding is full, so all later invitations must be withdrawn. Invited tickets are next to each other in
-		// the queue. So another can follow only if this ticket is invited too, or has just taken the last place from
-		// it.
+		// The room is used up, so only invitations to withdraw are left to find. Those are at the front of the queue.
+		// In the example, read on after P, which is about to be invited, and after A, which was invited. Stop at B,
+		// which is neither. Earlier rules stopped at P, and so left A with its invitation.
 		return ticket.IsInvited() || (shouldBeInvited && s.Follows(rules.OvertakenInvitationsEnd))
 	})
 	return mismatched
@@ -130,16 +141,17 @@ func (t *Tables) invitationsMaySkipTickets(p *Pool, project string) bool {
 	return t.Follows(rules.QueuesAreServedLast) && (len(p.Limits) > 0 || len(p.MoreContracts) > 0)
 }
 
-// ticketCanJoin reports whether a ticket can join an open holding that has room.
-func (t *Tables) ticketCanJoin(p *Pool, open *Holding, ref holdingRef, ticket *Ticket) bool {
-	if ticket.Ask.Product != open.Product {
+// ticketCanJoin reports whether a ticket can join an existing holding that has room.
+func (t *Tables) ticketCanJoin(p *Pool, holding *Holding, ref holdingRef, ticket *Ticket) bool {
+	if ticket.Ask.Product != holding.Product {
 		return false
 	}
+	// The limits for users and groups can prevent a new invitation, but don't withdraw an existing one.
 	if !ticket.IsInvited() && t.ticketExceedsLimit(p, ticket, ref) {
 		return false
 	}
 	// The contracts to which the seat is charged must also allow the request. Earlier rules don't check this.
-	return !t.Follows(rules.SessionsFitTheirSeats) || t.mayJoinHolding(p, open, ticket.Ask)
+	return !t.Follows(rules.SessionsFitTheirSeats) || t.mayJoinHolding(p, holding, ticket.Ask)
 }
 
 // markInvitationsOfLease schedules an update of the invitations to the holding of a lease that was checked in or has
@@ -149,7 +161,7 @@ func (s *State) markInvitationsOfLease(p *Pool, l *Lease, freed uint64) {
 	ask := &fsmpb.Checkout{Product: l.Product, User: l.User, Client: l.Client, Project: l.Project}
 	if l.Project == "" {
 		ask.Machine = l.session.machine
-		ask.Count = l.session.sharedSeats
+		ask.Count = l.session.sharedSeats // only sessions that ask for the same number of seats share them
 	}
 	// If the holding takes any number of sessions, only its end changes its invitations.
 	holdingEnded := freed > 0
@@ -177,6 +189,7 @@ func (s *State) updatePoolInvitations(p *Pool) {
 			// The request no longer shares a seat, so it has to wait for its own.
 			s.returnToQueues(p, ticket)
 		case !updatedHoldings[key]:
+			// One call covers all tickets of the holding. It does nothing for a request that shares no seat.
 			updatedHoldings[key] = true
 			s.inviteInOrder(p, ticket.Ask, search)
 		}

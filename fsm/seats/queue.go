@@ -11,10 +11,23 @@ import (
 // This file decides which ticket (a request that waits in a queue) gets the next free seats. No request may get a seat
 // that an earlier ticket could use, but a ticket must not block seats that it can't use (rule Q1).
 //
-// Tickets that compete for the same seats form a lane, and normally only a lane's first ticket, its head, can be next.
-// A queueScan visits the heads until one can get seats. For each head that it skips, it records which later requests
-// must wait as well: they are "held back". For example, a ticket that needs 3 seats while 2 are free holds back a later
-// request for 1 seat, or it might never get its 3.
+// Tickets that compete for the same seats form a lane: they want the same product, under the same reservation (seats
+// set aside for certain users) or under none. Normally only a lane's first ticket, its head, can be next. A queueScan
+// visits the heads until one can get seats.
+//
+// Suppose that Ann's ticket needs 3 seats of cad while 2 are free. The scan skips it, but must "hold back" Bob's later
+// request for 1 seat, or Ann might never get her 3. Who is held back depends on what Ann lacks:
+//
+//	Ann lacks                  recorded in              later requests may not take
+//	seats of cad in the pool   blockedLanes             cad in this pool (*)
+//	room in the whole pool     poolFull                 any product in this pool (*)
+//	seats in the contracts     claims                   the contracts' seats that Ann needs, in any pool
+//	reserved seats that work   reservationsCompete      seats of their own reservations either
+//	one particular test rig    reservationsNeedingRoom  the last free seat that Ann may use
+//
+// (*) A request that fits into a different reservation still gets its seats, because Ann could not use them.
+//
+// blockLane adds to blockedLanes. blockForShortage does too, and also sets poolFull if the whole pool lacks room.
 
 // queueScan walks the queues of pools that compete for a contract's seats. It visits the head of
 // each lane, in the order of the queue.
@@ -47,8 +60,10 @@ func (q *queueScan) nextServable() (*Ticket, SeatCount, *Pool) {
 		// A pool may let later requests overtake a ticket for a while (rule Q6). The ticket then holds nobody back.
 		passable := q.tables.MayBePassed(queue.pool, ticket)
 		if short := q.tables.awaitedSeat(queue.pool, claimant); short != nil {
-			// The ticket waits for one particular resource, such as a test rig, so later requests may have the others.
-			// They must only leave enough room in the pool for the ticket to take its resource once that is free.
+			// The ticket waits for one particular resource, such as a test rig, that is in use or out of service. Later
+			// requests may have the others. But if the rig is in use under somebody else's reservation, its check-in
+			// will free only a seat of that reservation. So one seat must stay free for the ticket, whose own
+			// reservation says which seats it may use.
 			if short.Code == refusals.SeatInUse && !passable && q.tables.needsRoomForResource(queue.pool, claimant) {
 				queue.reservationsNeedingRoom = append(queue.reservationsNeedingRoom, claimant.reservation)
 			}
@@ -75,17 +90,19 @@ func (q *queueScan) nextServable() (*Ticket, SeatCount, *Pool) {
 
 // skip records what a ticket that gets no seats holds back. shortage says why it gets none, and is nil if the only
 // reason is that the ticket has expired.
-func (q *queueScan) skip(first laneHead, claimant Claimant, shortage *Shortage) {
-	queue := first.queue
-	// servedLast is true under the current rules. Earlier rules, which apply until an upgrade is complete, record only
-	// which product is scarce, and not which seats the ticket claims.
+func (q *queueScan) skip(head laneHead, claimant Claimant, shortage *Shortage) {
+	queue := head.queue
+	// servedLast is true today. The same change of the rules introduced claims, so the cases without it only apply log
+	// entries from before that change.
 	servedLast := q.tables.Follows(rules.QueuesAreServedLast)
 	if q.tables.isOverbooked(queue.pool) && claimant.count <= q.tables.freeInReservation(queue.pool, claimant) {
-		// The ticket's reservation has room, but the pool has fewer seats in service than are reserved.
+		// The ticket's reservation has room, but only on paper: say, two teams have reserved 2 rigs each, and only 3
+		// rigs are in service. The teams must then take turns in the order of the queue.
 		queue.reservationsCompete = true
 	}
 	if shortage == nil {
-		// An expired ticket blocks its pool until Expire removes it. The seats then go to the tickets behind it.
+		// The ticket has expired, but still hides the rest of its lane from the scan. Keep the seats for those tickets,
+		// by blocking the pool until an Expire command removes this one.
 		queue.blockLane(claimant)
 		queue.poolFull = true
 		return
@@ -101,12 +118,13 @@ func (q *queueScan) skip(first laneHead, claimant Claimant, shortage *Shortage) 
 		queue.blockForShortage(claimant, shortage)
 	}
 	if servedLast {
-		q.claims = q.claims.withClaimsOf(q.tables, queue.pool, claimant, first.id)
+		q.claims = q.claims.withClaimsOf(q.tables, queue.pool, claimant, head.id)
 	} else {
-		// For a product that is priced in units of another product, shortage.line names the one that has run out.
-		scarce := cmp.Or(shortage.line, first.product)
+		// Earlier rules hold back a whole product in other pools. If cad is paid for in credits, that product is the
+		// credits (shortage.line). onlyUnpromised limits this to the seats that are allocated to no pool.
+		scarce := cmp.Or(shortage.line, head.product)
 		q.scarceProducts = append(q.scarceProducts,
-			scarceProduct{poolID: first.pool, product: scarce, onlyUnpromised: shortage.onlyUnpromised})
+			scarceProduct{poolID: head.pool, product: scarce, onlyUnpromised: shortage.onlyUnpromised})
 	}
 }
 
@@ -120,7 +138,7 @@ func (q *queueScan) holdsBack(p *Pool, claimant Claimant) bool {
 	if q.tables.takesRoomOf(queue.reservationsNeedingRoom, p, claimant) {
 		return true // the remaining room is kept for tickets that wait for a named resource
 	}
-	return q.countAheadInOtherPools(p, claimant) > 0
+	return q.countAheadInOtherPools(p, claimant) > 0 // reads scarceProducts; today FitSeats checks the claims
 }
 
 // makeOffer keeps seats of a pool for a waiting ticket, which leaves all other queues. An offer without seats is an

@@ -12,22 +12,31 @@ import (
 // in the same order. Under those earlier rules, each command served ("woke") some queues in the middle of its work.
 // Under today's rules the Wake functions do nothing, and new code needn't call them.
 //
-// A ticket is a request's place in a queue. Serving the ticket gives it either an offer of free seats, or an
-// invitation to share a seat that is already checked out. changedPools lists the pools whose queues the current command
-// may have unblocked.
+// A ticket is a request's place in a queue. Serving the ticket gives it either an offer of free seats, or an invitation
+// to share a seat that is already checked out. Suppose that the pools lyon and oslo compete for a contract's 10 seats,
+// and Ann checks one in at lyon. The command calls WakePool for lyon, but the seat may be due to an older ticket at
+// oslo. Two lists tell the Wake functions where else to look:
+//
+//	FreedContracts  the contract of such a contested seat; under the earlier rules, at most one contract
+//	changedPools    other pools whose queues may move, for example because a ticket has left them
+//
+// Some passes below overlap. Don't merge or reorder them, because that could change the order of the offers.
 
 // WakePool offers a pool's free seats to waiting tickets, under earlier rules only.
 func (s *State) WakePool(p *Pool) {
 	if s.Follows(rules.QueuesAreServedLast) {
 		return
 	}
+	// A limit caps the seats of a user, host or group. A freed seat may have made room under a limit that kept a ticket
+	// from being invited.
 	if len(p.Limits) > 0 {
 		s.updatePoolInvitations(p)
 	}
 	s.inviteArrivedTickets()       // tickets that are new in a pool may be able to share a seat there
 	isSimplePool := p.Stock == nil // it has one contract, and counts seats rather than units
 	if isSimplePool && slices.Contains(s.FreedContracts, p.Contract) {
-		// The contract's other pools compete for the seats that were freed, so serve all of them.
+		// Serve oslo as well as lyon. That deals with the list's only entry. Pools with a Stock don't use the list,
+		// because scanQueues always includes their competitors.
 		s.FreedContracts = nil
 		s.wakeAll(p.Contract)
 		return
@@ -78,8 +87,9 @@ func (s *State) WakeChangedPools() {
 }
 
 // WakePassing serves queues after the clock was set back. Later requests may overtake a ticket during its first PassFor
-// seconds (rule Q6), and a ticket may now be that young again. WakePassing first serves each pool that allows
-// overtaking. Where tickets are left, it then serves all pools of the same contract.
+// seconds (rule Q6), and a ticket may now be that young again. The first loop serves each pool that allows overtaking.
+// A ticket that still waits there no longer holds back the contract's other pools either, so the second loop serves
+// those.
 func (s *State) WakePassing() {
 	if s.Follows(rules.QueuesAreServedLast) {
 		return
@@ -96,20 +106,20 @@ func (s *State) WakePassing() {
 	}
 }
 
-// finishUnderEarlierRules is FinishCommand under earlier rules. It serves the changed pools, after handling one special
-// case.
+// finishUnderEarlierRules runs at the end of each command under earlier rules, and serves the changed pools.
 //
-// A lingering seat has been checked in, but is still kept for its user. A checkout that exceeds a limit of its pool is
-// denied such a seat, and gets a ticket. The ticket may share the seat all the same, so finishUnderEarlierRules invites
-// it at once, and puts the invitation into the checkout's result.
+// First it gives a second chance to a checkout that was just queued in a pool with limits. Suppose that Ann may have 1
+// seat, and her last seat lingers: she has checked it in, but it is still kept for her. The limit may have sent her new
+// checkout to the queue. But sharing the lingering seat takes no second seat, so updateInvitations invites her ticket.
 func (s *State) finishUnderEarlierRules(o *fsmpb.Outcome, body *fsmpb.Body) {
 	ticket, _ := s.TicketTable.Get(o.GetTicket().GetTicket().GetId())
 	checkoutWasQueued := ticket.IsWaiting() && body.GetCheckout() != nil
-	anyPoolHasLimits := s.LimitCount > 0
+	anyPoolHasLimits := s.LimitCount > 0 // even limits in another pool cause the result to be refreshed
 	if checkoutWasQueued && anyPoolHasLimits {
 		if p := s.PoolByID(ticket.PoolID); len(p.Limits) > 0 {
 			s.updateInvitations(p, ticket.Ask)
 		}
+		// Serve the queues now, so that the result shows any offer or invitation. ticketResult reads the ticket again.
 		s.WakeChangedPools()
 		o.Result = s.ticketResult(ticket)
 	}

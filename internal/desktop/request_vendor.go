@@ -10,11 +10,21 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// Several vendors may have a product of the same name. An Entry, which is a lease or a borrowed seat stored on this
-// desktop, doesn't always record its vendor. This file then asks the cluster which pools belong to the vendor, and
-// compares them with the entry's pool.
+// Suppose that the vendors acme and globex both sell a product "cad". A request for acme's cad must not use or replace
+// a seat of globex's. This file tells such seats apart among the entries: the leases and borrowed seats (borrows) that
+// are stored on this desktop.
+//
+// A request can identify its vendor in two ways. Before entries get here, filterByProduct has dropped those that fail
+// an offline check, but it can't check them all:
+//
+//	the request has                       already checked                  still in doubt
+//	Checkout.Vendor, the vendor's name    entries that record a vendor     entries that record none
+//	VendorKeys, the vendor's public keys  borrows, which have a signature  ordinary leases
+//
+// Every entry records its pool, and a pool has one vendor. So asking the cluster for acme's pools settles the doubt.
 
-// filterByVendor drops the entries of other vendors. It asks the cluster only if it is in doubt.
+// filterByVendor drops the entries of other vendors. It asks the cluster only if an entry is in doubt. If the cluster
+// doesn't respond or rejects the API token, it returns all entries with the error.
 func (r Request) filterByVendor(
 	ctx context.Context, c *client.Client, entries []Entry, options ...client.ReadOption,
 ) ([]Entry, error) {
@@ -30,19 +40,19 @@ func (r Request) filterByVendor(
 	return slices.DeleteFunc(entries, ofOtherVendor), nil
 }
 
-// isKnownToMatchVendor reports whether an entry from productEntries certainly belongs to the request's vendor. False
-// means "unknown", because productEntries has already dropped the entries that certainly belong to another vendor.
+// isKnownToMatchVendor reports whether an entry's vendor has already been checked (see the table above). It compares
+// nothing, because an entry that failed the check would not be here. False means "still in doubt".
 func (r Request) isKnownToMatchVendor(e Entry) bool {
 	if r.Checkout.Pool != "" {
 		return true // the pool determines the vendor
 	}
-	// filterByProduct can compare a vendor's name only if the entry has one, and verify keys only for a borrow.
 	nameChecked := r.Checkout.Vendor == "" || e.Vendor != ""
 	keysChecked := r.VendorKeys == nil || e.Lease.Borrow
 	return nameChecked && keysChecked
 }
 
-// checkSingleVendor fails if the entries come from several pools, and the request doesn't say which vendor it means.
+// checkSingleVendor fails if the entries might mix acme's cad with globex's: they come from several pools, and the
+// cluster finds the request's product ambiguous. It ignores other errors, which don't show an ambiguity.
 func (r Request) checkSingleVendor(ctx context.Context, c *client.Client, entries []Entry) error {
 	inOtherPool := func(e Entry) bool { return e.Lease.Pool != entries[0].Lease.Pool }
 	if r.VendorKeys != nil || !slices.ContainsFunc(entries, inOtherPool) {
@@ -54,7 +64,9 @@ func (r Request) checkSingleVendor(ctx context.Context, c *client.Client, entrie
 	return nil
 }
 
-// poolsFor returns the pools among which the cluster would choose (rule K8).
+// poolsFor returns the pools among which the cluster would choose for a user and product (rule K8), whatever else the
+// checkout asks for. vendor may be empty. Explain checks nothing out. It also sends the vendor keys that c was created
+// with, so the result respects those too.
 func poolsFor(
 	ctx context.Context, c *client.Client, checkout apiv1.Checkout, vendor string, options ...client.ReadOption,
 ) (pools []string, err error) {
@@ -90,7 +102,7 @@ func (s Store) lookUpAndSaveVendor(ctx context.Context, c *client.Client, r Requ
 	for vendor := range strings.SplitSeq(denial.Facts["vendors"].String(), ", ") {
 		e.Vendor = vendor
 		if pools, _ := poolsFor(ctx, c, r.Checkout, e.Vendor); slices.Contains(pools, e.Lease.Pool) {
-			const takeLock = false
+			const takeLock = false   // the lock would show that a running process holds the entry
 			_ = s.save(&e, takeLock) // the borrow also works without its vendor
 			return
 		}
