@@ -20,8 +20,24 @@ import (
 // contract, and addCustomer sets up the customer's contract, pools and tokens. A renewal is an order with a later
 // revision of the same contract. So is a refund, whose revision has an end date in the past.
 //
-// Orders may arrive twice or in the wrong sequence. For example, a refund (revision 2) can overtake the purchase that
-// it cancels (revision 1).
+// Orders may arrive twice or in the wrong sequence. Say that a new customer, Acme, buys (revision 1) and is refunded
+// (revision 2):
+//
+//	arrival  effect of the last order
+//	1        loads the contract, and sets Acme up with pools and tokens
+//	1, 1     completes any steps that are missing
+//	1, 2     ends the contract
+//	1, 2, 1  fails with revision_stale, which tells the shop to stop sending it
+//	2        records the ended contract, but doesn't set Acme up
+//	2, 1     keeps revision 2, but sets Acme up for further orders
+//
+// Every command has a request id. The cluster applies a repeated command once, and rejects a different command with the
+// same id (CodeIdempotencyMismatch). An order uses three kinds of id:
+//
+//	id comes from        step                                     purpose
+//	the customer's name  an extra first load, for a new customer  of two buyers called Acme, only one succeeds
+//	the HTTP request     the normal load (loadContract)           each request appears in the audit trail
+//	the document         other steps (stepID)                     copies of an order take the step once
 
 // order is one request to set up a customer. One command loads the contract and creates its pools, and further
 // commands create the tokens. The state shows which steps are still needed, so an order can be repeated even after
@@ -31,14 +47,16 @@ type order struct {
 	// last.
 	*plan
 	loadCommand *fsmpb.PutContract
-	// poolOptions has the name, size and expiry that the request asks of the pool, and whether it is fixed.
+	// poolOptions has the name, size and expiry that the request asks of the pool. With Fixed, only operators may
+	// change the size and expiry later.
 	poolOptions *fsmpb.Order
 	// adminSignInName is set if the administrator signs in with OpenID Connect instead of a secret.
 	adminSignInName string
 	// forExistingCustomer is set if the shop says that the customer has ordered before.
 	forExistingCustomer bool
 
-	// contract is the order's revision. previousRevision was in force before this request, and may be nil.
+	// contract is the order's revision. previousRevision was in force before this request, and may be nil. Unlike
+	// currentRevision(), it doesn't change as steps are planned.
 	contract, previousRevision *contracts.Contract
 	// customer is the customer's id.
 	customer string
@@ -64,12 +82,12 @@ func (s *service) addCustomer(c *call) (*response, error) {
 	}
 	for _, stage := range []func() error{
 		o.checkPoolOptions,
-		o.claimCustomerName,
+		o.claimCustomerName, // rejects another buyer's name, or claims a free one with the extra first load
 		o.reactivateCustomer,
 		o.loadContractAndPools,
-		o.activatePools,
+		o.activatePools, // only for pools that were created in separate steps
 		o.createTokens,
-		o.commitOrder,
+		o.commitOrder, // the only stage that changes the cluster
 	} {
 		if err := stage(); err != nil {
 			return nil, err
@@ -126,7 +144,8 @@ func (o *order) readContract() (err error) {
 	now := o.Node.Wall().UnixMilli()
 	o.contract, err = o.plannedState.PreviewContract(o.loadCommand.Document, o.loadCommand.Binding, now)
 	if err != nil {
-		// Try the command, so that the error is the refusal that the state machine would give.
+		// The document is invalid. Try to load it into the copy of the state, only to get the state machine's own
+		// error.
 		return cmp.Or(o.loadContract(), err)
 	}
 	o.customer = o.plannedState.CustomerFor(o.contract)
@@ -164,7 +183,7 @@ func (o *order) checkSameCustomer() error {
 	return nil
 }
 
-// currentRevision returns the revision of the contract that is in force, or nil.
+// currentRevision returns the revision that is in force after the steps planned so far, or nil.
 func (o *order) currentRevision() *contracts.Contract {
 	x, _ := o.plannedState.Contract(o.contract.Key())
 	return x.Contract
@@ -183,6 +202,7 @@ func (o *order) reactivateCustomer() error {
 	if o.customerRecord().GetState() != contracts.Removed || o.revisionHasEnded() {
 		return nil
 	}
+	// Without Returns, the state machine refuses to bring a removed customer back.
 	command := &fsmpb.ChangeCustomer{Customer: o.customer, State: uint32(contracts.Active), Returns: true}
 	return o.addStep(o.stepID("return", o.customerRecord().ChangedMs), changeCustomerCommand(command))
 }
@@ -218,8 +238,8 @@ func (o *order) loadContractWithID(requestID string) error {
 	if err == nil || problems.From(err).Code != apiv1.CodeRevisionStale {
 		return err
 	}
-	// A first purchase that arrives after its own refund must still set the customer up, because their further orders
-	// depend on the setup.
+	// This is the case "2, 1" if the customer is not set up, the later revision came from the shop, and this order is a
+	// purchase. Skip the load, but go on with the setup, on which the customer's further orders depend.
 	isOvertakenFirstOrder := o.customerRecord() == nil && cameWithOrder(o.currentRevision()) && !o.revisionHasEnded()
 	if isOvertakenFirstOrder {
 		return nil
@@ -251,7 +271,7 @@ func (o *order) commitOrder() error {
 	code := problems.From(err).Code
 	claimedName := len(o.steps) > 0 && o.steps[0].requestID == hashRequestID(o.customer)
 	if claimedName && code == apiv1.CodeIdempotencyMismatch {
-		// Another buyer was the first to use the request id from claimFreeName.
+		// The extra first load has failed, because another buyer has just used the id that comes from this name.
 		return o.nameTakenProblem()
 	}
 	if !o.initialState.IsHosted(o.customer) && code == apiv1.CodeRevisionStale {

@@ -23,8 +23,20 @@ import (
 )
 
 // This file erases a person's name from the state and the audit trail, together with the traces that would identify
-// them, such as the names of their hosts and tokens. The erasing command doesn't contain the name, but hashes of it,
-// which are called marks. An erasure can be limited to the objects of one hosted customer, called their belongings.
+// them. The node first searches for the traces, and then sends one command. That command has only hashes of the texts,
+// called marks. For a request to forget ann:
+//
+//	found                                    held in                     erased
+//	the ways to write ann                    spellings                   yes, by cmd.Marks
+//	a former login, asmith                   search.FormerNames          yes, by cmd.Marks
+//	the host ann-pc, and Ann's tokens        search.Hosts, TokenNames    yes, by cmd.Words
+//	a former login that is in use again      search.SkippedNames         no, only reported
+//	the e-mail address in Ann's account      v.OtherNames                no, only reported
+//
+// search.Spellings covers the first two rows.
+//
+// A vendor's cluster can host several customers, and each may have a different ann. If c.customer is set, the erasure
+// is limited to that customer's pools, instances and other objects, called their belongings.
 
 // forgetPerson handles POST /v1/people/forget. It erases a person's data from the whole cluster, or from the data
 // of one customer (rule R4).
@@ -44,8 +56,8 @@ func (s *service) forgetPerson(c *call) (*response, error) {
 		OtherNames: v.OtherNames(spellings),
 		Customer:   c.customer,
 	}
-	// If this request is a retry, reuse the command of the first attempt. A new search would build a different
-	// command, because the first attempt has already erased the traces.
+	// If this request is a retry, reuse the command of the first attempt. A new search would build a different command,
+	// because the first attempt has already erased the traces. The response then doesn't list them.
 	cmd := v.EarlierForgetCommand(c.actor, c.requestID)
 	if !erasesSamePerson(cmd, c.customer, spellings) {
 		if cmd, err = s.buildErasure(c, v, spellings, &out); err != nil {
@@ -82,10 +94,15 @@ func erasesSamePerson(earlier *fsmpb.ForgetPerson, customer string, spellings []
 	return len(earlier.Marks) >= len(marks) && slices.EqualFunc(marks, earlier.Marks[:len(marks)], bytes.Equal)
 }
 
-// searchPerson finds a person's traces. If it searches a whole cluster that hosts several customers, it also adds
-// those who have a user of this name to customers.
+// searchPerson finds a person's traces. The search may run out of time, and the response then says how far it got. What
+// it needs to know about the owners of pools and instances depends on its scope:
+//
+//	scope                             the owners
+//	one customer                      decide what is erased, so they must be read in full
+//	a cluster with several customers  only serve to fill customersWithName, for the response
+//	any other cluster                 are not needed
 func (s *service) searchPerson(
-	c *call, v *fsm.View, spellings []string, customers map[string]bool,
+	c *call, v *fsm.View, spellings []string, customersWithName map[string]bool,
 ) (*traces.Search, error) {
 	dir, err := s.Node.History(c.ctx, v)
 	if err != nil {
@@ -102,18 +119,17 @@ func (s *service) searchPerson(
 	// yield pauses the search, so that it leaves time for other requests.
 	yield := s.Node.Pacer().Job(searchCtx)
 	if c.customer != "" {
-		// Limit the search to the customer's belongings. Their list must be complete, so it gets the full time (c.ctx).
+		// With an incomplete list, the erasure would miss entries. So this read gets the request's full time (c.ctx).
 		if err := s.readOwnerHistory(c, v, owners, s.Node.Pacer().Job(c.ctx)); err != nil {
 			return nil, err
 		}
 		search.Belongings = owners.Belongings(c.customer)
 	} else if v.HostsSeveralCustomers() {
-		// Here the owners only serve to list the customers. Ignore an error in reading the former owners: the state
-		// knows most owners, and the name must be erased anyway.
+		// Ignore an error: the state knows most owners, and the name must be erased anyway.
 		_ = s.readOwnerHistory(c, v, owners, yield)
-		// The tracker adds to customers whenever it is shown a record with the name. RecordsAbout shows it the state,
-		// and search.Run the audit trail.
-		search.CustomerTracker = owners.TrackingEraser(spellings, customers)
+		// The eraser is used only as a matcher, which notes the customer of each record with the name. RecordsAbout
+		// shows it the state, and search.Run the audit trail.
+		search.CustomerTracker = owners.TrackingEraser(spellings, customersWithName)
 		v.RecordsAbout(search.CustomerTracker)
 	}
 	keepGoing := func() bool { return yield() == nil && searchCtx.Err() == nil }
@@ -123,9 +139,11 @@ func (s *service) searchPerson(
 	if search.Belongings == nil { // the search was not limited to one customer
 		return search, nil
 	}
-	// The customer may have acquired a pool or an instance in the meantime.
+	// The customer may have acquired a pool or an instance during the search. This read continues where the first one
+	// stopped, so it is short and needs no pauses.
 	yieldWithoutPause := c.ctx.Err
 	err = s.readOwnerHistory(c, s.latestView(c), owners, yieldWithoutPause)
+	// Add the person's revoked leases, sign-ins and notifications, so that the erasure covers them too.
 	search.Belongings = search.CompleteBelongings(owners.Belongings(c.customer))
 	return search, err
 }
@@ -138,18 +156,19 @@ func (s *service) buildErasure(
 	if err := c.extendWriteDeadline(request.MaxWait + s.RequestTimeout); err != nil {
 		return nil, err
 	}
+	// A customer may run only one search at a time on this node.
 	endSearch, err := s.beginPersonSearch(c)
 	if err != nil {
 		return nil, err
 	}
 	defer endSearch()
-	customers := map[string]bool{}
-	search, err := s.searchPerson(c, v, spellings, customers)
+	customersWithName := map[string]bool{}
+	search, err := s.searchPerson(c, v, spellings, customersWithName)
 	if err != nil {
 		return nil, err
 	}
-	if len(customers) > 1 {
-		out.Customers = slices.Sorted(maps.Keys(customers))
+	if len(customersWithName) > 1 {
+		out.Customers = slices.Sorted(maps.Keys(customersWithName))
 	}
 	cmd := &fsmpb.ForgetPerson{Marks: trail.NameMarks(search.Spellings), Within: search.Belongings}
 	if canEraseTraces(v) {

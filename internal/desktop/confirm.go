@@ -12,9 +12,19 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This file checks the borrows on this machine against the cluster. A cluster that doesn't have a borrow may have lost
-// it when a backup was restored. So the machine presents the borrow token, and deletes the token only if the cluster
-// says that the borrow has ended (rule K15).
+// This file checks the borrows on this machine against the cluster (rule K15). A borrow is a lease for offline use,
+// which the machine proves with a signed token.
+//
+// Ann's laptop has a token for lease 7, valid until Friday, but the cluster has no lease 7. Perhaps Ann has moved the
+// seat to another machine, and the token must be deleted. Or the cluster was restored from an older backup, and Ann may
+// go on working. To find out, the laptop presents the token ("confirms" it), which leads to one of five states:
+//
+//	state      the cluster                                     the token
+//	counted    has the lease, or has just recreated it         is kept
+//	uncounted  has lost the lease, and can't recreate it       is kept, though it occupies no seat in the pool
+//	ended      knows that it was returned, moved or revoked    is deleted
+//	missing    lacks the lease, and is too old to say why      is deleted if there are other signs of its end
+//	unknown    didn't answer, or didn't grant this borrow      is kept
 
 const (
 	// stateUnknown means that the cluster didn't answer, or is not the one that granted the borrow.
@@ -23,17 +33,18 @@ const (
 	stateMissing apiv1.BorrowState = "missing"
 )
 
-// ConfirmWithCluster asks the cluster for the state of the entry's borrow. A borrow is "counted" if it occupies a seat
-// in its pool. A cluster that has lost the borrow counts it again if it can, and otherwise reports it as "uncounted".
+// ConfirmWithCluster returns the state of the entry's borrow. As a side effect, a cluster that has lost the lease
+// recreates it if the seats are free.
 func (e Entry) ConfirmWithCluster(ctx context.Context, c *client.Client) apiv1.BorrowState {
 	briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
-	// A read is enough for nearly all borrows, and leaves no audit entry.
+	// A read is enough for nearly all borrows, and leaves no audit entry. The lease must also end when the token does,
+	// because the same number alone doesn't prove that it is the same borrow.
 	lease, readErr := c.Lease(briefCtx, e.Lease.ID, client.WithHandle(e.Lease.Handle))
 	switch {
 	case readErr == nil && lease.Value.Ends.Unix() == e.Lease.Ends.Unix():
 		return apiv1.BorrowStateCounted
-	case isInconclusive(readErr):
+	case isInconclusive(readErr): // no valid response, or the API token was rejected
 		return stateUnknown
 	}
 	status, confirmErr := c.ConfirmBorrow(ctx, e.confirmation())
@@ -49,6 +60,7 @@ func (e Entry) ConfirmWithCluster(ctx context.Context, c *client.Client) apiv1.B
 	case isTooOldToConfirm(confirmErr):
 		return stateMissing
 	}
+	// The read shows that the borrow occupies no seat, but nothing shows that anybody has ended it.
 	return apiv1.BorrowStateUncounted
 }
 
@@ -91,7 +103,8 @@ func (r Request) confirmBorrows(ctx context.Context, c *client.Client, borrows [
 	return nil
 }
 
-// isMissingInCluster reports whether confirmBorrows has found that the cluster doesn't have the entry's lease.
+// isMissingInCluster reports whether confirmBorrows has found any of the three states without a lease: uncounted, ended
+// or missing.
 func (e Entry) isMissingInCluster() bool {
 	return e.stateInCluster != apiv1.BorrowStateCounted && e.stateInCluster != stateUnknown
 }
@@ -104,8 +117,8 @@ func removeEndedAndExplain(err error, borrows []Entry) {
 	if !ok || isInconclusive(err) {
 		return // after a lost response, the earlier borrows may be the user's only working seats
 	}
-	// A cluster of an earlier release can't say whether a missing borrow has ended. Presume so if the denial shows that
-	// the seat has gone to others, or that the license has ended.
+	// Presume that a borrow in stateMissing has ended if the denial shows that the seat has gone to others, or that the
+	// license has ended. CodeBorrowLowWater means that too few seats are left to allow borrowing.
 	seatIsGone := isSeatShortage(err) || slices.Contains([]apiv1.Code{
 		apiv1.CodeBorrowLowWater, apiv1.CodeContractEnded, apiv1.CodePoolEnded,
 	}, denial.Code)

@@ -23,6 +23,18 @@ import (
 //   - Within one group, job A can hold cad and wait for solver, while job B holds solver and waits for cad. No wait is
 //     long enough to resolve that. So a job that has only some seats of a group yields sooner, after a time called a
 //     turn. Each turn that runs out makes the next one longer.
+//
+// A seatSet is the job, and has a productRequest for each product. One goroutine, its eventLoop, calls the functions
+// here: one for each event, and then requestNext if a seat is still missing. With cad and solver in separate groups:
+//
+//	event               function      cad      solver   requestNext then
+//	the job begins                    -        -        asks for cad
+//	cad has to queue    beginWaiting  waiting  -        does nothing
+//	cad is granted      markGranted   seat     -        asks for solver
+//	solver must queue   beginWaiting  seat     waiting  starts yieldTimer
+//	yieldTimer fires    yieldSeats    -        waiting  does nothing, because yielded is set
+//	solver is granted   markGranted   -        seat     asks for cad
+//	cad is granted      markGranted   seat     seat     is not called: the job starts
 
 const (
 	firstTurnLength  = 4 * time.Second
@@ -42,12 +54,14 @@ type waitState struct {
 	expiredTurns  int
 	limitedByTurn bool
 	// yieldTimer fires when the job must release its seats. The job sends no request while requestDelayTimer is
-	// running.
+	// running. Each is nil unless it is running.
 	yieldTimer, requestDelayTimer <-chan time.Time
-	// yielded is true from yielding until a queued request gets its seat. yieldNoted is true once the user was told.
+	// yielded stops the job from asking at once for the seats that it has just released. It lasts until the job gets a
+	// seat or gives up a ticket. yieldNoted is true once the user was told.
 	yielded, yieldNoted bool
 }
 
+// hasSeat is false for a seat that is getting a new lease, for example because the job was suspended for too long.
 func (req *productRequest) hasSeat() bool   { return req.seat.Load() != nil && !req.regainingLease }
 func (req *productRequest) lacksSeat() bool { return !req.hasSeat() }
 func (req *productRequest) isWaiting() bool { return req.waiting }
@@ -180,7 +194,8 @@ func (set *seatSet) beginWaiting(req *productRequest, outOfService bool) {
 	}
 }
 
-// markGranted records that a request has its seat.
+// markGranted records that a request has its seat, and lets the job ask for its other seats at once. keptTicket stays
+// set, so that beginWaiting requeues the whole group if another of its products now has to wait.
 func (set *seatSet) markGranted(req *productRequest) {
 	req.hadSeat = true
 	req.regainingLease = false
@@ -188,6 +203,8 @@ func (set *seatSet) markGranted(req *productRequest) {
 	req.outOfService = false
 	set.yielded = false
 	set.yieldTimer, set.requestDelayTimer = nil, nil
+	// Only eventLoop ends the wait, once it has confirmed all seats. So awaitedRequest must not become nil here. If a
+	// seat is still missing, requestNext points it to that request.
 	if jobIsWaiting := set.awaitedRequest != nil; jobIsWaiting {
 		set.awaitedRequest = req
 	}
@@ -208,8 +225,9 @@ func (set *seatSet) mayRetry(req *productRequest, err error) bool {
 	return false
 }
 
-// retryLater sends a denied request again after a pause. The pause counts as waiting, so beginWaiting releases what the
-// job must not hold meanwhile. The request has no ticket, however, so release then resets it to be sent again.
+// retryLater sends a denied request again after a pause. The pause counts as waiting, so beginWaiting releases the
+// later groups. The request has no ticket, however, so release resets it to be sent again. yielded is cleared because
+// there may be no ticket left whose grant would clear it.
 func (set *seatSet) retryLater(req *productRequest) {
 	const notOutOfService = false
 	set.beginWaiting(req, notOutOfService)
