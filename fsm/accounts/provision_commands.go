@@ -6,14 +6,30 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file applies the changes that an identity provider makes to accounts through SCIM (rule A10). An account uses a
-// license of one area (a class of users), and each area has its own SCIM address (URL).
+// A company's identity provider enables and disables users through the SCIM protocol (rule A10). Each user has an
+// account in an instance (an installation of an application), and needs a license of one area (a class of users).
 //
-// To move a user, the provider enables them at the new area's address and disables them at the old one, in either
-// order. So an account records at which addresses the provider has listed it (scimListedAreas), and at which it has
-// enabled it (scimEnabledAreas). The most recently changed area comes last.
+// Each area has its own SCIM address (URL). To move Ann from "basic" to "pro", the provider enables her at one address
+// and disables her at the other, in either order. So her account records what the provider has said at each address,
+// with the most recently changed area last:
 //
-// An episode is a period in which an area denies users. It triggers one notification, and ends when a license is freed.
+//	provider's request   scimListedAreas   scimEnabledAreas   Area (whose license she needs)
+//	enable at basic      basic             basic              basic
+//	enable at pro        basic, pro        basic, pro         pro, or still basic if pro is full
+//	disable at basic     pro, basic        pro                pro, where she may have to wait
+//
+// ListedAt and isListedOutside look in scimListedAreas, and AssignedTo looks in scimEnabledAreas. Active and Enabled
+// look only at the field Blocked:
+//
+//	the account                       Blocked                            Active   Enabled
+//	has a license                     NotBlocked                         yes      yes
+//	waits for a license               BlockedByLimit                     no       yes
+//	has not been used for long        BlockedAsDormant                   no       yes
+//	was disabled by the provider      BlockedByAdmin                     no       no
+//	was blocked by an administrator   BlockedByAdmin and blockedByHand   no       no
+//
+// An episode is a period in which an area is short of licenses, and triggers one notification. changeAndEndEpisode sets
+// an account's Area and Blocked. If that frees a license, it ends the episode of the account's old area.
 
 // enableInArea applies a provider's activation at an area's SCIM address.
 func (s *State) enableInArea(i *Instance, a *Account, area string) (fsmpb.Result, *fsmpb.Refusal) {
@@ -28,10 +44,10 @@ func (s *State) enableInArea(i *Instance, a *Account, area string) (fsmpb.Result
 	}
 	// Move the account only if the provider is assigning it to a new area. Repeating an activation must not undo a move
 	// that an administrator has made.
-	changesArea := !a.AssignedTo(area) && a.isListedOutside(area)
+	providerIsMovingUser := !a.AssignedTo(area) && a.isListedOutside(area)
 	a = s.setScimAreas(i, a, withAreaLast(a.scimListedAreas, area), withAreaLast(a.scimEnabledAreas, area))
 	// While the new area is full, an active user keeps their license in the old one.
-	if changesArea && (!a.Active() || s.freeLicenses(i, area) > 0) {
+	if providerIsMovingUser && (!a.Active() || s.freeLicenses(i, area) > 0) {
 		a = s.relocateAccount(i, a, area)
 	}
 	// A provider can't lift a block that an administrator has put on the account or the person.
@@ -74,7 +90,7 @@ func (s *State) relocateAccount(i *Instance, a *Account, area string) *Account {
 }
 
 // activateOrQueue activates an account in an area if a license is left after those for the accounts that already wait.
-// Otherwise the account waits too.
+// Otherwise the account waits too. So moving Ann can both end an episode in "basic" and begin one in "pro".
 func (s *State) activateOrQueue(i *Instance, a *Account, area string) *Account {
 	if s.freeLicenses(i, area) > s.CountAccounts(i.Serial, QueuedIn, area) {
 		return s.changeAndEndEpisode(i, a, area, NotBlocked)

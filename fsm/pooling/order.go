@@ -14,16 +14,25 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// When a vendor's shop sells a contract, it sends an order, which may name a pool, a size and an expiry (0 if not set).
-// This file delivers the order by putting the contract's products into pools. A placement holds the contract and the
-// order during that work.
+// When a vendor's shop sells a contract, it sends an order, and this file puts the contract's products into pools (rule
+// M11). For example, a customer with a pool for "cad" buys a second contract, for "cad" and "cam". The contract joins
+// that pool, which then also draws on its seats. If "cam" fits into no existing pool, it gets a new one.
 //
-// A pool "follows" its contracts if they determine its size, and is "fixed" if the customer may not change its size or
-// expiry. A purchase is a contract that is neither a trial nor has ended.
+// An order may name a pool, a size and an expiry (0 if not set), and may make the pool Fixed, so that the customer
+// can't change its size or expiry. Independently of Fixed, a pool's Follow says where its size comes from:
+//
+//	true    the size follows the pool's contracts automatically
+//	nil     the size was set explicitly, by an order or when the pool was created
+//	false   the size is explicit because somebody has stopped the pool from following
+//
+// A purchase is a contract that is neither a trial nor has ended. A poolUpdate is the state, with a record of the pools
+// that the command has changed. A placement adds the contract and the order that are being delivered.
 
-// deliverOrder puts the products of an order into pools (rule M11). added lists the products that are new in the
-// order's contract. It first updates the pools that the contract already has, then lets the contract join other pools,
-// and finally creates pools for the products that are left.
+// deliverOrder delivers the order for the contract that mark names. It first updates the pools that the contract
+// already has, then lets the contract join other pools, and finally creates pools for the products that are left.
+//
+// An order can also repeat or revise a contract. Only the products that are new in it (added) then get a pool, so that
+// a product which somebody has taken out of its pool stays out.
 func (u *poolUpdate) deliverOrder(mark seats.FollowMark, added []string) *fsmpb.Refusal {
 	c := u.ContractNamed(mark.Contract)
 	if !u.needsPools(c) {
@@ -37,6 +46,7 @@ func (u *poolUpdate) deliverOrder(mark seats.FollowMark, added []string) *fsmpb.
 	if hasNoPool {
 		added = Products(c.Doc) // every product needs a pool, and not only the new ones
 	}
+	// The contract's current pools got only what the order says. Further pools also inherit from the current ones.
 	pl.order = u.orderWithInheritedSettings(c, mark.Order)
 	if pl.order.Pool == "" {
 		pl.joinPools()
@@ -82,8 +92,8 @@ func (pl *placement) applyOrderToCurrentPools(endsTrial bool) *fsmpb.Refusal {
 	return nil
 }
 
-// currentPools returns, for each product of the contract, the best of the pools that already take it from the contract.
-// It prefers the pool that the order names.
+// currentPools returns, for each product of the contract, one of the pools that already take it from the contract: the
+// pool that the order names, or else the first in the ranking of candidatePools.
 func (pl *placement) currentPools() (own []*seats.Pool) {
 	for _, product := range Products(pl.contract.Doc) {
 		lacksContract := func(p *seats.Pool) bool { return !pl.TakesProductFrom(p, pl.contract, product) }
@@ -108,7 +118,8 @@ func (pl *placement) isSizedByVendor(p *seats.Pool) bool {
 }
 
 // liftSizeAndExpiry removes the expiry and the vendor's size from a pool, so that a purchase doesn't inherit them from
-// a trial or from a contract that has ended.
+// a trial or from a contract that has ended. For example, a trial's pool that was fixed at 2 seats starts to follow,
+// and so grows to the 10 seats that were bought. A size that the customer has chosen stays.
 func (pl *placement) liftSizeAndExpiry(old, next *seats.Pool) {
 	next.ValidUntilMs = 0
 	if pl.isSizedByVendor(old) {
@@ -116,8 +127,8 @@ func (pl *placement) liftSizeAndExpiry(old, next *seats.Pool) {
 	}
 }
 
-// applyOrderToJoinedPool applies an order to a pool that its contract joins. It does nothing if the contract joins for
-// another reason than an order.
+// applyOrderToJoinedPool is called by poolWithContract, which has added the contract to next, a copy of old. It does
+// nothing if the contract joins for another reason than an order.
 func (pl *placement) applyOrderToJoinedPool(old, next *seats.Pool) {
 	if !pl.isDeliveringOrder {
 		return
@@ -129,6 +140,7 @@ func (pl *placement) applyOrderToJoinedPool(old, next *seats.Pool) {
 		// The pool has only trials and contracts that have ended.
 		pl.liftSizeAndExpiry(old, next)
 	case order.Size != 0 || namesPoolWithOwnSize:
+		// The pool won't grow by itself, and must keep its earlier purchases. So turn the order's size into a total.
 		order.Size = pl.sizeAfterJoining(old, purchases)
 	}
 	applyOrder(next, order)
@@ -138,6 +150,7 @@ func (pl *placement) applyOrderToJoinedPool(old, next *seats.Pool) {
 // trial ends, so it leaves out the seats of trials. For example, a pool with 10 purchased seats and 5 on trial gets the
 // size 13 from an order for 3.
 func (pl *placement) sizeAfterJoining(old *seats.Pool, purchases []*contracts.Contract) uint64 {
+	// Peak is the most seats of these products that a contract can grant.
 	bought := lists.Sum(purchases, func(c *contracts.Contract) uint64 { return Peak(c.Doc, productNames(old)) })
 	kept := min(old.Size, bought)
 	ordered := cmp.Or(pl.order.Size, Peak(pl.contract.Doc, Products(pl.contract.Doc)))
@@ -149,7 +162,7 @@ func applyOrder(p *seats.Pool, order *fsmpb.Order) {
 	if order.Size != 0 {
 		p.Size = order.Size
 		p.Follow = nil
-		p.Oversized = false
+		p.Oversized = false // only a following pool can be waiting to shrink
 	}
 	p.ValidUntilMs = cmp.Or(order.ValidUntilMs, p.ValidUntilMs)
 	if order.Fixed {
@@ -166,7 +179,7 @@ func (pl *placement) joinNamedPool(products []string) *fsmpb.Refusal {
 	p, exists := pl.PoolTable.Get(pl.order.Pool)
 	if !exists || p.Deleting || pl.CustomerOf(p.Contract) != pl.contract.Customer() {
 		// Each group has products that can share a pool. The first group gets the named pool, and the caller creates
-		// pools for the others.
+		// pools for the others. If the name is taken, createPool returns the refusal for that.
 		groups := GroupProducts(pl.contract.Doc, products)
 		return pl.createPool(pl.order.Pool, groups[0])
 	}

@@ -8,10 +8,19 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// This file prepares the input of FitSeats: how much a request (ask) needs, and which contracts could supply it.
+// Before FitSeats looks for free seats for a request (ask), this file works out how much the request needs, and which
+// of the pool's contracts could supply it.
 //
-// A seat can cost units of another product. For example, if a seat of "cad" costs 5 "credits", a request for 2 seats
-// needs 10 credits. That amount is the request's weight. The cost can differ between the contracts of one pool.
+// A seat can cost units, such as credits, and the cost can differ between contracts. The units that a request needs are
+// its weight. A source is what one contract can give the pool. Sources with the same cost can be added up, and form a
+// group. A request takes all its seats from one group. For example, a user asks for 2 seats:
+//
+//	group               cost of a seat   weight   capacity   usable
+//	contract A          5 credits        10       8          no, not even if nothing is in use
+//	contracts B and C   8 credits        16       10 + 10    yes
+//
+// Follows(rules.AllCostsAreWeighed) is true in an up-to-date cluster. The other branches are there to replay older log
+// entries, which didn't compare costs.
 
 // Claimant holds the parts of a new request or ticket that matter for counting seats.
 type Claimant struct {
@@ -29,8 +38,9 @@ type Claimant struct {
 	ignoreLimits bool
 }
 
-// ClaimantOf returns the claimant for a request or ticket in a pool. If the pool's contracts have different costs, its
-// count assumes the lowest one.
+// ClaimantOf returns the claimant for a request or a ticket (a queued request) in a pool. No group has been chosen yet,
+// so its count is the least that the request can take: the weight in the cheapest usable group, 16 in the example.
+// FitSeats weighs the request again for each group that it tries.
 func (t *Tables) ClaimantOf(p *Pool, ask *fsmpb.Checkout, reservation string) Claimant {
 	claimant := Claimant{product: ask.Product, count: ask.Count, reservation: reservation, ask: ask}
 	if p.Stock != nil { // the pool has several contracts, or counts units
@@ -58,9 +68,9 @@ func (t *Tables) costsMayDiffer(p *Pool) bool {
 	return len(p.MoreContracts) > 0 && p.Stock.GetUnits() != "" && t.Follows(rules.AllCostsAreWeighed)
 }
 
-// usableSources returns what each of the pool's contracts can give a claimant. A request takes all its seats from one
-// group of contracts, so the result leaves out the groups that would be too small even if all seats were free. If that
-// would leave no group, it has them all. buffer is an empty slice that saves an allocation, or nil.
+// usableSources returns the sources of the groups that could serve a claimant if nothing were in use: B and C in the
+// example. If no group could, it returns all sources, so that FitSeats can report what the first group lacks. buffer is
+// an empty slice that saves an allocation, or nil.
 func (t *Tables) usableSources(p *Pool, claimant Claimant, buffer sources) sources {
 	all := t.sourcesFor(p, claimant.ask, buffer)
 	if len(all) < 2 || !t.Follows(rules.AllCostsAreWeighed) || p.Product(claimant.product) == nil {

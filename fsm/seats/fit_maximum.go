@@ -5,14 +5,20 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// This file works out the most seats that a request (the claimant) could get if none were in use. It subtracts with
-// contracts.Excess(a, b), which is a-b, but never below 0.
+// A request must not wait in the queue for more seats than it could ever get. This file works out that maximum, by
+// assuming that no seat is in use. A Claimant describes the request.
+//
+// If a pool's products are priced in units, such as credits, its size, caps and reservations count units too. For
+// example, a pool has 100 credits, of which 20 are reserved for other people, so poolLimitFor returns 80. If its
+// contracts supply 60 credits and a seat costs 5, maxSeats returns min(80, 60) / 5 = 12.
+//
+// contracts.Excess(a, b) is a-b, but never below 0.
 
-// maxSeats returns the most seats that a claimant could ever get. A ticket for more would wait for ever.
+// maxSeats returns the most seats that a claimant could ever get.
 func (t *Tables) maxSeats(p *Pool, claimant Claimant) (n uint64) {
 	limit := t.poolLimitFor(p, claimant)
-	// A request takes all its seats from one group of contracts. Weights are in units if a seat costs several units,
-	// and otherwise in seats.
+	// A group is a set of the pool's contracts in which a seat has the same cost. A request takes all its seats from
+	// one group, so the best group decides. A weight is an amount of units, or of seats if the pool has no units.
 	for group := range t.sourcesFor(p, claimant.ask, make(sources, 0, 1)).groups {
 		maxWeight := min(limit, group.capacity())
 		weightPerSeat := weightAtCost(1, group[0].cost)
@@ -21,14 +27,16 @@ func (t *Tables) maxSeats(p *Pool, claimant Claimant) (n uint64) {
 	return n
 }
 
-// poolLimitFor returns the most that a claimant could get if the pool were empty: the pool's size or the product's cap,
-// without the seats that are reserved for others.
+// poolLimitFor returns the most seats or units that an empty pool allows a claimant: the pool's size or the product's
+// cap, less what is reserved for others.
 func (t *Tables) poolLimitFor(p *Pool, claimant Claimant) uint64 {
 	product := p.Product(claimant.product)
 	reservedByServer := p.Monitoring.GetReserved() // 0 unless the pool monitors another license server
 	limit := contracts.Excess(p.Size, reservedByServer)
-	// Normally the reservations of all products reduce the pool's size. If the pool counts its products apart, only
-	// this product's reservations count, and they reduce what the contracts grant of this product.
+	// Normally all products share the pool's size, so every reservation reduces it. But a pool counts its products
+	// apart if its size is only the sum of what was bought, such as 15 for 10 seats of A and 5 of B. Reserving 2 seats
+	// of B must then leave 3 of B, and not affect A. So start again from B's own 5 seats. Without reservations there is
+	// nothing to subtract, and the callers apply the contracts' capacity anyway.
 	perProduct := p.countsProductsApart()
 	if perProduct && len(product.Reservations) > 0 {
 		limit, _ = t.productCapacity(p, claimant.product)
@@ -39,6 +47,7 @@ func (t *Tables) poolLimitFor(p *Pool, claimant Claimant) uint64 {
 		}
 	}
 	if product.Cap != 0 {
+		// A cap limits one product, so only that product's reservations reduce it.
 		reserved := ReservedSeats(product, product, claimant.reservation) + reservedByServer
 		limit = min(limit, contracts.Excess(product.Cap, reserved))
 	}

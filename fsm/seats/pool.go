@@ -11,11 +11,16 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file creates, changes and activates pools. pool_type.go defines Pool, pool_check.go checks a new definition, and
-// pool_drain.go empties and deletes pools.
+// This file creates, changes and activates pools. A pool grants seats that the customer has bought in contracts. A
+// request that finds none free waits in the pool's queue as a ticket, and later gets an offer of seats.
 //
-// A pool "promises" its seats, which keeps them from the contract's other pools, unless it is a shared pool. A ticket
-// is a request that waits in a queue, and gets an offer when seats are free.
+// Changing one pool can affect others. For example, a contract has 10 seats. Pool A has the size 6 and "promises" these
+// seats, which keeps them from other pools. Pool B is shared: it promises nothing, and uses the other 4. If an operator
+// enlarges A to 8, A's tickets can get 2 more seats, and a ticket for 3 seats in B has become impossible.
+//
+// Throughout, old is the stored pool, or nil for a new one, next replaces it, and changed collects the effects for the
+// response. s.Follows(rules.X) is true in an up-to-date cluster, and false when older log entries are replayed. It is
+// unrelated to a pool's setting Follow, with which the pool's size follows what the customer has bought.
 
 // Limits and defaults for a pool. Times are in seconds.
 const (
@@ -43,6 +48,7 @@ func (s *State) putPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 // definePool stores a pool's definition, or refuses it and returns nil. serveQueues adjusts the queues and completes
 // the outcome. It is a separate step so that a batch can define all its pools before any of them offers seats.
 func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues func()) {
+	// A definition with Follow may omit its size, so fill that in before validating it.
 	spec, err := NormalisePool(s.withFollowedSize(cmd.Pool))
 	if err != nil {
 		o.Refusal = refusals.BadInput(err)
@@ -51,6 +57,8 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	// Blocked people get no reservations.
 	Unreserve(spec, func(user string) bool { return s.IsBlockedInPool(spec, user) })
 	old, exists := s.PoolTable.Get(spec.Name)
+	// next embeds spec, so later changes to spec apply to both. Revision lets clients detect concurrent edits. It is
+	// the number of this command's audit entry, which grows even if the pool is deleted and created again.
 	next := &Pool{Pool: spec, CreatedMs: s.Now.WallMs, Revision: s.Counters.LastAuditRow + 1}
 	if exists {
 		next.Active = old.Active
@@ -62,6 +70,8 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	if o.Refusal != nil {
 		return nil
 	}
+	// The definition must not be more generous than the vendor's terms, or cut short a borrowed seat that can't be
+	// returned early. And only the server's operator may add standby seats, which are kept in reserve for a site.
 	o.Refusal = cmp.Or(s.termsRefusal(old, &Pool{Pool: spec}), s.poolChangeBorrowRefusal(old, spec),
 		s.standbyRefusal(old, next))
 	if o.Refusal != nil {
@@ -71,7 +81,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	if !exists {
 		s.Counters.LastPool++
 		next.ID = s.Counters.LastPool
-		s.claimPoolName(next)
+		s.claimPoolName(next) // drops any statistics that another owner's pool has left under this name
 	}
 	next.Ended = next.ValidUntilMs != 0 && s.Now.WallMs >= next.ValidUntilMs
 	changed := new(fsmpb.PoolChanged)
@@ -105,8 +115,8 @@ func (s *State) storeCheckedPool(old, next *Pool, changed *fsmpb.PoolChanged) {
 		s.DrainFully(old, changed)
 	}
 	s.ReplacePool(old, next)
-	// Move the seats in use out of the contracts that the pool has given up. This can't fail, because
-	// checkAndAssignStock has already tried it on a copy of the state.
+	// Move the seats in use out of the contracts that the pool has given up. This can't fail, because definePool's
+	// checks have already tried it on a copy of the state.
 	_ = s.leaveDroppedContracts(old, next)
 	s.noteContractsHavePool(next)
 	if old != nil {
@@ -130,7 +140,9 @@ func (s *State) noteContractsHavePool(p *Pool) {
 	}
 }
 
-// moveUseToNewContract moves the counts of the seats in use, after a pool's only contract has been replaced.
+// moveUseToNewContract moves a pool's seats from one contract's counts to another's, when a new definition replaces the
+// pool's only contract. A line is one product of a contract. Used includes the standby seats, whereas inUse and InUse
+// leave them out, because they don't count as usage.
 func (s *State) moveUseToNewContract(from string, p *Pool) {
 	for _, counts := range s.UseOf(p).Products {
 		source := store.Edit(s.UseOfLine(from, counts.Product))
@@ -172,8 +184,9 @@ func (s *State) ActivatePool(cmd *fsmpb.ActivatePool) (fsmpb.Result, *fsmpb.Refu
 	return s.poolResult(p, changed), nil
 }
 
-// competingPoolsWithQueue returns the other pools of the same contracts that have waiting tickets, and can use
-// seats that nobody promises.
+// competingPoolsWithQueue returns the other pools of the same contracts that have waiting tickets, and can use seats
+// that nobody promises. These are the shared pools, such as B in the example. A pool with a Stock, which divides its
+// size among contracts, is always assumed to compete too.
 func (t *Tables) competingPoolsWithQueue(changed *Pool) (list []*Pool) {
 	unaffected := func(p *Pool) bool {
 		usesUnpromisedSeats := p.Shared || p.Stock != nil

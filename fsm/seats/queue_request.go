@@ -4,8 +4,15 @@ import (
 	"slices"
 )
 
-// This file keeps a checkout from jumping the queue. Even if seats are free, a request must leave them to any earlier
-// ticket (queued request) that needs them.
+// This file keeps a checkout from jumping the queue (rule Q1). For example, 2 seats are free, and Ann's ticket (her
+// queued request) waits for 3. If Bob now asks for 1 seat, he must wait too, or Ann might never get hers.
+//
+// A queueScan goes through the tickets of Bob's pool, and of the pools that compete for the same contracts. Tickets
+// that want the same seats form a lane, and scan.heads has the first ticket of each lane. The scan finds three things:
+//
+//	scan.holdsBack    Ann lacks room in the pool     Bob waits, whichever contract he would use
+//	scan.claims       Ann lacks a contract's seats   Bob may have only seats that she doesn't claim
+//	scan.offerIsDue   Ann could be served now        Bob waits until she has been offered her seats
 
 // scanTicketsAhead scans the tickets that are ahead of a request, and returns the finished scan, or nil if there are
 // none.
@@ -26,37 +33,42 @@ func (r *Request) scanTicketsAhead() *queueScan {
 	if len(scan.heads) == 0 {
 		return nil
 	}
+	// nextServable runs the scan. For each ticket that it has to skip, it records what the ticket blocks or claims.
 	servable, _, servingPool := scan.nextServable()
 	if servable != nil {
 		// An earlier ticket could get seats now. A request that has a ticket itself always lets it go first. A new
-		// request does so if a contract of the pool has just begun, whose seats have not been offered to the queue yet.
+		// request normally finds no such ticket, because every command ends by offering the free seats to the queue.
+		// The exception is a contract that has just begun, which no command has applied to the pool yet (stockIsDue).
 		awaitsNewContract := servingPool.ID == p.ID && t.stockIsDue(p)
 		scan.offerIsDue = hasTicket || awaitsNewContract
 	}
 	return scan
 }
 
-// yieldToTickets returns how many tickets are ahead of a request, and whether it must wait behind them (rule Q1). scan
-// comes from scanTicketsAhead. If those tickets claim seats of a contract, yieldToTickets also chooses r.seats anew, to
-// avoid them.
-func (r *Request) yieldToTickets(scan *queueScan) (ahead uint64, held bool) {
+// yieldToTickets reports whether a request must wait behind earlier tickets. scan comes from scanTicketsAhead. If those
+// tickets claim seats of a contract, it also chooses the request's seats (r.seats) anew, to avoid them.
+//
+// ahead doesn't affect the decision. It counts all waiting tickets of the pool, whatever the request's priority, and
+// the tickets of other pools that are in the way. Today shortage.aheadInOtherPools has the latter.
+// countAheadInOtherPools finds them only for old log entries, which have no claims, so no ticket counts twice.
+func (r *Request) yieldToTickets(scan *queueScan) (ahead uint64, mustWait bool) {
 	if scan == nil {
 		return 0, false
 	}
 	claimant := r.claimant()
 	ahead = r.Tables.UseOf(r.pool).Waiting + scan.countAheadInOtherPools(r.pool, claimant)
-	held = scan.offerIsDue || scan.holdsBack(r.pool, claimant)
+	mustWait = scan.offerIsDue || scan.holdsBack(r.pool, claimant)
 	if len(scan.claims) == 0 {
-		return ahead, held
+		return ahead, mustWait
 	}
 	// Search for seats again, this time without those that earlier tickets claim.
 	hadSeats := r.seats.Count > 0
 	shortage := r.findSeats(scan.claims)
 	if shortage == nil {
-		return ahead, held
+		return ahead, mustWait
 	}
 	// If the request had seats before, only the claims can have caused the shortage. A request can also get here
 	// without seats, when licet explains a denial. shortage.heldBack then says whether tickets hold seats back.
 	blockedByClaims := hadSeats || shortage.heldBack
-	return ahead + shortage.aheadInOtherPools, held || blockedByClaims
+	return ahead + shortage.aheadInOtherPools, mustWait || blockedByClaims
 }

@@ -10,12 +10,17 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// The hourly statistics are stored in one file for each day. A report from Monday 9:30 until now computes 9:30 to 10:00
-// from the audit entries, reads the following hours from the files, and computes the hours that are not stored yet from
-// the recent changes in memory.
+// A report gets its hourly statistics from three places: a stored file for each day, which has only whole hours; the
+// recent changes, which a running node keeps in memory; and the audit entries, which may have been deleted. For
+// example, on Wednesday a user asks for a report from Monday 9:30 until now:
 //
-// A level is a way to group seats, such as by pool or by site, and has a series of hours for each pool or site. A
-// stats.Level is a bit, so one value can also hold a set of levels.
+//	Monday 9:30 to 10:00        fillUpTo computes it from the audit entries
+//	up to the last stored hour  visitDay reads it from the files
+//	the rest                    computeHoursUntil computes it from the recent changes
+//
+// canCompute says whether the recent changes or the audit entries reach back to a time, and entriesCover asks only
+// about the entries. A gap is a period that none of the three places covers. A note is a sentence for the user, and a
+// remark is a note about a certain period.
 
 // hourReader collects the hourly statistics for a report. It takes whole hours from the stored files, and computes
 // the rest from the recent changes in memory or from the audit entries.
@@ -23,15 +28,18 @@ type hourReader struct {
 	// reportRun is the report so far. question.From and question.To are the period that the user asked for, whereas
 	// From and Until are the period for which data has been found.
 	*reportRun
-	// wantedLevels are the levels that the report asked for. sourceLevel maps each to the level that it is read from,
-	// and storedLevels combines those.
+	// A level is a way to group seats, such as by pool. Each is a bit, so a stats.Level can also hold a set.
+	// wantedLevels are those that the report shows. A filter can require a finer level: a report by pool for one
+	// product must read the level by pool and product. sourceLevel maps each wanted level to the one to read, and
+	// storedLevels is the set of those. The method emit gives each hour its wanted level again, and calls visit.
 	wantedLevels, storedLevels stats.Level
 	sourceLevel                [stats.PerSiteProduct + 1]stats.Level
 	visit                      func(*stats.Hour)
-	// relabelled is a buffer that relabel reuses.
+	// relabelled is the buffer in which an hour gets its wanted level.
 	relabelled stats.Hour
 	// recent has the latest changes, which a running node keeps in memory. It may be nil.
-	recent       *stats.RecentChanges
+	recent *stats.RecentChanges
+	// visitedUntil is the reader's position. It begins at the report's start (Monday 9:30), and only moves forward.
 	visitedUntil time.Time
 	// entriesFrom is the time from which the audit entries show who had seats, and trailComplete is true if none has
 	// been deleted. Both are valid once trailStartKnown is true.
@@ -65,8 +73,8 @@ func (r *reportRun) visitHours(from time.Time, levels stats.Level, visit func(*s
 
 // usableDays lists the stored days that the report can use.
 func (r *hourReader) usableDays() (list []time.Time) {
-	// A report on the last few hours needs no files, because the recent changes cover it. Changes that go back to the
-	// cluster's creation cover any period, however long, so the files are then used as usual.
+	// Normally, a period that the recent changes cover is short, and needs no files. But if they go back to the
+	// cluster's creation, Covers is true for any period, and says nothing about its length. Use the files then.
 	if r.recent.Covers(r.visitedUntil) && !r.recent.CoversAllHistory {
 		return nil
 	}
@@ -106,7 +114,8 @@ func (r *hourReader) visitDay(date time.Time) error {
 	return nil
 }
 
-// noteOmittedDay tells the user why the report leaves out a day. err is the error of readDay.
+// noteOmittedDay tells the user why the report leaves out a day. err is the error of readDay: either the file is
+// unreadable, or its totals include pools that this user may not see. The second reason is noted only once.
 func (r *hourReader) noteOmittedDay(date time.Time, err error) {
 	if !errors.Is(err, errSumHasHiddenPools) {
 		r.notef("the statistics of %s can't be read%s", date.Format(time.DateOnly),
@@ -120,9 +129,12 @@ func (r *hourReader) noteOmittedDay(date time.Time, err error) {
 	}
 }
 
-// usablePeriod returns the part of a day that the report takes from its file, which has only whole hours. If the report
-// starts at 9:30, the period normally starts at 10:00, and the half hour before is computed. If that is not possible,
-// the period is widened to start at 9:00, with a note for the user. The report's end is treated in the same way.
+// usablePeriod returns the whole hours that the report takes from a day's file. If the report starts or ends within an
+// hour, the rounding depends on whether that part of the hour can be computed:
+//
+//	the report        it can be computed   it can't, so the user gets the whole hour and widenedNote
+//	starts at 9:30    from = 10:00         from = 9:00
+//	ends at 16:30     to = 16:00           to = 17:00
 func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) {
 	widenedNote := "the audit entries of %s were deleted, so the report counts that whole hour"
 	canComputePartHour := r.canCompute

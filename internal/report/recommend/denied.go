@@ -12,8 +12,15 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This file checks a simulation's result against the recorded true denials: the requests whose users got no seat in
-// time. The simulation replays the recorded requests with other numbers of seats.
+// licet recommends a number of seats by simulation: it replays a pool's recorded requests with other sizes. This file
+// checks the result against what really happened. For example, the simulation says that 8 of 10 seats are enough, but
+// users were denied on 4 recent days. The pool then keeps all 10.
+//
+// Only true denials count: requests that people made, and that went unserved for lack of seats (IsTrueDenial).
+//
+// With FromLogFile, the requests come from another license server's log. A log may not say how many seats there are
+// (SizeUnknown), and p.Size is then an estimate from the peak of the whole period. A denial in a log may also lack its
+// number of seats, so this file assumes that the user wanted as many as the largest lease had (MaxSeatsPerLease).
 
 // keepSeatsIfDenied prevents dropping seats while users are really being denied for lack of them, whatever the
 // simulation says.
@@ -27,18 +34,19 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 		return
 	}
 	simulated := p.SeatsNeeded()
-	current := p.Size
+	realSize := p.Size
 	if p.SizeUnknown {
 		// The real size is unknown, so use the highest usage since the first denial.
-		current = highestDailyPeak(p.days[p.dayIndex(times[0]):])
+		realSize = highestDailyPeak(p.days[p.dayIndex(times[0]):])
 	}
-	if simulated < current {
-		p.SpareSeats = calc.SubOrZero(p.Size, current)
+	if simulated < realSize {
+		// This leaves no seats to drop, unless p.Size is an estimate that exceeds realSize.
+		p.SpareSeats = calc.SubOrZero(p.Size, realSize)
 		p.AddReasonf(HighCertainty, "Users of %s were denied for lack of seats on %d days in the last %d weeks, "+
 			"so it keeps its seats.", p.displayName(), countDays(times), core.RecentWeeks)
 	}
 	if p.FromLogFile {
-		if unusable := medianUnusableSeats(demand, denied, current); unusable > 0 {
+		if unusable := medianUnusableSeats(demand, denied, realSize); unusable > 0 {
 			p.noteUnusableSeats(simulated, unusable)
 		}
 	}
@@ -52,18 +60,18 @@ func highestDailyPeak(days []stats.Point) uint64 { return nthHighestPeak(days, 1
 func medianUnusableSeats(demand *replay.Demand, denied []*replay.Request, size uint64) uint64 {
 	var unusable []uint64
 	for _, request := range denied {
-		unavailable := request.SeatsInUseBefore + demand.Definition.Watch.GetReserved()
-		required := unavailable + max(demand.MaxSeatsPerLease, request.Quantity)
-		// The request would have fitted into required seats, so at most required-1 were available to its user. That
-		// leaves size-(required-1) unusable seats.
-		unusable = append(unusable, calc.SubOrZero(size+1, required))
+		taken := request.SeatsInUseBefore + demand.Definition.Watch.GetReserved()
+		sizeToFit := taken + max(demand.MaxSeatsPerLease, request.Quantity)
+		// In the example, sizeToFit is 7+1 = 8. The denial shows that the user had access to at most 8-1 seats, which
+		// leaves 10-(8-1) = 3 unusable ones.
+		unusable = append(unusable, calc.SubOrZero(size+1, sizeToFit))
 	}
 	slices.Sort(unusable)
 	return unusable[(len(unusable)-1)/2]
 }
 
 // noteUnusableSeats lowers the certainty, and offers two results: the simulated number of seats, and that number plus
-// the seats that the denied users couldn't use.
+// the seats that the denied users couldn't use. "reservations" is the topic of the question that the user must settle.
 func (p *PoolUsage) noteUnusableSeats(simulated, unusable uint64) {
 	p.AddReasonf(LowCertainty, "Users were denied while the log shows %s free.", phrase.CountOf(unusable, "seat"))
 	why := fmt.Sprintf("If all seats are open to everybody, you need %d. "+
@@ -73,25 +81,29 @@ func (p *PoolUsage) noteUnusableSeats(simulated, unusable uint64) {
 	p.AddAlternative(simulated+unusable, why, "reservations")
 }
 
-// currentDenials returns the recent true denials for lack of seats, without those from before seats were added.
+// currentDenials returns the recent true denials, without those that a later increase in seats has made obsolete.
+//
+// For licet's own pools, p.days has each day's size. A log doesn't, so an increase has to be inferred from the usage.
+// Suppose that usage had peaked at 10 (peakSoFar), and a user was denied with 10 in use (deniedAtPeak). If usage then
+// reached 12 on several days (usageRoseLater), seats must have been added. A denial with only 7 in use had another
+// cause than the size, and still counts.
 func (p *PoolUsage) currentDenials(demand *replay.Demand, until time.Time) (denied []*replay.Request) {
 	from := until.Add(-core.RecentWeeks * calc.Week)
-	// These variables describe the day of the denial at hand, and are computed once for each day.
-	dayIndex := -1
+	// The requests are in order of time, so these values are computed once for each denialDay, an index into p.days.
+	denialDay := -1
 	var peakSoFar uint64    // the highest recent usage up to that day
 	var usageRoseLater bool // whether at least minShortageDays later days exceeded peakSoFar
 	for _, request := range demand.Requests {
 		if !demand.IsTrueDenial(request, until) || request.AtMs < from.UnixMilli() || len(p.days) == 0 {
 			continue
 		}
-		if i := p.dayIndex(calc.TimeFromMs(request.AtMs)); i != dayIndex {
-			dayIndex = i
+		if i := p.dayIndex(calc.TimeFromMs(request.AtMs)); i != denialDay {
+			denialDay = i
 			peakSoFar = highestDailyPeak(p.days[p.dayIndex(from) : i+1])
 			usageRoseLater = nthHighestPeak(p.days[i:], minShortageDays) > peakSoFar
 		}
-		seatsAdded := p.days[dayIndex].Size < p.Size
+		seatsAdded := p.days[denialDay].Size < p.Size
 		if p.FromLogFile {
-			// A log doesn't say when seats were added, but usage then rises above the level at which users were denied.
 			deniedAtPeak := request.SeatsInUseBefore+max(demand.MaxSeatsPerLease, 1) > peakSoFar
 			seatsAdded = deniedAtPeak && usageRoseLater
 		}
