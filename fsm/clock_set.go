@@ -12,12 +12,20 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// The state has two clocks. The wall clock decides dates, and follows the timestamps of log entries, but only forward.
-// The lease clock, by which leases expire, is the wall clock minus PauseMs. This file lets an operator correct the wall
-// clock.
+// This file lets an operator correct the cluster's time. Suppose that in June 2026 the leader's clock jumps to June
+// 2027. Pools and contracts end too early, and a renewal for 2027 replaces the contract's revision for 2026. Fixing the
+// machine's clock is not enough, because the state's wall clock follows the log's timestamps only forward. So the
+// operator sends SetClock, which sets the wall clock back and undoes these changes. The command sees these times:
 //
-// A clock that was ahead may have ended pools and contracts too early, or started a contract's pending revision (Next),
-// such as next year's renewal. Setting the clock back undoes these changes.
+//	Stamp.LeaderMs        the timestamp of its own log entry, which is correct: June 2026
+//	Stamp.PreviousWallMs  the wall clock before that entry: June 2027
+//	Now.WallMs            the wall clock, which is the later of the two: June 2027
+//
+// Leases are not affected. They expire by the lease clock, which is the wall clock minus PauseMs, the sum of all
+// outages and jumps.
+//
+// A stored contract is one revision. Its Next is the pending revision, which waits for its start date, and its Former
+// is the revision to go back to. Document is its signed text, and Doc is the parsed form.
 
 // setClock sets the wall clock to the timestamp of the command's log entry (rule D5). A difference below ClockTolerance
 // is not treated as a correction.
@@ -62,6 +70,8 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 	wrongClock := s.Now
 	// PauseMs falls by as much as the wall clock, so that the lease clock does not change.
 	s.Now = base.Clock{WallMs: toMs, PauseMs: toMs - wrongClock.LeaseMs()}
+	// Move what was recorded in the future to the present: monthly usage for billing (meters), hourly statistics, and
+	// the dates in other rows, such as when a notification is due.
 	mergedMonths := s.mergeFutureMeters()
 	setback := &fsmpb.ClockSetback{FromMs: wrongClock.WallMs, ToMs: toMs, Months: mergedMonths}
 	s.mergeFutureUsage()
@@ -77,9 +87,10 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 
 	// Bring instances, pools and queues up to date with the restored contracts.
 	s.accounts().UpdateAllGroups()
-	s.seats().RestockAll()
+	s.seats().RestockAll() // works out again what each pool gets from its contracts
 	s.seats().MarkContractsChanged(s.ContractTable.Rows.Keys()...)
-	s.seats().WakePassing() // waiting tickets are younger now, so later requests may overtake them again
+	// A pool may let later requests overtake a queued one during its first seconds, which may now apply again.
+	s.seats().WakePassing()
 	for _, l := range s.LeaseTable.Rows.Scan {
 		// Borrows that now begin in the future are only counted. They keep their dates and their seats, because their
 		// signed tokens will be valid on those dates.
@@ -93,24 +104,25 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 // reopenContract restores a contract to its state at the corrected time, and reports whether it is in force again.
 func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) bool {
 	now := s.Now.WallMs
-	next := store.Edit(old)
+	corrected := store.Edit(old)
 	if former := s.formerRevision(old); former != nil {
 		s.undoEarlyRevision(old, former)
 		return !former.Ended
 	}
 	trialBeganInFuture := old.TrialStartMs > max(now, old.StartMs())
+	// Extra seats are granted for a part of the term. Their starts and ends have been applied up to ExtrasAppliedMs.
 	extraSeatsChangedTooEarly := old.ExtrasAppliedMs > now
 	endedTooEarly := old.Ended && old.EndsMs() > now
 	if !trialBeganInFuture && !extraSeatsChangedTooEarly && !endedTooEarly {
 		return false
 	}
 	if trialBeganInFuture {
-		s.resetTrialExpiry(next)
-		next.BeginTrial(max(now, next.StartMs()))
+		s.resetTrialExpiry(corrected)
+		corrected.BeginTrial(max(now, corrected.StartMs()))
 	}
-	// replaceContract works out next's extra seats and next.Ended for the corrected time.
-	s.replaceContract(old, next)
-	return old.HasEnded(wrongClock) && !next.Ended
+	// replaceContract works out corrected.Ended and the extra seats for the new time.
+	s.replaceContract(old, corrected)
+	return old.HasEnded(wrongClock) && !corrected.Ended
 }
 
 // undoEarlyRevision puts the former revision back in place of one that started too early. The early revision becomes
@@ -155,15 +167,19 @@ func (s *State) formerRevision(c *contracts.Contract) *contracts.Contract {
 	return former
 }
 
-// rememberFormerRevision sets next.Former when the revision next replaces old. Former is the last revision that started
-// before next. It comes back into force if next turns out to have started only because the clock was wrong.
+// rememberFormerRevision prepares for a later setback whenever the revision next replaces old. It sets next.Former to
+// the last revision that started before next: in the example, the renewal remembers the revision for 2026.
 func (s *State) rememberFormerRevision(old, next *contracts.Contract) {
+	// Former was introduced with BackupsKeepTheClock, which is false only for log entries under earlier rules.
 	if !s.Follows(rules.BackupsKeepTheClock) || next.Former != nil {
 		return
 	}
-	// If next has a lower number than old, old is normally being undone, and must not come back. The exception is a
-	// renewal that was signed in advance: revision 2, for next year, follows revision 3, which added seats this year.
-	// next.HighestReplaced.Number is then 3.
+	// A revision that is being undone must not be remembered. The revision numbers show whether old is:
+	//
+	//	old  next  next.HighestReplaced
+	//	1    2     0    an ordinary renewal
+	//	2    1     0    a setback undoes old
+	//	3    2     3    renewal 2 was signed in advance, and starts after 3 has added seats for this year
 	undoesOld := max(next.Doc.Revision, next.HighestReplaced.Number) < old.Doc.Revision
 	if undoesOld {
 		return
@@ -187,7 +203,7 @@ func (s *State) reopenPools() {
 		s.seats().SetPool(p)
 		s.Deadlines.Keys.Set(seats.PoolDeadline(p))
 		s.UpdateEndingPools(p)
-		// Let waiting requests use the pool again.
+		// Add the waiting requests that accept any pool to this pool's queue, and then offer them its free seats.
 		s.seats().WidenQueues(p.Contract)
 		s.seats().WakePool(p)
 	}

@@ -9,8 +9,25 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file checks whether a pool has free seats for a checkout (Request.Ask), and whether a queued request (a ticket)
-// should get them first. A request needs no seats if it joins a holding, which is a seat that several leases share.
+// This file has three checks of a checkout (Request.Ask). They run in this order, and store what they find in the
+// Request. For example, in a pool of 10 seats with 8 in use:
+//
+//	checkCount    Could the pool ever grant it?  Denies a request for 11 seats.
+//	chooseSeats   Are the seats free now?        Denies a request for 3, which may queue as a ticket.
+//	yieldToQueue  Is it this request's turn?     Denies a request for 1 while that ticket waits.
+//
+// Some requests can use seats that are already taken:
+//
+//	joinedHolding   a seat that several leases share; the request joins it, and needs no other
+//	replacedLeases  the leases that end when the new one begins, as when a borrow (an offline lease) is extended
+//	reusedLease     the lease whose seats the request takes over: the first replaced lease, or the user's
+//	                lingering lease, which is checked in but still kept for them
+//
+// countReusedSeats(store.Remove) takes the reused seats out of the pool's counts, so that a check sees them as free.
+// The deferred call with store.Add puts them back.
+//
+// Follows(rules.X) is true today. It is false for log entries from before the change X, which must replay with the same
+// result, down to the facts of a denial.
 
 // chooseSeats looks for free seats, and stores them in r.seats. A request that joins a holding needs none.
 func (r *Request) chooseSeats() *fsmpb.Refusal {
@@ -24,7 +41,7 @@ func (r *Request) chooseSeats() *fsmpb.Refusal {
 	}
 	refusal := r.chooseFreeSeats()
 	if refusal == nil || refusal.Code == string(refusals.LeaseNotReplaced) {
-		return refusal // seats are not what the request lacks
+		return refusal // seats were found, even if coverReplacedBorrow has rejected them
 	}
 	// Even without free seats, a borrow may be extended if the shortage comes from a reduced contract (rule C4).
 	if extended := r.extendAfterReduction(); extended {
@@ -33,13 +50,13 @@ func (r *Request) chooseSeats() *fsmpb.Refusal {
 	return refusal
 }
 
-// chooseFreeSeats is the normal case of chooseSeats. If the request replaces a borrow, coverReplacedBorrow also checks
-// that the seats stay taken for as long as the old borrow could still be used.
+// chooseFreeSeats is the normal case of chooseSeats. A copy of a replaced borrow keeps working offline, so
+// coverReplacedBorrow denies a replacement that would free its seats any sooner, with LeaseNotReplaced.
 func (r *Request) chooseFreeSeats() *fsmpb.Refusal {
 	if refusal := r.checkLowWater(); refusal != nil {
 		return refusal
 	}
-	r.adoptLingeringLease()
+	r.adoptLingeringLease() // may set r.reusedLease
 	shortage := r.findSeats(nil)
 	if shortage == nil {
 		return r.coverReplacedBorrow()
@@ -58,7 +75,7 @@ func (r *Request) findSeats(earlierClaims contractClaims) (shortage *Shortage) {
 	defer r.countReusedSeats(store.Add)
 	r.seats, shortage = r.Tables.FitSeats(r.pool, claimant)
 	if shortage == nil && r.Ask.BorrowDays > 0 {
-		r.endsMs = r.borrowEndsMs()
+		r.endsMs = r.borrowEndsMs() // a borrow can't outlast the contracts of the seats just chosen
 	}
 	return shortage
 }
@@ -73,7 +90,7 @@ func (r *Request) shortageRefusal(shortage *Shortage) *fsmpb.Refusal {
 		seen := time.UnixMilli(r.Tables.LastObservation(r.pool).GetSeenMs()).UTC().Format(time.RFC3339)
 		return refusals.New(refusals.PoolStale, "pool", r.pool.Name, "server", r.pool.Monitoring.Server, "seen", seen)
 	}
-	r.unitsPerSeat = shortage.unitsPerSeat
+	r.unitsPerSeat = shortage.unitsPerSeat // for the denial's text, if the product is priced in units
 	total := r.Tables.UseOf(r.pool)
 	facts := []any{
 		"pool", r.pool.Name, "product", r.product.Name, "asked", r.Ask.Count,
@@ -93,6 +110,7 @@ func (r *Request) shortageRefusal(shortage *Shortage) *fsmpb.Refusal {
 // checkLowWater denies a borrow that would take some of the seats that the pool keeps for online use, its low-water
 // mark (rule K4).
 func (r *Request) checkLowWater() *fsmpb.Refusal {
+	// A borrow must not count against its own replacement. Lingering leases are adopted only after this check.
 	if r.replacedLeases != nil {
 		r.countReusedSeats(store.Remove)
 		defer r.countReusedSeats(store.Add)
@@ -107,13 +125,15 @@ func (r *Request) checkLowWater() *fsmpb.Refusal {
 
 // yieldToQueue denies a request whose seats an earlier ticket is waiting for, unless it can find others (rule Q1).
 func (r *Request) yieldToQueue() *fsmpb.Refusal {
+	// onlyChangesPool means that a lease moves to a pool in which nobody waits, and keeps its contracts.
 	if r.joinedHolding != nil || r.reusesOwnSeats() || r.onlyChangesPool() {
 		return nil // the request takes no seats that a ticket could get
 	}
 	if ahead, mustWait := r.yieldToTickets(r.scanTicketsAhead()); mustWait {
 		return r.queueAheadRefusal(ahead)
 	}
-	// Earlier tickets also keep their room in the pool's limits for users and groups.
+	// Tickets ahead of the request's place in the queue (its turn) also keep their room in the pool's limits for users
+	// and groups.
 	limits := limitQueue{tables: r.Tables, pool: r.pool}
 	if limits.blocks(r.Ask, r.turn()) {
 		return r.queueAheadRefusal(r.Tables.UseOf(r.pool).Waiting)

@@ -9,28 +9,37 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file works out what a change of a contract or a pool would take away, so that the administrator can be warned.
-// It compares capacities, which say how many seats can be in use at once. The constants refusals.None... are the
-// reasons why no seat is free.
+// This file warns an administrator of what a change would take away. View.PreviewLosses tries the change on a copy of
+// the state, at PendingRevisionStart if it takes effect later, and calls LossesOf for each of PoolsOfContracts.
+//
+// A capacity (N) is how many seats can be in use at once. Suppose that a pool's capacity is 10, with 6 seats in use:
+//
+//	change                              redefined  result
+//	the contract shrinks to 8           false      a loss from 10 to 8
+//	the administrator sets the size 8   true       no loss: it is intended, and the seats in use still fit
+//	the administrator sets the size 4   true       a loss from 10 to 4, which stops checkouts
+//
+// So all side effects are reported, but an edit of the pool itself only if it leaves fewer seats than are in use.
 
 // Loss says that a change leaves a pool with less of a product, or with none to give.
 type Loss struct {
 	Pool, Product string
-	// AtMs is when that will be, or 0 if it is at once.
+	// AtMs is when the loss takes effect, or 0 if it does so at once. PreviewLosses fills it in.
 	AtMs int64
 	// From and To are the product's capacity before and after, and Used is what is in use now. If
 	// Product is empty, they are those of the whole pool.
 	From, To, Used uint64
 	// Stops is true if nobody gets a seat afterwards, unless seats are returned.
 	Stops bool
-	Why   refusals.NoneFree
+	// Why is normally what limits the new capacity. If something else blocks checkouts, it is that reason.
+	Why refusals.NoneFree
 	// Units is true if the numbers count units instead of seats.
 	Units bool
 }
 
 // LossesOf compares a pool before and after a change. redefined is true if the pool's own definition changed.
 func LossesOf(before, after PoolStatus, redefined bool) []Loss {
-	from, _ := before.Capacities()
+	from, _ := before.Capacities() // of the whole pool
 	to, _ := after.Capacities()
 	// If the new definition shrinks the whole pool below its current use, report one loss for all products.
 	if redefined && to.N < min(from.N, after.Use.Used) {
@@ -42,11 +51,12 @@ func LossesOf(before, after PoolStatus, redefined bool) []Loss {
 	return lossesOfProducts(before, after, redefined)
 }
 
-// lossesOfProducts compares each product that the pool has both before and after a change.
+// lossesOfProducts compares each product that the pool has both before and after a change. A status lists capacities,
+// Use.Products and Free in the order of its Products. Used comes from before, because it reports the present use.
 func lossesOfProducts(before, after PoolStatus, redefined bool) (list []Loss) {
 	units := after.Stock.GetUnits() != ""
-	_, from := before.Capacities()
-	_, to := after.Capacities()
+	_, oldCapacities := before.Capacities()
+	_, newCapacities := after.Capacities()
 	for i, product := range after.Products {
 		sameName := func(old *fsmpb.PoolProduct) bool { return old.Name == product.Name }
 		oldIndex := slices.IndexFunc(before.Products, sameName)
@@ -54,13 +64,14 @@ func lossesOfProducts(before, after PoolStatus, redefined bool) (list []Loss) {
 			continue
 		}
 		loss := Loss{
-			Pool: after.Name, Product: product.Name, From: from[oldIndex].N, To: to[i].N,
-			Used: before.Use.Products[oldIndex].Used, Why: to[i].LimitedBy, Units: units,
+			Pool: after.Name, Product: product.Name, From: oldCapacities[oldIndex].N, To: newCapacities[i].N,
+			Used: before.Use.Products[oldIndex].Used, Why: newCapacities[i].LimitedBy, Units: units,
 		}
 		whyNoneFree := after.Free[i].Why // empty if a seat is free
 		// With NoneQueue, the pool still grants seats, but to requests that are waiting.
 		loss.Stops = whyNoneFree != "" && whyNoneFree != refusals.NoneQueue
 		newlyBlocked := !redefined && becomesBlocked(before.Free[oldIndex], after.Free[i])
+		// With NoneStandby, a node keeps the remaining seats in reserve for a network partition.
 		if newlyBlocked || whyNoneFree == refusals.NoneStandby {
 			loss.Why = whyNoneFree // a capacity's LimitedBy never gives these reasons
 		}
@@ -73,8 +84,8 @@ func lossesOfProducts(before, after PoolStatus, redefined bool) (list []Loss) {
 	return list
 }
 
-// becomesBlocked reports whether a change stops a product's checkouts in a way that its capacity may not show: the
-// contracts are now overdrawn, or one seat now costs more units than the pool allows.
+// becomesBlocked reports whether a change stops a product's checkouts in a way that its capacity may not show: more is
+// now in use than the contracts grant (overdrawn), or one seat now costs more units than the pool allows.
 func becomesBlocked(before, after Free) bool {
 	isBlocked := after.Why == refusals.NoneOverdrawn || after.Why == refusals.NoneTooSmall
 	return isBlocked && after.Why != before.Why

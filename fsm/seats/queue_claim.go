@@ -6,14 +6,24 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 )
 
-// This file keeps later requests from taking the seats that a ticket (a queued request) waits for (rule Q1). Suppose
-// that a ticket needs 3 seats of contract A, and only 2 are free. The ticket then has a claim on A. A later request for
-// 1 seat must wait too, unless it can use another contract, or seats of A that are promised to (set aside for) its own,
-// different pool.
+// This file keeps later requests from taking the seats that a ticket (a queued request) waits for (rule Q1). Otherwise
+// a stream of small requests could keep a large one waiting for ever.
 //
-// The later request is described by a Claimant, and what each contract can give its pool by a source. A source's
-// free[boughtTier] excludes the contract's overdraft, and free[overdraftTier] includes it. Amounts are in seats,
-// unless each seat costs some units of another product. They are then in those units.
+// Suppose that the pools east and west both use contract A, which has 3 free seats. One of them is promised to (set
+// aside for) west. A ticket in east needs 3 seats, but can get only 2, so it waits and has a claim on A. A claim has no
+// amount. It leaves later requests in east nothing of A, and those in west only their 1 promised seat.
+//
+// The caller goes through the tickets in order. withClaimsOf adds the claims of each ticket that must wait, and
+// deductFrom applies them to whoever comes later. In both, the Claimant is the ticket or request being examined, and a
+// source is what one contract can give its pool:
+//
+//	free[boughtTier]     what is free of the quantity that the customer has bought
+//	free[overdraftTier]  the same, plus the overdraft, which the vendor allows beyond that quantity
+//	unusedPromise        what is promised to the pool, and not in use
+//
+// A line is one product of a contract. Amounts are in seats, unless each seat costs units of another line (unitLine).
+// If a seat of cad costs 5 tokens, a request for 2 seats has ask.Count 2 and count 10, and freeInLine is the number of
+// free tokens.
 
 // contractClaim is a waiting ticket's claim on one product of one contract.
 type contractClaim struct {
@@ -46,7 +56,9 @@ type contractClaims []contractClaim
 // withClaimsOf returns the list with the claims of a ticket that lacks seats: one claim for each contract that it could
 // use.
 func (list contractClaims) withClaimsOf(t *Tables, p *Pool, claimant Claimant, ticketID uint64) contractClaims {
-	// Both lists have the same sources in the same order. afterClaims has only what earlier tickets leave of each.
+	// Both lists have the same sources in the same order. What the ticket is short of depends on what earlier tickets
+	// leave it (afterClaims). Whether a contract can keep its promise doesn't depend on the queue (beforeClaims).
+	// earlierClaims is list without this ticket's own claims.
 	beforeClaims := t.usableSources(p, claimant, nil)
 	afterClaims := slices.Clone(beforeClaims)
 	claimant.earlierClaims.deductFrom(t, p, claimant, afterClaims)
@@ -80,7 +92,8 @@ func (g sources) lineToClaim(product string, needed uint64) string {
 	return product
 }
 
-// withoutClaimsOf leaves out the claims that a ticket has made in its other pools. They are the last ones in the list.
+// withoutClaimsOf leaves out a ticket's own claims, which are the last in the list. A ticket that named no pool can
+// wait in several, and its claim in one must not block it in another.
 func (list contractClaims) withoutClaimsOf(ticket *Ticket) contractClaims {
 	for len(list) > 0 && list[len(list)-1].ticketID == ticket.ID {
 		list = list[:len(list)-1]
@@ -88,11 +101,11 @@ func (list contractClaims) withoutClaimsOf(ticket *Ticket) contractClaims {
 	return list
 }
 
-// deductFrom subtracts the waiting tickets' claims from available, which has the sources of a later request in pool p.
-// It changes those sources in place.
+// deductFrom lowers available, the sources of a later request in pool p, to what the claims leave of them.
 //
 // heldBack is true if a claim leaves too little of a source for the request. aheadInOtherPools counts the tickets of
-// other pools that have such a claim.
+// other pools that have such a claim. In the example, a request in west gets (0, false) for 1 seat, and (1, true) for 2
+// seats. A request in east gets (0, true).
 func (list contractClaims) deductFrom(
 	t *Tables, p *Pool, claimant Claimant, available sources,
 ) (aheadInOtherPools uint64, heldBack bool) {
@@ -127,6 +140,7 @@ func (list contractClaims) deductFrom(
 			lastCounted = claim
 		}
 	}
+	// The request could now turn to another contract's overdraft, although bought seats are free. Prevent that.
 	if boughtSeatWithheld && heldBack {
 		available.dropOverdraft()
 	}

@@ -28,7 +28,8 @@ type Watcher struct {
 	members *members.Manager
 	joining *joining.Joiner
 
-	// voterCount counts the reachable voters while there is no leader. Otherwise it is nil.
+	// voterCount lets the node explain why there is no leader: too few voters are reachable, or too many have lost
+	// their data. It is nil while there is a leader.
 	voterCount atomic.Pointer[voterCount]
 }
 
@@ -41,30 +42,39 @@ func New(core *core.Core, guard *guard.Guard, members *members.Manager, joining 
 // wrong clock before the node is elected (rule D3).
 const compareClocksEvery = 5 * time.Second
 
-// WatchMembership checks regularly whether this node was removed, has moved to a new address, or
-// has a wrong clock.
+// WatchMembership deals, once a second, with the problems that Raft doesn't solve by itself.
+//
+// A node that has a leader is part of a working cluster, so it helps other nodes to find that cluster. A node without a
+// leader tries to find out why it has none. In both cases, the node completes its own join if that was interrupted,
+// tells the leader if its address has changed, and checks its clock.
 func (w *Watcher) WatchMembership() {
 	var clocksComparedAt time.Time
 	var outsiders map[string]peers.ProbeResult // the last replies of nodes that are not members
 	warnedOfVoterSetting := false
 	for pace.SleepUntilBeat(w.core.Ctx, time.Second) {
 		if w.core.Gossip != nil {
-			w.core.Gossip.JoinSeeds()
+			w.core.Gossip.JoinSeeds() // contacts the configured addresses that gossip has not found yet
 		}
 		w.closeUnusedConnections(outsiders)
+		// A node that has left at its operator's request has no membership to check.
 		if w.core.Removed.Load() {
 			continue
 		}
-		// With or without a leader, JoinAgain completes this node's join if that was interrupted.
 		hasLeader := w.core.Leader.Address() != ""
 		if hasLeader {
 			w.voterCount.Store(nil)
-			w.guard.StopWaitingForLongestLog() // matters only after a start from a copied data directory
+			// If most voters were restarted from copies of their data, they wait for the one with the longest log to be
+			// elected. That election is now over.
+			w.guard.StopWaitingForLongestLog()
 			w.joining.JoinAgain()
+			// An outsider, such as a node with an empty disk, may know no current member. A probe tells it where the
+			// cluster is.
 			outsiders = w.guard.ProbeOutsiders()
+			// If the members' replicated states differ, find the wrong one. A leader with a wrong state hands over.
 			w.members.ResolveDivergence()
 		} else {
 			removed := w.searchForLeader()
+			// Unlike a node that has left, a node that discovers its removal shuts down with an error.
 			if removed {
 				return
 			}
@@ -84,6 +94,8 @@ func (w *Watcher) WatchMembership() {
 	}
 }
 
+// compareClockWithMembers records whether this node's clock can be trusted, and logs any change. Stepping down applies
+// only if Raft has made this node the leader.
 func (w *Watcher) compareClockWithMembers() {
 	w.members.VerifyClockOrStepDown(w.core.ProbeMembers(w.core.Ctx))
 }

@@ -14,11 +14,20 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
-// seatSet checks out and holds all seats of a job. Each request has a goroutine (wait.go), which sends updates to
-// eventLoop. That loop decides what to request and what to release next (turn.go).
+// seatSet checks out and holds all seats of a job of `licet run`. Each request has a goroutine (wait.go), which sends
+// updates to eventLoop. After each update, advance takes the next step. For a job that needs cad and solver:
 //
-// A job waits for its seats before it starts. It waits again if its leases end while it is suspended, for example by a
-// batch scheduler. A job that waits too long for one product yields: it releases its other seats for the time being.
+//	update             next step                                  awaitedRequest
+//	(none yet)         request cad                                cad
+//	cad is granted     request solver                             solver
+//	solver is queued   keep cad, and start yieldTimer             solver
+//	solver is granted  confirm both seats, and let the job start  nil
+//
+// If yieldTimer fires first, the job yields: it releases cad for other jobs, and requests it again later. turn.go
+// decides what to request and release.
+//
+// A started job waits again if a lease ends while the job is suspended or idle. Its program is then paused until the
+// job has all its seats back.
 type seatSet struct {
 	session *command.Session
 	client  *client.Client
@@ -43,8 +52,10 @@ type seatSet struct {
 
 	// jobStarted is true once ready is closed.
 	jobStarted bool
-	// awaitedRequest is the request that the job is waiting for, or nil while the job has all its seats.
+	// awaitedRequest is the request that the job is waiting for, or nil while the job has all its seats. requestNext
+	// sets it. After a denial, it is the denied request, for the error message.
 	awaitedRequest *productRequest
+	// waitState has yieldTimer, and requestDelayTimer, which holds back new requests while it runs.
 	waitState
 }
 
@@ -60,7 +71,8 @@ type productRequest struct {
 	queuedPool atomic.Pointer[string]
 
 	// Only eventLoop uses the fields below. stopGoroutine is nil unless a goroutine checks out or holds the seat.
-	stopGoroutine  func()
+	stopGoroutine func()
+	// regainingLease is true while seat has no lease, and is to get a new one. The request then lacks a seat.
 	regainingLease bool
 	// waiting is true while the request is queued, and outOfService if the resource that it waits for is disabled.
 	waiting, outOfService bool
@@ -75,7 +87,8 @@ type seatUpdate struct {
 	seat    *desktop.Seat
 	err     error
 	event   client.SeatEvent
-	// ticket means that the request has to wait. It points to an empty ticket in a wait for a borrowed seat.
+	// ticket means that the request has to wait. It is an empty ticket if the request is in no queue, but waits for a
+	// seat that this host has borrowed and another job is using.
 	ticket *apiv1.Ticket
 }
 
@@ -139,7 +152,8 @@ func (set *seatSet) advance(ctx context.Context) {
 	wasWaiting := set.awaitedRequest != nil
 	if wasWaiting {
 		if confirmed := set.confirmSeats(ctx); !confirmed {
-			// A seat was lost during the wait. Start over to request it again, unless the job has failed.
+			// A seat was lost during the wait. Unless the job has failed, that seat now counts as missing, so the
+			// second call requests it and returns.
 			if !set.hasFailed() && ctx.Err() == nil {
 				set.advance(ctx)
 			}
@@ -193,7 +207,7 @@ func (set *seatSet) confirmSeats(ctx context.Context) bool {
 			continue
 		}
 		if ctx.Err() == nil {
-			set.handleUpdate(ctx, seatUpdate{request: req, err: err})
+			set.handleUpdate(ctx, seatUpdate{request: req, err: err}) // as if its goroutine had reported the loss
 		}
 		if !set.jobStarted {
 			// A confirmed lease stays alive during a network partition. The job has to wait again, so release the
@@ -261,7 +275,15 @@ func (set *seatSet) fail(cause error) {
 	set.yieldTimer, set.requestDelayTimer = nil, nil
 }
 
-// handleSeatEvent acts on an event of a seat.
+// handleSeatEvent follows a seat that loses its lease for a while, and gets a new one by itself:
+//
+//	SeatLapsed    the lease expired while the job was suspended
+//	SeatReleased  the lease was released because the job was idle
+//	SeatWaiting   the job needs the seat again, but has to wait
+//	SeatRegained  the seat has a lease again
+//
+// The job gets every event except SeatRegained, which would resume it while other seats may still be missing.
+// letJobResume sends that event once all seats are back.
 func (set *seatSet) handleSeatEvent(ctx context.Context, req *productRequest, e client.SeatEvent) {
 	switch e.Kind {
 	case client.SeatRegained:

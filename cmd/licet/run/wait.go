@@ -23,7 +23,8 @@ import (
 // such as a test rig.
 
 // awaitSeats returns when the job has all its seats, a request is denied, the wait limit has passed, or a signal
-// arrives.
+// arrives. The caller always closes the set. awaitSeats closes it early only to explain a failure, because the event
+// loop's fields can't be read until the loop has ended.
 func (set *seatSet) awaitSeats(signals <-chan os.Signal, start time.Time, waitLimit time.Duration) error {
 	var timeout <-chan time.Time
 	if waitLimit > 0 {
@@ -46,7 +47,7 @@ func (set *seatSet) awaitSeats(signals <-chan os.Signal, start time.Time, waitLi
 // explainFailedWait returns the error for a set that has failed before the program was started. The set is closed.
 func (set *seatSet) explainFailedWait() error {
 	if set.jobStarted {
-		// The job had got all its seats, but lost one straight away.
+		// jobStarted only means that the job was allowed to start. It got all its seats, but lost one straight away.
 		next := cmp.Or(desktop.LicenseAdvice(set.Err()), "Start the program again.")
 		return command.Failf(command.ExitSeatLost, next, "%s; the program was not started",
 			trimFullStop(set.Err().Error()))
@@ -94,7 +95,8 @@ func (set *seatSet) acquireAndKeepSeat(
 ) error {
 	checkoutCtx := ctx
 	if len(set.requests) > 1 {
-		// The job can't start until it has its other seats, so this one needs no partition grace period yet.
+		// During a network partition, the cluster normally keeps a seat taken so that its program can keep working.
+		// This job may still have to wait for other seats, so defer that protection until confirmSeats.
 		checkoutCtx = client.WithDeferredStart(ctx)
 	}
 	seat, err := set.acquireSeat(checkoutCtx, checkout, log, send)
@@ -117,7 +119,7 @@ func (set *seatSet) acquireAndKeepSeat(
 func (set *seatSet) replaceBorrowedSeat(
 	ctx context.Context, old *desktop.Seat, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
 ) (*desktop.Seat, error) {
-	checkout.Queue = false
+	checkout.Queue = false // the program is already running, so it can't wait in a queue
 	expired := errors.Is(old.Err(), client.ErrBorrowEnded)
 	if !expired {
 		seat, err := set.acquireSeat(ctx, checkout, log, send)
@@ -147,7 +149,8 @@ func (set *seatSet) replaceBorrowedSeat(
 func (set *seatSet) watchSeat(
 	ctx context.Context, req *productRequest, seat *desktop.Seat, log *waitLog, send func(seatUpdate),
 ) (borrowEnded bool) {
-	// On a desktop, the tracker notices if another process returns the borrowed seat.
+	// A desktop lists its seats in a local store. The tracker maintains this seat's entry, and notices if another
+	// process returns the borrowed seat.
 	var tracker *desktop.Tracker
 	var ticks <-chan time.Time
 	if set.session.Program.Desktop {
@@ -156,6 +159,8 @@ func (set *seatSet) watchSeat(
 		ticks = time.Tick(pollInterval)
 	}
 	defer func() {
+		// After a failed check-in or renewal, the cluster may still have the lease. The tracker needs that error to
+		// decide whether to keep the entry. checkIn itself tells the user if it fails.
 		err := set.checkIn(seat)
 		if errors.Is(seat.Err(), client.ErrLost) {
 			err = seat.Err()
@@ -165,6 +170,7 @@ func (set *seatSet) watchSeat(
 		}
 	}()
 	if req.checkout.Queue {
+		// This only sets an option: if the lease expires while the job is suspended, queue again instead of failing.
 		seat.WaitAfterSleep()
 	}
 	send(seatUpdate{request: req, seat: seat})
@@ -187,7 +193,8 @@ func (set *seatSet) watchSeat(
 				return true
 			}
 			send(seatUpdate{request: req, err: seat.Err()})
-			// Other jobs can get a lost seat once it is released, so wait until this job has ended.
+			// The program may still be running, and the cluster may still count the seat as taken. Delay the check-in
+			// until the job has ended, so that it doesn't hand another job a seat or test rig that is still in use.
 			<-ctx.Done()
 			return false
 		}

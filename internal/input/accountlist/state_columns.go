@@ -5,9 +5,19 @@ import (
 	"strings"
 )
 
-// A list of users may have columns that say whether each account is active, such as "Enabled" or "Leaving date". This
-// file chooses those columns by their titles. Where a title is not enough, it returns a columnSurvey, which the caller
-// runs over all rows to decide by the column's values.
+// An imported list of users may include people who have left. This file chooses the columns that say whether an account
+// is active (its state). Every system names them differently, so titles are matched against sets of words in many
+// languages (...Words), and against sets of whole titles (...Titles) in their normalised form, column.key.
+//
+//	title           class     meaning                            the column is used
+//	Enabled         certain   the state, and what Yes means      always
+//	Leaving date    end date  when the account ends              unless the list also has rehire dates
+//	Locked          lock      only that the account is locked    unless there is a certain column
+//	Mailbox status  unclear   some state; Yes could mean either  unless there is a certain column
+//	State           doubtful  the state, or part of an address   depending on its values; see planDoubtfulColumns
+//
+// A column's kind says how to read its cells. With kindUnclear, only explicit words such as "disabled" count, and Yes
+// and No don't.
 
 // classifyTitle reports whether a column's title refers to the account's state, and in which way.
 func classifyTitle(c column) (kind stateKind, aboutState bool) {
@@ -38,11 +48,12 @@ func classifyTitle(c column) (kind stateKind, aboutState bool) {
 	return kindUnclear, negative || describesActivity
 }
 
-// isLock reports whether a column only says that an account is locked.
+// isLock reports whether a column only says that an account is locked, without saying why. In contrast, lockOutTitles
+// are known to mean a mistyped password, and never count.
 func (c stateColumn) isLock() bool { return c.key == "locked" || c.key == "islocked" }
 
-// planStateColumns chooses the columns that say whether an account is active. Columns with vague titles are used only
-// if there is no clear one: next to "Enabled", "Mailbox status" is about something else.
+// planStateColumns fills t.stateColumns, as in the table above, unless the user has named a column. The caller runs the
+// returned survey over all rows, to decide on the doubtful columns.
 func (t *table) planStateColumns() (survey columnSurvey, err error) {
 	if t.options.StateColumn != "" {
 		return survey, t.useStateOption()
@@ -52,6 +63,7 @@ func (t *table) planStateColumns() (survey columnSurvey, err error) {
 		// Somebody who was rehired may still have a leaving date.
 		mayBeOutdated := kind == kindEndDate && t.hasColumn(rehireTitles)
 		if aboutState && !mayBeOutdated {
+			// Two columns with one title are ambiguous, which doesn't matter if the caller wants only the names.
 			if duplicates := t.columnsWithKey(c.key); len(duplicates) > 1 && !t.options.namesOnly {
 				return survey, t.duplicateColumnError(duplicates, t.options.displayName(OptionState))
 			}
@@ -73,24 +85,26 @@ func (c stateColumn) certainlyHasState() bool {
 // yieldsToCertainColumn reports whether the column is ignored if another one certainly has the state. A column such as
 // "Employee status" stays, because it counts in addition to the account's own state.
 func (c stateColumn) yieldsToCertainColumn() bool {
-	isVague := c.kind == kindUnclear && !containsAny(titleWords(c.title), employmentWords)
-	return c.isLock() || isVague
+	isUnclear := c.kind == kindUnclear && !containsAny(titleWords(c.title), employmentWords)
+	return c.isLock() || isUnclear
 }
 
 // planDoubtfulColumns returns a survey that drops each doubtful column from t.stateColumns, unless one of its values is
 // an account's state. A column is doubtful if its title has a second meaning: "State" may be part of a postal address.
 // besideCertain is set if another column certainly has the state.
 func (t *table) planDoubtfulColumns(besideCertain bool) columnSurvey {
-	hasClearTitle := func(c stateColumn) bool { return !doubtfulTitles[c.key] }
-	doubtful := slices.DeleteFunc(slices.Clone(t.stateColumns), hasClearTitle)
+	isNotDoubtful := func(c stateColumn) bool { return !doubtfulTitles[c.key] }
+	doubtful := slices.DeleteFunc(slices.Clone(t.stateColumns), isNotDoubtful)
 	// Titles such as userPrincipalName and sAMAccountName indicate a directory's export, which may include addresses.
 	mayHaveAddresses := t.hasColumn(postalTitles) || t.hasColumn(principalTitles) || t.hasColumn(shortLoginTitles)
 	needsEvidence := besideCertain || mayHaveAddresses
 	if len(doubtful) == 0 || !needsEvidence {
-		return columnSurvey{}
+		return columnSurvey{} // nothing suggests a second meaning, so all columns stay
 	}
 	for i, c := range doubtful {
-		// A postal column may contain "No", so accept only explicit words such as "inactive" as evidence.
+		// Next to both "Enabled" and postal columns, "State" is almost surely part of the address. A value such as "No"
+		// is then too weak as evidence, so make parseCell accept only explicit words. This changes only the survey's
+		// copy of the column.
 		if besideCertain && t.hasColumn(postalTitles) && stateWords[c.key] {
 			doubtful[i].kind = kindUnclear
 		}
