@@ -15,7 +15,16 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file adds recent checkouts, denials and ended leases to the summary of a person.
+// This file adds recent checkouts, denials and ended leases to the summary of a person, for example so that the help
+// desk can see why Ann got no seat. An auditScan reads the audit trail backwards and passes each entry to an
+// eventCollector, until the collector is full. Few entries are about Ann, so each step spares the next one work:
+//
+//	step               skips
+//	scan.userEntries   for a hosted customer, the recent entries that aren't listed for their Ann
+//	scan.indexSearch   the blocks of entries that lack the name in scan.subject
+//	isOutsideCustomer  an entry whose bytes name none of the customer's pools
+//	mentionFilter      an entry whose bytes lack "ann"
+//	concernsPerson     after decoding, the false matches such as "joanna", and what the caller may not see
 
 const (
 	// maxEvents is the number of events after which a summary reads no further audit entry.
@@ -29,6 +38,7 @@ const (
 
 // eventCollector turns a person's audit entries into events, the newest first.
 type eventCollector struct {
+	// summary has the person's Name, the start of the period (Since), the Events so far, and the caller's view.
 	*summary
 	// mentionFilter tells cheaply whether an entry may have the person's name, and so must be decoded.
 	mentionFilter  traces.Search
@@ -43,8 +53,7 @@ type eventCollector struct {
 	firstOccurrences []time.Time
 }
 
-// addEvents adds the person's events. It scans the audit trail backwards from the entry with the number before. The
-// scan passes each entry to examineEntry, until isFull is true.
+// addEvents adds the person's events back to the time s.Since, from the audit entries with numbers below before.
 func (s *summary) addEvents(before uint64) error {
 	s.Events = []apiv1.PersonEvent{}
 	collector := &eventCollector{
@@ -60,8 +69,10 @@ func (s *summary) addEvents(before uint64) error {
 	// Other scans pause now and then for other requests. This one reads only the blocks of the trail that have the
 	// person's name, so it merely checks for cancellation.
 	checkCancelled := s.call.ctx.Err
+	// beginScan connects the scan to this node's audit trail, and opens scan.indexSearch.
 	s.beginScan(s.call, s.view, scan, checkCancelled)
 	defer scan.indexSearch.Close()
+	// The listed entries are sure to match, so the search needn't look them up in the index.
 	scan.indexSearch.SetKnownMatches(scan.userEntries)
 	// The scan goes back in time, and stops at the last entry before the summary's period.
 	scan.stopSeq = scan.indexSearch.SeqBefore(s.Since.UnixMilli())
@@ -70,7 +81,8 @@ func (s *summary) addEvents(before uint64) error {
 	}
 	oldestWanted := scan.stopSeq + 1
 	if !collector.reachedPeriodStart && scan.coveredFrom > oldestWanted {
-		// The scan has stopped early, so tell the caller where to continue.
+		// coveredFrom is the oldest entry that the scan has reached. It stopped early, so the next page continues
+		// there.
 		s.Previous = scan.coveredFrom
 	}
 	// Only a gap in the middle of the period makes the summary incomplete. Entries that are missing at its start may
@@ -124,6 +136,8 @@ func (c *eventCollector) isOutsideCustomer(entry *trail.Write) bool {
 	})
 }
 
+// concernsPerson reports whether an event is the person's, and the caller may see it. A caller who is limited to a site
+// or customer must not see events in an earlier pool of the same name, which may have had another owner.
 func (c *eventCollector) concernsPerson(user, pool string, at time.Time) bool {
 	return names.Key(user) == c.Name && c.seesPool(pool) && !c.predatesPool(pool, at.UnixMilli())
 }
@@ -136,6 +150,8 @@ func (c *eventCollector) addExplanation(event *apiv1.PersonEvent, entry *trail.W
 		event.Facts = p.Facts
 		return
 	}
+	// An administrator can cause these endings by revoking a lease, by deleting a pool, or by changing a pool or
+	// contract so that a queued request can never be served ("impossible").
 	endedBySomebody := slices.Contains([]string{"revoked", "pool_ended", "impossible"}, event.Seat.Cause)
 	if !endedBySomebody {
 		return

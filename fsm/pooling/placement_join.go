@@ -12,14 +12,19 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// This file adds a contract to a customer's existing pools. The contract "joins" a pool, which then also takes seats
-// from that contract. A pool that "follows" its contracts grows by the new seats automatically.
+// Suppose that a customer has a pool with 10 seats of cad, and buys a second contract for 5 more. The new seats should
+// go into that pool, so that its access rules apply to them. This file lets the contract (pl.contract) "join" the pool,
+// which then takes seats from both. A pool that "follows" its contracts grows to 15 automatically.
 //
-// If the contract was ordered in the vendor's shop, pl.order may prescribe a size and an expiry for its pools. Each is
-// 0 if it is not prescribed.
+// A contract may come with an order from the vendor's shop. Three fields are about orders:
+//
+//	pl.contract.Order     not nil if the contract was ordered, now or earlier
+//	pl.isDeliveringOrder  true while a new order is placed; pools that don't follow may then change too
+//	pl.order              never nil; the Size and ValidUntilMs that the vendor wants for the pools, or 0 for none
 
-// joinPools puts the contract's products into existing pools where it can. The first pass places the products that
-// some pool already lists. The second pass places the others, which then prefer the pools of the first pass.
+// joinPools puts the contract's products into existing pools where it can. The first pass places the products that some
+// pool already lists, such as cad. The second pass places those that none lists, such as a new add-on. By then cad's
+// pool has the contract, so the add-on prefers that pool.
 func (pl *placement) joinPools() {
 	for _, product := range UnpooledProducts(pl.Tables, pl.contract) {
 		if pools := pl.candidatePools(product); len(poolsWithProduct(pools, product)) > 0 {
@@ -107,8 +112,10 @@ func (pl *placement) joinsAsSibling(p, first *seats.Pool, product string) bool {
 	return pl.order.Size == 0 && p.Product(product) != nil && p.HasContractsOf(first)
 }
 
-// mayJoin reports whether the contract may join a pool for a product. The pool's size and expiry must leave the
-// customer with exactly the seats that were sold.
+// mayJoin reports whether the contract may join a pool for a product. The customer must get exactly what was sold, but
+// a pool has one size and one expiry for all its contracts. If the pool stayed at 10, the 5 new seats would be
+// unusable. If it expired at another time than the order, they would end too early or too late. So the pool must grow
+// and have the order's expiry, unless the new contract takes over from the old ones.
 func (pl *placement) mayJoin(p *seats.Pool, product string) bool {
 	orderHasSize := pl.order.Size != 0
 	sameExpiry := pl.order.ValidUntilMs == p.ValidUntilMs
@@ -142,6 +149,8 @@ func (pl *placement) mayJoinAsSuccessor(p *seats.Pool) bool {
 	startMs := max(pl.contract.StartMs(), pl.Now.WallMs)
 	overlaps := func(c *contracts.Contract) bool { return c.Expires().UnixMilli() > startMs }
 	keepsSizeAndExpiry := pl.order.Size == 0 && pl.order.ValidUntilMs == p.ValidUntilMs
+	// A size that the customer chose can stay. A size that the vendor set says what was sold with the old contracts, so
+	// it doesn't apply to the new one.
 	return keepsSizeAndExpiry && !pl.isSizedByVendor(p) && !slices.ContainsFunc(purchases, overlaps)
 }
 
@@ -153,9 +162,11 @@ func (pl *placement) poolWithContract(p *seats.Pool, product string) (*seats.Poo
 		next.MoreContracts = append(next.MoreContracts, pl.contract.Key())
 		pl.applyOrderToJoinedPool(p, next)
 	}
+	// One size counts all of the pool's products and contracts, so they must agree on what a seat is.
 	if refusal := pl.CountingRefusal(p, next); refusal != nil {
 		return nil, refusal
 	}
+	// Drop the contracts that supply no seats, and put purchases before trials.
 	pl.pruneContracts(next)
 	if _, err := seats.NormalisePool(next.Pool); err != nil {
 		return nil, refusals.BadInput(err)

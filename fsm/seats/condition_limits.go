@@ -10,9 +10,21 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
-// This file limits the number of queued requests (tickets) and of leases: for a pool, a user, an API token, and a
-// hosted customer. Such a customer shares a vendor's cluster with others, and has quotas so that they can't overload
-// it.
+// A checkout gets a lease if a seat is free, and may otherwise get a ticket, which is a place in the pool's queue. This
+// file limits the number of both, whatever the number of seats:
+//
+//	limit of           tickets                 leases
+//	a pool             checkQueueLimit
+//	a user in a pool   checkQueueLimitPerUser
+//	a hosted customer  checkCustomerTickets    checkSessionQuota
+//	an API token       checkTokenTickets       checkLeaseLimits
+//
+// A hosted customer shares a vendor's cluster with others, and has quotas so that they can't overload it. QuotasApplyTo
+// gets an empty Scope in place of the sender's, so that the answer doesn't depend on who asks.
+//
+// r.expiredTicket is always nil today, and serves only to replay log entries from revision 0 of the rules. There, a
+// user could ask again while their expired ticket was still stored and counted as waiting. The new ticket then replaced
+// it, and needed no room of its own.
 
 func (r *Request) checkQueueLimit() *fsmpb.Refusal {
 	tickets := r.Tables.UseOf(r.pool).Waiting
@@ -74,8 +86,9 @@ func (r *Request) checkTokenTickets() *fsmpb.Refusal {
 	return r.apiToken.CheckLimit("tickets", held, replacesTicket, r.apiToken.MaxTickets)
 }
 
-// checkLeaseLimits checks the lease limits of the customer and the API token. A claimed offer counts for the
-// token that claims it, even if another token queued for it.
+// checkLeaseLimits checks that the customer and the caller's API token may have one more lease. It runs for a checkout,
+// and again when a ticket's turn has come and a program claims the offered seat. The lease then counts for the token
+// that claims it, even if another token queued for it.
 func (r *Request) checkLeaseLimits() *fsmpb.Refusal {
 	if refusal := r.checkSessionQuota(); refusal != nil {
 		return refusal
@@ -84,14 +97,18 @@ func (r *Request) checkLeaseLimits() *fsmpb.Refusal {
 		return nil
 	}
 	held, _ := r.Tables.TokenLeases.Get(r.apiToken.ID)
-	// Taking over one of the token's earlier leases doesn't add to their number.
+	// A lease can linger after its check-in, to keep the seat for the same user. If the request takes over such a lease
+	// of this token, the token gains none. adoptLingeringLease only finds the lease and notes it in r.
 	reused := r.adoptLingeringLease()
 	reusesLease := reused != nil && reused.apiToken == r.apiToken.ID
 	return r.apiToken.CheckLimit("leases", held, reusesLease, r.apiToken.MaxLeases)
 }
 
-// checkSessionQuota limits how many of a hosted customer's leases share one seat (a holding), unless the contract has
-// its own limit. A request that replaces a lease in the same holding adds none, and passes.
+// checkSessionQuota limits how many of a hosted customer's leases share one seat. For example, if seats are sold per
+// person, all of Ann's programs need only one, so the pool's size doesn't limit her leases. Such leases are called
+// sessions. r.joinedHolding is the seat that the request would share, and Connections counts its sessions.
+//
+// The quota doesn't apply if the contract has its own limit, or if the request replaces one of the seat's sessions.
 func (r *Request) checkSessionQuota() *fsmpb.Refusal {
 	atQuota := r.joinedHolding != nil && r.joinedHolding.Connections >= contracts.MaxCustomerSessions
 	if !atQuota || r.contract.Doc.Terms[r.Ask.Product].Sessions != 0 {

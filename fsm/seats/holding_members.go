@@ -7,12 +7,19 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Leases that share a seat are called sessions, and their seat is a Holding. A key says whose seat it is, such as a
-// person's or a project's. If the sessions per seat are limited, a key can have several holdings, and only the last one
-// gains and loses sessions.
+// This file adds, removes and lists sessions, which are leases that share a seat. A Holding is such a seat, and a key
+// says whose it is, such as a person's or a project's. If a seat allows three sessions and Ann runs four programs, her
+// key has two holdings:
 //
-// This file adds, removes and lists sessions. A queued request (a ticket) that could share a holding gets an invitation
-// to join it, so these changes can affect the queue.
+//	Number  Connections (sessions)  Held
+//	0       3                       1 seat of contract A
+//	1       1                       1 seat of contract B
+//
+// A session belongs to the key, and the holdings only count sessions. Only the newest holding, s.Holding(key), gains
+// and loses any. So whichever program Ann closes, holding 1 closes and frees its seat.
+//
+// A queued request (a ticket) that could share a holding gets an invitation to join it, so these changes can affect the
+// queue.
 
 // addSession creates a lease that shares seats. If it joins no holding, it opens one with the given
 // seats.
@@ -20,6 +27,8 @@ func (s *State) addSession(r *Request, held SeatCount) *Lease {
 	var next *Holding
 	if r.joinedHolding != nil {
 		next = store.Edit(r.joinedHolding)
+		// Today, joining leaves the seats unchanged. This branch only replays old log entries, for which the holding
+		// recorded the newest software release date among its sessions.
 		if !s.Follows(rules.SessionsFitTheirSeats) {
 			next.Held = next.Held.withRelease(r.Ask.ReleasedMs)
 		}
@@ -59,25 +68,27 @@ func (s *State) newHoldingFor(r *Request, held SeatCount) *Holding {
 	return holding
 }
 
-// preferFreeingEndedSeats prepares for the removal of a lease that may share seats. Suppose that a person has two
-// holdings, and the contract of the first has ended. Only the last holding can close, so the ended contract's seats
-// move there, and are the next to be freed.
+// preferFreeingEndedSeats runs before a lease is removed, and endSharingSession afterwards. Suppose that contract A has
+// ended when Ann closes a program. She should lose A's seat and keep B's, but only the newest holding can close. So her
+// two holdings first swap their seats.
 func (s *State) preferFreeingEndedSeats(p *Pool, l *Lease) {
-	const endedContractLast = true
-	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), endedContractLast)
+	const wantEndedContract = true
+	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), wantEndedContract)
 }
 
 // endSharingSession takes a removed lease out of its holding, and records the lease's end.
 func (s *State) endSharingSession(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	freed := s.leaveHolding(p, l.HoldingKey())
-	// The last holding decides until when the remaining sessions may run, so give it a running contract again.
-	const endedContractLast = false
-	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), endedContractLast)
+	// The newest holding may have stayed open with the ended contract's seat. Its contract decides until when all of
+	// the key's sessions may run, so swap a seat of a running contract back in.
+	const wantEndedContract = false
+	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), wantEndedContract)
 	s.recordLease(LeaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
 	s.markInvitationsOfLease(p, l, freed)
 }
 
-// leaveHolding takes a lease out of its holding, and returns how many seats that frees.
+// leaveHolding subtracts a session from a key's newest holding, and closes the holding if that leaves it empty. It
+// returns how many seats that frees.
 func (s *State) leaveHolding(p *Pool, key string) (freed uint64) {
 	holding := s.Holding(key)
 	if holding.Connections > 1 {
@@ -88,14 +99,15 @@ func (s *State) leaveHolding(p *Pool, key string) (freed uint64) {
 	}
 	s.HoldingTable.Delete(&s.Checksum, holding.rowKey())
 	if holding.Project != "" {
+		// setHolding counted the project when it opened.
 		s.OpenProjects--
 	}
 	s.changeUse(p, holding.Product, holding.Held.freedDelta())
 	return holding.Held.Count
 }
 
-// sessionKey is the index key for the leases of a holding. Those in use sort before the overdue ones, which have been
-// idle for too long.
+// sessionKey is an entry in Tables.members, the index of each key's sessions. Those in use sort before the overdue
+// ones, which have been idle for too long.
 type sessionKey struct {
 	key     string
 	overdue bool
@@ -112,7 +124,7 @@ func (a sessionKey) less(b sessionKey) bool {
 	return a.id < b.id
 }
 
-// sessionsOf returns up to limit leases of a holding, those in use first.
+// sessionsOf returns up to limit sessions of a key, those in use first.
 func (t *Tables) sessionsOf(key string, limit int) []*Lease {
 	inHolding := func(k sessionKey) (uint64, bool) { return k.id, k.key == key }
 	return lists.UpTo(limit, store.RowsBy(t.LeaseTable, t.members, sessionKey{key: key}, inHolding))
@@ -127,7 +139,7 @@ func (t *Tables) lingeringInHolding(key string) *Lease {
 	return nil
 }
 
-// sharesWithOthers reports whether other leases belong to the same holding.
+// sharesWithOthers reports whether a lease's key has other sessions too.
 func (t *Tables) sharesWithOthers(l *Lease) bool {
 	key := l.HoldingKey()
 	return key != "" && len(t.sessionsOf(key, 2)) > 1

@@ -9,15 +9,21 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file computes a pool's stock, which divides its size among its contracts. For example, a pool of 30 may be
-// allotted 20 seats of one contract and 10 of another. Unless the pool is shared, it "promises" these seats, so that no
-// other pool can have them.
+// This file computes a pool's stock, which says how many seats the pool gets of each of its contracts. Suppose that a
+// pool of 30 has contracts A and B, with 20 seats each:
+//
+//	pool      A   B   meaning of the allotments
+//	unshared  20  10  the pool "promises" these seats, so that no other pool can have them
+//	shared    20  20  the most that the pool could grant of each contract; nothing is set aside
 //
 // Each allotment is of one line of a contract. The line is normally the product itself. If a product is priced in
 // units, such as 5 credits per seat, the line is that of the credits.
+//
+// A pool with one contract and no units normally stores no stock, and its whole size counts towards that contract. In
+// all functions, old is the pool before a change, or nil for a new pool, and next is the pool afterwards.
 
-// allot divides what a pool wants among its contracts, and returns the stock for next. The promises
-// of old, which may be nil, count as free.
+// allot returns the stock for next, and the demands, which tell the caller whether the contracts have enough seats. The
+// promises of old count as free.
 func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 	stock := new(fsmpb.Stock)
 	demands := t.demands(next)
@@ -28,7 +34,8 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 	// At DueMs, the leader's Expire command updates the stock again.
 	stock.DueMs = t.nextContractStartMs(next)
 	if old != nil && (t.usesEndedContract(old) || t.stockIsDue(old)) {
-		// Expire still has to move seats or apply an earlier change, so the new stock is due at once.
+		// Leases still have to move away from an ended contract, or the old stock was already due. Expire does that
+		// work, so replacing the stock must not postpone it.
 		stock.DueMs = t.Now.WallMs
 	}
 	return stock, demands
@@ -40,7 +47,8 @@ type demand struct {
 	wanted uint64
 	// contracts lists the contracts that can give some: first those in force, then those to come.
 	contracts []*contracts.Contract
-	// covered is how much of wanted the contracts have available.
+	// covered is the sum of what the contracts have available. Only for a shared pool can it exceed wanted: in the
+	// example, it is 40.
 	covered uint64
 	// allotted is covered plus the pool's earlier promises that the contracts no longer cover.
 	allotted uint64
@@ -133,24 +141,27 @@ func (t *Tables) nextContractStartMs(p *Pool) (ms int64) {
 // P8). If that quota lowers the result, availableFor also sets d.exceededQuota.
 func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand) uint64 {
 	line, _ := c.ProductLine(d.line)
-	// A shared pool may use the whole line. Any other pool gets only what no other pool has promised.
-	free := min(d.wanted, line.Quantity+line.Overdraft)
+	// A shared pool sets nothing aside, so it may use the whole line, and the overdraft that is allowed beyond it.
+	available := min(d.wanted, line.Quantity+line.Overdraft)
 	if !next.Shared {
+		// An unshared pool takes only what it still lacks (10 of B), from the seats that no other pool has promised. An
+		// overdraft can't be promised (rule P7).
 		promisedByOthers := t.UseOfLine(c.Key(), d.line).promised - old.PromiseIn(c.Key(), d.line)
-		free = min(d.wanted-d.covered, contracts.Excess(line.Quantity, promisedByOthers))
+		available = min(d.wanted-d.covered, contracts.Excess(line.Quantity, promisedByOthers))
 	}
+	// ShareTable has the sites' quotas, and is unrelated to shared pools.
 	quota, limited := t.ShareTable.Get(store.NameKey(c.Key(), next.Site))
 	if !limited {
-		return free
+		return available
 	}
 	_, taken := t.UsedOfQuota(quota)
 	unused := contracts.Excess(quota.Products.Get(d.line), taken.Get(d.line))
 	ownPart := t.usedOfQuotaByPool(quota, old).Get(d.line) // the pool can have again what it has now
-	if allowed := ownPart + unused; allowed < free {
-		free = allowed
+	if allowed := ownPart + unused; allowed < available {
+		available = allowed
 		d.exceededQuota = quota
 	}
-	return free
+	return available
 }
 
 // fallsShort reports whether an unshared pool was allotted less than it wants. Such a pool must keep its stock, because

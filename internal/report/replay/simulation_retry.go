@@ -1,29 +1,36 @@
 package replay
 
-// This file decides when a request tries again, after a replay of the recorded demand has denied it.
+// A replay runs a pool's recorded requests again with another number of seats. This file decides when a request that
+// the replay has denied tries again.
 //
 // A Request consists of attempts. An attempt is a series of 1+repeats identical checkouts, intervalMs apart, and its
-// AtMs is the time of the last one. For example, a program that was denied at 9:00, 9:01 and 9:02 made one attempt with
-// two repeats, at 9:02. The request's attemptIndex and checkoutsSent say how far the replay has come.
-
-// scheduleRetry schedules the next checkout of a denied request, or lets it give up. needsRelease is true if the denial
-// was due to the seats in use.
+// AtMs is the time of the last one. Suppose that a program asked each minute from 9:00 to 9:05, so repeats is 5. The
+// replay has just denied the first checkout, and the next seat will be released at 9:03:30:
 //
-// To save time, it skips the checkouts that are bound to be denied too. For example, if a program retries every second
-// and the next seat is released in an hour, that hour's checkouts are counted as denials without being sent.
+//	9:00              just denied
+//	9:01, 9:02, 9:03  bound to be denied too, and skipped to save time
+//	9:04, 9:05        may succeed, so countToSend is 2
+//
+// scheduleRetry counts four denials, raises request.checkoutsSent from 0 to 4, and schedules the checkout at 9:04.
+// checkoutsSent thus includes skipped checkouts. Sending a checkout doesn't raise it; only skipCheckouts does.
+
+// scheduleRetry schedules a denied request's next checkout that may succeed, or lets the request give up if there is
+// none. needsRelease is true if the denial was due to the seats in use.
 func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
-	earliestChance := s.nowMs
-	worthSending := int64(0) // if no release can help, all repeats of the denied checkout would be denied too
+	nextChanceMs := s.nowMs
+	countToSend := int64(0) // if no release can help, all repeats of the denied checkout would be denied too
 	current, recorded := request.nextAttempt()
 	if needsRelease {
-		earliestChance = min(s.releases.nextTime(), s.untilMs+1)
+		// Without a release before the replay ends at untilMs, the next chance lies just beyond that end.
+		nextChanceMs = min(s.releases.nextTime(), s.untilMs+1)
+		// Of the 1+repeats checkouts, checkoutsSent were done earlier, and one has just been denied.
 		repeatsLeft := current.repeats - request.checkoutsSent
-		worthSending = current.checkoutsFrom(earliestChance, repeatsLeft)
+		countToSend = current.checkoutsFrom(nextChanceMs, repeatsLeft)
 	}
-	s.skipCheckouts(request, current, recorded, worthSending)
+	s.skipCheckouts(request, current, recorded, countToSend)
 
 	// Go on to the later attempts, until one has a checkout that is worth sending.
-	for worthSending <= 0 {
+	for countToSend <= 0 {
 		previous := current
 		request.attemptIndex++
 		request.checkoutsSent = 0
@@ -33,14 +40,14 @@ func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
 			return
 		}
 		// A different checkout may succeed at any time, but the same one has to wait for its chance.
-		worthSending = 1 + current.repeats
+		countToSend = 1 + current.repeats
 		if current.checkout == previous.checkout {
-			worthSending = current.checkoutsFrom(earliestChance, worthSending)
+			countToSend = current.checkoutsFrom(nextChanceMs, countToSend)
 		}
-		s.skipCheckouts(request, current, recorded, worthSending)
+		s.skipCheckouts(request, current, recorded, countToSend)
 	}
 	// The checkouts to send are the last ones of the attempt, so count back from its end.
-	nextCheckoutMs := current.AtMs - (worthSending-1)*current.intervalMs
+	nextCheckoutMs := current.AtMs - (countToSend-1)*current.intervalMs
 	s.retries.push(nextCheckoutMs, request)
 }
 
@@ -65,8 +72,9 @@ func (r *Request) nextAttempt() (next *attempt, recorded bool) {
 	return nil, false
 }
 
-// skipCheckouts advances a request within its current attempt, until only the given number of checkouts remain. The
-// checkouts that it passes count as denials, if they were recorded and belong in the report.
+// skipCheckouts advances a request within its current attempt, until only the given number of checkouts remain. It
+// counts those that it passes as denials, including one that has just been denied. It leaves out assumed retries,
+// attempts outside the report, and attempts that were originally denied for a reason that no free seat would change.
 func (s *simulation) skipCheckouts(request *Request, current *attempt, recorded bool, remaining int64) {
 	done := 1 + current.repeats - remaining
 	if recorded && dependsOnUsage(current.denialCode) && s.includesAttempt(current) {
