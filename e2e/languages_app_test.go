@@ -100,17 +100,26 @@ func (a *application) launch(command []string, env ...string) {
 		}
 	}()
 	a.t.Cleanup(func() {
-		// Wine's desktop inherits the mark of the application that needs it first, but serves all of them.
-		shared := a.pids("explorer.exe")
-		for _, pid := range a.pids("") {
-			if !slices.Contains(shared, pid) {
-				_ = syscall.Kill(pid, syscall.SIGKILL)
-			}
-		}
+		a.killProcesses()
 		p.kill()
 		input.Close()
 		output.Close()
 	})
+}
+
+// killProcesses kills the application and the programs that it started. It spares two programs of Wine, which inherit
+// the application's mark and exit by themselves:
+//   - explorer.exe, the desktop, serves all applications.
+//   - conhost.exe is the console of licet-seat.exe. If both die at once, the server of Wine 8 reads freed memory and
+//     may crash. All other Windows applications then hang, or exit with status 0.
+func (a *application) killProcesses() {
+	all := a.pids("")
+	spared := slices.Concat(a.pids("explorer.exe"), a.pids("conhost.exe"))
+	for _, pid := range all {
+		if !slices.Contains(spared, pid) {
+			_ = syscall.Kill(pid, syscall.SIGKILL)
+		}
+	}
 }
 
 // mark stands in the environment of this application's processes, and of no others.
@@ -233,6 +242,9 @@ func (a *application) finish() {
 	if a.t.Failed() {
 		if a.process != nil && !a.alive() {
 			a.t.Logf("the application has ended: %v", a.cmd.ProcessState)
+		}
+		if a.windows && !a.o.wineProcess.alive() {
+			a.t.Log("Wine's server has ended, which breaks all Windows applications; its log is at the end of the test")
 		}
 		a.t.Log("\n" + strings.Join(a.log, "\n"))
 	}
