@@ -228,7 +228,9 @@ func TestMailThatFails(t *testing.T) {
 			change: func(m *notify.Mail) { m.RootCAs = x509.NewCertPool() },
 			reason: "certificate",
 		},
-		"a server without TLS":  {change: func(m *notify.Mail) { m.Port = plain.mail("none").Port }, reason: "STARTTLS"},
+		"a server without TLS": {
+			change: func(m *notify.Mail) { m.Port = plain.mail("none").Port }, reason: "STARTTLS",
+		},
 		"nobody at the address": {change: func(m *notify.Mail) { m.Port = 1 }, reason: "refused"},
 	} {
 		m := p.mail("starttls")
