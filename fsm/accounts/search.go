@@ -70,7 +70,7 @@ func (t *Tables) FindAccounts(serial uint64, term Term, text string, skip int) i
 	if term == WithEmail {
 		text = plain.Lower(text)
 	}
-	entries := t.searchIndex.Keys
+	entries := t.accountTerms.Keys
 	from := searchEntry{serial: serial, term: term, text: text}
 	inRange := true
 	if skip != 0 {
@@ -133,12 +133,12 @@ func (t *Tables) indexAccount(key string, old, next *Account) {
 	after := next.appendSearchEntries(make([]searchEntry, 0, usualEntries), key)
 	for _, entry := range before {
 		if !slices.Contains(after, entry) {
-			t.searchIndex.Keys.Delete(entry)
+			t.accountTerms.Keys.Delete(entry)
 		}
 	}
 	for _, entry := range after {
 		if !slices.Contains(before, entry) {
-			t.searchIndex.Keys.Set(entry)
+			t.accountTerms.Keys.Set(entry)
 		}
 	}
 	// Update what is derived from the index: when the instance next blocks an account for being idle too long, and
@@ -154,7 +154,7 @@ func (t *Tables) indexAccount(key string, old, next *Account) {
 
 // countEntriesBefore counts the index entries before from, without visiting them.
 func (t *Tables) countEntriesBefore(from searchEntry) int {
-	entries := t.searchIndex.Keys
+	entries := t.accountTerms.Keys
 	return sort.Search(entries.Len(), func(index int) bool {
 		entry, _ := entries.GetAt(index)
 		return !entry.less(from)
@@ -175,7 +175,7 @@ func (t *Tables) CountAccounts(serial uint64, term Term, area string) uint64 {
 
 // hasAccountsWith reports whether any account of an instance matches a term.
 func (t *Tables) hasAccountsWith(serial uint64, term Term) bool {
-	first, ok := t.searchIndex.FirstFrom(searchEntry{serial: serial, term: term})
+	first, ok := t.accountTerms.FirstFrom(searchEntry{serial: serial, term: term})
 	return ok && first.serial == serial && first.term == term
 }
 

@@ -40,8 +40,8 @@ type Tables struct {
 	reviewCandidates store.Index[store.OwnedID]
 	// reviewsDue holds the scheduled reviews in time order.
 	reviewsDue store.Index[base.Deadline]
-	// searchIndex is the search index for accounts; see Term.
-	searchIndex store.Index[searchEntry]
+	// accountTerms is the search index for accounts; see Term.
+	accountTerms store.Index[searchEntry]
 	// Dormancies maps an instance to the time when its next account is due to be blocked for inactivity.
 	// dormancyDue holds the same data in time order.
 	Dormancies  store.Ordered[uint64, int64]
@@ -77,7 +77,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("withPromises", &t.withPromises, store.OwnedID.Less))
 	visit(store.DerivedIndex("reviewCandidates", &t.reviewCandidates, store.OwnedID.Less))
 	visit(store.DerivedIndex("reviewsDue", &t.reviewsDue, base.Deadline.Less))
-	visit(store.DerivedIndex("accountTerms", &t.searchIndex, searchEntry.less))
+	visit(store.DerivedIndex("accountTerms", &t.accountTerms, searchEntry.less))
 	visit(store.DerivedMap("dormancies", &t.Dormancies))
 	visit(store.DerivedIndex("dormancyDue", &t.dormancyDue, base.Deadline.Less))
 	visit(store.DerivedMap("accountCounts", &t.AccountCounts))

@@ -14,7 +14,7 @@ import (
 //
 //	leasesByPool, TicketsByPool           Which leases or tickets does a pool have?
 //	leaseTerms                            Which leases match a search term, which is a user or a project?
-//	ticketUsers, ticketsByProjectOrHost   What is this user, project or host waiting for?
+//	ticketUsers, ticketPlaces   What is this user, project or host waiting for?
 //	WaitingTickets                        Which tickets have no offer of seats yet?
 //	TokenLeases, tokenTickets             How close is an API token to its limits?
 //	LeaseDue                              Which lease or ticket expires next?
@@ -97,7 +97,7 @@ func (t *Tables) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticke
 	store.UpdateIndex(&t.TicketsByPool, d, PoolKey{Pool: pool, ID: ticket.ID})
 	store.UpdateIndex(&t.ticketUsers, d, ticketKey{pool, user, ticket.turn()})
 	nameHash := store.Hash64(projectOrHost(ticket.Ask))
-	store.UpdateIndex(&t.ticketsByProjectOrHost, d, ticketKey{pool, nameHash, ticket.turn()})
+	store.UpdateIndex(&t.ticketPlaces, d, ticketKey{pool, nameHash, ticket.turn()})
 	t.updateLingerWaits(pool, user)
 }
 

@@ -38,7 +38,7 @@ func projectOrHost(ask *fsmpb.Checkout) string { return cmp.Or(ask.Project, mach
 // unless the holding is a project's.
 func (t *Tables) holdingTickets(p *Pool, ref holdingRef, project string) iter.Seq[*Ticket] {
 	// An index narrows the search to the tickets of the holding's project, host or user.
-	index := t.ticketsByProjectOrHost
+	index := t.ticketPlaces
 	name := cmp.Or(project, ref.machine)
 	if ref.user != "" {
 		index = t.ticketUsers

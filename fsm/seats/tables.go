@@ -95,8 +95,8 @@ type Tables struct {
 	standbyPools store.Index[store.OwnedName]
 	// endingAge orders the endings by their time.
 	endingAge store.Index[base.LeaseDeadline]
-	// ticketsByProjectOrHost finds tickets by project or machine.
-	ticketsByProjectOrHost store.Index[ticketKey]
+	// ticketPlaces finds tickets by project or machine.
+	ticketPlaces store.Index[ticketKey]
 	// TicketsByPool holds all tickets.
 	TicketsByPool store.Index[PoolKey]
 	// WaitingTickets holds the tickets that have no offer of seats yet.
@@ -171,7 +171,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedMap("standbyCounts", &t.standbyCounts))
 	visit(store.DerivedIndex("standbyPools", &t.standbyPools, store.OwnedName.Less))
 	visit(store.DerivedIndex("endingAge", &t.endingAge, base.LeaseDeadline.Less))
-	visit(store.DerivedIndex("ticketPlaces", &t.ticketsByProjectOrHost, ticketKey.less))
+	visit(store.DerivedIndex("ticketPlaces", &t.ticketPlaces, ticketKey.less))
 	visit(store.DerivedIndex("ticketsByPool", &t.TicketsByPool, PoolKey.less))
 	visit(store.DerivedIndex("waitingTickets", &t.WaitingTickets, ticketKey.less))
 	visit(store.DerivedIndex("ticketUsers", &t.ticketUsers, ticketKey.less))
