@@ -10,8 +10,9 @@ const (
 
 // outputKeys configure what a node writes and sends: the sections audit, backup, mail, webhooks, log and tracing.
 //
-// def is a key's default. perNode means that the value differs between nodes, and reload that a running node takes a
-// new value at SIGHUP. kind names the field of Config and the allowed values, such as a minimum and a maximum.
+// defaultText is a key's default. perNode means that the value differs between nodes, and reloadable that a running
+// node takes a new value at SIGHUP. kind names the field of Config and the allowed values, such as a minimum and a
+// maximum.
 var outputKeys = []key{
 	{
 		name: "audit.file_bytes", defaultText: "64 MiB",

@@ -7,8 +7,8 @@ const maxOIDCRoleMappings = 64
 
 // serviceKeys configure how a node serves requests: the sections auth, oidc, raft and limits.
 //
-// def is a key's default, and reload means that a running node takes a new value at SIGHUP. kind says which field of
-// Config stores the value, and which values are valid. number, size and duration take a minimum and a maximum.
+// defaultText is a key's default, and reloadable means that a running node takes a new value at SIGHUP. kind says which
+// field of Config stores the value, and which values are valid. number, size and duration take a minimum and a maximum.
 var serviceKeys = []key{
 	{
 		name: "auth.operator_token_file", mandatory: true, example: "token",

@@ -136,7 +136,7 @@ func (s *Statement) Validate() error {
 			errorIf(key != nil && KeyID(key) == s.Revokes, "adds, revokes: both are the same key"),
 		)
 	}
-	if latest := s.Issued.AddDate(0, 0, MaxStatementDays); !s.Expiry.After(s.Issued) || s.Expiry.After(latest) {
+	if latest := s.Issued.AddDate(0, 0, MaxStatementDays); !s.Issued.Before(s.Expiry) || latest.Before(s.Expiry) {
 		errs = append(errs, fmt.Errorf("expiry: it must be after issued, by at most %d days", MaxStatementDays))
 	}
 	return errors.Join(errs...)

@@ -94,7 +94,7 @@ func borrowOfA773668() releasedBorrow {
 
 // entryDiff leaves out the signed documents and their keys, which the tests verify instead.
 func entryDiff(want, got Entry) string {
-	documents := cmpopts.IgnoreFields(Entry{}, "Keys", "Lease.Token", "Lease.Proof", "Lease.SignedValidity")
+	documents := cmpopts.IgnoreFields(Entry{}, "ClusterKeysPEM", "Lease.Token", "Lease.Proof", "Lease.SignedValidity")
 	return cmp.Diff(want, got, documents, cmpopts.IgnoreUnexported(Entry{}))
 }
 

@@ -53,7 +53,8 @@ func poolToChange(s *command.Session) (string, error) {
 
 // poolUpdate is the action of `licet pool update`.
 func poolUpdate(s *command.Session) error {
-	// LegacyOutput means that the command was called by its old name, the command "pool change", which also takes a file.
+	// LegacyOutput means that the command was called by its old name, the command "pool change", which also takes a
+	// file.
 	if s.LegacyOutput && len(s.Args) > 0 && isPoolFile(s.Args[0]) {
 		return replaceFromFile(s)
 	}
