@@ -13,7 +13,7 @@ import (
 )
 
 // A customer buys 100 named users until June, and later 20 more until December. Their instances (the installations of
-// the application) must follow these contracts: they may have 120 users until June and 20 afterwards, and their license
+// the application) must match these contracts: they may have 120 users until June and 20 afterwards, and their license
 // keys expire in December.
 //
 // Contracts add up like this if they have the same vendor, customer and application, and are then called a group. When
@@ -23,8 +23,9 @@ import (
 // UpdateChangedGroups updates the groups of the contracts that the command has changed, and their instances (rules I8
 // to I10).
 //
-// When a trial has ended, the users beyond the purchased number must be blocked. Only the Expire command does that, and
-// it passes its result as expired. Other commands pass nil, which schedules the blocking for the next Expire.
+// If a trial of 50 users ends and the customer has bought 30, 20 users must be blocked. Only Expire, the leader's
+// command for deadlines, blocks them, and expired is its outcome. Other commands pass nil, and leave that work to the
+// next Expire.
 func (s *State) UpdateChangedGroups(expired *fsmpb.Expired) {
 	// Follows is true under today's rules. Old log entries are replayed without groups.
 	if len(s.ChangedContracts) == 0 || !s.Follows(rules.InstancesFollowContracts) {
@@ -45,6 +46,7 @@ func (s *State) UpdateChangedGroups(expired *fsmpb.Expired) {
 			s.updateGroup(g, expired)
 		}
 	}
+	// This also drops the marks that storing the grants has just added, because those groups are up to date.
 	s.ChangedContracts = nil
 }
 
@@ -54,7 +56,11 @@ func (s *State) UpdateAllGroups() {
 	s.UpdateChangedGroups(nil)
 }
 
-// updateGroup applies what a group grants now to its instances, and records it in each contract.
+// updateGroup applies what a group grants now to its instances, and records it in each contract's grant. In May:
+//
+//	contract        Own  Total  ExpiryMs  Position (order of joining the group)
+//	until June      100  120    December  first
+//	until December  20   120    December  second
 func (s *State) updateGroup(group contracts.Group, expired *fsmpb.Expired) {
 	// The usage statistics need each contract's active users from before the change. Any member stands for its group.
 	s.rememberActiveAccounts(group[0].Key())
@@ -64,9 +70,8 @@ func (s *State) updateGroup(group contracts.Group, expired *fsmpb.Expired) {
 	s.applyGroupTotal(group, total, lastToEnd)
 	current := group.Current(s.Now)
 	for _, c := range group {
-		// Position and ValuesOnly help to decide whose custom values (the vendor's settings for the application) apply.
-		// Position is the order of joining the group. ValuesOnly marks a contract that has never granted a user, and so
-		// only sets such values (rule I11).
+		// ValuesOnly marks an upgrade: a contract that only sets the vendor's values, such as an edition, and has never
+		// granted a user. Once it grants one, the mark is gone for good (rule I11).
 		grant := &fsmpb.UserGrant{
 			Group:      c.UserGrant.Group,
 			Total:      total.Proto(),
@@ -78,8 +83,8 @@ func (s *State) updateGroup(group contracts.Group, expired *fsmpb.Expired) {
 		if slices.Contains(current, c) {
 			grant.Own = c.Users.Proto() // the contract's part of the total
 		}
-		// TrialAreas are the areas (categories of users) in which users may still have their licenses from c as a
-		// trial.
+		// If c is a trial, TrialAreas remembers its areas (categories of users). After the trial, an area stays listed
+		// until its excess users have been blocked, which can take several Expire commands.
 		var moreToBlock bool
 		grant.TrialAreas, moreToBlock = s.blockExcessTrialUsers(group, c, expired)
 		// DueMs schedules the next update of the group.

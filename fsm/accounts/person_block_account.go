@@ -13,14 +13,15 @@ import (
 // When an administrator blocks a person, that person's accounts lose their licenses. An account is a named user of an
 // installed application (an instance). This file decides whether a block applies to an account.
 //
-// A block is on a login ("jdoe") or an e-mail address ("jdoe@example.com"), and is stored by its NameHash. That is the
-// hash of the login, followed by the hash of the domain if there is one. BlocksOn can therefore match a login with an
-// address, in either direction. Equal names always match, and its argument loginDomain decides the rest:
+// A block is on a login or an e-mail address, and is stored under a hash of that name (NameHash). Take the account
+// "jdoe" with the address john@example.com:
 //
-//	loginDomain    the login jdoe is the same person as
-//	""             jdoe at any domain (except for a cluster-wide block, if several customers are hosted)
-//	"example.com"  jdoe@example.com only
-//	"@"            no address, because no address has that domain
+//	a block on          applies
+//	john@example.com    yes, that is its address
+//	john                no, that may be somebody else's login
+//	jdoe                yes, that is its name
+//	jdoe@example.com    yes, that is its name at its own domain
+//	jdoe@other.example  no, that is a namesake
 
 // anyBlock makes BlockedNameHash consider all blocks.
 func anyBlock(*Block) bool { return true }
@@ -33,21 +34,22 @@ func (t *Tables) BlockedNameHash(i *Instance, a *Account, chosen func(*Block) bo
 		return ""
 	}
 	address := t.unsharedAddress(i, a)
+	// Equal names always match. In addition, a login x matches the address x@loginDomain. An empty loginDomain leaves
+	// the domain to BlocksOn, which normally accepts any.
 	isBlocked := func(loginDomain, hash string) bool {
 		return slices.ContainsFunc(t.BlocksOn(t.CustomerOf(i.Contract), loginDomain, hash), chosen)
 	}
+	// A block that matched the account before still applies, whatever its name and domain are now.
 	const anyDomain = ""
 	if a.blockedNameHash != "" && isBlocked(anyDomain, a.blockedNameHash) {
 		return a.blockedNameHash
 	}
-	// The address must match exactly: a block on the login jdoe doesn't apply to an account "john" with the address
-	// jdoe@example.com.
+	// The address must match exactly (the table's first two lines), so pass a domain that no address has.
 	const impossibleDomain = "@"
 	if address != "" && isBlocked(impossibleDomain, NameHash(address)) {
 		return NameHash(address)
 	}
-	// The address tells namesakes apart. An account "jdoe" with the address john@example.com matches a block on jdoe or
-	// jdoe@example.com, but not one on jdoe@other.example. Without an address, the domain is "".
+	// The name matches at the account's own domain (the last three lines). Without an address, the domain is "".
 	_, accountDomain, _ := strings.Cut(address, "@")
 	if isBlocked(accountDomain, NameHash(a.Name)) {
 		return NameHash(a.Name)

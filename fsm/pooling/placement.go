@@ -8,21 +8,24 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// This file decides which products of a customer's contracts need a pool. placement_join.go adds them to existing
-// pools.
+// Users can check out a product only from a pool. Say that a customer's contract for "cad" gains the product "solver".
+// licet first tries to add solver to an existing pool (joinPools). If none fits, and the customer is hosted, which
+// means that the vendor runs the cluster for them, licet creates a pool (createPools).
 //
-// A pool "follows" its contracts if they determine its size and products. Only operators may change the size and expiry
-// of a pool with the setting Fixed. An order is a contract revision from a vendor's shop. A hosted customer is one for
-// whom the vendor runs the cluster.
+// A pool "follows" its contracts if they determine its size and products. A vendor's shop can send an Order along with
+// a contract, with settings for its pool: a name, a size, an expiry, and Fixed, which lets only operators change the
+// size and expiry.
 
 // placement finds pools for the products of one contract. It prefers the customer's existing pools, so that their
 // access rules also apply to the new seats, and creates a pool only if none fits.
 type placement struct {
 	*poolUpdate
 	contract *contracts.Contract
-	// order has the name, size and expiry that the vendor wants for the pools. It is never nil.
+	// order has the settings for the pools: the shop's, or else those that newPlacement copies from an existing pool.
+	// It is never nil.
 	order *fsmpb.Order
-	// isDeliveringOrder is true while a new order's products are placed. Pools that don't follow may then change too.
+	// isDeliveringOrder is true while a shop's new order is placed, which doesn't happen in this file. Pools that don't
+	// follow may then change too.
 	isDeliveringOrder bool
 }
 
@@ -53,6 +56,7 @@ func (u *poolUpdate) placeContracts(customer string, added map[string][]string) 
 		}
 		pl := u.newPlacement(c)
 		pl.joinPools()
+		// Loading a contract doesn't by itself create its first pool. That takes an order or an administrator.
 		wasPooledOrOrdered := c.UsedByPool || c.Order != nil
 		if u.IsHosted(customer) && wasPooledOrOrdered {
 			// There is no caller to return an error to. The function Shortfalls reports seats that got no pool.
@@ -71,10 +75,12 @@ func customerIsRemoved(t *seats.Tables, c *contracts.Contract) bool {
 	return stopped != nil && stopped.State == contracts.Removed
 }
 
-// productsNeedingPool returns the contract's products that need a new pool. A product can lack a pool because:
-//   - It was just added to the contract. It needs a pool.
-//   - Its pool still lists it, but counts its seats differently from this contract (rule U1). It needs a pool too.
-//   - An administrator has removed it from its pool. It is left out.
+// productsNeedingPool chooses, among the products that no pool takes from this contract, those that get a new pool:
+//
+//	why no pool takes solver from the contract                            new pool
+//	solver was just added to the contract                                 yes
+//	a pool lists solver, but counts its seats in another way (rule U1)    yes
+//	an administrator has removed solver from its pool                     no
 func (pl *placement) productsNeedingPool(added []string) []string {
 	pools := pl.ContractPools(pl.contract.Key())
 	return slices.DeleteFunc(UnpooledProducts(pl.Tables, pl.contract), func(product string) bool {

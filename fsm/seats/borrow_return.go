@@ -16,13 +16,23 @@ import (
 // copy of the token still works while somebody else has the seats. So the vendor decides whether a borrow can end
 // early, and how often (rule C8).
 //
-// Contracts call an early return a "move", because it lets the seat go to another machine.
+// A contract allows early ends always (ReturnsFree), never (ReturnsNever), or up to a limit called Moves. Returning a
+// borrow, revoking it and moving it to another host all count. With a limit of 3 seats, of which 2 are used up, Ann can
+// return a borrow of 1 seat, but not one of 2. The count is kept in the meters, the monthly usage records.
+//
+// Follows(rules.X) is false only for replaying old log entries.
 
 // earlyReturnMonths is the number of calendar months, including the current one, to which a contract's limit on moves
 // applies.
 const earlyReturnMonths = 12
 
 // ReturnBorrow ends a borrow early. The caller must present its token (rule K4).
+//
+//	the token's lease                     result
+//	is running, even in an ended pool     it ends, if the vendor's terms allow that
+//	has expired or was returned           success, so that a return can be repeated
+//	was lost in a restore                 returnForgotten decides
+//	was never issued                      an error
 func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refusal) {
 	token, err := signed.VerifyBorrow(cmd.Token, s.Meta.SigningKeys)
 	if err != nil {
@@ -45,6 +55,7 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 		}
 		return nil, refusal
 	}
+	// l exists here, because FindLease refuses a missing lease.
 	if refusal := s.returnRefusal(l); refusal != nil {
 		return nil, refusal
 	}
@@ -113,7 +124,7 @@ func (t *Tables) returnTermsRefusal(l *Lease, c *contracts.Contract, charged uin
 	case used+seats > allowed:
 		facts = append(facts, "moves", allowed, "used", used, "seats", seats)
 	case wholePool:
-		// Enough moves are left, but a change to a whole pool can't use them.
+		// The limit is for single borrows. Rule C8 treats a change to a whole pool as if returns were forbidden.
 		facts = append(facts, "moves", allowed)
 	default:
 		return nil

@@ -11,19 +11,22 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file creates, renews and removes leases. lease_record.go defines the type.
+// This file creates, renews and removes leases. A lease is a program's right to use seats of a pool. Say that Ann
+// checks out a seat at 9:00 with a TTL of 5 minutes. Her lease ends at 9:05, and a renewal at 9:02 extends it to 9:07.
 //
-// An ordinary lease expires unless it is renewed within its TTL. That time is measured on the lease clock
-// (Now.LeaseMs), which stands still while the cluster has no leader. A borrow is a lease for offline use. It has a
-// fixed end on the wall clock, and is not renewed.
+// The TTL runs on the lease clock (Now.LeaseMs), which stands still while the cluster has no leader. A borrow is a
+// lease for offline use. It has a fixed end on the wall clock, and is not renewed.
+//
+// Lease.session is normally nil. It holds two unrelated things that few leases need: how the lease shares a seat with
+// others, and how long its program has been idle. Follows(rules.X) is false only for replaying old log entries.
 
 // addLease builds the lease for a request, stores it and records the grant.
 func (s *State) addLease(r *Request, held SeatCount) *Lease {
 	l := s.newLease(r, held)
 	switch monitored := r.pool.Monitoring != nil; {
 	case monitored && r.replacedLeases != nil:
-		// The pool mirrors another license server. The lines of that server's status that belonged to the replaced
-		// lease now belong to the new one.
+		// The pool monitors another license server, whose status has a line for each holder. The new lease inherits the
+		// lines of the lease that it replaces. The list has several leases only if they share a seat.
 		l.SetStatusLines(r.replacedLeases[0].StatusLines())
 	case !monitored && r.contract.SharedResources != nil:
 		// The seats are shared resources, such as test rigs, so choose which ones the lease gets.
@@ -57,6 +60,8 @@ func (s *State) newLease(r *Request, held SeatCount) *Lease {
 	if s.Follows(rules.LeasesKeepTheirOrigin) {
 		l.Details = leaseDetailsOf(r)
 	}
+	// With SeatSession, each program takes its own seat. With the other kinds, the programs of one person or host share
+	// a seat.
 	if sharesSeat := r.holdingRef.kind != signed.SeatSession; sharesSeat {
 		l.session = r.newSharingSession()
 	}
@@ -80,6 +85,7 @@ func (s *State) newLease(r *Request, held SeatCount) *Lease {
 
 // storeLease adds a new lease to the table, the indexes and the seat counts.
 func (s *State) storeLease(p *Pool, l *Lease) {
+	// If the user was denied earlier, the list of denials now shows that they got a seat after all.
 	s.markDenialsServed(p, l.Product, l.User, l.SinceMs)
 	s.LeaseTable.Set(&s.Checksum, l.ID, l)
 	s.indexLease(store.Add, l)
@@ -116,6 +122,8 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+int64(ttl)*1000)
 	next.Renewals++
 	s.setLastHeard(next)
+	// The program reports its idle seconds in cmd.Idle. Beyond idleAfter, updateIdleness may undo the extension. A
+	// report of 0 matters only if l.session may hold an earlier idle time to clear.
 	idleAfter := s.idleAfter(p, l.Product)
 	if cmd.Idle != 0 || l.session != nil {
 		s.updateIdleness(p, l, next, cmd.Idle, idleAfter)
@@ -132,7 +140,8 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 		Lease:     s.briefRenewalRecord(next),
 		EndsMs:    s.leaseEndsMs(p, next),
 		IdleAfter: idleAfter,
-		// If the seats have moved to another contract, the holder needs the vendor's values from that contract.
+		// A contract can have values for the program, such as an edition. The program got them at checkout, and needs
+		// new ones only if its seats have moved to another contract.
 		HasValues: s.chargeOf(p, next).GetMoved(),
 	}
 	if gotHomeNode {

@@ -45,8 +45,11 @@ func (s *State) putPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	}
 }
 
-// definePool stores a pool's definition, or refuses it and returns nil. serveQueues adjusts the queues and completes
-// the outcome. It is a separate step so that a batch can define all its pools before any of them offers seats.
+// definePool stores a pool's definition, or refuses it and returns nil. It builds next, checks it, and changes the
+// state only after the last check has passed.
+//
+// The returned function adjusts the queues and completes the outcome. It is a separate step so that a batch can define
+// all its pools before any of them offers seats.
 func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues func()) {
 	// A definition with Follow may omit its size, so fill that in before validating it.
 	spec, err := NormalisePool(s.withFollowedSize(cmd.Pool))
@@ -66,12 +69,17 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 		next.ID = old.ID
 		next.Monitoring = old.Monitoring
 	}
+	// This check comes first, because the others rely on the contracts' existence. It also sets next.Stock, which
+	// divides the pool's size among its contracts.
 	o.Refusal = s.checkAndCompletePool(cmd, old, next)
 	if o.Refusal != nil {
 		return nil
 	}
-	// The definition must not be more generous than the vendor's terms, or cut short a borrowed seat that can't be
-	// returned early. And only the server's operator may add standby seats, which are kept in reserve for a site.
+	// Three independent checks follow:
+	//
+	//	terms    the settings (spec alone) must not be more generous than the vendor allows
+	//	borrows  the change must not cut short a seat in offline use that can't be returned early
+	//	standby  only the server's operator may set seats aside for network partitions
 	o.Refusal = cmp.Or(s.termsRefusal(old, &Pool{Pool: spec}), s.poolChangeBorrowRefusal(old, spec),
 		s.standbyRefusal(old, next))
 	if o.Refusal != nil {
@@ -127,8 +135,8 @@ func (s *State) storeCheckedPool(old, next *Pool, changed *fsmpb.PoolChanged) {
 	}
 }
 
-// noteContractsHavePool sets UsedByPool in the pool's contracts, so that a repeated order doesn't put their seats into
-// a pool again.
+// noteContractsHavePool sets UsedByPool in the pool's contracts. A vendor's shop may send the same order twice, and the
+// flag keeps the second one from recreating a pool that has been deleted meanwhile.
 func (s *State) noteContractsHavePool(p *Pool) {
 	for _, c := range s.ContractsOfPool(p) {
 		isFromVendor := c.SharedResources == nil
@@ -141,8 +149,8 @@ func (s *State) noteContractsHavePool(p *Pool) {
 }
 
 // moveUseToNewContract moves a pool's seats from one contract's counts to another's, when a new definition replaces the
-// pool's only contract. A line is one product of a contract. Used includes the standby seats, whereas inUse and InUse
-// leave them out, because they don't count as usage.
+// pool's only contract. A line is one product of a contract. With 5 seats checked out and 1 on standby, Used is 6,
+// while the pool's InUse() and the line's inUse() are 5.
 func (s *State) moveUseToNewContract(from string, p *Pool) {
 	for _, counts := range s.UseOf(p).Products {
 		source := store.Edit(s.UseOfLine(from, counts.Product))
@@ -153,7 +161,7 @@ func (s *State) moveUseToNewContract(from string, p *Pool) {
 		target.standby += counts.standby
 		s.setLineUse(from, counts.Product, source)
 		s.setLineUse(p.Contract, counts.Product, target)
-		// Record the change in the monthly usage statistics.
+		// meterUse updates the monthly statistics. It reads the new use itself, and must be told the earlier one.
 		targetUseBefore := target.inUse() - counts.InUse()
 		s.meterUse(p.Contract, counts.Product, targetUseBefore)
 		if s.Follows(rules.MetersHaveDetails) {

@@ -57,8 +57,9 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 		supply.free += src.free[overdraftTier] // all free seats, including the overdraft
 		supply.maxCapacity += src.capacity
 
-		// Ask for the line itself, as a product that costs one unit, so that the product's own quantity doesn't apply.
 		const unitCost = 1
+		// The two line capacities ignore the solver's own 4 seats. freeInLine already does (6 credits). For the
+		// maximum, ask what the contract could give of plain credits (24).
 		freeOfLine += src.freeInLine
 		supply.maxLineCapacity += t.newSource(p, src.Contract, supply.line, unitCost).capacity
 
@@ -98,8 +99,13 @@ func (t *Tables) lineOf(p *Pool, product string) string {
 	return cmp.Or(t.definingContract(p, product).Doc.Terms[product].Uses, product)
 }
 
-// limitedBy says what keeps the pool from having more. In the example, that is the third pool (9 < 12). If the third
-// pool used nothing, it would be the solver's own quantity (12 < 24).
+// limitedBy says what keeps the pool from having more. It names the first of these limits that applies:
+//
+//	limit                 example                                     the pool gets
+//	use by other pools    as at the top of this file                  9 instead of 12
+//	the purchase          the third pool stops                        12 instead of 24
+//	the site's quota      solver has no own quantity; a quota of 18   18 instead of 24
+//	promises to others    no quota either                             24 instead of 30
 func (x lineSupply) limitedBy() refusals.NoneFree {
 	switch {
 	case x.currentCapacity < x.maxCapacity:
@@ -109,7 +115,8 @@ func (x lineSupply) limitedBy() refusals.NoneFree {
 		// The pool can have the product's whole quantity, or the whole line. The contracts grant no more.
 		return refusals.NoneNotGranted
 	case x.maxCapacity < x.openToPool:
-		// The contracts have more seats, but the quota of the pool's site doesn't allow them.
+		// openToPool already allows for promises, and the case above for the product's own quantity. Only the site's
+		// quota is left to explain the difference.
 		return refusals.NoneShare
 	}
 	// The remaining seats are promised to other pools.

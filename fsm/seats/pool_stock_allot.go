@@ -17,7 +17,7 @@ import (
 //	shared    20  20  the most that the pool could grant of each contract; nothing is set aside
 //
 // Each allotment is of one line of a contract. The line is normally the product itself. If a product is priced in
-// units, such as 5 credits per seat, the line is that of the credits.
+// units, such as 5 credits per seat, the line is that of the credits, and the pool's size and all amounts are credits.
 //
 // A pool with one contract and no units normally stores no stock, and its whole size counts towards that contract. In
 // all functions, old is the pool before a change, or nil for a new pool, and next is the pool afterwards.
@@ -31,24 +31,28 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 		t.allotDemand(stock, old, next, d)
 	}
 	t.setUnitCosts(stock, next)
-	// At DueMs, the leader's Expire command updates the stock again.
+	// When a contract starts or ends, the leader's Expire command recomputes the stock, and moves leases off ended
+	// contracts. DueMs schedules that work.
 	stock.DueMs = t.nextContractStartMs(next)
 	if old != nil && (t.usesEndedContract(old) || t.stockIsDue(old)) {
-		// Leases still have to move away from an ended contract, or the old stock was already due. Expire does that
-		// work, so replacing the stock must not postpone it.
+		// That work is still outstanding for the old pool, and editing the pool must not postpone it.
 		stock.DueMs = t.Now.WallMs
 	}
 	return stock, demands
 }
 
-// demand compares the seats that a pool wants of one line with those that its contracts can give.
+// demand compares the seats that a pool wants of one line with those that its contracts can give. For the pool of 30:
+//
+//	                               wanted  covered  allotted
+//	unshared                       30      20 + 10  20 + 10
+//	unshared, B later reduced to 5 30      20 + 5   20 + 10 (see keepEarlierPromises)
+//	shared                         30      20 + 20  20 + 20
 type demand struct {
 	line   string
 	wanted uint64
 	// contracts lists the contracts that can give some: first those in force, then those to come.
 	contracts []*contracts.Contract
-	// covered is the sum of what the contracts have available. Only for a shared pool can it exceed wanted: in the
-	// example, it is 40.
+	// covered is the sum of what the contracts can really give.
 	covered uint64
 	// allotted is covered plus the pool's earlier promises that the contracts no longer cover.
 	allotted uint64
@@ -149,12 +153,13 @@ func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand)
 		promisedByOthers := t.UseOfLine(c.Key(), d.line).promised - old.PromiseIn(c.Key(), d.line)
 		available = min(d.wanted-d.covered, contracts.Excess(line.Quantity, promisedByOthers))
 	}
-	// ShareTable has the sites' quotas, and is unrelated to shared pools.
+	// A site's quota limits all its pools together. With a quota of 25, of which this pool has 10 and others 12, this
+	// pool is allowed 10 + 3. ShareTable has the quotas, and is unrelated to shared pools.
 	quota, limited := t.ShareTable.Get(store.NameKey(c.Key(), next.Site))
 	if !limited {
 		return available
 	}
-	_, taken := t.UsedOfQuota(quota)
+	_, taken := t.UsedOfQuota(quota) // the first result counts named users
 	unused := contracts.Excess(quota.Products.Get(d.line), taken.Get(d.line))
 	ownPart := t.usedOfQuotaByPool(quota, old).Get(d.line) // the pool can have again what it has now
 	if allowed := ownPart + unused; allowed < available {

@@ -61,8 +61,8 @@ func (t *Tables) resourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation stri
 // resourcesReservedOutside adds up the seats of all the pool's reservations except the named one.
 func (p *Pool) resourcesReservedOutside(reservation string) uint64 {
 	onlyProduct := p.Products[0]
-	// The arguments are the product to add up and the requested product. The reservation is left out only if they
-	// match.
+	// ReservedSeats(a, b, r) adds up product a's reservations that are closed to a request for product b under
+	// reservation r.
 	return ReservedSeats(onlyProduct, onlyProduct, reservation)
 }
 
@@ -110,11 +110,14 @@ func (t *Tables) leaseOnResource(p *Pool, ask *fsmpb.Checkout) *Lease {
 	return l
 }
 
-// needsRoomForResource reports whether later requests must leave one seat free for a claimant who waits for a named
-// resource (rule V6). The caller has found that the resource is taken, by a lease or an offer.
+// needsRoomForResource reports whether later requests must leave room, which means one free seat, for a claimant who
+// waits for a named resource (rule V6). The caller has found that the resource is taken, by a lease or an offer.
 //
-// Say all 3 rigs work, and Ann waits for rig 1, which QA holds under its reservation. QA's check-in frees the rig, but
-// only a reserved seat, which Ann may not use. So later requests may take only one of the 2 unreserved seats.
+// Say all 3 rigs work, and Ann waits for rig 1. She needs both that rig and an unreserved seat:
+//
+//	rig 1 is held with   its check-in frees            so later requests
+//	an unreserved seat   the rig and a seat for Ann    may take all free seats
+//	QA's reserved seat   the rig and a seat for QA     must leave Ann one unreserved seat
 func (t *Tables) needsRoomForResource(p *Pool, claimant Claimant) bool {
 	if len(p.Products[0].Reservations) == 0 || !t.Follows(rules.TicketsKeepTheirRoom) {
 		return false
@@ -127,8 +130,9 @@ func (t *Tables) needsRoomForResource(p *Pool, claimant Claimant) bool {
 	return holdsOnlyReservedSeats && holder.Held.reservation != claimant.reservation
 }
 
-// takesRoomOf reports whether serving a claimant would leave the pool no room for a ticket that waits for a named
-// resource (see needsRoomForResource). ticketReservations names the reservations of such tickets.
+// takesRoomOf reports whether a later request (claimant) would take the seat that is kept for a ticket like Ann's.
+// While QA holds rig 1, Bob may have one of the 2 unreserved seats, but not both. ticketReservations has the
+// reservation of each such ticket, which is "" for Ann.
 func (t *Tables) takesRoomOf(ticketReservations []string, p *Pool, claimant Claimant) bool {
 	// A ticket competes with the claimant if both use the same reservation, or if both need unreserved seats.
 	competes := func(reservation string) bool {
@@ -166,8 +170,8 @@ func (p *Pool) canReuse(l *Lease, ask *fsmpb.Checkout) bool {
 	return hasWantedResource && !slices.ContainsFunc(p.lookup.outOfService, inLease)
 }
 
-// WithdrawOffersWithoutSeat withdraws the offers for which a changed pool no longer has a seat, the latest first.
-// It applies to pools of shared resources and monitored pools.
+// WithdrawOffersWithoutSeat puts tickets back into the queue if their offers can't be honoured any more, the latest
+// first. That happens when an offered rig breaks, or when a pool that monitors another license server shrinks.
 func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
 	// A pool that monitors another license server has a resource contract too.
 	if !contracts.IsResourceContract(p.Contract) || !s.Follows(rules.ResourcesHaveNames) {

@@ -21,10 +21,11 @@ import (
 type marks struct {
 	// changedPools lists the pools whose queues may be able to move.
 	changedPools []uint64
-	// FreedContracts lists the contracts in which one pool has freed seats that other pools compete for. They are
-	// marked just before the seats are freed, because the pools may no longer compete afterwards.
+	// FreedContracts lists the contracts with freed seats that several pools compete for, as after the release in B.
+	// ServeQueues serves all pools of these contracts.
 	FreedContracts []string
-	// changedContracts lists the contracts whose terms or pools have changed.
+	// changedContracts lists the contracts whose terms or pools have changed. ServeQueues treats them like
+	// FreedContracts, but first checks again which pools and holdings the tickets may use.
 	changedContracts []string
 	// joinable lists the holdings whose invitations may be out of date.
 	joinable []holdingMark
@@ -56,14 +57,15 @@ func (s *State) MarkPoolChanged(p *Pool) {
 	}
 }
 
-// markFreedContracts marks the contracts of a pool that is about to free seats, if other pools may get the seats.
+// markFreedContracts marks a pool's contracts if other pools may get the seats that it frees. It must run before the
+// release: if A uses 7 seats, the seventh can go to B, but with 6 in use nothing shows that any more.
 func (s *State) markFreedContracts(p *Pool, product string) {
 	if !s.freedSeatsMayLeavePool(p, product) {
 		return
 	}
 	if !s.Follows(rules.QueuesAreServedLast) {
-		// The command reads this mark when it serves p's queue, but only if p has no Stock. A pool has a Stock if it
-		// has several contracts, or counts units such as credits instead of seats.
+		// Only for old log entries, which keep at most one marked contract. A pool with a Stock (it has several
+		// contracts, or counts credits) needs no mark there, because its competitors are always served with it.
 		if p.Stock == nil {
 			s.FreedContracts = []string{p.Contract}
 		}

@@ -19,12 +19,18 @@ func (e *Eraser) EraseMessage(m proto.Message, at *Location) bool {
 	return rewriteFields(m.ProtoReflect(), at, e.eraseText)
 }
 
-// eraseText returns the value that a personal field has after the erasure. kind says what the field holds.
+// eraseText returns the value that a personal field has after the erasure. kind says what the field holds, and thus
+// which test applies. If Ann was forgotten:
+//
+//	RowThatForgot     matches her name, and returns the number of the audit row that forgot her, or else 0
+//	IsForgottenWord   matches other words that identify her, such as her host or token
+//	isForgottenText   matches both her name and those words
+//	isForgottenActor  matches her sign-in ("oidc-...") or certificate ("cert-...")
 func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string {
 	if kind == actorField {
-		// If a person was forgotten for one customer, only that customer's own actors are erased. One of the vendor's
-		// staff may have the same name, and may appear in the customer's rows, for example by creating a token. So
-		// add the actor to a copy of the location, where belongsTo checks it.
+		// Ann may be forgotten for one customer only, while another Ann, of the vendor's staff, has sent commands for
+		// that customer. With requiredActor set, such an erasure matches only the customer's own actors. Edit makes a
+		// copy, so that the other fields are not affected.
 		at = store.Edit(at)
 		at.requiredActor = text
 	}
@@ -48,8 +54,9 @@ func (e *Eraser) EraseOutcome(o *fsmpb.Outcome, row uint64) bool {
 	return e.EraseMessage(o, e.locationOf(row, nil, o))
 }
 
-// locationOf returns the Location of an audit row. It works out to which customer the row belongs only if that matters:
-// if somebody was forgotten for one customer, or if OnMatch wants the location.
+// locationOf returns the Location of an audit row. The row's number is normally enough. The plain function of the same
+// name also finds the row's owner, which matters only if somebody was forgotten for one customer, or if the callback
+// OnMatch is to be told where each name was found.
 func (e *Eraser) locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) *Location {
 	if len(e.names.byCustomer) == 0 && e.OnMatch == nil {
 		return &Location{Row: row}
@@ -60,9 +67,9 @@ func (e *Eraser) locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) *Loc
 // ForPool returns a function that erases names from a summary of a pool's audit rows after the given row. A summary
 // doesn't say from which row a name came, so only the pool's owner shows to which customer the name belongs.
 //
-// exact is false if there is no single owner: pool is "", or the pool has changed owners since that row. The function
-// then erases the forgotten people of every customer. That may be too many, so if it changes a summary, the caller
-// must rebuild that summary from the audit rows.
+// exact is false if the pool has changed owners since that row, or if pool is "" although somebody was forgotten for
+// one customer only. The function then erases the forgotten people of every customer. That may be too many, so if it
+// changes a summary, the caller must rebuild that summary from the audit rows.
 func (e *Eraser) ForPool(pool string, after uint64) (erase func(proto.Message) bool, exact bool) {
 	noPool := pool == "" && len(e.names.byCustomer) > 0
 	changedOwner := e.poolTransfers[pool] > after

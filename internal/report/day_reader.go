@@ -15,8 +15,15 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// A day record stores one day's events. For each pool, it has two kinds of page: one with the requests, and one with
-// the time for which seats were used.
+// Reading audit entries is slow, so reports read day records, which store one day's events. For each pool, a record has
+// two kinds of page: one with the requests, and one with the time for which seats were used.
+//
+// A reportRun is a report in the making, and its question has the user's parameters. For example:
+//
+//	r.question.From  10 May 14:00  the start that the user asked for
+//	wholeTrail.From   1 May 09:00  where the audit trail begins
+//	r.From           10 May 14:00  the report's start, the later of the two
+//	readFrom          9 May 00:00  where reading begins for requests; for the other pages, it is r.From
 
 // dayReader reads the events of a report's period pool by pool, from one kind of page. It uses the stored day
 // records, and builds the missing ones from the audit entries.
@@ -36,7 +43,8 @@ type dayReader struct {
 // withDayReader calls read with a reader for one kind of page. Requests are read from a day before the report starts,
 // because with a different number of seats, different people would hold them at the start.
 func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
-	// This second run only finds out where the audit trail begins.
+	// seek sets a run's From, and startAfterSeq, the number of the audit entry after which it starts reading.
+	// wholeTrail asks for no start, so its seek finds where the audit trail begins.
 	wholeTrail := &reportRun{source: r.source, question: Question{Span: core.Span{To: r.question.To}}}
 	if err := cmp.Or(r.seek(r.question.From), wholeTrail.seek(time.Time{})); err != nil {
 		return err
@@ -119,6 +127,7 @@ func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) error {
 				visible = isVisible(event.Definition.Pool, event.At)
 			}
 			event.Site = site
+			// To this user, a pool exists only if it was visible at some time.
 			r.poolFound = r.poolFound || visible
 			// Always pass on the end of a lease or ticket, which would otherwise seem to last for ever.
 			if visible || event.Kind == events.Released || event.Kind == events.Dequeued {

@@ -37,7 +37,8 @@ func (r *dayReader) openRecords() error {
 		if err != nil {
 			continue // the day is built from the audit entries instead
 		}
-		// A day with a flaw in its history is rebuilt from the audit entries, which yields the notes on the flaw.
+		// Remarks warn of flaws in the history, such as a restored backup. The report gets their text only by
+		// rebuilding the day from the audit entries.
 		if record.HasRemarks {
 			record.Close()
 			continue
@@ -55,12 +56,14 @@ func (r *dayReader) openRecords() error {
 	return r.addRemainingRecords(coveredUntil)
 }
 
-// addRemainingRecords adds the records for the time after the last stored one.
+// addRemainingRecords adds the records for the time after the last stored one. Normally coveredUntil is a midnight, and
+// the cache of the current days has all the rest. But that cache can't start in the middle of a day. So a report from
+// Wednesday 22:00 until now, which has no stored day, uses:
+//
+//	asked by           Wednesday from 22:00  Thursday so far
+//	a hosted customer  the customers' cache  the cache of the current days
+//	anybody else       built                 built, because addCurrentDays returns false
 func (r *dayReader) addRemainingRecords(coveredUntil time.Time) error {
-	// coveredUntil can be in the middle of a day, for example if the period has no stored record. The cache of the
-	// current days starts at midnight. So a hosted customer's report, which would otherwise read the entries of all
-	// customers, takes the time before midnight from the customers' cache. Other reports then use neither cache, and
-	// build all the rest below.
 	midnight := coveredUntil.Add(calc.Day - time.Nanosecond).Truncate(calc.Day) // coveredUntil, rounded up
 	if !r.isPastEnd(midnight) && r.canCacheForCustomers(coveredUntil, midnight) {
 		before, err := r.buildRecords(coveredUntil, midnight)
@@ -121,7 +124,8 @@ func (r *reportRun) buildDayRecords(reader *dayReader) (list []*dayrecord.Record
 	if err := builder.readNewEntries(); err != nil {
 		return list, err
 	}
-	// The builder has passed on only the finished days.
+	// The builder has passed on only the finished days, and builder.date is the midnight at which its current day
+	// began. That day is empty if reading never reached the period (zero), or if the period ends at that very midnight.
 	hasUnfinishedDay := !builder.date.IsZero() && !builder.date.Equal(r.question.To)
 	if hasUnfinishedDay {
 		list = append(list, builder.buildRecord(r.Until, reader))

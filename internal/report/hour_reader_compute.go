@@ -37,14 +37,15 @@ func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 		IncludesPool: r.source.MaySeePool,
 		AfterHour:    func(time.Time) error { return r.reportProgress() },
 	}
-	// If the recent changes hold the cluster's whole history, Covers is true even for a period that ended before they
-	// begin. Leave such a period to computeFromEntries, which reports that it has no entries.
+	// Memory must have every change since the cursor, and the period must end after the first of them. A period from
+	// 7:00 to 8:00, before the cluster existed, passes only the first test. computeFromEntries reports it as empty.
 	inRecentChanges := r.recent.Covers(r.visitedUntil) && !part.isPastEnd(r.recent.From)
 	if inRecentChanges {
 		r.computeFromRecent(part, aggregator)
 	} else {
 		err = r.computeFromEntries(part, aggregator)
-		// A period without entries is not an error if the report has stored hours before or after it.
+		// A period without entries is not an error if the report has stored hours before or after it. No hour was
+		// emitted, so the cursor stays, and the data so far ends there.
 		storedHoursFollow := !to.Equal(r.question.To)
 		if core.IsNoEntries(err) && (r.hasFoundData() || storedHoursFollow) {
 			r.Until = r.visitedUntil
@@ -76,7 +77,8 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggre
 		return err
 	}
 	if r.hasFoundData() {
-		// The stored statistics cover the earlier time, so drop the remarks about where the audit trail begins.
+		// Say that the entries before 16:00 were deleted. seek's remark that the history begins then is wrong for r,
+		// which has data from 9:00. Report only the gap from 15:00 to 16:00.
 		part.remarks = nil
 		if part.From.After(r.visitedUntil) {
 			r.addGapUpTo(part.From)
@@ -93,8 +95,8 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggre
 		return cmp.Or(r.reportProgress(), aggregator.Err)
 	}
 	err := part.readEvents(aggregator.AddEvent)
-	// Reading began at a snapshot before the cursor, so drop the remarks from before the hour or day (the report's
-	// step) that the cursor is in. Reading stopped at the end of part, so no upper bound is needed.
+	// Reading starts at a snapshot of the seats, say at 12:00, and may yield remarks about hours that r already has.
+	// Copy only those from the cursor's hour on, or from its day if the report's step is a day.
 	stepStart := r.visitedUntil.Truncate(r.question.Step())
 	var noEnd time.Time
 	r.addRemarks(part.remarks, stepStart, noEnd)

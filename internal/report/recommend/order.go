@@ -75,7 +75,14 @@ func (b *builder) spareSources() (list []*spareSource) {
 	return list
 }
 
-// planOrder decides what to move, buy and drop, and computes what that costs and saves.
+// planOrder decides what to move, buy and drop, and computes what that costs and saves. Each step may overrule the one
+// before it. Say that pool A has 10 seats and lacks 6, and pool B has 5 and can spare 1. The company has also bought 3
+// seats in a contract that neither pool draws on:
+//
+//	step                       looks at                       move  buy
+//	balancePools               each pool and its contracts    1     5
+//	reconcileWithContracts     20 needed, 18 bought in all    1     2
+//	adjustDropForSpecialCases  only the seats to drop         1     2
 func (b *builder) planOrder() {
 	b.balancePools()
 	b.reconcileWithContracts()
@@ -116,14 +123,14 @@ type productNeed struct {
 }
 
 func (b *builder) sumPoolNeeds() productNeed {
-	var dedicatedNeed, sharedPoolsNeed, sharedShortfall, usedOrNeeded uint64
+	var dedicatedNeed, sumOfSharedNeeds, sharedShortfall, usedOrNeeded uint64
 	for _, pool := range b.PoolUsages {
 		var poolNeed uint64
 		if pool.isShared() {
 			// A shared pool's size is only a limit, so count the seats that it has used.
 			poolNeed = min(pool.Size, pool.Peak) + pool.Shortfall
 			sharedShortfall += pool.Shortfall
-			sharedPoolsNeed += poolNeed
+			sumOfSharedNeeds += poolNeed
 		} else {
 			poolNeed = pool.Size + pool.Shortfall - pool.SpareSeats
 			dedicatedNeed += poolNeed
@@ -132,8 +139,8 @@ func (b *builder) sumPoolNeeds() productNeed {
 	}
 	// Shared pools have their peaks at different times, so together they need at most the product's peak, plus the
 	// seats that they lacked.
-	sharedNeed := min(sharedPoolsNeed, b.Peak+sharedShortfall)
-	needed := dedicatedNeed + sharedNeed
+	simultaneousSharedNeed := min(sumOfSharedNeeds, b.Peak+sharedShortfall)
+	needed := dedicatedNeed + simultaneousSharedNeed
 	if b.DeletedPoolsPeak > 0 {
 		// The product's peak includes the users of deleted pools, who still need seats.
 		needed = max(needed, b.Peak)
@@ -141,21 +148,22 @@ func (b *builder) sumPoolNeeds() productNeed {
 	return productNeed{total: needed, dedicated: dedicatedNeed, usedOrNeeded: usedOrNeeded}
 }
 
-// reconcileWithContracts corrects the order by comparing what the pools need with all the seats that were bought,
-// which may be more or fewer than the pools have.
+// reconcileWithContracts replaces the draft's SeatsToBuy and SeatsToDrop, by comparing what the pools need with all the
+// seats that were bought. If the contracts are unknown, the draft stands. b.OwnedSeats equals b.boughtSeats, except
+// that it then falls back to the seats that the report has found.
 func (b *builder) reconcileWithContracts() {
 	need := b.sumPoolNeeds()
 	b.UnusedSeats = calc.SubOrZero(b.OwnedSeats, max(need.usedOrNeeded, need.total))
 	if b.boughtSeats == 0 {
 		return // LoadBoughtSeats has found no contracts to compare with
 	}
-	// Buy only what the contracts lack too. If the pools lack 5 seats and need 20 in all, but the company has already
-	// bought 18, it buys 2. It owns the other 3, although no move can supply them.
-	shortfall := min(b.SeatsToBuy, calc.SubOrZero(need.total, b.boughtSeats))
+	// Buy only what the contracts lack too: 2 instead of 5 in the example. The other 3 are ownedElsewhere. No move can
+	// supply them, because pool A doesn't draw on their contract.
+	notYetBought := min(b.SeatsToBuy, calc.SubOrZero(need.total, b.boughtSeats))
 	// The pools can also be larger than the contracts allow. If they have and need 20 seats, but the contracts with
 	// their overdraft cover only 15, the company must buy 5, although no pool lacks a seat.
 	overallocated := calc.SubOrZero(need.dedicated, b.boughtSeats+b.overdraftSeats)
-	buy := max(shortfall, overallocated)
+	buy := max(notYetBought, overallocated)
 	b.ownedElsewhere = calc.SubOrZero(b.SeatsToBuy, buy)
 	b.SeatsToBuy = buy
 	b.SeatsToDrop = calc.SubOrZero(b.boughtSeats, need.total)

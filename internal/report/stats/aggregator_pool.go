@@ -13,7 +13,15 @@ import (
 // own counter and the sum for lyon. If the pool moves to paris, its seats are detached from those counters and attached
 // to new ones.
 
-// trackedPool is what the aggregator knows about a pool.
+// trackedPool is what the aggregator knows about a pool. The audit trail may begin after the pool was defined:
+//
+//	the trail has shown                  isUndefined  deleted
+//	its definition                       false        false
+//	its definition and its deletion      false        true
+//	only that it is in use               true         false
+//	only denials, so it may not exist    true         true
+//
+// Independently of that, a pool is excluded if the report leaves it out. It then feeds no counter.
 type trackedPool struct {
 	// definition has only a name if no audit entry has defined the pool.
 	definition        *fsmpb.PoolRecord
@@ -46,7 +54,12 @@ func (p *trackedPool) capacityFor(product string) uint64 {
 	return seats.UsableSeats(p.definition.Pool, product)
 }
 
-// contribution is what a pool, or one of its products, adds to its counters.
+// contribution is what a pool, or one of its products, adds to its counters. It remembers the values, so that
+// detachContribution can subtract exactly what was added.
+//
+// isLive is true while the pool exists and has the product. Afterwards its remaining seats still count, but its size is
+// left out of the sums. origin says whether licet grants the seats, or only monitors another license server
+// (definition.Watch), and hasLog whether licet reads that server's log.
 type contribution struct {
 	seatsInUse, queueLength int64
 	size                    uint64
@@ -121,6 +134,8 @@ func (a *Aggregator) attachContribution(pool *trackedPool, product string) {
 			counter.Size = part.size
 		}
 		if part.isLive {
+			// A counter counts its live contributions by origin and hasLog. Both depend only on the definition, so
+			// every pass of the loop sets the same values.
 			counter.monitoring = pool.definition.Watch
 			part.origin = originOf(pool.definition)
 			part.hasLog = counter.monitoring.GetLogged()
