@@ -18,8 +18,10 @@ import (
 //	enable at pro        basic, pro        basic, pro         pro, or still basic if pro is full
 //	disable at basic     pro, basic        pro                pro, where she may have to wait
 //
-// ListedAt and isListedOutside look in scimListedAreas, and AssignedTo looks in scimEnabledAreas. Active and Enabled
-// look only at the field Blocked:
+// An account is thus listed in each area where the provider has mentioned it, and assigned to each area in
+// scimEnabledAreas (AssignedTo). If the provider has never mentioned it, ListedAt counts it as listed in its own Area.
+//
+// The methods Active and Enabled have nothing to do with these lists. They look only at the field Blocked:
 //
 //	the account                       Blocked                            Active   Enabled
 //	has a license                     NotBlocked                         yes      yes
@@ -42,8 +44,8 @@ func (s *State) enableInArea(i *Instance, a *Account, area string) (fsmpb.Result
 			return nil, refusal
 		}
 	}
-	// Move the account only if the provider is assigning it to a new area. Repeating an activation must not undo a move
-	// that an administrator has made.
+	// Enabling Ann at pro is a move if she isn't assigned to pro yet, and the provider knows her from basic. Enabling
+	// her there again is no move, so it doesn't undo one that an administrator has made since.
 	providerIsMovingUser := !a.AssignedTo(area) && a.isListedOutside(area)
 	a = s.setScimAreas(i, a, withAreaLast(a.scimListedAreas, area), withAreaLast(a.scimEnabledAreas, area))
 	// While the new area is full, an active user keeps their license in the old one.
@@ -105,6 +107,8 @@ func (s *State) activateOrQueue(i *Instance, a *Account, area string) *Account {
 func (s *State) handleDuplicateCreate(
 	i *Instance, a *Account, cmd *fsmpb.CreateAccount,
 ) (fsmpb.Result, *fsmpb.Refusal) {
+	// Creating Ann at basic is a real duplicate if she is assigned to basic. It is also one if her account is in basic
+	// and listed there without being assigned, because the provider has disabled her or has never mentioned her.
 	listedInOwnArea := a.Area == cmd.Area && a.ListedAt(cmd.Area)
 	alreadyInArea := a.AssignedTo(cmd.Area) || listedInOwnArea
 	enabledByProvider := cmd.ScimArea != "" && !cmd.Blocked

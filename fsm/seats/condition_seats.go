@@ -29,34 +29,39 @@ import (
 // Follows(rules.X) is true today. It is false for log entries from before the change X, which must replay with the same
 // result, down to the facts of a denial.
 
-// chooseSeats looks for free seats, and stores them in r.seats. A request that joins a holding needs none.
+// chooseSeats finds the request's seats, and stores them in r.seats. A request that joins a holding needs none.
+//
+// Replacing a borrow takes more than free seats. If Ann has borrowed 2 seats until Friday, a copy of that borrow works
+// offline until then. So coverReplacedBorrow denies a replacement with fewer seats or an earlier end, with the code
+// LeaseNotReplaced. The end depends on the seats' contracts, so this check follows each choice of seats.
 func (r *Request) chooseSeats() *fsmpb.Refusal {
 	if r.joinedHolding != nil {
 		return nil
 	}
-	// The pool may mirror another license server, at which the job still has these seats (rule O4).
+	// In a pool that mirrors another license server, that server may still count the job's earlier seats. The job then
+	// gets them back, even if none are free (rule O4).
 	if r.regainsMonitoredSeats && r.reusedLease != nil {
 		r.seats = r.reusedLease.Held
 		return nil
 	}
 	refusal := r.chooseFreeSeats()
 	if refusal == nil || refusal.Code == string(refusals.LeaseNotReplaced) {
-		return refusal // seats were found, even if coverReplacedBorrow has rejected them
+		return refusal // there is no shortage, so the exception below doesn't apply
 	}
-	// Even without free seats, a borrow may be extended if the shortage comes from a reduced contract (rule C4).
+	// If the contract has shrunk to 5 seats while 8 are in use, none is free. Ann may still be able to extend her
+	// borrow on the seats that she has (rule C4). extendAfterReduction then sets r.seats.
 	if extended := r.extendAfterReduction(); extended {
 		return nil
 	}
 	return refusal
 }
 
-// chooseFreeSeats is the normal case of chooseSeats. A copy of a replaced borrow keeps working offline, so
-// coverReplacedBorrow denies a replacement that would free its seats any sooner, with LeaseNotReplaced.
+// chooseFreeSeats is the normal case of chooseSeats.
 func (r *Request) chooseFreeSeats() *fsmpb.Refusal {
 	if refusal := r.checkLowWater(); refusal != nil {
 		return refusal
 	}
-	r.adoptLingeringLease() // may set r.reusedLease
+	r.adoptLingeringLease() // sets r.reusedLease to any lingering lease, so that findSeats sees its seats as free
 	shortage := r.findSeats(nil)
 	if shortage == nil {
 		return r.coverReplacedBorrow()
@@ -64,8 +69,8 @@ func (r *Request) chooseFreeSeats() *fsmpb.Refusal {
 	return r.shortageRefusal(shortage)
 }
 
-// findSeats stores free seats in r.seats, or returns why there are none. It skips the seats that earlier tickets
-// claim.
+// findSeats stores free seats in r.seats, or returns why there are none. The first search ignores the queue.
+// yieldToTickets may search again with earlierClaims, the seats that must be left for earlier tickets.
 func (r *Request) findSeats(earlierClaims contractClaims) (shortage *Shortage) {
 	claimant := r.claimant()
 	claimant.earlierClaims = earlierClaims
@@ -132,8 +137,8 @@ func (r *Request) yieldToQueue() *fsmpb.Refusal {
 	if ahead, mustWait := r.yieldToTickets(r.scanTicketsAhead()); mustWait {
 		return r.queueAheadRefusal(ahead)
 	}
-	// Tickets ahead of the request's place in the queue (its turn) also keep their room in the pool's limits for users
-	// and groups.
+	// A pool can also limit a user or group, say to 4 seats. If an earlier ticket needs the rest of those 4, the
+	// request must wait, even if the pool has other seats free. r.turn() is its place in the queue.
 	limits := limitQueue{tables: r.Tables, pool: r.pool}
 	if limits.blocks(r.Ask, r.turn()) {
 		return r.queueAheadRefusal(r.Tables.UseOf(r.pool).Waiting)

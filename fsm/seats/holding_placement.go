@@ -16,11 +16,13 @@ import (
 // can't join, and so gets a free seat of a newer contract. If that seat allows release 2024 too, both sessions share it
 // and the old seat becomes free. Otherwise, the new session keeps the new seat to itself.
 
-// placeSession is called just before a session's lease is created, if the request has joined no holding and has been
-// given newSeats instead. There are three outcomes:
-//   - It sets r.joinedHolding, and the session joins that holding instead of taking further seats.
-//   - It clears r.holdingRef, and the session keeps the seats to itself.
-//   - It leaves r as it is, and the session opens another holding.
+// placeSession is called just before a session's lease is created, if the request has been given newSeats because it
+// could not join the last holding. That holding was full, or did not allow the session, or its room was kept for queued
+// requests. placeSession has the final say, with three outcomes:
+//
+//	it sets r.joinedHolding  the session joins that holding after all
+//	it clears r.holdingRef   the session keeps newSeats to itself
+//	it leaves r as it is     the session opens another holding with newSeats
 func (s *State) placeSession(r *Request, newSeats SeatCount) {
 	p := r.pool
 	last := s.Holding(r.holdingRef.key)
@@ -32,7 +34,7 @@ func (s *State) placeSession(r *Request, newSeats SeatCount) {
 	existingSessions := holdingOccupant(last)
 	switch {
 	case hasRoom && oldSeatsAllowSession:
-		// The room may have been offered to a queued request. Join all the same, and leave newSeats to the queue. Only
+		// Only queued requests kept the session out. Trade with them: it takes the room, and leaves them newSeats. Only
 		// the last holding gains sessions, so opening another would leave this room unused for good (rule H3).
 		r.joinedHolding = last
 		return
@@ -44,17 +46,18 @@ func (s *State) placeSession(r *Request, newSeats SeatCount) {
 		r.holdingRef = holdingRef{}
 		return
 	}
+	// newSeats can replace just one holding. Any others would stay on their old contracts.
 	isOnlyHolding := last.Number == 0
 	if hasRoom && isOnlyHolding {
-		// As in the example, only the new seats allow all sessions, so move the holding to them. The swap fails if they
-		// cost more units, and the pool or its limits have no room for the difference.
+		// As in the example, only the new seats allow all sessions, so move the holding to them. Contracts can price a
+		// seat in units, say 2 in the old one and 3 in the new. The swap fails if there is no room for the third unit.
 		if swapped := s.tryRecharge(p, existingSessions, newSeats); swapped {
 			r.joinedHolding = s.Holding(r.holdingRef.key)
 			return
 		}
 	}
 	// Sessions aren't tied to one holding, so a key's holdings must be interchangeable. Open another only if the old
-	// seats allow the new session too, and count as much as the new seats.
+	// seats allow the new session too, and both take the same number of seats or units (Count).
 	if !oldSeatsAllowSession || newSeats.Count != last.Held.Count {
 		r.holdingRef = holdingRef{}
 	}

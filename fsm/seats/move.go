@@ -15,7 +15,13 @@ import (
 // What moves is an occupant: a lease, an offer to a queued request, or a holding, which is a seat that several leases
 // (sessions) share.
 //
-// Follows reports whether the cluster has adopted a change of the rules. Old log entries are replayed without it.
+// A contract can price a product in units, so a move can change the amount that an occupant holds (occ.held):
+//
+//	                          held.seats()  held.Count
+//	in A, at 5 units a seat   2             10
+//	in B, at 3 units a seat   2             6
+//
+// Follows(rules.X) is true today. It is false only for replaying log entries from before the change X.
 
 // leaveEndedContracts moves an occupant's seats off the contracts that have ended, or else ends its use of them.
 func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts.Contract) bool, done *fsmpb.Expired) {
@@ -35,13 +41,16 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 			return
 		}
 	}
-	// The seats can't move, so the leases end, or the request loses its offer.
+	// The seats can't move, so the leases end, or the request loses its offer. If a program may still be running,
+	// offline or behind a network partition, its lease is only withdrawn: it is over, but its seats stay taken for now.
 	switch {
 	case occ.lease != nil:
 		s.endOrWithdrawLease(p, occ.lease, done)
 	case occ.holding != nil && s.Follows(rules.SharedSeatsAwaitHomeNodes):
+		// End or withdraw the sessions that don't fit into the person's other holdings.
 		s.recallSessions(p, occ.holding.Key(), done)
 	case occ.holding != nil:
+		// Old log entries freed the seat at once, even if its programs were still running.
 		s.closeHolding(p, occ, done)
 	case s.ticketExpired(occ.offer):
 		s.removeTicket(p, occ.offer, CauseRanOut)
@@ -77,6 +86,7 @@ func (s *State) tryMoveOccupant(p *Pool, occ occupant, mustLeave func(*contracts
 				continue // the group has too few free seats up to this tier
 			}
 			held.Charge = group.charge(parts)
+			// reserved is the part of Count that comes from a reservation, so it can't stay at 10 if Count falls to 6.
 			held.reserved = min(held.reserved, held.Count)
 			if !s.chargeAllowsSessions(p, held, occ) {
 				continue

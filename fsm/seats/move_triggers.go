@@ -14,8 +14,15 @@ import (
 // lease's last renewals before A ends (moveOnRenewal), or else once A has ended (SettleStock).
 //
 // Seats move one occupant at a time: a lease, several leases that share a seat, or an offer to a queued request. A line
-// is one product of a contract. A pool's stock divides its size among its contracts, and Stock.DueMs says when the
-// leader's Expire command next calls SettleStock.
+// is the name under which contracts count the seats: the product, or the units in which it is priced.
+//
+// A pool's stock divides its size among its contracts. Stock.DueMs says when the leader's Expire command next calls
+// SettleStock, and so also shows how far the move has come:
+//
+//	now                 A has ended, and its seats have yet to move
+//	now + 1 ms          one command couldn't move them all, and the next continues
+//	a contract's start  nothing more can move; the size is divided again at that start
+//	0                   nothing more can move, and nothing is planned
 //
 // Under today's rules, every call of Follows returns true. The other branches serve to replay old log entries.
 
@@ -36,8 +43,7 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 			}
 			s.leaveEndedContracts(p, occ, ended, done)
 		}
-		// The first restock found seats of an ended contract, and so made the pool due again at once. Repeat it now
-		// that the seats have moved.
+		// The call at the top set DueMs to now, because A's seats were still in use. Compute it again without them.
 		p = s.clearDeadlineAndRestock(p)
 		if s.usesEndedContract(p) && s.Follows(rules.IsolatedSeatsBlockNothing) {
 			// Some seats can neither move nor be freed yet. A lease's home node may extend it during a network
@@ -100,8 +106,8 @@ func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
 	return l
 }
 
-// amountAboutToMove returns how much of a contract line a pool still charges to contracts that have ended. The programs
-// with those seats come before new requests.
+// amountAboutToMove returns how many seats or units of a line have yet to move off a pool's ended contracts. If A still
+// has 3, new requests must leave 3 of B's seats free for them.
 func (t *Tables) amountAboutToMove(p *Pool, line string) (n uint64) {
 	if len(p.MoreContracts) == 0 {
 		return 0
@@ -118,11 +124,11 @@ func (t *Tables) amountAboutToMove(p *Pool, line string) (n uint64) {
 	return n
 }
 
-// awaitsSettleStock reports whether SettleStock has yet to finish moving a pool's seats off a contract whose end date
-// has passed (HasEnded).
+// awaitsSettleStock reports whether SettleStock has yet to finish moving a pool's seats off a contract. c.HasEnded must
+// be true, which goes by the clock. The flag c.Ended is set later, when an Expire command handles that end.
 func (t *Tables) awaitsSettleStock(p *Pool, c *contracts.Contract) bool {
 	if !c.Ended {
-		return true // the Expire command, which sets this flag, has not handled the contract's end yet
+		return true // the move has not begun
 	}
 	// An unfinished SettleStock is due again within a millisecond. A later deadline is only the start of a contract.
 	return p.Stock.DueMs != 0 && p.Stock.DueMs <= t.Now.WallMs+1

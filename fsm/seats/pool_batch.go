@@ -53,7 +53,7 @@ func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 		byFlexibility := cmp.Compare(poolFlexibility(a.Pool), poolFlexibility(b.Pool))
 		return cmp.Or(byFlexibility, cmp.Compare(a.Pool.Name, b.Pool.Name))
 	})
-	return s.defineAllOrNone(func(s *State, b *poolBatch) *fsmpb.Refusal { return s.defineTogether(b, puts) })
+	return s.defineAllOrNone(func(s *State, b *poolBatch) *fsmpb.Refusal { return s.storeUsingStandIns(b, puts) })
 }
 
 // poolFlexibility ranks a definition by the number of contracts that can supply its seats. A pool that accepts any size
@@ -69,30 +69,30 @@ func poolFlexibility(p *fsmpb.Pool) int {
 func takesTheRest(p *fsmpb.Pool) bool { return p.GetFollow() && p.Size == 0 }
 
 // defineAllOrNone defines several pools, or changes nothing. Whether a pool may grow depends on the changes before it,
-// so defineAll first runs on a copy of the state.
-func (s *State) defineAllOrNone(defineAll func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb.Result, *fsmpb.Refusal) {
+// so storeAll first runs on a copy of the state.
+func (s *State) defineAllOrNone(storeAll func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb.Result, *fsmpb.Refusal) {
 	trial := s.fork()
 	*trial.Current = *s.Current // the copy runs the same command
-	if refusal := defineAll(trial, new(poolBatch)); refusal != nil {
+	if refusal := storeAll(trial, new(poolBatch)); refusal != nil {
 		return nil, refusal
 	}
 	batchOutcome := s.Recorder.Outcome
 	batch := new(poolBatch)
-	_ = defineAll(s, batch) // it has just succeeded on the copy
+	_ = storeAll(s, batch) // it has just succeeded on the copy
 	// Serve the queues last. Otherwise a shared pool would take the seats before their new pool has them.
 	batch.finishAll(s)
-	// finishAll has left the recorder on the last pool's outcome. Switch back, unless more changes are to come:
-	// FollowMarks is the pending work for pools that take their size from their contracts. That work is done at the end
-	// of the command, and must also be recorded in a pool's outcome.
+	// Pools that take their size from their contracts may still need resizing (FollowMarks), which happens at the end
+	// of the command. Reports look for changed leases only in the pools' outcomes, so in that case the recorder stays
+	// on B's outcome for the rest of the command.
 	if len(s.FollowMarks) == 0 {
 		s.Recorder.SwitchTo(batchOutcome)
 	}
 	return &fsmpb.Outcome_Bulk{Bulk: &fsmpb.BulkDone{Outcomes: batch.outcomes}}, nil
 }
 
-// defineTogether defines pools that may exchange seats in any direction. Until it is a pool's turn, a stand-in holds
-// only the seats that the pool is going to keep.
-func (s *State) defineTogether(batch *poolBatch, puts []*fsmpb.PutPool) *fsmpb.Refusal {
+// storeUsingStandIns stores the definitions of pools that may exchange seats in any direction. Until it is a pool's
+// turn, a stand-in holds only the seats that the pool is going to keep.
+func (s *State) storeUsingStandIns(batch *poolBatch, puts []*fsmpb.PutPool) *fsmpb.Refusal {
 	standIns := lists.Map(puts, s.standIn)
 	// Store all the stand-ins, which frees the 5 seats that B gives up. For a new pool, both the stand-in and the
 	// original are nil.
@@ -106,7 +106,7 @@ func (s *State) defineTogether(batch *poolBatch, puts []*fsmpb.PutPool) *fsmpb.R
 			s.swapPool(old) // puts the original back, because the new definition is checked against it
 			batchBytes += old.Proto().SizeVT()
 		}
-		if refusal := batch.add(s, put, s.defineBatchPool); refusal != nil {
+		if refusal := batch.add(s, put, s.storeBatchPool); refusal != nil {
 			name := &fsmpb.Fact_Text{Text: put.Pool.Name}
 			refusal.Facts = append(refusal.Facts, &fsmpb.Fact{Name: "definition", Value: name})
 			return refusal
@@ -123,9 +123,9 @@ func (s *State) defineTogether(batch *poolBatch, puts []*fsmpb.PutPool) *fsmpb.R
 	return nil
 }
 
-// defineBatchPool stores the definition of any kind of pool. It returns the pool's entry for poolBatch.finishers, which
+// storeBatchPool stores the definition of any kind of pool. It returns the pool's entry for poolBatch.finishers, which
 // also activates the pool if it is new.
-func (s *State) defineBatchPool(o *fsmpb.Outcome, put *fsmpb.PutPool) (finish func()) {
+func (s *State) storeBatchPool(o *fsmpb.Outcome, put *fsmpb.PutPool) (finish func()) {
 	if contracts.IsResourceContract(put.Pool.Contract) || len(put.Pool.Seats) > 0 {
 		// A pool of resources, such as test rigs, exchanges no seats. So define it as if it were not in a batch, which
 		// leaves nothing to finish.
@@ -164,14 +164,15 @@ type poolBatch struct {
 	finishers []func()
 }
 
-// add defines one pool, and records the changes in an outcome of its own. define is a function such as defineBatchPool.
+// add calls storeOne, such as storeBatchPool, and records the changes in a new outcome for that pool. storeOne returns
+// the work that must wait until all pools are stored, which add keeps for finishAll.
 func (b *poolBatch) add(
-	s *State, put *fsmpb.PutPool, define func(*fsmpb.Outcome, *fsmpb.PutPool) func(),
+	s *State, put *fsmpb.PutPool, storeOne func(*fsmpb.Outcome, *fsmpb.PutPool) func(),
 ) *fsmpb.Refusal {
 	item := new(fsmpb.Outcome)
 	before := s.PoolVersion(put.Pool.Name)
 	s.Recorder.SwitchTo(item) // changes to leases and tickets are now recorded in item
-	finish := define(item, put)
+	finish := storeOne(item, put)
 	b.finishers = append(b.finishers, finish)
 	b.outcomes = append(b.outcomes, item)
 	if before != nil {

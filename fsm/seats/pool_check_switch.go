@@ -11,9 +11,17 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// This file checks whether a pool can switch from one contract to another while its seats are in use. old is the stored
-// pool, and next is its new definition. A line is the part of a contract that grants one product. Each function returns
-// nil if it has no objection.
+// An administrator switches a pool from one contract to another while 6 of its 10 seats are in use. Nobody may lose a
+// seat, so the new contract must pass three checks. Each returns nil if it has no objection.
+//
+//	productMoveRefusal  Has it room for the 6 seats in use?
+//	promiseRefusal      Can it set aside 10 seats for the pool, besides those of its other pools?
+//	takeoverRefusal     Would its terms allow each of the 6 checkouts?
+//
+// Only simple pools get here, which have one contract and count plain seats. checkAndAssignStock handles the others,
+// such as those whose products are priced in units.
+//
+// old is the stored pool, and next is its new definition. A line is the part of a contract that grants one product.
 
 // contractSwitchRefusal checks that another contract can take over a pool with all its seats in use, so that
 // nobody loses a seat (rule P1).
@@ -62,7 +70,7 @@ func (s *State) productMoveRefusal(to, from *contracts.Contract, counts *product
 // takeoverRefusal checks that a contract would grant each request that has seats in a pool.
 func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.Refusal {
 	if !t.Follows(rules.SeatsMoveAsRequests) {
-		return nil
+		return nil // only for replaying old log entries, from before this check existed
 	}
 	inUse := func(product string) *fsmpb.Refusal {
 		used := t.UseOf(p).ofProduct(product).Used
@@ -71,13 +79,17 @@ func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.R
 	}
 	anyContract := func(*contracts.Contract) bool { return true }
 	definingContract := to // the contract that will define what counts as one seat
-	const noUnits = ""     // a pool without a stock has no products that cost units
+	const noUnits = ""     // a simple pool counts plain seats
+	// An occupant is whatever has seats: a lease, several leases that share a seat, or an offer to a queued request.
 	for _, holder := range t.occupants(p, anyContract) {
 		granted := t.wouldGrant(to, definingContract, t.requestOf(holder))
+		// A borrow works offline and can't be stopped, so it must not outlast the new contract (endsBy). Both contracts
+		// must also mean the same by a seat, such as one per host (canTakeOver).
 		if !granted || !holder.endsBy(to.EndsMs()) || !canTakeOver(to, from, holder.product, noUnits) {
 			return inUse(holder.product)
 		}
 	}
+	// Room today is not enough for a borrow. The contract must have room until the borrow ends.
 	if l := t.borrowWithoutRoom(p, to); l != nil {
 		return inUse(l.Product)
 	}

@@ -10,10 +10,17 @@ import (
 // This file counts how many seats one contract can give a pool. source_fitness.go decides which of a pool's contracts
 // may serve a request, and source_group.go divides the request among them.
 //
-// A line is what a contract grants of one product: a bought quantity, and an overdraft on top of it. A pool's promise
-// is the part of a line that is set aside for that pool. For example, a line has 10 bought seats and an overdraft of 2,
-// and promises 4 seats to pool A and 3 to pool B. While no seat is in use, A can have 4 seats in the promised tier, 7
-// in the bought tier and 9 in the overdraft tier.
+// A line is what a contract grants of one product: a bought quantity, and an overdraft on top of it. Each pool is
+// allotted a part of the line. That part is set aside for it as its promise, unless it is a shared pool, whose promise
+// is 0.
+//
+// For example, a line has 10 bought seats and an overdraft of 2, and promises 4 seats to pool A and 3 to pool B. That
+// leaves 3 bought seats for anybody. If A uses 1 seat, its source has:
+//
+//	free[promisedTier]   3  its unused promise
+//	free[boughtTier]     6  plus the 3 that are promised to nobody
+//	free[overdraftTier]  8  plus the overdraft
+//	capacity             9  plus the seat in use
 //
 // A product may be priced in units of another line. If a seat of "solver" costs 5 "credits", a request for 2 seats
 // takes 10 from the line "credits".
@@ -36,10 +43,10 @@ type source struct {
 	// free is the amount available now, by tier. capacity is the amount if nothing were in use.
 	free     [tierCount]uint64
 	capacity uint64
-	// leftByOtherPools is the pool's unused promise plus the amount that is neither promised nor in use, within the
-	// site's quota.
+	// leftByOtherPools and freeInLine are free[overdraftTier] at earlier stages, and show what causes a shortage.
+	// leftByOtherPools allows only for what the pools use or were promised, and for the site's quota.
 	leftByOtherPools uint64
-	// freeInLine is the free amount, including overdraft, before capSourceAtProductSeats lowers it.
+	// freeInLine also allows for the line's total, but not yet for capSourceAtProductSeats.
 	freeInLine uint64
 	// unusedPromise is the amount that is promised to the pool, but not in use.
 	unusedPromise uint64
@@ -56,7 +63,7 @@ func (x source) usableUntilMs() int64 { return cmp.Or(x.borrowUntilMs, x.EndsMs(
 // newSource works out what a contract can give a pool of a product. cost is the units per seat, or 0.
 func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost uint64) source {
 	src := source{Contract: c, cost: cost}
-	if p.Stock != nil { // a pool without a Stock never counts units
+	if p.Stock != nil { // simple pools have no Stock (a plan of their allotments), and never count units
 		src.unitLine = c.Doc.Terms[product].Uses
 	}
 	lineName := cmp.Or(src.unitLine, product)
@@ -93,7 +100,8 @@ func (t *Tables) countSourceLine(src *source, p *Pool, lineName string) {
 	leftOfBought := min(src.unusedPromise+contracts.Excess(line.Quantity, claimed), unusedQuota)
 	src.leftByOtherPools = min(src.unusedPromise+contracts.Excess(withOverdraft, claimed), unusedQuota)
 
-	// Whatever was promised, all pools together must stay within the line.
+	// Promises can exceed a line that has shrunk. If it falls to 2 bought seats, A's unused promise is 3, but only 1
+	// bought seat is left. So limit each tier to what the line really has.
 	unusedBought := contracts.Excess(line.Quantity, allPools.Used)
 	src.free[promisedTier] = min(src.unusedPromise, unusedBought)
 	src.free[boughtTier] = min(leftOfBought, unusedBought)

@@ -10,8 +10,15 @@ import (
 )
 
 // A pool can take its seats from several contracts: its first one, and MoreContracts. This file decides which of them
-// may serve a checkout request (ask). The contract that suits the request best is its lead contract. Another contract
-// may serve too if it suits the request equally well, and counts seats in the same way.
+// may serve a checkout request (ask). Suppose that Ann starts release 2025, and the pool lists these contracts:
+//
+//	   a seat is   covers      role
+//	A  per person  up to 2024  defining contract: the first that suits a plain request, so seats are per person
+//	B  per host    up to 2025  can't serve, because it defines a seat differently
+//	C  per person  up to 2025  lead contract: the first that suits Ann's request best
+//	D  per person  up to 2025  may serve too, because it is as good as the lead
+//
+// A plain request names only a product: it has no release date, and asks for neither a borrow nor a proof.
 //
 // A program can ask for a proof that its seat comes from the cluster for which the vendor signed the contract (rule
 // C6). Not every contract can give such a proof.
@@ -69,12 +76,13 @@ func (f fitness) isCloser(a, b *contracts.Contract, product string) bool {
 // leadContract returns the first of a pool's contracts that serves a request. If none does, it
 // returns the one that comes closest, so that the denial names what is missing (rule U1).
 func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract {
+	// The default is the contract that ends last. It stays the lead if it is the only one, or none has the product.
 	lead := t.LastContract(p)
 	if len(p.MoreContracts) == 0 {
 		return lead
 	}
-	// Contracts can define a seat differently, for example per person or per host. The pool uses the definition of the
-	// contract that leads for a plain request. Special requirements must not select a contract with another definition.
+	// Find A first, in order to skip B. A plain request omits this step, and so do old log entries, for which Follows
+	// is false.
 	var seatDefiner *contracts.Contract
 	hasRequirements := ask.ReleasedMs != 0 || ask.BorrowDays != 0 || ask.Proof
 	if hasRequirements && t.Follows(rules.SessionsFitTheirSeats) {
@@ -95,8 +103,8 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 	return lead
 }
 
-// definingContract returns the contract that defines a product's seats in a pool: the lead contract of a request
-// without special requirements. For such a request, leadContract doesn't call definingContract again.
+// definingContract returns the contract that defines a product's seats in a pool: the lead contract of a plain request.
+// For such a request, leadContract doesn't call definingContract again.
 func (t *Tables) definingContract(p *Pool, product string) *contracts.Contract {
 	if len(p.MoreContracts) == 0 {
 		return t.LastContract(p)

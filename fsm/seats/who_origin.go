@@ -9,13 +9,15 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// A pool may admit only the network 10.1.0.0/16 or the group cad, so it needs facts that a client can't just claim.
-// These are a request's origin: the IP address that the receiving node saw, and the groups that it verified ("vouched"
-// groups). This file passes the origin on:
+// This file completes a checkout request (ask) before it is decided, and saves the parts that are needed afterwards.
 //
-//	AddObservedOrigin  from the command to the request (ask), for the pool's access rules
-//	recordOrigin       from the request to the command's outcome, for reports
-//	leaseDetailsOf     from the request to its lease, for later checks of the holder
+// The main addition is the request's origin. A pool may admit only the network 10.1.0.0/16 or the group cad, and a
+// client can claim anything in ask.Groups. So the receiving node supplies the address that it saw (Ip), and the groups
+// of the caller's token or login (VouchedGroups).
+//
+//	AddObservedOrigin  adds the origin, and the other fields that the state machine sets
+//	recordOrigin       saves the origin in the command's outcome, for reports
+//	leaseDetailsOf     saves the origin, the host and the program's requirements in the lease, for later checks
 //
 // Follows(rules.X) is true today. It is false only for log entries from before change X, which must replay as they ran.
 
@@ -32,8 +34,8 @@ func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 	// A queued request (a ticket) is stored with these two flags, so a ticket from before an upgrade lacks them and
 	// keeps its old behaviour. Logins lets the login ann match ann@example.org in access rules.
 	ask.Logins = true
-	// Apart keeps a ticket from waiting behind tickets that need other contracts of the pool (rule Q1). It is one of
-	// several changes to queues that QueuesAreServedLast stands for.
+	// Apart is set today for every request that may queue. If Ann's ticket needs contract A and Bob's needs B, it keeps
+	// Bob from waiting behind Ann (rule Q1). QueuesAreServedLast only identifies the revision that added this.
 	ask.Apart = s.Follows(rules.QueuesAreServedLast) && ask.Queue
 
 	c := s.Command

@@ -12,9 +12,17 @@ import (
 
 // This file replays the recorded demand for a pool with a different number of seats, to find out who would have waited.
 //
-// A Request is one user's wish for seats, for which they may make several attempts. It has both what really happened
-// (such as grantedMs), and what happens in the current replay (such as replayGrantedMs). Points in time are Unix
-// milliseconds.
+// A Request is one user's wish for seats. Suppose that Ann's program is denied at 9:00, 9:01 and 9:02, and gets a seat
+// at 9:03. These four checkouts are one Request with two attempts, because identical denials that share an audit entry
+// form one attempt. With a seat more, the replay may grant the first checkout, and never sends the rest.
+//
+// Separate Requests of a user can be linked too:
+//
+//	retryOf  an earlier request that was denied, and that this one repeats; only one of them gets seats
+//	primary  an earlier request that was still waiting; both may get seats, but the user's wait counts once
+//
+// A Request has both what really happened (such as grantedMs), and what happens in the current replay (such as
+// replayGrantedMs). Points in time are Unix milliseconds.
 
 // ErrNoPool means that the audit trail does not contain the pool's definition.
 var ErrNoPool = errors.New("the audit trail does not contain the pool's definition")
@@ -197,7 +205,8 @@ func (s *simulation) startLease(request *Request) {
 	}
 }
 
-// tryCheckout makes one attempt to get a request's seats.
+// tryCheckout sends one checkout of a request's current attempt. nextAttempt only looks that attempt up; after a
+// denial, scheduleRetry moves on.
 func (s *simulation) tryCheckout(request *Request) {
 	attempt, _ := request.nextAttempt()
 	// The recorded result stands, unless the number of seats could have changed it.
