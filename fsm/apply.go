@@ -63,8 +63,8 @@ func refuseSuperseded(e *fsmpb.Entry, index, term uint64) []*fsmpb.Outcome {
 	})
 }
 
-// Step applies one command at the state's current index and clock. It always returns an outcome.
-// body must be the decoded c.Body.
+// Step applies one command at the state's current index and clock. It always returns an outcome. body must be the
+// decoded c.Body.
 func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	s.Actor = c.Actor
 	s.Command = c
@@ -79,13 +79,13 @@ func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 
 // stepInternalCommand applies a command that the cluster has issued itself, without a caller or a request id.
 func (s *State) stepInternalCommand(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
-	s.trail().DropOldWrites()
+	s.trail().DropOldWrites() // makes room for the audit row
 	outcome := s.execute(c, body)
 	// Nodes keep seats on standby for a network partition, and renew them every few seconds. The audit trail leaves out
 	// a renewal that has changed no other seats and no pools.
 	isStandbyRenewal := outcome.GetStandbyKept() != nil
 	changedSeats := len(outcome.SeatChanges) > 0
-	changedPools := len(outcome.Followed) > 0
+	changedPools := len(outcome.Followed) > 0 // the pools that were adjusted to their contracts
 	if !isStandbyRenewal || changedSeats || changedPools {
 		const noActor, noRequestID, idNotReused = "", "", false
 		s.trail().RecordWrite(trail.RequestKey(noActor, noRequestID), noActor, c.Body, outcome, idNotReused)
@@ -108,7 +108,7 @@ func (s *State) stepRequest(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	if outcome != nil && !idReused {
 		return outcome
 	}
-	s.trail().DropOldWrites()
+	s.trail().DropOldWrites() // makes room for the audit row
 	if isNewRequest := outcome == nil; isNewRequest {
 		// If the command needs seats that nodes hold on standby, the nodes are first asked to release them. The command
 		// is then not recorded, so that it can be sent again with the same request id (rule S9).
@@ -118,6 +118,7 @@ func (s *State) stepRequest(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		}
 		outcome = s.execute(c, body)
 	}
+	// Follows asks whether the cluster's rules include a change. It is true today, and false for old log entries.
 	if s.Follows(rules.OutcomesTellMore) && c.ActorName != "" && plain.CheckLine("actor name", c.ActorName) == nil {
 		outcome.ActorName = c.ActorName
 	}
@@ -128,8 +129,12 @@ func (s *State) stepRequest(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	return outcome
 }
 
-// execute runs a command that is not a retry, under the rules revision that it needs, and meters its effects.
-// The rules revision is the version of the state machine's behaviour, and Follows tells whether it includes a change.
+// execute runs a command that is not a retry, and meters its effects.
+//
+// The rules revision is the version of the state machine's behaviour. A command that uses a newer feature raises it,
+// but only if the command succeeds. execute therefore raises the revision, runs the command, and goes back if the
+// command is refused. Up to revision 6, it is enough to restore s.Meta, which has the number. From revision 7 on, rows
+// are migrated too, so all tables must be restored.
 func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	o := &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
 	// Clear the lists that the previous command has collected.
@@ -138,17 +143,16 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	s.AccountCountsBefore = s.AccountCountsBefore[:0]
 	metaBefore := s.Meta
 	revision := RulesFor(body)
-	// A command that uses a newer feature raises the revision. From revision 7 on, that also migrates rows, so keep the
-	// old tables in case the command is refused.
+	// A View is a snapshot of all tables.
 	var beforeMigration *View
 	if revision > s.Meta.Rules && revision >= rules.Revision7 {
 		beforeMigration = s.View()
 	}
 	s.adoptRules(revision)
-	s.decideWithAuditDetails(o, c, body)
-	s.updateAccountsAndMeters(o)
+	s.decideWithAuditDetails(o, c, body) // calls decide
+	s.updateAccountsAndMeters(o)         // acts only on what was changed, so it needs no check for a refusal
 	if o.Refusal == nil {
-		s.accounts().ScheduleReviews()
+		s.accounts().ScheduleReviews() // a later command gives any freed licenses to waiting users
 		return o
 	}
 	// A refused command must not raise the rules revision, so undo adoptRules.
@@ -165,6 +169,7 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 
 // updateAccountsAndMeters brings named users and usage statistics up to date with what a command has changed.
 func (s *State) updateAccountsAndMeters(o *fsmpb.Outcome) {
+	// Add up the named users of changed contracts again. nil leaves any blocking of users to the next Expire command.
 	s.accounts().UpdateChangedGroups(nil)
 	s.accounts().EndSharedEpisodes() // an episode is a period in which an area lacks licenses
 	s.seats().MeterAccounts()
@@ -179,8 +184,8 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 	}
 	s.resizeFollowingPools()
 	s.seats().FinishCommand(o, body)
-	// FinishCommand serves the queues, which can end a lease that kept a pool from shrinking to the size of its
-	// contracts. That pool is then in FollowMarks, so repeat both steps.
+	// A "following" pool takes its size from its contracts, and FollowMarks lists those to resize. FinishCommand serves
+	// the queues, which can end a lease that kept such a pool from shrinking, so repeat both steps.
 	for len(s.seats().FollowMarks) > 0 {
 		s.resizeFollowingPools()
 		s.seats().FinishCommand(o, body)

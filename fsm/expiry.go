@@ -7,8 +7,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// expire handles an Expire command, which the leader proposes when a deadline has passed. It does a bounded amount of
-// the work that is due. It goes by the state's clocks and does not trust the proposer (rule D4).
+// expire handles an Expire command, which the leader proposes when a deadline has passed. It goes by the state's clocks
+// and does not trust the proposer (rule D4). Its work is bounded, and result.More says that some is left.
+//
+// After some housekeeping, it works from cause to effect. Say that a contract ends at midnight. expire first marks the
+// contract as ended. It then updates the instances (installations of an application) whose named users (accounts) came
+// from that contract. Finally, it ends the leases and tickets (queued requests) of the pools that have no contract
+// left.
 func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 	result := new(fsmpb.Expired)
 	if c := cmd.GetConfirmed(); c != nil {
@@ -17,14 +22,14 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 	}
 	s.accounts().DeleteOrphanedAccounts()
 	s.accounts().BlockDueDormantAccounts(result)
-	s.accounts().DropExpiredStagings() // deletes abandoned uploads of account lists
-	s.dropExpiredRestorationParts()
+	s.accounts().DropExpiredStagings()            // deletes abandoned uploads of account lists
+	s.dropExpiredRestorationParts()               // deletes the parts of an abandoned restore
 	s.continueErasure()                           // goes on erasing a person's name
 	s.seats().ExpireObservations(s.Now.LeaseMs()) // marks monitored pools without a recent observation as stale
 
 	s.applyDueDeadlines(result)
-	// The deadlines may have changed contracts. Update their instances, and then "review" the instances, which gives
-	// free licenses to waiting accounts.
+	// Contracts whose named users add up form a group. Apply each changed group's new total to its instances. That may
+	// free licenses, which a "review" then gives to waiting accounts.
 	s.accounts().UpdateChangedGroups(result)
 	s.accounts().ScheduleReviews()
 	s.accounts().ReviewInstances(result)
@@ -98,9 +103,10 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		c.ApplyExtraSeats(deadline.Ms)
 		s.contracts().SetContract(c)
 		s.applyContractToPools(c)
-		result.Lines = append(result.Lines, deadline.Name)
+		result.Lines = append(result.Lines, deadline.Name) // Lines lists the contracts whose extra seats changed
 	case base.StockChanges: // one of a pool's contracts starts or ends
 		p, _ := s.PoolTable.Get(deadline.Name)
+		// Divide the pool's size among its contracts again, and move or end the leases of an ended contract.
 		s.seats().SettleStock(p, result)
 		s.seats().SchedulePoolUpdate(seats.FollowMark{Contract: p.Contract})
 	case base.PoolEnds:
@@ -111,6 +117,7 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		s.UpdateEndingPools(p)
 		result.Pools++
 	case base.NamedUsersChange: // a contract's named users start, or those of an ended trial are blocked
+		// This only marks the contract as changed. UpdateChangedGroups does the work after all deadlines.
 		s.accounts().ClearGrantDeadline(deadline.Name)
 	case base.TicketWakes: // a queued request that names no pool searches for one again
 		t, _ := s.TicketTable.Get(deadline.ID)
@@ -123,7 +130,8 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 	}
 }
 
-// applyContractEnd marks a contract as ended, and updates the pools that draw on it.
+// applyContractEnd marks a contract as ended, and updates the pools that draw on it. It moves no leases to other
+// contracts: Restock sets a StockChanges deadline for that.
 func (s *State) applyContractEnd(key string) {
 	old, _ := s.ContractTable.Get(key)
 	c := store.Edit(old)

@@ -13,8 +13,16 @@ import (
 )
 
 // Some instances (installations of an application) keep their own accounts, and only report how many are active (rule
-// I5). Such an instance asks for permission before it adds a user. If it has 7 active users, for example, licet
-// promises it a total of 8. The eighth license counts as taken until a report confirms it, or the promise expires.
+// I5). Such an instance asks for permission before it adds a user. licet counts the user at once, and also remembers
+// the new total as a promise, so that an outdated report can't free the license:
+//
+//	event                          Active  promisedTotals  licenses taken
+//	the instance reports 7         7       none            7
+//	it may add a user              8       8               8
+//	an outdated report says 7      7       8               8, or 7 once the promise has expired
+//	a report confirms 8            8       none            8
+//
+// An expiring promise never lowers Active. If no report follows the permission, Active stays at 8.
 //
 // Counts are base.Quantities, with a number for each area of the application. a.With(b) overwrites a's numbers with
 // those in b, and a.ExcessOver(b) has the areas in which a is greater.
@@ -25,14 +33,14 @@ const promiseLifetimeMs = 60_000
 
 // applyReport applies a report to next, a copy of an instance that the caller then stores (rule I5). sender identifies
 // the reporting copy of the application, and may be empty.
-func (s *State) applyReport(next *Instance, sender string, active base.Quantities) *fsmpb.Refusal {
+func (s *State) applyReport(next *Instance, sender string, reported base.Quantities) *fsmpb.Refusal {
 	before := next.Active
 	if sender != "" || len(next.Senders) > 0 {
-		s.recordSender(next, sender, active)
+		s.recordSender(next, sender, reported)
 	}
 	next.KeepsOwnAccounts = true
 	// An area that the report omits keeps its count. If several senders report an area, the highest count applies.
-	next.Active = before.With(active).With(highestCounts(next.Senders))
+	next.Active = before.With(reported).With(highestCounts(next.Senders))
 	if s.Meta.Rules >= rules.Revision2 {
 		// Drop empty areas without an allocation: callers could invent any number of them.
 		unused := func(x base.Quantity) bool { return x.N == 0 && !next.Allocation.Has(x.Name) }
@@ -43,7 +51,7 @@ func (s *State) applyReport(next *Instance, sender string, active base.Quantitie
 		}
 	}
 	// Keep only the promises that have neither expired nor been confirmed by this report.
-	confirmed := func(x base.Quantity) bool { return active.Get(x.Name) >= x.N }
+	confirmed := func(x base.Quantity) bool { return reported.Get(x.Name) >= x.N }
 	promised := slices.Clone(s.unexpiredPromises(next))
 	next.promisedTotals = slices.DeleteFunc(promised, confirmed)
 	s.updateReportedCounts(next, before)
@@ -63,7 +71,8 @@ func (s *State) updateReportedCounts(i *Instance, before base.Quantities) {
 	}
 }
 
-// indexPromises updates the index of the instances whose last report is below their promised counts.
+// indexPromises updates the index of the instances whose promises take licenses beyond Active, as after the outdated
+// report in the example. A promise that Active includes is counted already.
 func (t *Tables) indexPromises(i *Instance) {
 	unconfirmed := len(i.promisedTotals.ExcessOver(i.Active)) > 0
 	store.UpdateIndex(&t.withPromises, store.AddIf(unconfirmed), store.OwnedID{Owner: i.Contract, ID: i.Serial})
@@ -113,11 +122,11 @@ func (s *State) AddReportedUser(cmd *fsmpb.AddReported) (fsmpb.Result, *fsmpb.Re
 		return nil, refusal
 	}
 	promised := s.unexpiredPromises(i)
-	active := max(i.Active.Get(cmd.Area), promised.Get(cmd.Area))
-	if active >= s.ceilings(i).Get(cmd.Area) { // the area is full, including any overdraft
-		return nil, s.denyAddition(i, cmd.Area, active)
+	taken := max(i.Active.Get(cmd.Area), promised.Get(cmd.Area))
+	if taken >= s.ceilings(i).Get(cmd.Area) { // the area is full, including any overdraft
+		return nil, s.denyAddition(i, cmd.Area, taken)
 	}
-	raised := base.Quantities{{Name: cmd.Area, N: active + 1}}
+	raised := base.Quantities{{Name: cmd.Area, N: taken + 1}}
 	next := store.Edit(i)
 	next.Active = i.Active.With(raised)
 	next.promisedTotals = promised.With(raised)

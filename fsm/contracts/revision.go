@@ -19,9 +19,20 @@ import (
 // pending, and a new revision must exceed 3. Next year, 2 replaces 3. Loading 3 again would then end the renewal, so
 // the contract remembers it in the field HighestReplaced.
 //
-// The check therefore has two steps. PriorRevision compares incoming with HighestReplaced, and selects prior.
-// CheckRevision then compares incoming with prior. In both, a lower number is stale, and the same number with other
-// content is a conflict. A revision that has merely arrived late goes to CheckOvertaken instead.
+// The caller runs two steps. PriorRevision compares incoming with HighestReplaced, and selects prior. CheckRevision
+// then compares incoming with prior:
+//
+//	when       incoming           compared with         result
+//	this year  2 or 3 again       itself, as prior      accepted
+//	this year  1                  3, as prior           stale
+//	this year  a different 3      3, as prior           conflict
+//	next year  3 again            3, HighestReplaced    stale
+//	any time   4                  both                  accepted
+//
+// The caller skips both steps for a revision that fills a known gap, such as 5 after 4 and 6 (see IsOvertaken).
+//
+// A thief with a vendor's key could sign a huge number, and so block all later revisions. That is why the comparisons
+// make exceptions for numbers whose key has been revoked.
 //
 // Today, every check of the rules (Follows) in this file is true. The other branches replay old log entries.
 
@@ -103,9 +114,9 @@ func (c *Contract) lastRevision() *Contract {
 	return c
 }
 
-// revisionToExceed returns the revision that a new one must exceed, or nil for a nil contract. That is the revision
-// that starts last (2 in the example), unless an unrevoked key has signed a higher one (3, this year). If the last
-// one's own key is revoked, CheckRevision decides whether it still counts.
+// revisionToExceed returns the present or pending revision with the highest number (3, this year), or nil for a nil
+// contract. It skips those with a revoked key, except the one that starts last. So there is a result even if all keys
+// are revoked, and CheckRevision decides whether it counts.
 func (t *Tables) revisionToExceed(c *Contract) *Contract {
 	toExceed := c.lastRevision()
 	if !t.Follows(rules.RenewalsSurviveRevisions) {
@@ -135,17 +146,17 @@ type signedRevision struct {
 
 func (c *Contract) contentHash() uint64 { return store.Hash64(signed.Payload(c.Document)) }
 
-// RememberHighestRevision sets incoming.HighestReplaced if incoming replaces a revision with a higher number. That can
-// be old itself, or the revision that old remembers. Revisions that were signed with a revoked key don't count.
-func (s *State) RememberHighestRevision(old, incoming *Contract) {
+// RememberHighestRevision sets incoming.HighestReplaced if incoming replaces a higher number, as when 2 replaces 3 next
+// year. That number is present's own, or the one that present remembers.
+func (s *State) RememberHighestRevision(present, incoming *Contract) {
 	if !s.Follows(rules.RenewalsSurviveRevisions) {
 		return
 	}
-	replaced := signedRevision{Number: old.Doc.Revision, signer: old.Signer}
+	replaced := signedRevision{Number: present.Doc.Revision, signer: present.Signer}
 	if s.Follows(rules.RevisionsMayArriveLate) {
-		replaced.contentHash = old.contentHash()
+		replaced.contentHash = present.contentHash()
 	}
-	for _, candidate := range []signedRevision{old.HighestReplaced, replaced} {
+	for _, candidate := range []signedRevision{present.HighestReplaced, replaced} {
 		if candidate.Number > s.HighestRevisionNumber(incoming) &&
 			!s.VendorKeysOf(incoming.Vendor).Revoked(candidate.signer) {
 			incoming.HighestReplaced = candidate

@@ -46,7 +46,8 @@ func (u *poolUpdate) deliverOrder(mark seats.FollowMark, added []string) *fsmpb.
 	if hasNoPool {
 		added = Products(c.Doc) // every product needs a pool, and not only the new ones
 	}
-	// The contract's current pools got only what the order says. Further pools also inherit from the current ones.
+	// From here on, the order includes the expiry and Fixed of the current pools, so that a pool for "cam" gets the
+	// same terms as the contract's pool for "cad".
 	pl.order = u.orderWithInheritedSettings(c, mark.Order)
 	if pl.order.Pool == "" {
 		pl.joinPools()
@@ -109,11 +110,13 @@ func (pl *placement) currentPools() (own []*seats.Pool) {
 }
 
 // isSizedByVendor reports whether a pool's size says what was sold, and not how the customer divides their seats.
+// Unless the pool is Fixed, that has to be inferred.
 func (pl *placement) isSizedByVendor(p *seats.Pool) bool {
 	if p.GetFixed() {
 		return true
 	}
-	// The pool has an explicit size, and there is no other pool with which it could divide the contract's seats.
+	// An order with a size leaves Follow nil, whereas false shows that somebody chose the size later. And if the
+	// contract has several pools, their sizes divide its seats.
 	return p.Follow == nil && len(pl.ContractPools(p.Contract)) == 1
 }
 
@@ -127,8 +130,16 @@ func (pl *placement) liftSizeAndExpiry(old, next *seats.Pool) {
 	}
 }
 
-// applyOrderToJoinedPool is called by poolWithContract, which has added the contract to next, a copy of old. It does
-// nothing if the contract joins for another reason than an order.
+// applyOrderToJoinedPool sets the size and expiry of a pool that an ordered contract joins. next is a copy of old, to
+// which poolWithContract has just added the contract. For a pool with 10 purchased seats, and a contract for 5:
+//
+//	the order        the pool               its new size
+//	has the size 3   is of either kind      13, explicit
+//	has no size      follows                15, automatically
+//	only names it    has an explicit size   15, explicit
+//	says nothing     has an explicit size   still 10
+//
+// In the last case, licet has chosen the pool because the contract takes over from its purchases, as a renewal does.
 func (pl *placement) applyOrderToJoinedPool(old, next *seats.Pool) {
 	if !pl.isDeliveringOrder {
 		return

@@ -35,6 +35,11 @@ const (
 // a ticket is a queued request, and an outcome is the recorded result of a command. A lingering seat has been checked
 // in, but is still kept for its user. A shared resource is a thing such as a test rig, which is checked out like a
 // seat. A monitored pool mirrors another license server, from observations of that server's status.
+//
+// A shared seat is one seat that several programs (sessions) use. A shared pool sets none of its contract's seats
+// aside. Units are credits, of which a seat can cost several. A lease's home nodes may extend it during a network
+// partition. An instance is an installation of an application with named users. A contract's revision is a version that
+// its vendor has signed, and is unrelated to the revisions of the rules.
 type Change uint32
 
 // In reports whether a revision of the rules includes the change.
@@ -94,8 +99,8 @@ const (
 	HoldersLearnWhy Change = Revision4
 	// ReplacementsNameRevisions lets every command that replaces an object name the revision that it expects (E4).
 	ReplacementsNameRevisions Change = Revision4
-	// ForgettingErasesWords erases further words together with a person's name, and more spellings of the name
-	// (R4).
+	// ForgettingErasesWords erases a person's hosts, tokens and sign-ins from the audit trail together with their name,
+	// and covers more spellings of the name (R4).
 	ForgettingErasesWords Change = Revision4
 	// OutcomesTellMore records in outcomes what happened to seats, who signed in, and what a change replaced (R2).
 	OutcomesTellMore Change = Revision4
@@ -134,23 +139,26 @@ const (
 	// AllCostsAreWeighed tries purchased seats, whatever they cost in units, before overdraft. Limits count a seat
 	// at its cost in the contract that it is charged to (U2, W3).
 	AllCostsAreWeighed Change = Revision5
-	// IsolatedSeatsBlockNothing applies to the seats of an ended contract that wait for their home nodes. They can't
-	// move to other contracts, so those contracts no longer reserve room for them (S4).
+	// IsolatedSeatsBlockNothing applies when a contract ends during a network partition. Its seats at an isolated site
+	// stay taken, but never move to the pool's other contracts, so those keep no room for them (S4).
 	IsolatedSeatsBlockNothing Change = Revision5
 	// SharedSeatsAwaitHomeNodes keeps a shared seat taken until the home nodes of its sessions know that the
 	// contract has ended (S4).
 	SharedSeatsAwaitHomeNodes Change = Revision5
 	// HomeNodesKnowSites records whether a lease's home node is at a different site from its holder (S6).
 	HomeNodesKnowSites Change = Revision5
-	// ExcessIsShared handles a reduced pool that still uses more than its allocation: the excess is taken from the
-	// seats of the shared pools (P1).
+	// ExcessIsShared counts the seats that a reduced pool still uses beyond its allocation. If it uses 10 and is
+	// reduced to 8, the contract's shared pools don't get the other 2 until they are checked in (P1).
 	ExcessIsShared Change = Revision5
-	// ProofsGetBoundSeats grants a program that asks for a proof only seats for which a proof exists (C6).
+	// ProofsGetBoundSeats applies when a program asks for signed proof that its seat comes from its vendor. It then
+	// gets only seats for which the cluster can give that proof (C6).
 	ProofsGetBoundSeats Change = Revision5
-	// QueuesAreServedLast serves the queues once, at the end of a command. A ticket blocks later requests only
-	// from the contracts that it could use itself, and takes its user's lingering seat (Q1, Q2).
+	// QueuesAreServedLast stands for three changes (Q1, Q2). Free seats are offered to tickets once, at the end of a
+	// command. A ticket holds up later requests only for the contracts that it could use itself. And a ticket can take
+	// its user's lingering seat.
 	QueuesAreServedLast Change = Revision5
-	// ConversionsTellUnits records the conversion of a project in units, if its tokens cost units (R2).
+	// ConversionsTellUnits applies when an open project, which takes one seat, switches to another product. If the seat
+	// costs 5 units, the outcome records 5 instead of 1 (R2).
 	ConversionsTellUnits Change = Revision5
 	// ChangesAddUp is another name for ConversionsTellUnits, for code that relies on its effect: the seat changes in
 	// the outcomes add up to the seats in use (R2).
@@ -261,7 +269,7 @@ const RestoresKeepTokens Change = Revision6
 // PurchasesTakeOver prefers purchased seats to those of a trial, and moves running programs to them (U3).
 const PurchasesTakeOver Change = Revision6
 
-// These changes let a customer use exactly what their current contracts grant.
+// These changes concern what a customer's contracts grant, borrowed seats, sign-ins and administration.
 const (
 	// PoolsFollowContracts lets a pool take its size and products from its contracts. The command that loads an
 	// ordered contract also puts the contract's seats into pools (M11, P11).

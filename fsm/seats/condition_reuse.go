@@ -34,25 +34,26 @@ func (r *Request) adoptLingeringLease() *Lease {
 		r.reusedLease = r.Tables.lingeringInHolding(r.holdingRef.key)
 	} else if r.pool.Linger > 0 {
 		r.reusedLease = r.Tables.lingeringLeaseFor(r.pool, r.Ask)
-		if r.reusedLease != nil && r.isKeptForInvitedTickets(r.reusedLease) {
+		if r.reusedLease != nil && r.isPromisedToTickets(r.reusedLease) {
 			r.reusedLease = nil
 		}
 	}
 	return r.reusedLease
 }
 
-// isKeptForInvitedTickets reports whether taking over a lingering lease would jump the queue, because the places in its
-// holding have been offered to waiting tickets.
+// isPromisedToTickets reports whether taking over a lingering lease would jump the queue. Say that Ann's lease lingers,
+// alone in its holding, and she starts a program. One of three things is true:
 //
-// It is called only if checkHolding has not let the request join its holding. A lingering lease is alone in its
-// holding, so that leaves two reasons, which mayJoinHolding tells apart without a look at the tickets:
+//	the holding's contracts  its places            Ann's request
+//	allow the program        are free              has joined the holding, and doesn't get here
+//	allow the program        are kept for tickets  must leave the lease alone: true
+//	don't allow it           don't matter          may take over the lease: false
 //
-//   - The holding's contracts don't allow the request, for example because Ann has upgraded her program: false.
-//   - They allow it, so the places must be kept for tickets: true.
-func (r *Request) isKeptForInvitedTickets(lingering *Lease) bool {
+// So the contracts alone tell the last two cases apart, and they are all that mayJoinHolding checks.
+func (r *Request) isPromisedToTickets(lingering *Lease) bool {
 	key := r.holdingRef.key
 	if key == "" || lingering.HoldingKey() != key {
-		return false
+		return false // the request would not share this lease's seat
 	}
 	// Today mayJoinHolding decides. The rules before SessionsFitTheirSeats only serve to replay old log entries.
 	return !r.Tables.Follows(rules.SessionsFitTheirSeats) ||

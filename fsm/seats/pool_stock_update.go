@@ -9,9 +9,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A pool's stock divides its size among its contracts, in allotments. This file updates the stock after a change. Work
-// that can't be done at once, such as applying the start of a contract, is left to the leader's Expire command, which
-// runs when the stock is "due".
+// A pool's stock divides its size among its contracts, in allotments: a pool of 15 may have 10 seats from contract A
+// and 5 from B. A simple pool has a nil stock, and claims its whole size from its only contract. NeedsStock says when
+// that won't do, for example with several contracts.
+//
+// This file updates the stock after a change. Work that can't be done at once, such as applying the start of a
+// contract, is left to the leader's Expire command, which runs when the stock is "due".
 
 // Restock computes a pool's stock again after one of its contracts has changed. It returns the updated pool.
 func (s *State) Restock(old *Pool) *Pool {
@@ -19,15 +22,18 @@ func (s *State) Restock(old *Pool) *Pool {
 	if old.GetFollow() {
 		s.SchedulePoolUpdate(FollowMark{Pool: old.Name}) // the pool is resized at the end of the command
 	}
+	// NeedsStock takes the stored pool and its new definition. The definition doesn't change here, so both are alike.
 	if old.Stock == nil && !s.NeedsStock(old, old) {
 		return old
 	}
 	next := store.Edit(old)
-	stock, demands := s.allot(old, next)
+	stock, demands := s.allot(old, next) // demands say what the pool wants of each product, and what it got
 	if s.restockAffectsQueues(old, stock) {
-		// Have Expire check the queues at once.
+		// Have Expire check the queues at once. The pool has several contracts, so this stock is kept below.
 		stock.DueMs = s.Now.WallMs
 	}
+	// Drop a stock that is no longer needed, unless the contract falls short: a pool of 15 that was allotted only 10
+	// would claim all 15 without it.
 	next.Stock = nil
 	if s.NeedsStock(old, next) || fallsShort(next, demands) {
 		next.Stock = stock

@@ -21,13 +21,18 @@ import (
 // Withdrawn reports whether a lease has ended for its holder, but still keeps its seats (rule S4).
 func (l *Lease) Withdrawn() bool { return l.HomeNodes != nil && l.HomeNodes.Withdrawn != 0 }
 
-// tryWithdrawLease ends a lease for its holder, but keeps its seats taken. If nobody can still be using the seats, it
-// changes nothing and returns false, and the caller can free them at once.
+// tryWithdrawLease withdraws a lease that has home nodes, or whose job may still be using shared resources, such as a
+// test rig. Otherwise it changes nothing and returns false, and the caller can free the seats at once.
+//
+// It doesn't wait for the holder of a borrow. A borrow waits only if its pool or contract ends, and endOrWithdrawLease
+// then calls withdrawIfAwaited itself.
 func (s *State) tryWithdrawLease(l *Lease, cause fsmpb.SeatCause) bool {
 	return s.withdrawIfAwaited(l, cause, s.mayStillRun(l))
 }
 
-// withdrawIfAwaited is like tryWithdrawLease, but the caller decides whether the seats wait for the holder.
+// withdrawIfAwaited is like tryWithdrawLease, but the caller decides whether the seats wait for the holder. The lease
+// may be withdrawn already. For example, an administrator revokes a test rig's lease, which then waits for its job. The
+// job hangs, so they revoke it again by force. awaitHolder is now false, which ends the wait for the job.
 func (s *State) withdrawIfAwaited(l *Lease, cause fsmpb.SeatCause, awaitHolder bool) bool {
 	hasHomeNodes := len(l.HomeNodes.GetAnchors()) > 0
 	if !hasHomeNodes && !awaitHolder {
@@ -57,7 +62,7 @@ func (s *State) storeWithdrawal(l *Lease, cause fsmpb.SeatCause, awaitHolder boo
 	next := store.Edit(l)
 	next.HomeNodes = &fsmpb.Anchorage{
 		Anchors:      l.HomeNodes.GetAnchors(),
-		Withdrawn:    s.LastIndex,
+		Withdrawn:    s.LastIndex, // the index of the current log entry, which is never 0
 		Cause:        int32(cause),
 		AwaitsHolder: awaitHolder,
 	}

@@ -52,7 +52,7 @@ func (l *Ledger) AddSnapshotItem(outcome *fsmpb.Outcome) {
 	case outcome.GetTicket().GetTicket().GetAsk() != nil:
 		l.restoreTicket(outcome.GetTicket())
 	case status.GetLease().GetPool() != "" && l.Leases[status.Lease.Id] == nil:
-		l.restoreLease(status, seats.AskOf(nil, outcome))
+		l.restoreLease(status, seats.AskOf(nil, outcome)) // without a command, AskOf rebuilds the checkout
 	}
 }
 
@@ -75,7 +75,8 @@ func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkou
 	}
 }
 
-// addedSeats returns how many seats a new lease adds to those in use:
+// addedSeats returns how many seats a new lease adds to those in use. Leases can share seats: those of one person or
+// host if the vendor allows it, and those of one project if the product is licensed per open project.
 //
 //	the lease                           first lease    further leases
 //	has seats of its own                record.Count   record.Count
@@ -91,8 +92,9 @@ func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
 			return 0
 		}
 	}
+	// A project's first lease opens the project, which takes one seat.
 	if record.Project != "" && l.sharedHoldings[SharedKey{record.Pool, record.Project}] == nil {
-		return 1 // the same lookup as above, so this is the project's first lease; its Count is 0
+		return 1 // the seat belongs to the project, so the lease's own Count is 0
 	}
 	return int64(record.Count) //nolint:gosec // G115: a quantity is far below 2^63
 }
@@ -118,14 +120,17 @@ func (l *Ledger) restoreTicket(status *fsmpb.TicketStatus) {
 	l.markOfferDue(l.poolByTicket[queued.id]) // the change may free seats for other tickets
 }
 
-// removeAbsent ends the leases, tickets and pools that a seat snapshot lacks.
+// removeAbsent ends the leases, tickets and pools that a seat snapshot lacks. If reading stops early, it also ends
+// those that it has not reached, so the ledger is incomplete after an error.
+//
+// As an exception, it ends a lease that the snapshot shows as lingering (checked in, but still kept for its user). The
+// ledger may have missed that check-in, and AddSnapshotItem never updates a known lease. Once ended, the lease is added
+// again as lingering.
 func (l *Ledger) removeAbsent(snapshot audit.SeatSnapshot, pauseOrStop func() error) error {
 	if len(l.Pools) == 0 {
 		return nil
 	}
-	// Start with everything, and strike out what the snapshot has. A lingering lease (checked in, but still kept for
-	// its user) is not struck out: AddSnapshotItem skips known leases, so it marks one as lingering only by adding it
-	// anew.
+	// Start with everything, and strike out what stays.
 	leases := maps.Clone(l.Leases)
 	tickets := maps.Clone(l.poolByTicket)
 	pools := maps.Clone(l.Pools)

@@ -18,7 +18,7 @@ import (
 // name them and offer a choice, here between 36 and 18 seats:
 //
 //	wanted          36  meets the target if all days count
-//	otherDaysSeats  20  covers the highest peak of the other days
+//	ordinaryPeak    20  covers the highest peak of the other days
 //	replayedSeats   18  meets the target on the other days
 //	minSeats         5  must stay in any case, for example for reservations
 
@@ -37,20 +37,21 @@ type BusyDays struct {
 // only on those days, or they are too few for those days. seatsFor returns the seats that a demand needs.
 func (p *PoolUsage) warnOfBusyDays(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
 	sizeThatMeetsTarget := p.Simulation.ScenarioFor(p.changeToMeetTarget).Size
-	// SeatsNeeded is the recommended size. It can miss the target, because licet adds no seats for a rare shortage.
+	// Normally the recommended size (SeatsNeeded) meets the target, and both are 36. But licet adds no seats for a rare
+	// shortage, so take the larger.
 	wanted := max(p.SeatsNeeded(), sizeThatMeetsTarget)
 	minSeats := demand.MinimumSeats()
 	if !p.mayShrink() {
 		minSeats = p.Size
 	}
-	dates, otherDaysSeats := p.exceptionalDays(demand, minSeats, wanted)
+	dates, ordinaryPeak := p.exceptionalDays(demand, minSeats, wanted)
 	if len(dates) == 0 {
 		return
 	}
-	// There are two estimates for the other days: their highest peak, and a replay of their requests. The replay can
-	// need fewer seats, because the target allows some requests to go unserved.
+	// The other days need the lower of their peak (20) and their replay (18). The replay can need fewer seats, because
+	// the target allows some requests to go unserved.
 	replayedSeats := seatsIgnoringDates(demand, dates, seatsFor)
-	busy := &BusyDays{Pool: p.Pool, SeatsForOtherDays: max(min(replayedSeats, otherDaysSeats), minSeats)}
+	busy := &BusyDays{Pool: p.Pool, SeatsForOtherDays: max(min(replayedSeats, ordinaryPeak), minSeats)}
 	for _, date := range dates {
 		busy.Days = append(busy.Days, date.Format(time.DateOnly))
 	}
@@ -88,10 +89,11 @@ func isFarAbove(a, b uint64) bool { return a > b+max(1, b/4) }
 func (p *PoolUsage) exceptionalDays(
 	demand *replay.Demand,
 	minSeats, wanted uint64,
-) (dates []time.Time, otherDaysSeats uint64) {
+) (dates []time.Time, ordinaryPeak uint64) {
 	days := slices.DeleteFunc(p.dailyDemand(), func(point stats.Point) bool { return point.Peak == 0 })
 	slices.SortStableFunc(days, func(a, b stats.Point) int { return cmp.Compare(b.Peak, a.Peak) })
-	// A tenth of the days in use may be exceptional, but at least as many as can make licet recommend more seats.
+	// A tenth of the days in use may be exceptional. Allow at least minShortageDays (3), because a shortage on that
+	// many days already makes licet recommend more seats.
 	maxCount := min(max(minShortageDays, len(days)/10), maxBusyDays, len(days))
 	// An empty day at the end keeps days[n] valid even if all days are left out.
 	days = append(days, stats.Point{})
@@ -122,19 +124,21 @@ func (p *PoolUsage) exceptionalDays(
 //	40 38 20 19   20      2  the days hardly raise wanted, but the user should know of the drop
 //	22 21 20 19   20      0  no day stands out
 func countExceptionalDays(seatsWithout func(n int) uint64, maxCount int, wanted uint64) int {
-	// Normally, no day is exceptional unless the loop finds a steep drop.
+	// First choose the result for the case that no drop is steep: normally 0, as in the last example.
 	count := 0
-	ceiling := seatsWithout(0)
-	busiestDaysDecide := isFarAbove(min(ceiling, wanted), seatsWithout(maxCount))
+	countedUpTo := seatsWithout(0)
+	busiestDaysDecide := isFarAbove(min(countedUpTo, wanted), seatsWithout(maxCount))
 	if busiestDaysDecide {
-		// These are the first three examples. All maxCount days are exceptional, unless the loop finds a steep drop
-		// that ends them sooner.
+		// In the first three examples, leaving out all maxCount days saves many seats, so they are all exceptional by
+		// default. Seats above wanted would not be recommended anyway, so a drop from 90 to 38 must not count.
 		count = maxCount
-		ceiling = wanted
+		countedUpTo = wanted
 	}
+	// Then compare each day with the next busiest. The steepest drop, such as from day 2 to the 20 seats of day 3,
+	// overrides the default if it is steep enough.
 	var steepestDrop float64
 	for n := maxCount; n > 0; n-- {
-		higher := min(seatsWithout(n-1), ceiling)
+		higher := min(seatsWithout(n-1), countedUpTo)
 		lower := seatsWithout(n)
 		drop := float64(higher) / float64(lower)
 		if drop > steepestDrop && isFarAbove(higher, lower) {
