@@ -101,7 +101,9 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 	return result, setback
 }
 
-// reopenContract restores a contract to its state at the corrected time, and reports whether it is in force again.
+// reopenContract restores a contract to its state at the corrected time, and reports whether it is in force again. If
+// the renewal for 2027 has started, the revision for 2026 comes back. Otherwise the revision stays, and only what
+// depends on the time is worked out again. For example, a trial of 30 days that began in "June 2027" begins now.
 func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) bool {
 	now := s.Now.WallMs
 	corrected := store.Edit(old)
@@ -174,12 +176,14 @@ func (s *State) rememberFormerRevision(old, next *contracts.Contract) {
 	if !s.Follows(rules.BackupsKeepTheClock) || next.Former != nil {
 		return
 	}
-	// A revision that is being undone must not be remembered. The revision numbers show whether old is:
+	// A setback also gets here, when it puts revision 1 back in place of 2. Revision 2 must not become Former then. But
+	// a falling number doesn't prove a setback: renewal 2 may have been signed in advance, and start after revision 3
+	// has added seats for this year. Such a renewal has the 3 in HighestReplaced.
 	//
 	//	old  next  next.HighestReplaced
 	//	1    2     0    an ordinary renewal
 	//	2    1     0    a setback undoes old
-	//	3    2     3    renewal 2 was signed in advance, and starts after 3 has added seats for this year
+	//	3    2     3    a renewal that was signed in advance
 	undoesOld := max(next.Doc.Revision, next.HighestReplaced.Number) < old.Doc.Revision
 	if undoesOld {
 		return

@@ -14,8 +14,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// An administrator can block a person in the whole cluster, or for one customer. The state has one block record for
-// each spelling of the name. A blockPass carries out the change, and takes away the person's seats and access.
+// When Ann leaves the company, an administrator blocks her, in the whole cluster or for one customer. She loses her
+// seats, her API tokens, and her named-user accounts in the installations of applications (instances). The state has
+// one block record for each spelling of her name. A blockPass is the State together with one command's customer,
+// spellings and result.
+//
+// The sender of a command is an operator if their rights are limited to neither a customer nor a site.
 
 // Limits for blocked names. Each spelling of a name counts.
 const (
@@ -103,6 +107,7 @@ func (b *blockPass) storeBlockRecords(user string) {
 func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 	token := b.TokenOfActor(b.Actor)
 	const noLoginDomain = ""
+	// covers reports whether the new block applies to a user, here the sender under their exact name.
 	blocksSender := b.covers(b.Command.GetCustomer(), noLoginDomain, b.Command.GetActorName())
 	blocksSendersToken := token != nil && b.ownsToken(token)
 	if blocksSender || blocksSendersToken {
@@ -129,8 +134,8 @@ func (b *blockPass) liftBlock(user string) *fsmpb.Refusal {
 	if !ok || needsOperator {
 		return refusals.New(refusals.BlockNotFound, "user", user, "customer", b.customer)
 	}
-	// The result must list the instances in which the person's accounts stay blocked. blockAccounts makes that list,
-	// and blocks nothing new, because the block has been in force until now.
+	// Only fill in result.Instances, which tells the administrator where accounts stay blocked. blockAccounts finds the
+	// accounts through the block records, so it must run before they are deleted. It blocks nothing new.
 	b.blockAccounts()
 	for _, name := range b.spellings {
 		b.BlockTable.Delete(&b.Checksum, b.blockKey(name))
@@ -160,7 +165,8 @@ func (s *State) enforceBlocks() {
 		pass.enforce()
 	}
 	if s.Follows(rules.LeaversLoseReservations) {
-		// Update the pools that follow their contracts, and then offer the freed seats.
+		// Apply any pending changes of pool sizes first, so that the queues are offered the right number of seats. Only
+		// the replay of old log entries skips these steps.
 		s.resizeFollowingPools()
 		s.seats().ServeQueues()
 	}

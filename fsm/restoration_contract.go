@@ -13,7 +13,17 @@ import (
 // This file decides which contracts apply after a backup is restored. The receiver s is the backup's state, and present
 // is the running cluster's state, which s is about to replace.
 //
-// A vendor changes a contract by signing a new revision, which is pending until its start date.
+// A vendor changes a contract by signing a new revision, which is pending until its start date. A vendor can also
+// revoke a signing key. Contracts that are already loaded then stay in force, but the key can't bring in any others.
+//
+// The vendors' keys have been merged by now, so s.SignerRevoked knows the revocations of both states, and
+// present.SignerRevoked only those of the running cluster. If the backup has revision 2 of a contract:
+//
+//	its key is                  present has revision 3  present lacks the contract
+//	in force                    3 applies               2 applies
+//	revoked only in the backup  3 applies               2 applies
+//	revoked in present          3 applies               the restore fails
+//	unknown                     3 applies               the restore fails
 
 // mergeContracts verifies the backup's contracts against the vendor keys now in force, and keeps later revisions from
 // the present state. If a contract's signing key is unknown, or revoked in the present state, the present state must
@@ -61,8 +71,9 @@ func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) err
 		return fmt.Errorf("contract %s is not signed by a vendor of this cluster: %w", fromBackup.Key(), signatureErr)
 	}
 	if s.Follows(rules.BackupsBringRevokedContracts) && !present.SignerRevoked(fromBackup) {
-		// Accept the contract. Only the backup has revoked the key, so the contract stayed in force there after the
-		// revocation. Otherwise one vendor's lost key would prevent restoring all other vendors into a new cluster.
+		// The contract was in force in the backup despite the revocation, so restoring it bypasses nothing. Otherwise
+		// one vendor's lost key would prevent a restore into a new cluster, as it still does when old log entries are
+		// replayed.
 		return nil
 	}
 	return fmt.Errorf("contract %s is signed by vendor key %s, which was revoked: "+
@@ -82,6 +93,7 @@ func (s *State) supersedes(fromPresent, fromBackup *contracts.Contract) bool {
 // carryOverContract puts a contract of the present state in place of the backup's, which may be nil.
 func (s *State) carryOverContract(fromBackup, fromPresent *contracts.Contract) {
 	s.replaceContract(fromBackup, store.Edit(fromPresent))
+	// The backlog keeps revisions that came out of order, such as 4 while 3 is missing.
 	s.contracts().SetBacklog(fromPresent.Key(), fromPresent.Backlog)
 }
 

@@ -6,11 +6,12 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// Identity providers manage accounts through SCIM. Each area has its own SCIM address (URL), which a provider treats as
-// a separate application. To move a user, the provider enables them at the new area's address and disables them at the
-// old one, in either order. So an account records at which addresses the provider has listed it (scimListedAreas), and
-// at which it has enabled it (scimEnabledAreas); see rule A10. For example, a move from area "basic" to area "pro" may
-// go:
+// An account is a named user of an application, and needs a license in one area (a class of users, such as "basic" or
+// "pro"). Identity providers manage accounts through the SCIM protocol, with a separate address (URL) for each area.
+//
+// To move a user, the provider enables them at the new address and disables them at the old one, in either order. To
+// tell a move from a deactivation, an account records where the provider has listed it (scimListedAreas), and where it
+// has enabled it (scimEnabledAreas); see rule A10. For example:
 //
 //	                     listed       enabled
 //	at first             basic        basic
@@ -18,7 +19,13 @@ import (
 //	disabled at basic    pro, basic   pro
 //
 // The most recently changed area comes last. Both lists are empty if the account didn't come through SCIM, or came
-// under an earlier release. Account.Area is the one area whose license the account uses or waits for.
+// under an earlier release. Account.Area is the one area whose license the account uses or waits for. After the move:
+//
+//	method      question                               basic  pro  if both lists are empty
+//	ListedAt    is it in this address's user list?     yes    yes  only at Account.Area
+//	KnownAt     can it be looked up here by its id?    yes    yes  everywhere
+//	AssignedTo  has the provider enabled it here?      no     yes  nowhere
+//	EnabledAt   does licet report it as active here?   no     yes  everywhere, if Enabled
 
 // listedAreasOrOwn returns the areas whose SCIM addresses list the account. If none is on record, that is its own area.
 func (a *Account) listedAreasOrOwn() []string {

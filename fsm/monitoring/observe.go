@@ -26,8 +26,10 @@ import (
 //	fsmpb.Watch (Pool.Monitoring)  the feature's properties, such as reserved seats and expiry dates
 //	fsmpb.SightingRecord           which status lines were seen, and until when the observation is valid
 //
-// When its observation expires, a pool is stale, and stops granting seats. PoolIsStale sees that at once from the
-// clock, whereas Watch.Stale is only set by a later command.
+// When its observation expires, a pool is stale, and stops granting seats. This happens in two steps:
+//
+//	PoolIsStale  is true as soon as the time has passed
+//	Watch.Stale  is set later, when a command calls MarkPoolStale, which also withdraws the pool's offers
 //
 // Follows(rules.X) is true today. It is false only for log entries from before change X, which must replay as they ran.
 
@@ -93,7 +95,7 @@ func (s *State) observeFeature(
 			s.ignorePool(p)
 		}
 	case !exists:
-		watch := s.nextMonitoring(&fsmpb.Watch{Server: strings.Clone(cmd.Server)}, f)
+		watch := s.updatedWatch(&fsmpb.Watch{Server: strings.Clone(cmd.Server)}, f)
 		p = s.AddMonitoredPool(cmd.Server, f, watch)
 		s.updatePool(p, f, cmd.ValidFor, logs.take(f.Name))
 	case p.Monitoring.GetServer() != cmd.Server:
@@ -131,8 +133,8 @@ func (s *State) poolsMissingFromStatus(cmd *fsmpb.Observe) (list []*seats.Pool) 
 	return list
 }
 
-// nextMonitoring returns a pool's new Watch: all that is observed of a feature, apart from its size and its holders.
-func (s *State) nextMonitoring(old *fsmpb.Watch, f *fsmpb.ObservedFeature) *fsmpb.Watch {
+// updatedWatch returns a pool's new Watch: all that is observed of a feature, apart from its size and its holders.
+func (s *State) updatedWatch(old *fsmpb.Watch, f *fsmpb.ObservedFeature) *fsmpb.Watch {
 	next := &fsmpb.Watch{Server: old.Server, Reserved: f.Reserved, Queued: f.Queued, Logged: f.Logged}
 	next.NoRoom = s.Follows(rules.ObservationsSayMore) && hasTooFewFreeSeats(f)
 	if f.Dated {
@@ -169,14 +171,15 @@ func hasTooFewFreeSeats(f *fsmpb.ObservedFeature) bool {
 // validFor seconds. It then removes the offers and tickets that the pool can no longer serve.
 func (s *State) updatePool(p *seats.Pool, f *fsmpb.ObservedFeature, validFor uint32, log []*fsmpb.LogEvent) {
 	old := p
-	watch := s.nextMonitoring(p.Monitoring, f)
+	watch := s.updatedWatch(p.Monitoring, f)
 	if p.Size != f.Issued || !proto.Equal(p.Monitoring, watch) {
 		p = s.UpdateMonitoredPool(p, f.Issued, watch)
 	}
 	capacityMayDiffer := old.Size != p.Size || old.Monitoring.Reserved != f.Reserved || old.Monitoring.Stale
 	if !capacityMayDiffer && s.PoolIsStale(p) {
-		// The queue stopped when the previous observation expired, and must be served again. A change of capacity,
-		// which includes clearing Watch.Stale, has updated the pool above. Without one, mark the pool here.
+		// The previous observation has expired, which stopped the queue, but Watch.Stale was not set yet. So the pool
+		// looks unchanged, and nothing above may have restarted its queue. Have it served at the end of the command.
+		// This check must precede storeObservation, which makes the pool fresh.
 		s.MarkPoolChanged(p)
 	}
 	lineKeys := s.syncLeases(p, f, log)

@@ -18,7 +18,13 @@ import (
 //
 // A revision from a vendor's shop comes with an order, which may name a pool, a size and an expiry (0 if not set).
 // Delivering the order applies these to the pools. Contract.Order keeps the latest order, whose Revision is the
-// contract revision that came with it.
+// contract revision that came with it. A command from the shop runs these steps:
+//
+//	MarkRevision  if the revision comes into force now; the contract still has its previous order
+//	MarkOrder     stores the new order, and schedules its delivery
+//	Settle        changes the pools
+//
+// MarkRevision also runs without MarkOrder, for example when a renewal reaches its start date.
 
 // MarkRevision tells Settle that a new revision of a contract has come into force, and which products the revision
 // adds. old is the previous revision, or nil for a new contract.
@@ -45,15 +51,19 @@ func MarkRevision(s *seats.State, old, next *contracts.Contract) {
 	s.SchedulePoolUpdate(mark)
 }
 
-// MarkOrder records the order whose revision has just been loaded, and marks it for delivery. old is the contract as
-// it was before, or nil. Orders can arrive out of sequence, so loaded need not be the revision in force.
+// MarkOrder stores the given order in its contract, and schedules its delivery. If the order for revision 2 is delayed,
+// and arrives after the one for revision 3, the three contracts are:
+//
+//	old      3  the contract before the command, or nil if it is new
+//	loaded   2  the revision that came with the order
+//	current  3  the contract as it is stored now
 func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Order) {
 	current := store.Edit(s.ContractNamed(loaded.Key()))
 	order := store.Clone(given)
 	order.Revision = loaded.Doc.Revision
 	arrivedLate := current.Order.GetRevision() > order.Revision
 	if arrivedLate {
-		yieldToLaterOrder(order, loaded, current)
+		yieldToNewerOrder(order, loaded, current)
 	}
 	// The stored order remembers the last pool that any order named, in case a backup without that pool is restored.
 	lastNamedPool := cmp.Or(order.Pool, current.Order.GetPool())
@@ -64,9 +74,9 @@ func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Ord
 	s.SchedulePoolUpdate(seats.FollowMark{Contract: current.Key(), Order: order, EndsTrial: endsTrial})
 }
 
-// yieldToLaterOrder changes an order that has arrived after a later one, whose size and expiry take precedence. loaded
-// is the revision that came with the late order, and current is the stored contract, which has the later order.
-func yieldToLaterOrder(order *fsmpb.Order, loaded, current *contracts.Contract) {
+// yieldToNewerOrder keeps the delayed order 2 from undoing order 3. The size and expiry of order 2 apply only if order
+// 3 has left them unset.
+func yieldToNewerOrder(order *fsmpb.Order, loaded, current *contracts.Contract) {
 	if isTrial(loaded) && !isTrial(current) {
 		// The limits of a late trial must not apply to the purchase that has replaced it.
 		order.Size = 0

@@ -115,7 +115,13 @@ func (pl *placement) joinsAsSibling(p, first *seats.Pool, product string) bool {
 // mayJoin reports whether the contract may join a pool for a product. The customer must get exactly what was sold, but
 // a pool has one size and one expiry for all its contracts. If the pool stayed at 10, the 5 new seats would be
 // unusable. If it expired at another time than the order, they would end too early or too late. So the pool must grow
-// and have the order's expiry, unless the new contract takes over from the old ones.
+// and have the order's expiry, unless the new contract takes over from the old ones. An active pool of 10 with the
+// right expiry thus accepts a new contract in three ways:
+//
+//	the pool        the order being delivered  the new size
+//	follows         none, or without a size    15, from its contracts
+//	lists cad       has the size 5             15, from the order
+//	is fixed at 10  has no size                10, so only a successor may join
 func (pl *placement) mayJoin(p *seats.Pool, product string) bool {
 	orderHasSize := pl.order.Size != 0
 	sameExpiry := pl.order.ValidUntilMs == p.ValidUntilMs

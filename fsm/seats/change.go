@@ -12,6 +12,9 @@ import (
 //
 // A change normally has the names of its pool, product, user and host. To save space, the change for a new lease or
 // ticket is abbreviated: it leaves them out, because the outcome's result has them too. SeatChanges fills them in.
+//
+// Recorder.add appends an empty change to the outcome, and addSize adds a change to the estimate of their size in
+// bytes. Follows(rules.X) is true today, and false only when log entries from before change X are replayed.
 
 // Short names for the events of a seat change, and for their causes.
 const (
@@ -50,7 +53,8 @@ func (s *State) recordGrant(r *Request, l *Lease) {
 	c.Event = LeaseBegan
 	c.Seats = l.useDelta().used
 	c.Ticket = r.TicketID
-	// Seats that several leases share belong to a holding. They are recorded with the lease that creates the holding.
+	// If Ann's sessions share a seat, it belongs to a holding (the occupant), and her leases have 0 seats each. Record
+	// the seat once, with the lease that creates the holding.
 	opensSharedSeat := r.holdingRef.key != "" && r.joinedHolding == nil
 	if opensSharedSeat {
 		c.Seats = s.occupantOf(l).useDelta().used
@@ -69,7 +73,8 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lea
 		Lease: l.ID, Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Project: l.Project,
 		SinceMs: l.SinceMs,
 	}
-	// HeardMs is when the holder was last heard from.
+	// HeardMs is when the holder was last heard from. For a check-in that is now, unless licet has read the time
+	// (checkedInMs) from another license server's log.
 	if causedByHolder := cause == CauseReturned || cause == CauseReplaced; causedByHolder {
 		c.HeardMs = cmp.Or(s.Recorder.checkedInMs, s.Now.WallMs)
 	} else {
@@ -112,8 +117,8 @@ func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticke
 // recordTicketMove records that a ticket belongs to another pool from now on.
 func (s *State) recordTicketMove(ticket *Ticket) {
 	if o := s.Recorder.Outcome; o.GetTicket() != nil && s.Follows(rules.QueuesAreServedLast) {
-		// An abbreviated change takes its pool from the result, which is about to name the new pool. Fill in the
-		// change's names now, so that it keeps the old pool.
+		// Queues are served at the end of a command, so a ticket can begin in pool A and move to B in one command. The
+		// result will then name B. Fill in the abbreviated change now, so that it still says A.
 		o.SeatChanges = SeatChanges(o)
 	}
 	s.recordTicket(TicketMoved, NoCause, ticket, 0)

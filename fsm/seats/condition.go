@@ -12,6 +12,14 @@ import (
 
 // This file lists the conditions that a checkout must pass, and checks them in order. Most checks are in
 // condition_terms.go, condition_seats.go and condition_limits.go.
+//
+// If Ann asks for a seat in a full pool and queues, her request is checked in three phases. A condition's scope says in
+// which of them it applies:
+//
+//	scope          at the checkout  while she waits  when she claims her seat  example
+//	PhaseCheckout  yes              no               no                        a seat is free
+//	phaseClaim     yes              no               yes                       the pool is active
+//	phaseQueue     yes              yes              yes                       the contract is in force
 
 // Request holds a checkout (Ask) while the conditions for granting it are checked (rule K1). Each check fills in fields
 // for the later ones. A request that lacks only seats can wait in the queue as a ticket. When seats become free, the
@@ -41,6 +49,8 @@ type Request struct {
 	// replacedInOtherPool is the first replaced lease if that is in another pool. Its seats count as free in its
 	// contracts.
 	replacedInOtherPool *Lease
+	// The fields from here to endsMs are only for borrows, which are leases for offline use.
+	//
 	// foundOwnBorrow is true if the request continues a borrow that licet has found on the same machine (rule K11).
 	// skipBorrowSearch turns the search for such a borrow off.
 	foundOwnBorrow, skipBorrowSearch bool
@@ -77,13 +87,12 @@ type condition struct {
 	check func(*Request) *fsmpb.Refusal
 	// blocksRest is true if the later conditions can't be checked after this one fails.
 	blocksRest bool
-	// until is the last phase, in the order of the constants below, that checks the condition. For example, phaseClaim
-	// means at the checkout and at the claim of an offer, but not while a ticket waits.
-	until phase
+	// scope selects the phases that check the condition, as in the table above.
+	scope phase
 }
 
-// phase is the occasion on which a request's conditions are checked. The phases are not in order of time, but from the
-// most checks to the fewest.
+// phase is the occasion on which a request's conditions are checked. As a scope, it includes the phases with lower
+// values.
 type phase int
 
 const (
@@ -98,24 +107,24 @@ const (
 // conditions lists the conditions of rule K1 in the order of checking. The first failure gives the
 // denial its code.
 var conditions = []condition{
-	{name: "pool", check: (*Request).resolvePool, until: phaseQueue, blocksRest: true},
-	{name: "contract", check: (*Request).checkContract, until: phaseQueue},
-	{name: "valid_until", check: (*Request).checkPoolExpiry, until: phaseQueue},
-	{name: "active", check: (*Request).checkActive, until: phaseClaim},
-	{name: "product", check: (*Request).resolveProduct, until: phaseQueue, blocksRest: true},
-	{name: "release", check: (*Request).checkRelease, until: phaseQueue},
-	{name: "restriction", check: (*Request).checkRestriction, until: phaseQueue},
-	{name: "model", check: (*Request).checkModel, until: phaseQueue, blocksRest: true},
-	{name: "ttl", check: (*Request).checkTTL, until: phaseQueue},
-	{name: "head_start", check: (*Request).checkPriority, until: PhaseCheckout},
-	{name: "borrow", check: (*Request).checkBorrow, until: phaseQueue},
-	{name: "replaces", check: (*Request).findReplacedLeases, until: PhaseCheckout},
-	{name: "project", check: (*Request).checkHolding, until: phaseClaim, blocksRest: true},
-	{name: "count", check: (*Request).checkCount, until: PhaseCheckout},
-	{name: "client_limit", check: (*Request).checkLeaseLimits, until: phaseClaim},
-	{name: "limit", check: (*Request).checkLimits, until: phaseQueue},
-	{name: "seats", check: (*Request).chooseSeats, until: PhaseCheckout},
-	{name: "queue", check: (*Request).yieldToQueue, until: PhaseCheckout},
+	{name: "pool", check: (*Request).resolvePool, scope: phaseQueue, blocksRest: true},
+	{name: "contract", check: (*Request).checkContract, scope: phaseQueue},
+	{name: "valid_until", check: (*Request).checkPoolExpiry, scope: phaseQueue},
+	{name: "active", check: (*Request).checkActive, scope: phaseClaim},
+	{name: "product", check: (*Request).resolveProduct, scope: phaseQueue, blocksRest: true},
+	{name: "release", check: (*Request).checkRelease, scope: phaseQueue},
+	{name: "restriction", check: (*Request).checkRestriction, scope: phaseQueue},
+	{name: "model", check: (*Request).checkModel, scope: phaseQueue, blocksRest: true},
+	{name: "ttl", check: (*Request).checkTTL, scope: phaseQueue},
+	{name: "head_start", check: (*Request).checkPriority, scope: PhaseCheckout},
+	{name: "borrow", check: (*Request).checkBorrow, scope: phaseQueue},
+	{name: "replaces", check: (*Request).findReplacedLeases, scope: PhaseCheckout},
+	{name: "project", check: (*Request).checkHolding, scope: phaseClaim, blocksRest: true},
+	{name: "count", check: (*Request).checkCount, scope: PhaseCheckout},
+	{name: "client_limit", check: (*Request).checkLeaseLimits, scope: phaseClaim},
+	{name: "limit", check: (*Request).checkLimits, scope: phaseQueue},
+	{name: "seats", check: (*Request).chooseSeats, scope: PhaseCheckout},
+	{name: "queue", check: (*Request).yieldToQueue, scope: PhaseCheckout},
 }
 
 // queueConditions lists the checks that a request must pass, in order, to get a ticket (rules Q1,
@@ -132,7 +141,7 @@ func (r *Request) Decide(at phase) *fsmpb.Refusal {
 	r.phase = at
 	originalAsk := r.Ask // a check may replace r.Ask
 	for i := range conditions {
-		if conditions[i].until < at {
+		if conditions[i].scope < at {
 			continue
 		}
 		refusal := conditions[i].check(r)

@@ -24,11 +24,13 @@ import (
 //	line cad, unitsInUse                        +10
 //	line credits, Used                          +10
 //
-// A pool must also know how much it uses of each line (usedOfLine). It counts charged use by line in chargedByLine, and
-// by product in usedWithCharge. The rest, Used - usedWithCharge, belongs to its first contract.
+// A pool must also know how much it uses of each line (usedOfLine). The 10 credits are listed under their contract and
+// line in chargedByLine, and are added to cad's usedWithCharge. The 2 seats without a charge need no entry: whatever
+// remains of cad's Used, after subtracting usedWithCharge, comes from the first contract.
 
 // addUse applies a change to a product's counts, in the pool and in its contracts.
 func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
+	// Work on copies of the pool's totals and of the product's counts in that pool. setUse stores both.
 	poolUse, counts := t.UseOf(p).edit(product)
 	if delta.used != 0 {
 		t.addContractUse(p, poolUse, product, delta)
@@ -74,6 +76,7 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 		line = unitLine
 	}
 	amount := uint64(delta.used * sign) //nolint:gosec // G115: it is not negative
+	// The 10 credits may come in parts, such as 5 from contract A and 5 from B.
 	for _, part := range p.ChargedTo(delta.charge, amount) {
 		contract := part.Name
 		change := sign * int64(part.N) //nolint:gosec // G115: seats are far below 2^63
@@ -84,8 +87,9 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 
 		lineUse := store.Edit(t.UseOfLine(contract, line))
 		lineUse.add(change, delta.isStandby)
-		// A promise is what the contract sets aside for a pool, and the line totals what pools use beyond their
-		// promises. If this pool is promised 6, and its use goes from 5 to 7, its part of that total goes from 0 to 1.
+		// A promise is what the contract sets aside for a pool. Use beyond it comes out of the seats that are left for
+		// others, so the line keeps totals of such use, and beyondPromiseCounter picks the one for this kind of pool.
+		// If the pool is promised 6, and its use goes from 5 to 7, its part of that total goes from 0 to 1.
 		beyondPromise := lineUse.beyondPromiseCounter(p)
 		*beyondPromise -= contracts.Excess(before, promised)
 		*beyondPromise += contracts.Excess(after, promised)
@@ -94,7 +98,7 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 			poolUse.chargedByLine = plusSignedQuantity(poolUse.chargedByLine, lineKey(contract, line), change)
 		}
 
-		// A product that takes units from another line is also counted under its own name, in units and in seats.
+		// So far only the line credits has changed. The line cad gets its 10 unitsInUse and its 2 seats here.
 		if line != product {
 			productLineUse := store.Edit(t.UseOfLine(contract, product))
 			// unitsInUse is for usage statistics, which omit seats that nodes keep on standby for a network partition.

@@ -8,12 +8,15 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// This file chooses the contracts to which a request's seats are charged, if its pool has several. A request (ask)
-// takes all its seats from one group of contracts. ranksBefore chooses the group, and chargeFor the contracts within
-// it.
+// This file chooses the contracts to which a request's seats are charged, if its pool has several. Suppose that a seat
+// costs 5 units in contracts A and C, and 8 in B. A request (ask) can't mix prices, so A and C form one group (of type
+// sources), and B another. For 2 seats, amountNeeded is 10 in the first group and 16 in the second. ranksBefore chooses
+// the group, and chargeFor divides the amount among its contracts.
 //
 // A contract's seats are used in tiers: first the seats set aside for this pool, then all bought seats, and last the
-// overdraft.
+// overdraft, which the vendor allows beyond the bought seats. A borrow takes seats for some days of offline use.
+//
+// Follows(rules.X) is true today, and false only when old log entries are replayed.
 
 // ranksBefore reports whether group a serves a request better than group b. For a borrow, the group whose bought seats
 // last longer is better, because a borrow can't outlast its contract. Otherwise the lower tier wins: for example,
@@ -24,6 +27,7 @@ func (t *Tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
 	if untilA != untilB {
 		return untilA > untilB
 	}
+	// Count only the contracts that last that long. For an ordinary lease the time is 0, so all of them count.
 	tierA := a.lastingUntil(untilA).tierFor(a.amountNeeded(ask))
 	tierB := b.lastingUntil(untilB).tierFor(b.amountNeeded(ask))
 	return tierA < tierB

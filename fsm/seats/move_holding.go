@@ -13,8 +13,15 @@ import (
 // sessions when a lapsed holding can't move to another contract.
 //
 // For example, with three sessions per seat, Ann's seven sessions need three holdings, which have the same key. Only
-// the newest of them gains and loses sessions, and can close. If an older one lapses, it swaps seats with the newest,
-// so Ann loses one session instead of three.
+// the newest gains and loses sessions, and can close. If the oldest lapses, she still has two seats, and so loses only
+// one session:
+//
+//	                                  oldest     middle  newest
+//	at first                          3, lapsed  3       1
+//	just before a lease is removed    3          3       1, lapsed
+//	afterwards                        3          3       closed
+//
+// The swap in the second row is part of removing any lease: preferFreeingEndedSeats calls chooseSeatsOfNewestHolding.
 
 // recallSessions ends the newest sessions of a holding key, until the others fit into the holdings whose contracts
 // continue.
@@ -25,6 +32,8 @@ func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 	for _, l := range running[kept:] {
 		s.endOrWithdrawLease(p, l, done)
 	}
+	// The newest holding may still be open, because a lease that an isolated node may be extending is only withdrawn,
+	// and keeps its seat for now.
 	const notLapsed = false // the remaining sessions run under a contract that continues
 	s.chooseSeatsOfNewestHolding(p, key, notLapsed)
 }
@@ -58,7 +67,8 @@ func (t *Tables) HoldingLapsed(p *Pool, x *Holding) bool {
 //     then freed first.
 //   - Otherwise it gets seats of a running contract, because its contract decides until when all sessions may run.
 //
-// It does nothing if the key has no such seats.
+// It does nothing if the key has no such seats, if the pool has only one contract, or when it replays a log entry from
+// before swaps were introduced (SharedSeatsAwaitHomeNodes).
 func (s *State) chooseSeatsOfNewestHolding(p *Pool, key string, wantLapsed bool) {
 	if key == "" || len(p.MoreContracts) == 0 || !s.Follows(rules.SharedSeatsAwaitHomeNodes) {
 		return

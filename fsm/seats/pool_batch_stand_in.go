@@ -19,8 +19,9 @@ import (
 // are normally promised to the pool, so no other pool can have them. A shared pool has no promise, and uses what is
 // left.
 
-// standIn returns a copy of the stored pool without the allotments that the new definition is sure to give up, or nil
-// for a new pool. If in doubt, the copy keeps an allotment.
+// standIn returns a copy of the stored pool without the allotments that the new definition is sure to give up. If there
+// is nothing to release, it returns the stored pool itself, which is nil for a new pool. For pool B, old has 10 seats,
+// next asks for 5, and the stand-in, reduced, keeps 5.
 func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	old, exists := t.PoolTable.Get(put.Pool.Name)
 	// A definition may omit its size, to take what its contracts have left. withFollowedSize fills that size in.
@@ -32,13 +33,15 @@ func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	next := &Pool{Pool: definition}
 	reduced := store.Edit(old)
 	reduced.Pool = store.Clone(old.Pool)
-	// A pool that was shared has no promise to keep. One that will be shared, or takes only what the others leave,
-	// needs none. A shared stand-in frees all its seats, but still counts against its site's quota.
+	// Marking the stand-in as shared releases all its seats to other pools, while its allotments still count against
+	// its site's quota. That is right if the pool had no promise, will have none, or will take only what the others
+	// leave.
 	reduced.Shared = old.Shared || next.Shared || takesTheRest(put.Pool)
 	if next.Site != old.Site {
 		reduced.Site = "" // frees the quota of the site that the pool leaves
 	}
 	allotmentsAreCurrent := !t.stockIsDue(old) // no change of its contracts is waiting to be applied
+	// Only with the same, unchanged contracts can keptStock predict which of them will supply the remaining seats.
 	fillsInSameOrder := !reduced.Shared && slices.Equal(old.Contracts(), next.Contracts()) && allotmentsAreCurrent
 	reduced.Stock = t.keptStock(old, next, fillsInSameOrder)
 	return reduced

@@ -17,8 +17,14 @@ import (
 // This file checks a new definition of such a pool. In all functions, next is the pool's new definition, and old is the
 // stored one, or nil for a new pool.
 
-// checkAndAssignStock checks the definition of a pool that has or had a stock, and gives next its stock
-// (rules P1, P8, U1, U2).
+// checkAndAssignStock checks the definition of a pool that may need a stock, and sets next.Stock if it does (rules P1,
+// P8, U1, U2). In the example, it requires that:
+//
+//  1. A and B exist
+//  2. they agree on what counts as one seat (CountingRefusal)
+//  3. they have 30 seats for the pool (demandRefusal)
+//  4. the pool's site stays within its quota of each contract
+//  5. if the pool gives up a contract C, the seats in use can move from C to A or B
 func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
 	if refusal := s.contractsRefusal(old, next); refusal != nil {
 		return refusal
@@ -27,7 +33,9 @@ func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
 		return refusal
 	}
 	stock, demands := s.allot(old, next)
-	// The old demands are comparable only if the pool keeps a contract, and stays shared or unshared.
+	// If A has shrunk since, the pool may keep the 30 seats that were set aside for it, but may not grow. oldDemands
+	// says what it had. The pool loses that right if it replaces all its contracts, or switches Shared on or off: a
+	// shared pool has no seats set aside.
 	var oldDemands []*demand
 	if keepsAnyContract(old, next) && old.Shared == next.Shared {
 		oldDemands = s.demands(old)
@@ -37,8 +45,9 @@ func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
 			return refusal
 		}
 	}
-	// Without a stock, the pool's whole size and all its seats in use count towards its first contract. So even a pool
-	// with one contract gets a stock if that contract falls short of the size, or isn't where the seats came from.
+	// NeedsStock covers the usual cases, such as several contracts. Without a stock, all 30 seats and all leases would
+	// count towards the first contract. That would also be wrong if it supplies only 20, or if the leases came from
+	// another contract.
 	if s.NeedsStock(old, next) || fallsShort(next, demands) || s.changesFirstContractInUse(old, next) {
 		next.Stock = stock
 	}

@@ -9,9 +9,17 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 )
 
-// This file reports what each of a pool's contracts supplies, now and later. A line is one product of a contract, and
-// a demand is what the pool wants of a line. The lead contract of a product defines what counts as one seat.
-// Seats of a contract are "promised" if they are allocated to one pool, and so are not available to others.
+// This file reports how many seats a pool can get from its contracts, now and later. Suppose that a pool wants 30 seats
+// of cad (its demand), and gets 20 from contract A and 10 from B. When B ends, the pool shrinks, unless A has seats to
+// spare. A line is one product of a contract, and A's line for cad may look like this:
+//
+//	purchased   25  the line's quantity
+//	allotted    20  the part of the pool's size that comes from A
+//	promised    20  the allotted seats, which no other pool may have; 0 for a shared pool, which competes for seats
+//	unpromised   2  what is left if another pool is promised 3
+//	supply      22  promised + unpromised, so the pool shrinks from 30 to 22
+//
+// One of the pool's contracts, the product's lead contract, defines what counts as one seat.
 
 // supplyAt returns how much of a pool's demand its contracts can supply at a wall time.
 func (t *Tables) supplyAt(p *Pool, lineDemand *demand, atMs int64) (sum uint64) {
@@ -37,7 +45,7 @@ func (t *Tables) contractSupplyAt(p *Pool, c *contracts.Contract, line string, a
 	// A revision may have reduced the quantity to less than was promised.
 	supply := min(p.PromiseIn(key, line)+unpromised, purchased.Quantity)
 	if t.HasSiteQuota(key, p.Site) {
-		// The pool's site has a quota of the contract, so count only on the seats already assigned to the pool.
+		// A quota limits what the pool's site may take, so the unpromised seats may be out of its reach.
 		return min(supply, p.allotted(key, line))
 	}
 	return supply

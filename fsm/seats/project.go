@@ -15,6 +15,11 @@ import (
 // Some products are licensed per open project instead of per user. An open project takes one seat, its project token,
 // which is stored as a Holding. Each program that has the project open has a lease, called a connection. A product of
 // the mono model allows one connection to a project, and a product of the team model allows several.
+//
+// Suppose that Ann works alone on a project, and Bob wants to join. She converts the project without closing it: it
+// gives up its mono token and takes a team token. She must not overtake queued requests (tickets) for a team token.
+//
+// Follows(rules.X) is true today. It is false only to replay old log entries, which lacked that step.
 
 // ConvertProject switches an open project to a product of the other model (rule T5).
 func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.Refusal) {
@@ -39,6 +44,7 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 			return nil, refusal
 		}
 		project = s.convertToken(r, project)
+		// If Ann was denied this product earlier, the list of denials now shows that she has got it.
 		s.markDenialsServed(r.pool, cmd.Product, l.User, s.Now.WallMs)
 	}
 	return &fsmpb.Outcome_Project{Project: &fsmpb.ProjectStatus{Project: project.Proto()}}, nil
@@ -80,7 +86,8 @@ func (s *State) conversionRefusal(r *Request, project *Holding) *fsmpb.Refusal {
 }
 
 // conversionCapacityRefusal checks that a token of the new product is free, and that nobody is waiting for it. It takes
-// the current token and its connection out of the counts, and puts them back before it returns.
+// the current token out of the seat counts (addUse), and its connection out of the counts for limits (tallyLease). It
+// puts both back before it returns.
 func (s *State) conversionCapacityRefusal(r *Request, project *Holding) *fsmpb.Refusal {
 	s.addUse(r.pool, project.Product, project.Held.freedDelta())
 	defer s.addUse(r.pool, project.Product, project.Held.takenDelta())
@@ -132,12 +139,13 @@ func (t *Tables) countJoiningTickets(r *Request) (n uint64) {
 
 // convertToken replaces a project's token with one of the requested product, and returns the updated project.
 func (s *State) convertToken(r *Request, project *Holding) *Holding {
+	// Unlike addUse, changeUse also records the change in the usage statistics.
 	s.changeUse(r.pool, project.Product, project.Held.freedDelta())
 	s.changeUse(r.pool, r.product.Name, r.seats.takenDelta())
 	s.recordConversion(r, project)
 
-	// Change the product of the token and of its connection. tallyLease moves the connection from the old product's
-	// limits to the new product's.
+	// Change the product of the token and of its sole connection, so the loop runs once. tallyLease moves the
+	// connection from the old product's limits to the new product's.
 	s.tallyLease(store.Remove, s.soleConnection(project))
 	next := store.Edit(project)
 	next.Product = r.product.Name
@@ -150,7 +158,8 @@ func (s *State) convertToken(r *Request, project *Holding) *Holding {
 		s.tallyLease(store.Add, moved)
 	}
 
-	// Waiting requests may now be able to join the project, or to take its old token.
+	// Have the tickets checked again: Bob's may now join the project (an invitation), and another may get the old
+	// token.
 	s.markInvitationsStale(r.pool, r.Ask)
 	s.WakePool(r.pool)
 	return next

@@ -14,7 +14,10 @@ import (
 //
 // A waiting ticket keeps room for itself in its counters, so that later requests can't overtake it for ever (rule W3).
 // For example, a user with a limit of 4 seats holds 2, and has a ticket for 3. Their later request for 1 seat has to
-// wait, although it would fit within the limit.
+// wait, although it would fit within the limit: 2 used + 3 kept + 1 is more than 4.
+//
+// Kept room doesn't add up. A request is compared with each earlier ticket separately, so behind tickets for 2, 1 and 3
+// seats, it must leave room for 3. The ticket for 1 never decides anything, and is not recorded.
 
 // limitQueue works out the room that a pool's tickets keep. It reads the tickets lazily, only as far as the latest turn
 // that it has been asked about.
@@ -36,7 +39,8 @@ type keptRoom struct {
 	count uint64
 }
 
-// blocks reports whether a request with the given turn would take room that an earlier ticket keeps.
+// blocks reports whether a request with the given turn would take room that an earlier ticket keeps. When log entries
+// from before TicketsKeepTheirRoom are replayed, tickets keep none.
 func (l *limitQueue) blocks(ask *fsmpb.Checkout, askTurn turn) bool {
 	if len(l.pool.Limits) == 0 || !l.tables.Follows(rules.TicketsKeepTheirRoom) {
 		return false
@@ -58,7 +62,8 @@ func (l *limitQueue) blocks(ask *fsmpb.Checkout, askTurn turn) bool {
 	return false
 }
 
-// roomNeededBy returns how much a request would add to each of its counters.
+// roomNeededBy returns how much a request would add to each of its counters if it took seats of its own, instead of
+// sharing a seat that is already counted (noSharedSeat).
 func (l *limitQueue) roomNeededBy(ask *fsmpb.Checkout) uint64 {
 	var noSharedSeat holdingRef
 	return l.tables.limitWeightOfAsk(l.pool, ask, noSharedSeat)

@@ -48,14 +48,16 @@ func (r *Request) scanTicketsAhead() *queueScan {
 // yieldToTickets reports whether a request must wait behind earlier tickets. scan comes from scanTicketsAhead. If those
 // tickets claim seats of a contract, it also chooses the request's seats (r.seats) anew, to avoid them.
 //
-// ahead doesn't affect the decision. It counts all waiting tickets of the pool, whatever the request's priority, and
-// the tickets of other pools that are in the way. Today shortage.aheadInOtherPools has the latter.
-// countAheadInOtherPools finds them only for old log entries, which have no claims, so no ticket counts twice.
+// ahead is only for information: the number of all waiting tickets in the pool, plus the tickets of other pools that
+// are in the way.
 func (r *Request) yieldToTickets(scan *queueScan) (ahead uint64, mustWait bool) {
 	if scan == nil {
 		return 0, false
 	}
+	// The claimant is Bob's request, reduced to what matters for counting seats. It is unrelated to Ann's scan.claims.
 	claimant := r.claimant()
+	// countAheadInOtherPools is 0 except when old log entries are replayed. Today findSeats counts those tickets,
+	// below.
 	ahead = r.Tables.UseOf(r.pool).Waiting + scan.countAheadInOtherPools(r.pool, claimant)
 	mustWait = scan.offerIsDue || scan.holdsBack(r.pool, claimant)
 	if len(scan.claims) == 0 {
@@ -67,8 +69,8 @@ func (r *Request) yieldToTickets(scan *queueScan) (ahead uint64, mustWait bool) 
 	if shortage == nil {
 		return ahead, mustWait
 	}
-	// If the request had seats before, only the claims can have caused the shortage. A request can also get here
-	// without seats, when licet explains a denial. shortage.heldBack then says whether tickets hold seats back.
+	// Bob waits for Ann only if her claims cause his shortage. They must do if the first search found him seats. If it
+	// found none, licet is only explaining a denial, and shortage.heldBack says whether claims are in his way.
 	blockedByClaims := hadSeats || shortage.heldBack
 	return ahead + shortage.aheadInOtherPools, mustWait || blockedByClaims
 }

@@ -17,7 +17,14 @@ import (
 //
 // A seat snapshot is a file with all pools, leases and tickets as of one entry. A report needs one to start in the
 // middle of the trail (trail_seek.go), or to recover from missing entries (trail_breaks.go). It selects the snapshot as
-// r.pendingSnapshot, and loads it when reading reaches that entry.
+// r.pendingSnapshot, and loads it when reading reaches that entry. For a report that starts from a snapshot at entry
+// 500, and is half done:
+//
+//	r.startAfterSeq   500  where this call of readEvents began
+//	r.ledger.LastSeq  700  the last entry applied
+//	r.source.LastSeq  900  the last entry to read, or 0 to read all files
+//
+// If the cluster's clock ran ahead and was set back (a setback), the wrong times are corrected while reading.
 
 // readEvents reads the audit entries and visits the events of all pools, whether the user may see them or not. A
 // later call continues with the new entries.
@@ -44,14 +51,16 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 		applyErr = r.applyEntry(entry)
 		return applyErr == nil
 	})
+	// Note which pools count units instead of seats, and whether any mirrors another license server.
 	r.noteUnitAndMonitoredPools(r.ledger)
 	r.Until = r.endTime(calc.Later(latestTime, r.ledger.Now))
 	r.poolFound = r.poolFound || r.ledger.Pools[r.question.Pool] != nil
 	return cmp.Or(applyErr, readErr)
 }
 
-// applyEntry passes an audit entry to the ledger, and adds a remark about any break in the history. A snapshot can be
-// due before the entry, to bridge a gap, or after it, as when the entry restores a backup.
+// applyEntry passes an audit entry to the ledger. Two of its steps can select a snapshot, so each is followed by
+// loadDueSnapshot: skipBreakBefore if the history has a gap before the entry, and noteRestoreOrSetback if the entry
+// restores a backup. Both also add a remark to the report.
 func (r *reportRun) applyEntry(entry *trail.Write) error {
 	r.skipBreakBefore(entry)
 	loadErr := r.loadDueSnapshot(entry.Seq - 1)

@@ -8,10 +8,16 @@ import (
 
 // The outcome of a command in the audit trail lists what happened to leases and to queued requests (tickets). This file
 // applies these changes to the Ledger, which emits the events that reports count.
+//
+// A ledger has two modes. If a command ends three leases, a detailed ledger ends each of them with applyChange. A
+// ledger that keeps only totals adds them up with addToTotal, and FlushPendingChange later emits one event for all
+// three.
 
 // applyListedChanges applies an outcome that lists its changes of seats and pools, and emits its denial, if any.
 func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	changes := outcome.SeatChanges
+	// checkout says who asked for what. It stays nil if the command decided no checkout. A ledger of totals needs it
+	// only for a denial.
 	var checkout *fsmpb.Checkout
 	if l.needsCheckoutDetails(outcome) {
 		changes = seats.SeatChanges(outcome) // the same changes, with their names filled in
@@ -21,10 +27,10 @@ func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	// updated after its seats, so that it isn't marked as up to date while it still has outdated users.
 	const newPools, changedPools = true, false
 	l.applyMonitoredPools(outcome, newPools)
+	// Define the pools that were created or resized because their contracts changed.
 	l.applyContractDrivenPools(outcome)
 	for _, change := range changes {
-		// A ledger that counts only totals sums up simultaneous changes, and emits them as one event. That pending sum
-		// must be emitted before any change that is applied on its own.
+		// Emit the pending sum before any change that is not part of it, so that the events stay in order.
 		addedToTotal := l.addToTotal(change, outcome)
 		if !addedToTotal {
 			l.FlushPendingChange()
@@ -81,6 +87,8 @@ func (l *Ledger) applyChange(change *fsmpb.SeatChange, checkout *fsmpb.Checkout,
 	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_BEGAN:
 		l.enqueue(outcome.GetTicket(), refusals.Code(change.Lacks))
 	case fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED:
+		// An open project has switched products. One change frees the old seats, and another takes the new ones.
+		// convertProject does both, so the first change is skipped.
 		if change.Seats > 0 {
 			l.convertProject(SharedKey{change.Pool, change.Project}, change.Product, change.Seats)
 		}

@@ -34,7 +34,7 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 		feature := features[entry.FeatureIndex]
 		candidate := candidates[entry.HolderIndex]
 		checksOutOther := entry.Kind == serverlog.Checkout && feature != candidate
-		// more than once in 100 checkouts
+		// A feature is often denied if it has more than one denial for 100 checkouts.
 		oftenDenied := 100*denials[entry.FeatureIndex] > checkouts[entry.FeatureIndex]
 		switch {
 		case entry.Kind == serverlog.CheckIn && feature == candidate:
@@ -75,7 +75,10 @@ func (f *loggedFeature) explainPrerequisite() {
 		usage.AddReasonf(recommend.MediumCertainty, "%smore of this feature too.", why)
 		return
 	}
-	// Assume that this feature grows by the same factor as its prerequisite.
+	// Assume that the use of this feature grows by the same factor as its prerequisite. If the main program peaked at
+	// 10 seats and needs 15, a toolbox that peaked at 4 may need 6. The factor applies to observed use, so start from
+	// at most the peak, even if more seats are recommended. If only 2 are recommended, the peak needn't be covered, and
+	// 2 become 3.
 	seats := min(usage.SeatsNeeded(), usage.Peak) * prerequisiteNeeds / max(prerequisite.usage.Peak, 1)
 	if seats > usage.SeatsNeeded() {
 		usage.AddAlternative(seats, fmt.Sprint(why, seats, " of this one."), prerequisite.Feature)

@@ -14,10 +14,10 @@ import (
 // a replay runs them again with another number of seats. One wish for a seat must count only once, so repetitions are
 // linked in three ways:
 //
-//   - Somebody who is denied and promptly tries again makes several attempts, which belong to one Request.
-//   - Somebody who gives up, but comes back after a longer pause, makes a retry: a new Request, which points to the
-//     failed one with retryOf.
-//   - A Request of somebody who is already waiting points to the waiting one with primary.
+//	Ann is denied, and then                  this is recorded as
+//	promptly tries again                     another attempt of the same Request
+//	gives up, but comes back later           a retry: a new Request, whose retryOf is the denied one
+//	asks again while she waits in the queue  a new Request, whose primary is the waiting one
 
 // Request is one user's wish for seats. Times are Unix milliseconds, and 0 for what has not happened.
 type Request struct {
@@ -35,12 +35,12 @@ type Request struct {
 	site     string
 	// requester is who made the request. It is nil if the request predates the replay.
 	requester *requester
-	// previousDenied is the requester's previous request if that got no seat, and pauseAfterDenial is the time between
-	// the two.
+	// previousDenied is the candidate for retryOf: the requester's previous request, if that got no seat.
+	// pauseAfterDenial is the time between the two, which helps to decide whether this request is a retry.
 	previousDenied   *Request
 	pauseAfterDenial time.Duration
 	// retryOf is the denied request that this one repeats, and wasRetried is set on the denied one. Such a chain counts
-	// as one request, and gets its seats only once.
+	// as one request, and gets its seats only once. It can last for a day from its first request, at retryChainStartMs.
 	retryOf           *Request
 	wasRetried        bool
 	retryChainStartMs int64
@@ -135,7 +135,7 @@ func (d *Demand) markJobs() {
 }
 
 // ShouldCount reports whether a request counts in the results. Retries, and requests outside the report's period,
-// don't.
+// don't. Callers store the answer in request.CountsInResults.
 func (d *Demand) ShouldCount(request *Request) bool {
 	personAlreadyWaits := request.primary != nil && !request.isJob
 	if request.predatesStart || request.retryOf != nil || personAlreadyWaits {

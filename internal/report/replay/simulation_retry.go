@@ -11,8 +11,10 @@ package replay
 //	9:01, 9:02, 9:03  bound to be denied too, and skipped to save time
 //	9:04, 9:05        may succeed, so countToSend is 2
 //
-// scheduleRetry counts four denials, raises request.checkoutsSent from 0 to 4, and schedules the checkout at 9:04.
-// checkoutsSent thus includes skipped checkouts. Sending a checkout doesn't raise it; only skipCheckouts does.
+// scheduleRetry counts four denials, and schedules the checkout at 9:04. Two fields hold the request's position:
+//
+//	attemptIndex   the attempt that it has reached, which nextAttempt returns without advancing
+//	checkoutsSent  how many checkouts of that attempt are dealt with, whether denied or skipped: 0 before, 4 after
 
 // scheduleRetry schedules a denied request's next checkout that may succeed, or lets the request give up if there is
 // none. needsRelease is true if the denial was due to the seats in use.
@@ -58,8 +60,9 @@ func (r *Request) nextAttempt() (next *attempt, recorded bool) {
 	case r.attemptIndex <= last:
 		return r.attemptAt(int(r.attemptIndex)), true
 	case r.attemptIndex == last+1 && r.assumedRetryPauseMs > 0:
-		// The user retries until their patience ends, and at least once. The last recorded checkout has already used up
-		// one interval of that patience.
+		// The request really got a seat, so no record says how its user would react to a denial. Assume that they retry
+		// at least once, and until their patience of 30 minutes ends. With pauses of 10 minutes, they retry after 10
+		// and 20 minutes, and give up at 30.
 		retries := max(1, patienceMs/r.assumedRetryPauseMs-1)
 		return &attempt{
 			checkout:   r.lastAttempt().checkout,
