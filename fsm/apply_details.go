@@ -10,9 +10,14 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// This file wraps decide, which applies one command, to collect details for the audit trail. While a Recorder is set,
-// it adds each change of seats to the command's outcome. The outcome's Rules field says under which revision of the
-// state machine's rules the details were recorded.
+// This file wraps decide, which applies one command, to add details for the audit trail to the command's outcome.
+// Suppose that an administrator enlarges a pool from 5 to 6 seats, and a queued request is offered the new seat:
+//
+//	Before, After  the sizes 5 and 6, found by reading the pool's settings (editableValues) before and after decide
+//	seat changes   the offer, which package seats adds by itself while a Recorder is set
+//	Rules          the revision of the state machine's rules under which these details were recorded
+//
+// Both calls of Follows are true today. The other cases only replay old log entries.
 
 // decideWithAuditDetails calls decide, and adds to the outcome the details that the audit trail keeps of such a
 // command. Earlier rules keep none.
@@ -35,6 +40,7 @@ func (s *State) decideAndRecordChanges(o *fsmpb.Outcome, body *fsmpb.Body, bodyL
 	o.Rules = s.Meta.Rules
 	s.seats().Recorder = seats.ChangeRecorder{Outcome: o, CommandTooLong: bodyLost}
 	before := s.editableValues(body, beforeCommand)
+	// expected is the object's revision as the caller read it, or 0 if they want no check.
 	if expected := s.Command.GetExpected(); expected != 0 {
 		o.Refusal = s.OutdatedRefusal(body, expected) // nil if the object is unchanged
 	}
@@ -59,9 +65,10 @@ func isHeartbeat(body *fsmpb.Body) bool {
 	return false
 }
 
-// decideHeartbeat decides a heartbeat. Its outcome lists changes to seats only if a renewal has moved
-// seats to another contract, and the move has changed their cost or led to offers.
+// decideHeartbeat decides a heartbeat. Normally it changes no seats, so its outcome gets no details, not even Rules.
+// But a renewal can move seats to another contract, and the Recorder then notes any new cost or resulting offer.
 func (s *State) decideHeartbeat(o *fsmpb.Outcome, body *fsmpb.Body) {
+	// The flag stands for revision 5 of the rules, before which heartbeats recorded nothing.
 	if s.Follows(rules.QueuesAreServedLast) {
 		s.seats().Recorder = seats.ChangeRecorder{Outcome: o}
 	}

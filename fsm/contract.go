@@ -17,12 +17,20 @@ import (
 //
 //	present    the revision in force before the command, or nil for a new contract
 //	next       the revision that arrives
-//	baseline   the stored revision that next follows or repeats, which may be a pending one
+//	prior      the stored revision that next follows or repeats, which may be a pending one
 //
 // s.Follows is about the version of licet's own rules, and is true in an up-to-date cluster. The other branches remain
 // so that old log entries replay with the same result.
 
-// putContract imports a contract or its next revision (rules C2, C3, C4).
+// putContract imports a contract or its next revision (rules C2, C3, C4). After the checks, it does one of three
+// things:
+//
+//	next is                              action
+//	a new contract (revision 1)          replaceContract puts it in force
+//	another revision (3, or the late 2)  scheduleRevision puts it in force, or makes it pending
+//	a repetition (3 again)               none
+//
+// The result describes next as it was stored, and the audit trail gets its difference from prior.
 func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	next, err := s.VerifyContract(cmd.Document, cmd.Binding)
 	if err != nil {
@@ -30,21 +38,21 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 		return
 	}
 	present, exists := s.ContractTable.Get(next.Key())
-	baseline, refusal := s.checkNewRevision(present, next, cmd.ReplacesRevoked)
+	prior, refusal := s.checkNewRevision(present, next, cmd.ReplacesRevoked)
 	if refusal != nil {
 		o.Refusal = refusal
 		return
 	}
 	backlog := s.BacklogWith(present, next) // a copy, which is stored only on success
-	if exists && s.contracts().RepeatsRevision(baseline, next) {
+	if exists && s.contracts().RepeatsRevision(prior, next) {
 		// Importing the same revision again changes nothing.
-		o.Result = s.accounts().ContractResult(baseline)
+		o.Result = s.accounts().ContractResult(prior)
 		return
 	}
 	mayBePending := cmd.Waits && exists // the API sets Waits, so that a revision waits for its start date
 	usesSchedule := mayBePending && s.Follows(rules.RenewalsSurviveRevisions)
-	reported := next     // the revision that the result describes
-	var dropped []uint64 // the numbers of the revisions that next cancels
+	resultRevision := next // the revision that the result describes
+	var dropped []uint64   // the numbers of the revisions that next cancels
 	switch {
 	case s.IsOvertaken(present, next), usesSchedule:
 		// The normal case for an existing contract: next takes effect now, or joins the pending revisions.
@@ -53,12 +61,12 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 			return
 		}
 		inForce := s.ContractNamed(next.Key())
-		reported = inForce.RevisionWithDocument(next.Document) // searches the pending revisions too
-		if reported == nil {
-			reported = inForce // next was overtaken, and a higher revision has already replaced it
+		resultRevision = inForce.RevisionWithDocument(next.Document) // searches the pending revisions too
+		if resultRevision == nil {
+			resultRevision = inForce // next was overtaken, and a higher revision has already replaced it
 		}
 	case mayBePending && s.contracts().CanWaitForStart(present, next):
-		// Older rules keep only one pending revision.
+		// Only old log entries get here. Their rules keep a single pending revision.
 		s.contracts().SetNextRevision(present, next)
 	default:
 		// The contract is new, or the revision doesn't wait.
@@ -67,9 +75,9 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	s.contracts().SetBacklog(next.Key(), backlog)
 	recordsAuditDetails := s.seats().Recorder.Outcome != nil
 	if exists && recordsAuditDetails {
-		o.Before, o.After = store.Difference(baseline.Version(), reported.Version())
+		o.Before, o.After = store.Difference(prior.Version(), resultRevision.Version())
 	}
-	o.Result = s.accounts().ContractResult(reported)
+	o.Result = s.accounts().ContractResult(resultRevision)
 	o.GetContract().Dropped = dropped
 }
 
@@ -89,7 +97,7 @@ func (s *State) checkNewRevision(
 	if refusal != nil {
 		return nil, refusal
 	}
-	baseline, refusal := s.checkRevisionOrder(present, next, replacesRevoked)
+	prior, refusal := s.checkRevisionOrder(present, next, replacesRevoked)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -97,25 +105,25 @@ func (s *State) checkNewRevision(
 	if present != nil && s.tokens().SeparatesCustomers(present.Customer(), s.CustomerFor(next)) {
 		return nil, refusals.New(refusals.CustomerDiffers, "what", "Contract "+next.Key())
 	}
-	return baseline, nil
+	return prior, nil
 }
 
 // checkRevisionOrder is the part of checkNewRevision that checks whether next may follow the stored revisions.
 func (s *State) checkRevisionOrder(
 	present, next *contracts.Contract, replacesRevoked bool,
-) (baseline *contracts.Contract, refusal *fsmpb.Refusal) {
+) (prior *contracts.Contract, refusal *fsmpb.Refusal) {
 	if s.IsOvertaken(present, next) {
 		// The revision has only arrived late, so its low number is acceptable.
 		return present, s.contracts().CheckOvertaken(present, next)
 	}
-	baseline, refusal = s.contracts().PriorRevision(present, next)
+	prior, refusal = s.contracts().PriorRevision(present, next)
 	if refusal == nil {
-		refusal = s.contracts().CheckRevision(baseline, next, replacesRevoked)
+		refusal = s.contracts().CheckRevision(prior, next, replacesRevoked)
 	}
 	if refusal.GetCode() == string(refusals.RevisionStale) && s.Follows(rules.RevisionsMayArriveLate) {
 		// A vendor's online shop treats revision_stale as success. That would lose a purchase if the cluster has never
 		// seen next, and next grants something that present doesn't. LowerRevisionRefusal then reports a conflict.
-		return baseline, s.LowerRevisionRefusal(present, next)
+		return prior, s.LowerRevisionRefusal(present, next)
 	}
-	return baseline, refusal
+	return prior, refusal
 }

@@ -19,7 +19,10 @@ import (
 // grows to 15, and the license key gets a new revision.
 
 // applyGroupTotal updates the allocations and license keys of a group's instances if its total has changed. lastToEnd
-// is the contract that ends last, whose dates the keys get.
+// is the contract that ends last, whose dates apply to the keys.
+//
+// Each contract's UserGrant still has the total (10) and the dates of the previous update. The caller stores the new
+// total (15) and dates there afterwards, with setGrant.
 func (s *State) applyGroupTotal(group contracts.Group, total base.Quantities, lastToEnd *signed.Contract) {
 	isOutdated := func(c *contracts.Contract) bool { return !appliedTotal(c).Equal(total) }
 	if !slices.ContainsFunc(group, isOutdated) {
@@ -33,7 +36,8 @@ func (s *State) applyGroupTotal(group contracts.Group, total base.Quantities, la
 		if len(instances) == 1 { // several instances keep their allocations
 			next.Allocation = s.soleInstanceAllocation(old, oldTotal, total)
 		}
-		// Even with the same allocation, the license key can change, because its limits never exceed the total.
+		// A key never allows more than the total: if that falls to 8, so does the key of an instance that is allocated
+		// 10. loweredLimits returns the limits that are cut in this way.
 		sameLimits := loweredLimits(old.Allocation, oldTotal).Equal(loweredLimits(old.Allocation, total))
 		if !sameLimits || !next.Allocation.Equal(old.Allocation) {
 			s.storeWithRevisedKey(old, next, c.UserGrant, lastToEnd)
@@ -51,8 +55,11 @@ func appliedTotal(c *contracts.Contract) base.Quantities {
 	return base.QuantitiesFromProto(c.UserGrant.GetTotal())
 }
 
-// storeWithRevisedKey stores an instance whose limits have changed, and raises the revision of its license key. If the
-// dates have changed too, it leaves the revision to setGrant, so that the revision rises only once.
+// storeWithRevisedKey stores an instance whose limits have changed. Its license key's revision must rise exactly once:
+//
+//	what has changed  who raises the revision
+//	only the limits   this function, through the instance's KeyRevisionOffset
+//	the dates too     setGrant, afterwards, for all instances of the contract
 func (s *State) storeWithRevisedKey(old, next *Instance, applied *fsmpb.UserGrant, lastToEnd *signed.Contract) {
 	sameDates := applied.ExpiryMs == lastToEnd.Expiry.UnixMilli() && applied.GraceDays == lastToEnd.GraceDays
 	if sameDates {

@@ -17,25 +17,33 @@ import (
 // normally that allocation. It is higher if the contracts allow an overdraft, and lower if they have shrunk. For
 // example, if they now grant 90 users and the other instances have 50, the ceiling is at most 40.
 //
+// Some instances keep their own users, and only report the counts. When such an instance adds a user, licet promises it
+// the new total for a while. With 10 users reported and a total of 12 promised, 2 are unreported, but take licenses.
+//
 // contracts.Excess(a, b) is a - b, or 0 if b is larger.
 
-// ceilings returns the ceiling of each area of an instance. It is the allocation plus the usable overdraft, but at most
-// what the group's other instances leave of the contracts (rules C4, I15).
+// ceilings returns the ceiling of each area of an instance: the lower of two bounds (rules C4, I15). Suppose that the
+// contracts allow an overdraft of 10 users beyond the purchase, and i and another instance are allocated 50 each:
+//
+//	granted  the other uses  instanceBound  contractBound  ceiling
+//	100      20              50+10          100+10-20      60
+//	100      54              50+6           100+10-54      56
+//	90       50              50+10          90+10-50       50
 func (t *Tables) ceilings(i *Instance) base.Quantities {
 	if !t.Follows(rules.InstancesFollowContracts) {
-		return i.Allocation
+		return i.Allocation // only for replaying old log entries
 	}
 	group := t.GroupOf(i.Contract)
-	// A license is taken if an active user has it, or if another instance has added a user but not reported them yet.
+	// For each area, add the group's active users and the other instances' unreported ones.
 	taken := combine(t.groupCounts(group).Active, t.promisedToOthers(group, i), base.Quantities.Plus)
 	granted := group.Users(t.Now)
 	ceilings := i.Allocation
 	for _, area := range i.Allocation {
 		takenByOthers := taken.Get(area.Name) - t.activeCount(i, area.Name)
 		overdraft := group.Overdraft(area.Name, t.Now)
-		remaining := contracts.Excess(granted.Get(area.Name)+overdraft, takenByOthers)
-		withOverdraft := area.N + t.usableOverdraft(group, i, area.Name, overdraft)
-		ceiling := min(remaining, withOverdraft, signed.MaxQuantity)
+		contractBound := contracts.Excess(granted.Get(area.Name)+overdraft, takenByOthers)
+		instanceBound := area.N + t.usableOverdraft(group, i, area.Name, overdraft)
+		ceiling := min(contractBound, instanceBound, signed.MaxQuantity)
 		if ceiling != area.N {
 			ceilings = ceilings.With(base.Quantities{{Name: area.Name, N: ceiling}})
 		}
@@ -64,9 +72,7 @@ func (t *Tables) usableOverdraft(g contracts.Group, i *Instance, area string, ov
 	return contracts.Excess(overdraft, usedByOthers)
 }
 
-// promisedToOthers counts the unreported users of a group's instances other than i (rule I6). Some instances keep their
-// own users, and only report the counts. When such an instance adds a user, licet promises it the new total for a
-// while. With 10 users reported and a total of 12 promised, 2 are unreported.
+// promisedToOthers counts the unreported users of a group's instances other than i (rule I6).
 func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quantities) {
 	if t.withPromises.Keys.Len() == 0 {
 		return nil

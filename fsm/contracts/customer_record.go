@@ -88,9 +88,12 @@ func (t *Tables) CustomerID(name string) string {
 	return name
 }
 
-// CustomerFor returns the id of the customer that the contract document next is for. Normally, it looks up the name in
-// the document. But a vendor may go on writing "Acme" after that customer has been renamed. So if a stored revision of
-// the contract, current or pending, has the same name, the document is for the stored contract's customer.
+// CustomerFor returns the id of the customer whom the document next names, so that an import can refuse a revision for
+// somebody else. Suppose that the customer with the id "Acme" was renamed to "Bolt", and then to "Core":
+//
+//	Doc.Customer  result
+//	Acme, Core    Acme: the id and the current name always match
+//	Bolt          Acme if a stored revision of this contract, current or pending, also says Bolt; otherwise Bolt
 func (t *Tables) CustomerFor(next *Contract) string {
 	if t.Follows(rules.CustomersHaveRecords) {
 		stored := t.ContractNamed(next.Key())
@@ -103,25 +106,28 @@ func (t *Tables) CustomerFor(next *Contract) string {
 	return t.CustomerID(next.Doc.Customer)
 }
 
-// AssignCustomer sets the customer of next, which is about to replace old. old is nil for a new contract. next also
-// inherits whether a pool has used the contract, and the customer's latest order unless it brings a new one.
+// AssignCustomer stores the customer's id in an accepted revision, next, so that next.Customer() returns it. Unlike
+// CustomerFor, it doesn't question the name: Acme's contract stays Acme's. old is the replaced revision, or nil.
+//
+// It also carries over two facts that no signed document has: whether a pool has used the contract, and the customer's
+// latest purchase order, unless next brings a new one.
 func (s *State) AssignCustomer(old, next *Contract) {
 	if !s.Follows(rules.CustomersHaveRecords) {
 		return
 	}
-	// Even without old, next may have an owner, because a restore copies contracts from the state that it replaces.
-	owner := next.Customer()
+	// Even without old, next may have an id, because a restore copies contracts from the state that it replaces.
+	formerID := next.Customer()
 	next.UsedByPool = old != nil && old.UsedByPool
 	if old != nil {
-		owner = old.Customer()
+		formerID = old.Customer()
 		next.Order = cmp.Or(next.Order, old.Order)
 	}
 	id := s.CustomerID(next.Doc.Customer)
-	if s.IsHosted(owner) {
+	if s.IsHosted(formerID) {
 		// A hosted customer keeps their contract, even if they have been renamed since it was signed.
-		id = owner
+		id = formerID
 	}
-	// The id is stored only if it differs from the name in the document.
+	// Customer() falls back to the name in the document, so customerID is needed only if the id differs from it.
 	next.customerID = ""
 	if id != next.Doc.Customer {
 		next.customerID = id

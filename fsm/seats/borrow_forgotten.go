@@ -21,9 +21,12 @@ import (
 // that may have been issued since, and records them as a lost range, which isForgotten consults. When the laptop
 // presents its token, ConfirmBorrow turns the token into a checkout request (ask), and grants lease 105 again.
 //
-// A token can require two further signed documents: a lock, which ties it to one machine, and a grant, which has
-// contract terms. It says so with suffixes on its cluster's id, as in "ID.locked". Attach (for the grant) and then
-// AttachLock each store their document in the token and remove its suffix, even if the document is nil.
+// The laptop may have got lease 105 by extending lease 90, which the backup still has. Lease 105 then replaces it:
+//
+//	token, r.Ask.Replaces  describe the lost lease, 105
+//	r.reusedLease          is the earlier borrow, 90, or nil
+//
+// A borrow stays valid but "uncounted" if its seats aren't free, or if its id is in no lost range.
 
 // The states of a borrow whose token is presented.
 const (
@@ -56,10 +59,11 @@ func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Re
 // issuedHere reports whether this cluster issued a token. A valid signature doesn't prove that: a rebuilt cluster has
 // the keys of its predecessor, and may have reused the predecessor's lease ids.
 func (t *Tables) issuedHere(token *signed.Borrow) bool {
-	// Remove the suffixes from a copy, to get the plain id of the cluster.
+	// A token lists the documents that it requires as suffixes of its cluster's id: "ID.locked.values" needs a machine
+	// lock and a grant of contract terms. Attaching nil only strips a suffix, here from a copy.
 	bare := *token
-	bare.Attach(nil)
-	bare.AttachLock(nil)
+	bare.Attach(nil)     // leaves "ID.locked"
+	bare.AttachLock(nil) // leaves "ID"
 	return bare.Cluster == t.Meta.ClusterID
 }
 
@@ -109,7 +113,8 @@ func (t *Tables) checkoutForToken(token *signed.Borrow, given *fsmpb.Checkout) *
 		CostCentre:  given.GetCostCentre(),
 		Replaces:    given.GetReplaces(),
 		Fingerprint: given.GetFingerprint(),
-		// A fingerprint normally locks a borrow to its machine. Portable avoids that for a token without a lock.
+		// The new lease must be locked only if the token is. A fingerprint would lock it, so Portable cancels that
+		// effect here, and is cleared below for a locked token.
 		Portable: given.GetFingerprint() != "",
 	}
 	if token.Lock != nil {
@@ -193,7 +198,8 @@ func (r *Request) findSeatsForForgotten(token *signed.Borrow) bool {
 	if r.findSeats(nil) != nil {
 		return false
 	}
-	// findSeats has set r.endsMs to how long the seats can be borrowed. The lease must end exactly with the token.
+	// findSeats has set r.endsMs to the latest possible end. The token works until it expires, so an earlier end would
+	// free seats that are still in use.
 	if r.endsMs < token.Expiry.UnixMilli() {
 		return false
 	}

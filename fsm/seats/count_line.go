@@ -18,10 +18,12 @@ type LineUse struct {
 	promised, Used uint64
 	// standby is the part of Used that nodes have taken in advance of a network partition. It is not usage.
 	standby uint64
-	// sharedUse and excessUse count the seats that pools use beyond their promises. sharedUse is for pools that are
-	// shared or have a stock. excessUse is for all other pools, which exceed their promise only after it was reduced.
+	// sharedUse plus excessUse is what pools use beyond their promises. They are separate only because old log entries
+	// must be replayed without excessUse. That part is for unshared pools without a stock: it is 2 if the pool in the
+	// example shrinks to 4 with 6 in use. sharedUse is for all other pools.
 	sharedUse, excessUse uint64
-	// sharedPoolTickets is the number of tickets without an offer in shared pools without a stock.
+	// sharedPoolTickets counts the requests that wait in the queues of shared pools. It serves poolsCompete, which
+	// needs no such count for pools with a stock, so those are left out.
 	sharedPoolTickets uint64
 	// poolsWithStock is the number of pools with a stock that can draw on the product.
 	poolsWithStock uint64
@@ -74,6 +76,7 @@ var noLineUse = new(LineUse)
 
 // UseOfLine returns the counts of a product over all pools of a contract. They are all zero if it is unused.
 func (t *Tables) UseOfLine(contract, product string) *LineUse {
+	// Draws is the table of all LineUse values.
 	if u, ok := store.LookUp(t.Draws, store.NameKey(contract, product)); ok {
 		return u
 	}
@@ -93,7 +96,9 @@ func (t *Tables) countSharedQueue(p *Pool, product string, delta int64) {
 	}
 }
 
-// poolsCompete reports whether p competes with the contract's other pools for seats of a product.
+// poolsCompete reports whether p must look at the queues of the contract's other pools before it grants a product. In
+// the example, the unshared pool needn't, because its 6 seats are its own. A shared pool must while a request waits in
+// another shared pool. All must if the contract shrinks to 5 seats, and so can't keep its promise.
 func (t *Tables) poolsCompete(p *Pool, product string) bool {
 	lineUse := t.UseOfLine(p.Contract, product)
 	if p.Stock != nil || lineUse.poolsWithStock > 0 {

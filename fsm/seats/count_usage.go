@@ -6,7 +6,7 @@ import (
 )
 
 // Commands take and free seats through changeUse. Suppose that Ann checks out 2 seats of "cad", and her contract prices
-// each at 5 units of the product "credits". Then delta.used is 2 (-2 when she checks in), delta.charge names the
+// each at 5 units of the product "credits". Then delta.used is 10 (-10 when she checks in), delta.charge names the
 // contract and the units, and three things change:
 //
 //	running totals  what is in use now, in the pool and in each line (one product of one contract)
@@ -26,15 +26,20 @@ func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 	s.addUseAndRecordUsage(p, product, delta)
 }
 
-// markUseChange notes the work that a change leaves for the end of the command: serving the queues that it affects, and
-// shrinking a pool whose size includes seats that are no longer granted.
+// markUseChange notes the work that a change leaves for the end of the command:
+//
+//	change            work
+//	any               serve the pool's queue of waiting requests (tickets)
+//	any but an offer  look for tickets that a user's limit no longer keeps from sharing a seat
+//	seats are freed   serve other pools of the same contracts, and shrink an oversized pool
+//
+// A pool is oversized if its size includes seats that are no longer granted. needsMarks is false if no tickets exist.
 func (s *State) markUseChange(p *Pool, product string, delta useDelta) {
 	if delta.offered > 0 && s.needsMarks() {
-		// Seats were offered to a ticket. MarkPoolChanged would also schedule a search for tickets that can now share a
-		// held seat, which an offer never makes possible. So do only its other half: list the queue to be served.
+		// Seats are now kept for a ticket. That brings nobody below a limit, so only the first row applies.
 		lists.AddOnce(&s.changedPools, p.ID)
 	} else {
-		s.MarkPoolChanged(p) // also checks needsMarks, and so does nothing if the cluster has no tickets
+		s.MarkPoolChanged(p) // the first two rows
 	}
 	if delta.used < 0 {
 		s.markFreedContracts(p, product) // tickets in other pools of these contracts may get the seats
@@ -72,8 +77,8 @@ func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
 	for _, before := range contractsBefore {
 		s.meterUse(before.contract, product, before.ofProduct.inUse())
 		if unitProduct != "" {
-			// Meter all credits, and then cad's part of them. meterUse looks up a line's new total by itself. Cad's
-			// part is not a line, so updateMeter must be given both numbers.
+			// If Ann is the only user, both the meter of all credits and that of cad's part go from 0 to 10. meterUse
+			// is short for updateMeter with a line's new total. Cad's part is not a line, so it needs the long form.
 			s.meterUse(before.contract, unitProduct, before.ofUnits.inUse())
 			inUnits := &Meter{Contract: before.contract, Product: product + contracts.UnitsSuffix}
 			s.updateMeter(inUnits, before.ofProduct.unitsInUse, s.UseOfLine(before.contract, product).unitsInUse)

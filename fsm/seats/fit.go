@@ -20,18 +20,22 @@ import (
 // seats.
 
 // FitSeats looks for free seats for a claimant, whose count must be its weight in the cheapest group. If a seat costs 5
-// credits in group A and 8 in group B, a request for 2 seats arrives with a weight of 10. FitSeats tries A with 10, and
-// B with 16.
+// credits in group A and 8 in group B, a request for 2 seats arrives with a weight of 10. Each group is then tried:
 //
-// If several groups have room, it takes the best one, such as one that needs no overdraft (see ranksBefore). If none
-// has, it returns the first shortage that it found.
+//	group  claimant.count  checks
+//	A      10              room in the pool and in A
+//	B      16              room in the pool and in B, the user's limits, and the limit on borrowing
+//
+// A needs fewer checks, because the caller has already checked those limits at a weight of 10.
+//
+// If several groups pass, FitSeats takes the best, such as one that needs no overdraft (see ranksBefore). If none does,
+// it returns the first shortage. unitsOverLimit, aheadInOtherPools and heldBack only add details to that shortage.
 func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstShortage *Shortage) {
 	poolSources := t.usableSources(p, claimant, make(sources, 0, 1))
 	lowestWeight := claimant.count
 	comparesCosts := t.Follows(rules.AllCostsAreWeighed) // true today; old log entries take the first fit
-	// Reduce poolSources, in place, by the seats that earlier queued requests (tickets) are waiting for. The results
-	// only describe a shortage: heldBack says that such tickets leave too little for this request, and
-	// aheadInOtherPools is how many of them wait in other pools.
+	// Earlier queued requests (tickets) come first, so deduct their seats from poolSources, in place. heldBack says
+	// that they leave too little, and aheadInOtherPools is how many of them wait in other pools.
 	aheadInOtherPools, heldBack := claimant.earlierClaims.deductFrom(t, p, claimant, poolSources)
 	var best sources
 	var unitsOverLimit uint64
@@ -39,8 +43,7 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstSho
 		// Each group has its own cost per seat, so weigh the request again.
 		claimant.count = group.amountNeeded(claimant.ask)
 		fitted, shortage := t.fitPoolAndGroup(p, group, claimant)
-		// The limits on the user and on borrowing were checked only at the lowest weight (10), so a more expensive
-		// group (16) needs both checks again. A caller that only asks what is free sets ignoreLimits.
+		// costsMore is true for B. A caller that only asks what is free sets ignoreLimits.
 		costsMore := comparesCosts && claimant.count > lowestWeight
 		switch {
 		case shortage != nil:
@@ -86,8 +89,8 @@ func (t *Tables) fitPoolAndGroup(p *Pool, group sources, claimant Claimant) (Sea
 // P7).
 func (t *Tables) fitPool(p *Pool, claimant Claimant) (SeatCount, *Shortage) {
 	product := p.Product(claimant.product)
-	total := t.UseOf(p)
-	counts := total.ofProduct(claimant.product)
+	total := t.UseOf(p)                         // the use of the whole pool
+	counts := total.ofProduct(claimant.product) // the use of this product
 	ownReserved := t.freeInReservation(p, claimant)
 	seats := SeatCount{Count: claimant.count}
 	seats.reserved = min(ownReserved, claimant.count)
@@ -128,9 +131,10 @@ func (t *Tables) fitPool(p *Pool, claimant Claimant) (SeatCount, *Shortage) {
 // reservedShortage returns the shortage if a claimant would take seats that are reserved for others, or else nil.
 // ownReserved counts the free seats of the claimant's reservation, and productLimit the seats that the product may use.
 func (t *Tables) reservedShortage(p *Pool, claimant Claimant, ownReserved, size, productLimit uint64) *Shortage {
-	total := t.UseOf(p)
-	counts := total.ofProduct(claimant.product)
-	// If the pool's size is only the sum of its products' seats, a reservation counts against its own product alone.
+	total := t.UseOf(p)                         // the use of the whole pool
+	counts := total.ofProduct(claimant.product) // the use of this product
+	// Normally, products share the pool's seats, so every reservation leaves less for all of them. But if a size of 15
+	// is only the sum of 10 cad and 5 cam (perProduct), a reservation of cam must not take seats from cad.
 	perProduct := p.countsProductsApart()
 	poolReservedForOthers := total.freeReserved - ownReserved
 	if taken := total.Used + poolReservedForOthers; !perProduct && taken+claimant.count > size {

@@ -21,9 +21,9 @@ type Shortage struct {
 	used, limit uint64
 	// wholePool is true if the limit applies to all products of the pool, as its size does.
 	wholePool bool
-	// onlyUnpromised is true if the limit is the part of the contract that is left for shared pools.
+	// onlyUnpromised is true if other pools may still have seats free within their own promises.
 	onlyUnpromised bool
-	// line is the product of the contract that is short. It is empty if that is the claimant's own.
+	// line is the contract's line that has run out, such as "credits". It is empty if another limit was reached.
 	line string
 	// unitsPerSeat is 0 unless the product uses units.
 	unitsPerSeat uint64
@@ -37,22 +37,29 @@ type Shortage struct {
 	awaitedResource *fsmpb.OwnSeat
 }
 
-// contractShortage returns the shortage if a claimant needs more than a group of contracts can give the pool, including
-// their overdraft. Otherwise it returns nil.
+// contractShortage returns the shortage if a claimant needs more than a group of contracts can give the pool, or else
+// nil. group has one source for each contract. Three amounts, each at most the one above, show which limit was hit:
+//
+//	leftByOtherPools  the unused credits that are not promised to other pools
+//	freeInLine        less if the line as a whole has fewer left, as after the contract has shrunk
+//	free              less if the contract also limits the seats of "cad"
+//
+// Suppose that the claimant needs 10 credits. With 30, 30 and 5, only cad has run out. With 30, 5 and 5, credits have
+// run out for all pools. With 5, 5 and 5, they have run out for this pool, but others may have unused promises.
 func (t *Tables) contractShortage(p *Pool, group sources, claimant Claimant) *Shortage {
 	// The seats come from the line of the product's units if it has any, and otherwise from its own line.
 	line := cmp.Or(group[0].unitLine, claimant.product)
 	// Seats in use that must move here from an ended contract come before the claimant.
 	moving := t.amountAboutToMove(p, line)
 	need := claimant.count + moving
+	// All three amounts include the overdraft, which is the permitted use beyond the purchase.
 	free := group.free(overdraftTier)
 	if need <= free {
 		return nil
 	}
+	// Whatever isn't free counts as used. Excess subtracts, but stops at 0.
 	used := contracts.Excess(group.capacity()+moving, free)
 	shortage := &Shortage{Code: refusals.QuantityReached, used: used, limit: group.capacity()}
-	// A contract can limit a product twice: for example, to 100 credits, and to 8 seats of "cad". freeInLine is what
-	// would be free without the second limit.
 	freeInLine := lists.Sum(group, func(x source) uint64 { return x.freeInLine })
 	if need > freeInLine {
 		shortage.line = line

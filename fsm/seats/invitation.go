@@ -23,7 +23,8 @@ import (
 //	her ticket P arrives, with priority      P        A, B
 //	her session ends, and so does the seat   nobody   P, A, B
 //
-// A holdingRef identifies the holding that a request would join, whether or not that holding exists.
+// A holdingRef identifies the holding that a request would join, whether or not that holding exists. It has fields for
+// the user and the host, but none for the project, which is therefore passed separately.
 //
 // Every call of Follows is true today, and the other case only replays old log entries. QueuesAreServedLast stands for
 // a broad revision of the queues, so it guards more than its name says.
@@ -100,7 +101,12 @@ func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, search invitationSea
 }
 
 // invitationsToChange gives a holding's room to the first tickets that can join it. It returns the tickets for which
-// that is a change: when P arrives in the example, P gains an invitation and A loses one.
+// that is a change. When P arrives in the example, there is room for 1 session:
+//
+//	ticket  is invited  should be  returned  read on
+//	P       no          yes        yes       yes: P may have displaced somebody
+//	A       yes         no         yes       yes: more invitations may follow
+//	B       no          no         no        no: invited tickets come first, unless readAll is set
 func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, search invitationSearch) []*Ticket {
 	holding := s.Holding(ref.key) // nil if nobody has the seat; room is then 0
 	room := s.roomIn(p, holding, ref)
@@ -111,7 +117,7 @@ func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, sea
 		defer s.tallyLease(store.Add, l)
 	}
 	readAll := search == wholeQueue || s.invitationsMaySkipTickets(p, project)
-	var mismatched []*Ticket
+	var toChange []*Ticket
 	forEachTicket := s.holdingTickets(p, ref, project)
 	forEachTicket(func(ticket *Ticket) (readNext bool) {
 		shouldBeInvited := room > 0 && s.ticketCanJoin(p, holding, ref, ticket)
@@ -119,17 +125,15 @@ func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, sea
 			room--
 		}
 		if shouldBeInvited != ticket.IsInvited() && !s.ticketExpired(ticket) {
-			mismatched = append(mismatched, ticket)
+			toChange = append(toChange, ticket)
 		}
 		if room > 0 || readAll {
 			return true
 		}
-		// The room is used up, so only invitations to withdraw are left to find. Those are at the front of the queue.
-		// In the example, read on after P, which is about to be invited, and after A, which was invited. Stop at B,
-		// which is neither. Earlier rules stopped at P, and so left A with its invitation.
+		// The room is used up, so only invitations to withdraw are left to find. See the table's last column.
 		return ticket.IsInvited() || (shouldBeInvited && s.Follows(rules.OvertakenInvitationsEnd))
 	})
-	return mismatched
+	return toChange
 }
 
 // invitationsMaySkipTickets reports whether a ticket may be unable to join a holding while a later ticket is invited.
@@ -163,7 +167,8 @@ func (s *State) markInvitationsOfLease(p *Pool, l *Lease, freed uint64) {
 		ask.Machine = l.session.machine
 		ask.Count = l.session.sharedSeats // only sessions that ask for the same number of seats share them
 	}
-	// If the holding takes any number of sessions, only its end changes its invitations.
+	// Invitations change if the holding is gone, or if the session has made room for another. Room doesn't matter to a
+	// holding that takes any number of sessions, as a project's does.
 	holdingEnded := freed > 0
 	limitsSessions := func() bool { return l.Project == "" && s.sharingOf(p, l.Product).sessionsPerSeat != 0 }
 	if holdingEnded || limitsSessions() {

@@ -12,19 +12,24 @@ import (
 // This file has the last step of moving seats to another contract: updating the counts. The seats belong to an
 // occupant, which is a lease, an offer to a queued request (a ticket), or a holding that several leases share.
 //
-// A move can change how much of the pool the seats take. For example, a product that is priced in units may cost 5
-// units per seat in the old contract, and 8 in the new one.
+// A move can change how much of the pool the seats take. Suppose that 2 seats cost 5 units each in contract A, and 8 in
+// contract B:
+//
+//	seats     Charge names  Count (takenDelta().used is the same number, but signed)
+//	occ.held  A             10
+//	newSeats  B             16
+//
+// costChange is then 6.
 
-// tryRecharge charges an occupant to other contracts: it replaces the current seats, occ.held, with newSeats, and
-// updates all counts. If the new seats cost more (3 units each in the example), the pool and its limits must have room
-// for the difference. Without that room, it returns false and changes nothing.
+// tryRecharge replaces an occupant's seats with newSeats, and updates all counts. If the pool or its limits have no
+// room for the 6 additional units, it returns false and changes nothing.
 func (s *State) tryRecharge(p *Pool, occ occupant, newSeats SeatCount) bool {
-	// A charge names the contracts of the seats. The new charge keeps the release date of the program's version from
-	// the checkout, because a later move needs it to choose a contract. Moved makes renewals send the program the
-	// vendor's values from the new contract. Only log entries under older rules skip this step.
+	// Follows is true today. Only old log entries skip this block.
 	if s.Follows(rules.SeatsMoveAsRequests) {
 		newSeats.Charge = store.Clone(newSeats.Charge)
+		// Keep the program's release date, so that a later move can choose a contract that covers this version.
 		newSeats.Charge.ReleasedMs = occ.held.Charge.GetReleasedMs()
+		// Make renewals send the program the vendor's custom values from B.
 		newSeats.Charge.Moved = true
 	}
 	next := occ
@@ -33,11 +38,12 @@ func (s *State) tryRecharge(p *Pool, occ occupant, newSeats SeatCount) bool {
 	if costChange != 0 && !s.canChangeCost(p, occ, newSeats.Count) {
 		return false
 	}
+	// Return 10 units to A, and take 16 from B. useDelta also says whether they are borrowed or offered.
 	s.changeUse(p, occ.product, occ.useDelta().negative())
 	s.changeUse(p, occ.product, next.useDelta())
 	if occ.holding != nil && s.needsMarks() {
-		// Tickets are waiting (needsMarks), and may be able to share the holding under its new contracts. Mark the pool
-		// to have them checked.
+		// B's terms may let a ticket share the holding where A's didn't. If any tickets exist (needsMarks), have the
+		// pool's queue checked at the end of the command.
 		lists.AddOnce(&s.joinable, holdingMark{pool: p.ID})
 	}
 	if costChange == 0 {
@@ -66,8 +72,8 @@ func (t *Tables) canChangeCost(p *Pool, occ occupant, count uint64) bool {
 	increase := Claimant{product: occ.product, count: contracts.Excess(count, occ.held.Count)}
 	switch {
 	case occ.holding != nil && t.Holding(occ.holding.Key()).Number > 0:
-		// A person or host with more sessions than one seat allows has several holdings, which must all cost the same.
-		// t.Holding returns the last of them, so a Number above 0 means that there are several.
+		// A user with 3 sessions, at 2 per seat, has holdings 0 and 1 under one key, and t.Holding returns the last.
+		// All of them must cost the same, so one can't change its cost alone.
 		return false
 	case increase.count == 0:
 		return true

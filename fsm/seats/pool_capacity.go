@@ -14,7 +14,14 @@ import (
 // many the pool really has.
 //
 // Each product takes its seats from a line of a contract. Normally that is the product's own line, but several products
-// can share a line of units: with 30 "credits", a seat of "solver" may cost 3 and a seat of "mesher" 1.
+// can share a line of units. Suppose that "solver" and "mesher" share 30 "credits", and that the contract limits solver
+// to 4 seats at 3 credits each. Their supply (lineSupply) is then:
+//
+//	product  currentCapacity  currentLineCapacity
+//	solver   12               30
+//	mesher   30               30
+//
+// The products' capacities are 12 and 30, but the pool's is 30, not 42.
 
 // Capacity is how much can be in use in a pool at once, while other pools keep what they have (rule
 // P9). It counts units if the pool does. An inactive pool has what it would have if it were active.
@@ -36,11 +43,12 @@ func (t *Tables) capacities(p *Pool, free []Free) (total Capacity, products []Ca
 	hasCurrentProducts := slices.ContainsFunc(free, func(x Free) bool { return !x.Dropped })
 	for i, product := range p.Products {
 		if free[i].Dropped && hasCurrentProducts {
-			// The contracts no longer include this product. The pool only keeps its rules for a later purchase (rule
-			// P11), so the product is not reported as the reason for a low total.
+			// The contracts no longer include this product, so its capacity is 0 (rule P11). That is not given as the
+			// reason for a low total, unless all products were dropped.
 			products = append(products, Capacity{LimitedBy: free[i].Why})
 			continue
 		}
+		// A product that nobody can check out, as when its contract has ended, has 0 too, and does explain the total.
 		if free[i].deniesAll {
 			products = append(products, Capacity{LimitedBy: free[i].Why})
 			total.LimitedBy = cmp.Or(total.LimitedBy, free[i].Why)
@@ -64,14 +72,14 @@ func (t *Tables) capacities(p *Pool, free []Free) (total Capacity, products []Ca
 // capacityByLine adds up the capacities of a pool's products. Products that share a line can't have more together than
 // the line supplies.
 type capacityByLine struct {
-	// For each line, wanted is the sum of its products' capacities, and supplied is what the contracts supply.
+	// For each line, wanted is the sum of its products' capacities (42), and supplied is what the contracts have (30).
 	wanted, supplied base.Quantities
 }
 
 // add counts one product.
 func (c *capacityByLine) add(capacity Capacity, supply lineSupply) {
 	c.wanted = c.wanted.Plus(base.Quantities{{Name: supply.line, N: capacity.N}})
-	// Raise the line's supply to currentLineCapacity. An earlier product may have counted some or all of it.
+	// Keep the maximum, so that a shared line counts once: solver adds 30, and mesher 0. Excess subtracts, down to 0.
 	uncounted := contracts.Excess(supply.currentLineCapacity, c.supplied.Get(supply.line))
 	c.supplied = c.supplied.Plus(base.Quantities{{Name: supply.line, N: uncounted}})
 }
@@ -105,6 +113,7 @@ func (t *Tables) capacityOfProduct(p *Pool, product *fsmpb.PoolProduct, supply l
 // example, with 10 of 5 and 0 of 5 seats in use, the pool shows 10 of 15 instead of 10 of 10.
 func (t *Tables) overuseAllowance(p *Pool, products []Capacity) uint64 {
 	poolUse := t.UseOf(p)
+	// Start with all seats in use (10), and deduct those within each product's capacity (5 and 0).
 	excess := poolUse.Used
 	hasRoom := false
 	for i, product := range p.Products {

@@ -51,31 +51,36 @@ func LossesOf(before, after PoolStatus, redefined bool) []Loss {
 	return lossesOfProducts(before, after, redefined)
 }
 
-// lossesOfProducts compares each product that the pool has both before and after a change. A status lists capacities,
-// Use.Products and Free in the order of its Products. Used comes from before, because it reports the present use.
+// lossesOfProducts compares each product that the pool has both before and after a change. There are two kinds of loss:
+//
+//	kind          example                                         Why comes from
+//	losesSeats    the capacity falls from 10 to 8                 the capacity (LimitedBy)
+//	newlyBlocked  a seat now costs 12 units, but the pool has 10  the reason why no seat is free
+//
+// The change may reorder the products, so oldIndex is for the lists of before, and newIndex for those of after.
 func lossesOfProducts(before, after PoolStatus, redefined bool) (list []Loss) {
 	units := after.Stock.GetUnits() != ""
 	_, oldCapacities := before.Capacities()
 	_, newCapacities := after.Capacities()
-	for i, product := range after.Products {
+	for newIndex, product := range after.Products {
 		sameName := func(old *fsmpb.PoolProduct) bool { return old.Name == product.Name }
 		oldIndex := slices.IndexFunc(before.Products, sameName)
 		if oldIndex < 0 {
 			continue
 		}
 		loss := Loss{
-			Pool: after.Name, Product: product.Name, From: oldCapacities[oldIndex].N, To: newCapacities[i].N,
-			Used: before.Use.Products[oldIndex].Used, Why: newCapacities[i].LimitedBy, Units: units,
+			Pool: after.Name, Product: product.Name, From: oldCapacities[oldIndex].N, To: newCapacities[newIndex].N,
+			Used: before.Use.Products[oldIndex].Used, Why: newCapacities[newIndex].LimitedBy, Units: units,
 		}
-		whyNoneFree := after.Free[i].Why // empty if a seat is free
-		// With NoneQueue, the pool still grants seats, but to requests that are waiting.
+		whyNoneFree := after.Free[newIndex].Why // empty if a seat is free
+		// Checkouts stop if no seat is free, unless the seats are merely going to queued requests (NoneQueue).
 		loss.Stops = whyNoneFree != "" && whyNoneFree != refusals.NoneQueue
-		newlyBlocked := !redefined && becomesBlocked(before.Free[oldIndex], after.Free[i])
-		// With NoneStandby, a node keeps the remaining seats in reserve for a network partition.
+		newlyBlocked := !redefined && becomesBlocked(before.Free[oldIndex], after.Free[newIndex])
+		// Seats that a node keeps for a network partition (NoneStandby) are no loss, but explain why none is free.
 		if newlyBlocked || whyNoneFree == refusals.NoneStandby {
 			loss.Why = whyNoneFree // a capacity's LimitedBy never gives these reasons
 		}
-		// A reduction through the pool's own definition counts only if it leaves fewer seats than are in use.
+		// As in the table at the top, an intended reduction counts only if the seats in use no longer fit.
 		losesSeats := loss.To < loss.From && (!redefined || loss.To < loss.Used)
 		if newlyBlocked || losesSeats {
 			list = append(list, loss)

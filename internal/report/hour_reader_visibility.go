@@ -11,7 +11,18 @@ import (
 )
 
 // This file reads a day's stored statistics without revealing pools that the user may not see. The day has several
-// series of hours, each with a label. A series covers either one pool, or a sum of pools such as all pools of a site.
+// series of hours. Each has a label, whose Level is one bit that says what the series covers: a single pool (PerPool,
+// PerPoolProduct) or a sum of pools, such as a site (any bit of SumLevels).
+//
+// Suppose that the user may see pools A and B, but not X:
+//
+//	a site with  its sum
+//	A and B      is returned
+//	X            is dropped
+//	A and X      would reveal X's usage, so readDay fails, and the report leaves out the day
+//
+// A sum can be judged only after all pools. So readDay first accepts the sums, while noting the visibility of their
+// pools, and dropHiddenSums then applies the table.
 
 // errSumHasHiddenPools means that a stored sum over several pools, such as a site's, includes both pools that the user
 // may see and others.
@@ -20,13 +31,14 @@ var errSumHasHiddenPools = errors.New("the sum includes other pools")
 // readDay reads a stored day's series that belong in the report. A user who may see only some pools gets a sum only
 // if they may see all pools in it.
 func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
-	levels := r.storedLevels
+	// r.storedLevels has the levels that the report needs. Any others are scanned only for their labels.
+	levelsToScan := r.storedLevels
 	maySeePool := r.source.MaySeePool   // nil if the user may see all pools
 	onlyPools := r.source.customerPools // nil reads all pools
-	if maySeePool != nil && levels&stats.SumLevels != 0 {
+	if maySeePool != nil && levelsToScan&stats.SumLevels != 0 {
 		// A stored sum doesn't list its pools. To find them, also look at the label of every single pool, including the
 		// hidden ones.
-		levels |= stats.PerPool | stats.PerPoolProduct
+		levelsToScan |= stats.PerPool | stats.PerPoolProduct
 		onlyPools = nil
 	}
 	sums := sumVisibility{maySeePool: maySeePool, hasVisible: map[stats.Label]bool{}, hasHidden: map[stats.Label]bool{}}
@@ -35,13 +47,13 @@ func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
 		if r.question.Pool != "" && label.Pool != r.question.Pool {
 			return false
 		}
-		visible := sums.recordVisibility(label)
-		r.poolFound = r.poolFound || visible
+		accepted := sums.noteAndAccept(label)
+		r.poolFound = r.poolFound || accepted
 		levelWanted := label.Level&r.storedLevels != 0
 		productWanted := r.question.Product == "" || label.Product == r.question.Product
-		return visible && levelWanted && productWanted
+		return accepted && levelWanted && productWanted
 	}
-	stored, err := r.source.Stats.readDay(r.source.Path, date, levels, onlyPools, selectSeries)
+	stored, err := r.source.Stats.readDay(r.source.Path, date, levelsToScan, onlyPools, selectSeries)
 	if err != nil || maySeePool == nil {
 		return stored, err
 	}
@@ -54,9 +66,9 @@ type sumVisibility struct {
 	hasVisible, hasHidden map[stats.Label]bool
 }
 
-// recordVisibility reports whether the user may see a label's pool, and notes that for the sums that include the pool.
+// noteAndAccept reports whether the user may see a label's pool, and notes that for the sums that include the pool.
 // It returns true for the label of a sum, which can be judged only after all pools.
-func (s sumVisibility) recordVisibility(label *stats.Label) bool {
+func (s sumVisibility) noteAndAccept(label *stats.Label) bool {
 	if s.maySeePool == nil || label.Level&stats.SumLevels != 0 {
 		return true
 	}

@@ -34,19 +34,20 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 		return
 	}
 	simulated := p.SeatsNeeded()
-	realSize := p.Size
+	seatsToKeep := p.Size
 	if p.SizeUnknown {
 		// The real size is unknown, so use the highest usage since the first denial.
-		realSize = highestDailyPeak(p.days[p.dayIndex(times[0]):])
+		seatsToKeep = highestDailyPeak(p.days[p.dayIndex(times[0]):])
 	}
-	if simulated < realSize {
-		// This leaves no seats to drop, unless p.Size is an estimate that exceeds realSize.
-		p.SpareSeats = calc.SubOrZero(p.Size, realSize)
+	if simulated < seatsToKeep {
+		// SpareSeats is how many of p.Size to drop: normally 10-10 = 0. If p.Size was estimated at 12 from an old peak,
+		// but usage has reached only 10 since the denials began, the other 2 still count as spare.
+		p.SpareSeats = calc.SubOrZero(p.Size, seatsToKeep)
 		p.AddReasonf(HighCertainty, "Users of %s were denied for lack of seats on %d days in the last %d weeks, "+
 			"so it keeps its seats.", p.displayName(), countDays(times), core.RecentWeeks)
 	}
 	if p.FromLogFile {
-		if unusable := medianUnusableSeats(demand, denied, realSize); unusable > 0 {
+		if unusable := medianUnusableSeats(demand, denied, seatsToKeep); unusable > 0 {
 			p.noteUnusableSeats(simulated, unusable)
 		}
 	}
@@ -60,10 +61,10 @@ func highestDailyPeak(days []stats.Point) uint64 { return nthHighestPeak(days, 1
 func medianUnusableSeats(demand *replay.Demand, denied []*replay.Request, size uint64) uint64 {
 	var unusable []uint64
 	for _, request := range denied {
+		// GetReserved counts the unused seats that the other server is known to keep for somebody.
 		taken := request.SeatsInUseBefore + demand.Definition.Watch.GetReserved()
 		sizeToFit := taken + max(demand.MaxSeatsPerLease, request.Quantity)
-		// In the example, sizeToFit is 7+1 = 8. The denial shows that the user had access to at most 8-1 seats, which
-		// leaves 10-(8-1) = 3 unusable ones.
+		// The request would have fitted into 7+1 = 8 seats. It was denied, so seats 8 to 10 were unusable: 10+1-8 = 3.
 		unusable = append(unusable, calc.SubOrZero(size+1, sizeToFit))
 	}
 	slices.Sort(unusable)
@@ -83,10 +84,13 @@ func (p *PoolUsage) noteUnusableSeats(simulated, unusable uint64) {
 
 // currentDenials returns the recent true denials, without those that a later increase in seats has made obsolete.
 //
-// For licet's own pools, p.days has each day's size. A log doesn't, so an increase has to be inferred from the usage.
-// Suppose that usage had peaked at 10 (peakSoFar), and a user was denied with 10 in use (deniedAtPeak). If usage then
-// reached 12 on several days (usageRoseLater), seats must have been added. A denial with only 7 in use had another
-// cause than the size, and still counts.
+// For licet's own pools, seats were added if the size on the day of the denial was below today's. A log has no daily
+// sizes, so the increase is inferred from the usage. Suppose that usage had peaked at 10:
+//
+//	in use at the denial  later peaks  the denial is
+//	10                    12           obsolete: seats must have been added
+//	10                    10           current
+//	7                     any          current: the size was not its cause
 func (p *PoolUsage) currentDenials(demand *replay.Demand, until time.Time) (denied []*replay.Request) {
 	from := until.Add(-core.RecentWeeks * calc.Week)
 	// The requests are in order of time, so these values are computed once for each denialDay, an index into p.days.

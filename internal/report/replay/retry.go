@@ -8,18 +8,19 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// A user who is denied three times and then gets a seat wanted one seat, not four. So before the recorded requests of a
-// pool (its Demand) are replayed, this file decides whether each request after a denial is a retry or new work.
+// A user who is denied three times and then gets a seat wanted one seat, not four. So before a pool's recorded requests
+// (its Demand) are replayed, this file tells retries from new work, in two steps.
 //
-// New work comes as often after a checkout as after a denial. Suppose that a user comes back after 20 to 40 minutes
-// following a tenth of their checkouts. After 30 denials, 3 such returns are then expected. If 20 are observed, most of
-// them are retries. A retryEvidence holds these two numbers for one class of pause, and its showsRetries compares them.
-// If they are too close to tell, showsRetries returns its argument.
+// While the events are read, notePause counts each user's pauses between requests by class: up to 10 minutes (class 0),
+// 10 to 20 minutes, and so on up to 8 hours (pauseLimits). Most prompt retries are merged into the denied Request at
+// that stage.
 //
-// pauseLimits defines the classes: class 0 is up to 10 minutes, class 1 is 10 to 20 minutes, and so on up to 8 hours.
+// LinkRetries then judges the remaining requests. New work comes as often after a checkout as after a denial. If Ann
+// comes back 20 to 40 minutes after a tenth of her checkouts, 3 such returns are expected after 30 denials:
 //
-// Most prompt retries were already merged into the denied Request when the events were read. This file links the
-// retries that became separate Requests, because they came later or followed a wait in the queue.
+//	observed  showsRetries(fallback)
+//	20        true: most returns are retries
+//	6         fallback: the evidence is too weak
 
 const (
 	// An attempt within promptRetryWindow of a denial is always a retry. One within likelyRetryWindow is a retry unless
@@ -88,9 +89,9 @@ type requester struct {
 	openRequest, latestRequest             *Request
 	lastAttemptMs                          int64
 	pausesAfterDenial, pausesAfterCheckout pauseCounts
-	// overlappingRequests counts the requests that were made while the previous one had its seats. If they are rare,
-	// the user runs one program at a time. parallelStarts counts those within promptRetryWindow. If they are frequent,
-	// what looks like the user's retries may be parallel jobs.
+	// These two counts show whether the user runs several programs at once. LinkRetries doesn't use them.
+	// overlappingRequests counts the requests made while the previous one still had its seats, and parallelStarts those
+	// of them that came within promptRetryWindow.
 	overlappingRequests, parallelStarts int32
 }
 
@@ -108,7 +109,8 @@ func (d *Demand) findOrAddRequester(event *events.Event) *requester {
 	return history
 }
 
-// notePause counts the pause before a new request. It returns the previous request if that ended without a seat.
+// notePause counts the pause before a new request. If the previous request ended without a seat, it returns that
+// request and the pause, which become the new request's previousDenied and pauseAfterDenial.
 func (r *requester) notePause(event *events.Event) (denied *Request, pause time.Duration) {
 	previous := r.latestRequest
 	if previous != nil && previous.endedWithoutSeat() {
