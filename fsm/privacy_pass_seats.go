@@ -11,9 +11,17 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// This file erases the names of forgotten people from pools, groups, leases and queued requests (tickets). Each step
-// sets f.location to the owner of a record, because a name may be forgotten for one customer only. erase calls its
-// callback only if the record has one of the names, and passes a copy with placeholders in their place.
+// When Ann asks to be forgotten, this file ends her leases and queued requests (tickets). It also erases her name from
+// pools, groups, other people's seats, recent denials and the reasons for revoking leases.
+//
+// The same steps answer her question "what do you store about me?". They then run on a copy of the state, and she gets
+// f.matchedRecords: the records that had her name, as they were before the change.
+//
+// Another customer may have an Ann too, who must stay. So each step sets f.location to the owner of a record before it
+// searches the record. Checking belongsToOtherCustomer first only saves time.
+//
+// Most steps call erase. If a record has the name, erase adds it to f.matchedRecords, and passes the callback a copy
+// with a placeholder for the name. The steps that don't call erase add to f.matchedRecords themselves.
 
 // heldSeats returns the leases and tickets of the people to forget.
 func (f *erasurePass) heldSeats() (leases []*seats.Lease, tickets []*seats.Ticket) {
@@ -40,8 +48,8 @@ func (f *erasurePass) endSeats() {
 	}
 	for _, l := range leases {
 		f.matchedRecords = append(f.matchedRecords, store.Clone(l.Record(new(fsmpb.LeaseRecord))))
-		// End the lease as checked in. With any other cause, its seats could stay counted in a lease that still has the
-		// name.
+		// End the lease as checked in. Otherwise, in a pool that monitors another license server, licet would assume
+		// that the program still runs there, and keep its seats in a new lease with the same name.
 		f.seats().EndLease(l, seats.CauseReturned)
 	}
 }
@@ -171,7 +179,8 @@ func (f *erasurePass) eraseInGroups() {
 		f.seats().SetGroup(next)
 	}
 	// Erasing ann@example.com from a group or a pool also affects the leases and tickets of the login "ann", which
-	// matched that address. So match them with the pools' rules again.
+	// matched that address. So match them with the pools' rules again. In old log entries, from before
+	// rules.PoolsKnowWhoAsks, logins didn't match addresses.
 	if f.Follows(rules.PoolsKnowWhoAsks) && len(f.matchedRecords) > 0 {
 		f.seats().RematchGroups(f.affectedPools(), new(fsmpb.PoolChanged))
 	}

@@ -112,18 +112,27 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 //
 // Suppose that on Friday an operator restores Monday's backup. They want Monday's pools and settings back. But a token
 // that was revoked on Tuesday must stay revoked, Wednesday's purchase must not be lost, and Thursday's lease ids must
-// not be issued again. So the steps below carry over from the present state whatever a restore must not undo.
+// not be issued again. So TakeOverFrom carries over whatever a restore must not undo, in four stages that build on each
+// other: the clock, the contracts and credentials, the data that depends on those, and the history.
 //
 // The caller must be the only user of s, and must discard s after an error.
 func (s *State) TakeOverFrom(present *View, r Restoration) error {
+	// Note these facts before the stages overwrite them. The backup is from another cluster if, for example, that
+	// cluster was lost and this one replaces it.
 	otherCluster := s.Meta.ClusterID != present.Meta.ClusterID
 	backupClock := s.Now
 	lastBackupLease := s.Counters.LastLease
+
+	// Stage 1: the clock, which the later stages read.
+	//
 	// The date becomes Friday's. Leases don't age in between, so they keep their remaining time (rule D2). setback is
 	// nil unless the backup's clock was ahead, and had to be set back (rule D5).
 	setback := s.continueClock(present, r.NowMs)
 	wallMs := s.Now.WallMs
 	s.Actor = r.Actor
+
+	// Stage 2: contracts and credentials.
+	//
 	// Keep the cluster's id and the later revisions of contracts. Merge the vendors and keys of both states, so that
 	// signed documents still verify. A key that either state has revoked or retired stays so. If the present state has
 	// revoked the key that signed a contract in the backup, and has no replacement contract, this fails (rule C2).
@@ -140,6 +149,9 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	if !otherCluster && s.Follows(rules.RestoresKeepContracts) {
 		s.carryOverLaterContracts(present) // Wednesday's purchase (rule C3)
 	}
+
+	// Stage 3: bring the backup's other data into line with the new date and contracts.
+	//
 	// Monday's data from monitored license servers is out of date, and so is its list of the nodes that may extend each
 	// lease during a network partition.
 	s.dropOutsideKnowledge()
@@ -149,22 +161,24 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	s.notices().GiveUpOldDeliveries()                          // don't send notifications whose retry period is over
 	s.dropRestorationParts()                                   // the backup may itself contain staged parts
 
-	// backupRow is the last row of this cluster's audit trail that the backup includes. Read it before continueTrail
-	// overwrites the counter.
+	// Stage 4: the history. continueTrail moves the ids and audit row numbers on to Friday's, so the steps that use
+	// either must come after it.
+	//
+	// backupRow is the last row of this cluster's audit trail that the backup includes.
 	backupRow := s.Counters.LastAuditRow
 	if otherCluster {
 		backupRow = 0
 	}
 	s.continueTrail(present)
-	s.resizeFollowingPools() // the pools that take their size from their contracts
+	s.resizeFollowingPools() // automatically sized pools grow by Wednesday's purchase
 
-	s.seats().NoteForgotten(lastBackupLease, wallMs) // records which lease ids the restore has lost
+	s.seats().NoteForgotten(lastBackupLease, wallMs) // so that Thursday's holders learn why their leases are gone
 	// Ended leases stay ended (rule K14), blocked people stay blocked (rule R7), erased names stay erased, and replaced
 	// license keys stay invalid (rule I14).
 	s.repeatIrreversibleChanges(present, otherCluster, backupRow)
 	s.accounts().ScheduleReviews() // as after any command, reschedule the timed checks of the affected named users
 	if setback != nil {
-		s.base().RecordClockSetback(setback)
+		s.base().RecordClockSetback(setback) // only now, because it takes the number of the next audit row
 	}
 	s.recordRestoration(r)
 	return nil

@@ -9,12 +9,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A contract's revisions can arrive out of order, such as 1, 2, 4 and then 3. Revision 3 was then overtaken by 4. This
-// file works out the contract as if they had arrived in order (rule C3).
+// A contract's revisions can arrive out of order, such as 1, 2, 4 and then 3. Revision 3 may still matter: it may add
+// seats for this year, while 4 only starts next year. This file works out the contract as if they had arrived in order
+// (rule C3), from the documents in the contract's backlog, b:
 //
-// The contract's backlog has the documents for that. Its Base is the contract before the gap (after revision 2), and
-// Loaded has the revisions since (3 and 4). A Contract value is one revision. Pending revisions, which wait for their
-// start date, are linked through Contract.Next.
+//	b.Base    the contract before the gap  2
+//	b.Loaded  the revisions since          3 (late) and 4 (its successor)
+//
+// A Contract value is one revision. A whole contract is a linked list: the revision in force, followed through Next by
+// the pending ones, which wait for their start dates. In the example, 2 -> 4 is stored, and the result is 3 -> 4.
 //
 // The late revision can be rejected in two ways:
 //
@@ -36,23 +39,25 @@ func (s *State) ReplayBacklog(present, late *Contract, b *fsmpb.Backlog) (*Contr
 	if successor.restates(late) {
 		return nil, s.staleRefusal(present, late)
 	}
-	result := s.contractBeforeGap(beforeGap, b.TrialMs)
-	for i, revision := range sinceGap {
+	rebuilt := s.contractBeforeGap(beforeGap, b.TrialMs)
+	for i, arriving := range sinceGap {
 		// Replay each revision at the time when it arrived, or now if the clock has been set back since.
 		arrival := base.Clock{WallMs: min(b.Loaded[i].LoadedMs, s.Now.WallMs)}
-		inForce := s.revisionInForceAt(result, arrival.WallMs)
-		// Schedule puts the revision in force, or links it as pending. A trial keeps its original start.
-		result, _ = Schedule(inForce, revision, arrival)
-		result.InheritTrial(inForce, arrival.WallMs)
-		replacesLate := inForce != nil && inForce.Document == late.Document && late.StartMs() <= arrival.WallMs
-		if replacesLate && result.ExpiresBeforeRenewal(inForce, s.Now) {
-			// For example, the late revision 3 renews the contract for 2027, which has begun, and revision 4 expires at
-			// the end of 2026. The vendor may have meant 4 to cancel the renewal, or only to change the seats for 2026.
-			// licet can't tell which. LowerRevisionRefusal reports a conflict, or stale if 3 would add nothing.
+		previous := s.revisionInForceAt(rebuilt, arrival.WallMs)
+		// Schedule returns the list with the arriving revision, either at its head or pending. A new head takes over
+		// the start of any trial, so that a revision can't restart the trial. An unchanged head keeps its own.
+		rebuilt, _ = Schedule(previous, arriving, arrival)
+		rebuilt.InheritTrial(previous, arrival.WallMs)
+		lateWasInForce := previous != nil && previous.Document == late.Document && late.StartMs() <= arrival.WallMs
+		if lateWasInForce && rebuilt.ExpiresBeforeRenewal(previous, s.Now) {
+			// The arriving revision would wipe out a renewal that is still running now. For example, the late revision
+			// 3 renews the contract for 2027, which has begun, and revision 4 expires at the end of 2026. The vendor
+			// may have meant 4 to cancel the renewal, or only to change the seats for 2026. So the refusal is a
+			// conflict, or stale if 3 would add nothing.
 			return nil, s.LowerRevisionRefusal(present, late)
 		}
 	}
-	return s.revisionInForceAt(result, s.Now.WallMs), nil
+	return s.revisionInForceAt(rebuilt, s.Now.WallMs), nil
 }
 
 // contractBeforeGap rebuilds a contract from the revisions in its backlog's Base, and from the recorded start of its

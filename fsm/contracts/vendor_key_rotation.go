@@ -13,12 +13,18 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// A vendor adds and revokes its signing keys with key rotation records (signed.Statement), each signed by one of its
-// existing keys. The keys are ranked from senior to junior, and a key can't revoke one that is senior to it. A record
-// can also set limits on the contracts that the added key may sign.
+// A vendor adds and revokes its signing keys with key rotation records, such as "add key B and revoke key A", signed
+// with A. The keys are ranked from senior to junior, and a key can't revoke one that is senior to it. A record can also
+// set limits on the contracts that the added key may sign. In this file:
 //
-// A key keeps the records that added it, as its endorsements. They let a program that knows only an older key trust the
-// new one.
+//	document, cmd.Statement  the record's signed text
+//	statement                the same record, parsed
+//	signer                   the id of the key that signed it
+//
+// B keeps the record as an endorsement, so that a licensed program that knows only A can trust B.
+//
+// The checks of s.Meta.Rules and s.Follows let old log entries replay unchanged. Today, records can have limits, and
+// everything under rules.KeysKeepEndorsements applies.
 
 // ChangeVendorKeys applies a key rotation record (a signed.Statement), which adds, revokes or replaces one of a
 // vendor's keys (rule C2). The signer must be in force, and must not be junior to the key that it revokes. Applying
@@ -26,7 +32,7 @@ import (
 func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fsmpb.Refusal) {
 	verify := signed.VerifyStatement
 	if s.Meta.Rules == 0 {
-		verify = signed.VerifyPlainStatement // the earliest rules reject records with limits
+		verify = signed.VerifyPlainStatement // for log entries from before limits existed
 	}
 	vendor, _ := s.VendorOfDocument(cmd.Statement) // verify rejects an unknown key
 	keys := slices.Clone(s.VendorKeysOf(vendor))
@@ -34,8 +40,8 @@ func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fs
 	if err != nil {
 		return nil, RefuseDocument(refusals.DocumentInvalid, err)
 	}
-	// Old programs ignore a record without limits, so a record may have nominal limits that restrict nothing. Treat
-	// such a key as unlimited.
+	// Programs built with client library 0.2.0 accept an endorsement only if it has limits. For their sake, a vendor
+	// can give an unlimited key a special (nominal) value that means "no limits".
 	if s.Follows(rules.KeysKeepEndorsements) && statement.Limits.Nominal() {
 		statement.Limits = nil
 	}
@@ -51,7 +57,7 @@ func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fs
 		return nil, refusals.New(refusals.LastVendorKey, "key", cmp.Or(statement.Revokes, signer))
 	}
 	s.SetVendorKeys(vendor, keys)
-	s.dropRevokedRevisions()
+	s.dropRevokedRevisions() // revisions of contracts that a revoked key has signed must not start later
 	return &fsmpb.Outcome_VendorKeys{VendorKeys: changed}, nil
 }
 

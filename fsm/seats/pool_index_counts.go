@@ -9,14 +9,23 @@ import (
 // Some counts depend on the definitions of pools. When a definition changes, the old one is taken out of these counts,
 // and the new one is added. The same functions do both: sign is 1 to add a pool, and -1 to take it out.
 //
-// A contract has counts for each of its products (lines). Seats are promised if the contract sets them aside for one
-// pool, which it does unless the pool is shared. A pool's stock, if it has one, divides its size among its contracts.
+// A contract has counts for each of its products (lines). A pool's allotment is how much of a line it may grant.
+// Normally those seats are promised to the pool: no other pool can have them. A shared pool has no promise, and uses
+// what the others leave. For example, with 4 seats in use in each pool:
+//
+//	pool                  allotted  promised  in use beyond the promise
+//	of size 10            10        10        0
+//	reduced to size 3     3         3         1
+//	shared, of size 10    10        0         4
+//
+// A pool with several contracts, or whose seats cost units, has a Stock, which lists its allotment in each line.
 
 // countPool adds a pool to the counts that depend on its definition if sign is 1, and takes it out if sign is -1.
 func (t *Tables) countPool(p *Pool, sign int64) {
 	t.countFreeReservedSeats(p, sign)
 	t.countPoolInContracts(p, sign)
 	t.countPoolQueues(p, sign)
+	// The allotments must be worked out again at DueMs, for example because one of the contracts begins then.
 	if dueMs := p.Stock.GetDueMs(); dueMs != 0 {
 		nextStockChange := base.Deadline{Ms: dueMs, Kind: base.StockChanges, Name: p.Name}
 		store.UpdateIndex(&t.Deadlines, store.Direction(sign), nextStockChange)
@@ -48,6 +57,8 @@ func (t *Tables) countFreeReservedSeats(p *Pool, sign int64) {
 func (t *Tables) countPoolInContracts(p *Pool, sign int64) {
 	for key, allotted := range p.allotments {
 		lineUse := store.Edit(t.UseOfLine(key.contract, key.line))
+		// While any pool of a line has a Stock, the line's pools are assumed to compete, and their queues are served
+		// together.
 		if p.Stock != nil {
 			store.AddSigned(&lineUse.poolsWithStock, sign)
 		}
@@ -59,12 +70,16 @@ func (t *Tables) countPoolInContracts(p *Pool, sign int64) {
 	t.UseOf(p).eachUsedLine(func(contract, line string, used uint64) {
 		lineUse := store.Edit(t.UseOfLine(contract, line))
 		unpromised := contracts.Excess(used, p.PromiseIn(contract, line))
+		// The line has two such counts: one for pools that are shared or have a Stock, and one for the other pools,
+		// which exceed their promise only after a reduction.
 		store.AddSigned(lineUse.beyondPromiseCounter(p), sign*int64(unpromised))
 		t.setLineUse(contract, line, lineUse)
 	})
 }
 
-// countPoolQueues records a pool's waiting tickets with the pool's contracts.
+// countPoolQueues records a pool's queued requests (tickets) with its contracts, so that a seat that another pool frees
+// can be offered to them. Every pool with a queue is indexed, but countSharedQueue counts the tickets only if the pool
+// is shared and has no Stock.
 //
 //nolint:gosec // G115: a number of tickets is far below 2^63
 func (t *Tables) countPoolQueues(p *Pool, sign int64) {

@@ -11,19 +11,18 @@ import (
 //
 // Suppose that the pools east and west both use contract A, which has 3 free seats. One of them is promised to (set
 // aside for) west. A ticket in east needs 3 seats, but can get only 2, so it waits and has a claim on A. A claim has no
-// amount. It leaves later requests in east nothing of A, and those in west only their 1 promised seat.
+// amount, but lowers what A can give later requests. What one contract can give one pool is a source:
+//
+//	                     east    west    (before -> after the claim)
+//	unusedPromise        0       1       promised to the pool, and not in use
+//	free[boughtTier]     2 -> 0  3 -> 1  free, of what the customer has bought
+//	free[overdraftTier]  2 -> 0  3 -> 1  the same, plus any overdraft that the vendor allows beyond the purchase
 //
 // The caller goes through the tickets in order. withClaimsOf adds the claims of each ticket that must wait, and
-// deductFrom applies them to whoever comes later. In both, the Claimant is the ticket or request being examined, and a
-// source is what one contract can give its pool:
+// deductFrom applies them to whoever comes later. In both, the Claimant is the ticket or request being examined.
 //
-//	free[boughtTier]     what is free of the quantity that the customer has bought
-//	free[overdraftTier]  the same, plus the overdraft, which the vendor allows beyond that quantity
-//	unusedPromise        what is promised to the pool, and not in use
-//
-// A line is one product of a contract. Amounts are in seats, unless each seat costs units of another line (unitLine).
-// If a seat of cad costs 5 tokens, a request for 2 seats has ask.Count 2 and count 10, and freeInLine is the number of
-// free tokens.
+// A line is one product of a contract. A seat may cost units of another line (unitLine), such as 5 credits. All amounts
+// are then in credits, except for ask.Count, which is always the number of seats requested.
 
 // contractClaim is a waiting ticket's claim on one product of one contract.
 type contractClaim struct {
@@ -31,8 +30,8 @@ type contractClaim struct {
 	reservation    string
 	// line is the claimed product of the contract: the requested one, or the one whose units pay for it.
 	contract, line string
-	// promised is true if the claim extends to the seats that are promised to other pools. It does so only if the
-	// contract can't supply the seats that are promised to the ticket's own pool.
+	// promised is true if the claim covers even the seats that are promised to other pools, such as west's 1 seat. That
+	// happens only if the contract can't supply the seats that it has promised to the ticket's own pool.
 	promised bool
 }
 
@@ -56,11 +55,12 @@ type contractClaims []contractClaim
 // withClaimsOf returns the list with the claims of a ticket that lacks seats: one claim for each contract that it could
 // use.
 func (list contractClaims) withClaimsOf(t *Tables, p *Pool, claimant Claimant, ticketID uint64) contractClaims {
-	// Both lists have the same sources in the same order. What the ticket is short of depends on what earlier tickets
-	// leave it (afterClaims). Whether a contract can keep its promise doesn't depend on the queue (beforeClaims).
-	// earlierClaims is list without this ticket's own claims.
+	// beforeClaims and afterClaims are the ticket's sources, in the same order, before and after deducting the claims
+	// of the tickets ahead of it. afterClaims shows what the ticket is short of. beforeClaims shows whether a contract
+	// can keep its promise, which doesn't depend on the queue.
 	beforeClaims := t.usableSources(p, claimant, nil)
 	afterClaims := slices.Clone(beforeClaims)
+	// Don't deduct list itself, which may have this ticket's claims from another pool (see withoutClaimsOf).
 	claimant.earlierClaims.deductFrom(t, p, claimant, afterClaims)
 	// A group is a run of sources whose seats can be combined for one request.
 	groupStart := 0
@@ -103,9 +103,13 @@ func (list contractClaims) withoutClaimsOf(ticket *Ticket) contractClaims {
 
 // deductFrom lowers available, the sources of a later request in pool p, to what the claims leave of them.
 //
-// heldBack is true if a claim leaves too little of a source for the request. aheadInOtherPools counts the tickets of
-// other pools that have such a claim. In the example, a request in west gets (0, false) for 1 seat, and (1, true) for 2
-// seats. A request in east gets (0, true).
+// The results only serve to explain a denial. heldBack is true if a claim leaves too little of a source for the
+// request, and aheadInOtherPools counts the tickets of other pools that have such a claim. In the example:
+//
+//	request          aheadInOtherPools  heldBack
+//	1 seat in west   0                  false
+//	2 seats in west  1                  true
+//	1 seat in east   0                  true
 func (list contractClaims) deductFrom(
 	t *Tables, p *Pool, claimant Claimant, available sources,
 ) (aheadInOtherPools uint64, heldBack bool) {
@@ -140,7 +144,8 @@ func (list contractClaims) deductFrom(
 			lastCounted = claim
 		}
 	}
-	// The request could now turn to another contract's overdraft, although bought seats are free. Prevent that.
+	// If the pool also has a contract B with only overdraft left, the request could now take that, although bought
+	// seats of A are free. Make it wait instead.
 	if boughtSeatWithheld && heldBack {
 		available.dropOverdraft()
 	}

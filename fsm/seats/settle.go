@@ -9,13 +9,20 @@ import (
 )
 
 // This file serves the queues at the end of each command (rules Q1, Q2, H3). A ticket is a request that waits in a
-// pool's queue, and an offer keeps free seats for a ticket. A holding is a seat that several leases share. An
-// invitation is an offer to join a holding.
+// pool's queue. Suppose that a seat covers all programs of one user, and Ann has two tickets when Bob checks in. Her
+// first ticket gets an offer, which keeps the free seat for her. Once she has claimed the seat, it is a holding: a seat
+// that several leases can share. Her second ticket then needs no free seat, and gets an invitation to join the holding.
 //
-// The command itself only marks what it has changed (see settle_marks.go): pools in s.changedPools, contracts in
-// s.changedContracts and s.FreedContracts, and holdings in s.joinable.
+// The command itself only marks what it has changed, in the lists of s.marks. ServeQueues works them off:
 //
-// "Earlier rules" are those before rules.QueuesAreServedLast, under which each command serves the queues as it goes.
+//	list              what has happened                             what follows
+//	changedContracts  a contract has new terms or pools             marks in FreedContracts and joinable
+//	FreedContracts    seats that pools compete for may be free      marks in changedPools
+//	changedPools      a pool's queue may be able to move            offers
+//	joinable          a holding has changed                         invitations
+//	arrivedTickets    a ticket has entered one more pool's queue    invitations (inviteArrivedTickets)
+//
+// Before rules.QueuesAreServedLast, each command served the queues as it went. That remains for old log entries.
 
 // FinishCommand serves the queues after a command, and updates the ticket or pool in the command's result.
 func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
@@ -62,10 +69,11 @@ func (s *State) ServeQueues() {
 	for _, key := range lists.SortedSet(s.changedContracts) {
 		s.WidenQueues(key) // tickets that named no pool may now fit more of the contract's pools
 		for _, p := range s.poolsWithQueue(key) {
-			s.joinable = append(s.joinable, holdingMark{pool: p.ID})
+			s.joinable = append(s.joinable, holdingMark{pool: p.ID}) // all holdings of the pool
 		}
 		s.FreedContracts = append(s.FreedContracts, key) // the change may have freed seats
 	}
+	// Invitations come before each offer, so that no free seat goes to a ticket that can share one.
 	s.inviteMarked()
 	for s.offerNext() {
 		s.inviteMarked()
@@ -100,6 +108,7 @@ func (s *State) offerNext() bool {
 	s.markPoolsOfFreedContracts()
 	for len(s.changedPools) > 0 {
 		batchSize := s.poolsPerScan()
+		// The scan also takes in the queues of other pools that compete with these for a contract's seats.
 		scan := s.scanQueues(s.poolsByID(s.changedPools[:batchSize])...)
 		// A lingering seat is kept for its last user for a while after its release. That user's ticket goes first.
 		for _, queue := range scan.queues {

@@ -12,23 +12,26 @@ import (
 // This file divides the seats of a checkout request (ask) among a pool's contracts. A source is what one contract can
 // give. Its amounts are in seats or, if each seat costs some units such as credits, in those units.
 //
-// A source's free amount has three tiers, each of which includes the ones before it: the seats set aside for the pool,
-// then the other bought seats, and then the overdraft.
+// A source's free amount has three tiers, each of which includes the ones before it. With two contracts:
+//
+//	                     A  C
+//	free[promisedTier]   1  2  the seats that are set aside for this pool
+//	free[boughtTier]     3  2  plus the other bought seats
+//	free[overdraftTier]  6  2  plus what the vendor allows beyond the purchase
+//
+// A request for 2 seats takes both from C. A request for 5 takes 3 from A and 2 from C, which avoids the overdraft.
 
 // sources holds the contracts that serve a request, arranged in groups. A request takes all its seats from one group.
 // If a seat costs 5 units in contracts A and C, and 8 in B, the list is A, C, B, and A and B each start a group. The
 // same type holds the whole list or a single group.
 type sources []source
 
-// sourcesFor returns the sources of a request, in groups. list is an empty buffer for the result. The group of the lead
-// contract, which suits the request best, comes first.
-//
-// The contracts of a group have the same cost per seat. If the program gets a signed proof of its license, a single
-// proof must also cover all of them.
+// sourcesFor returns the sources of a request, in groups. list is an empty buffer for the result. The lead contract is
+// the pool's first one that suits the request best. Other contracts take part only if they suit it equally well.
 func (t *Tables) sourcesFor(p *Pool, ask *fsmpb.Checkout, list sources) sources {
 	lead := t.leadContract(p, ask)
 	if p.Stock == nil { // a simple pool, with one contract and no units
-		return append(list, t.newSource(p, lead, ask.Product, 0))
+		return append(list, t.newSource(p, lead, ask.Product, 0)) // a seat costs 0 units
 	}
 	for _, c := range t.ContractsOfPool(p) {
 		if !t.wouldGrant(c, lead, ask) {
@@ -38,6 +41,8 @@ func (t *Tables) sourcesFor(p *Pool, ask *fsmpb.Checkout, list sources) sources 
 		if ask.BorrowDays > 0 {
 			src.borrowUntilMs = t.latestBorrowEndAtSource(src, ask)
 		}
+		// A program can ask for a signed proof of its license, and a response has only one. So if this request gets a
+		// proof (provesFor), two contracts can be in one group only if the proof of one covers both.
 		needsOtherProof := func(other source) bool {
 			return t.provesFor(lead, ask) && t.provingContractOf([]*contracts.Contract{c, other.Contract}) == nil
 		}
@@ -50,6 +55,8 @@ func (t *Tables) sourcesFor(p *Pool, ask *fsmpb.Checkout, list sources) sources 
 // That is the end of its contract, or an earlier time at which the contract shrinks too far.
 func (t *Tables) latestBorrowEndAtSource(src source, ask *fsmpb.Checkout) int64 {
 	group := sources{src}
+	// A contract has a quantity, or line, for each product. Two seats of cad at 5 credits each need room in two lines:
+	// 2 in cad and 10 in credits.
 	pricing := group.charge(nil) // only the units and the cost, without amounts
 	neededByLine := contractLinesOf(ask.Product, pricing, group.amountNeeded(ask))
 	return t.roomUntilMs(src.Contract, neededByLine, src.EndsMs())
@@ -117,7 +124,8 @@ func (g sources) split(n uint64, lastTier int) (parts base.Quantities) {
 	if i := slices.IndexFunc(g, hasAll); i >= 0 {
 		return base.Quantities{{Name: g[i].Key(), N: n}}
 	}
-	// Use up each tier of all contracts before the next tier.
+	// Use up each tier of all contracts before the next tier. The first check ensures that nothing is missing after
+	// lastTier.
 	missing := n
 	for tier := range tierCount {
 		for _, src := range g {

@@ -14,8 +14,14 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This file collects the hours that the aggregator of HourlyStats completes in h.today, and stores each day in a file.
-// A day also keeps its remarks, which tell a report's reader about missing data.
+// This file stores a node's hourly statistics in one file for each day. The data passes through these fields:
+//
+//	h.run         reads the audit trail; its remarks describe flaws in the history, such as missing periods (gaps)
+//	h.aggregator  sums up the run's events by the hour
+//	h.today       collects the hours and remarks of one day, until saveToday writes them
+//
+// When the run passes 10:00, the aggregator calls addHour with the statistics from 9:00 of each series, such as one
+// pool's. It then calls finishHour once. Before a run starts, loadNewestDay reads back what has been counted already.
 
 // addHour puts an hour into its day.
 func (h *HourlyStats) addHour(hour *stats.Hour) {
@@ -32,18 +38,20 @@ func (h *HourlyStats) switchDay(hour time.Time) {
 	}
 }
 
-// finishHour notes that an hour is complete, and forgets what is no longer recent.
+// finishHour extends the current day to the end of an hour that is now complete.
 func (h *HourlyStats) finishHour(end time.Time) error {
-	h.switchDay(end.Add(-time.Hour))
+	h.switchDay(end.Add(-time.Hour)) // addHour may have had nothing to add
 	h.today.To = end
 	h.todayUnsaved = true
 	h.copyRemarksToDay(end)
+	// The run goes on indefinitely, so free what it no longer needs. h.recent lists single changes of seats for
+	// detailed reports, and keeps only the net result of older ones. Only reports use the list of gaps.
 	recentFrom := end.Add(-stats.RecentPeriod)
 	h.recent.CollapseBefore(recentFrom)
 	h.run.remarks = slices.DeleteFunc(h.run.remarks, func(r core.Remark) bool { return r.To.Before(recentFrom) })
 	h.run.gaps = nil
 	h.run.ledger.ForgetDeletedPools()
-	const percentDone = 0 // Update's pauseOrStop function ignores the progress
+	const percentDone = 0 // nobody shows the progress; OnProgress only lets the node pause or stop the run
 	return cmp.Or(h.aggregator.Err, h.run.source.OnProgress(percentDone))
 }
 
@@ -62,6 +70,8 @@ func (h *HourlyStats) saveToday() error {
 	if !h.todayUnsaved {
 		return nil
 	}
+	// A setback corrects the cluster's clock to an earlier time. Record the latest one that the file allows for, so
+	// that loadNewestDay applies only later ones.
 	h.today.LastSetbackSeq = h.setbackSeq
 	h.todayUnsaved = false
 	err := h.today.Write(h.dir)
@@ -85,7 +95,7 @@ func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
 	}
 	allSeries := func(*stats.Label) bool { return true }
 	for _, date := range slices.Backward(stats.StoredDays(h.dir)) {
-		stored, err := h.readDay(h.dir, date, stats.AllLevels, nil, allSeries)
+		stored, err := h.readDay(h.dir, date, stats.AllLevels, nil, allSeries) // nil: the pools of all customers
 		if err != nil {
 			continue // the day is counted again if its audit entries are still there
 		}

@@ -15,17 +15,22 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// Some pools count units instead of seats: their products draw on one stock of units, and a seat of each product costs
-// a certain number of them (rule U2). This file finds such pools, so that a report can say what its numbers mean.
+// Some pools count units instead of seats (rule U2). If a seat of cad costs 5 units, a peak of 10 in such a pool means
+// 2 seats. This file collects these pools in r.unitPools, and adds a note below the report that says what their numbers
+// mean. It learns about pools from two places:
+//
+//	r.source.State  a node's present state, or nil if the report has only audit files
+//	a ledger        the pools as the audit entries have defined them
 
-// noteUnitAndMonitoredPools takes two facts from a ledger, which has the pools that the audit entries define: which
-// pools count units, and whether any pool monitors another license server.
+// noteUnitAndMonitoredPools adds a ledger's pools of units to r.unitPools. In the same pass, it records whether any
+// pool monitors another license server, which gets a note too. It writes neither note itself.
 func (r *reportRun) noteUnitAndMonitoredPools(ledger *events.Ledger) {
 	if r.unitPools == nil {
-		return // this run is an auxiliary scan, which collects neither fact
+		return // this run only reads entries, and writes no notes
 	}
 	for name, pool := range core.OnlyPools(r.source.customerPools, ledger.Pools) {
-		// An earlier pool of this name may have been another customer's.
+		// A hosted customer sees only their own pools, but an earlier pool of the same name may have been another
+		// customer's. A customer's report always has a State.
 		ofOtherCustomer := r.askedByCustomer() &&
 			r.source.State.CustomerOf(pool.Pool.Contract) != r.source.State.Customer()
 		if pool.Stock.GetUnits() != "" && !pool.Deleted && !ofOtherCustomer {
@@ -52,7 +57,7 @@ func unitPoolsOf(view *fsm.View) map[string]*fsmpb.Stock {
 	return pools
 }
 
-// noteUnits says which of the pools in an answer count units (rule U2).
+// noteUnits adds a note for each pool in the answer that counts units, except in the reports on denials and holders.
 func (r *reportRun) noteUnits() {
 	if r.question.Kind == "denials" || r.question.Kind == "holders" {
 		return

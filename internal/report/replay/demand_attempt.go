@@ -8,19 +8,22 @@ import (
 )
 
 // This file groups a pool's checkouts (attempts) into requests, so that a user who keeps trying counts only once. A
-// denied request stays open while its user keeps trying or waiting:
+// request that gets no seat becomes its user's openRequest, for as long as they keep trying or waiting:
 //
-//	Ann at 9:00   Ann at 9:02    result
-//	is denied     gets a seat    one request with two attempts
-//	queues        queues again   two requests; the first is the "primary" of the second
+//	   Ann at 9:00  Ann at 9:02   the checkout at 9:02 is                       with OnlyDenied, its request is
+//	1  is denied    gets a seat   another attempt of the open request           already stored
+//	2  queues       queues again  a new request, whose primary is the open one  stored
+//	3  queues       gets a seat   a new request, whose primary is the open one  returned, but not stored
+//	4  -            gets a seat   a new request                                 nil
 //
-// A person waits only once, so only the primary request counts in the results. Ann's wait ends when either request gets
-// a seat.
+// Ann waits only once, so only the primary request counts in the results. Her wait ends when either request gets a
+// seat.
 //
-// With Demand.OnlyDenied, the caller only counts denials, so a request that got a seat at once is not stored.
+// Normally all requests are stored, to be replayed with another number of seats. A caller that only counts denials sets
+// Demand.OnlyDenied to save memory. It still needs the request of case 3, to end the wait of the primary.
 
-// addAttempt adds a checkout to the request that its user still has open, or else starts a new request. It returns that
-// request, stored or not. The result is nil only with OnlyDenied, if a user who wasn't waiting got a seat.
+// addAttempt adds a checkout to its user's open request, or else starts a new request. It returns that request, as in
+// the table above.
 func (d *Demand) addAttempt(event *events.Event) *Request {
 	current := attempt{
 		checkout:   event.Checkout,
@@ -62,11 +65,12 @@ func (r *requester) closeUnlessContinuedBy(event *events.Event, maxPause time.Du
 	}
 }
 
-// startRequest creates a request with its first attempt. With OnlyDenied, it returns nil if the attempt neither begins
-// nor ends a wait.
+// startRequest creates a request with its first attempt (cases 2 to 4). The result, even nil, becomes the user's
+// latestRequest.
 func (d *Demand) startRequest(event *events.Event, user *requester, first attempt) *Request {
 	denied := first.denialCode != "" // a queued attempt has a code too
-	// The pause since the user's previous request later helps to decide whether this one is a late retry.
+	// If Ann gives up and comes back an hour later, her new request may still be a retry. LinkRetries decides that at
+	// the end. It needs her latestRequest so far, if that got no seat (previousDenied), and the pause since then.
 	previousDenied, pause := user.notePause(event)
 	user.lastAttemptMs = first.AtMs
 	// While the user has an open request, even a successful checkout matters, because it ends their wait.
@@ -91,7 +95,7 @@ func (d *Demand) startRequest(event *events.Event, user *requester, first attemp
 }
 
 // appendRequest stores a request, unless OnlyDenied is set and the request got a seat at once. It returns the request
-// either way, because the caller needs it to end the wait of its primary request.
+// either way (case 3).
 func (d *Demand) appendRequest(request *Request) *Request {
 	if !request.gotSeatAtOnce() || !d.OnlyDenied {
 		d.Requests = append(d.Requests, request)
@@ -123,7 +127,7 @@ func (d *Demand) requesterKeyOf(event *events.Event) requesterKey {
 	key := requesterKey{event.Product, event.User, event.Checkout.Project, event.Checkout.Seat, event.Checkout.Job}
 	if key.job == "" && !d.OnlyDenied {
 		// Not all jobs have names, so tell them apart by host. Otherwise a replay would mistake a compute farm's jobs
-		// for one user's retries, and lose demand.
+		// for one user's retries, and lose demand. For a count of denials, Ann is the same requester on any host.
 		key.job = event.Host
 	}
 	return key

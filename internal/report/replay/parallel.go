@@ -5,16 +5,23 @@ import (
 	"slices"
 )
 
-// A Demand is the list of requests that a simulation replays to recommend a number of seats. Repeated denials of one
-// requester (a user on a host) normally count as attempts of one request. They could also be separate jobs that were
-// started in parallel. This file builds the demand for that case, which gives the recommendation its upper bound.
+// A Demand is the list of requests that a simulation replays to recommend a number of seats. Suppose that a requester
+// (a user on a host) is denied twice, and then granted a seat. These three checkouts normally count as one request for
+// a seat. But they could also be three jobs that were started in parallel. This file builds the demand for that case,
+// which gives the recommendation its upper bound.
 //
-// For example, two denials followed by a grant become three jobs. But if a requester is typically denied many times
-// before each grant, their jobs probably poll for a seat. Each grant is then one job, which may have been waiting since
-// the denials began.
+// With 20 denials before a typical grant, however, the jobs probably poll for a seat. Each grant is then one job, which
+// may have been waiting since the denials began.
+//
+// A checkout that promptly follows a denial is one of the same request's laterAttempts. After a longer pause it is a
+// new request, a retry, whose retryOf points to the denied one. So a request that lacked seats can end in these ways:
+//
+//	grantedMs != 0  it got a seat in the end
+//	wasRetried      it got none, but a retry continues it
+//	gaveUp()        it got none, and no retry followed
 
 const (
-	// pollingDenials is the average number of denials per checkout above which jobs are assumed to poll for a seat.
+	// pollingDenials is the average number of denials per grant above which jobs are assumed to poll for a seat.
 	pollingDenials = 3
 	// maxParallelJobs bounds the jobs that AsParallelJobs adds.
 	maxParallelJobs = MaxRequests / 10
@@ -22,7 +29,8 @@ const (
 
 // jobSubmitter summarises the denials of a requester who often starts several programs at once.
 type jobSubmitter struct {
-	// servedRequests counts the requests that were denied and then served, and denials their attempts.
+	// servedRequests counts the requests that were denied and then granted. denials counts the denials on the way, and
+	// so leaves out the requests that gave up.
 	servedRequests, denials int64
 	// The latest shortage is a run of this requester's denials without a long pause; see trackShortage.
 	shortageStartMs, shortageEndMs int64
@@ -37,8 +45,8 @@ func (d *Demand) AsParallelJobs() *Demand {
 	}
 	parallel := *d
 	parallel.Requests = nil
-	// addJob adds a job that makes the request's last checkout once, at the given time. The job counts in the results
-	// if the original request does.
+	// addJob adds a job that makes the request's last checkout once, at the given time. The job keeps its seats for as
+	// long as the request would (replayState), and counts in the results if the request is in the report's scope.
 	addJob := func(request *Request, at int64) {
 		job := &Request{attempt: *request.lastAttempt(), replayState: request.replayState, isJob: request.isJob}
 		job.AtMs = at
@@ -77,6 +85,8 @@ func (d *Demand) findJobSubmitters() map[*requester]*jobSubmitter {
 	for _, request := range d.Requests {
 		who := request.requester
 		isRepeated := len(request.laterAttempts) > 0 || request.retryOf != nil
+		// parallelStarts counts the programs that were started just after another, which still had its seats. They are
+		// frequent if that happens after more than a fifth of the grants.
 		if !isRepeated || !who.isFrequent(who.parallelStarts) {
 			continue
 		}
@@ -109,7 +119,7 @@ func (s *jobSubmitter) trackShortage(request *Request) int64 {
 	return s.shortageStartMs
 }
 
-// pollsForSeats reports whether the jobs are denied so often before each checkout that they seem to retry in a loop.
+// pollsForSeats reports whether the jobs are denied so often before each grant that they seem to retry in a loop.
 func (s *jobSubmitter) pollsForSeats() bool {
 	return s.servedRequests > 0 && s.denials > pollingDenials*s.servedRequests
 }
