@@ -7,10 +7,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// The audit trail shows what a command has changed. For this, the state machine takes a version of the affected object,
-// which is a copy of its editable values, before and after the command, and records the difference. command_kinds.go
-// says which function below returns the version for which kind of command. The functions share one signature, so all
-// have the parameter applied, although only renamedAccountVersion needs it.
+// The audit trail shows what a command has changed, such as a pool's size from 10 to 12. For this, the state machine
+// calls editableValues before and after the command, and records the fields that differ. Each result is a version: a
+// copy of the values that the command can edit.
+//
+// command_kinds.go assigns one of the functions below to a kind of command, and passes it the command from the body. It
+// also passes applied to all of them, although only renamedAccountVersion needs it.
 
 // The values for the parameter applied, which says whether the command has been applied yet.
 const (
@@ -28,15 +30,16 @@ func (t *tables) editableValues(body *fsmpb.Body, applied bool) *fsmpb.Version {
 	return versionOf(t, body, applied)
 }
 
+// settingsVersion returns the cluster's settings.
 func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
 	settings := t.Meta.Settings
 	record := settings.Proto()
-	// Proto omits a setting that has its default value, but the audit entry should show that value.
+	// Proto omits some settings while they have their default. Fill these six in, so that a change of WarnPercent reads
+	// "from 80 to 90". For the other omitted settings, the default means "none" or "off".
+	// Older builds that lack a setting still write the same entry, as they must, because it has only changed values.
 	record.WarnPercent = settings.WarnPercent
 	record.AlarmPercent = settings.AlarmPercent
 	record.OfflineHours = settings.OfflineHours
-	// All nodes must write the same audit entry, even older builds that lack the following settings. Adding them here
-	// is safe, because an entry has only the values that the command has changed.
 	record.MissedPerThousand = &settings.MissedPerThousand
 	record.JobWaitMinutes = &settings.JobWaitMinutes
 	record.Currency = &settings.Currency
@@ -48,6 +51,7 @@ func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Settings{Settings: record}}
 }
 
+// contactVersion returns a contract's contact address, which the protocol calls Responsible.
 func contactVersion(t *tables, cmd *fsmpb.SetResponsible, _ bool) *fsmpb.Version {
 	r := &fsmpb.ResponsibleStatus{Address: t.ContractContact(cmd.GetContract())}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Responsible{Responsible: r}}
@@ -89,7 +93,8 @@ func accountVersion[C accountCommand](t *tables, cmd C, _ bool) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Account{Account: r}}
 }
 
-// siteQuotaVersion returns a site's quota of a contract. It is empty if the site has none.
+// siteQuotaVersion returns a site's quota of a contract, which the protocol calls a Share. It is empty if there is
+// none.
 func siteQuotaVersion(t *tables, cmd *fsmpb.PutShare, _ bool) *fsmpb.Version {
 	share := cmd.GetShare()
 	r := new(fsmpb.ShareRecord)

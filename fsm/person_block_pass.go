@@ -15,13 +15,15 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// blockPass is one pass over the state that removes a blocked person's tickets, leases, reservations and API tokens,
-// and blocks their accounts (rule R7). A block is a stored ban on one spelling of a person's name, such as jdoe or
-// jdoe@example.com. The pass runs after the blocks have been stored.
+// blockPass takes away what a blocked person still has (rule R7). When Jane Doe leaves, an administrator blocks her.
+// licet first stores a block, which is a ban on a name, for each spelling, such as jdoe and jdoe@example.com. The
+// command then calls revokeTokens, which can still fail, and finally enforce, which can't.
+//
+// Restoring a backup can bring back what blocked people had, so a restore calls enforce too, for all blocks at once.
 type blockPass struct {
 	*State
-	// spellings holds the spellings of the person's name, and customer is the owner of the block. Without names, the
-	// pass enforces all blocks.
+	// spellings are the person's names, and customer is the hosted customer at which they are blocked, or "" for the
+	// whole cluster. After a restore, both are empty.
 	spellings []string
 	customer  string
 	result    *fsmpb.BlockChanged
@@ -29,26 +31,27 @@ type blockPass struct {
 
 func (b *blockPass) enforcesAllBlocks() bool { return b.spellings == nil }
 
-// includesBlock reports whether a block is one of those that the pass is about.
-func (b *blockPass) includesBlock(block *accounts.Block) bool {
+// enforcesBlock reports whether a block is one of those that the pass is about.
+func (b *blockPass) enforcesBlock(block *accounts.Block) bool {
 	if b.enforcesAllBlocks() {
 		return true
 	}
 	return block.Customer == b.customer && slices.Contains(b.spellings, block.User)
 }
 
-// mayCover compares only logins, the part of a name before any "@". If it returns false, none of the pass's blocks
-// applies to the user, which saves the slower, exact check in covers.
-func (b *blockPass) mayCover(user string) bool {
+// loginMatches is a quick filter before the exact check in covers. It compares only logins, the part of a name before
+// any "@". If it returns false, none of the pass's blocks applies to the user.
+func (b *blockPass) loginMatches(user string) bool {
 	login := seats.LoginOf(plain.Lower(user))
 	sameLogin := func(name string) bool { return seats.LoginOf(name) == login }
 	return b.enforcesAllBlocks() || slices.ContainsFunc(b.spellings, sameLogin)
 }
 
-// covers reports whether one of the pass's blocks applies to a user of a customer.
+// covers reports whether one of the pass's blocks applies to a user of a customer. loginDomain is an optional setting
+// of a pool: with example.com, the pool's user jdoe is jdoe@example.com.
 func (b *blockPass) covers(customer, loginDomain, user string) bool {
-	return user != "" && b.mayCover(user) &&
-		slices.ContainsFunc(b.BlocksOn(customer, loginDomain, accounts.NameHash(user)), b.includesBlock)
+	return user != "" && b.loginMatches(user) &&
+		slices.ContainsFunc(b.BlocksOn(customer, loginDomain, accounts.NameHash(user)), b.enforcesBlock)
 }
 
 // coversPoolUser reports whether one of the pass's blocks applies to a user of a pool.
@@ -63,7 +66,7 @@ func addIfRoom[T comparable](list *[]T, x T) {
 	}
 }
 
-// enforce ends tickets, leases and reservations, and blocks accounts.
+// enforce ends tickets (queued requests), leases and reservations, and disables named-user accounts.
 func (b *blockPass) enforce() {
 	for _, p := range b.View().ForCustomer(b.customer).PoolDefinitions() {
 		b.dropTicketsIn(p)
@@ -91,7 +94,7 @@ func (b *blockPass) dropTicketsIn(p *seats.Pool) {
 // endLeases ends the blocked users' leases in all pools.
 func (b *blockPass) endLeases() {
 	// Scan all leases. The index by user is no help, because the login jdoe matches jdoe@ at any domain.
-	filter := seats.LeaseFilter{MatchesUserOrHost: b.mayCover, Limit: math.MaxInt}
+	filter := seats.LeaseFilter{MatchesUserOrHost: b.loginMatches, Limit: math.MaxInt}
 	for _, status := range b.View().ForCustomer(b.customer).Leases(filter) {
 		if l, ok := b.LeaseTable.Get(status.Lease.Id); ok && b.coversPoolUser(b.PoolByID(l.PoolID), l.User) {
 			b.endLease(l)
@@ -138,21 +141,24 @@ func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool
 	next.Revision = s.Counters.LastAuditRow + 1 // the number of this command's audit row
 	seats.Unreserve(next.Pool, isLeaving)
 	s.seats().ReplacePool(p, next)
-	// Update what depends on the reservations: the pool's limits and queue, and its size if licet manages that.
+	// Match the pool's limits and queue against the new definition.
 	s.seats().RematchGroups([]*seats.Pool{next}, new(fsmpb.PoolChanged))
+	// If licet manages the pool's size, have that size checked again.
 	s.seats().SchedulePoolUpdate(seats.FollowMark{Pool: p.Name})
-	// Record the new definition in the audit trail, because usage reports need each definition that a pool has had.
+	// Usage reports need each definition that a pool has had. The audit entry's list of resized pools carries this one,
+	// although the size is unchanged.
 	record := next.Proto()
 	record.FormerSize = p.Size
 	s.seats().Recorder.AddResizedPool(record)
 	return true
 }
 
-// blockAccounts blocks the accounts that the pass covers, and lists their instances in the result.
+// blockAccounts disables the accounts that the pass covers, and lists their instances (the installations of an
+// application) in the result.
 func (b *blockPass) blockAccounts() {
 	for _, i := range b.View().ForCustomer(b.customer).ListedInstances() {
 		for _, a := range b.candidateAccounts(i.Serial) {
-			if isCovered := b.BlockedNameHash(i, a, b.includesBlock) != ""; isCovered {
+			if isCovered := b.BlockedNameHash(i, a, b.enforcesBlock) != ""; isCovered {
 				b.accounts().ApplyBlock(i, a)
 				addIfRoom(&b.result.Instances, i.Serial)
 			}
@@ -182,7 +188,7 @@ func (b *blockPass) candidateAccounts(serial uint64) (list []*accounts.Account) 
 func (b *blockPass) ownsToken(token *tokens.Token) bool {
 	const noLoginDomain = "" // only pools have one
 	owner := b.presumedOwner(token)
-	return b.mayCover(owner) && b.covers(b.locationOfToken(token).Customer, noLoginDomain, owner)
+	return b.loginMatches(owner) && b.covers(b.locationOfToken(token).Customer, noLoginDomain, owner)
 }
 
 // presumedOwner returns the person or user that a token is for, or "". If an administrator's token of the pass's

@@ -15,18 +15,25 @@ import (
 // end before its contract is known to have no room for it (rule K10). For example, if a contract shrinks from 10 seats
 // to 5 on 1 June, only 5 borrowed seats may last beyond that date.
 //
-// A lease's seats can come from several contracts. Pool.ChargedTo returns a part for each, with the contract's key
-// (Name) and an amount (N). A line is what a contract grants of one product. If a seat of cad costs 5 credits, 2 seats
-// take 2 from the line cad, and 10 units from the line credits.
+// A line is what a contract grants of one product. If a seat of cad costs 5 credits, 2 seats take 2 from the line cad,
+// and 10 units from the line credits. A lease's Charge says what its seats cost, and which contracts they come from.
+// Pool.ChargedTo returns a part for each contract, with its key (Name) and an amount (N). The amount is in units if the
+// product has such a cost (here 10), and otherwise in seats. seatsIn converts it to seats.
+//
+// Today, every call of Follows in this file returns true. The other branches only replay old log entries.
 
-// borrowEndsMs returns when a borrow of the request's seats would end. It never outlasts its pool or contract (rule
-// C5), or the time for which the contract has room for it (rule K10).
+// borrowEndsMs returns when a borrow of the request's seats would end: after the requested days, or at the earliest of
+// these limits (rules C5, K10):
+//
+//	heldUntilMs   the end of the pool or of a contract, as for any lease
+//	ProjectedEnd  the end of a contract, counting the days of a trial that has yet to begin
+//	roomUntilMs   the time at which a contract shrinks too far: 1 June for the sixth borrow
 func (r *Request) borrowEndsMs() int64 {
 	t := r.Tables
 	held := r.seats
 	ends := t.Now.WallMs + int64(r.Ask.BorrowDays)*base.DayMs
 	if r.extendsBorrow() {
-		// Extending a borrow never shortens it.
+		// A user who has 10 days left and asks for 3 keeps the 10, within the limits below.
 		ends = max(ends, r.replacedLeases[0].EndsMs)
 	}
 	ends = min(ends, t.heldUntilMs(r.pool, held.Charge))
@@ -51,8 +58,8 @@ func (t *Tables) isLiveBorrow(l *Lease) bool {
 	return t.Follows(rules.BorrowsCountUntilTheyEnd) || !t.LeaseHasEnded(l)
 }
 
-// meterSeats calls update with the meter of each contract to which a lease's seats are charged, and with that
-// contract's number of seats. It stores the changed meters. A meter records monthly usage for billing.
+// meterSeats adds an event, such as the early return of a borrow, to the monthly usage statistics (meters). For each
+// contract of the lease, update gets this month's row and that contract's number of seats. The row is then stored.
 func (s *State) meterSeats(l *Lease, held SeatCount, update func(row *Meter, seats uint64)) {
 	for _, part := range s.PoolByID(l.PoolID).ChargedTo(held.Charge, held.Count) {
 		meter := &Meter{Contract: part.Name, Product: l.Product}

@@ -40,8 +40,9 @@ func (r *Request) borrowMoveRefusal(l *Lease) *fsmpb.Refusal {
 		refusal.Code = string(refusals.BorrowNotMovable)
 		return refusal
 	}
-	// With a shared API token, anybody can claim a user's name and take their borrow away. So if the vendor allows any
-	// number of early returns (ReturnsFree), the caller needs the right to revoke leases.
+	// With a shared API token, Bob could claim to be Ann and take her borrow away. A contract that sets a number of
+	// moves expressly allows them, and that number bounds the harm. Nothing bounds it if early returns are unlimited
+	// (ReturnsFree), so the caller then needs the right to revoke the old borrow (rule K13).
 	if !r.Ask.MayRevoke && r.Tables.returnPolicyOf(l) == contracts.ReturnsFree {
 		return refusals.New(refusals.BorrowNotMovable, "lease", l.ID, "until", l.endText(), "user", r.Ask.User)
 	}
@@ -73,10 +74,13 @@ func (r *Request) oldestBorrowOnSourceHost() *Lease {
 // pc1.acme.example have the same key.
 func hostKey(machine string) string { return "host " + ShortHostName(machine) }
 
-// mentionOwnBorrow adds to a denial for lack of seats that the user has a borrow on another machine.
+// mentionOwnBorrow helps Ann if she is denied a seat on her new laptop while her old one still has a borrow. It adds
+// that borrow to the denial, and says whether she could move it.
 func (r *Request) mentionOwnBorrow(refusal *fsmpb.Refusal) {
 	// BorrowLowWater means that the remaining seats are kept for online use.
 	scarce := LacksSeats(refusal) || refusals.Code(refusal.Code) == refusals.BorrowLowWater
+	// The hint is meant for a borrow on another machine. A fingerprint tells machines apart, and a request to borrow
+	// has already put its own machine's borrow, if there is one, into replacedLeases.
 	identifiesMachine := r.Ask.Fingerprint != ""
 	if !scarce || !identifiesMachine || r.replacedLeases != nil {
 		return

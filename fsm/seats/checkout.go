@@ -6,10 +6,15 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// A checkout request (ask) gets a lease, a ticket in the pool's queue, or a denial (Refusal). A request needs no seats
-// of its own if it joins a holding: a seat that several leases share, such as those of one project.
+// Ann asks for a seat of cad. If she may have one and it is free, she gets a lease. If none is free and she is willing
+// to wait (ask.Queue), she gets a ticket in the pool's queue. Otherwise she gets a denial (Refusal). She needs no free
+// seat if she joins a holding: a seat that several leases share, such as those of one project.
 //
-// The methods named record... add details of the request to the command's audit entry, from which reports are made.
+// Reports are made from audit entries. Three methods copy the request into the entry, where the command isn't enough:
+//
+//	recordRequest      if licet has changed the request
+//	recordLongRequest  if the command is too long to be stored
+//	recordOrigin       if the pool's access rules depend on the origin: the caller's IP address and groups
 
 // Checkout decides a request for seats. The result is a lease, a ticket or a denial.
 func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
@@ -30,13 +35,14 @@ func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 func (s *State) checkoutInNamedPool(o *fsmpb.Outcome, ask *fsmpb.Checkout) {
 	s.resolveAndRecordDays(ask)
 	r := &Request{Tables: s.Tables, Ask: ask, apiToken: s.TokenWithLimits(s.Actor)}
-	// Decide may replace r.Ask with an adjusted copy. ask remains the request as it was made.
+	// r.Ask and ask are the same object, unless Decide makes an adjusted copy. It does so only for a request that takes
+	// over a borrow, or seats that another license server still counts for it.
 	refusal := r.Decide(PhaseCheckout)
 	s.recordOrigin(r.pool, ask)
-	// Only the oldest rules reuse a user's ticket. Under all others, existing is nil and alreadyWaits is false.
+	// The next three variables only serve to replay old log entries, in which a repeated request reused the user's
+	// ticket. Today they are nil, false and false, which leaves three cases: a lease, a new ticket or a denial.
 	existing := s.existingTicket(ask)
 	alreadyWaits := ask.Queue && s.ticketAlive(existing)
-	// A request that already has a ticket gets its seats by claiming the offer, unless it needs no seats of its own.
 	mustClaimOffer := alreadyWaits && r.joinedHolding == nil
 	switch {
 	case refusal == nil && !mustClaimOffer:
@@ -51,10 +57,10 @@ func (s *State) checkoutInNamedPool(o *fsmpb.Outcome, ask *fsmpb.Checkout) {
 	}
 }
 
-// answerWithLease grants a checkout. existing is the user's ticket, or nil.
+// answerWithLease grants a checkout. existing is the result of existingTicket, and so is nil today.
 func (s *State) answerWithLease(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checkout, existing *Ticket) {
 	const granted = true
-	s.recordLongRequest(ask, granted) // only if the command itself is too long for the audit entry
+	s.recordLongRequest(ask, granted)
 	o.Result = r.grantResult(s.grant(r))
 	if r.joinedHolding != nil && existing != nil && existing.Ask.Project == ask.Project {
 		// The user was waiting for a seat for this project, and now shares the seat that the project has.
@@ -75,6 +81,7 @@ func (s *State) answerWithTicket(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checko
 		s.answerWithDenial(o, r, ask, refusal)
 		return
 	}
+	// If the user was denied this product earlier, the list of denials now shows that they are waiting for it.
 	s.markDenialsQueued(r.pool, ask.Product, ask.User)
 }
 

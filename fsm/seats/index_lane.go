@@ -18,7 +18,8 @@ func (t *Tables) indexLane(d store.Direction, p *Pool, ticket *Ticket) {
 	w := t.waiterKeyOf(p, ticket)
 	store.UpdateIndex(&t.waiters, d, w)
 	if p.PassFor > 0 {
-		// The pool lets smaller requests pass a ticket that doesn't fit (rule Q6), so order the lane by size too.
+		// If the first ticket wants 8 seats and 2 are free, this pool lets smaller requests pass it (rule Q6). To find
+		// them, a second index, WaiterCounts, has the same lanes, each sorted by the number of requested seats.
 		w.count = ticket.Ask.Count
 		store.UpdateIndex(&t.WaiterCounts, d, w)
 	}
@@ -30,7 +31,7 @@ type waiterKey struct {
 	pool                 uint64
 	product, reservation string
 	kind                 askKind
-	// count is the number of requested seats in the index WaiterCounts, and 0 in the index waiters.
+	// count sorts the tickets within a lane. It is the number of requested seats in WaiterCounts, and 0 in waiters.
 	count uint64
 	turn
 }
@@ -49,7 +50,7 @@ func (a waiterKey) less(b waiterKey) bool {
 		x, y := a.kind, b.kind
 		return cmp.Or(
 			cmp.Compare(x.releasedMs, y.releasedMs),
-			cmp.Compare(x.count, y.count),
+			cmp.Compare(x.seats, y.seats),
 			cmp.Compare(x.trustedKeys, y.trustedKeys),
 			cmp.Compare(x.resourceName, y.resourceName)) < 0
 	}
@@ -59,13 +60,19 @@ func (a waiterKey) less(b waiterKey) bool {
 	return a.compare(b.turn) < 0
 }
 
-// askKind holds the fields that decide which of a pool's contracts or shared resources could serve a ticket.
+// askKind splits a product's tickets into further lanes if the pool's seats are not interchangeable, so that nobody
+// waits behind a ticket that can't use the free seats anyway. That happens in two kinds of pool:
+//
+//	shared resources   Ann waits for the test rig "rig-1". Bob can have "rig-2" meanwhile.
+//	several contracts  Only the new contract covers Ann's recent program. Bob's older one can use the old contract.
 type askKind struct {
-	// releasedMs is the release date of the requesting program, and count is the number of requested seats.
+	// releasedMs is the release date of the requesting program. A contract may cover releases only up to a date.
 	releasedMs int64
-	count      uint64
-	// trustedKeys lists the keys that the program trusts to sign a proof of its seat. It is empty if no proof is
-	// needed.
+	// seats is the number of requested seats. While one of 3 rigs is out of service, a ticket for all 3 has to wait for
+	// the repair, but a ticket for 2 doesn't.
+	seats uint64
+	// trustedKeys is set if the program demands a signed proof that its seat comes from its vendor. Only contracts that
+	// can be verified with these keys can serve it.
 	trustedKeys  string
 	resourceName string
 }
@@ -73,16 +80,16 @@ type askKind struct {
 // kindOfAsk returns what separates a request's lane from others for the same product and reservation. It is empty if
 // the pool can serve all such requests from the same seats.
 func kindOfAsk(p *Pool, ask *fsmpb.Checkout) askKind {
-	// If the request names a shared resource, or some are out of service, the resources are not interchangeable.
+	// ask.Seat is the name of the wanted resource, such as "rig-1", or empty if any will do.
 	if ask.Seat != "" || len(p.lookup.outOfService) > 0 {
-		return askKind{count: ask.Count, resourceName: ask.Seat}
+		return askKind{seats: ask.Count, resourceName: ask.Seat}
 	}
 	// In a pool with several contracts, tickets that different contracts would serve get different lanes (rule Q1).
 	// Apart turns this on. It is false only in tickets from before revision 5 of the rules.
 	if len(p.MoreContracts) == 0 || !ask.Apart {
 		return askKind{}
 	}
-	kind := askKind{releasedMs: ask.ReleasedMs, count: ask.Count}
+	kind := askKind{releasedMs: ask.ReleasedMs, seats: ask.Count}
 	if ask.Proof {
 		kind.trustedKeys = "by " + strings.Join(ask.TrustedKeys, " ") // not empty, even without keys
 	}

@@ -16,13 +16,19 @@ import (
 //   - The lease is withdrawn: it can't be renewed, but the program may not know that yet. The seats stay taken until
 //     the end is confirmed, by the program or by the nodes that could extend the lease during a network partition (its
 //     home nodes).
+//
+// For example, an administrator revokes Ann's lease of a test rig while her job is running. The lease is withdrawn, so
+// that Bob doesn't get a rig that is still in use. Her job then stops and checks in, which frees the rig.
+//
+// tryWithdrawLease and withdrawIfAwaited both withdraw a lease if a confirmation is needed, and otherwise return false.
+// The second only differs in letting its caller say whether to wait for the program.
 
 // CheckIn releases a lease (rule K3). It also succeeds if the lease has already ended.
 func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 	l, refusal := s.leaseOfHolder(cmd.Lease, cmd.Holder)
 	switch {
 	case refusal.GetCode() == string(refusals.LeaseEnded):
-		s.checkInWithdrawn(cmd) // a withdrawn lease may be waiting for this confirmation
+		s.checkInWithdrawn(cmd) // if the lease is withdrawn, as Ann's is, this frees its seats
 		return alreadyEndedResult(cmd.Lease), nil
 	case refusal != nil:
 		// If only a monitored server can end the lease, report that instead of a wrong handle.
@@ -50,13 +56,15 @@ func (s *State) releaseLease(l *Lease) {
 		s.reclaimIdle(l) // the holder was warned that the lease is idle, so idleness is recorded as the cause
 		return
 	}
-	// Project tokens, seats on standby for a network partition, and seats that other sessions still use never linger.
-	// Nor does a seat for which the queue has waited too long.
+	// A seat lingers only for a single user: not if it belongs to a project, is on standby for a network partition, or
+	// is still shared with other leases (sessions). Nor does it linger if the queue has waited too long.
 	mayLinger := p.Linger != 0 && l.Project == "" && l.Standby() == nil && !s.sharesWithOthers(l)
 	if !mayLinger || s.lingerWouldStarve(p) {
 		s.EndLease(l, CauseReturned)
 		return
 	}
+	// The lease stays in the table, without what belonged to the running program: its secret handle, its home nodes,
+	// its idle time, and its lines in the status of another license server that licet monitors.
 	next := store.Edit(l)
 	next.Lingering = true
 	next.HandleHash = [HandleHashSize]byte{}
@@ -68,8 +76,9 @@ func (s *State) releaseLease(l *Lease) {
 	s.ReplaceLease(l, next)
 	s.MarkPoolChanged(p)
 	s.recordLease(LeaseLingers, CauseReturned, next, 0)
-	if sharesSeats := l.Held.Count == 0; sharesSeats {
-		// A queued request may now be able to join the shared seat, so update the offers to join it (invitations).
+	if wasLastSession := l.Held.Count == 0; wasLastSession {
+		// A lease without seats of its own is a session on a shared seat, and mayLinger has shown that it was the last.
+		// A queued request may now be able to join that seat, so update the offers to join it (invitations).
 		const freedSeats = 0
 		s.markInvitationsOfLease(p, l, freedSeats)
 		s.WakePool(p)
@@ -91,6 +100,7 @@ func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
 		return nil, refusal
 	}
 	if cmd.Force {
+		// Force never waits for the program. For shared resources such as rigs, it skips the home nodes too.
 		l = s.overrideHomeNodes(l)
 	}
 	awaitHolder := !cmd.Force && s.mayStillRun(l)
@@ -110,6 +120,7 @@ func (s *State) endResult(id uint64, withdrawn bool) fsmpb.Result {
 	seatStays := l.session != nil && l.session.holdingKey != "" && s.Holding(l.session.holdingKey).Connections > 1
 	ended := &fsmpb.LeaseEnded{Lease: id, Kept: seatStays}
 	if withdrawn {
+		// Say which home node (Anchor) the seats are waiting for, and until when they wait for the program.
 		ended.Anchor = s.homeNodeStatus(s.PoolByID(l.PoolID), l)
 		ended.HeldUntilMs = s.awaitedUntilMs(l)
 	}

@@ -10,8 +10,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A monitored pool mirrors a feature of a FlexNet or RLM server. An observer regularly sends the new events in that
-// server's log. This file records the logged requests that got no seat, and keeps events from counting twice.
+// A monitored pool mirrors a feature of a FlexNet or RLM server. An observer regularly sends an observation: the new
+// events in that server's log, and a cursor that says how far it has read. SightingTable has what each pool keeps of
+// its last observation. This file records the logged requests that got no seat, and keeps events from counting twice.
 //
 // A job is a program that checks out from licet first, and then from the server. An external lease stands for a
 // checkout that went only to the server.
@@ -19,14 +20,16 @@ import (
 // Substituted is the reason for a monitored server's denial after which the program got another feature.
 const Substituted refusals.Code = "got_another_feature"
 
-// RecordLoggedRequest adds a denial or a queue event from a monitored server's log to the command's outcome. A
-// denial also counts in the pool's usage.
-func (s *State) RecordLoggedRequest(p *Pool, e *fsmpb.LogEvent, event fsmpb.SeatEvent, code refusals.Code) {
-	ask := &fsmpb.Checkout{Product: e.Feature, User: plain.Lower(e.User), Client: e.Client}
-	switch event {
+// RecordLoggedRequest adds a denial or a queue event to the command's outcome. A denial also counts in the pool's
+// usage. The kinds that end in SEEN come from a monitored server's log. An OUTAGE_DENIAL comes from one of licet's own
+// nodes, which reports afterwards what it denied during a network partition.
+func (s *State) RecordLoggedRequest(p *Pool, logged *fsmpb.LogEvent, kind fsmpb.SeatEvent, code refusals.Code) {
+	ask := &fsmpb.Checkout{Product: logged.Feature, User: plain.Lower(logged.User), Client: logged.Client}
+	switch kind {
 	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
-		s.noteDenial(p, ask, refusals.New(code), min(e.AtMs, s.Now.WallMs))
+		s.noteDenial(p, ask, refusals.New(code), min(logged.AtMs, s.Now.WallMs))
 	case fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:
+		// Show in the user's earlier denials that they are now waiting for a seat.
 		s.markDenialsQueued(p, ask.Product, ask.User)
 	}
 	if s.Recorder.Outcome == nil {
@@ -34,8 +37,8 @@ func (s *State) RecordLoggedRequest(p *Pool, e *fsmpb.LogEvent, event fsmpb.Seat
 	}
 	change := s.Recorder.add()
 	*change = fsmpb.SeatChange{
-		Event: event, Lacks: string(code), Asked: e.Seats,
-		Pool: p.Name, Product: e.Feature, User: e.User, Client: e.Client, SinceMs: e.AtMs,
+		Event: kind, Lacks: string(code), Asked: logged.Seats,
+		Pool: p.Name, Product: logged.Feature, User: logged.User, Client: logged.Client, SinceMs: logged.AtMs,
 	}
 	s.Recorder.addSize(change)
 }
@@ -64,8 +67,9 @@ func (s *State) SetLogCursor(p *Pool, cursor *fsmpb.LogCursor) {
 	s.SetObservation(p, next)
 }
 
-// ClearLogCursors deletes the log cursors of a restored backup, because the audit trail may already have the events
-// that follow them.
+// ClearLogCursors deletes the log cursors of a restored backup. If Monday's backup is restored on Friday, its cursors
+// would ask for four days of events that the audit trail may already have. Without a cursor, recording starts afresh at
+// the present time.
 func (s *State) ClearLogCursors() {
 	for _, last := range s.SightingTable.Rows.Values() {
 		if last.Cursor != nil {
@@ -77,8 +81,9 @@ func (s *State) ClearLogCursors() {
 // maxEndedJobs is how many users of jobs a pool remembers from one observation to the next.
 const maxEndedJobs = 1000
 
-// rememberEndedJob notes whose job has ended. The server's log will show the job's checkouts too, and they must not
-// count twice.
+// rememberEndedJob keeps a short job from counting twice. If Ann's job starts and ends between two observations, licet
+// has counted its lease, and the next observation brings the same checkout from the log. The lease is gone by then, so
+// Jobs keeps a hash of her login, by which that observation recognises the checkout as a job's.
 func (s *State) rememberEndedJob(p *Pool, l *Lease) {
 	logIsRead := p.Monitoring.Logged
 	if !logIsRead || l.IsExternal() {

@@ -8,12 +8,15 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// This file prepares a queueScan, by collecting the tickets (queued requests) that could be served next. The tickets of
-// a pool that compete for the same seats form a lane, and the scan normally needs only the first of each lane, its
-// head. A ticket's turn is its place in the queue.
+// When a seat becomes free, a queueScan visits the tickets (queued requests) that could get it, in the order of their
+// turns (their places in the queue). This file collects those tickets.
+//
+// A pool's tickets that compete for the same seats form a lane. If Ann and then Bob wait for cad, and Eve for sim,
+// there are two lanes. The scan normally needs only the first ticket of each lane, its head: Ann's and Eve's. If
+// another pool competes for the same contract's seats, its heads are needed too, because they may have waited longer.
 
-// scanQueues starts a scan of the queues of some pools. It includes the other pools of their contracts only
-// where they compete for a product, so unrelated queues are not read.
+// scanQueues starts a scan of the queues of some pools. If one of them competes with other pools for any product, the
+// scan also includes all other queues of its contracts.
 func (t *Tables) scanQueues(pools ...*Pool) *queueScan {
 	scan := &queueScan{tables: t}
 	for _, p := range pools {
@@ -28,11 +31,12 @@ func (t *Tables) scanQueues(pools ...*Pool) *queueScan {
 			continue
 		}
 		scan.addContracts(p.Contracts(), func(other *Pool) bool {
+			// This is always true today. The flag stands for several changes to queues, not only the one in its name.
 			if t.Follows(rules.QueuesAreServedLast) {
 				return true
 			}
-			// Earlier rules include the other pool only if either pool has several contracts or units (a Stock), or
-			// if tickets wait there for a contested product.
+			// The rest only replays old log entries. They included the other pool only if either pool had several
+			// contracts or counted units (a Stock), or if tickets waited there for a contested product.
 			isAwaited := func(product string) bool { return t.UseOf(other).ofProduct(product).Waiting > 0 }
 			return p.Stock != nil || other.Stock != nil || slices.ContainsFunc(contestedProducts, isAwaited)
 		})
@@ -106,18 +110,20 @@ func (t *Tables) appendHeads(p *Pool, list []laneHead, queue *scannedQueue) []la
 	maxUnseen := t.UseOf(p).Waiting
 	from := waiterKey{pool: p.ID}
 	for maxUnseen > 0 {
+		// queue.limits skips the tickets that are held back by a limit such as "2 seats for each user".
 		first := queue.limits.nextWaiter(t.waiters, from)
 		if first.pool != p.ID {
 			return list // the pool has no more lanes
 		}
 		list = append(list, laneHead{first, queue})
 		if p.PassFor > 0 {
+			// The pool lets smaller requests overtake a head that asks for more seats than are free.
 			list = t.appendPassingTickets(list, laneHead{first, queue})
 		}
 		if p.hasSingleLane(first.product) {
 			maxUnseen -= t.UseOf(p).ofProduct(first.product).Waiting
 		}
-		// Continue after the end of this lane.
+		// These four fields identify the lane, and lastTurn sorts after all its tickets.
 		from = waiterKey{pool: p.ID, product: first.product, reservation: first.reservation, kind: first.kind}
 		from.turn = lastTurn
 	}

@@ -22,14 +22,24 @@ import (
 //     They and their helpers end no lease. They return nil unless the request must be denied.
 //  2. Once all checks have passed, grantReplacing ends r.replacedLeases, and creates the new lease.
 //
+// The first step fills in these fields of the Request:
+//
+//	replacedLeases       all leases that will end, such as Ann's three sessions
+//	reusedLease          the chosen lease, if its seat becomes free in the request's pool
+//	replacedInOtherPool  the chosen lease, if its seat becomes free in another pool
+//
 // Today, every call of Follows in this file returns true. The other branches only replay old log entries.
 
 // maxReplacedSessions is how many sessions that share a seat can make way for one borrow.
 const maxReplacedSessions = 64
 
-// findReplacedLeases finds the leases that the request replaces. Normally the request names one. If it doesn't, and
-// asks to borrow, planBorrowReplacement looks for a borrow to replace: the one that its machine already has (rule K11),
-// or else one to move here from another of the user's machines.
+// findReplacedLeases chooses the lease to replace, if any, according to what the request names:
+//
+//	a running lease  normally that lease
+//	an ended lease   a lease that has the program's seats by now (after a restore, say); else as for no lease
+//	no lease         only if it asks to borrow: this machine's borrow (rule K11), or else one that it moves here
+//
+// planBorrowReplacement handles the last case: it searches for such a borrow, and passes it to planReplacement.
 func (r *Request) findReplacedLeases() *fsmpb.Refusal {
 	t := r.Tables
 	named := r.Ask.Replaces
@@ -41,8 +51,6 @@ func (r *Request) findReplacedLeases() *fsmpb.Refusal {
 		return r.replaceLeaseOrOwnBorrow(l)
 	}
 	if code := refusals.Code(refusal.Code); code == refusals.LeaseEnded || code == refusals.LeaseNotFound {
-		// This is no reason for a denial. Another lease may hold the program's seats by now, for example after a
-		// restore, and is replaced instead. Otherwise the request goes on as if it had named none.
 		return r.findInPlaceOfEndedLease()
 	}
 	return notReplacedRefusal(named.Lease, "the handle is not that lease's")
@@ -65,9 +73,7 @@ func (r *Request) replaceLeaseOrOwnBorrow(l *Lease) *fsmpb.Refusal {
 	return r.planReplacement(l)
 }
 
-// planReplacement notes that the request replaces a lease, together with the sessions that share its seat. If that
-// frees the seat for the request, it also sets r.reusedLease (in the same pool) or r.replacedInOtherPool (in another
-// pool).
+// planReplacement checks that the request may replace l, and fills in the three fields that are described above.
 func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 	t := r.Tables
 	// A pool can monitor another license server, whose status output then lists the lease.
@@ -103,7 +109,8 @@ func (r *Request) canReplaceAllSessions(key string, sessions []*Lease) bool {
 	if r.Ask.BorrowDays == 0 || len(sessions) > maxReplacedSessions {
 		return false
 	}
-	// Sessions that don't fit on one seat fill further holdings with the same key, which are numbered from 0.
+	// If a seat allowed only two sessions, Ann's three would fill holdings 0 and 1, both with her key. One borrow can't
+	// replace two seats. Holding returns the one with the highest number.
 	lastHolding := r.Tables.Holding(key)
 	shareOneSeat := lastHolding.Number == 0
 	return shareOneSeat && !slices.ContainsFunc(sessions, r.isForOtherHolder)
@@ -138,8 +145,8 @@ func (s *State) grantReplacing(r *Request) *Lease {
 	return lease
 }
 
-// endReplacedLeases ends the leases that a request replaces. Only a borrow that moves from another machine
-// (r.movesBorrow) counts as an early return (rule K13).
+// endReplacedLeases ends the leases that a request replaces. Vendors can limit the early returns of borrows. Only a
+// move from another machine (r.movesBorrow) counts towards that limit (rule K13).
 func (s *State) endReplacedLeases(r *Request) {
 	cause := CauseReplaced
 	if r.movesBorrow {
@@ -147,8 +154,8 @@ func (s *State) endReplacedLeases(r *Request) {
 	}
 	for _, l := range r.replacedLeases {
 		if l.Borrow && (r.movesBorrow || l.PoolID != r.pool.ID) {
-			// The old borrow's offline token may still be presented. Keep a separate record that tells its holder that
-			// the borrow was returned, even if it has only changed pools.
+			// This only sets the answer for a program that still presents the old borrow's offline token: "returned".
+			// The cause that counts is the one for EndLease.
 			s.rememberEnding(l, CauseReturned, "")
 		}
 		s.EndLease(l, cause)

@@ -13,10 +13,11 @@ import (
 // it alive (KeepTicket). When seats become free, the ticket gets an offer, which the program turns into a lease
 // (ClaimOffer).
 //
-// Several leases can share one seat, which is then called a holding. An offer to join a holding is an invitation.
+// Several leases can share one seat, which is then called a holding. An offer to join a holding is an invitation. Some
+// pools have shared resources instead of licenses: numbered things, such as test rigs.
 //
-// Free seats are offered to the queue at the end of each command. The calls of WakePool matter only to a cluster that
-// follows earlier rules, under which seats are offered at once.
+// Today, nothing in this file makes offers: that happens at the end of each command, and WakePool does nothing. Its
+// calls only serve to replay old log entries, whose rules made offers at once.
 
 // Ticket is a checkout that waits for seats or has an offer (rules Q1 to Q5). It is immutable.
 type Ticket struct {
@@ -69,7 +70,7 @@ func (s *State) enqueue(r *Request) (fsmpb.Result, *fsmpb.Refusal) {
 		s.markInvitationsStale(r.pool, r.Ask)
 	}
 	if r.expiredTicket != nil || hasPriority {
-		// Another ticket may now be first in the queue, and able to get seats.
+		// The order of the queue has changed, so the ticket's position must be looked up.
 		s.WakePool(r.pool)
 		return s.ticketResult(ticket), nil
 	}
@@ -87,6 +88,7 @@ func (s *State) KeepTicket(cmd *fsmpb.KeepTicket) (fsmpb.Result, *fsmpb.Refusal)
 		return nil, refusal
 	}
 	if !ticket.Offered {
+		// Only the expiry changes, so setTicket's counting and recording are not needed.
 		next := store.Edit(ticket)
 		next.EndsMs = s.newTicketEndMs(p)
 		s.TicketTable.Set(&s.Checksum, ticket.ID, next)
@@ -109,8 +111,8 @@ func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal)
 		ticket, p = s.switchToOpenHolding(ticket, p)
 	}
 	r := &Request{Tables: s.Tables, Ask: ticket.Ask, apiToken: s.TokenWithLimits(s.Actor), TicketID: ticket.ID}
-	// Check again: the pool may have changed, or somebody else may have opened the project. If the request can
-	// join an open holding, Decide sets r.joinedHolding.
+	// Check again, because the pool may have changed since the offer. If the request can now join a holding, Decide
+	// sets r.joinedHolding.
 	if refusal = r.Decide(phaseClaim); refusal != nil {
 		s.noteDenial(p, ticket.Ask, refusal, s.Now.WallMs)
 		s.recordRequest(ticket.Ask)
@@ -142,7 +144,8 @@ func (s *State) LeaveQueue(cmd *fsmpb.LeaveQueue) (fsmpb.Result, *fsmpb.Refusal)
 	return &fsmpb.Outcome_Ticket{Ticket: gone}, nil
 }
 
-// DropTicket deletes a ticket and offers the seats that it held or blocked to the queue.
+// DropTicket is removeTicket for a ticket that leaves without a lease. Its invitation, if any, can go to another
+// ticket.
 func (s *State) DropTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
 	s.removeTicket(p, ticket, cause)
 	if ticket.IsInvited() {
@@ -173,13 +176,14 @@ func (s *State) setTicket(p *Pool, old, next *Ticket) {
 	s.TicketTable.Set(&s.Checksum, next.ID, next)
 	s.reindexTicket(p, old, next)
 	if delta.waiting > 0 && s.UseOf(p).Waiting == 0 {
+		// Waiting times are estimated from how fast the queue moves. The time for which it was empty must not count.
 		s.startTimingQueue(p)
 	}
 	s.changeUse(p, next.Ask.Product, delta)
 	s.recordTicketChange(old, next, delta.used)
 }
 
-// removeTicket deletes a ticket. It does not offer any freed seats to the queue.
+// removeTicket deletes a ticket, and updates the indexes and seat counts.
 func (s *State) removeTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
 	if ticket.choice != nil {
 		p = s.PoolByID(ticket.PoolID) // the caller may have passed any of the pools in which the ticket waits
@@ -188,6 +192,7 @@ func (s *State) removeTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
 	s.reindexTicket(p, ticket, nil)
 	s.changeUse(p, ticket.Ask.Product, ticket.useDelta().negative())
 	s.recordTicket(TicketEnded, cause, ticket, -ticket.useDelta().used)
+	// If the pool has ended and is being emptied, this ticket may have been the last thing in it.
 	s.recheckEndingPool(p)
 	if ticket.choice != nil {
 		// Have the ticket's other queues served again, because it may have held requests back there.
@@ -223,6 +228,7 @@ func (t *Tables) ticketStatusAt(queuePool *Pool, ticket *Ticket, ahead uint64) *
 	status.Units = t.unitsOf(p, ticket)
 	if !ticket.Offered {
 		status.WaitMs = t.estimateWaitMs(queuePool.ID, ahead)
+		// If the ticket needs a shared resource that is out of service, pass on the operator's note about it.
 		status.OutOfService = t.awaitedRepair(queuePool, ticket).GetOutOfService()
 	}
 	return status

@@ -16,11 +16,14 @@ import (
 // show an overdraft of 2. But a month in which the use didn't change has no stored row, and is computed from the
 // current revision, which would give 0. So February's row is stored before the revision takes effect.
 //
-// A line is something that a contract grants: a product's seats, the units that those seats cost, or the named users of
-// an area (a class of users). The type Meter has two uses, and a row can also stand for its line:
+// A command that revises a contract therefore calls FreezePastOverdrafts before the change, to store such rows, and
+// MeterRevised afterwards, to record this month's overdraft under the new quantities.
 //
-//	row   the statistics of one line in one month
-//	line  only identifies a line, and has no month or counts
+// A line is something that a contract grants: a product's seats, the units that those seats cost, or the named users of
+// an area (a class of users). Variables of type Meter are named after their use:
+//
+//	line  says only what is counted: cad in this contract
+//	row   also has a month and its counts: cad in February, peak 12, overdraft 2
 //
 // Follows(rules.MetersFollowContracts) is true today. It is false only for replaying old log entries.
 
@@ -58,25 +61,25 @@ func (t *Tables) meteredLines(c *contracts.Contract) []*Meter {
 	}
 }
 
-// openingOverdraft returns a line's overdraft at the start of a month, given its use at that time.
+// openingOverdraft computes a line's overdraft at the start of a month that has no row yet, given the use at that time.
 //
-// It compares the use with the revision and the temporary extra seats whose dates cover that time. c's current
-// quantities won't do: if a renewal or extra seats start with the month, they are applied to c only a moment later.
+// It normally compares the use with c, even for a past month, because past revisions are not at hand. But a renewal or
+// temporary extra seats that start on 1 May at 0:00 are applied to c only a moment later. To give May no false
+// overdraft, it goes by their dates.
 func (t *Tables) openingOverdraft(c *contracts.Contract, line *Meter, month int64, used uint64) uint64 {
 	if used == 0 {
 		return 0
 	}
 	meteringBeganMs := t.Meta.PeaksRecordedSinceMs
 	startMs := max(MonthBegins(month).UnixMilli(), meteringBeganMs)
-	// c is the current revision, and Next leads to those that wait for their start. Past revisions are not consulted.
+	// Next leads to the revisions that are loaded, but have not been applied yet.
 	revision := c
 	for revision.Next != nil && revision.Next.StartMs() <= startMs {
 		revision = revision.Next
 	}
 	if !line.grantedBy(revision) {
-		// For a past month, revision is still c, which may be newer than the month. If c dropped cad in April,
-		// February's 12 seats were not all overdraft. Assume that the overdraft has not grown since it was last
-		// recorded.
+		// There is no quantity to compare with. If April's revision dropped cad, February's 12 seats were not all
+		// overdraft. Carry January's recorded 2 forward, but never report more overdraft than use.
 		return min(used, t.lastOverdraftBefore(line, month))
 	}
 	// If the contract had ended by then, count the extra seats of its last moment. Otherwise, extra seats that ended
@@ -97,30 +100,31 @@ func (t *Tables) lastOverdraftBefore(line *Meter, month int64) uint64 {
 }
 
 // FreezePastOverdrafts keeps a new revision of a contract from changing past overdrafts, and notes the contract for
-// MeterRevised. It must be called before next replaces old.
-func (s *State) FreezePastOverdrafts(old, next *contracts.Contract) {
+// MeterRevised. It must be called before incoming replaces outgoing.
+func (s *State) FreezePastOverdrafts(outgoing, incoming *contracts.Contract) {
 	if !s.Follows(rules.MetersFollowContracts) {
 		return
 	}
-	s.RevisedContracts = append(s.RevisedContracts, next.Key())
+	s.RevisedContracts = append(s.RevisedContracts, incoming.Key())
 	thisMonth := base.MonthOf(s.Now.Wall())
-	s.storeAffectedMonths(old, next, thisMonth)
-	s.startMeteringNewAreas(old, next, thisMonth)
+	s.storeAffectedMonths(outgoing, incoming, thisMonth)
+	s.startMeteringNewAreas(outgoing, incoming, thisMonth)
 }
 
-// storeAffectedMonths stores a row, as computed from old, for each month that would be reported differently under next.
-func (s *State) storeAffectedMonths(old, next *contracts.Contract, thisMonth int64) {
+// storeAffectedMonths stores a row, as computed from the outgoing revision, for each month that the incoming one would
+// report differently.
+func (s *State) storeAffectedMonths(outgoing, incoming *contracts.Contract, thisMonth int64) {
 	oldestKeptMonth := thisMonth - base.MeteredMonths + 1
 	firstMeteredMonth := base.MonthOf(time.UnixMilli(s.Meta.PeaksRecordedSinceMs))
-	for _, line := range s.meteredLines(old) {
+	for _, line := range s.meteredLines(outgoing) {
 		for month := max(oldestKeptMonth, firstMeteredMonth); month <= thisMonth; month++ {
-			// meterOfMonth returns the stored row, or else computes one. February gets overdraft 2 from old, and 0 from
-			// next.
-			row, _ := s.meterOfMonth(old, line, month)
+			// meterOfMonth returns the stored row, or else computes one. February gets overdraft 2 from outgoing, and 0
+			// from incoming.
+			row, _ := s.meterOfMonth(outgoing, line, month)
 			// A dropped line stays in the usage report only if it has a row. It has none yet if its use hasn't changed
 			// since metering began.
-			droppedInUse := month == thisMonth && row.Peak > 0 && !line.grantedBy(next)
-			revised, _ := s.meterOfMonth(next, line, month)
+			droppedInUse := month == thisMonth && row.Peak > 0 && !line.grantedBy(incoming)
+			revised, _ := s.meterOfMonth(incoming, line, month)
 			if droppedInUse || revised.Overdraft != row.Overdraft {
 				s.pruneMeters(row) // drops the line's rows that are too old to keep
 				s.MeterTable.Set(&s.Checksum, row.Key(), row)
@@ -129,14 +133,14 @@ func (s *State) storeAffectedMonths(old, next *contracts.Contract, thisMonth int
 	}
 }
 
-// startMeteringNewAreas stores a first row for each area that next adds, if the customer's applications have already
-// reported users in it. A month without a row takes its use from the next row's opening use (Open), or else from
-// today's use. The new row opens with 0, so the users don't count in earlier months.
-func (s *State) startMeteringNewAreas(old, next *contracts.Contract, thisMonth int64) {
-	for _, area := range next.Users {
-		row := &Meter{Contract: next.Key(), Product: area.Name, Area: true, Month: thisMonth}
+// startMeteringNewAreas stores a first row for each area that incoming adds, if the customer's applications have
+// already reported users in it. A month without a row takes its use from the next row's opening use (Open), or else
+// from today's use. The new row opens with 0, so the users don't count in earlier months.
+func (s *State) startMeteringNewAreas(outgoing, incoming *contracts.Contract, thisMonth int64) {
+	for _, area := range incoming.Users {
+		row := &Meter{Contract: incoming.Key(), Product: area.Name, Area: true, Month: thisMonth}
 		row.Peak = s.meteredUse(row)
-		if row.Peak == 0 || row.grantedBy(old) {
+		if row.Peak == 0 || row.grantedBy(outgoing) {
 			continue
 		}
 		if hasRows := s.metersBefore(row, afterAllMonths) != nil; !hasRows {

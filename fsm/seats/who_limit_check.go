@@ -14,11 +14,13 @@ import (
 // seat may cost 5 units in one contract and 8 in another. Weights and limits are then in units. If Ann already uses 5
 // of her 12, she can have the cheap seat, but not the expensive one.
 //
-// A Request is a checkout that is being decided. The checks use three parts of it:
+// For Ann's checkout (a Request, whose Ask is what her program sent), all of these numbers are in units:
 //
-//	Ask        what the client sent
-//	Requester  who asks, which selects the counters
-//	Claimant   how much they need: its count is the weight at the lowest cost, here 5
+//	counter.Seats   12      her limit
+//	used            5       what she already has
+//	claimant.count  5       the request's weight at the lowest cost
+//	weight          5 or 8  its weight with the seat that it would really get
+//	Held.Count      5 or 8  the weight of a seat that is already chosen, for an offer or a holding
 //
 // A ticket is a queued request, and its offer is the seats that are ready for it. A holding is a seat that several
 // leases (sessions) share. toJoin names the holding that a request would join, and is empty if there is none.
@@ -46,8 +48,9 @@ func (r *Request) checkLimits() *fsmpb.Refusal {
 // checkRoomInCounters denies a request if its seats, added to those in use, would exceed the limit of a counter.
 func (r *Request) checkRoomInCounters(claimant Claimant, counters []LimitCounter) *fsmpb.Refusal {
 	// The new lease may take over seats that the counters already include: those of a lease that it replaces, of one
-	// that lingers (is kept for the user after a check-in), or of the ticket's offer. Leave them out during the check,
-	// so that they don't count twice. adoptLingeringLease only notes the lingering lease in r.
+	// that lingers (is kept for the user after a check-in), or of the ticket's offer. They must not count twice, so
+	// subtract them now. The deferred calls add them back, which leaves the tables unchanged. adoptLingeringLease only
+	// notes the lingering lease in r.
 	r.adoptLingeringLease()
 	r.countReusedSeats(store.Remove)
 	defer r.countReusedSeats(store.Add)
@@ -79,9 +82,9 @@ func (t *Tables) limitWeight(p *Pool, claimant Claimant, toJoin holdingRef, tick
 	case ticket != nil && ticket.Held.Count > 0:
 		return ticket.Held.Count
 	case t.costsMayDiffer(p):
-		// FitSeats skips expensive seats that would exceed a limit. If only those are free, unitsOverLimit is their
-		// whole weight (8 for Ann), with which the caller finds the full counter. If FitSeats does choose expensive
-		// seats, they are within the limits, so the lowest weight gives the same answer.
+		// FitSeats looks for free seats within the user's limits, without taking them. If only the seat for 8 is free,
+		// it fails for Ann with unitsOverLimit 8. The caller then finds that 5 + 8 exceeds 12. If FitSeats succeeds, no
+		// limit is in the way, and the lowest weight will pass as well.
 		if _, shortage := t.FitSeats(p, claimant); shortage != nil && shortage.unitsOverLimit != 0 {
 			return shortage.unitsOverLimit
 		}
@@ -101,7 +104,8 @@ func (t *Tables) fullCounter(
 ) (_ LimitCounter, used uint64, full bool) {
 	for _, counter := range counters {
 		if toJoin.namesHolding() {
-			// A shared seat counts once. With three sessions per seat, only the first, fourth and so on need room.
+			// A shared seat counts once in each counter. If Ann joins Bob's seat, it is new to her own counter, but not
+			// to that of their group. With three sessions per seat, a counter's first, fourth and so on need room.
 			otherSessions, _ := t.Tallies.Get(counter.sessionCountKey(p, toJoin))
 			if !toJoin.needsNewSeat(otherSessions) {
 				continue

@@ -15,8 +15,8 @@ import (
 //
 // A row has a command (its body), the command's outcome, and the actor who sent it. A Bulk is a batch of commands.
 
-// Location says where a name occurs, and so to which customer the person belongs (rule R4). Two customers can have
-// people with the same name. All nodes and all builds must find the same location for the same row (rule D1).
+// Location has the clues to the customer who owns a message, and so the names in it (rule R4). The message can be a
+// whole command or a part of one. All nodes and all builds must find the same location for the same row (rule D1).
 type Location struct {
 	// Row is the audit row, or 0 for a name in the state's tables.
 	Row uint64
@@ -25,17 +25,21 @@ type Location struct {
 	Customer, Contract string
 	Serial             uint64
 	Pools              []string
-	// The id of a lease or of a delivery identifies the customer if none of the fields above is set.
+	// The id of a lease or of a delivery (an outgoing notification) is the last resort, if no field above is set.
 	Lease, delivery uint64
-	// requiredActor, if set, narrows the location: it belongs to a customer only if their Belongings list this actor.
+	// requiredActor is set by callers who ask about the name of a command's sender. The vendor's employee Ann may
+	// change Acme's pool, and must stay in that row when Acme erases its own Ann. So the location then belongs to Acme
+	// only if Acme's Belongings also list this actor.
 	requiredActor string
-	// matchesAnyCustomer makes the location belong to every customer who passes the check of requiredActor.
+	// matchesAnyCustomer is set by callers who can't tell the owner, for example because a pool has changed hands, and
+	// must not miss a name. Only requiredActor is then checked.
 	matchesAnyCustomer bool
 	// items holds a location for each part of a batch: the commands and outcomes of a Bulk, or the pools of a PutPools.
 	items map[proto.Message]Location
 }
 
-// IdentifiesOwner reports whether the location has a customer, a contract, an instance or a pool.
+// IdentifiesOwner reports whether the location has a clue that ends the search: a customer, a contract, an instance or
+// a pool. With only the id of a lease or delivery, the search goes on for a better one.
 func (loc *Location) IdentifiesOwner() bool {
 	return loc.Customer != "" || loc.Contract != "" || loc.Serial != 0 || len(loc.Pools) > 0
 }
@@ -77,6 +81,7 @@ func hadPool(owned *fsmpb.Belongings, pool string, row uint64) bool {
 
 // locationOf returns the location of a command and its outcome. A row may lack the body.
 func locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) Location {
+	// ActorCustomer is set if one of a customer's own staff sent the command.
 	loc := Location{Row: row, Customer: o.ActorCustomer}
 	// The first message that identifies a customer wins. The outcome and its copy of the checkout request (Ask) come
 	// before the body, because they have the pool that licet chose.

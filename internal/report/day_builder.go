@@ -13,8 +13,15 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// A day record stores one day's events, so that reports needn't read the audit entries again. For each pool, it has two
-// pages of encoded events: one with the requests, and one with the time for which each user used seats.
+// A day record stores one day's events, so that reports needn't read the audit entries again. It has two pages of
+// encoded events for each pool. If Ann holds 2 seats from Monday 22:00 to Tuesday 1:00, they contain:
+//
+//	         RequestsPage                      SeatTimePage
+//	Monday   her grant                         Ann: 4 seat-hours
+//	Tuesday  her grant again, and her release  Ann: 2 seat-hours
+//
+// Requests are appended as they happen. Seat time is summed up in poolDay.consumers, and encodeSeatTime returns a copy
+// of the page with those sums appended.
 
 // dayBuilder reads audit entries, and sorts their events into one dayrecord.Record for each day.
 type dayBuilder struct {
@@ -22,11 +29,10 @@ type dayBuilder struct {
 	// date is the day that is being built. Reading may start before the run's period, to learn which leases and tickets
 	// exist when the period begins. Until then, date is zero.
 	date time.Time
-	// dayStartsAfterSeq says where the day begins in the audit trail: all its events come from entries with higher
-	// numbers.
+	// dayStartsAfterSeq is the number of an audit entry from before the day. If a later entry erases a person, the
+	// day's record must be searched for their name. Too low a number is safe.
 	dayStartsAfterSeq uint64
-	// seqBeforeLastEvent is the number just before that of the latest event's audit entry. It becomes the next day's
-	// dayStartsAfterSeq.
+	// seqBeforeLastEvent is such a number for the next day: 99 if the latest event came from entry 100.
 	seqBeforeLastEvent uint64
 	pools              map[string]*poolDay
 	onDayFinished      func(*dayrecord.Record) error
@@ -46,6 +52,7 @@ type poolDay struct {
 
 // newDayBuilder returns a builder that starts where the report does. It calls onFinish with each finished day.
 func (r *reportRun) newDayBuilder(onFinish func(*dayrecord.Record) error) (*dayBuilder, error) {
+	// seek sets r.From, the start of the period: question.From, or later if the audit trail doesn't reach that far.
 	err := r.seek(r.question.From)
 	pools := map[string]*poolDay{}
 	return &dayBuilder{reportRun: r, seqBeforeLastEvent: r.startAfterSeq, pools: pools, onDayFinished: onFinish}, err
@@ -74,7 +81,7 @@ func (b *dayBuilder) addEvent(event *events.Event) {
 		b.addUsage(pool, event)
 		return
 	case events.PoolDefined:
-		// The pool may have a new owner, so the seat time so far is written before the new definition.
+		// The pool may now belong to somebody else, so write the seat time so far under the old definition.
 		pool.pages[dayrecord.SeatTimePage] = b.encodeSeatTime(pool, event.At)
 		pool.definition = event
 		pool.resetSeatTime()
@@ -117,7 +124,8 @@ func (p *poolDay) appendToPages(date time.Time, event *events.Event) {
 	p.hasDenials = p.hasDenials || event.Reason != "" // only a request that got no seat has a Reason
 	if event.Kind == events.PoolDefined {
 		p.pages[dayrecord.SeatTimePage] = dayrecord.AppendEvent(p.pages[dayrecord.SeatTimePage], date, event)
-		p.products[event.Definition.Stock.GetUnits()] = true // the product that grants the pool's units, if any
+		// If the pool's seats are paid for in units of another product, such as "credits", list that product too.
+		p.products[event.Definition.Stock.GetUnits()] = true
 		for _, product := range event.Definition.Pool.Products {
 			p.products[product.Name] = true
 		}

@@ -9,18 +9,21 @@ import (
 )
 
 // This file caches the unpacked files of hourly statistics. Each day's file has several levels, such as by pool and by
-// site, and each level has a series of hours for every pool or site.
+// site. With 30 pools, the level "by pool" has 30 series of hours. One entry of the cache is one level of one day.
+//
+// Small levels are always cached. A large one is cached only for the report of a hosted customer, one of many on a
+// vendor's cluster, because all these customers read their few series from the same large levels.
 
 const (
-	// The cache has room for two levels of a year. It skips levels with more series than maxSeriesPerLevel, so it
-	// takes 100 MB at most.
+	// maxCachedLevels is the capacity of h.levelCache, an LRU cache: two levels for each day of a year. A level is
+	// small if it has at most maxSeriesPerLevel series. A cache full of small levels takes 100 MB at most.
 	maxCachedLevels, maxSeriesPerLevel = 2 * 370, 400
-	// Hosted customers each read a few series of the same large levels, so such levels are cached for them, up to
-	// this many series in all. That takes 250 MB at most.
+	// maxHostedSeries is the number of series in the whole cache (250 MB) beyond which no large level is added.
 	maxHostedSeries = 750_000
 )
 
-// readDay returns a stored day's series of some levels that pass a filter. h may be nil.
+// readDay returns the series that pass keep, from some levels of a stored day. customerPools is nil unless a hosted
+// customer asks, who gets only the series of those pools. h may be nil, and nothing is then cached.
 func (h *HourlyStats) readDay(
 	dir string, date time.Time, levels stats.Level, customerPools core.CustomerPools, keep func(*stats.Label) bool,
 ) (*stats.StoredDay, error) {
@@ -65,12 +68,13 @@ func (h *HourlyStats) readCached(key levelKey, hosted bool) (*stats.StoredDay, e
 	if err != nil {
 		return stored, err
 	}
-	// A full cache evicts nothing for a large level. Reports read the days in order, so that would evict the very day
-	// with which the next report begins.
+	// At maxHostedSeries, skip a large level instead of making room for it. Reports read the days in order, so making
+	// room would evict the very day with which the next report begins.
 	hasRoom := h.cachedSeriesCount.Load()+int64(len(stored.Series)) <= maxHostedSeries
 	isSmall := len(stored.Series) <= maxSeriesPerLevel
 	mayCacheLarge := hosted && hasRoom
 	if isSmall || mayCacheLarge {
+		// At maxCachedLevels, this evicts an entry. The cache's callback then lowers cachedSeriesCount.
 		if known, _ := h.levelCache.ContainsOrAdd(key, stored); !known {
 			h.cachedSeriesCount.Add(int64(len(stored.Series)))
 		}

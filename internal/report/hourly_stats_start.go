@@ -20,21 +20,30 @@ import (
 //	h.aggregator   from 14:00   sums up the hours that are not stored yet
 //	h.recent       from 9:30    keeps recent changes in memory, for reports that need more detail than hours
 
-// startRun starts a run that continues where the stored statistics end. It leaves h.run nil if it has to wait for audit
-// entries or for a snapshot.
+// startRun starts a run that continues where the stored statistics end. There are three cases:
+//
+//	there is a suitable snapshot             begin at the snapshot
+//	there is none, but the trail is whole    begin at the cluster's first entry
+//	there is none, and old entries are gone  ask for a snapshot, and leave h.run nil
+//
+// h.run also stays nil while the audit trail is empty.
 func (h *HourlyStats) startRun(source Source) error {
 	h.run = nil
 	h.todayUnsaved = false
 	h.setbackSeq = newestSetbackSeq(source.ClockSetbacks) // lets the caller detect a further setback
+	// lastCountedSeq is the audit entry after which reading continues. It stays 0 unless a run starts.
 	h.lastCountedSeq.Store(0)
 	if err := h.loadNewestDay(source.ClockSetbacks); err != nil {
 		return err
 	}
-	// Begin a little earlier, so that a report of the last hour finds its changes in memory.
+	// loadNewestDay has put the newest stored day into h.today, so that counting continues in it.
 	storedUntil := h.today.To
 	run := &reportRun{source: source}
-	// seek sets the snapshot to begin with, if any (run.pendingSnapshot), the entry after which reading starts
-	// (run.startAfterSeq), and the earliest time that the audit trail can report on (run.From).
+	// Go back two hours, so that h.recent amply covers a report of the last hour. seek sets:
+	//
+	//	run.pendingSnapshot  the snapshot of 9:30, or nil
+	//	run.startAfterSeq    the last entry that is not read, because the snapshot includes it or it is gone
+	//	run.From             how far back the audit trail reaches, which may be months before the snapshot
 	if err := run.seek(storedUntil.Add(-2 * time.Hour)); core.IsNoEntries(err) {
 		return nil
 	} else if err != nil {
@@ -47,10 +56,11 @@ func (h *HourlyStats) startRun(source Source) error {
 		h.neededSnapshotSeq.Store(run.startAfterSeq)
 		return nil
 	}
+	// Only the first two cases are left, so a run without a snapshot sees every change since the cluster was created.
 	coversWholeHistory := !hasSnapshot
 	h.recent = stats.NewRecentChanges(run.From, coversWholeHistory)
 	if hasSnapshot {
-		// A snapshot doesn't list the changes that led to it.
+		// The run sees no changes up to 9:30, so h.recent is complete only after that time, and not from run.From.
 		h.recent.From = calc.TimeFromMs(run.pendingSnapshot.WallMs).Add(time.Millisecond)
 	}
 	if hasStoredDays := !storedUntil.IsZero(); hasStoredDays {

@@ -8,10 +8,15 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// Early revisions of the state machine's rules wrote audit entries that don't list their changes of seats. This file
-// infers those changes from each command and its outcome. A ticket is a place in a queue, and an offer holds free seats
-// until the ticket claims them. A lease lingers if its seats stay reserved for its user for a while after the check-in.
-// All users of a project share one seat.
+// Reports need to know when seats were taken and freed. Today's audit entries list those changes, but entries from
+// early revisions of the state machine's rules don't. This file infers the changes from each command and its outcome.
+//
+// For example, Ann has a pool's only seat, and Bob has a ticket (a place in the queue). An old entry says only that Ann
+// checked in. The Ledger ends her lease, and inferOffers concludes that Bob got an offer, which keeps the seat until he
+// claims it.
+//
+// A lease lingers if its seats stay reserved for its user for a while after the check-in. All users of a project share
+// one seat.
 
 // The command numbers, which identify a command if the audit trail omits its body.
 const (
@@ -26,7 +31,8 @@ const maxExpiryDelay = 10 * time.Second
 
 // inferenceState is the part of a Ledger that only old audit entries need.
 type inferenceState struct {
-	// entriesListChanges is true from the first audit entry that lists its changes. Nothing is inferred after it.
+	// entriesListChanges is true from the first audit entry that is marked with later rules. Nothing is inferred after
+	// it. An entry that changes no seats may lack the mark, so a few new entries can still reach inferChanges.
 	entriesListChanges bool
 	// Each user's oldest lease comes first.
 	lingeringByUser map[UserKey][]*Lease
@@ -51,8 +57,8 @@ func (l *Ledger) inferChanges(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 		l.inferCheckIn(outcome.GetLeaseEnded().Lease, checkedIn)
 	case outcome.GetTicket().GetTicket() != nil:
 		l.inferTicket(outcome.GetTicket())
-		// Skip inferOffers for a command that only keeps a ticket alive. It frees no seats, and it lists no changes
-		// under any rules, so the entry may come from later rules, whose offers must not be inferred.
+		// Keeping a ticket alive frees no seats, so skip inferOffers. This may also be an unmarked new entry (see
+		// entriesListChanges), for which the old rules would invent offers.
 		if body.GetKeepTicket() != nil {
 			return
 		}
@@ -136,8 +142,9 @@ func (l *Ledger) removeProjectTicket(pool *poolState, record *fsmpb.LeaseRecord)
 	}
 }
 
-// hasJustExpired reports whether a lease or ticket has reached its end, and the leader is about to remove it. If the
-// end is long past, an outage must have postponed it (rule D2), so the lease or ticket is still valid.
+// hasJustExpired reports whether a lease or ticket has expired, although no audit entry has removed it yet. If end is
+// long past, it returns false: leases and tickets don't age while the cluster has no leader (rule D2), so one that
+// still exists must have gained time in an outage.
 func (l *Ledger) hasJustExpired(end time.Time) bool {
 	return !l.Now.Before(end) && l.Now.Sub(end) <= maxExpiryDelay
 }
@@ -158,6 +165,7 @@ func (l *Ledger) inferTicket(status *fsmpb.TicketStatus) {
 			}
 		}
 	}
+	// Add the ticket, or update it if the ledger knows it.
 	l.restoreTicket(status)
 }
 
@@ -175,7 +183,7 @@ func (l *Ledger) inferExpiry(expired *fsmpb.Expired) {
 			expiries = append(expiries, expiry{id: id, at: known.ExpiresAt})
 			continue
 		}
-		// The lease is borrowed or unknown. The state machine ends borrowed leases first, so they need no sorting.
+		// The state machine ends borrowed leases first, so they need no sorting. endLease ignores an unknown lease.
 		l.endLease(id)
 		l.inferOffers()
 	}
