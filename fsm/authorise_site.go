@@ -7,14 +7,15 @@ import (
 )
 
 // This file authorises a caller (a principal) whose scope is limited to one site, one customer, or both. For example,
-// the operator of the Paris site may manage the pools and instances (installed applications) in Paris, but not those in
-// Oslo. An object's customer is that of its contract.
+// Ann may manage the pools and instances (installed applications) in Paris, and Bob those of the customer Acme at any
+// site. An object's customer is that of its contract. In messages, "operators" are those without such limits.
 //
 // A check returns Granted, Denied or Undecided, with a reason unless it is Granted. Undecided means that the View, a
 // node's copy of the state, lacks the object, perhaps because it lags. On the leader, that counts as Denied.
 
-// authoriseSite limits a principal to the objects of its site and its customer. It first denies any change of site, and
-// then checks the object that the command or read is about. The target has only the fields that apply:
+// authoriseSite limits a principal to the objects of its site and its customer. A change of site and a rejection are
+// denied even for the caller's own objects, so they precede the checks of the scope. The target describes the command
+// or read, and has only the fields that apply:
 //
 //	changesSite     the command changes an object's site
 //	poolChoice      a checkout lets licet choose the pool
@@ -22,9 +23,8 @@ import (
 //	mayCreate       the command may create a pool or instance at t.site, under t.contract
 //	instanceSerial  the object is an existing instance
 func (v *View) authoriseSite(p roles.Principal, t target) (AuthResult, string) {
-	// The command that creates a pool can also replace one, and so move it from Paris to Oslo. Only a caller without a
-	// site needs this check. For the Paris operator, coversContracts requires that the new site is Paris, and
-	// authoriseSitePool requires the same of the old site.
+	// The command that creates a pool can also replace one, and so move it from Paris to Oslo. Bob's scope covers both
+	// sites, so he must be stopped here. Ann is stopped further down, because Oslo is outside her scope.
 	movesPool := t.mayCreate && p.Scope.Site == "" && v.hasOtherSite(t.pool, t.site)
 	switch {
 	case t.changesSite, movesPool:
@@ -45,17 +45,18 @@ func (v *View) authoriseSite(p roles.Principal, t target) (AuthResult, string) {
 		inScope := exists && v.Covers(p, instance.Site, instance.Contract)
 		return scopeCheck{exists: exists, inScope: inScope, needsHandle: t.needsHandle}.result()
 	}
-	return v.authoriseSitePool(p, t)
+	return v.authorisePoolOrNewObject(p, t)
 }
 
-// authoriseSitePool is the last step of authoriseSite. It checks the pool that the target names, or that has its lease
-// or ticket.
-func (v *View) authoriseSitePool(p roles.Principal, t target) (AuthResult, string) {
+// authorisePoolOrNewObject handles the remaining targets: a new pool or instance, and an existing pool, which the
+// target may name through a lease or a ticket (a queued request).
+func (v *View) authorisePoolOrNewObject(p roles.Principal, t target) (AuthResult, string) {
 	// hasPool is false if the target has no pool, or an unknown lease or ticket. The ignored result is the user.
 	pool, _, hasPool := v.poolOfTarget(t)
 	_, exists := v.PoolTable.Get(pool)
+	// A new pool or instance replaces nothing, and authoriseSite has already checked its site and contracts.
 	if t.mayCreate && !exists {
-		return Granted, "" // authoriseSite has already checked the new object's site and contracts
+		return Granted, ""
 	}
 	return scopeCheck{exists: hasPool && exists, inScope: v.CoversPool(p, pool), needsHandle: t.needsHandle}.result()
 }

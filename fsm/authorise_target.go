@@ -8,19 +8,22 @@ import (
 )
 
 // target says what a command needs and touches. A caller may send the command if their role has the right, and their
-// scope (such as one site, or some pools) covers the objects in the other fields. Each kind of command sets only the
-// few fields that apply to it.
+// scope (such as one site, or some pools) covers the objects in the other fields. Each kind of command sets only a few
+// fields. For example, revoking lease 7 sets right and leaseID, and the scope must cover the pool of lease 7.
 type target struct {
 	right roles.Right
-	// site is the site of a new instance or pool.
+	// instanceSerial identifies an instance, which is an installation of an application.
 	instanceSerial uint64
 	pool           string
-	site           string
+	// site is the site that the command gives to a pool or to a new instance.
+	site string
 	// contract is the contract that the caller reads, makes a request about, or creates something in.
 	contract string
-	// customer owns the group or token. newToken is the token as the command would leave it.
+	// customer owns the user group, the API token or the personal data.
 	customer string
-	tokenID  uint64
+	// tokenID identifies an existing API token.
+	tokenID uint64
+	// newToken has the access that the command wants to give to an API token. It is only checked, and never stored.
 	newToken *tokens.Token
 	// moreContracts holds the further contracts of a pool.
 	moreContracts []string
@@ -30,7 +33,7 @@ type target struct {
 	mayCreate, changesSite bool
 	// rejectsRequest is true if the command rejects a license request on the vendor's behalf.
 	rejectsRequest bool
-	// A leaseID or ticket is checked through their pool.
+	// leaseID and ticketID name a lease or a ticket (a queued request). The scope must cover its pool.
 	leaseID, ticketID uint64
 	// user is the person for whom a seat is requested or borrowed.
 	user string
@@ -139,6 +142,8 @@ func checkoutTarget(_ *View, cmd *fsmpb.Checkout) target {
 	return target{pool: cmd.GetPool(), user: cmd.GetUser(), poolChoice: cmd.GetChoice()}
 }
 
+// projectTarget is for switching a project's seat to another product. The command includes the handle of one of the
+// project's leases.
 func projectTarget(_ *View, cmd *fsmpb.ConvertProject) target {
 	return target{pool: cmd.GetPool(), needsHandle: true}
 }
@@ -153,7 +158,8 @@ func heldTicketTarget[C interface{ GetTicket() uint64 }](_ *View, cmd C) target 
 	return target{ticketID: cmd.GetTicket(), needsHandle: true}
 }
 
-// borrowTarget returns the pool and the user of a borrow token.
+// borrowTarget returns the pool and the user of a borrow token. That is no API token, but the signed proof of a seat
+// that was borrowed for offline use.
 func borrowTarget[C interface{ GetToken() string }](v *View, cmd C) target {
 	b, err := signed.VerifyBorrow(cmd.GetToken(), v.Meta.SigningKeys)
 	if err != nil {
@@ -173,7 +179,7 @@ func newTokenTarget(_ *View, cmd *fsmpb.CreateToken) target {
 	return target{customer: scope.Customer, newToken: &tokens.Token{Scope: scope, Person: cmd.GetPerson()}}
 }
 
-// tokenTarget returns the target for an existing token. It also finds a revoked token, so that its revocation can be
+// tokenTarget returns the target for an API token. It also finds a revoked token, so that its revocation can be
 // repeated (rule E1).
 func (v *View) tokenTarget(id uint64) target {
 	t := target{tokenID: id}
@@ -185,6 +191,7 @@ func (v *View) tokenTarget(id uint64) target {
 
 func revokeTokenTarget(v *View, cmd *fsmpb.RevokeToken) target { return v.tokenTarget(cmd.GetToken()) }
 
+// limitTokenTarget is for changing an API token's limits. The pools that the command lists must be the customer's.
 func limitTokenTarget(v *View, cmd *fsmpb.LimitToken) target {
 	t := v.tokenTarget(cmd.GetToken())
 	t.newToken = &tokens.Token{Scope: roles.Scope{Customer: t.customer, Pools: cmd.GetPools()}}

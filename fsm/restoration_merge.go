@@ -10,9 +10,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file has steps of TakeOverFrom, which decides what survives when a backup is restored. The receiver s is the
-// backup's state, and present is the running cluster's state, which s is about to replace. otherCluster is true if the
-// backup was taken from a different cluster.
+// Suppose that on Friday an operator restores Monday's backup. They want Monday's pools and settings back, but an API
+// token that was revoked on Tuesday must stay revoked. The functions in this file carry such facts over. TakeOverFrom
+// calls them in the order in which they appear here.
+//
+//	s             Monday's state, which is edited and then replaces Friday's
+//	present       Friday's state, which is only read
+//	otherCluster  true if the backup was taken from a different cluster
 //
 // Follows reports whether a state has adopted a change of the rules. Until it has, the older behaviour applies.
 
@@ -31,45 +35,48 @@ func (s *State) continueClock(present *View, nowMs int64) *fsmpb.ClockSetback {
 		_, setback = s.setClockBack(now)
 	}
 	wallMs := max(s.Now.WallMs, now)
-	// The time since the backup counts as a pause, during which the lease clock stands still.
+	// Leases expire by the wall time minus PauseMs. The four days count as a pause, so leases keep their remaining
+	// time.
 	s.Now = base.Clock{WallMs: wallMs, PauseMs: s.Now.PauseMs + wallMs - s.Now.WallMs}
 	return setback
 }
 
-// mergeIdentity gives the restored state the present cluster's id, and merges the keys, vendors and contracts of both.
-// The metadata starts as a copy of the present one, and takes the settings and a few other fields from the backup.
-func (s *State) mergeIdentity(present *View, signing ed25519.PublicKey) error {
-	meta := store.Edit(present.Meta)
-	meta.Settings = s.Meta.Settings
-	meta.Prices = s.Meta.Prices
-	meta.LostLeases = s.Meta.LostLeases
-	if meta.ClusterID == s.Meta.ClusterID {
+// mergeIdentity keeps Friday's cluster id, and merges the keys, vendors and contracts of both states, so that signed
+// documents still verify. currentKey, which may be nil, selects the merged key with which the cluster will sign.
+func (s *State) mergeIdentity(present *View, currentKey ed25519.PublicKey) error {
+	// merged starts as Friday's metadata. s.Meta remains Monday's until SetMetaAndRules.
+	merged := store.Edit(present.Meta)
+	merged.Settings = s.Meta.Settings
+	merged.Prices = s.Meta.Prices
+	merged.LostLeases = s.Meta.LostLeases // the lease ids that earlier restores have lost
+	if merged.ClusterID == s.Meta.ClusterID {
 		// The present audit trail continues, so its privacy settings stay too.
-		meta.Settings.RetentionDays = present.Meta.Settings.RetentionDays
-		meta.Settings.PseudonymDays = present.Meta.Settings.PseudonymDays
+		merged.Settings.RetentionDays = present.Meta.Settings.RetentionDays
+		merged.Settings.PseudonymDays = present.Meta.Settings.PseudonymDays
 	}
-	meta.Rules = max(meta.Rules, s.Meta.Rules)
-	if rules.MetersHaveDetails.In(meta.Rules) {
+	merged.Rules = max(merged.Rules, s.Meta.Rules)
+	if rules.MetersHaveDetails.In(merged.Rules) {
 		// The usage statistics of both states are kept, so metering began at the earlier of their two times.
-		meta.PeaksRecordedSinceMs = s.seats().EarlierTime(meta.PeaksRecordedSinceMs, s.Meta.PeaksRecordedSinceMs)
-		meta.SeatHoursRecordedSinceMs = s.seats().
-			EarlierTime(meta.SeatHoursRecordedSinceMs, s.Meta.SeatHoursRecordedSinceMs)
+		merged.PeaksRecordedSinceMs = s.seats().EarlierTime(merged.PeaksRecordedSinceMs, s.Meta.PeaksRecordedSinceMs)
+		merged.SeatHoursRecordedSinceMs = s.seats().
+			EarlierTime(merged.SeatHoursRecordedSinceMs, s.Meta.SeatHoursRecordedSinceMs)
 	}
 	var err error
-	if meta.VendorKeys, err = s.mergeVendorKeys(meta.VendorKeys, s.Meta.VendorKeys); err != nil {
+	if merged.VendorKeys, err = s.mergeVendorKeys(merged.VendorKeys, s.Meta.VendorKeys); err != nil {
 		return err
 	}
-	if err := meta.MergeSigningKeys(s.Meta, signing); err != nil {
+	if err := merged.MergeSigningKeys(s.Meta, currentKey); err != nil {
 		return err
 	}
-	s.SetMetaAndRules(meta)
+	s.SetMetaAndRules(merged)
 	if err := s.mergeVendors(present); err != nil {
 		return err
 	}
 	return s.mergeContracts(present)
 }
 
-// carryOverTokensAndCustomers carries the present API tokens and hosted customers over, as TakeOverFrom describes.
+// carryOverTokensAndCustomers keeps Friday's API tokens and customer records, so that revocations and suspensions last.
+// Only a cluster that was newly set up for the restore takes the backup's tokens, so applications need no new ones.
 func (s *State) carryOverTokensAndCustomers(present *View, otherCluster bool) {
 	tokensCopied := present.CopyTokensTo(s.tokens(), otherCluster)
 	if tokensCopied && otherCluster {
@@ -78,8 +85,9 @@ func (s *State) carryOverTokensAndCustomers(present *View, otherCluster bool) {
 	s.contracts().CarryOverCustomers(present.CustomerTable.Rows.Values())
 }
 
-// dropOutsideKnowledge drops what the backup knows about other machines, which is out of date: the home nodes
-// of leases, the observations of monitored servers, and the positions in those servers' logs.
+// dropOutsideKnowledge drops Monday's outdated data about other machines: which nodes may extend each lease during a
+// network partition (its home nodes), the status of the license servers that licet monitors, and how far it had read
+// their logs.
 func (s *State) dropOutsideKnowledge() {
 	s.seats().DropAllHomeNodes()
 	s.seats().ExpireObservations(math.MaxInt64) // all observations, however recent
@@ -94,6 +102,8 @@ func (s *State) repeatIrreversibleChanges(present *View, otherCluster bool, back
 		s.seats().CatchUpWith(&present.Tables) // ends the leases that have ended since, and adds the later borrows
 	}
 	s.seats().KeepDenialsOf(&present.Tables)
+	// If Friday's state descends from Monday's, a block that only the backup has was lifted since, and is dropped.
+	// Otherwise the blocks of both states apply.
 	presentContinuesBackup := !otherCluster && present.Counters.LastAuditRow >= backupRow
 	s.carryOverBlocks(present, presentContinuesBackup)
 	s.repeatErasures(present, backupRow)

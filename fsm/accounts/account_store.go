@@ -8,6 +8,13 @@ import (
 
 // This file stores and deletes accounts, which are the named users of an application's instance. An account is either
 // active, and takes a license in its area of the application, or blocked. The totals count both kinds for each area.
+//
+// Two of the reasons for a blocked account matter here:
+//
+//	BlockedByLimit   the area has no license for the account, so it waits for a free one
+//	BlockedByAdmin   an administrator (blockedByHand) or an identity provider has switched the account off
+//
+// Separately, an administrator can put a person's name on a block list. That forces their accounts to BlockedByAdmin.
 
 // NewAccount stores a new account. The caller has already validated it.
 func (s *State) NewAccount(i *Instance, name, area string, blocked fsmpb.BlockReason) *Account {
@@ -55,29 +62,32 @@ func (s *State) setBlockReason(a *Account, reason fsmpb.BlockReason) {
 		a.BlockedSeq = s.Counters.LastBlockedSeq
 	}
 	a.Blocked = reason
+	// Each of these flags adds a detail to one reason, and is cleared with that reason.
 	if reason != BlockedByAdmin {
 		a.blockedByHand = false
 	}
 	if reason != BlockedByLimit {
-		a.waitsAfterTrial = false
+		a.waitsAfterTrial = false // true if the end of a trial took the license away
 	}
 }
 
-// storeAndCountAccount stores next and updates the totals. old is the account that it replaces, or nil. If next is a
-// blocked person's, it is stored as blocked, whatever the command asked for (rule R7).
+// storeAndCountAccount stores next and updates the totals. old is the account that it replaces, or nil. If any entry of
+// the block list matches next, it is stored as blocked, whatever the command asked for (rule R7).
 func (s *State) storeAndCountAccount(i *Instance, old, next *Account) {
 	next.blockedNameHash = s.BlockedNameHash(i, next, anyBlock)
-	personIsBlocked := next.blockedNameHash != ""
-	if personIsBlocked {
+	onBlockList := next.blockedNameHash != ""
+	if onBlockList {
 		s.setBlockReason(next, BlockedByAdmin)
 	}
+	// The usage statistics need the totals from before the command. SubtractAccountCounts saves them by itself, but
+	// isn't called for a new account.
 	s.rememberActiveAccounts(i.Contract)
 	if old != nil {
 		s.SubtractAccountCounts(i, CountsOf(old))
 	}
 	s.addAccountCounts(i, CountsOf(next))
 	s.SetAccount(next)
-	if personIsBlocked {
+	if onBlockList {
 		// The block may have freed a license, which ends the area's period of denials (its episode).
 		s.EndEpisodeIfLicenseFree(i, next.Area)
 	}

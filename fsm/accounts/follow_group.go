@@ -11,13 +11,15 @@ import (
 // Contracts whose named users add up form a group, such as a purchase of 10 users and a later one of 5 for the same
 // application. This file puts a contract into its group.
 //
-// A contract's UserGrant records the membership. It also has the group's total of users and its dates, as they were
-// last applied to the instances (the installations of the application).
+// The group's instances (installations of the application) share the 15 users. When the total or the expiry changes,
+// licet updates the instances' allocations and license keys. To notice such a change, each contract has a UserGrant,
+// with the group's name, and the total and the dates as of the last update.
 
 // moveIntoGroup moves a contract to the group that it belongs to, and returns the group's name.
 func (s *State) moveIntoGroup(c *contracts.Contract) string {
-	// The application that a contract names normally determines its group. If a hosted customer's contract names none,
-	// chooseGroup chooses a group once.
+	// The application that a contract names normally determines its group. A customer whom the vendor hosts may also
+	// order a contract that names none. It then permanently joins the best match among the customer's other such
+	// contracts (the partners), or starts its own group.
 	orderedByHostedCustomer := c.Order != nil
 	if orderedByHostedCustomer && c.ChosenGroup == "" && c.Doc.Application == "" {
 		c = s.chooseGroup(c, s.partnerCandidates(c))
@@ -43,6 +45,8 @@ func (s *State) moveIntoGroup(c *contracts.Contract) string {
 }
 
 // grantAsLastMember returns a copy of a contract's UserGrant that puts it into a group, behind the other members.
+// Position breaks ties: if two contracts with the same start set a custom value, such as the application's edition, the
+// one that joined last wins (rule I11).
 func (t *Tables) grantAsLastMember(c *contracts.Contract, groupName string, others contracts.Group) *fsmpb.UserGrant {
 	old := c.UserGrant
 	if old == nil {
@@ -56,21 +60,23 @@ func (t *Tables) grantAsLastMember(c *contracts.Contract, groupName string, othe
 	return grant
 }
 
-// firstGrant returns the UserGrant of a contract that has never been in a group. Such a contract can have instances
-// from before an upgrade.
+// firstGrant returns the UserGrant of a contract that has never been in a group. The contract is either new, or was
+// stored by a version of licet without groups, and may then have instances already.
 func (t *Tables) firstGrant(c *contracts.Contract) *fsmpb.UserGrant {
 	allocated, _ := t.Allocated.Get(c.Key())
-	// Before the upgrade, reducing a contract changed neither allocations nor license keys. The instances may thus have
-	// more users than the contract grants, and these count towards the total that was last applied.
+	// Those versions left the instances alone when a contract was reduced. If it went from 10 users to 8, they may
+	// still have 10. Total is then 10, so that the next update notices the reduction.
 	overallocated := allocated.ExcessOver(c.Users)
 	grant := &fsmpb.UserGrant{
 		Total:      c.Users.Plus(overallocated).Proto(),
 		ExpiryMs:   c.Doc.Expiry.UnixMilli(),
 		GraceDays:  c.Doc.GraceDays,
-		ValuesOnly: c.Users.Sum() == 0, // without users, the contract only sets custom values (rule I11)
+		ValuesOnly: c.Users.Sum() == 0, // it only sets custom values, such as a better edition
 	}
 	if c.Doc.TrialDays > 0 && len(allocated) > 0 {
-		grant.TrialAreas = areaNames(c.Users) // the areas in which users may have to be blocked after the trial
+		// Instances already have licenses from this trial. Note its areas (classes of users), because their users may
+		// have to be blocked when it ends.
+		grant.TrialAreas = areaNames(c.Users)
 	}
 	return grant
 }

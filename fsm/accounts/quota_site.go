@@ -23,13 +23,15 @@ func (t *Tables) checkSiteQuota(old, next *Instance) *fsmpb.Refusal {
 		return nil
 	}
 	used := t.usedAtSite(quota)
-	growth := t.quotaUsedByInstance(quota, next).ExcessOver(t.quotaUsedByInstance(quota, old))
+	growth := t.instanceUseAtSite(quota, next).ExcessOver(t.instanceUseAtSite(quota, old))
 	return quota.ExceededRefusal(quota.Areas, used, growth)
 }
 
-// siteQuotas returns a site's quotas in a contract's group, which is the set of contracts whose named users add up.
-// Normally only the quotas of the contracts in force count. If those have none, Current falls back to a future or
-// ended contract that has a quota. So a site stays limited when its contract ends and a new one has no quota yet.
+// siteQuotas returns the quotas that count for a site. The named users of several contracts can add up (a group), and
+// then their quotas do too: with 10 of contract A and 5 of B, Paris may have 15 users.
+//
+// Current selects the contracts in force. If none of those has a quota, it falls back to a future or ended contract. So
+// Paris stays limited when its contracts end and a new one has no quota yet.
 func (t *Tables) siteQuotas(contract, site string) []*contracts.SiteQuota {
 	if t.ShareTable.Len() == 0 {
 		return nil
@@ -59,37 +61,40 @@ func (t *Tables) totalSiteQuota(contract, site string) *contracts.SiteQuota {
 	return sum
 }
 
-// QuotaUsedByInstances returns how much of a site's quota its instances use, by area (rule P8). If the site has quotas
-// of several contracts that add up, its use fills them in order, and the last quota takes any excess. With
-// quotas of 10 and 5, for example, 18 users count as 10 and 8.
+// QuotaUsedByInstances returns how many of a site's users count towards one of its quotas (rule P8). The users fill the
+// quotas in order. If Paris has 18 users:
+//
+//	A's quota of 10             10   it is filled first
+//	B's quota of 5               8   the last quota takes all that remain
+//	a quota that doesn't count   3   what exceeds A and B; for example, its contract has ended
 func (t *Tables) QuotaUsedByInstances(quota *contracts.SiteQuota) base.Quantities {
 	remaining := t.usedAtSite(quota)
 	quotas := t.siteQuotas(quota.Contract, quota.Site)
-	for index, current := range quotas {
-		if current.Contract != quota.Contract {
+	for index, counted := range quotas {
+		if counted.Contract != quota.Contract {
 			// This quota is filled before the one in question.
-			remaining = remaining.ExcessOver(current.Areas)
+			remaining = remaining.ExcessOver(counted.Areas)
 			continue
 		}
 		if isLast := index == len(quotas)-1; !isLast {
 			forLaterQuotas := remaining.ExcessOver(quota.Areas)
-			return remaining.Minus(forLaterQuotas)
+			return remaining.Minus(forLaterQuotas) // A: 18 - 8
 		}
 	}
-	return remaining
+	return remaining // B, or a quota that doesn't count
 }
 
-// usedAtSite returns what a site's instances use of all contracts that add up with a quota's contract.
+// usedAtSite returns a site's users in a whole group: 18 for Paris. quota only identifies the site and the group.
 func (t *Tables) usedAtSite(quota *contracts.SiteQuota) (areas base.Quantities) {
 	for _, i := range t.InstancesOf(t.GroupOf(quota.Contract), math.MaxInt) {
-		areas = areas.Plus(t.quotaUsedByInstance(quota, i))
+		areas = areas.Plus(t.instanceUseAtSite(quota, i))
 	}
 	return areas
 }
 
-// quotaUsedByInstance returns how much of a site's quota one instance uses: its allocation, or its active
-// accounts in the areas where they exceed it. i may be nil.
-func (t *Tables) quotaUsedByInstance(quota *contracts.SiteQuota, i *Instance) base.Quantities {
+// instanceUseAtSite returns an instance's allocation or its active users, whichever is higher in each area. It returns
+// nothing if i is nil, or is not at the quota's site.
+func (t *Tables) instanceUseAtSite(quota *contracts.SiteQuota, i *Instance) base.Quantities {
 	if i == nil || i.Site != quota.Site {
 		return nil
 	}

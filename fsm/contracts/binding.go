@@ -16,8 +16,13 @@ import (
 //  2. The binding names a key of the cluster.
 //  3. Successor documents lead from that key to the cluster's current key, if the cluster has changed its key since.
 //
-// Older programs can read only one key rotation record: the one that states the limits of the contract's signer. By
-// default, a chain therefore has no other record.
+// Part 1 has two forms. Suppose that the vendor's key A has signed a new key B, and B has signed a key C for an online
+// shop. C is a limited key: its record says what it may sell, such as at most 10 seats. If C signs the contract:
+//
+//	default chain   only "B signs C", because older programs read just one record, and only that of a limited key
+//	all rotations   "A signs B" and "B signs C", so a newer program that trusts only A can verify the proof too
+//
+// If the contract's signer is not a limited key, the default chain has no part 1.
 
 // BoundKeyID returns the id of the cluster key that the vendor bound the contract to, or "" for an
 // unbound contract (rule C6).
@@ -47,7 +52,7 @@ func (s *State) checkBinding(old, next *Contract) *fsmpb.Refusal {
 // includes the binding. There are no documents unless the contract is bound to this cluster.
 func (t *Tables) BindingAndChain(contract string) (binding string, documents []string) {
 	const (
-		untilMs      = 0 // the current revision always lasts long enough
+		untilMs      = 0 // asks for no particular date, and so selects the current revision
 		allRotations = false
 	)
 	return t.BindingAndChainUntil(contract, untilMs, allRotations)
@@ -99,9 +104,9 @@ func (t *Tables) ProofChain(c *Contract) []string {
 	if !boundHere {
 		return nil
 	}
-	const forOlderPrograms = true // only the record that limits the signer
-	signerLimits := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, forOlderPrograms)
-	return slices.Concat(signerLimits, []string{c.Binding}, successors)
+	const forOlderPrograms = true // at most one record: "B signs C"
+	limitedKeyRecord := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, forOlderPrograms)
+	return slices.Concat(limitedKeyRecord, []string{c.Binding}, successors)
 }
 
 // ContractsProvenBy lists the contracts that still depend on a former signing key: they have not ended, and that key

@@ -14,8 +14,13 @@ import (
 // has lost, or "forgotten". That must not work for a borrow that was returned or revoked, so the state keeps a record
 // of each early end: an ending (rule K15).
 //
-// Extending a borrow replaces its lease with one that has a higher id. If lease 7 was extended as lease 9, the ending
-// of 9 must therefore apply to the token of 7 too.
+// Extending a borrow replaces its lease with one that has a higher id. If Ann's lease 7 was extended as lease 9, the
+// ending of 9 must apply to the token of 7 too. So an ending can be found in two ways:
+//
+//	EndingTable    by lease id, which matches only the token of 9
+//	endedBorrows   by borrower, a hash of pool, product, user and machine, which also matches the token of 7
+//
+// If several users (logins) of a machine share one borrow, the hash has anyLogin in place of the user.
 
 // endIsRecorded reports whether the state has an ending for a borrow, or for a later one that has extended it.
 func (t *Tables) endIsRecorded(l *Lease) bool {
@@ -39,7 +44,8 @@ func (r *Request) tokenHasEnding(token *signed.Borrow) bool {
 // the same pool, product and machine.
 func (t *Tables) borrowerHasEndingSince(l *Lease, user string) bool {
 	borrower := hashBorrower(l.Pool, l.Product, user, l.machineKey())
-	// The index is sorted by borrower and then by lease id. FirstFrom returns the first key at or after its argument.
+	// The index reuses the type PoolKey, without a pool, to sort by borrower and then by lease id. FirstFrom returns
+	// the first key at or after its argument, so a search from 7 finds 9.
 	first, ok := t.endedBorrows.FirstFrom(PoolKey{group: borrower, ID: l.ID})
 	return ok && first.group == borrower
 }
@@ -70,10 +76,13 @@ func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refu
 		return alreadyEndedResult(token.Lease), nil
 	}
 	r := &Request{Tables: s.Tables, Ask: s.checkoutForToken(token, nil)}
+	// resolvePool returns a refusal, so nil means that it has found the pool and set r.contract. If the pool is lost
+	// too, there is no contract to forbid the return.
 	if r.resolvePool() == nil && r.contract.ReturnPolicy(token.Product) == contracts.ReturnsNever {
 		return nil, refusals.New(refusals.BorrowNotReturnable, "lease", token.Lease,
 			"until", token.Expiry.Format(time.RFC3339), "contract", r.contract.Key(), "product", token.Product)
 	}
+	// This lease names no machine, so its ending is found only by id, and doesn't cover the machine's earlier tokens.
 	s.rememberEnding(&Lease{ID: token.Lease, Pool: token.Pool, Borrow: true}, CauseReturned, "")
 	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: token.Lease}}, nil
 }

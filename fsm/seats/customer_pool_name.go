@@ -88,8 +88,17 @@ func PoolNameTaken(pool string) *fsmpb.Refusal {
 	return refusals.New(refusals.PoolNameTaken, "pool", pool)
 }
 
-// nameIsTaken reports whether a new pool's name belonged to a deleted pool of another customer or site, whose tokens
-// or history would then apply to the new pool.
+// nameIsTaken reports whether a new pool must not have the name of a deleted one (rule M2).
+//
+// Every contract names a customer, but only those whom a vendor serves from its own cluster are "hosted", and strictly
+// isolated. A company's own cluster has customer names too, and two vendors may call that company "Acme" and "Acme
+// Ltd". So different names indicate different owners only if they come from the same vendor.
+//
+//	the name would pass                        it is taken
+//	to or from a hosted customer               always
+//	to a caller restricted to another site     always
+//	from one site to another                   while a token lists it
+//	between other customers of one vendor      while a token lists it
 func (s *State) nameIsTaken(p *Pool) bool {
 	customer := s.CustomerOf(p.Contract)
 	callerSite := s.Command.GetSite() // "" unless the caller is restricted to one site
@@ -101,12 +110,12 @@ func (s *State) nameIsTaken(p *Pool) bool {
 		return callerIsRestricted && s.tokenListsPool(p.Name)
 	}
 	if s.tokens().SeparatesCustomers(former.Customer, customer) {
-		return true // a name never passes to or from a hosted customer
+		return true // the customers differ, and one is hosted or has sent the command
 	}
 	if callerSite != "" && callerSite != former.Site {
 		return true // the caller is restricted to another site
 	}
-	// The name may pass to another site, or to another customer of the same vendor, once no token lists it.
+	// A pool that merely gains or loses a site doesn't pass from one site to another.
 	otherSite := former.Site != p.Site && former.Site != "" && p.Site != ""
 	otherCustomer := former.Customer != customer && former.Vendor == contracts.VendorOf(p.Contract)
 	return (otherSite || otherCustomer) && s.tokenListsPool(p.Name)

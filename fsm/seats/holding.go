@@ -15,9 +15,16 @@ import (
 // person on a machine as one seat (rule H1). The users of a project share one seat too, the project token (rule T1). A
 // Holding is immutable.
 //
-// The leases are called sessions, and a key says whose seat they share. If the sessions per seat are limited, one key
-// can have several holdings: with three sessions per seat, Ann's seven sessions need three holdings. A session belongs
-// to the key, not to one holding. Only the last holding gains and loses sessions, so the others stay full.
+// Each of those leases is a session: one running program. A key says whose seat it shares. If a contract allows three
+// sessions per seat, Ann's seven sessions need three holdings, which the table stores in this order:
+//
+//	Key()   rowKey()    sessions
+//	Ann's   Ann's + 2   1          the last holding
+//	Ann's   Ann's + 1   3
+//	Ann's   Ann's + 0   3
+//
+// A session belongs to the key, not to one holding. Only the last holding gains and loses sessions, so the others stay
+// full. A project has a single holding.
 type Holding struct {
 	Pool, Product string
 	// Project is set for a project. Otherwise User, Machine or both are.
@@ -25,7 +32,7 @@ type Holding struct {
 	// Connections is the number of sessions in this holding.
 	Connections uint64
 	SinceMs     int64
-	// seatsPerSession is 0 for a project.
+	// seatsPerSession is how many seats each session has asked for. It is 0 for a project.
 	seatsPerSession uint64
 	// Number is the holding's position among those of its key, from 0. The last holding has the highest.
 	Number uint64
@@ -134,8 +141,9 @@ func (t *Tables) mayJoinHolding(p *Pool, open *Holding, ask *fsmpb.Checkout) boo
 	case open == nil || len(p.MoreContracts) == 0:
 		return true
 	case open.Project != "" || !t.Follows(rules.SessionsFitTheirSeats):
-		// A project has only one token, so a user who can't join it is denied, and can't take another seat. Only
-		// releaseRefusal decides that here. Other holdings get here only when old log entries are replayed.
+		// Ann can take another seat if she can't join, but a project has only one token, so its user would be denied. A
+		// project therefore checks only the program's version and the contracts' ends. Other holdings get here only
+		// when old log entries are replayed.
 		return t.releaseRefusal(p, open, ask) == nil
 	}
 	return !slices.ContainsFunc(t.HoldingsOf(open.Key()), func(holding *Holding) bool {
@@ -143,16 +151,17 @@ func (t *Tables) mayJoinHolding(p *Pool, open *Holding, ask *fsmpb.Checkout) boo
 	})
 }
 
-// chargeAllowsSessions reports whether the contracts of newSeats would grant every lease of occ, the holding or single
-// lease that would move to those seats. In the example: could Ann's running sessions all use the seat of B?
-func (t *Tables) chargeAllowsSessions(p *Pool, newSeats SeatCount, occ occupant) bool {
+// chargeAllowsSessions reports whether the contracts of newSeats would grant every session of mover, the holding or
+// single lease that would move to those seats. In the example: could Ann's running sessions all use the seat of B?
+func (t *Tables) chargeAllowsSessions(p *Pool, newSeats SeatCount, mover occupant) bool {
 	if len(p.MoreContracts) == 0 {
 		return true
 	}
 	// Check every lease, because the one with the newest release need not be the hardest to satisfy. An older program
 	// may depend on a signed proof of its license, which not every contract can give.
-	for _, l := range t.leasesOf(occ) {
-		ask := t.requestOf(occupant{product: occ.product, held: occ.held, lease: l})
+	for _, l := range t.leasesOf(mover) {
+		// Rebuild the checkout request of this session alone.
+		ask := t.requestOf(occupant{product: mover.product, held: mover.held, lease: l})
 		if !t.chargeAllows(p, newSeats, ask) {
 			return false
 		}
@@ -160,8 +169,8 @@ func (t *Tables) chargeAllowsSessions(p *Pool, newSeats SeatCount, occ occupant)
 	return true
 }
 
-// releaseRefusal denies a request to join a holding if its program's release (version) is too new for one of the
-// holding's contracts, or if the holding has ended with one of them.
+// releaseRefusal checks a program's release, meaning its version, before the program joins a holding. It denies Ann's
+// 2025 program a seat of A. It also denies joining a holding that has ended with one of its contracts.
 func (t *Tables) releaseRefusal(p *Pool, holding *Holding, ask *fsmpb.Checkout) *fsmpb.Refusal {
 	for _, c := range t.contractsOfCharge(p, holding.Held.Charge) {
 		if c.HasEnded(t.Now) && !t.isMovable(holdingOccupant(holding)) {

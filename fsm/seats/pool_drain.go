@@ -10,11 +10,17 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A pool that has ended or is being deleted is drained: its leases and tickets (queued requests) are ended, a limited
-// number in each command. The parameter done collects the ids of those that have ended.
+// A pool that has ended or is being deleted is drained: its leases and tickets (queued requests) are ended. One command
+// handles only a batch, and the leader sends Expire commands for the rest while the pool is in EndingPools.
+//
+// A lease whose program may still be running, for example at an isolated site, is only withdrawn: it keeps its seats
+// until it runs out. A deleted pool waits for such leases outside EndingPools. It returns there once it is empty, and a
+// last call of DrainPool removes it.
+//
+// The parameter done collects the ids of what has ended: Leases, waiting Tickets, and Offers, which are the tickets
+// that had already been offered seats.
 
-// DeletePool removes a pool. It needs Force if the pool has leases or tickets. It ends up to
-// base.NamedAtOnce of them at once, and later Expire commands end the rest.
+// DeletePool removes a pool. It needs Force if the pool has leases or tickets, and then drains the first batch.
 func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal) {
 	p, refusal := s.findPool(cmd.Pool)
 	if refusal != nil {
@@ -37,6 +43,7 @@ func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal)
 
 // poolDeletionRefusal checks that the sender of the current command may delete a pool now.
 func (s *State) poolDeletionRefusal(p *Pool, force bool) *fsmpb.Refusal {
+	// An operator can mark a pool as fixed, so that its customer can't resize or delete it (rule M5).
 	if p.GetFixed() && !s.contracts().SentByOperator() {
 		return refusals.New(refusals.PoolFixed, "pool", p.Name)
 	}
@@ -44,14 +51,15 @@ func (s *State) poolDeletionRefusal(p *Pool, force bool) *fsmpb.Refusal {
 	if inUse && !force {
 		return s.poolInUseRefusal(p)
 	}
-	// Even force can't end a borrow that may not be returned early.
-	const poolEndsMs = 0 // before the end of every borrow
-	return s.poolEndBorrowRefusal(p, poolEndsMs)
+	// Even force can't end a borrow (a lease for offline use) that may not be returned early. Check the deletion like a
+	// new expiry date that is so early that it would cut every borrow short.
+	const earliestExpiryMs = 0
+	return s.poolEndBorrowRefusal(p, earliestExpiryMs)
 }
 
 func (s *State) poolInUseRefusal(p *Pool) *fsmpb.Refusal {
 	total := s.UseOf(p)
-	used := total.InUse()
+	used := total.InUse() // total.Used without the standby seats
 	if used == 0 {
 		// No program has a seat. Report the standby seats, which nodes keep ready for a network partition.
 		used = total.Used
@@ -63,9 +71,8 @@ func (s *State) poolInUseRefusal(p *Pool) *fsmpb.Refusal {
 	return refusals.New(refusals.PoolInUse, facts...)
 }
 
-// DrainPool ends up to limit tickets and leases of an ended pool. It removes a Deleting pool once that is empty. A
-// lease whose program may still be running is only withdrawn, and keeps its seats for now. DrainPool returns the ids of
-// those leases (rules S4, V8).
+// DrainPool ends up to limit tickets and leases of an ended pool, and removes a Deleting pool once that is empty. It
+// returns the ids of the leases that it could only withdraw (rules S4, V8).
 func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint64) {
 	ticketCount := s.drainPoolTickets(p, done, limit)
 	withdrawn = s.drainPoolLeases(p, done, limit-ticketCount)
@@ -76,7 +83,8 @@ func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []
 		}
 	}
 	s.WakeContracts(p.Contracts()...) // other pools may be waiting for the freed seats
-	s.dropBuiltInContract(p)          // a pool of shared resources has its own contract, which is removed with the pool
+	// A pool of shared resources, such as test rigs, has its own contract. This does nothing while the pool exists.
+	s.dropBuiltInContract(p)
 	return withdrawn
 }
 
@@ -107,7 +115,7 @@ func (s *State) drainPoolLeases(p *Pool, done *fsmpb.Expired, limit int) (withdr
 	}
 	for _, l := range leases {
 		if l.isDrained(p) {
-			continue
+			continue // it was withdrawn earlier, and only has to run out
 		}
 		freed := s.endOrWithdrawLease(p, l, done)
 		if !freed && l.Standby() == nil {

@@ -10,14 +10,17 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Pool grants seats of a contract's products to programs (rules P1 to P7). It is immutable.
+// Pool grants seats of its contracts' products to programs (rules P1 to P7). For example, a pool of size 10 offers cad
+// and sim, with a cap of 3 on sim: 10 seats can be in use at once, at most 3 of them for sim. It is immutable.
 type Pool struct {
 	// Pool is the operator's definition, with defaults filled in and lists sorted.
 	*fsmpb.Pool
 	// ID is never reused.
-	ID     uint64
+	ID uint64
+	// Active is the operator's switch. An inactive pool denies checkouts.
 	Active bool
-	// Ended is set once the end at valid_until has been applied (rules P3, D4).
+	// Ended is set once a command has applied the pool's expiry, ValidUntilMs (rules P3, D4). PoolHasEnded also looks
+	// at the clock.
 	Ended     bool
 	CreatedMs int64
 	// Deleting is true while the pool's last leases and tickets are being ended. The pool serves no
@@ -26,14 +29,16 @@ type Pool struct {
 	// Revision is the number of the audit row that last changed the definition. It only grows, even
 	// if the pool is deleted and created again.
 	Revision uint64
-	// Stock divides the pool's size among its contracts.
-	// It is nil for a pool with one contract and no units (rules U1, U2).
+	// Stock says how much of the size each contract supplies, such as 6 seats from one and 4 from another (rules U1,
+	// U2). It is nil for a simple pool: one contract supplies all seats, and they are not priced in units (credits).
 	Stock *fsmpb.Stock
 	// Monitoring is nil unless the pool is monitored, which means that it mirrors another server (rule O1).
 	Monitoring *fsmpb.Watch
-	// Oversized is true while the pool should shrink with its contracts (Follow), but the seats are still in use.
+	// Oversized is for a pool that is resized automatically to match its contracts. It is true while the pool should
+	// shrink, but the seats are still in use.
 	Oversized bool
-	// privateGroups are the groups that the pool's customer has named, sorted (rule M3).
+	// privateGroups lists, sorted, the names of user groups that a customer's administrator has put into the
+	// definition. These names never refer to a cluster-wide group, only to the customer's own (rule M3).
 	privateGroups []string
 	// lookup is derived from the definition when the pool is stored.
 	lookup poolLookup
@@ -71,7 +76,7 @@ func (p *Pool) capOf(x *fsmpb.PoolProduct) uint64 { return min(p.Size, cmp.Or(x.
 // is less (rule P2).
 func (p *Pool) MaxInUse() (n uint64) {
 	for _, product := range p.Products {
-		isUncapped := product.Cap == 0 || p.Monitoring != nil // the caps of a monitored pool don't count
+		isUncapped := product.Cap == 0 || p.Monitoring != nil // a monitored server doesn't obey licet's caps
 		if isUncapped {
 			return p.Size
 		}
@@ -97,10 +102,10 @@ func (p *Pool) endsMs(c *contracts.Contract) int64 {
 	return c.EndsMs()
 }
 
-// PoolHasEnded reports whether the pool is being deleted, or it or its contract has ended. It does not
-// wait for an Expire command.
+// PoolHasEnded reports whether the pool is being deleted, has expired, or all its contracts have ended. It is true from
+// that moment, even before a command has set Ended.
 func (t *Tables) PoolHasEnded(p *Pool) bool {
-	c := t.LastContract(p)
+	c := t.LastContract(p) // the one that ends last
 	return p.Ended || p.Deleting || c.HasEnded(t.Now) || t.Now.WallMs >= p.endsMs(c)
 }
 

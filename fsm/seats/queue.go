@@ -22,12 +22,13 @@ import (
 //	seats of cad in the pool   blockedLanes             cad in this pool (*)
 //	room in the whole pool     poolFull                 any product in this pool (*)
 //	seats in the contracts     claims                   the contracts' seats that Ann needs, in any pool
-//	reserved seats that work   reservationsCompete      seats of their own reservations either
-//	one particular test rig    reservationsNeedingRoom  the last free seat that Ann may use
 //
 // (*) A request that fits into a different reservation still gets its seats, because Ann could not use them.
 //
 // blockLane adds to blockedLanes. blockForShortage does too, and also sets poolFull if the whole pool lacks room.
+//
+// Two more cases arise in pools whose seats are physical resources, such as test rigs, which can be asked for by name
+// or be out of service. They are explained where reservationsNeedingRoom and reservationsCompete are set.
 
 // queueScan walks the queues of pools that compete for a contract's seats. It visits the head of
 // each lane, in the order of the queue.
@@ -37,9 +38,9 @@ type queueScan struct {
 	queues []*scannedQueue
 	// contracts lists the contracts whose queues are in the scan.
 	contracts []string
-	// claims holds the seats that skipped tickets still need from contracts. Before rules.QueuesAreServedLast,
-	// scarceProducts is used instead.
-	claims         contractClaims
+	// claims holds the seats that skipped tickets still need from contracts.
+	claims contractClaims
+	// scarceProducts takes the place of claims when old log entries are replayed.
 	scarceProducts []scarceProduct
 	// offerIsDue is set by scanTicketsAhead if an earlier ticket is about to get seats, and the request must wait for
 	// that.
@@ -60,10 +61,11 @@ func (q *queueScan) nextServable() (*Ticket, SeatCount, *Pool) {
 		// A pool may let later requests overtake a ticket for a while (rule Q6). The ticket then holds nobody back.
 		passable := q.tables.MayBePassed(queue.pool, ticket)
 		if short := q.tables.awaitedSeat(queue.pool, claimant); short != nil {
-			// The ticket waits for one particular resource, such as a test rig, that is in use or out of service. Later
-			// requests may have the others. But if the rig is in use under somebody else's reservation, its check-in
-			// will free only a seat of that reservation. So one seat must stay free for the ticket, whose own
-			// reservation says which seats it may use.
+			// Ann waits for rig 1, which is in use or out of service. Bob may normally have rig 2 meanwhile.
+			//
+			// But suppose that the pool has just these two seats, and a team holds rig 1 on a seat that is reserved for
+			// it. If Bob took the only unreserved seat, Ann would have no seat on which to take rig 1 once it is free.
+			// So keep one seat of the kind that she may use: of her reservation, or here an unreserved one.
 			if short.Code == refusals.SeatInUse && !passable && q.tables.needsRoomForResource(queue.pool, claimant) {
 				queue.reservationsNeedingRoom = append(queue.reservationsNeedingRoom, claimant.reservation)
 			}
@@ -92,8 +94,8 @@ func (q *queueScan) nextServable() (*Ticket, SeatCount, *Pool) {
 // reason is that the ticket has expired.
 func (q *queueScan) skip(head laneHead, claimant Claimant, shortage *Shortage) {
 	queue := head.queue
-	// servedLast is true today. The same change of the rules introduced claims, so the cases without it only apply log
-	// entries from before that change.
+	// servedLast means here that the scan uses claims, as it always does today. It is named after the change of the
+	// rules that introduced them, and is false only when older log entries are replayed.
 	servedLast := q.tables.Follows(rules.QueuesAreServedLast)
 	if q.tables.isOverbooked(queue.pool) && claimant.count <= q.tables.freeInReservation(queue.pool, claimant) {
 		// The ticket's reservation has room, but only on paper: say, two teams have reserved 2 rigs each, and only 3
@@ -120,8 +122,9 @@ func (q *queueScan) skip(head laneHead, claimant Claimant, shortage *Shortage) {
 	if servedLast {
 		q.claims = q.claims.withClaimsOf(q.tables, queue.pool, claimant, head.id)
 	} else {
-		// Earlier rules hold back a whole product in other pools. If cad is paid for in credits, that product is the
-		// credits (shortage.line). onlyUnpromised limits this to the seats that are allocated to no pool.
+		// Old log entries hold back all of cad in other pools, and not just Ann's 3 seats. shortage.line, if set, is
+		// what the contract has run out of, such as the credits that pay for cad. onlyUnpromised is true if Ann
+		// competes only for the contract's seats that are allocated to no pool.
 		scarce := cmp.Or(shortage.line, head.product)
 		q.scarceProducts = append(q.scarceProducts,
 			scarceProduct{poolID: head.pool, product: scarce, onlyUnpromised: shortage.onlyUnpromised})
@@ -133,7 +136,7 @@ func (q *queueScan) skip(head laneHead, claimant Claimant, shortage *Shortage) {
 func (q *queueScan) holdsBack(p *Pool, claimant Claimant) bool {
 	queue := q.queueOf(p)
 	if queue.holdsBack(claimant, q.tables.freeInReservation(p, claimant)) {
-		return true
+		return true // by this pool's blockedLanes, poolFull or reservationsCompete
 	}
 	if q.tables.takesRoomOf(queue.reservationsNeedingRoom, p, claimant) {
 		return true // the remaining room is kept for tickets that wait for a named resource
@@ -146,7 +149,7 @@ func (q *queueScan) holdsBack(p *Pool, claimant Claimant) bool {
 func (s *State) makeOffer(p *Pool, ticket *Ticket, seats SeatCount) *Ticket {
 	if ticket.choice != nil {
 		// The ticket named no pool, so it may be waiting in several. Keep it in p alone.
-		const noContractStart = 0
+		const noContractStart = 0 // nor does it wait for a future contract to make more pools available
 		ticket = s.requeue(ticket, ticket.choice.scope, []uint64{p.ID}, noContractStart)
 	}
 	next := store.Edit(ticket)

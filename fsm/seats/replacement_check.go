@@ -15,9 +15,11 @@ import (
 // A borrow is a lease for offline use. Its signed token can't be taken back, so replacing a borrow must not be a way
 // around the contract's limits on early returns. If Ann has borrowed a seat until Friday, her next borrow can be:
 //
-//	a move           to another machine    counts as an early return, which borrowMoveRefusal checks
-//	an extension     on the same machine   keeps the seat until Friday, even if she asks for less
-//	anything else                          is denied unless it lasts until Friday
+//	a move         on another machine                counts as an early return; borrowMoveRefusal checks that
+//	an extension   on the same machine, with seats   keeps the seat until Friday, even if she asks for less
+//	               from the same contracts
+//	neither        from other contracts, or licet    is denied unless it lasts until Friday
+//	               can't recognise the machine
 
 // whyNotReplace returns the reason why the request may not replace a lease, or "" if it may.
 func (r *Request) whyNotReplace(l *Lease) string {
@@ -34,7 +36,7 @@ func (r *Request) whyNotReplace(l *Lease) string {
 	case l.Borrow && r.Ask.BorrowDays == 0:
 		return "only a borrow can replace a borrow"
 	case len(l.ResourceNumbers()) > 0 && (p.ID != r.pool.ID || !p.resourcesStillSuit(l, r.Ask)):
-		// The lease's job may still be using its shared resources, so it can't be given others.
+		// The seats are shared resources, such as test rigs. A job may still be using rig 1, so it must keep it.
 		return "its seat is out of service, has left the pool, or is not the one that was asked for"
 	}
 	return ""
@@ -50,10 +52,11 @@ func (r *Request) mayTakeOverLease(l *Lease) bool {
 func (r *Request) isForOtherHolder(l *Lease) bool {
 	t := r.Tables
 	p := t.PoolByID(l.PoolID)
+	// A monitored pool mirrors another license server, and its unnamed leases are that server's. Follows is false only
+	// for old log entries.
 	if l.User == UnnamedUser && p.Monitoring == nil && t.Follows(rules.SitesKeepStandbySeats) {
-		// This is a standby seat, which a node sets aside to grant during a network partition. It has no user to
-		// compare, so its handle is enough. (In a monitored pool, an unnamed lease mirrors another server's checkout
-		// instead. The rules check is only for replaying old log entries.)
+		// A node set this lease aside to grant it during a network partition, and has not reported who got it. There is
+		// no user to compare, so it is enough that the requester has the lease's secret handle.
 		return false
 	}
 	return t.personIn(p, l.User) != t.personIn(p, r.Ask.User) ||
@@ -68,16 +71,16 @@ func (p *Pool) resourcesStillSuit(l *Lease, ask *fsmpb.Checkout) bool {
 }
 
 // coverReplacedBorrow makes sure that a new borrow accounts for all that the replaced borrow's token still allows: it
-// must last as long, have as many seats, and be no easier to return. For an extension it raises r.endsMs, the new
-// borrow's end, if necessary. It denies any other request that falls short, except for a move.
+// must last as long, have as many seats, and be no easier to return. It lengthens an extension if necessary, and denies
+// any other request that falls short, except for a move.
 func (r *Request) coverReplacedBorrow() *fsmpb.Refusal {
 	if len(r.replacedLeases) == 0 || !r.replacedLeases[0].Borrow || r.movesBorrow {
 		return nil
 	}
 	old := r.replacedLeases[0] // the list is longer only for leases that share a seat
 	if r.extendsBorrow() && r.keepsContracts(old) {
-		// The seats are charged to the same contracts as before, where they are taken until Friday anyway. If the pool
-		// or contract ends on Thursday, the new token stops working then, but the seats stay taken for the old token.
+		// r.endsMs is how long the new lease keeps its seats. These contracts had already given them to Ann until
+		// Friday, and her old token works until then. So keep them that long, even if the pool now ends on Thursday.
 		r.endsMs = max(r.endsMs, old.EndsMs)
 	}
 	next := &Lease{PoolID: r.pool.ID, Product: old.Product, Borrow: true, Held: r.seats, EndsMs: r.endsMs}

@@ -15,12 +15,19 @@ import (
 // A ticket is a request's place in a queue. Serving the ticket gives it either an offer of free seats, or an invitation
 // to share a seat that is already checked out. Suppose that the pools lyon and oslo compete for a contract's 10 seats,
 // and Ann checks one in at lyon. The command calls WakePool for lyon, but the seat may be due to an older ticket at
-// oslo. Two lists tell the Wake functions where else to look:
+// oslo. As a command frees seats and moves tickets, it fills two lists that say where else to look:
 //
-//	FreedContracts  the contract of such a contested seat; under the earlier rules, at most one contract
+//	FreedContracts  the contract of the seat that Ann has freed; under the earlier rules, at most one contract
 //	changedPools    other pools whose queues may move, for example because a ticket has left them
 //
-// Some passes below overlap. Don't merge or reorder them, because that could change the order of the offers.
+// All passes work alike: collect some queues in a queueScan, let offerFirst make one offer, and repeat until it makes
+// none. They differ in the queues that they add to those of changedPools:
+//
+//	WakePool           lyon, and the pools that compete with it
+//	wakeAll            all pools of one contract
+//	WakeChangedPools   none
+//
+// The passes overlap. Don't merge or reorder them, because that could change the order of the offers.
 
 // WakePool offers a pool's free seats to waiting tickets, under earlier rules only.
 func (s *State) WakePool(p *Pool) {
@@ -32,8 +39,8 @@ func (s *State) WakePool(p *Pool) {
 	if len(p.Limits) > 0 {
 		s.updatePoolInvitations(p)
 	}
-	s.inviteArrivedTickets()       // tickets that are new in a pool may be able to share a seat there
-	isSimplePool := p.Stock == nil // it has one contract, and counts seats rather than units
+	s.inviteArrivedTickets()       // tickets that have just entered a queue may be able to share a seat there
+	isSimplePool := p.Stock == nil // a Stock divides a pool's size among contracts
 	if isSimplePool && slices.Contains(s.FreedContracts, p.Contract) {
 		// Serve oslo as well as lyon. That deals with the list's only entry. Pools with a Stock don't use the list,
 		// because scanQueues always includes their competitors.
@@ -41,8 +48,8 @@ func (s *State) WakePool(p *Pool) {
 		s.wakeAll(p.Contract)
 		return
 	}
-	contested := func(x *fsmpb.PoolProduct) bool { return s.poolsCompete(p, x.Name) }
-	if len(s.changedPools) == 0 && s.UseOf(p).Waiting == 0 && !slices.ContainsFunc(p.Products, contested) {
+	poolsCompete := func(x *fsmpb.PoolProduct) bool { return s.poolsCompete(p, x.Name) }
+	if len(s.changedPools) == 0 && s.UseOf(p).Waiting == 0 && !slices.ContainsFunc(p.Products, poolsCompete) {
 		return // no ticket could get an offer
 	}
 	for s.offerFirst(s.scanQueues(p)) {
@@ -87,9 +94,9 @@ func (s *State) WakeChangedPools() {
 }
 
 // WakePassing serves queues after the clock was set back. Later requests may overtake a ticket during its first PassFor
-// seconds (rule Q6), and a ticket may now be that young again. The first loop serves each pool that allows overtaking.
-// A ticket that still waits there no longer holds back the contract's other pools either, so the second loop serves
-// those.
+// seconds (rule Q6). Suppose that Bob's ticket at lyon needs 3 seats, and was old enough to keep 2 free ones from
+// everybody else. Now it is young again, so those seats can go to later tickets: at lyon (the first loop), and at oslo
+// (the second).
 func (s *State) WakePassing() {
 	if s.Follows(rules.QueuesAreServedLast) {
 		return
@@ -123,6 +130,7 @@ func (s *State) finishUnderEarlierRules(o *fsmpb.Outcome, body *fsmpb.Body) {
 		s.WakeChangedPools()
 		o.Result = s.ticketResult(ticket)
 	}
+	// This is the normal step for every command. The call above only brings it forward for a queued checkout.
 	if len(s.changedPools) > 0 {
 		s.WakeChangedPools()
 	}

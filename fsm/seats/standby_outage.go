@@ -12,9 +12,17 @@ import (
 
 // A standby seat is a lease that a node takes in advance, to grant it during a network partition (an outage).
 //
-// An isolated node can't write to the log. It checks requests against its copy of the state, grants its standby seats,
-// and reports to the cluster afterwards who got them. Until then, such a lease has the user UnnamedUser. Its seat is
-// taken all along, so a lost report can't make the cluster grant too many seats (rule S10).
+// An isolated node can't write to the log, so it reports afterwards who got its standby seats. The seats are taken all
+// along, so a lost report can't make the cluster grant too many (rule S10). Suppose that the node grants one to Ann at
+// 9:00, and the partition ends at 9:30. The cluster knows her lease in one of three states:
+//
+//	state        Standby()   User          counts as usage
+//	standby      not nil     UnnamedUser   no
+//	unreported   nil         UnnamedUser   yes; Ann's program renews the lease, but the report is late
+//	reported     nil         ann           yes
+//
+// Normally the lease goes straight from standby to reported. Ordinary metering (counting usage for billing) starts when
+// it leaves the first state, at 9:30. The report lets meterOutage add the half hour before that.
 
 // MaxOutageRequests is the maximum number of requests in one ReportOutage.
 const MaxOutageRequests = 50
@@ -106,12 +114,12 @@ func (s *State) storeReportedStandby(request *fsmpb.OutageRequest, old, next *Le
 	next.TTL = cmp.Or(ask.Ttl, next.TTL)
 	next.apiToken = s.TokenWithLimits(request.Actor).IDOrZero()
 	s.beginStandbyUse(p, old, next)
-	countedFromMs := s.Now.WallMs
+	unmeteredUntilMs := s.Now.WallMs
 	if old.Standby() == nil {
 		// The report is late: beginUnreportedStandbyUse has already made this an ordinary lease, and metered it.
-		countedFromMs = old.SinceMs
+		unmeteredUntilMs = old.SinceMs
 	}
-	s.meterOutage(request, next, countedFromMs)
+	s.meterOutage(request, next, unmeteredUntilMs)
 	if s.IsBlockedInPool(p.Pool, next.User) {
 		// Revoke can't fail, because the lease has just been stored.
 		_, _ = s.Revoke(&fsmpb.Revoke{Lease: next.ID, Reason: "an administrator has blocked this user"})
@@ -126,9 +134,9 @@ func (s *State) beginStandbyUse(p *Pool, old, next *Lease) {
 	s.recordLease(StandbyGranted, NoCause, next, next.useDelta().used)
 }
 
-// beginUnreportedStandbyUse counts a standby lease as in use if a program renews it, and its node has failed to report
-// the user. It normally waits for the second renewal, because the first may arrive just before the report. It returns
-// the lease as it is stored afterwards.
+// beginUnreportedStandbyUse moves a lease from standby to unreported when a program renews it, and returns the lease as
+// stored. It waits for the second renewal, because the first may arrive just before the report. It doesn't wait if the
+// lease is Abandoned: its node no longer has the lease's secret handle, which a report needs.
 func (s *State) beginUnreportedStandbyUse(p *Pool, l *Lease) *Lease {
 	if l.Standby() == nil {
 		return l // it is an ordinary lease already
@@ -138,7 +146,7 @@ func (s *State) beginUnreportedStandbyUse(p *Pool, l *Lease) *Lease {
 		return l
 	}
 	next := store.Edit(l)
-	next.Details = nil // the details mark the lease as a standby seat
+	next.Details = nil // Standby() reads a field of Details, and so becomes nil
 	next.SinceMs = s.Now.WallMs
 	s.beginStandbyUse(p, l, next)
 	return next

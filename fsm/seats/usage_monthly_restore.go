@@ -13,51 +13,58 @@ import (
 
 // This file corrects the monthly usage statistics of contracts after a backup is restored, or the clock is set back.
 //
-// A line of a contract is a product, whose seats are counted, or an area, whose named users (accounts) are counted. A
-// Meter called row holds one line's statistics for one month, whereas a Meter called meter only identifies the line.
+// A line of a contract is a product, whose seats are counted, or an area, whose named users are counted. MeterTable has
+// a row (a Meter) for each line and month. An overdraft is use beyond what the contract grants.
 
-// MergeMeters merges the meters of present, the state that a restore replaces, into the restored backup s, because
-// the use since the backup must still be billed. backupMs is when the backup was taken.
-func (s *State) MergeMeters(present *Tables, backupMs int64) {
+// MergeMeters keeps the use since a backup, which must still be billed. Suppose that a backup from 10 March (backupMs)
+// is restored in May. s is the backup, and replaced is May's state. April and May are copied from replaced, and the two
+// rows for March are merged.
+//
+// Each s.Follows in this file is true today, and false only for log entries from older versions.
+func (s *State) MergeMeters(replaced *Tables, backupMs int64) {
 	if s.Follows(rules.MetersFollowContracts) {
-		// The restore has applied newer contract revisions, for which FreezePastOverdrafts may have added rows for the
-		// months since the backup. Those rows wrongly assume that the backup's use went on.
+		// An earlier step of the restore has applied May's contract revisions to s, which may have added rows for April
+		// and May. Those rows wrongly assume that the use of 10 March went on.
 		backupMonth := base.MonthOf(time.UnixMilli(backupMs))
 		store.DeleteRows(&s.Checksum, s.MeterTable, func(row *Meter) bool { return row.Month > backupMonth })
 	}
-	for _, presentRow := range present.MeterTable.Rows.Values() {
-		next := store.Edit(presentRow)
-		if old, ok := s.MeterTable.Get(next.Key()); ok {
-			next.Peak = max(next.Peak, old.Peak)
-			next.Overdraft = max(next.Overdraft, old.Overdraft)
-			next.SeatMs = max(next.SeatMs, old.SeatMs)
-			next.CountedMs = max(next.CountedMs, old.CountedMs)
-			next.EarlyReturns = max(next.EarlyReturns, old.EarlyReturns)
-			next.ReturnedSeconds = max(next.ReturnedSeconds, old.ReturnedSeconds)
-			next.FreedSiteDown = max(next.FreedSiteDown, old.FreedSiteDown)
+	for _, replacedRow := range replaced.MeterTable.Rows.Values() {
+		next := store.Edit(replacedRow)
+		if backupRow, ok := s.MeterTable.Get(next.Key()); ok {
+			// Both rows include 1 to 10 March, so a sum would count those days twice. Take the higher of each
+			// statistic.
+			next.Peak = max(next.Peak, backupRow.Peak)
+			next.Overdraft = max(next.Overdraft, backupRow.Overdraft)
+			next.SeatMs = max(next.SeatMs, backupRow.SeatMs)
+			next.CountedMs = max(next.CountedMs, backupRow.CountedMs)
+			next.EarlyReturns = max(next.EarlyReturns, backupRow.EarlyReturns)
+			next.ReturnedSeconds = max(next.ReturnedSeconds, backupRow.ReturnedSeconds)
+			next.FreedSiteDown = max(next.FreedSiteDown, backupRow.FreedSiteDown)
 		}
 		s.MeterTable.Set(&s.Checksum, next.Key(), next)
 	}
 	if s.Follows(rules.MetersHaveDetails) {
-		s.meterSwitchToBackup(present)
+		s.meterSwitchToBackup(replaced)
 	}
 }
 
-// meterSwitchToBackup records the restore itself as a change of each line's use, from the use in present to the use
-// in the backup.
-func (s *State) meterSwitchToBackup(present *Tables) {
-	for _, c := range slices.Concat(present.ContractTable.Rows.Values(), s.ContractTable.Rows.Values()) {
+// meterSwitchToBackup records the restore itself as a change of use: from 8 seats in May's state, say, to 5 in the
+// backup. A contract that both states have is visited twice. That is harmless, because updateMeter only raises peaks
+// and counts the time up to now.
+func (s *State) meterSwitchToBackup(replaced *Tables) {
+	for _, c := range slices.Concat(replaced.ContractTable.Rows.Values(), s.ContractTable.Rows.Values()) {
 		lines := grantedLines(c)
 		if s.Follows(rules.MetersFollowContracts) {
-			lines = s.meteredLines(c)
+			lines = s.meteredLines(c) // also the lines that a revision has dropped, but that still have rows
 		}
-		for _, meter := range lines {
-			if oldUse, newUse := present.meteredUse(meter), s.meteredUse(meter); oldUse != newUse {
-				s.updateMeter(meter, oldUse, newUse)
+		for _, line := range lines {
+			if oldUse, newUse := replaced.meteredUse(line), s.meteredUse(line); oldUse != newUse {
+				s.updateMeter(line, oldUse, newUse)
 			}
 		}
 	}
-	s.MeterRevised(nil) // records any overdraft under the contract revisions that the restore has applied
+	// May's revisions may grant less than the backup uses, so record any overdraft. nil adds no further contracts.
+	s.MeterRevised(nil)
 }
 
 // RewindMeter returns a corrected copy of a row whose seat hours were counted beyond the present, by a clock that ran
@@ -78,7 +85,7 @@ func (s *State) RewindMeter(row *Meter) *Meter {
 	return next
 }
 
-// EarlierTime returns the earlier of two times, where 0 stands for the present.
+// EarlierTime returns the earlier of two times, where 0 stands for now.
 func (s *State) EarlierTime(a, b int64) int64 {
 	return min(cmp.Or(a, s.Now.WallMs), cmp.Or(b, s.Now.WallMs))
 }

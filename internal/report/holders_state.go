@@ -10,7 +10,13 @@ import (
 )
 
 // The report on who has seats lists the leases in a ledger, which is normally rebuilt from the audit trail. This file
-// adds what only the cluster's current state knows. r.question has the report's parameters.
+// adds what only the cluster's current state knows. The report also points out signs that a seat is idle, and two of
+// them need data from here:
+//
+//	Ann's program says that nobody is using it              markIdleLeases
+//	Ann has since checked out the product on another host   visitRecentCheckouts
+//
+// r.question.To is the end of the period that the user asked for, or zero for now. r.Until is where the data ends.
 
 // readCustomerSeats fills the ledger for one of the customers that a vendor hosts on its cluster. It avoids the audit
 // trail, which covers all customers. Instead, it takes the active leases from the state, and passes the recent
@@ -26,14 +32,16 @@ func (r *reportRun) readCustomerSeats(visit func(*events.Event)) error {
 	return r.visitRecentCheckouts(visit)
 }
 
-// visitRecentCheckouts visits the events in the day records, as far back as a lease may be held before it seems idle.
+// visitRecentCheckouts visits the events of the last IdleAfter, such as 12 hours. The state would not show Ann's
+// checkout on the other host if that lease has ended. Older checkouts are not needed: a lease that has been held for
+// longer than IdleAfter is presumed idle anyway.
 func (r *reportRun) visitRecentCheckouts(visit func(*events.Event)) error {
 	span := core.Span{Pool: r.question.Pool, Product: r.question.Product, From: r.Until.Add(-r.question.IdleAfter)}
-	const donePercent = 100  // the report's progress after this part
-	const onlyDenied = false // also visit the pools without denials
+	const donePercent = 100    // the report's progress after this part
+	const needsDenials = false // visit every pool
 	return r.runSubreport(span, donePercent, func(part *reportRun) error {
 		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
-			return reader.eachPool(onlyDenied, func(pool string) error { return reader.visitEvents(pool, visit) })
+			return reader.eachPool(needsDenials, func(pool string) error { return reader.visitEvents(pool, visit) })
 		})
 	})
 }
@@ -61,7 +69,8 @@ func (r *reportRun) updateRenewals() {
 	}
 }
 
-// markIdleLeases marks the leases whose last renewal said that they are idle. Only the state knows that.
+// markIdleLeases marks the leases whose program said, at its last renewal, that it has been unused for longer than the
+// pool allows. The state calls that Overdue. A renewal after the report's period says nothing about that period.
 func (r *reportRun) markIdleLeases() {
 	if r.source.State == nil {
 		return

@@ -17,6 +17,13 @@ import (
 //
 // Most pools count seats, but some count units. For example, a contract grants 30 "credits", and a seat of "solver"
 // costs 3 of them. The customer buys credits, so such a pool's whole usage counts for the product "credits".
+// r.unitPools lists these pools, as known from the state or from the audit entries read so far.
+//
+// A pool contributes to its product in up to three ways. One of size 0 has nothing to resize, and counts as deleted.
+//
+//	PoolUsages         lists the existing pools, each of which gets a recommendation
+//	DeletedPoolsPeak   adds up the peaks of the deleted pools, whose users may now need the existing ones
+//	AddPool            adds the pool's daily peaks to the product's history; deleted pools of units are left out
 
 // statisticsPercent is the progress of a recommendation once it has read the statistics. The replays take the rest.
 const statisticsPercent = 20
@@ -83,9 +90,10 @@ func (r *reportRun) readPoolUsage() (
 	span := core.Span{Product: r.question.Product, From: r.question.From, To: r.question.To}
 	err = r.runSubreport(span, statisticsPercent, func(part *reportRun) error {
 		if usesTotals && r.question.Vendor != "" {
-			// Turn off the filters on pools, so that the products' peaks stay exact. readProductUsage drops the other
-			// vendors' products afterwards.
+			// This user may see all pools, so MaySeePool hides only those of other vendors. Remove it to get the exact
+			// totals. readProductUsage drops the other vendors' products afterwards.
 			part.source.MaySeePool = nil
+			// Collect no notes about monitored license servers, because they would now cover other vendors' pools too.
 			part.monitored = nil
 		}
 		err := part.visitHours(r.question.From, levels, func(hour *stats.Hour) {

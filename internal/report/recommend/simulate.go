@@ -62,7 +62,14 @@ func (p *PoolUsage) Simulate(demand *replay.Demand, target replay.Target, until 
 	}
 }
 
-// findSeats searches for the number of seats that meets the target, and then checks how reliable that number is.
+// findSeats searches for the number of seats that meets the target, and then checks how reliable that number is. For a
+// pool with 20 seats and some reservations, it might find:
+//
+//	changeForPeak     +9   with unlimited seats, 29 would have been in use at once
+//	changeToServeAll  +7   27 seats serve every request in time; the curve ends here
+//	fastBest          +2   22 seats meet the target in fast replays, which ignore the reservations
+//	bestChange        +3   23 seats meet it with the reservations
+//	p.SeatChange()    +3   the recommendation; it would be 0 if seats were short on only one day
 func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until time.Time) error {
 	if err := p.readRecordedDemand(demand, until); err != nil {
 		return err
@@ -91,9 +98,12 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 		changeToServeAll = search.smallestChange(servesEverybody, changeToServeAll)
 	}
 
-	// bestChange is what the replays call for. The next three steps decide how much of it to recommend.
+	// Turn bestChange into seats to buy (p.Shortfall), seats to drop (p.SpareSeats), or a recommendation to change the
+	// pool's settings (p.blockedByRules).
 	p.chooseChange(search.scenario(0), bestChange, target, until.Sub(demand.From))
+	// Buy nothing if it is enough to enlarge the pool, so that its products no longer compete for room.
 	p.tryLargerPool(*demand, target, until)
+	// Whatever the replays say, don't drop seats while users are really being denied.
 	p.keepSeatsIfDenied(demand, until)
 	p.Simulation = p.buildSimulation(search, bestChange, changeToServeAll)
 	if search.err != nil {
@@ -115,14 +125,17 @@ func (p *PoolUsage) readRecordedDemand(demand *replay.Demand, until time.Time) e
 		return replay.ErrNoPool
 	}
 	p.Definition = demand.Definition
-	p.Size = min(p.Size, demand.CurrentSeats())
+	p.Size = min(p.Size, demand.CurrentSeats()) // a cap or the contracts may allow fewer seats than the pool's size
 	p.allowedWait = demand.AllowedWait
+	// Count the requests that each of the pool's settings has denied: those of people who got no seat in time
+	// (TrueDenials), and those of batch jobs.
 	for _, count := range recorded.Counts() {
 		if count.Setting != "" && count.TrueDenials+count.Jobs > 0 {
 			p.BlockedBySetting[count.Setting] += count.TrueDenials + count.Jobs
 		}
 	}
 	if p.ShortageDenials > 0 {
+		// Seats ran out, so note how much higher each day's peak would have been with enough of them.
 		p.hiddenDemand = demand.HiddenDemand()
 	}
 	return nil
