@@ -54,7 +54,7 @@ func (s *service) proposeAccessEntry(c *call, kind, object string) error {
 		return nil
 	}
 	command.ActorName = s.actorName(c)
-	if s.Node.View().Follows(rules.CustomersAreApart) {
+	if s.Node.View().HasRule(rules.CustomersAreApart) {
 		command.Customer = c.principal.Scope.Customer
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, request.ShortenToDeadline(c.ctx, accessEntryTimeout))

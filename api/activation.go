@@ -35,7 +35,7 @@ func (s *service) readReportSender(c *call) string {
 	if err := signed.CheckName(name, sender); err != nil && c.Header[name] != nil {
 		c.form.Rejectf(name, "%s", err)
 	}
-	if !s.Node.View().Follows(rules.ReportsNameSenders) {
+	if !s.Node.View().HasRule(rules.ReportsNameSenders) {
 		return ""
 	}
 	return sender

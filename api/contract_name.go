@@ -46,7 +46,7 @@ func (s *service) contractKey(c *call, name string) (string, error) {
 	switch {
 	case refusal != nil:
 		return "", problems.FromRefusal(refusal)
-	case isWrite && hasVendorPrefix && !v.Follows(rules.VendorsAreMany):
+	case isWrite && hasVendorPrefix && !v.HasRule(rules.VendorsAreMany):
 		// During an upgrade, older nodes would reject a write that has a vendor prefix with a different error, and
 		// the nodes' states would diverge.
 		return "", contractNotFound(name)

@@ -18,7 +18,7 @@ func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractS
 	}
 	// Report nothing until the upgrade is finalised. The usual fix is to let a pool grow with its contracts,
 	// and that setting would prevent a rollback.
-	if !v.Follows(rules.PoolsFollowContracts) {
+	if !v.HasRule(rules.PoolsFollowContracts) {
 		return nil
 	}
 	byContract := map[string][]apiv1.Shortfall{}

@@ -15,7 +15,7 @@ func unlicensedUsers(v *fsm.View, revision *contracts.Contract) map[string]uint6
 	// A group is a set of contracts whose named users add up.
 	group := v.GroupOf(revision.Key())
 	granted := group.UsersAt(max(revision.StartMs(), v.Now.WallMs))
-	if !v.Follows(rules.InstancesFollowContracts) {
+	if !v.HasRule(rules.InstancesFollowContracts) {
 		return nil
 	}
 	// When the last contract ends, the instances stop, and removing users doesn't help.

@@ -27,7 +27,7 @@ func (o *order) userWarnings() (warnings []string) {
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
 	if separate := o.plannedState.UnintentionallySeparateFrom(contract.Key()); len(separate) > 0 {
 		advice := "sign revisions of these contracts that name the same application"
-		if !o.plannedState.Follows(rules.InstancesFollowContracts) {
+		if !o.plannedState.HasRule(rules.InstancesFollowContracts) {
 			advice = "finalise the cluster's upgrade. A purchase then takes over from a trial; otherwise " + advice
 		}
 		warn("The instances of %s can't use the named users of %s. If they should, %s.",

@@ -32,7 +32,7 @@ func (s *service) listDenials(c *call) (*response, error) {
 	}
 	viewer := s.visibilityOf(c, v)
 	nowMs := s.Node.Wall().UnixMilli()
-	out := apiv1.DenialList{Denials: []apiv1.Denial{}, Unavailable: !v.Follows(rules.DenialsAreListed)}
+	out := apiv1.DenialList{Denials: []apiv1.Denial{}, Unavailable: !v.HasRule(rules.DenialsAreListed)}
 	people := deniedPeople{unserved: map[personKey]bool{}, lockedOut: map[personKey]bool{}}
 	for _, denial := range v.RecentDenials(nowMs) {
 		inOtherPool := pool != "" && denial.Pool != pool

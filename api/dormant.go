@@ -66,6 +66,6 @@ func (s *service) runDormancyCommand(c *call, serial uint64, body *fsmpb.Body) (
 		NoLogins: !v.HasRecordedLogins(serial),
 	}
 	// A rule blocks nobody until the instance has recorded a login.
-	out.Waits = out.NoLogins && body.GetPutDormancyRule() != nil && v.Follows(rules.DormancyNeedsLogins)
+	out.Waits = out.NoLogins && body.GetPutDormancyRule() != nil && v.HasRule(rules.DormancyNeedsLogins)
 	return okResponse(out), nil
 }

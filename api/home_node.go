@@ -33,11 +33,11 @@ func (s *service) setHomeNode(c *call, command *fsmpb.Command) {
 	if !c.acceptsExtension {
 		return
 	}
-	if v := s.Node.View(); v.Follows(rules.LeasesSurvivePartitions) {
+	if v := s.Node.View(); v.HasRule(rules.LeasesSurvivePartitions) {
 		atCallerSite, siteKnown := s.isAtCallerSite(c)
 		command.Anchor = s.Node.HomeNodeName()
 		callerIsElsewhere := siteKnown && !atCallerSite
-		command.Away = callerIsElsewhere && v.Follows(rules.HomeNodesKnowSites)
+		command.Away = callerIsElsewhere && v.HasRule(rules.HomeNodesKnowSites)
 	}
 }
 

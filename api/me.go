@@ -195,7 +195,7 @@ func (s *service) returnMyLease(c *call) (*response, error) {
 	command := &fsmpb.CheckIn{
 		Lease:    id,
 		Holder:   v.HandleHash(id, noTicketID),
-		ByPerson: v.Follows(rules.LeasesSurvivePartitions),
+		ByPerson: v.HasRule(rules.LeasesSurvivePartitions),
 	}
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
 }

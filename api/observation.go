@@ -40,7 +40,7 @@ func (s *service) observeServer(c *call) (*response, error) {
 		return nil, err
 	}
 	slices.SortFunc(observation.Features, func(a, b apiv1.ObservedFeature) int { return cmp.Compare(a.Name, b.Name) })
-	if observation.Log == nil && !s.Node.View().Follows(rules.ObservationsSayMore) {
+	if observation.Log == nil && !s.Node.View().HasRule(rules.ObservationsSayMore) {
 		// Drop the details that older nodes can't read. Proposing them would finalise the upgrade, although no
 		// administrator has asked for that.
 		observation = serverstatus.LegacyObservation(observation)

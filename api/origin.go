@@ -47,12 +47,12 @@ func (s *service) addOrigin(c *call, command *fsmpb.Command, body *fsmpb.Body) {
 	checkouts := checkoutsInBody(body)
 	v := s.Node.View()
 	// Nodes of older versions can't read the fields below, so each is set only once the cluster follows its rule.
-	if len(checkouts) == 0 || !v.Follows(rules.PoolsKnowWhoAsks) {
+	if len(checkouts) == 0 || !v.HasRule(rules.PoolsKnowWhoAsks) {
 		return
 	}
 	command.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
 	command.Groups = c.verifiedGroups(v, checkouts...)
-	if v.Follows(rules.ProofsGetBoundSeats) {
+	if v.HasRule(rules.ProofsGetBoundSeats) {
 		// A program may want a proof that its seat is genuine, which limits the contracts that can serve it.
 		command.Proof = c.wantsProof
 		command.TrustedKeys = c.trustedVendorKeys

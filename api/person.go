@@ -180,7 +180,7 @@ func (s *service) buildErasure(
 
 // canEraseTraces reports whether the cluster can also erase the names of hosts and tokens. Until its upgrade is
 // finalised, it can erase only the person's own names.
-func canEraseTraces(v *fsm.View) bool { return v.Follows(rules.ForgettingErasesWords) }
+func canEraseTraces(v *fsm.View) bool { return v.HasRule(rules.ForgettingErasesWords) }
 
 // describeErasedTraces says in the response what is erased besides the requested name, and what remains.
 func describeErasedTraces(v *fsm.View, search *traces.Search, spellings []string, out *apiv1.PersonForgotten) {

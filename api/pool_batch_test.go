@@ -24,7 +24,7 @@ func (f *fixture) checkBatchAgrees(a *reply, route *routers.Route) {
 		apiv1.CodePoolChanged, apiv1.CodeIdempotencyMismatch, apiv1.CodeInvalid, apiv1.CodeForbidden,
 	}
 	byRule := slices.Contains([]int{403, 404, 409, 410, 422}, a.status) && !slices.Contains(others, a.code())
-	if !byRule || a.request.faulty || !f.node.view().Follows(rules.PoolsChangeTogether) {
+	if !byRule || a.request.faulty || !f.node.view().HasRule(rules.PoolsChangeTogether) {
 		return
 	}
 	batch := a.request

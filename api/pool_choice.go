@@ -67,15 +67,15 @@ func (s *service) preparePoolChoice(c *call, checkouts ...*fsmpb.Checkout) error
 // pool selection is finalised, because finalising it here would let any client prevent a rollback.
 func (s *service) viewForPoolChoice(c *call, vendor string) (*fsm.View, error) {
 	v := s.Node.View()
-	if v.Follows(rules.LicetChoosesPools) && vendor == "" {
+	if v.HasRule(rules.LicetChoosesPools) && vendor == "" {
 		return v, nil
 	}
 	// This node may not have heard of the vendor or the finalised upgrade yet, so read the latest state.
 	latest, _, err := s.Node.Read(c.ctx, ReadConsistency{})
-	if problems.IsIsolated(err) && v.Follows(rules.LicetChoosesPools) {
+	if problems.IsIsolated(err) && v.HasRule(rules.LicetChoosesPools) {
 		return v, nil // the node may still serve the request by itself (rule S7)
 	}
-	if err != nil || latest.Follows(rules.LicetChoosesPools) {
+	if err != nil || latest.HasRule(rules.LicetChoosesPools) {
 		return latest, err
 	}
 	p := problems.Newf(apiv1.CodeUnsupported,

@@ -21,14 +21,14 @@ func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body
 		return nil
 	}
 	v := s.Node.View()
-	if !v.Follows(rules.ReplacementsNameRevisions) {
+	if !v.HasRule(rules.ReplacementsNameRevisions) {
 		// This node may be behind, so get an up-to-date view.
 		var err error
 		if v, _, err = s.Node.Read(c.ctx, ReadConsistency{}); err != nil {
 			return err
 		}
 	}
-	if v.Follows(rules.ReplacementsNameRevisions) {
+	if v.HasRule(rules.ReplacementsNameRevisions) {
 		command.Expected = c.expectedRevision
 		return nil
 	}

@@ -89,7 +89,7 @@ func (s *service) completeLogin(c *call) (*response, error) {
 	out := apiv1.CompletedLogin{Token: token}
 	signedByLicet := token != tokens.IDToken
 	switch {
-	case signedByLicet && !v.Follows(rules.LoginsUseUserInfo):
+	case signedByLicet && !v.HasRule(rules.LoginsUseUserInfo):
 		// Nodes of earlier releases would reject the token.
 		out.Token = tokens.IDToken
 		out.Warning = "Only the claims in the ID token count until the cluster's upgrade is finalised."

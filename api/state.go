@@ -22,7 +22,7 @@ import (
 //   - proposeWithinQuota enforces a customer's quota of writes.
 //   - proposeCommand sends the command to the leader.
 //
-// During a rolling upgrade, a command may use a new field only once all nodes can read it, which View.Follows reports.
+// During a rolling upgrade, a command may use a new field only once all nodes can read it, which View.HasRule reports.
 
 // runCommand proposes a command, or only tries it in a dry run, and sets the response headers from the
 // outcome. It returns a refusal as an error.
@@ -140,7 +140,7 @@ func (s *service) runPrerequisite(c *call, requestID string, body *fsmpb.Body) e
 // actorName returns the name of a caller who signed in with a company account, for the audit trail.
 // It is empty while the cluster may still have nodes that can't read it.
 func (s *service) actorName(c *call) string {
-	if !isCompanySignIn(c.principal) || !s.Node.View().Follows(rules.OutcomesTellMore) {
+	if !isCompanySignIn(c.principal) || !s.Node.View().HasRule(rules.OutcomesTellMore) {
 		return ""
 	}
 	return names.Person(c.principal.Person)
@@ -158,7 +158,7 @@ func (s *service) addSender(c *call, command *fsmpb.Command) {
 	}
 	// Without these fields, the state machine takes the caller for an operator. So if this node's own view says
 	// that they can't be used yet, check the latest view too: the node may merely be behind.
-	if s.Node.View().Follows(rules.CustomersAreApart) || s.latestView(c).Follows(rules.CustomersAreApart) {
+	if s.Node.View().HasRule(rules.CustomersAreApart) || s.latestView(c).HasRule(rules.CustomersAreApart) {
 		command.Customer, command.Site = scope.Customer, scope.Site
 	}
 }

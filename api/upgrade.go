@@ -78,10 +78,10 @@ func (s *service) requireSupport(c *call, change rules.Change, feature, workarou
 
 // clusterSupports reports whether the cluster follows a change of the rules.
 func (s *service) clusterSupports(c *call, change rules.Change) (bool, error) {
-	if s.Node.View().Follows(change) {
+	if s.Node.View().HasRule(change) {
 		return true, nil
 	}
 	// This node may be behind.
 	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
-	return err == nil && v.Follows(change), err
+	return err == nil && v.HasRule(change), err
 }

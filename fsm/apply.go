@@ -118,11 +118,11 @@ func (s *State) stepRequest(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		}
 		outcome = s.execute(c, body)
 	}
-	// Follows asks whether the cluster's rules include a change. It is true today, and false for old log entries.
-	if s.Follows(rules.OutcomesTellMore) && c.ActorName != "" && plain.CheckLine("actor name", c.ActorName) == nil {
+	// HasRule asks whether the cluster's rules include a change. It is true today, and false for old log entries.
+	if s.HasRule(rules.OutcomesTellMore) && c.ActorName != "" && plain.CheckLine("actor name", c.ActorName) == nil {
 		outcome.ActorName = c.ActorName
 	}
-	if s.Follows(rules.CustomersAreApart) {
+	if s.HasRule(rules.CustomersAreApart) {
 		outcome.ActorCustomer = c.Customer
 	}
 	s.trail().RecordWrite(key, c.Actor, c.Body, outcome, idReused)

@@ -17,13 +17,13 @@ import (
 //	seat changes   the offer, which package seats adds by itself while a Recorder is set
 //	Rules          the revision of the state machine's rules under which these details were recorded
 //
-// Both calls of Follows are true today. The other cases only replay old log entries.
+// Both calls of HasRule are true today. The other cases only replay old log entries.
 
 // decideWithAuditDetails calls decide, and adds to the outcome the details that the audit trail keeps of such a
 // command. Earlier rules keep none.
 func (s *State) decideWithAuditDetails(o *fsmpb.Outcome, c *fsmpb.Command, body *fsmpb.Body) {
 	switch {
-	case !s.Follows(rules.OutcomesTellMore):
+	case !s.HasRule(rules.OutcomesTellMore):
 		s.decide(o, body)
 	case isHeartbeat(body):
 		s.decideHeartbeat(o, body)
@@ -69,7 +69,7 @@ func isHeartbeat(body *fsmpb.Body) bool {
 // But a renewal can move seats to another contract, and the Recorder then notes any new cost or resulting offer.
 func (s *State) decideHeartbeat(o *fsmpb.Outcome, body *fsmpb.Body) {
 	// The flag stands for revision 5 of the rules, before which heartbeats recorded nothing.
-	if s.Follows(rules.QueuesAreServedLast) {
+	if s.HasRule(rules.QueuesAreServedLast) {
 		s.seats().Recorder = seats.ChangeRecorder{Outcome: o}
 	}
 	s.decide(o, body)

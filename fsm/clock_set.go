@@ -173,7 +173,7 @@ func (s *State) formerRevision(c *contracts.Contract) *contracts.Contract {
 // the last revision that started before next: in the example, the renewal remembers the revision for 2026.
 func (s *State) rememberFormerRevision(old, next *contracts.Contract) {
 	// Former was introduced with BackupsKeepTheClock, which is false only for log entries under earlier rules.
-	if !s.Follows(rules.BackupsKeepTheClock) || next.Former != nil {
+	if !s.HasRule(rules.BackupsKeepTheClock) || next.Former != nil {
 		return
 	}
 	// A setback also gets here, when it puts revision 1 back in place of 2. Revision 2 must not become Former then. But

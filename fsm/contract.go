@@ -19,7 +19,7 @@ import (
 //	next       the revision that arrives
 //	prior      the stored revision that next follows or repeats, which may be a pending one
 //
-// s.Follows is about the version of licet's own rules, and is true in an up-to-date cluster. The other branches remain
+// s.HasRule is about the version of licet's own rules, and is true in an up-to-date cluster. The other branches remain
 // so that old log entries replay with the same result.
 
 // putContract imports a contract or its next revision (rules C2, C3, C4). After the checks, it does one of three
@@ -50,7 +50,7 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 		return
 	}
 	mayBePending := cmd.Waits && exists // the API sets Waits, so that a revision waits for its start date
-	usesSchedule := mayBePending && s.Follows(rules.RenewalsSurviveRevisions)
+	usesSchedule := mayBePending && s.HasRule(rules.RenewalsSurviveRevisions)
 	resultRevision := next // the revision that the result describes
 	var dropped []uint64   // the numbers of the revisions that next cancels
 	switch {
@@ -120,7 +120,7 @@ func (s *State) checkRevisionOrder(
 	if refusal == nil {
 		refusal = s.contracts().CheckRevision(prior, next, replacesRevoked)
 	}
-	if refusal.GetCode() == string(refusals.RevisionStale) && s.Follows(rules.RevisionsMayArriveLate) {
+	if refusal.GetCode() == string(refusals.RevisionStale) && s.HasRule(rules.RevisionsMayArriveLate) {
 		// A vendor's online shop treats revision_stale as success. That would lose a purchase if the cluster has never
 		// seen next, and next grants something that present doesn't. LowerRevisionRefusal then reports a conflict.
 		return prior, s.LowerRevisionRefusal(present, next)

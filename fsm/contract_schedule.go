@@ -23,7 +23,7 @@ import (
 //	2, with more seats today  2: present is replaced
 //
 // A revision is overtaken if a higher one came first, such as 3 before 2. The contract's backlog has kept the
-// revisions, and they are applied again in the right order. Follows(rules.RevisionsMayArriveLate) is false only when
+// revisions, and they are applied again in the right order. HasRule(rules.RevisionsMayArriveLate) is false only when
 // old log entries are replayed.
 
 // scheduleRevision puts arrived into force, or among the pending revisions (rule C3). It returns the numbers of the
@@ -61,7 +61,7 @@ func (s *State) scheduleRevision(
 // it.
 func (s *State) renewalsAtStake(present, head *contracts.Contract) []*contracts.Contract {
 	renewals := present.PendingRevisions()
-	if s.Follows(rules.RevisionsMayArriveLate) && head.ExpiresBeforeRenewal(present, s.Now) {
+	if s.HasRule(rules.RevisionsMayArriveLate) && head.ExpiresBeforeRenewal(present, s.Now) {
 		return slices.Insert(renewals, 0, present)
 	}
 	return renewals
@@ -84,7 +84,7 @@ func cancelledRenewals(renewals []*contracts.Contract, kept, arrived *contracts.
 // it yet.
 func (s *State) leavesGap(present, head *contracts.Contract) bool {
 	now := s.Now.WallMs
-	return s.Follows(rules.RevisionsMayArriveLate) && present.StartMs() <= now && now < head.StartMs()
+	return s.HasRule(rules.RevisionsMayArriveLate) && present.StartMs() <= now && now < head.StartMs()
 }
 
 // endContractNow ends a contract that is about to be replaced, and returns the ended contract. Its leases move to other

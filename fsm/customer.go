@@ -78,7 +78,7 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 		return nil, refusals.New(refusals.CustomerNameTaken, "wanted", next.Name)
 	}
 	setsState := cmd.State != 0
-	if setsState && s.Follows(rules.SuspensionsHaveTimes) {
+	if setsState && s.HasRule(rules.SuspensionsHaveTimes) {
 		// The vendor's online shop sends suspensions and resumptions, which can arrive out of order. Ignore this one if
 		// a later one has already been applied.
 		eventMs, outdated := s.ResolveEventTime(old, cmd)

@@ -29,7 +29,7 @@ import (
 func (v *View) authoriseCustomerAdmin(p roles.Principal, t target) (AuthResult, string) {
 	const foreignReason = "the object does not exist, or belongs to a different customer"
 	switch {
-	case !v.Follows(rules.CustomersAreApart):
+	case !v.HasRule(rules.CustomersAreApart):
 		return Undecided, "the upgrade to this version is not finalised yet"
 	case t.tokenID > v.Counters.LastToken: // the token is newer than this view, if it exists at all
 		return Undecided, foreignReason

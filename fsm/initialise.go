@@ -22,7 +22,7 @@ func (s *State) initialise(cmd *fsmpb.Initialise) *fsmpb.Refusal {
 	}
 	n := len(cmd.VendorKeys)
 	// Under the older rules, vendors can't be added later, so the cluster must start with a key.
-	keyMissing := n == 0 && !s.Follows(rules.VendorsAreMany)
+	keyMissing := n == 0 && !s.HasRule(rules.VendorsAreMany)
 	if keyMissing || n > base.MaxKeys {
 		return refusals.BadInput(fmt.Errorf("vendor_keys: the list has %d keys, but must have 1 to %d", n,
 			base.MaxKeys))

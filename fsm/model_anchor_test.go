@@ -96,7 +96,7 @@ func TestOlderSessionsOutliveARidingOne(t *testing.T) {
 func (m *mixedRun) tendStandby(t *rapid.T) {
 	if own := m.State.StandbyAt(DefaultHomeNode); len(own) > 0 && OneIn(t, 4, "grants") {
 		m.step(OutageBody(m.OutageGrant(Pick(t, "seat", own...), "zoe@x.org")))
-	} else if m.State.Follows(rules.SitesKeepStandbySeats) {
+	} else if m.State.HasRule(rules.SitesKeepStandbySeats) {
 		c := MustCommand(t, "", m.PlannedStandby(DefaultHomeNode))
 		c.Anchor = DefaultHomeNode
 		m.command(c)

@@ -136,7 +136,7 @@ func (m *mixedRun) changePool(t *rapid.T) {
 	default:
 		worldOf(t, m.Now).Change(p, seatmix.Settings)
 		c := MustCommand(t, "", PoolBody(p, false))
-		if m.State.Follows(rules.CustomersAreApart) && OneIn(t, 4, "by the customer") {
+		if m.State.HasRule(rules.CustomersAreApart) && OneIn(t, 4, "by the customer") {
 			c.Customer = "ACME"
 		}
 		m.command(c)
@@ -313,7 +313,7 @@ func (m *mixedRun) administer(t *rapid.T) {
 func (m *mixedRun) tryRestore(t *rapid.T) {
 	backup, present := m.backup, m.State.View()
 	m.backup = present
-	if backup == nil || !present.Follows(rules.HoldersLearnOfRestores) {
+	if backup == nil || !present.HasRule(rules.HoldersLearnOfRestores) {
 		return
 	}
 	s := backup.Fork()
@@ -379,7 +379,7 @@ func (m *mixedRun) command(c *fsmpb.Command) *fsmpb.Outcome {
 	SameMessage(m.T, "D1: the outcome after a snapshot", outcomes[1], outcomes[0])
 	Equal(m.T, "D1: the digest after a snapshot", m.twin.Digest(), m.State.Digest())
 	m.checkRules(was, c, outcomes[0])
-	if !m.State.Follows(rules.StockRecountsLimits) && len(miscounted(m.T, m.State)) > 0 {
+	if !m.State.HasRule(rules.StockRecountsLimits) && len(miscounted(m.T, m.State)) > 0 {
 		// A leader does this, too. It brings the newer rules.
 		m.step(recountBody())
 	}

@@ -157,7 +157,7 @@ func drawGroupChange(t *rapid.T) *fsmpb.ChangeGroup {
 
 // applyPools changes or creates all pools of a random history in one command.
 func (m *mixedRun) applyPools(t *rapid.T) {
-	if m.own || m.lines != nil || !m.State.Follows(rules.PoolsChangeTogether) {
+	if m.own || m.lines != nil || !m.State.HasRule(rules.PoolsChangeTogether) {
 		return
 	}
 	var puts []*fsmpb.PutPool

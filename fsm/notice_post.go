@@ -119,7 +119,7 @@ func (s *State) notifyRequest(id uint64) {
 			State:    request.State,
 			Answer:   request.Answer,
 		}
-		if s.Follows(rules.NoticesSayMore) {
+		if s.HasRule(rules.NoticesSayMore) {
 			notice.Product = request.Product
 		}
 		s.notices().AddNotice(notice)

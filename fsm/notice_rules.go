@@ -11,7 +11,7 @@ import (
 // names). Checks change nothing. The leader runs them to find work, and postNotices runs them again and acts on them.
 //
 // All nodes must reach the same result, even during an upgrade. So a notification that a later revision of the rules
-// has added is sent only once the cluster follows that revision (t.Meta.Rules, t.Follows).
+// has added is sent only once the cluster follows that revision (t.Meta.Rules, t.HasRule).
 
 const (
 	// usageWarningIntervalMs is the minimum time between two usage warnings for the same subject, unless use

@@ -115,7 +115,7 @@ func (t *tables) checkPoolShrinking(name string) noticeCheck {
 // checkCertificateExpiry checks for a reminder to the operators that a node's certificate expires.
 // endMs is 0 if the node has left the cluster.
 func (t *tables) checkCertificateExpiry(node string, endMs int64) noticeCheck {
-	if !t.Follows(rules.NoticesSayMore) {
+	if !t.HasRule(rules.NoticesSayMore) {
 		return noticeCheck{}
 	}
 	subject := &sentNotice{Kind: notices.CertificateExpires, Name: node}

@@ -31,7 +31,7 @@ func (t *tables) collectServer(found *fsmpb.PostNotices, server string) {
 
 // checkServer runs all checks for a monitored server.
 func (t *tables) checkServer(server string) []noticeCheck {
-	if !t.Follows(rules.ObservationsSayMore) {
+	if !t.HasRule(rules.ObservationsSayMore) {
 		return nil
 	}
 	monitored := func(p *seats.Pool) bool { return p.Active && !p.Monitoring.Ignored && !t.PoolHasEnded(p) }

@@ -164,7 +164,7 @@ func (s *State) enforceBlocks() {
 		pass := &blockPass{State: s, result: new(fsmpb.BlockChanged)}
 		pass.enforce()
 	}
-	if s.Follows(rules.LeaversLoseReservations) {
+	if s.HasRule(rules.LeaversLoseReservations) {
 		// Apply any pending changes of pool sizes first, so that the queues are offered the right number of seats. Only
 		// the replay of old log entries skips these steps.
 		s.resizeFollowingPools()

@@ -146,7 +146,7 @@ func (s *State) repeatErasures(present *View, backupRow uint64) {
 
 // MarkLimit returns how many marks, and how many words, one ForgetPerson may have.
 func (t *tables) MarkLimit() int {
-	if !t.Follows(rules.ForgettingErasesWords) {
+	if !t.HasRule(rules.ForgettingErasesWords) {
 		return formerMaxMarks
 	}
 	return maxMarks

@@ -70,7 +70,7 @@ func (t *tables) locationOfAddress(n *notices.Notice) *trail.Location {
 	case n.Kind == notices.RequestOpened:
 		// This notification goes to the operators, whose address belongs to no customer.
 		return new(trail.Location)
-	case n.Kind == notices.TokenExpires && t.Follows(rules.CustomersHaveRecords) &&
+	case n.Kind == notices.TokenExpires && t.HasRule(rules.CustomersHaveRecords) &&
 		n.Address != t.Meta.Settings.OperatorAddress:
 		// This reminder goes to a hosted customer's contact address, and names no contract.
 		return t.resolveLocation(trail.Location{Customer: n.Customer})

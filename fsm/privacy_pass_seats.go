@@ -65,7 +65,7 @@ func (f *erasurePass) eraseInPools() {
 			next.Pool = spec
 			next.Revision = f.Counters.LastAuditRow + 1 // the audit row of the current command
 			f.seats().SetPool(next)
-			if f.Follows(rules.LeaversLoseReservations) {
+			if f.HasRule(rules.LeaversLoseReservations) {
 				f.freeReservations(next, base.IsErased)
 			}
 		})
@@ -181,7 +181,7 @@ func (f *erasurePass) eraseInGroups() {
 	// Erasing ann@example.com from a group or a pool also affects the leases and tickets of the login "ann", which
 	// matched that address. So match them with the pools' rules again. In old log entries, from before
 	// rules.PoolsKnowWhoAsks, logins didn't match addresses.
-	if f.Follows(rules.PoolsKnowWhoAsks) && len(f.matchedRecords) > 0 {
+	if f.HasRule(rules.PoolsKnowWhoAsks) && len(f.matchedRecords) > 0 {
 		f.seats().RematchGroups(f.affectedPools(), new(fsmpb.PoolChanged))
 	}
 }

@@ -128,7 +128,7 @@ func (s *State) recountAll(o *fsmpb.Outcome) {
 // the leader can adopt newer rules first. The bug affects a pool that has a Stock, such as one with several contracts:
 // if its limits for users and groups change, the seats in use are not counted against the new limits.
 func (v *View) WouldMiscount(c *fsmpb.Command) bool {
-	if v.Follows(rules.StockRecountsLimits) || trail.CommandName(c) != "put_pool" {
+	if v.HasRule(rules.StockRecountsLimits) || trail.CommandName(c) != "put_pool" {
 		return false
 	}
 	body, err := DecodeBody(c.Body)

@@ -16,7 +16,7 @@ import (
 // This file restores a backup into a running cluster. The backup arrives in parts, which are staged, and is then loaded
 // as a State. In TakeOverFrom and its steps, s is that state, and present is the state that it is about to replace.
 //
-// Follows reports whether a state has adopted a change of the rules. Until it has, the older behaviour applies.
+// HasRule reports whether a state has adopted a change of the rules. Until it has, the older behaviour applies.
 
 // Restoration holds the parameters for restoring a backup.
 type Restoration struct {
@@ -146,7 +146,7 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	// Revoked API tokens stay revoked, and suspended customers stay suspended. Only a cluster that was newly set up for
 	// the restore, and has no permanent operator token, takes the backup's tokens.
 	s.carryOverTokensAndCustomers(present, otherCluster)
-	if !otherCluster && s.Follows(rules.RestoresKeepContracts) {
+	if !otherCluster && s.HasRule(rules.RestoresKeepContracts) {
 		s.carryOverLaterContracts(present) // Wednesday's purchase (rule C3)
 	}
 

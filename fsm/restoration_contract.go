@@ -70,7 +70,7 @@ func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) err
 	if signatureErr != nil {
 		return fmt.Errorf("contract %s is not signed by a vendor of this cluster: %w", fromBackup.Key(), signatureErr)
 	}
-	if s.Follows(rules.BackupsBringRevokedContracts) && !present.SignerRevoked(fromBackup) {
+	if s.HasRule(rules.BackupsBringRevokedContracts) && !present.SignerRevoked(fromBackup) {
 		// The contract was in force in the backup despite the revocation, so restoring it bypasses nothing. Otherwise
 		// one vendor's lost key would prevent a restore into a new cluster, as it still does when old log entries are
 		// replayed.

@@ -14,7 +14,7 @@ func (s *State) PrepareRecovery(nowMs int64) {
 	lastLease := s.Counters.LastLease
 	s.skipIDs(nowMs - s.Now.WallMs)
 	s.seats().NoteForgotten(lastLease, nowMs) // records which lease ids may have been lost
-	if s.Follows(rules.HoldersLearnOfRestores) {
+	if s.HasRule(rules.HoldersLearnOfRestores) {
 		// A lease's home node has to confirm that the lease has ended, and the lost nodes never will (rule S5).
 		s.seats().DropAllHomeNodes()
 	}

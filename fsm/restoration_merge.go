@@ -18,7 +18,7 @@ import (
 //	present       Friday's state, which is only read
 //	otherCluster  true if the backup was taken from a different cluster
 //
-// Follows reports whether a state has adopted a change of the rules. Until it has, the older behaviour applies.
+// HasRule reports whether a state has adopted a change of the rules. Until it has, the older behaviour applies.
 
 // continueClock moves the backup's wall clock to the present time. If it has to set the clock back for that, it returns
 // the setback for the caller to record.
@@ -27,8 +27,8 @@ func (s *State) continueClock(present *View, nowMs int64) *fsmpb.ClockSetback {
 	var setback *fsmpb.ClockSetback
 	// All members must decide alike, and older versions of licet never set a backup's clock back. So do it only if none
 	// of them can be a member: either state has adopted the newer rule, or the cluster's clock was set back before.
-	maySetBack := s.Follows(rules.BackupsKeepTheClock) ||
-		present.Follows(rules.BackupsKeepTheClock) ||
+	maySetBack := s.HasRule(rules.BackupsKeepTheClock) ||
+		present.HasRule(rules.BackupsKeepTheClock) ||
 		len(present.Meta.ClockSetbacks) > 0
 	backupIsAhead := s.Now.WallMs-now >= base.ClockTolerance.Milliseconds()
 	if maySetBack && backupIsAhead {

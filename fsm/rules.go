@@ -135,8 +135,8 @@ func (s *State) adoptRules(revision uint32) {
 func (s *State) SetMetaAndRules(m *base.Meta) {
 	oldRevision := s.Meta.Rules
 	s.base().SetMeta(m)
-	adopted := func(change rules.Change) bool { return s.Follows(change) && !change.In(oldRevision) }
-	rolledBack := func(change rules.Change) bool { return !s.Follows(change) && change.In(oldRevision) }
+	adopted := func(change rules.Change) bool { return s.HasRule(change) && !change.In(oldRevision) }
+	rolledBack := func(change rules.Change) bool { return !s.HasRule(change) && change.In(oldRevision) }
 	if adopted(rules.GroupsHaveDirectoryNames) || rolledBack(rules.GroupsHaveDirectoryNames) {
 		s.ReindexGroups()
 	}

@@ -49,7 +49,7 @@ func (r *Request) directoryIn(v *fsm.View, serial uint64, area string) (*directo
 // providerArea returns the value for a command's field ScimArea, which records the area whose identity provider sent
 // the command. It returns "" until all nodes can read the field (rule A10).
 func (d *directory) providerArea() string {
-	if !d.view.Follows(rules.ProvidersAssignAreas) {
+	if !d.view.HasRule(rules.ProvidersAssignAreas) {
 		return ""
 	}
 	return d.area

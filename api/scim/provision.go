@@ -149,7 +149,7 @@ func (d *directory) unblockAccount(account *accounts.Account, scimArea string) (
 		Name:   account.Name,
 		// Older nodes can't read Wait, so it is set only once the upgrade is finalised. Without Wait, an account
 		// that finds no free license stays blocked.
-		Wait:     d.view.Follows(rules.ReturningPeopleWait),
+		Wait:     d.view.HasRule(rules.ReturningPeopleWait),
 		ScimArea: scimArea,
 	}}}
 	outcome, err := d.Cluster.RunCommand(body)

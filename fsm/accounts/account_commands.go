@@ -69,7 +69,7 @@ func (s *State) BlockAccount(cmd *fsmpb.BlockAccount) (fsmpb.Result, *fsmpb.Refu
 	next := store.Edit(a)
 	// A deactivation by the identity provider has the reason BlockedByAdmin too. blockedByHand tells the two apart,
 	// once the cluster has adopted the rules that record it.
-	next.blockedByHand = s.Follows(rules.ProvidersAssignAreas)
+	next.blockedByHand = s.HasRule(rules.ProvidersAssignAreas)
 	s.SetAccount(next)
 	return s.accountResult(i, next), nil
 }

@@ -47,7 +47,7 @@ func (s *State) changeAccount(i *Instance, a *Account, area string, blocked fsmp
 // changes to BlockedByLimit. Any other change of the reason keeps its position (rule A3).
 func (s *State) setBlockReason(a *Account, reason fsmpb.BlockReason) {
 	// Earlier revisions of the rules neither record the activation nor move an account to the end.
-	tracksChanges := s.Follows(rules.ReturningPeopleWait)
+	tracksChanges := s.HasRule(rules.ReturningPeopleWait)
 	changed := a.Blocked != reason
 	newlyBlocked := reason != NotBlocked && a.BlockedSeq == 0
 	startsWaiting := changed && reason == BlockedByLimit

@@ -86,7 +86,7 @@ func (s *State) SubtractAccountCounts(i *Instance, less Counts) {
 // command. The usage statistics later read these numbers from AccountCountsBefore, so call it before changing the group
 // or its totals.
 func (s *State) rememberActiveAccounts(contract string) {
-	if !s.Follows(rules.MetersHaveDetails) {
+	if !s.HasRule(rules.MetersHaveDetails) {
 		return
 	}
 	sameContract := func(x base.AccountsBefore) bool { return x.Contract == contract }

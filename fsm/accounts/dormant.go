@@ -95,7 +95,7 @@ func (t *Tables) dormancyRuleApplies(i *Instance) bool {
 	if i.DormantDays == 0 {
 		return false
 	}
-	return !t.Follows(rules.DormancyNeedsLogins) || t.HasRecordedLogins(i.Serial)
+	return !t.HasRule(rules.DormancyNeedsLogins) || t.HasRecordedLogins(i.Serial)
 }
 
 // dormancyRuleStartMs returns the earliest time at which a rule that waited for the first login may block

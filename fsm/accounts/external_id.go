@@ -31,7 +31,7 @@ func (a *Account) HasOtherExternalID(id string) bool {
 
 // belongsToPredecessor reports whether the account belongs to a different person who had the entry's name before.
 func (t *Tables) belongsToPredecessor(a *Account, entry *fsmpb.ListedAccount) bool {
-	return t.Follows(rules.IdsTellPeopleApart) && a.HasOtherExternalID(entry.ExternalId)
+	return t.HasRule(rules.IdsTellPeopleApart) && a.HasOtherExternalID(entry.ExternalId)
 }
 
 // seenIdentities holds the names and permanent ids seen so far in a list. Use its maps for lookups
@@ -44,7 +44,7 @@ type seenIdentities struct {
 
 func (t *Tables) newIdentities(entries int) seenIdentities {
 	seen := seenIdentities{names: make(map[string]bool, entries)}
-	if t.Follows(rules.IdsTellPeopleApart) {
+	if t.HasRule(rules.IdsTellPeopleApart) {
 		seen.ids = map[string]bool{}
 	}
 	return seen
@@ -69,7 +69,7 @@ func (t *Tables) hasConflictingAccount(i *Instance, entry *fsmpb.ListedAccount) 
 	if taken && (a.Active() || !t.belongsToPredecessor(a, entry)) {
 		return true
 	}
-	return t.Follows(rules.IdsTellPeopleApart) && len(t.accountsWithExternalID(i.Serial, entry.ExternalId)) > 0
+	return t.HasRule(rules.IdsTellPeopleApart) && len(t.accountsWithExternalID(i.Serial, entry.ExternalId)) > 0
 }
 
 // hasNewExternalID reports whether a list entry has a permanent id that is not yet stored in the account of that name.

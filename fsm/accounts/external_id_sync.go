@@ -35,7 +35,7 @@ func (r *syncRun) collectRenamed() {
 			continue
 		}
 		owners := r.state.accountsWithExternalID(r.instance.Serial, entry.ExternalId)
-		if len(owners) > 1 && !r.state.Follows(rules.IdsTellPeopleApart) {
+		if len(owners) > 1 && !r.state.HasRule(rules.IdsTellPeopleApart) {
 			continue
 		}
 		for _, a := range owners {
@@ -102,7 +102,7 @@ func (r *syncRun) reassignNames() {
 // renamesForAudit lists the old and new names for the audit trail, so that erasing a person also finds their
 // former name.
 func (r *syncRun) renamesForAudit() (list []*fsmpb.RenameAccount) {
-	if !r.state.Follows(rules.IdsTellPeopleApart) {
+	if !r.state.HasRule(rules.IdsTellPeopleApart) {
 		return nil
 	}
 	shown := min(len(r.renamed), base.NamedAtOnce)

@@ -38,7 +38,7 @@ func (s *State) CarryOverKeyRevisions(present []InstanceStatus) {
 	for _, current := range present {
 		i, ok := s.InstanceTable.Get(current.Serial)
 		sameInstance := ok && i.CreatedMs == current.CreatedMs // and not just the same serial number
-		if !sameInstance || !s.Follows(rules.KeysCanBeReplaced) {
+		if !sameInstance || !s.HasRule(rules.KeysCanBeReplaced) {
 			continue
 		}
 		next := store.Edit(i)

@@ -30,7 +30,7 @@ import (
 //	100      54              50+6           100+10-54      56
 //	90       50              50+10          90+10-50       50
 func (t *Tables) ceilings(i *Instance) base.Quantities {
-	if !t.Follows(rules.InstancesFollowContracts) {
+	if !t.HasRule(rules.InstancesFollowContracts) {
 		return i.Allocation // only for replaying old log entries
 	}
 	group := t.GroupOf(i.Contract)

@@ -62,7 +62,7 @@ func (s *State) EndEpisodeIfLicenseFree(i *Instance, area string) {
 // EndSharedEpisodes runs after each command. When one instance frees a license, other instances of the same contracts
 // may be able to use it, so their episodes end too.
 func (s *State) EndSharedEpisodes() {
-	if s.EpisodeTable.Len() == 0 || !s.Follows(rules.InstancesFollowContracts) {
+	if s.EpisodeTable.Len() == 0 || !s.HasRule(rules.InstancesFollowContracts) {
 		return
 	}
 	for _, before := range s.AccountCountsBefore {

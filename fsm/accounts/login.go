@@ -55,7 +55,7 @@ func (t *Tables) instanceDenial(serial uint64, nowMs int64) signed.Denial {
 		return signed.DeniedEnded
 	case now.Wall().Before(c.Doc.Start):
 		return signed.DeniedNotStarted
-	case c.Users.Sum() == 0 && t.Follows(rules.InstancesFollowContracts):
+	case c.Users.Sum() == 0 && t.HasRule(rules.InstancesFollowContracts):
 		// A revision with fewer users denies no logins. A revision without any users is a refund, and counts as the
 		// contract's end (rule C4).
 		return signed.DeniedEnded

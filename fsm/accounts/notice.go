@@ -58,7 +58,7 @@ func (t *Tables) UsersAfterEndOf(contract string) (users uint64, replaced bool) 
 // a hosted customer has more active users than their contracts allow (rule C4).
 func (t *Tables) concernsOperators(notice *notices.Notice) bool {
 	address := t.Meta.Settings.OperatorAddress
-	if !t.Follows(rules.InstancesFollowContracts) || address == "" || address == notice.Address {
+	if !t.HasRule(rules.InstancesFollowContracts) || address == "" || address == notice.Address {
 		return false
 	}
 	group := t.GroupOf(notice.Contract)

@@ -81,7 +81,7 @@ func (s *State) MarkGroupForReview(contract string) {
 func (s *State) ScheduleReviews() {
 	// Reviews came with the rules change ProvidersAssignAreas. It applies today, but not when old log entries are
 	// replayed.
-	if s.reviewCandidates.Keys.Len() == 0 || !s.Follows(rules.ProvidersAssignAreas) {
+	if s.reviewCandidates.Keys.Len() == 0 || !s.HasRule(rules.ProvidersAssignAreas) {
 		return
 	}
 	for _, changed := range s.AccountCountsBefore {

@@ -69,7 +69,7 @@ func (s *State) Tick(stampMs, pauseMs int64) {
 	s.Now = before.Tick(stampMs, pauseMs)
 
 	pausedMs := s.Now.PauseMs - before.PauseMs
-	if pausedMs >= ClockTolerance.Milliseconds() && s.Follows(rules.OutcomesOutlastOutages) {
+	if pausedMs >= ClockTolerance.Milliseconds() && s.HasRule(rules.OutcomesOutlastOutages) {
 		// The state remembers the outcome of each request for RequestTTL, to answer retries. A clock jump or an outage
 		// makes all outcomes look old, just when clients retry. Keep them for another RequestTTL (rule E1).
 		ttlMs := int64(s.Meta.Settings.RequestTTL) * 1000 //nolint:gosec // G115: settings are bounded

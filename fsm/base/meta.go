@@ -112,8 +112,8 @@ func (t *Tables) ClusterID() string { return t.Meta.ClusterID }
 // Rules returns the revision of the rules that the cluster has adopted.
 func (t *Tables) Rules() uint32 { return t.Meta.Rules }
 
-// Follows reports whether the cluster has adopted the revision of the rules that introduced a change.
-func (t *Tables) Follows(change rules.Change) bool { return change.In(t.Meta.Rules) }
+// HasRule reports whether the cluster has adopted the revision of the rules that introduced a change.
+func (t *Tables) HasRule(change rules.Change) bool { return change.In(t.Meta.Rules) }
 
 // RecordDataRollback records a client's report that the cluster continued from an older copy of its data.
 // Seats that the cluster does not know about may then be in use. cmd.Seen is the highest log index that the client

@@ -71,7 +71,7 @@ func (t *Tables) hasRevokedBacklog(c *Contract) bool {
 
 // BacklogWith returns a copy of the contract's backlog that includes next. present is nil for a new contract.
 func (t *Tables) BacklogWith(present, next *Contract) *fsmpb.Backlog {
-	if !t.Follows(rules.RevisionsMayArriveLate) {
+	if !t.HasRule(rules.RevisionsMayArriveLate) {
 		return nil
 	}
 	backlog := t.copyOrStartBacklog(present)

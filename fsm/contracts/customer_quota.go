@@ -102,7 +102,7 @@ func OldestOwned(index store.Index[store.OwnedID], customer string, quota int) (
 
 // QuotasApplyTo reports whether a customer is hosted, and is not the cluster's only customer.
 func (t *Tables) QuotasApplyTo(customer string, sender roles.Scope) bool {
-	if customer == "" || !t.Follows(rules.CustomersAreApart) {
+	if customer == "" || !t.HasRule(rules.CustomersAreApart) {
 		return false
 	}
 	// A command from the customer's own administrator also shows that the customer is hosted. IsHosted may not know

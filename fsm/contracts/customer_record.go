@@ -23,7 +23,7 @@ const (
 // Customer is a hosted customer: a company whose licenses a vendor serves from the vendor's own cluster (rule M1). Its
 // field Customer is its permanent id, while its Name can change. It is immutable.
 //
-// A cluster has these records once it has adopted rules.CustomersHaveRecords, which Follows reports. Until then, a
+// A cluster has these records once it has adopted rules.CustomersHaveRecords, which HasRule reports. Until then, a
 // customer counts as hosted if an API token or a group belongs to them.
 type Customer struct {
 	*fsmpb.CustomerRecord
@@ -52,7 +52,7 @@ func NewCustomer(id string) *fsmpb.CustomerRecord {
 // IsHosted reports whether a customer has a record. The cluster isolates such a customer from all others,
 // even after its removal.
 func (t *Tables) IsHosted(id string) bool {
-	if !t.Follows(rules.CustomersHaveRecords) {
+	if !t.HasRule(rules.CustomersHaveRecords) {
 		return t.hasTokenOrGroup(id)
 	}
 	_, hosted := t.CustomerTable.Get(id)
@@ -61,7 +61,7 @@ func (t *Tables) IsHosted(id string) bool {
 
 // HostsSeveralCustomers reports whether the cluster hosts more than one customer.
 func (t *Tables) HostsSeveralCustomers() bool {
-	if !t.Follows(rules.CustomersHaveRecords) {
+	if !t.HasRule(rules.CustomersHaveRecords) {
 		return t.CustomerRefs.Len() > 1
 	}
 	return t.CustomerTable.Len() > 1
@@ -69,7 +69,7 @@ func (t *Tables) HostsSeveralCustomers() bool {
 
 // HostedCustomer returns the record of the customer with this id, or nil.
 func (t *Tables) HostedCustomer(id string) *Customer {
-	if !t.Follows(rules.CustomersHaveRecords) && t.hasTokenOrGroup(id) {
+	if !t.HasRule(rules.CustomersHaveRecords) && t.hasTokenOrGroup(id) {
 		return &Customer{CustomerRecord: NewCustomer(id)}
 	}
 	x, _ := t.CustomerTable.Get(id)
@@ -95,7 +95,7 @@ func (t *Tables) CustomerID(name string) string {
 //	Acme, Core    Acme: the id and the current name always match
 //	Bolt          Acme if a stored revision of this contract, current or pending, also says Bolt; otherwise Bolt
 func (t *Tables) CustomerFor(next *Contract) string {
-	if t.Follows(rules.CustomersHaveRecords) {
+	if t.HasRule(rules.CustomersHaveRecords) {
 		stored := t.ContractNamed(next.Key())
 		for revision := stored; revision != nil; revision = revision.Next {
 			if revision.Doc.Customer == next.Doc.Customer && t.IsHosted(stored.Customer()) {
@@ -112,7 +112,7 @@ func (t *Tables) CustomerFor(next *Contract) string {
 // It also carries over two facts that no signed document has: whether a pool has used the contract, and the customer's
 // latest purchase order, unless next brings a new one.
 func (s *State) AssignCustomer(old, next *Contract) {
-	if !s.Follows(rules.CustomersHaveRecords) {
+	if !s.HasRule(rules.CustomersHaveRecords) {
 		return
 	}
 	// Even without old, next may have an id, because a restore copies contracts from the state that it replaces.
@@ -137,7 +137,7 @@ func (s *State) AssignCustomer(old, next *Contract) {
 // EnsureCustomerRecord creates a record for the customer of a new token or group. A name in a contract
 // doesn't make a customer hosted, because each vendor spells a company in its own way.
 func (s *State) EnsureCustomerRecord(id string) {
-	if s.Follows(rules.CustomersHaveRecords) && s.hasTokenOrGroup(id) && !s.IsHosted(id) {
+	if s.HasRule(rules.CustomersHaveRecords) && s.hasTokenOrGroup(id) && !s.IsHosted(id) {
 		s.SetCustomer(NewCustomer(id))
 	}
 }

@@ -15,7 +15,7 @@ import (
 // id of the newest lease. Ids only grow, so licet can later tell which seats were borrowed before the reduction. The
 // other products keep the id from their last reduction, if they had one.
 func (s *State) NoteReductions(old, next *Contract) {
-	if !s.Follows(rules.BorrowsSurviveReductions) {
+	if !s.HasRule(rules.BorrowsSurviveReductions) {
 		return
 	}
 	next.ReducedAfterLease = nil

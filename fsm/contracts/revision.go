@@ -34,7 +34,7 @@ import (
 // A thief with a vendor's key could sign a huge number, and so block all later revisions. That is why the comparisons
 // make exceptions for numbers whose key has been revoked.
 //
-// Today, every check of the rules (Follows) in this file is true. The other branches replay old log entries.
+// Today, every check of the rules (HasRule) in this file is true. The other branches replay old log entries.
 
 // PriorRevision returns the revision with which CheckRevision should compare incoming, or refuses incoming because of
 // HighestReplaced. For a new contract, present and the result are nil.
@@ -42,7 +42,7 @@ func (s *State) PriorRevision(present, incoming *Contract) (*Contract, *fsmpb.Re
 	if present == nil {
 		return nil, nil
 	}
-	if !s.Follows(rules.RenewalsSurviveRevisions) {
+	if !s.HasRule(rules.RenewalsSurviveRevisions) {
 		return present.lastRevision(), nil
 	}
 	// A revision that the cluster already has is compared with itself, so it can always be loaded again.
@@ -119,7 +119,7 @@ func (c *Contract) lastRevision() *Contract {
 // are revoked, and CheckRevision decides whether it counts.
 func (t *Tables) revisionToExceed(c *Contract) *Contract {
 	toExceed := c.lastRevision()
-	if !t.Follows(rules.RenewalsSurviveRevisions) {
+	if !t.HasRule(rules.RenewalsSurviveRevisions) {
 		return toExceed
 	}
 	for revision := c; revision != nil; revision = revision.Next {
@@ -149,11 +149,11 @@ func (c *Contract) contentHash() uint64 { return store.Hash64(signed.Payload(c.D
 // RememberHighestRevision sets incoming.HighestReplaced if incoming replaces a higher number, as when 2 replaces 3 next
 // year. That number is present's own, or the one that present remembers.
 func (s *State) RememberHighestRevision(present, incoming *Contract) {
-	if !s.Follows(rules.RenewalsSurviveRevisions) {
+	if !s.HasRule(rules.RenewalsSurviveRevisions) {
 		return
 	}
 	replaced := signedRevision{Number: present.Doc.Revision, signer: present.Signer}
-	if s.Follows(rules.RevisionsMayArriveLate) {
+	if s.HasRule(rules.RevisionsMayArriveLate) {
 		replaced.contentHash = present.contentHash()
 	}
 	for _, candidate := range []signedRevision{present.HighestReplaced, replaced} {

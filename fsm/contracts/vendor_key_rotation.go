@@ -23,7 +23,7 @@ import (
 //
 // B keeps the record as an endorsement, so that a licensed program that knows only A can trust B.
 //
-// The checks of s.Meta.Rules and s.Follows let old log entries replay unchanged. Today, records can have limits, and
+// The checks of s.Meta.Rules and s.HasRule let old log entries replay unchanged. Today, records can have limits, and
 // everything under rules.KeysKeepEndorsements applies.
 
 // ChangeVendorKeys applies a key rotation record (a signed.Statement), which adds, revokes or replaces one of a
@@ -42,7 +42,7 @@ func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fs
 	}
 	// Programs built with client library 0.2.0 accept an endorsement only if it has limits. For their sake, a vendor
 	// can give an unlimited key a special (nominal) value that means "no limits".
-	if s.Follows(rules.KeysKeepEndorsements) && statement.Limits.Nominal() {
+	if s.HasRule(rules.KeysKeepEndorsements) && statement.Limits.Nominal() {
 		statement.Limits = nil
 	}
 	refusal := cmp.Or(
@@ -85,7 +85,7 @@ func (s *State) applyKeyRotation(
 			keys[i] = added
 		}
 		changed.Added = protoWithoutEndorsements(&keys[i])
-		if s.Follows(rules.KeysKeepEndorsements) {
+		if s.HasRule(rules.KeysKeepEndorsements) {
 			keys[i].AddEndorsement(document, statement, signer)
 		}
 	}
@@ -133,7 +133,7 @@ func (s *State) rotationRefusal(vendor string, statement *signed.Statement, sign
 	if keys.Revoked(signer) {
 		// A revoked key may still endorse a key that is already in force, for the sake of programs that trust only the
 		// revoked key (rule C9).
-		allowed := s.Follows(rules.KeysKeepEndorsements) && keys.OnlyEndorses(statement)
+		allowed := s.HasRule(rules.KeysKeepEndorsements) && keys.OnlyEndorses(statement)
 		if !allowed {
 			return refusals.New(refusals.VendorKeyRevoked, "key", signer)
 		}

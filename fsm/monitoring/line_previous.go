@@ -81,12 +81,12 @@ func (j *job) rematch(previous *fsmpb.LineSeats, known map[uint64][]*statusLine)
 // matched with A. When A ends, that line is left over, and is now matched with B. A job that is newer than the
 // previous observation gets no such line, and the lines of external leases are not reassigned.
 func (s *State) matchLeftoverLines(p *seats.Pool, jobs []*job, all []*statusLine, external []*seats.Lease) {
-	if !s.Follows(rules.ObservationsSayMore) {
+	if !s.HasRule(rules.ObservationsSayMore) {
 		// Earlier revisions of the rules give leftover lines only to jobs that have lost a line.
 		keptItsLines := func(j *job) bool { return seats.SeatsOfLines(j.StatusLines()) <= j.matchedSeats() }
 		jobs = slices.DeleteFunc(slices.Clone(jobs), keptItsLines)
 	}
-	if s.Follows(rules.OldLinesFillNoNewJobs) {
+	if s.HasRule(rules.OldLinesFillNoNewJobs) {
 		lastLease := s.LastObservation(p).GetLastLease()
 		jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *job) bool { return j.ID > lastLease })
 	}

@@ -31,7 +31,7 @@ import (
 //	PoolIsStale  is true as soon as the time has passed
 //	Watch.Stale  is set later, when a command calls MarkPoolStale, which also withdraws the pool's offers
 //
-// Follows(rules.X) is true today. It is false only for log entries from before change X, which must replay as they ran.
+// HasRule(rules.X) is true today. It is false only for log entries from before change X, which must replay as they ran.
 
 // Limits and defaults for observations.
 const (
@@ -136,7 +136,7 @@ func (s *State) poolsMissingFromStatus(cmd *fsmpb.Observe) (list []*seats.Pool) 
 // updatedWatch returns a pool's new Watch: all that is observed of a feature, apart from its size and its holders.
 func (s *State) updatedWatch(old *fsmpb.Watch, f *fsmpb.ObservedFeature) *fsmpb.Watch {
 	next := &fsmpb.Watch{Server: old.Server, Reserved: f.Reserved, Queued: f.Queued, Logged: f.Logged}
-	next.NoRoom = s.Follows(rules.ObservationsSayMore) && hasTooFewFreeSeats(f)
+	next.NoRoom = s.HasRule(rules.ObservationsSayMore) && hasTooFewFreeSeats(f)
 	if f.Dated {
 		next.Expiries = f.Expiries
 		return next
@@ -203,14 +203,14 @@ func (s *State) storeObservation(p *seats.Pool, f *fsmpb.ObservedFeature, validF
 		Lines:   lineKeys,
 		Cursor:  s.LastObservation(p).GetCursor(),
 	}
-	if s.Follows(rules.OldLinesFillNoNewJobs) {
+	if s.HasRule(rules.OldLinesFillNoNewJobs) {
 		// The server may go on listing a job that has ended. Remember the newest lease, so that the next observation
 		// doesn't match such a line to a job that started after this one (rule O3).
 		next.LastLease = s.Counters.LastLease
 	}
 	// Note whether the server takes two seats or one for a user's two sessions on one host, so that licet counts the
 	// logged checkouts in the same way (rule O8).
-	next.CountsSessions = s.Follows(rules.LoggedSessionsShareSeats) && s.usesSeatPerSession(p, f)
+	next.CountsSessions = s.HasRule(rules.LoggedSessionsShareSeats) && s.usesSeatPerSession(p, f)
 	s.SetObservation(p, next)
 }
 

@@ -46,7 +46,7 @@ func (s *State) dropDeliveries(notice uint64) {
 	// A cluster that hasn't adopted rules.CustomersAreApart must behave as older releases do. They start at id 0, and
 	// so also delete the deliveries of all older notifications.
 	var start uint64
-	if s.Follows(rules.CustomersAreApart) {
+	if s.HasRule(rules.CustomersAreApart) {
 		start = s.searchDeliveries(notice)
 	}
 	for {

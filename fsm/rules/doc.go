@@ -4,7 +4,7 @@
 // old logs must replay as they were first decided. So the state machine never simply changes a decision. It keeps
 // both the old and the new behaviour, and chooses by the revision that the cluster has adopted:
 //
-//	if s.Follows(rules.TicketsSayWhy) {
+//	if s.HasRule(rules.TicketsSayWhy) {
 //		// the new behaviour
 //	}
 //

@@ -29,7 +29,7 @@ const (
 )
 
 // Change names one decision that a revision has changed. Its value is that revision. Code asks whether the cluster
-// follows a change, as in t.Follows(rules.IdleSeatsGoBack), and otherwise keeps the earlier behaviour.
+// follows a change, as in t.HasRule(rules.IdleSeatsGoBack), and otherwise keeps the earlier behaviour.
 //
 // The comment of each change describes the new behaviour. In those comments, a lease is a grant of seats to a holder,
 // a ticket is a queued request, and an outcome is the recorded result of a command. A lingering seat has been checked

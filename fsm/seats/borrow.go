@@ -20,7 +20,7 @@ import (
 // Pool.ChargedTo returns a part for each contract, with its key (Name) and an amount (N). The amount is in units if the
 // product has such a cost (here 10), and otherwise in seats. seatsIn converts it to seats.
 //
-// Today, every call of Follows in this file returns true. The other branches only replay old log entries.
+// Today, every call of HasRule in this file returns true. The other branches only replay old log entries.
 
 // borrowEndsMs returns when a borrow of the request's seats would end: after the requested days, or at the earliest of
 // these limits (rules C5, K10):
@@ -37,7 +37,7 @@ func (r *Request) borrowEndsMs() int64 {
 		ends = max(ends, r.replacedLeases[0].EndsMs)
 	}
 	ends = min(ends, t.heldUntilMs(r.pool, held.Charge))
-	if !t.Follows(rules.BorrowsLastAsAllowed) {
+	if !t.HasRule(rules.BorrowsLastAsAllowed) {
 		return ends
 	}
 	for _, part := range r.pool.ChargedTo(held.Charge, held.Count) {
@@ -55,7 +55,7 @@ func (t *Tables) isLiveBorrow(l *Lease) bool {
 	if !l.Borrow || t.Now.WallMs >= l.EndsMs {
 		return false
 	}
-	return t.Follows(rules.BorrowsCountUntilTheyEnd) || !t.LeaseHasEnded(l)
+	return t.HasRule(rules.BorrowsCountUntilTheyEnd) || !t.LeaseHasEnded(l)
 }
 
 // meterSeats adds an event, such as the early return of a borrow, to the monthly usage statistics (meters). For each
@@ -109,7 +109,7 @@ func (t *Tables) borrowedAt(c *contracts.Contract, line string, ms int64, includ
 // roomUntilMs returns until when a contract has room for a further borrow, which takes the quantities in needed. The
 // result is at most untilMs.
 func (t *Tables) roomUntilMs(c *contracts.Contract, needed base.Quantities, untilMs int64) int64 {
-	if !t.Follows(rules.BorrowsCountUntilTheyEnd) {
+	if !t.HasRule(rules.BorrowsCountUntilTheyEnd) {
 		return untilMs
 	}
 	for _, ms := range c.ReductionTimes() {

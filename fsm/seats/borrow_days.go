@@ -12,7 +12,7 @@ import (
 // by the number that gets the best answer in the pool (rule K4), and reports whether it has done so. It tries each
 // contract's limit, because the most generous contract may have no free seat.
 func (s *State) chooseBorrowDays(ask *fsmpb.Checkout, actor string) bool {
-	if ask.BorrowDays != MaxCheckoutDays || !s.Follows(rules.BorrowsLastAsAllowed) {
+	if ask.BorrowDays != MaxCheckoutDays || !s.HasRule(rules.BorrowsLastAsAllowed) {
 		return false
 	}
 	p, refusal := s.findPool(ask.Pool)

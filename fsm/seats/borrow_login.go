@@ -26,7 +26,7 @@ const maxOtherLogins = 16
 // LoginsShare reports whether the locked borrows of a product serve all logins of their machines.
 func (t *Tables) LoginsShare(pool, product string) bool {
 	p := t.PoolDefinition(pool)
-	return p != nil && t.Follows(rules.LoginsShareBorrows) && t.sharingOf(p, product).kind == signed.SeatMachine
+	return p != nil && t.HasRule(rules.LoginsShareBorrows) && t.sharingOf(p, product).kind == signed.SeatMachine
 }
 
 // borrowSharedByLogins returns the borrow that the request's machine has for all its logins, or nil.

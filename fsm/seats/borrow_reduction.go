@@ -23,7 +23,7 @@ import (
 func (r *Request) extendAfterReduction() bool {
 	t := r.Tables
 	old := r.reusedLease
-	if !t.Follows(rules.BorrowsSurviveReductions) || !r.onlyExtends() {
+	if !t.HasRule(rules.BorrowsSurviveReductions) || !r.onlyExtends() {
 		return false
 	}
 	held := old.Held

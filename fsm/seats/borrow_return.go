@@ -20,7 +20,7 @@ import (
 // borrow, revoking it and moving it to another host all count. With a limit of 3 seats, of which 2 are used up, Ann can
 // return a borrow of 1 seat, but not one of 2. The count is kept in the meters, the monthly usage records.
 //
-// Follows(rules.X) is false only for replaying old log entries.
+// HasRule(rules.X) is false only for replaying old log entries.
 
 // earlyReturnMonths is the number of calendar months, including the current one, to which a contract's limit on moves
 // applies.
@@ -43,7 +43,7 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 		// The lease was lost when a backup was restored or the cluster was recovered.
 		return s.returnForgotten(token)
 	}
-	if stored && s.Follows(rules.BorrowsSurviveRestores) && !s.isLeaseOf(token, l) {
+	if stored && s.HasRule(rules.BorrowsSurviveRestores) && !s.isLeaseOf(token, l) {
 		// The token is from another cluster, and an unrelated lease happens to have the same id.
 		return alreadyEndedResult(token.Lease), nil
 	}
@@ -135,7 +135,7 @@ func (t *Tables) returnTermsRefusal(l *Lease, c *contracts.Contract, charged uin
 // poolEndBorrowRefusal refuses to end a pool at wall time poolEndMs if that would cut a borrow short which can't
 // be returned early. It names the oldest such borrow.
 func (t *Tables) poolEndBorrowRefusal(p *Pool, poolEndMs int64) *fsmpb.Refusal {
-	if !t.Follows(rules.ContractsHaveTerms) || t.UseOf(p).borrowed == 0 {
+	if !t.HasRule(rules.ContractsHaveTerms) || t.UseOf(p).borrowed == 0 {
 		return nil
 	}
 	const wholePool = true
@@ -169,7 +169,7 @@ func (t *Tables) poolChangeBorrowRefusal(old *Pool, next *fsmpb.Pool) *fsmpb.Ref
 // meterReturn records in the meters that a borrow has ended before its token, for whatever reason. The borrow's
 // seats must already be free.
 func (s *State) meterReturn(l *Lease) {
-	if s.Follows(rules.MetersHaveDetails) && l.EndsMs > s.Now.WallMs {
+	if s.HasRule(rules.MetersHaveDetails) && l.EndsMs > s.Now.WallMs {
 		s.meterSeats(l, l.Held, func(row *Meter, seats uint64) {
 			row.EarlyReturns += seats
 			remainingMs := uint64(l.EndsMs - s.Now.WallMs) //nolint:gosec // G115: it is positive

@@ -14,7 +14,7 @@ import (
 // ticket is abbreviated: it leaves them out, because the outcome's result has them too. SeatChanges fills them in.
 //
 // Recorder.add appends an empty change to the outcome, and addSize adds a change to the estimate of their size in
-// bytes. Follows(rules.X) is true today, and false only when log entries from before change X are replayed.
+// bytes. HasRule(rules.X) is true today, and false only when log entries from before change X are replayed.
 
 // Short names for the events of a seat change, and for their causes.
 const (
@@ -116,7 +116,7 @@ func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticke
 
 // recordTicketMove records that a ticket belongs to another pool from now on.
 func (s *State) recordTicketMove(ticket *Ticket) {
-	if o := s.Recorder.Outcome; o.GetTicket() != nil && s.Follows(rules.QueuesAreServedLast) {
+	if o := s.Recorder.Outcome; o.GetTicket() != nil && s.HasRule(rules.QueuesAreServedLast) {
 		// Queues are served at the end of a command, so a ticket can begin in pool A and move to B in one command. The
 		// result will then name B. Fill in the abbreviated change now, so that it still says A.
 		o.SeatChanges = SeatChanges(o)
@@ -137,7 +137,7 @@ func (s *State) recordConversion(r *Request, from *Holding) {
 			Pool: r.pool.Name, Product: product, User: r.Ask.User, Client: r.Ask.Client, Project: r.Ask.Project,
 		}
 	}
-	if s.Follows(rules.ConversionsTellUnits) {
+	if s.HasRule(rules.ConversionsTellUnits) {
 		record(from.Product, from.Held.freedDelta().used)
 		record(r.product.Name, r.seats.takenDelta().used)
 	} else {

@@ -56,7 +56,7 @@ func (s *State) recordLongRequest(ask *fsmpb.Checkout, granted bool) {
 // recordCustomer adds the customer to the outcome's copy of a request, if there is one. Normally a request's pool shows
 // which customer it belongs to. But a request that let licet choose among the pools in c, and got none, has no pool.
 func (s *State) recordCustomer(o *fsmpb.Outcome, c *fsmpb.Choice) {
-	if o.Ask == nil || !s.Follows(rules.CustomersAreApart) {
+	if o.Ask == nil || !s.HasRule(rules.CustomersAreApart) {
 		return
 	}
 	if customer := cmp.Or(c.Customer, s.customerOfPools(c.Pools)); customer != "" {

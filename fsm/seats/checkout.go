@@ -72,7 +72,7 @@ func (s *State) answerWithLease(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checkou
 func (s *State) answerWithTicket(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checkout, shortage *fsmpb.Refusal) {
 	// Only a new lease can replace an old one. A user who has to wait keeps the lease that they wanted to replace.
 	ask.Replaces = nil
-	if s.Follows(rules.TicketsSayWhy) {
+	if s.HasRule(rules.TicketsSayWhy) {
 		s.Recorder.queueReason = shortage.Code
 	}
 	var refusal *fsmpb.Refusal

@@ -32,11 +32,11 @@ const (
 // outcome records that request, so that audit rows and reports know the pool.
 func (s *State) checkoutInAnyPool(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 	// Until the cluster has adopted these two features, answer as older nodes do: they see an invalid pool name.
-	if !s.Follows(rules.LicetChoosesPools) {
+	if !s.HasRule(rules.LicetChoosesPools) {
 		o.Refusal = refusals.BadInput(signed.CheckName("pool", ""))
 		return
 	}
-	if roles.HasWildcard(original.Choice.Pools) && !s.Follows(rules.ScopesHaveWildcards) {
+	if roles.HasWildcard(original.Choice.Pools) && !s.HasRule(rules.ScopesHaveWildcards) {
 		o.Refusal = refusals.BadInput(signed.CheckName("pools", roles.AllPools))
 		return
 	}

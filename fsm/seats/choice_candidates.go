@@ -62,7 +62,7 @@ func (t *Tables) dropLastResortPools(list []*Pool, c *fsmpb.Choice, ask *fsmpb.C
 		list = slices.DeleteFunc(list, func(p *Pool) bool { return !t.hasBoundContract(p) })
 	}
 	notMonitored := func(p *Pool) bool { return p.Monitoring == nil }
-	if t.Follows(rules.ObservationsSayMore) && slices.ContainsFunc(list, notMonitored) {
+	if t.HasRule(rules.ObservationsSayMore) && slices.ContainsFunc(list, notMonitored) {
 		// Starting to monitor a server must not redirect anybody, unless the operator gives its pool an order.
 		list = slices.DeleteFunc(list, func(p *Pool) bool { return p.Monitoring != nil && p.Order == 0 })
 	}
@@ -106,7 +106,7 @@ func (t *Tables) hasOnlyTrials(p *Pool) bool {
 
 // yieldsToPurchases reports whether a contract's seats are used only while no purchased seat is free (rule U3).
 func (t *Tables) yieldsToPurchases(c *contracts.Contract) bool {
-	return c.Doc.TrialDays > 0 && t.Follows(rules.PurchasesTakeOver)
+	return c.Doc.TrialDays > 0 && t.HasRule(rules.PurchasesTakeOver)
 }
 
 // indexProducts adds a pool to the indexes by product and by site with standby seats, or removes it.

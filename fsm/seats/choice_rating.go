@@ -59,7 +59,7 @@ func (r *Request) ratePool() poolRating {
 	switch code := refusals.Code(refusal.GetCode()); {
 	case refusal == nil:
 		rating.merit = r.meritOfSeats()
-		if r.Ask.BorrowDays > 0 && r.Tables.Follows(rules.BorrowsGetLastingSeats) {
+		if r.Ask.BorrowDays > 0 && r.Tables.HasRule(rules.BorrowsGetLastingSeats) {
 			rating.tieBreaker = r.endsMs
 		}
 	case code.Is(refusals.HeldByProject):

@@ -56,7 +56,7 @@ func (r *Request) isPromisedToTickets(lingering *Lease) bool {
 		return false // the request would not share this lease's seat
 	}
 	// Today mayJoinHolding decides. The rules before SessionsFitTheirSeats only serve to replay old log entries.
-	return !r.Tables.Follows(rules.SessionsFitTheirSeats) ||
+	return !r.Tables.HasRule(rules.SessionsFitTheirSeats) ||
 		r.Tables.mayJoinHolding(r.pool, r.Tables.Holding(key), r.Ask)
 }
 

@@ -26,7 +26,7 @@ import (
 // countReusedSeats(store.Remove) takes the reused seats out of the pool's counts, so that a check sees them as free.
 // The deferred call with store.Add puts them back.
 //
-// Follows(rules.X) is true today. It is false for log entries from before the change X, which must replay with the same
+// HasRule(rules.X) is true today. It is false for log entries from before the change X, which must replay with the same
 // result, down to the facts of a denial.
 
 // chooseSeats finds the request's seats, and stores them in r.seats. A request that joins a holding needs none.
@@ -101,7 +101,7 @@ func (r *Request) shortageRefusal(shortage *Shortage) *fsmpb.Refusal {
 		"pool", r.pool.Name, "product", r.product.Name, "asked", r.Ask.Count,
 		"used", shortage.used, "limit", shortage.limit, "offered", total.Offered, "ahead", total.Waiting,
 	}
-	if shortage.Code == refusals.QuantityReached && r.Tables.Follows(rules.SeatsMoveAsRequests) {
+	if shortage.Code == refusals.QuantityReached && r.Tables.HasRule(rules.SeatsMoveAsRequests) {
 		if only := r.Tables.describeGrantingContracts(r.pool, r.Ask); only != "" {
 			facts = append(facts, "only", only) // the contracts that could grant the request, if not all could
 		}
@@ -143,7 +143,7 @@ func (r *Request) yieldToQueue() *fsmpb.Refusal {
 	if limits.blocks(r.Ask, r.turn()) {
 		return r.queueAheadRefusal(r.Tables.UseOf(r.pool).Waiting)
 	}
-	if r.Tables.Follows(rules.BorrowsCountUntilTheyEnd) {
+	if r.Tables.HasRule(rules.BorrowsCountUntilTheyEnd) {
 		// To leave the tickets their seats, yieldToTickets may have moved r.seats to other contracts, so check again.
 		return r.coverReplacedBorrow()
 	}
@@ -172,7 +172,7 @@ func (r *Request) checkCount() *fsmpb.Refusal {
 	}
 	if maximum := r.Tables.maxSeats(r.pool, r.claimant()); r.Ask.Count > maximum {
 		facts := []any{"pool", r.pool.Name, "product", r.product.Name, "asked", r.Ask.Count, "max", maximum}
-		if maximum == 0 && r.Tables.Follows(rules.EmptyPoolsSayWhy) {
+		if maximum == 0 && r.Tables.HasRule(rules.EmptyPoolsSayWhy) {
 			facts = append(facts, "why", string(r.Tables.whyNeverFree(r.pool, r.product.Name)))
 		}
 		return refusals.New(refusals.CountAboveLimit, facts...)

@@ -71,5 +71,5 @@ func (t *Tables) moveChangesCustomValues(p *Pool, to *contracts.Contract) bool {
 		return counts.Used > 0 && !maps.Equal(from.Doc.Terms[product].Values, to.Doc.Terms[product].Values)
 	}
 	// A cluster that still applies older rules ignores changed values.
-	return t.Follows(rules.SeatsMoveAsRequests) && slices.ContainsFunc(t.UseOf(p).Products, differs)
+	return t.HasRule(rules.SeatsMoveAsRequests) && slices.ContainsFunc(t.UseOf(p).Products, differs)
 }

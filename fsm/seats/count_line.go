@@ -50,7 +50,7 @@ func (u *LineUse) isZero() bool {
 
 // usedBeyondPromises returns how much of a line pools use beyond their promises. Earlier rules overlook the excess.
 func (t *Tables) usedBeyondPromises(u *LineUse) uint64 {
-	if t.Follows(rules.ExcessIsShared) {
+	if t.HasRule(rules.ExcessIsShared) {
 		return u.sharedUse + u.excessUse
 	}
 	return u.sharedUse

@@ -32,7 +32,7 @@ func (x *formerPool) Message(*store.Encoder) (store.RecordKind, store.Message) {
 
 // retirePoolName keeps the name of a deleted pool for its customer. At MaxFormerPools, it frees their oldest name.
 func (s *State) retirePoolName(p *Pool) {
-	if !s.Follows(rules.CustomersAreApart) {
+	if !s.HasRule(rules.CustomersAreApart) {
 		return
 	}
 	customer := s.CustomerOf(p.Contract)
@@ -60,7 +60,7 @@ func (s *State) earliestDeletedPool(names []string) string {
 func (s *State) claimPoolName(p *Pool) {
 	former, known := s.FormerPoolTable.Get(p.Name)
 	s.freePoolName(p.Name)
-	if !s.Follows(rules.CustomersAreApart) {
+	if !s.HasRule(rules.CustomersAreApart) {
 		return
 	}
 	sameOwner := known && former.Customer == s.CustomerOf(p.Contract) && former.Site == p.Site

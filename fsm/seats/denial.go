@@ -114,7 +114,7 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 	}
 	gotOtherFeature := refusals.Code(refusal.Code) == Substituted // a monitored server granted another feature instead
 	tooOld := s.Now.WallMs-atMs >= denialRetentionMs              // possible for a line of a monitored server's log
-	if !s.Follows(rules.DenialsAreListed) || gotOtherFeature || tooOld {
+	if !s.HasRule(rules.DenialsAreListed) || gotOtherFeature || tooOld {
 		return
 	}
 	d := &Denial{DenialRecord: &fsmpb.DenialRecord{

@@ -10,7 +10,7 @@
 // stock: the list of how many seats or units each contract has allocated to the pool.
 //
 // Rows are immutable, so a change stores an edited copy. Indexes and counts ([PoolUse], [LineUse]) are derived from
-// the rows. Old logs must replay unchanged, so a call of Follows guards each decision that has changed.
+// the rows. Old logs must replay unchanged, so a call of HasRule guards each decision that has changed.
 //
 // # One checkout, step by step
 //

@@ -39,14 +39,14 @@ func (s *State) rememberEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 // needsEndingRecord reports whether the state should remember why a lease has ended.
 func (s *State) needsEndingRecord(l *Lease, cause fsmpb.SeatCause) bool {
 	switch {
-	case !s.Follows(rules.HoldersLearnWhy):
+	case !s.HasRule(rules.HoldersLearnWhy):
 		return false // earlier rules record no endings
 	case l.Lingering:
 		return false // the lease was already checked in, so nobody will ask
 	case l.Borrow && cause == CausePoolEnded:
 		return false // the borrow itself stays stored (rule K10)
 	case l.Borrow:
-		return s.Follows(rules.BorrowsSurviveRestores)
+		return s.HasRule(rules.BorrowsSurviveRestores)
 	}
 	return true
 }
@@ -100,5 +100,5 @@ func (t *Tables) findEndingRecord(id uint64) *fsmpb.EndingRecord {
 // licenseEnded reports whether a lease is in a pool that has reached its end, or that of its last contract.
 func (t *Tables) licenseEnded(l *Lease) bool {
 	p := t.PoolByID(l.PoolID)
-	return t.Follows(rules.HoldersLearnOfTheEnd) && !p.Deleting && t.PoolHasEnded(p)
+	return t.HasRule(rules.HoldersLearnOfTheEnd) && !p.Deleting && t.PoolHasEnded(p)
 }

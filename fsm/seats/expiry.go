@@ -82,7 +82,7 @@ func (t *Tables) poolNeedsCleanup(p *Pool) bool {
 func (t *Tables) recheckEndingPool(p *Pool) {
 	// Normally the pool can only leave the set, so an empty set needs no update. The exception is a pool that is being
 	// deleted: it comes back into the set when its last withdrawn lease is gone.
-	mayReturnToSet := p.Deleting && t.Follows(rules.EndingFollowsWithdrawals)
+	mayReturnToSet := p.Deleting && t.HasRule(rules.EndingFollowsWithdrawals)
 	if t.EndingPools.Len() > 0 || mayReturnToSet {
 		t.UpdateEndingPools(p)
 	}

@@ -33,7 +33,7 @@ import (
 func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstShortage *Shortage) {
 	poolSources := t.usableSources(p, claimant, make(sources, 0, 1))
 	lowestWeight := claimant.count
-	comparesCosts := t.Follows(rules.AllCostsAreWeighed) // true today; old log entries take the first fit
+	comparesCosts := t.HasRule(rules.AllCostsAreWeighed) // true today; old log entries take the first fit
 	// Earlier queued requests (tickets) come first, so deduct their seats from poolSources, in place. heldBack says
 	// that they leave too little, and aheadInOtherPools is how many of them wait in other pools.
 	aheadInOtherPools, heldBack := claimant.earlierClaims.deductFrom(t, p, claimant, poolSources)
@@ -118,7 +118,7 @@ func (t *Tables) fitPool(p *Pool, claimant Claimant) (SeatCount, *Shortage) {
 		return seats, &Shortage{Code: refusals.PoolFull, used: total.Used, limit: size, wholePool: true}
 	case counts.Used+claimant.count > productLimit:
 		return seats, &Shortage{Code: refusals.CapReached, used: counts.Used, limit: productLimit}
-	case claimant.count <= ownReserved && t.Follows(rules.ReservationsGiveWay):
+	case claimant.count <= ownReserved && t.HasRule(rules.ReservationsGiveWay):
 		// The claimant's own reservation covers the request. Ignore the other reservations, or a pool with too few
 		// seats for all of them would serve none.
 	case total.freeReserved > ownReserved:

@@ -16,7 +16,7 @@ import (
 // A contract's seats are used in tiers: first the seats set aside for this pool, then all bought seats, and last the
 // overdraft, which the vendor allows beyond the bought seats. A borrow takes seats for some days of offline use.
 //
-// Follows(rules.X) is true today, and false only when old log entries are replayed.
+// HasRule(rules.X) is true today, and false only when old log entries are replayed.
 
 // ranksBefore reports whether group a serves a request better than group b. For a borrow, the group whose bought seats
 // last longer is better, because a borrow can't outlast its contract. Otherwise the lower tier wins: for example,
@@ -36,7 +36,7 @@ func (t *Tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
 // borrowableUntilMs returns the latest time, up to the requested end of a borrow, until which a group has enough bought
 // seats. It is 0 if the group has too few even now, or if the request is not for a borrow.
 func (t *Tables) borrowableUntilMs(group sources, ask *fsmpb.Checkout) (ms int64) {
-	if ask.BorrowDays == 0 || !t.Follows(rules.BorrowsGetLastingSeats) {
+	if ask.BorrowDays == 0 || !t.HasRule(rules.BorrowsGetLastingSeats) {
 		return 0
 	}
 	for _, src := range group {
@@ -57,7 +57,7 @@ func (t *Tables) chargeFor(p *Pool, group sources, ask *fsmpb.Checkout) *fsmpb.C
 	// Prefer the contracts that last as long as the seats are needed.
 	parts := group.splitUntil(group.amountNeeded(ask), t.seatsNeededUntilMs(p, group, ask))
 	charge := group.charge(parts)
-	if !t.Follows(rules.SeatsMoveAsRequests) {
+	if !t.HasRule(rules.SeatsMoveAsRequests) {
 		// Earlier rules read the program's release date from the charge when seats move to another contract.
 		charge.ReleasedMs = ask.ReleasedMs
 	}

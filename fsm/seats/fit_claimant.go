@@ -19,7 +19,7 @@ import (
 //	contract A          5 credits        10       8          no, not even if nothing is in use
 //	contracts B and C   8 credits        16       10 + 10    yes
 //
-// Follows(rules.AllCostsAreWeighed) is true in an up-to-date cluster. The other branches are there to replay older log
+// HasRule(rules.AllCostsAreWeighed) is true in an up-to-date cluster. The other branches are there to replay older log
 // entries, which didn't compare costs.
 
 // Claimant holds the parts of a new request or ticket that matter for counting seats.
@@ -65,7 +65,7 @@ func weightAtCost(seats, cost uint64) uint64 {
 }
 
 func (t *Tables) costsMayDiffer(p *Pool) bool {
-	return len(p.MoreContracts) > 0 && p.Stock.GetUnits() != "" && t.Follows(rules.AllCostsAreWeighed)
+	return len(p.MoreContracts) > 0 && p.Stock.GetUnits() != "" && t.HasRule(rules.AllCostsAreWeighed)
 }
 
 // usableSources returns the sources of the groups that could serve a claimant if nothing were in use: B and C in the
@@ -73,7 +73,7 @@ func (t *Tables) costsMayDiffer(p *Pool) bool {
 // an empty slice that saves an allocation, or nil.
 func (t *Tables) usableSources(p *Pool, claimant Claimant, buffer sources) sources {
 	all := t.sourcesFor(p, claimant.ask, buffer)
-	if len(all) < 2 || !t.Follows(rules.AllCostsAreWeighed) || p.Product(claimant.product) == nil {
+	if len(all) < 2 || !t.HasRule(rules.AllCostsAreWeighed) || p.Product(claimant.product) == nil {
 		return all
 	}
 	var usable sources

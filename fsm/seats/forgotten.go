@@ -27,7 +27,7 @@ func (t *Tables) isForgotten(lease uint64) bool {
 // NoteForgotten marks the leases with ids above lastKnown as forgotten, and the standby leases too. The caller has
 // already advanced Counters.LastLease past all ids that may have been issued. nowMs is the time of the restore.
 func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
-	if !s.Follows(rules.HoldersLearnOfRestores) {
+	if !s.HasRule(rules.HoldersLearnOfRestores) {
 		return
 	}
 	ranges := slices.Clone(s.Meta.LostLeases.GetLeases())

@@ -16,7 +16,7 @@ import (
 // backup was taken, and adds the later borrows. Otherwise a restore would undo revocations, and programs that have
 // long since exited would occupy the seats of those that are running now.
 func (s *State) CatchUpWith(present *Tables) {
-	if !s.Follows(rules.HoldersLearnOfRestores) {
+	if !s.HasRule(rules.HoldersLearnOfRestores) {
 		return
 	}
 	for _, ending := range present.EndingTable.Rows.Values() {

@@ -140,7 +140,7 @@ func (t *Tables) mayJoinHolding(p *Pool, open *Holding, ask *fsmpb.Checkout) boo
 	switch {
 	case open == nil || len(p.MoreContracts) == 0:
 		return true
-	case open.Project != "" || !t.Follows(rules.SessionsFitTheirSeats):
+	case open.Project != "" || !t.HasRule(rules.SessionsFitTheirSeats):
 		// Ann can take another seat if she can't join, but a project has only one token, so its user would be denied. A
 		// project therefore checks only the program's version and the contracts' ends. Other holdings get here only
 		// when old log entries are replayed.

@@ -29,7 +29,7 @@ func (s *State) addSession(r *Request, held SeatCount) *Lease {
 		next = store.Edit(r.joinedHolding)
 		// Today, joining leaves the seats unchanged. This branch only replays old log entries, for which the holding
 		// recorded the newest software release date among its sessions.
-		if !s.Follows(rules.SessionsFitTheirSeats) {
+		if !s.HasRule(rules.SessionsFitTheirSeats) {
 			next.Held = next.Held.withRelease(r.Ask.ReleasedMs)
 		}
 	} else {
@@ -46,7 +46,7 @@ func (s *State) addSession(r *Request, held SeatCount) *Lease {
 	// Waiting tickets are affected if there is a new holding to join, or less room in an old one. And even a session
 	// that takes no seat can move its holding into or out of one of the pool's limits (rule W3).
 	affectsTickets := r.joinedHolding == nil || r.holdingRef.sessionsPerSeat != 0 || len(r.pool.Limits) > 0
-	if s.Follows(rules.TicketsJoinSharedSeats) && affectsTickets {
+	if s.HasRule(rules.TicketsJoinSharedSeats) && affectsTickets {
 		s.markInvitationsStale(r.pool, r.Ask)
 		s.WakePool(r.pool)
 	}

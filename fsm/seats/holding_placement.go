@@ -38,7 +38,7 @@ func (s *State) placeSession(r *Request, newSeats SeatCount) {
 		// the last holding gains sessions, so opening another would leave this room unused for good (rule H3).
 		r.joinedHolding = last
 		return
-	case !s.Follows(rules.SessionsFitTheirSeats):
+	case !s.HasRule(rules.SessionsFitTheirSeats):
 		// This case only replays old log entries, which always opened another holding.
 		return
 	case !s.chargeAllowsSessions(p, newSeats, existingSessions):

@@ -124,7 +124,7 @@ func (s *State) dropHomeNodes(l *Lease, drops func(*fsmpb.Anchor) bool) *Lease {
 // keeps its anchors: freeing those seats needs an operator's rights, and must appear in the signed usage report (rule
 // S5).
 func (s *State) overrideHomeNodes(l *Lease) *Lease {
-	if l.HomeNodes == nil || !s.Follows(rules.ForceOverridesHomeNodes) {
+	if l.HomeNodes == nil || !s.HasRule(rules.ForceOverridesHomeNodes) {
 		return l
 	}
 	isResourcePool := contracts.IsResourceContract(s.PoolByID(l.PoolID).Contract)

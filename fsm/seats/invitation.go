@@ -26,7 +26,7 @@ import (
 // A holdingRef identifies the holding that a request would join, whether or not that holding exists. It has fields for
 // the user and the host, but none for the project, which is therefore passed separately.
 //
-// Every call of Follows is true today, and the other case only replays old log entries. QueuesAreServedLast stands for
+// Every call of HasRule is true today, and the other case only replays old log entries. QueuesAreServedLast stands for
 // a broad revision of the queues, so it guards more than its name says.
 
 // IsInvited reports whether the ticket has an invitation.
@@ -56,7 +56,7 @@ func (t *Tables) holdingTickets(p *Pool, ref holdingRef, project string) iter.Se
 func (t *Tables) invitationsBefore(p *Pool, ref holdingRef, ticketID uint64) (n uint64) {
 	for ticket := range t.holdingTickets(p, ref, "") {
 		// Under the earlier rules, counting stops at the first ticket without an invitation.
-		pastInvitations := !ticket.IsInvited() && !t.Follows(rules.QueuesAreServedLast)
+		pastInvitations := !ticket.IsInvited() && !t.HasRule(rules.QueuesAreServedLast)
 		if ticket.ID == ticketID || pastInvitations {
 			break
 		}
@@ -84,7 +84,7 @@ const (
 
 // inviteInOrder is like updateInvitations, but lets the caller choose how far to search.
 func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, search invitationSearch) {
-	if !s.Follows(rules.TicketsJoinSharedSeats) || !s.HasTickets(p) || !p.Active || s.PoolHasEnded(p) {
+	if !s.HasRule(rules.TicketsJoinSharedSeats) || !s.HasTickets(p) || !p.Active || s.PoolHasEnded(p) {
 		return
 	}
 	ref := s.holdingRefOf(p, ask)
@@ -110,7 +110,7 @@ func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, search invitationSea
 func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, search invitationSearch) []*Ticket {
 	holding := s.Holding(ref.key) // nil if nobody has the seat; room is then 0
 	room := s.roomIn(p, holding, ref)
-	if l := s.lingeringInHolding(ref.key); l != nil && s.Follows(rules.QueuesAreServedLast) {
+	if l := s.lingeringInHolding(ref.key); l != nil && s.HasRule(rules.QueuesAreServedLast) {
 		// A lingering lease keeps the seat after its check-in. The next session replaces that lease, so leave it out
 		// of the counts while ticketCanJoin checks the pool's limits for users and groups.
 		s.tallyLease(store.Remove, l)
@@ -131,7 +131,7 @@ func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, sea
 			return true
 		}
 		// The room is used up, so only invitations to withdraw are left to find. See the table's last column.
-		return ticket.IsInvited() || (shouldBeInvited && s.Follows(rules.OvertakenInvitationsEnd))
+		return ticket.IsInvited() || (shouldBeInvited && s.HasRule(rules.OvertakenInvitationsEnd))
 	})
 	return toChange
 }
@@ -142,7 +142,7 @@ func (t *Tables) invitationsMaySkipTickets(p *Pool, project string) bool {
 		return true // a project's tickets can ask for different products
 	}
 	// A limit, or the terms of one of several contracts, can exclude some tickets and allow others.
-	return t.Follows(rules.QueuesAreServedLast) && (len(p.Limits) > 0 || len(p.MoreContracts) > 0)
+	return t.HasRule(rules.QueuesAreServedLast) && (len(p.Limits) > 0 || len(p.MoreContracts) > 0)
 }
 
 // ticketCanJoin reports whether a ticket can join an existing holding that has room.
@@ -155,7 +155,7 @@ func (t *Tables) ticketCanJoin(p *Pool, holding *Holding, ref holdingRef, ticket
 		return false
 	}
 	// The contracts to which the seat is charged must also allow the request. Earlier rules don't check this.
-	return !t.Follows(rules.SessionsFitTheirSeats) || t.mayJoinHolding(p, holding, ticket.Ask)
+	return !t.HasRule(rules.SessionsFitTheirSeats) || t.mayJoinHolding(p, holding, ticket.Ask)
 }
 
 // markInvitationsOfLease schedules an update of the invitations to the holding of a lease that was checked in or has
@@ -178,11 +178,11 @@ func (s *State) markInvitationsOfLease(p *Pool, l *Lease, freed uint64) {
 
 // updatePoolInvitations brings a pool's invitations up to date after a change of the pool or its contract.
 func (s *State) updatePoolInvitations(p *Pool) {
-	if !s.Follows(rules.TicketsJoinSharedSeats) || s.HoldingTable.Len() == 0 {
+	if !s.HasRule(rules.TicketsJoinSharedSeats) || s.HoldingTable.Len() == 0 {
 		return
 	}
 	search := frontOfQueue
-	if s.Follows(rules.NewTermsCheckAllInvitations) {
+	if s.HasRule(rules.NewTermsCheckAllInvitations) {
 		// If the terms have changed who shares a seat, an invited ticket can be anywhere in the queue.
 		search = wholeQueue
 	}

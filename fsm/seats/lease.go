@@ -18,7 +18,7 @@ import (
 // lease for offline use. It has a fixed end on the wall clock, and is not renewed.
 //
 // Lease.session is normally nil. It holds two unrelated things that few leases need: how the lease shares a seat with
-// others, and how long its program has been idle. Follows(rules.X) is false only for replaying old log entries.
+// others, and how long its program has been idle. HasRule(rules.X) is false only for replaying old log entries.
 
 // addLease builds the lease for a request, stores it and records the grant.
 func (s *State) addLease(r *Request, held SeatCount) *Lease {
@@ -57,7 +57,7 @@ func (s *State) newLease(r *Request, held SeatCount) *Lease {
 		apiToken: r.apiToken.IDOrZero(),
 	}
 	copy(l.HandleHash[:], r.Ask.Holder)
-	if s.Follows(rules.LeasesKeepTheirOrigin) {
+	if s.HasRule(rules.LeasesKeepTheirOrigin) {
 		l.Details = leaseDetailsOf(r)
 	}
 	// With SeatSession, each program takes its own seat. With the other kinds, the programs of one person or host share

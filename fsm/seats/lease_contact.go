@@ -9,7 +9,7 @@ import (
 
 // setLastHeard notes that a lease's holder has just renewed it or checked it in.
 func (s *State) setLastHeard(l *Lease) {
-	if s.Follows(rules.LeasesKeepTheirOrigin) {
+	if s.HasRule(rules.LeasesKeepTheirOrigin) {
 		l.HeardMs = s.Now.WallMs
 	}
 }

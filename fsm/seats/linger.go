@@ -51,7 +51,7 @@ func (r *Request) reusesOwnSeats() bool {
 		return false
 	}
 	// Tickets have no claim to the seats of a replaced lease. Under earlier rules, they have none to lingering seats.
-	if !t.Follows(rules.QueuesAreServedLast) || r.replacedLeases != nil {
+	if !t.HasRule(rules.QueuesAreServedLast) || r.replacedLeases != nil {
 		return true
 	}
 	// Check the tickets against the pool's limits as if the lingering seats were free.
@@ -90,7 +90,7 @@ const maxWaitBesideLingerMs = 60 * 60 * 1000
 // lingerWouldStarve reports whether a seat must go to the queue instead of lingering. Otherwise a user with a steady
 // stream of jobs could keep it for ever.
 func (t *Tables) lingerWouldStarve(p *Pool) bool {
-	if t.UseOf(p).Waiting == 0 || !t.Follows(rules.LingeringYieldsToOldTickets) {
+	if t.UseOf(p).Waiting == 0 || !t.HasRule(rules.LingeringYieldsToOldTickets) {
 		return false
 	}
 	first, _ := t.WaitingTickets.FirstFrom(ticketKey{pool: p.ID})

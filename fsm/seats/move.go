@@ -21,7 +21,7 @@ import (
 //	in A, at 5 units a seat   2             10
 //	in B, at 3 units a seat   2             6
 //
-// Follows(rules.X) is true today. It is false only for replaying log entries from before the change X.
+// HasRule(rules.X) is true today. It is false only for replaying log entries from before the change X.
 
 // leaveEndedContracts moves an occupant's seats off the contracts that have ended, or else ends its use of them.
 func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts.Contract) bool, done *fsmpb.Expired) {
@@ -46,7 +46,7 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 	switch {
 	case occ.lease != nil:
 		s.endOrWithdrawLease(p, occ.lease, done)
-	case occ.holding != nil && s.Follows(rules.SharedSeatsAwaitHomeNodes):
+	case occ.holding != nil && s.HasRule(rules.SharedSeatsAwaitHomeNodes):
 		// End or withdraw the sessions that don't fit into the person's other holdings.
 		s.recallSessions(p, occ.holding.Key(), done)
 	case occ.holding != nil:
@@ -71,7 +71,7 @@ func (s *State) tryMoveOccupant(p *Pool, occ occupant, mustLeave func(*contracts
 	if firstToLeave < 0 {
 		return false
 	}
-	if !s.Follows(rules.SeatsMoveAsRequests) {
+	if !s.HasRule(rules.SeatsMoveAsRequests) {
 		return s.tryMoveAtOldCost(p, occ, mustLeave, lastTier)
 	}
 	ask := s.requestOf(occ)
@@ -126,7 +126,7 @@ func (t *Tables) requestOf(occ occupant) *fsmpb.Checkout {
 	}
 	ask := &fsmpb.Checkout{Product: occ.product, Count: occ.held.seats(), ReleasedMs: occ.held.Charge.GetReleasedMs()}
 	for _, l := range t.leasesOf(occ) {
-		if details := l.Details; details != nil && t.Follows(rules.SeatsMoveAsRequests) {
+		if details := l.Details; details != nil && t.HasRule(rules.SeatsMoveAsRequests) {
 			ask.ReleasedMs = max(ask.ReleasedMs, details.releasedMs)
 			ask.Proof = ask.Proof || details.needsProof
 			ask.TrustedKeys = append(ask.TrustedKeys, details.trustedKeys...)

@@ -24,8 +24,8 @@ import (
 // tryRecharge replaces an occupant's seats with newSeats, and updates all counts. If the pool or its limits have no
 // room for the 6 additional units, it returns false and changes nothing.
 func (s *State) tryRecharge(p *Pool, occ occupant, newSeats SeatCount) bool {
-	// Follows is true today. Only old log entries skip this block.
-	if s.Follows(rules.SeatsMoveAsRequests) {
+	// HasRule is true today. Only old log entries skip this block.
+	if s.HasRule(rules.SeatsMoveAsRequests) {
 		newSeats.Charge = store.Clone(newSeats.Charge)
 		// Keep the program's release date, so that a later move can choose a contract that covers this version.
 		newSeats.Charge.ReleasedMs = occ.held.Charge.GetReleasedMs()

@@ -70,7 +70,7 @@ func (t *Tables) HoldingLapsed(p *Pool, x *Holding) bool {
 // It does nothing if the key has no such seats, if the pool has only one contract, or when it replays a log entry from
 // before swaps were introduced (SharedSeatsAwaitHomeNodes).
 func (s *State) chooseSeatsOfNewestHolding(p *Pool, key string, wantLapsed bool) {
-	if key == "" || len(p.MoreContracts) == 0 || !s.Follows(rules.SharedSeatsAwaitHomeNodes) {
+	if key == "" || len(p.MoreContracts) == 0 || !s.HasRule(rules.SharedSeatsAwaitHomeNodes) {
 		return
 	}
 	all := s.HoldingsOf(key)

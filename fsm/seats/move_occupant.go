@@ -27,7 +27,7 @@ type occupant struct {
 // which works offline; a lingering lease, which was checked in but is kept for its user; and a withdrawn lease, which
 // was ended but whose program may still be running. A holding may, unless all its leases are withdrawn.
 func (t *Tables) isMovable(occ occupant) bool {
-	if occ.holding != nil && t.Follows(rules.SharedSeatsAwaitHomeNodes) {
+	if occ.holding != nil && t.HasRule(rules.SharedSeatsAwaitHomeNodes) {
 		return slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool { return !l.Withdrawn() })
 	}
 	if occ.lease == nil {

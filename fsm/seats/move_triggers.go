@@ -24,7 +24,7 @@ import (
 //	a contract's start  nothing more can move; the size is divided again at that start
 //	0                   nothing more can move, and nothing is planned
 //
-// Under today's rules, every call of Follows returns true. The other branches serve to replay old log entries.
+// Under today's rules, every call of HasRule returns true. The other branches serve to replay old log entries.
 
 // SettleStock brings a pool up to date after one of its contracts has begun or ended. Seats of an ended contract
 // move to the others, or end (rule U1). The Expire command calls it at the deadline that setStockDue has set, and
@@ -45,7 +45,7 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 		}
 		// The call at the top set DueMs to now, because A's seats were still in use. Compute it again without them.
 		p = s.clearDeadlineAndRestock(p)
-		if s.usesEndedContract(p) && s.Follows(rules.IsolatedSeatsBlockNothing) {
+		if s.usesEndedContract(p) && s.HasRule(rules.IsolatedSeatsBlockNothing) {
 			// Some seats can neither move nor be freed yet. A lease's home node may extend it during a network
 			// partition, so its seats stay taken until that node confirms the end. Running again at once wouldn't help,
 			// so wait until the next contract begins.
@@ -92,13 +92,13 @@ func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
 		if overdrawn := s.UseOfLine(c.Key(), line).Used > bought.Quantity; overdrawn {
 			return true
 		}
-		wouldDeny := s.Follows(rules.SeatsMoveAsRequests) && s.fitness(c, ask) != servesRequest
+		wouldDeny := s.HasRule(rules.SeatsMoveAsRequests) && s.fitness(c, ask) != servesRequest
 		return wouldDeny || s.yieldsToPurchases(c) // a trial is used only while no purchased seat is free
 	}
 	// boughtTier allows only purchased seats, not the overdraft. If none is free, the lease stays where it is.
 	moved := s.tryMoveOccupant(p, occ, mustLeave, boughtTier)
 	ticketsWait := s.queues.Keys.Len() > 0
-	if moved && ticketsWait && !s.Follows(rules.QueuesAreServedLast) {
+	if moved && ticketsWait && !s.HasRule(rules.QueuesAreServedLast) {
 		// Today, every command ends by offering freed seats to the queues. Earlier rules leave that to the next Expire.
 		s.setStockDue(p, s.Now.WallMs)
 	}
@@ -117,7 +117,7 @@ func (t *Tables) amountAboutToMove(p *Pool, line string) (n uint64) {
 			continue
 		}
 		// Seats that SettleStock has left behind will never move. Only earlier rules count them.
-		if t.awaitsSettleStock(p, c) || !t.Follows(rules.IsolatedSeatsBlockNothing) {
+		if t.awaitsSettleStock(p, c) || !t.HasRule(rules.IsolatedSeatsBlockNothing) {
 			n += t.UseOf(p).usedOfLine(c.Key(), line)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 // enlarges A to 8, A's tickets can get 2 more seats, and a ticket for 3 seats in B has become impossible.
 //
 // Throughout, old is the stored pool, or nil for a new one, next replaces it, and changed collects the effects for the
-// response. s.Follows(rules.X) is true in an up-to-date cluster, and false when older log entries are replayed. It is
+// response. s.HasRule(rules.X) is true in an up-to-date cluster, and false when older log entries are replayed. It is
 // unrelated to a pool's setting Follow, with which the pool's size follows what the customer has bought.
 
 // Limits and defaults for a pool. Times are in seconds.
@@ -140,7 +140,7 @@ func (s *State) storeCheckedPool(old, next *Pool, changed *fsmpb.PoolChanged) {
 func (s *State) noteContractsHavePool(p *Pool) {
 	for _, c := range s.ContractsOfPool(p) {
 		isFromVendor := c.SharedResources == nil
-		if !c.UsedByPool && isFromVendor && s.Follows(rules.CustomersHaveRecords) {
+		if !c.UsedByPool && isFromVendor && s.HasRule(rules.CustomersHaveRecords) {
 			next := store.Edit(c)
 			next.UsedByPool = true
 			s.contracts().SetContract(next)
@@ -164,7 +164,7 @@ func (s *State) moveUseToNewContract(from string, p *Pool) {
 		// meterUse updates the monthly statistics. It reads the new use itself, and must be told the earlier one.
 		targetUseBefore := target.inUse() - counts.InUse()
 		s.meterUse(p.Contract, counts.Product, targetUseBefore)
-		if s.Follows(rules.MetersHaveDetails) {
+		if s.HasRule(rules.MetersHaveDetails) {
 			sourceUseBefore := source.inUse() + counts.InUse()
 			s.meterUse(from, counts.Product, sourceUseBefore)
 		}
@@ -211,7 +211,7 @@ func (s *State) DropImpossibleTickets(p *Pool, changed *fsmpb.PoolChanged) {
 	// Tickets with an offer don't count towards queue_limit, so a pool can have more than MaxQueue tickets. Earlier
 	// rules check only that many, which must stay so until the whole cluster has adopted the change.
 	limit := math.MaxInt
-	if !s.Follows(rules.PoolChangesCheckAllTickets) {
+	if !s.HasRule(rules.PoolChangesCheckAllTickets) {
 		limit = MaxQueue
 	}
 	s.withdrawDisallowedOffers(p)

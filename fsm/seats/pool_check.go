@@ -47,7 +47,7 @@ func (s *State) existsRefusal(p *Pool) *fsmpb.Refusal {
 	switch customer := s.Command.GetCustomer(); {
 	case customer != "" && customer != s.CustomerOf(p.Contract):
 		return PoolNameTaken(p.Name)
-	case p.Deleting && contracts.IsResourceContract(p.Contract) && s.Follows(rules.ResourcesAwaitHolders):
+	case p.Deleting && contracts.IsResourceContract(p.Contract) && s.HasRule(rules.ResourcesAwaitHolders):
 		// A deleted pool of shared resources, such as test rigs, remains until the jobs on them have stopped.
 		return refusals.New(refusals.PoolExists, "pool", p.Name, "contract", p.Contract, "stopping", s.UseOf(p).Used)
 	}

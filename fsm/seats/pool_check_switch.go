@@ -69,7 +69,7 @@ func (s *State) productMoveRefusal(to, from *contracts.Contract, counts *product
 
 // takeoverRefusal checks that a contract would grant each request that has seats in a pool.
 func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.Refusal {
-	if !t.Follows(rules.SeatsMoveAsRequests) {
+	if !t.HasRule(rules.SeatsMoveAsRequests) {
 		return nil // only for replaying old log entries, from before this check existed
 	}
 	inUse := func(product string) *fsmpb.Refusal {

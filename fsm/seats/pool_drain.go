@@ -109,7 +109,7 @@ func (s *State) drainPoolTickets(p *Pool, done *fsmpb.Expired, limit int) (count
 // from standby seats, which no program holds.
 func (s *State) drainPoolLeases(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint64) {
 	leases := s.PoolLeases(p, limit)
-	if !s.Follows(rules.PoolsDrainByAge) {
+	if !s.HasRule(rules.PoolsDrainByAge) {
 		// Earlier rules end the same number of leases, but in the order of their users.
 		leases = s.leasesByUser(p)[:len(leases)]
 	}

@@ -23,9 +23,9 @@ type FollowMark struct {
 
 // SchedulePoolUpdate keeps a mark for the end of the command.
 func (s *State) SchedulePoolUpdate(m FollowMark) {
-	// s.Follows is unrelated to the pool's setting. It is true today, and false for log entries from before this
+	// s.HasRule is unrelated to the pool's setting. It is true today, and false for log entries from before this
 	// feature.
-	if s.Follows(rules.PoolsFollowContracts) {
+	if s.HasRule(rules.PoolsFollowContracts) {
 		s.FollowMarks = append(s.FollowMarks, m)
 	}
 }

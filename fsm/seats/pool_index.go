@@ -36,7 +36,7 @@ func (s *State) ReplacePool(old, next *Pool) {
 	}
 	// If the pool's limits for users or groups have changed, the seats in use must be counted against the new limits.
 	// Earlier rules didn't recount the limits of a pool with a stock, and old logs must replay unchanged.
-	mayRecount := !hasStock || s.Follows(rules.StockRecountsLimits)
+	mayRecount := !hasStock || s.HasRule(rules.StockRecountsLimits)
 	if !CountsAlike(old, next) && mayRecount {
 		s.RecountLimits(next)
 	}

@@ -19,7 +19,7 @@ import (
 // Suppose that Ann works alone on a project, and Bob wants to join. She converts the project without closing it: it
 // gives up its mono token and takes a team token. She must not overtake queued requests (tickets) for a team token.
 //
-// Follows(rules.X) is true today. It is false only to replay old log entries, which lacked that step.
+// HasRule(rules.X) is true today. It is false only to replay old log entries, which lacked that step.
 
 // ConvertProject switches an open project to a product of the other model (rule T5).
 func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.Refusal) {
@@ -36,7 +36,7 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 		Pool: cmd.Pool, Product: cmd.Product, Project: cmd.Project, Count: 1,
 		User: l.User, Client: l.Client, Holder: cmd.Holder,
 	}}
-	if s.Follows(rules.PoolsKnowWhoAsks) {
+	if s.HasRule(rules.PoolsKnowWhoAsks) {
 		s.copyLeaseOriginTo(r.Ask, l)
 	}
 	if cmd.Product != project.Product {
@@ -71,7 +71,7 @@ func (s *State) conversionRefusal(r *Request, project *Holding) *fsmpb.Refusal {
 	if refusal != nil {
 		return refusal
 	}
-	if refusal := r.checkRelease(); refusal != nil && s.Follows(rules.ContractsHaveTerms) {
+	if refusal := r.checkRelease(); refusal != nil && s.HasRule(rules.ContractsHaveTerms) {
 		return refusal
 	}
 	if current := s.projectModel(r.pool, project.Product); r.model == current {
@@ -126,7 +126,7 @@ func (s *State) conversionQueueRefusal(r *Request) *fsmpb.Refusal {
 // countJoiningTickets counts the tickets that wait to connect to the same project. They would share its new team token,
 // so they don't compete with the conversion (rule H3).
 func (t *Tables) countJoiningTickets(r *Request) (n uint64) {
-	if !t.Follows(rules.TicketsJoinSharedSeats) || r.model != signed.Team {
+	if !t.HasRule(rules.TicketsJoinSharedSeats) || r.model != signed.Team {
 		return 0
 	}
 	for ticket := range t.holdingTickets(r.pool, t.holdingRefOf(r.pool, r.Ask), r.Ask.Project) {

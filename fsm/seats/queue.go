@@ -96,7 +96,7 @@ func (q *queueScan) skip(head laneHead, claimant Claimant, shortage *Shortage) {
 	queue := head.queue
 	// servedLast means here that the scan uses claims, as it always does today. It is named after the change of the
 	// rules that introduced them, and is false only when older log entries are replayed.
-	servedLast := q.tables.Follows(rules.QueuesAreServedLast)
+	servedLast := q.tables.HasRule(rules.QueuesAreServedLast)
 	if q.tables.isOverbooked(queue.pool) && claimant.count <= q.tables.freeInReservation(queue.pool, claimant) {
 		// The ticket's reservation has room, but only on paper: say, two teams have reserved 2 rigs each, and only 3
 		// rigs are in service. The teams must then take turns in the order of the queue.

@@ -42,7 +42,7 @@ type keptRoom struct {
 // blocks reports whether a request with the given turn would take room that an earlier ticket keeps. When log entries
 // from before TicketsKeepTheirRoom are replayed, tickets keep none.
 func (l *limitQueue) blocks(ask *fsmpb.Checkout, askTurn turn) bool {
-	if len(l.pool.Limits) == 0 || !l.tables.Follows(rules.TicketsKeepTheirRoom) {
+	if len(l.pool.Limits) == 0 || !l.tables.HasRule(rules.TicketsKeepTheirRoom) {
 		return false
 	}
 	l.readUntil(askTurn)

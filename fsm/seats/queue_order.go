@@ -33,7 +33,7 @@ func (t *Ticket) turn() turn { return turn{t.TurnMs, t.ID} }
 
 // turnMsOf returns the time of the turn that a request gets if it comes now.
 func (t *Tables) turnMsOf(ask *fsmpb.Checkout) int64 {
-	if !t.Follows(rules.TicketsHavePriorities) {
+	if !t.HasRule(rules.TicketsHavePriorities) {
 		return 0
 	}
 	return max(0, t.Now.LeaseMs()-int64(ask.HeadStart)*1000)

@@ -32,7 +32,7 @@ func (t *Tables) scanQueues(pools ...*Pool) *queueScan {
 		}
 		scan.addContracts(p.Contracts(), func(other *Pool) bool {
 			// This is always true today. The flag stands for several changes to queues, not only the one in its name.
-			if t.Follows(rules.QueuesAreServedLast) {
+			if t.HasRule(rules.QueuesAreServedLast) {
 				return true
 			}
 			// The rest only replays old log entries. They included the other pool only if either pool had several

@@ -28,7 +28,7 @@ import (
 //	reusedLease          the chosen lease, if its seat becomes free in the request's pool
 //	replacedInOtherPool  the chosen lease, if its seat becomes free in another pool
 //
-// Today, every call of Follows in this file returns true. The other branches only replay old log entries.
+// Today, every call of HasRule in this file returns true. The other branches only replay old log entries.
 
 // maxReplacedSessions is how many sessions that share a seat can make way for one borrow.
 const maxReplacedSessions = 64
@@ -43,7 +43,7 @@ const maxReplacedSessions = 64
 func (r *Request) findReplacedLeases() *fsmpb.Refusal {
 	t := r.Tables
 	named := r.Ask.Replaces
-	if named == nil || !t.Follows(rules.CheckoutsReplaceLeases) {
+	if named == nil || !t.HasRule(rules.CheckoutsReplaceLeases) {
 		return r.planBorrowReplacement()
 	}
 	l, refusal := t.leaseOfHolder(named.Lease, named.Holder)
@@ -97,7 +97,7 @@ func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 	}
 	if l.PoolID == r.pool.ID {
 		r.reusedLease = l
-	} else if t.Follows(rules.ReplacementsCrossPools) {
+	} else if t.HasRule(rules.ReplacementsCrossPools) {
 		r.replacedInOtherPool = l
 	}
 	return nil

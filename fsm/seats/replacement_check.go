@@ -52,9 +52,9 @@ func (r *Request) mayTakeOverLease(l *Lease) bool {
 func (r *Request) isForOtherHolder(l *Lease) bool {
 	t := r.Tables
 	p := t.PoolByID(l.PoolID)
-	// A monitored pool mirrors another license server, and its unnamed leases are that server's. Follows is false only
+	// A monitored pool mirrors another license server, and its unnamed leases are that server's. HasRule is false only
 	// for old log entries.
-	if l.User == UnnamedUser && p.Monitoring == nil && t.Follows(rules.SitesKeepStandbySeats) {
+	if l.User == UnnamedUser && p.Monitoring == nil && t.HasRule(rules.SitesKeepStandbySeats) {
 		// A node set this lease aside to grant it during a network partition, and has not reported who got it. There is
 		// no user to compare, so it is enough that the requester has the lease's secret handle.
 		return false

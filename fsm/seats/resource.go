@@ -203,7 +203,7 @@ func (t *Tables) inheritOutOfService(seat *fsmpb.OwnSeat, old *Pool) {
 	oldSeat := cmp.Or(old.lookup.resources[seat.Name], old.resourceNumbered(seat.Number))
 	// A resource that only takes over the number of a broken one is not broken itself.
 	nameDiffers := seat.Name != "" && oldSeat.GetName() != "" && seat.Name != oldSeat.Name
-	isOtherResource := nameDiffers && t.Follows(rules.FaultsStayWithNames)
+	isOtherResource := nameDiffers && t.HasRule(rules.FaultsStayWithNames)
 	if seat.OutOfService == nil && oldSeat != nil && !isOtherResource {
 		seat.OutOfService = oldSeat.OutOfService
 	}

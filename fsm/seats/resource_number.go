@@ -20,7 +20,7 @@ import (
 // A ticket is a queued request. When its turn comes, it gets an offer: seats are kept until its owner claims them. A
 // Claimant describes what a new or queued request wants, and which reservation it may use.
 //
-// Each Follows(rules.X) is true today. It is false only for replaying old log entries.
+// Each HasRule(rules.X) is true today. It is false only for replaying old log entries.
 
 // sizeInService returns how many seats of a pool can be in use now. A resource that was taken out of service while in
 // use still counts until its holder checks it in (rule V7).
@@ -47,7 +47,7 @@ func (t *Tables) resourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation stri
 	}
 	reservedForOthers := p.resourcesReservedOutside(reservation)
 	fitsOwnReservation := ask.Count <= reservationNamed(p.Products[0], reservation).GetSeats()
-	if fitsOwnReservation && t.Follows(rules.ReservationsGiveWay) {
+	if fitsOwnReservation && t.HasRule(rules.ReservationsGiveWay) {
 		// A request that fits into its own reservation needn't leave seats for the other reservations (rule P7).
 		reservedForOthers = 0
 	}
@@ -92,7 +92,7 @@ func (t *Tables) awaitedSeat(p *Pool, claimant Claimant) *Shortage {
 
 // isOverbooked reports whether a pool has more reserved seats than seats in service (rule P7).
 func (t *Tables) isOverbooked(p *Pool) bool {
-	if len(p.lookup.outOfService) == 0 || !t.Follows(rules.ReservationsGiveWay) {
+	if len(p.lookup.outOfService) == 0 || !t.HasRule(rules.ReservationsGiveWay) {
 		return false
 	}
 	allReserved := ReservedSeats(p.Products[0], nil, "") // with no reservation left out
@@ -119,7 +119,7 @@ func (t *Tables) leaseOnResource(p *Pool, ask *fsmpb.Checkout) *Lease {
 //	an unreserved seat   the rig and a seat for Ann    may take all free seats
 //	QA's reserved seat   the rig and a seat for QA     must leave Ann one unreserved seat
 func (t *Tables) needsRoomForResource(p *Pool, claimant Claimant) bool {
-	if len(p.Products[0].Reservations) == 0 || !t.Follows(rules.TicketsKeepTheirRoom) {
+	if len(p.Products[0].Reservations) == 0 || !t.HasRule(rules.TicketsKeepTheirRoom) {
 		return false
 	}
 	holder := t.leaseOnResource(p, claimant.ask)
@@ -174,7 +174,7 @@ func (p *Pool) canReuse(l *Lease, ask *fsmpb.Checkout) bool {
 // first. That happens when an offered rig breaks, or when a pool that monitors another license server shrinks.
 func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
 	// A pool that monitors another license server has a resource contract too.
-	if !contracts.IsResourceContract(p.Contract) || !s.Follows(rules.ResourcesHaveNames) {
+	if !contracts.IsResourceContract(p.Contract) || !s.HasRule(rules.ResourcesHaveNames) {
 		return
 	}
 	for _, ticket := range slices.Backward(s.PoolTickets(p, math.MaxInt)) {

@@ -38,7 +38,7 @@ func (t *Tables) assignResources(r *Request, l *Lease) {
 	for _, n := range r.Ask.Replaces.GetSeatNumbers() {
 		takeIfFree(p.resourceNumbered(n))
 	}
-	if r.reusedLease != nil && t.Follows(rules.ResourcesHaveNames) {
+	if r.reusedLease != nil && t.HasRule(rules.ResourcesHaveNames) {
 		for _, n := range r.reusedLease.ResourceNumbers() {
 			takeIfFree(p.resourceNumbered(n))
 		}

@@ -25,7 +25,7 @@ const MaxSharedResources = plain.MaxSharedResources
 
 // PutAnyPool creates or changes a pool of a vendor's seats, or a resource pool.
 func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
-	supportsResourcePools := s.Follows(rules.VendorsAreMany)
+	supportsResourcePools := s.HasRule(rules.VendorsAreMany)
 	switch {
 	case cmd.Pool.GetFollow() && contracts.IsResourceContract(cmd.Pool.Contract):
 		o.Refusal = refusals.BadInput(errors.New("follow: this pool has no vendor's contract; give it a size"))

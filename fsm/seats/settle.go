@@ -26,7 +26,7 @@ import (
 
 // FinishCommand serves the queues after a command, and updates the ticket or pool in the command's result.
 func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
-	if !s.Follows(rules.QueuesAreServedLast) {
+	if !s.HasRule(rules.QueuesAreServedLast) {
 		s.finishUnderEarlierRules(o, body)
 		return
 	}
@@ -63,7 +63,7 @@ func (s *State) refreshPoolResult(o *fsmpb.Outcome) {
 
 // ServeQueues makes the invitations and offers that the marked changes allow, and clears the marks.
 func (s *State) ServeQueues() {
-	if !s.Follows(rules.QueuesAreServedLast) {
+	if !s.HasRule(rules.QueuesAreServedLast) {
 		return
 	}
 	for _, key := range lists.SortedSet(s.changedContracts) {

@@ -31,7 +31,7 @@ import (
 
 // WakePool offers a pool's free seats to waiting tickets, under earlier rules only.
 func (s *State) WakePool(p *Pool) {
-	if s.Follows(rules.QueuesAreServedLast) {
+	if s.HasRule(rules.QueuesAreServedLast) {
 		return
 	}
 	// A limit caps the seats of a user, host or group. A freed seat may have made room under a limit that kept a ticket
@@ -59,7 +59,7 @@ func (s *State) WakePool(p *Pool) {
 
 // WakeContracts is like WakePool for all pools of some contracts, after they or their pools have changed.
 func (s *State) WakeContracts(contracts ...string) {
-	if s.Follows(rules.QueuesAreServedLast) {
+	if s.HasRule(rules.QueuesAreServedLast) {
 		return
 	}
 	for _, key := range contracts {
@@ -84,7 +84,7 @@ func (s *State) wakeAll(contract string) {
 
 // WakeChangedPools is like WakePool for the pools in changedPools.
 func (s *State) WakeChangedPools() {
-	if s.Follows(rules.QueuesAreServedLast) {
+	if s.HasRule(rules.QueuesAreServedLast) {
 		return
 	}
 	s.inviteArrivedTickets()
@@ -98,7 +98,7 @@ func (s *State) WakeChangedPools() {
 // everybody else. Now it is young again, so those seats can go to later tickets: at lyon (the first loop), and at oslo
 // (the second).
 func (s *State) WakePassing() {
-	if s.Follows(rules.QueuesAreServedLast) {
+	if s.HasRule(rules.QueuesAreServedLast) {
 		return
 	}
 	for _, p := range s.PoolTable.Rows.Values() {

@@ -42,7 +42,7 @@ type holdingMark struct {
 
 // needsMarks reports whether a change can matter to any ticket.
 func (s *State) needsMarks() bool {
-	return s.TicketTable.Len() > 0 && s.Follows(rules.QueuesAreServedLast)
+	return s.TicketTable.Len() > 0 && s.HasRule(rules.QueuesAreServedLast)
 }
 
 // MarkPoolChanged marks a pool whose leases or tickets have changed.
@@ -63,7 +63,7 @@ func (s *State) markFreedContracts(p *Pool, product string) {
 	if !s.freedSeatsMayLeavePool(p, product) {
 		return
 	}
-	if !s.Follows(rules.QueuesAreServedLast) {
+	if !s.HasRule(rules.QueuesAreServedLast) {
 		// Only for old log entries, which keep at most one marked contract. A pool with a Stock (it has several
 		// contracts, or counts credits) needs no mark there, because its competitors are always served with it.
 		if p.Stock == nil {
@@ -96,7 +96,7 @@ func (s *State) freedSeatsMayLeavePool(p *Pool, product string) bool {
 // markInvitationsStale marks the holding of a request, or all holdings of a pool if ask is nil. Earlier rules bring the
 // invitations up to date at once instead.
 func (s *State) markInvitationsStale(p *Pool, ask *fsmpb.Checkout) {
-	if !s.Follows(rules.QueuesAreServedLast) {
+	if !s.HasRule(rules.QueuesAreServedLast) {
 		s.inviteTo(p, ask)
 	} else if s.needsMarks() {
 		s.joinable = append(s.joinable, holdingMark{p.ID, ask})

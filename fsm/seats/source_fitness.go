@@ -81,11 +81,11 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 	if len(p.MoreContracts) == 0 {
 		return lead
 	}
-	// Find A first, in order to skip B. A plain request omits this step, and so do old log entries, for which Follows
+	// Find A first, in order to skip B. A plain request omits this step, and so do old log entries, for which HasRule
 	// is false.
 	var seatDefiner *contracts.Contract
 	hasRequirements := ask.ReleasedMs != 0 || ask.BorrowDays != 0 || ask.Proof
-	if hasRequirements && t.Follows(rules.SessionsFitTheirSeats) {
+	if hasRequirements && t.HasRule(rules.SessionsFitTheirSeats) {
 		seatDefiner = t.definingContract(p, ask.Product)
 	}
 	best := lacksProduct

@@ -30,7 +30,7 @@ func (s *State) withdrawOffers(p *Pool, changed *fsmpb.PoolChanged) {
 // withdrawDisallowedOffers withdraws the offers that their contracts would no longer grant. Another contract of the
 // pool may serve their tickets (rule U1).
 func (s *State) withdrawDisallowedOffers(p *Pool) {
-	if len(p.MoreContracts) == 0 || !s.Follows(rules.SeatsMoveAsRequests) {
+	if len(p.MoreContracts) == 0 || !s.HasRule(rules.SeatsMoveAsRequests) {
 		return
 	}
 	for _, ticket := range s.PoolTickets(p, math.MaxInt) {

@@ -58,7 +58,7 @@ func (t *Tables) MeteredSince() (time.Time, bool) {
 // DetailedSince returns when the cluster began to record seat hours and the peaks of accounts, or
 // false if it has not begun.
 func (t *Tables) DetailedSince() (time.Time, bool) {
-	return time.UnixMilli(t.Meta.SeatHoursRecordedSinceMs).UTC(), t.Follows(rules.MetersHaveDetails)
+	return time.UnixMilli(t.Meta.SeatHoursRecordedSinceMs).UTC(), t.HasRule(rules.MetersHaveDetails)
 }
 
 // grantedLines returns a meter for each product and area of a contract. If a product's seats cost units of another

@@ -20,9 +20,9 @@ import (
 // is restored in May. s is the backup, and replaced is May's state. April and May are copied from replaced, and the two
 // rows for March are merged.
 //
-// Each s.Follows in this file is true today, and false only for log entries from older versions.
+// Each s.HasRule in this file is true today, and false only for log entries from older versions.
 func (s *State) MergeMeters(replaced *Tables, backupMs int64) {
-	if s.Follows(rules.MetersFollowContracts) {
+	if s.HasRule(rules.MetersFollowContracts) {
 		// An earlier step of the restore has applied May's contract revisions to s, which may have added rows for April
 		// and May. Those rows wrongly assume that the use of 10 March went on.
 		backupMonth := base.MonthOf(time.UnixMilli(backupMs))
@@ -43,7 +43,7 @@ func (s *State) MergeMeters(replaced *Tables, backupMs int64) {
 		}
 		s.MeterTable.Set(&s.Checksum, next.Key(), next)
 	}
-	if s.Follows(rules.MetersHaveDetails) {
+	if s.HasRule(rules.MetersHaveDetails) {
 		s.meterSwitchToBackup(replaced)
 	}
 }
@@ -54,7 +54,7 @@ func (s *State) MergeMeters(replaced *Tables, backupMs int64) {
 func (s *State) meterSwitchToBackup(replaced *Tables) {
 	for _, c := range slices.Concat(replaced.ContractTable.Rows.Values(), s.ContractTable.Rows.Values()) {
 		lines := grantedLines(c)
-		if s.Follows(rules.MetersFollowContracts) {
+		if s.HasRule(rules.MetersFollowContracts) {
 			lines = s.meteredLines(c) // also the lines that a revision has dropped, but that still have rows
 		}
 		for _, line := range lines {

@@ -18,7 +18,7 @@ import (
 //	row   one line's statistics for one month, created at the month's first change
 //	line  only identifies a line, by Contract and Product; if Area is true, Product is the area's name
 //
-// Today, every check of the rules (Follows) in this file is true. The other branches replay old log entries, from
+// Today, every check of the rules (HasRule) in this file is true. The other branches replay old log entries, from
 // before seat hours (MetersHaveDetails), or before the statistics allowed for changed contracts
 // (MetersFollowContracts).
 
@@ -29,7 +29,7 @@ func (s *State) meterUse(contract, product string, before uint64) {
 	if !meteringHasBegun {
 		return
 	}
-	if !s.Follows(rules.MetersHaveDetails) {
+	if !s.HasRule(rules.MetersHaveDetails) {
 		s.meterPeakOnly(contract, product, before)
 		return
 	}
@@ -74,7 +74,7 @@ func (s *State) updateMeter(line *Meter, before, after uint64) *Meter {
 // is nil at the month's first change.
 func (s *State) overdraftAtChange(c *contracts.Contract, line, row *Meter, month int64, before, after uint64) uint64 {
 	isFirstChange := row == nil
-	if !s.Follows(rules.MetersFollowContracts) {
+	if !s.HasRule(rules.MetersFollowContracts) {
 		// The older rules measure the overdraft only at a new peak.
 		switch {
 		case isFirstChange:
@@ -98,7 +98,7 @@ func (s *State) overdraftAtChange(c *contracts.Contract, line, row *Meter, month
 
 // hasUncountedSeatTime reports whether a row's seat hours still have to be brought up to the present.
 func (s *State) hasUncountedSeatTime(row *Meter) bool {
-	return s.Follows(rules.MetersHaveDetails) && row.CountedMs != s.Now.WallMs
+	return s.HasRule(rules.MetersHaveDetails) && row.CountedMs != s.Now.WallMs
 }
 
 // overdraftOf returns how far a use exceeds what the contract grants of m's product or area.
@@ -112,7 +112,7 @@ func (m *Meter) overdraftOf(c *contracts.Contract, used uint64) uint64 {
 // CountSeatTime adds the time from a row's last change until ms to its seat hours. used is the number of seats
 // in use during that time. It changes the row, which must therefore be new or a copy.
 func (t *Tables) CountSeatTime(row *Meter, used uint64, ms int64) {
-	if !t.Follows(rules.MetersHaveDetails) {
+	if !t.HasRule(rules.MetersHaveDetails) {
 		return
 	}
 	if from := max(row.CountedMs, t.seatTimeStartMs(row.Month)); ms > from {
@@ -152,7 +152,7 @@ func (t *Tables) isMetered(c *contracts.Contract, area *Meter) bool {
 	if area.grantedBy(c) {
 		return true
 	}
-	return t.Follows(rules.MetersFollowContracts) && t.metersBefore(area, afterAllMonths) != nil
+	return t.HasRule(rules.MetersFollowContracts) && t.metersBefore(area, afterAllMonths) != nil
 }
 
 // pruneMeters drops a product's rows that are at least MeteredMonths older than its new row.

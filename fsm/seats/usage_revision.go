@@ -25,7 +25,7 @@ import (
 //	line  says only what is counted: cad in this contract
 //	row   also has a month and its counts: cad in February, peak 12, overdraft 2
 //
-// Follows(rules.MetersFollowContracts) is true today. It is false only for replaying old log entries.
+// HasRule(rules.MetersFollowContracts) is true today. It is false only for replaying old log entries.
 
 // grantedBy reports whether a contract has the line that m measures.
 func (m *Meter) grantedBy(c *contracts.Contract) bool {
@@ -102,7 +102,7 @@ func (t *Tables) lastOverdraftBefore(line *Meter, month int64) uint64 {
 // FreezePastOverdrafts keeps a new revision of a contract from changing past overdrafts, and notes the contract for
 // MeterRevised. It must be called before incoming replaces outgoing.
 func (s *State) FreezePastOverdrafts(outgoing, incoming *contracts.Contract) {
-	if !s.Follows(rules.MetersFollowContracts) {
+	if !s.HasRule(rules.MetersFollowContracts) {
 		return
 	}
 	s.RevisedContracts = append(s.RevisedContracts, incoming.Key())
@@ -153,7 +153,7 @@ func (s *State) startMeteringNewAreas(outgoing, incoming *contracts.Contract, th
 // the contracts that FreezePastOverdrafts has noted, and those in extrasChanged, whose extra seats have begun or ended.
 // It runs after the command has moved leases to other contracts, so those leases cause no overdraft.
 func (s *State) MeterRevised(extrasChanged []string) {
-	if len(s.RevisedContracts)+len(extrasChanged) == 0 || !s.Follows(rules.MetersFollowContracts) {
+	if len(s.RevisedContracts)+len(extrasChanged) == 0 || !s.HasRule(rules.MetersFollowContracts) {
 		return
 	}
 	for _, key := range slices.Concat(s.RevisedContracts, extrasChanged) {

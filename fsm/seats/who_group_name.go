@@ -27,7 +27,7 @@ func RulesForGroupNames(names ...string) uint32 {
 
 // AcceptsGroup reports whether a name is valid for a group under the rules that the cluster has adopted.
 func (t *Tables) AcceptsGroup(name string) bool {
-	if t.Follows(rules.GroupsHaveDirectoryNames) {
+	if t.HasRule(rules.GroupsHaveDirectoryNames) {
 		return plain.CheckGroup("group", name) == nil
 	}
 	return signed.CheckName("group", name) == nil
@@ -42,7 +42,7 @@ func (g *Group) spellingKey() store.OwnedName {
 // FindGroup returns a customer's group, or the cluster's if customer is empty. It is nil if there is none.
 func (t *Tables) FindGroup(customer, name string) *Group {
 	g, ok := t.GroupTable.Get(groupKey(customer, name))
-	if ok || !t.Follows(rules.GroupsHaveDirectoryNames) {
+	if ok || !t.HasRule(rules.GroupsHaveDirectoryNames) {
 		return g
 	}
 	// No group has this exact spelling, so take the first one that differs only in case.
@@ -70,7 +70,7 @@ func equalFold(a, b string) bool { return len(a) == len(b) && plain.Lower(a) == 
 
 // spellSameGroup reports whether two names that differ only in case mean the same group in a pool.
 func (t *Tables) spellSameGroup(p *Pool, userGroup, nameInRule string) bool {
-	if !t.Follows(rules.GroupsHaveDirectoryNames) {
+	if !t.HasRule(rules.GroupsHaveDirectoryNames) {
 		return false
 	}
 	ruleGroup := t.GroupIn(p, nameInRule)

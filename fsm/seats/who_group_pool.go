@@ -52,7 +52,7 @@ func (t *Tables) ResolveTrust(spec *fsmpb.Pool, old *Pool) {
 		// Keep the explicit setting.
 	case old != nil:
 		spec.TrustCallerGroups = old.TrustCallerGroups
-	case t.Follows(rules.PoolsKnowWhoAsks):
+	case t.HasRule(rules.PoolsKnowWhoAsks):
 		spec.TrustCallerGroups = new(false)
 	}
 }

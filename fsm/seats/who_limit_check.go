@@ -73,7 +73,7 @@ func (r *Request) checkRoomInCounters(claimant Claimant, counters []LimitCounter
 // limitWeight returns a request's weight, which depends on the seats that it gets: those of the holding that it joins,
 // else those offered to its ticket (which may be nil), else free ones.
 func (t *Tables) limitWeight(p *Pool, claimant Claimant, toJoin holdingRef, ticket *Ticket) uint64 {
-	if !t.Follows(rules.AllCostsAreWeighed) {
+	if !t.HasRule(rules.AllCostsAreWeighed) {
 		return claimant.count // only to replay old log entries, which ignored differences in cost
 	}
 	switch {
@@ -142,7 +142,7 @@ func (t *Tables) limitWeightOfAsk(p *Pool, ask *fsmpb.Checkout, toJoin holdingRe
 func (r *Request) refuseLimit(code refusals.Code, counter LimitCounter, used, weight uint64) *fsmpb.Refusal {
 	// When licet explains a checkout, it goes on after a denial. Later checks should not report the same limit again.
 	r.ignoreLimits = true
-	if r.pool.Stock.GetUnits() != "" && r.Tables.Follows(rules.AllCostsAreWeighed) {
+	if r.pool.Stock.GetUnits() != "" && r.Tables.HasRule(rules.AllCostsAreWeighed) {
 		r.unitsPerSeat = weight / r.Ask.Count
 	}
 	// The person and the machine are the request's own, so the denial need not name them.

@@ -19,7 +19,7 @@ import (
 //	recordOrigin       saves the origin in the command's outcome, for reports
 //	leaseDetailsOf     saves the origin, the host and the program's requirements in the lease, for later checks
 //
-// Follows(rules.X) is true today. It is false only for log entries from before change X, which must replay as they ran.
+// HasRule(rules.X) is true today. It is false only for log entries from before change X, which must replay as they ran.
 
 // MaxVouchedGroups bounds the groups that a node vouches for in one command.
 const MaxVouchedGroups = plain.MaxEntries
@@ -28,7 +28,7 @@ const MaxVouchedGroups = plain.MaxEntries
 // flags, the demand for a proof, and the origin (rule W1). The node puts the origin outside the body, so that a retry
 // from another address still counts as the same request (rule E1).
 func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
-	if !s.Follows(rules.PoolsKnowWhoAsks) {
+	if !s.HasRule(rules.PoolsKnowWhoAsks) {
 		return
 	}
 	// A queued request (a ticket) is stored with these two flags, so a ticket from before an upgrade lacks them and
@@ -36,10 +36,10 @@ func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 	ask.Logins = true
 	// Apart is set today for every request that may queue. If Ann's ticket needs contract A and Bob's needs B, it keeps
 	// Bob from waiting behind Ann (rule Q1). QueuesAreServedLast only identifies the revision that added this.
-	ask.Apart = s.Follows(rules.QueuesAreServedLast) && ask.Queue
+	ask.Apart = s.HasRule(rules.QueuesAreServedLast) && ask.Queue
 
 	c := s.Command
-	if s.Follows(rules.ProofsGetBoundSeats) {
+	if s.HasRule(rules.ProofsGetBoundSeats) {
 		// A proof is a signed response which shows that a seat comes from the program's vendor. A caller asks for one
 		// explicitly, or by naming the vendor keys that they trust, and then gets only seats that have one (rule C6).
 		ask.TrustedKeys = s.knownVendorKeys(slices.Concat(ask.Choice.GetVendorKeys(), c.GetTrustedKeys()))
@@ -109,7 +109,7 @@ func leaseDetailsOf(r *Request) *LeaseDetails {
 	details.trustedKeys = r.Ask.TrustedKeys
 	// If its contract ends, the lease can move only to one that covers the program's release date. Old log entries kept
 	// the date only for products that are licensed per project.
-	if r.Ask.Project != "" || r.Tables.Follows(rules.SeatsMoveAsRequests) {
+	if r.Ask.Project != "" || r.Tables.HasRule(rules.SeatsMoveAsRequests) {
 		details.releasedMs = r.Ask.ReleasedMs
 	}
 	// A borrowed seat can be locked to a host's fingerprint. If several logins on that host share the seat, the others

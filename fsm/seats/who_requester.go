@@ -46,7 +46,7 @@ func (t *Tables) HolderOf(p *Pool, l *Lease) *Requester {
 		Pool:              p,
 		User:              l.User,
 		machine:           plain.Lower(l.Client),
-		LoginsMatchEmails: t.Follows(rules.PoolsKnowWhoAsks),
+		LoginsMatchEmails: t.HasRule(rules.PoolsKnowWhoAsks),
 	}
 	if details := l.Details; details != nil {
 		requester.claimedGroups = details.Groups
@@ -79,7 +79,7 @@ func (r *Requester) emailAddress() string {
 // both ann and ann@example.org become ann.
 func (t *Tables) personIn(p *Pool, user string) string {
 	login, domain, _ := strings.Cut(user, "@")
-	if login != "" && domain == p.LoginDomain && domain != "" && t.Follows(rules.LoginIsThePerson) {
+	if login != "" && domain == p.LoginDomain && domain != "" && t.HasRule(rules.LoginIsThePerson) {
 		return login
 	}
 	return user

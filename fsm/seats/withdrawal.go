@@ -71,7 +71,7 @@ func (s *State) storeWithdrawal(l *Lease, cause fsmpb.SeatCause, awaitHolder boo
 	s.leasesByPool.Keys.Set(next.poolKey())
 	s.ReplaceLease(l, next)
 	s.recordLease(LeaseWithdrawn, cause, next, 0)
-	if s.Follows(rules.EndingFollowsWithdrawals) {
+	if s.HasRule(rules.EndingFollowsWithdrawals) {
 		// If the pool has ended, this may have been the last lease that it had to end.
 		s.recheckEndingPool(s.PoolByID(l.PoolID))
 	}
@@ -79,7 +79,7 @@ func (s *State) storeWithdrawal(l *Lease, cause fsmpb.SeatCause, awaitHolder boo
 
 // mayStillRun reports whether a job may still be using a lease's shared resources, and will check them in.
 func (t *Tables) mayStillRun(l *Lease) bool {
-	if len(l.ResourceNumbers()) == 0 || !t.Follows(rules.ResourcesAwaitHolders) {
+	if len(l.ResourceNumbers()) == 0 || !t.HasRule(rules.ResourcesAwaitHolders) {
 		return false
 	}
 	if l.Borrow || l.Lingering {

@@ -16,7 +16,7 @@ func (s *State) endOrWithdrawLease(p *Pool, l *Lease, done *fsmpb.Expired) (free
 		s.rememberEnding(l, CausePoolEnded, "")
 	}
 	// A borrowed seat keeps working offline, so it stays taken. Only deleting the pool revokes it.
-	worksOffline := s.Follows(rules.BorrowsCountUntilTheyEnd) && s.isLiveBorrow(l) && !p.Deleting
+	worksOffline := s.HasRule(rules.BorrowsCountUntilTheyEnd) && s.isLiveBorrow(l) && !p.Deleting
 	awaitHolder := worksOffline || s.mayStillRun(l)
 	withdrawn := s.withdrawIfAwaited(l, CausePoolEnded, awaitHolder)
 	if withdrawn {

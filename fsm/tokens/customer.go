@@ -34,7 +34,7 @@ func (t *Tables) tokensOwnedBy(customer string) []*Token {
 // The tokens of all customers share a separate limit, so that they can't crowd out the vendor's (rule M6).
 func (s *State) tokenCountAndLimit(customer string) (count, limit int) {
 	all := s.TokenTable.Len()
-	if !s.Follows(rules.CustomersAreApart) {
+	if !s.HasRule(rules.CustomersAreApart) {
 		return all, MaxTokens // until the cluster adopts that rule, all tokens share one limit
 	}
 	ofCustomers := s.tokensOf.Keys.Len() // this index has one key for each token that belongs to a customer
@@ -47,7 +47,7 @@ func (s *State) tokenCountAndLimit(customer string) (count, limit int) {
 // SeparatesCustomers reports whether the current command must keep two customers apart, so that no contract
 // or pool passes from one to the other. That is so if either is hosted, or if a customer sent the command.
 func (s *State) SeparatesCustomers(a, b string) bool {
-	if a == b || !s.Follows(rules.CustomersAreApart) {
+	if a == b || !s.HasRule(rules.CustomersAreApart) {
 		return false
 	}
 	sentByCustomer := s.Command.GetCustomer() != ""
@@ -56,7 +56,7 @@ func (s *State) SeparatesCustomers(a, b string) bool {
 
 // isOrWasHosted reports whether the cluster hosts a customer, or has done so in the past.
 func (t *Tables) isOrWasHosted(customer string) bool {
-	if t.Follows(rules.CustomersHaveRecords) {
+	if t.HasRule(rules.CustomersHaveRecords) {
 		return t.IsHosted(customer) // the customer's record stays even after their removal
 	}
 	// Earlier rules keep no such record, so a revoked token is the only trace of a former customer.

@@ -262,7 +262,7 @@ func (s *State) LoadToken(r *fsmpb.TokenRecord) error {
 // stay revoked. It reports whether it has replaced them. otherCluster is true if the backup is from another cluster.
 func (t *Tables) CopyTokensTo(backup *State, otherCluster bool) bool {
 	// The running cluster continues the backup's history if it is the same cluster, and has issued all of its tokens.
-	continuesHistory := !otherCluster && t.Follows(rules.RestoresKeepTokens) &&
+	continuesHistory := !otherCluster && t.HasRule(rules.RestoresKeepTokens) &&
 		t.Counters.LastToken >= backup.Counters.LastToken
 	if t.PermanentOperatorTokenCount() == 0 && !continuesHistory {
 		// The cluster was newly set up for the restore. Keep the backup's tokens, so applications need no new ones.

@@ -53,7 +53,7 @@ func (w *Writer) LastSeq() uint64 { return w.lastSeq }
 // Append writes the entries of a view that the files lack. If the view no longer has some of them, Append records a gap
 // and returns it.
 func (w *Writer) Append(view *fsm.View) (gap *auditfile.Gap, err error) {
-	if view.Follows(rules.HistoryIsPacked) {
+	if view.HasRule(rules.HistoryIsPacked) {
 		w.allowedVersion = auditfile.FoldingVersion // all nodes now understand the format that can be compacted
 	}
 	for {

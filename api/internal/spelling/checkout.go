@@ -38,7 +38,7 @@ func NormaliseCheckout(v *fsm.View, checkout *fsmpb.Checkout) {
 func normaliseCheckoutHost(v *fsm.View, checkout *fsmpb.Checkout) {
 	host := names.Machine(checkout.Client)
 	// Machine holds the normalised name. It stays empty if that is simply Client in lower case.
-	respelled := v.Follows(rules.MachinesHaveOneSpelling) && host != names.LowerASCII(checkout.Client)
+	respelled := v.HasRule(rules.MachinesHaveOneSpelling) && host != names.LowerASCII(checkout.Client)
 	if respelled && plain.CheckLine("client", host) == nil {
 		checkout.Machine = host
 	}

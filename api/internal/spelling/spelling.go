@@ -39,7 +39,7 @@ func dropFieldsDuringUpgrade(v *fsm.View, body *fsmpb.Body) {
 			a.ExternalId = ""
 		}
 	}
-	if !v.Follows(rules.IdleSeatsGoBack) {
+	if !v.HasRule(rules.IdleSeatsGoBack) {
 		// No pool takes idle seats back yet, and an older version can't read the field.
 		for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
 			if renewal := item.GetRenew(); renewal != nil {
@@ -47,12 +47,12 @@ func dropFieldsDuringUpgrade(v *fsm.View, body *fsmpb.Body) {
 			}
 		}
 	}
-	if p := body.GetPutPool().GetPool(); p.GetTrustCallerGroups() && !v.Follows(rules.PoolsKnowWhoAsks) {
+	if p := body.GetPutPool().GetPool(); p.GetTrustCallerGroups() && !v.HasRule(rules.PoolsKnowWhoAsks) {
 		// Until the upgrade is finalised, every pool trusts the caller's groups, and reads show the setting as
 		// true. A client may send that definition back. Storing the field would prevent a rollback, so drop it.
 		p.TrustCallerGroups = nil
 	}
-	if p := body.GetPutPool().GetPool(); p != nil && !p.GetFollow() && !v.Follows(rules.PoolsFollowContracts) {
+	if p := body.GetPutPool().GetPool(); p != nil && !p.GetFollow() && !v.HasRule(rules.PoolsFollowContracts) {
 		// Until the upgrade is finalised, no pool grows with its contracts. Storing an explicit "follow: false"
 		// would prevent a rollback, so drop it.
 		p.Follow = nil

@@ -192,7 +192,7 @@ func AfterErasure(v *fsm.View, spellings []string) (list Sentences) {
 	list.addIfAny(instances, "Erasing the name ends their block on %s, so a sync can add them again."+blockFirst)
 	reserves := func(p *seats.Pool) bool { return usersIncludePerson(seats.Reserved(p.Pool).Users, spellings) }
 	effect := "Erasing the name ends their reservation in pool %s."
-	if !v.Follows(rules.LeaversLoseReservations) {
+	if !v.HasRule(rules.LeaversLoseReservations) {
 		effect = "The upgrade is not finalised yet, so their seats stay reserved in pool %s. Remove the reservation there."
 	}
 	list.addIfAny(poolsWhere(v, reserves), effect)

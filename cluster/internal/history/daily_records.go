@@ -36,7 +36,7 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 		clockSetbackCount: len(view.ClockSetbacks()),
 		hasCustomers:      view.HostsSeveralCustomers(),
 	}
-	if !view.Follows(rules.HistoryIsPacked) {
+	if !view.HasRule(rules.HistoryIsPacked) {
 		return nil // the upgrade is not finalised
 	}
 	filesAreBehind := k.LastWrittenEntry() < lastEntry || k.LastErasureIndex() != view.LastErasureIndex()

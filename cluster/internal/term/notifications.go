@@ -65,7 +65,7 @@ func (ld *Leader) memberChanges(view *fsm.View) (list []*fsmpb.NodeSubject) {
 
 // expiringCertificates lists the members whose certificates need a reminder, or no longer do.
 func (ld *Leader) expiringCertificates(view *fsm.View) (list []*fsmpb.CertificateSubject) {
-	if !view.Follows(rules.NoticesSayMore) {
+	if !view.HasRule(rules.NoticesSayMore) {
 		// Older versions can't read the reminder. It would hold up all other notifications during an upgrade, and
 		// prevent a rollback after it.
 		return nil

@@ -18,7 +18,7 @@ import (
 // CanSwitchToTotals reports whether the ledger still tracks single leases, has reached a view's last audit entry, and
 // can rely on the following entries to list their changes of seats exactly. view may be nil.
 func (l *Ledger) CanSwitchToTotals(view *fsm.View) bool {
-	if view == nil || l.totalsOnly || !view.Follows(rules.ChangesAddUp) {
+	if view == nil || l.totalsOnly || !view.HasRule(rules.ChangesAddUp) {
 		return false
 	}
 	last, _, _ := view.Chain()
