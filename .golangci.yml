@@ -236,6 +236,9 @@ linters:
       - linters: [errcheck]
         path: _test\.go$
         text: \.(Close|RemoveAll)`? is not checked
+      # Neighbouring cells of a table in a comment may be equal.
+      - linters: [dupword]
+        source: '^\s*//\t.*  '
       # What a test types or expects may repeat words.
       - linters: [dupword]
         path: _test\.go$

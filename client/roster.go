@@ -135,7 +135,7 @@ func (r *Roster) acceptUserPermit(current *permit, received savedPermit, key str
 	}
 	login := r.decideOffline(userPermit, key)
 	if login.denial != "" {
-		return login, nil
+		return login, nil //nolint:nilerr // a denial is a valid result
 	}
 	currentIsOutdated := login != r.decideOffline(current, key)
 	if currentIsOutdated {

@@ -29,7 +29,7 @@ func PutSecrets(
 	}
 	reply, err := member.PutSecrets(ctx, secrets)
 	message := status.Convert(err).Message()
-	dialFailed := strings.Contains(message, "while dial") // gRPC says "Error while dialing"
+	dialFailed := strings.Contains(message, "while dial") // part of the error text of gRPC
 	switch {
 	case status.Code(err) == codes.Unimplemented:
 		return nil, errors.New("it runs an older version")

@@ -1,3 +1,4 @@
+// Package clusterpb has the messages and services with which nodes talk to each other.
 package clusterpb
 
 // These accessors give clear names to released protobuf fields. Like the generated getters, they accept nil.

@@ -118,7 +118,7 @@ func (s *State) AddReportedUser(cmd *fsmpb.AddReported) (fsmpb.Result, *fsmpb.Re
 	if _, refusal = s.contracts().StartedContract(s.leadingContractKey(i.Contract)); refusal != nil {
 		return nil, refusal
 	}
-	if refusal = checkArea(i, cmd.Area); refusal != nil {
+	if refusal := checkArea(i, cmd.Area); refusal != nil {
 		return nil, refusal
 	}
 	promised := s.unexpiredPromises(i)

@@ -36,7 +36,11 @@ func TestShuffledRevisions(t *testing.T) {
 		inTurn := naiveTerms{all[0]}
 		for range rapid.IntRange(1, 6).Draw(t, "revisions") {
 			start := rapid.IntRange(0, 5).Draw(t, "start")
-			x := Term{uint64(len(all)) + 1, start, start + rapid.IntRange(1, 4).Draw(t, "days")}
+			x := Term{
+				Revision: uint64(len(all)) + 1,
+				Start:    start,
+				Expiry:   start + rapid.IntRange(1, 4).Draw(t, "days"),
+			}
 			all = append(all, x)
 			inTurn.load(x, 0)
 		}

@@ -62,7 +62,11 @@ func TestWaitingRevisionsModel(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"load": func(t *rapid.T) {
 				start := day + rapid.IntRange(-1, 4).Draw(t, "start")
-				x := Term{uint64(len(all)) + 1, start, start + rapid.IntRange(1, 4).Draw(t, "days")}
+				x := Term{
+					Revision: uint64(len(all)) + 1,
+					Start:    start,
+					Expiry:   start + rapid.IntRange(1, 4).Draw(t, "days"),
+				}
 				all = append(all, x)
 				Equal(t, "dropped", r.Must(x.Body(t)).GetContract().Dropped, n.load(x, day))
 			},
@@ -101,7 +105,7 @@ func TestWaitingRevisionsAreBounded(t *testing.T) {
 		r.Must(Term{Revision: uint64(i + 1), Start: i, Expiry: i + 1}.Body(t))
 	}
 	r.MustFail(refusals.Invalid, Term{
-		contracts.MaxWaiting + 2, contracts.MaxWaiting + 1, contracts.MaxWaiting + 2,
+		Revision: contracts.MaxWaiting + 2, Start: contracts.MaxWaiting + 1, Expiry: contracts.MaxWaiting + 2,
 	}.Body(t))
 	c, _ := CheckRestored(t, r.State).ContractTable.Get("acme")
 	Equal(t, "end", c.Ends(), Epoch.AddDate(0, 0, contracts.MaxWaiting+1))

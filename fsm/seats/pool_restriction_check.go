@@ -40,38 +40,38 @@ func (r *Request) checkBorrower() *fsmpb.Refusal {
 // exclusionRefusal returns a denial if a restriction excludes the requester, or else nil. facts are the denial's
 // details, as pairs of a name and a value; the excluding rule is added to them. The denial's Hint is not part of the
 // replicated state, so its wording may change between releases.
-func (a *Requester) exclusionRefusal(r *fsmpb.Restriction, code refusals.Code, facts ...any) *fsmpb.Refusal {
-	rule := a.ExcludedBy(r)
+func (r *Requester) exclusionRefusal(restriction *fsmpb.Restriction, code refusals.Code, facts ...any) *fsmpb.Refusal {
+	rule := r.ExcludedBy(restriction)
 	if rule == "" {
 		return nil
 	}
 	refusal := refusals.New(code, append(facts, "rule", rule)...)
-	refusal.Hint = a.whyExcluded(r, rule)
+	refusal.Hint = r.whyExcluded(restriction, rule)
 	return refusal
 }
 
 // ExcludedBy returns the rule of a restriction that excludes the requester, or "" if there is none (rule
 // P5). An unknown IP address counts as excluded if any network is.
-func (a *Requester) ExcludedBy(r *fsmpb.Restriction) string {
+func (r *Requester) ExcludedBy(restriction *fsmpb.Restriction) string {
 	switch {
-	case r == nil:
+	case restriction == nil:
 		return ""
-	case a.IsOneOf(r.ExcludeEmails):
+	case r.IsOneOf(restriction.ExcludeEmails):
 		return "exclude_emails"
-	case a.IsOneOf(r.ExcludeUsers):
+	case r.IsOneOf(restriction.ExcludeUsers):
 		return "exclude_users"
-	case slices.ContainsFunc(r.ExcludeGroups, a.InGroup):
+	case slices.ContainsFunc(restriction.ExcludeGroups, r.InGroup):
 		return "exclude_groups"
-	case a.onMachine(r.ExcludeMachines):
+	case r.onMachine(restriction.ExcludeMachines):
 		return "exclude_machines"
-	case a.inNetwork(r.ExcludeNetworks), a.ip == "" && len(r.ExcludeNetworks) > 0:
+	case r.inNetwork(restriction.ExcludeNetworks), r.ip == "" && len(restriction.ExcludeNetworks) > 0:
 		return "exclude_networks"
-	case a.IsOneOf(r.IncludeEmails), a.IsOneOf(r.IncludeUsers):
+	case r.IsOneOf(restriction.IncludeEmails), r.IsOneOf(restriction.IncludeUsers):
 		// A user who is included by name is allowed even if their domain is excluded.
 		return ""
-	case matchDomain(r.ExcludeDomains, a.domain()):
+	case matchDomain(restriction.ExcludeDomains, r.domain()):
 		return "exclude_domains"
-	case len(r.IncludeEmails)+Included(r).Len() > 0 && !a.Matches(Included(r)):
+	case len(restriction.IncludeEmails)+Included(restriction).Len() > 0 && !r.Matches(Included(restriction)):
 		// Once a restriction includes anybody, it denies everybody else.
 		return "not_included"
 	}
@@ -79,18 +79,18 @@ func (a *Requester) ExcludedBy(r *fsmpb.Restriction) string {
 }
 
 // whyExcluded says why the user is excluded, unless the reason is simply their name or domain.
-func (a *Requester) whyExcluded(r *fsmpb.Restriction, rule string) string {
+func (r *Requester) whyExcluded(restriction *fsmpb.Restriction, rule string) string {
 	switch {
 	case rule == "exclude_machines":
-		return "machine " + a.machine + " is excluded"
-	case rule == "exclude_networks" && a.ip == "":
+		return "machine " + r.machine + " is excluded"
+	case rule == "exclude_networks" && r.ip == "":
 		return "some networks are excluded, and this machine's address is unknown"
 	case rule == "exclude_networks":
-		return "the address " + a.ip + " is in an excluded network"
+		return "the address " + r.ip + " is in an excluded network"
 	case rule == "exclude_groups":
-		return "group " + r.ExcludeGroups[slices.IndexFunc(r.ExcludeGroups, a.InGroup)] + " is excluded"
+		return "group " + restriction.ExcludeGroups[slices.IndexFunc(restriction.ExcludeGroups, r.InGroup)] + " is excluded"
 	case rule == "not_included":
-		return a.whyNotIncluded(r)
+		return r.whyNotIncluded(restriction)
 	}
 	return ""
 }
@@ -98,9 +98,9 @@ func (a *Requester) whyExcluded(r *fsmpb.Restriction, rule string) string {
 // whyNotIncluded returns a hint such as "access is limited to certain groups or machines, and this machine is ws-17".
 // It never names the entries of the lists, which a client must not see. It returns "" if the reason is simply the
 // user's name or domain.
-func (a *Requester) whyNotIncluded(r *fsmpb.Restriction) string {
-	included := Included(r)
-	lacksEmail := len(included.domains) > 0 && a.domain() == ""
+func (r *Requester) whyNotIncluded(restriction *fsmpb.Restriction) string {
+	included := Included(restriction)
+	lacksEmail := len(included.domains) > 0 && r.domain() == ""
 	if len(included.Groups)+len(included.Machines)+len(included.networks) == 0 && !lacksEmail {
 		return ""
 	}
@@ -109,11 +109,11 @@ func (a *Requester) whyNotIncluded(r *fsmpb.Restriction) string {
 		entries    int
 		kind, fact string
 	}{
-		{len(included.Users) + len(r.IncludeEmails), "users", ""},
+		{len(included.Users) + len(restriction.IncludeEmails), "users", ""},
 		{len(included.domains), "domains", ""},
 		{len(included.Groups), "groups", ""},
-		{len(included.Machines), "machines", "this machine is " + a.machine},
-		{len(included.networks), "networks", "this machine's address is " + cmp.Or(a.ip, "unknown")},
+		{len(included.Machines), "machines", "this machine is " + r.machine},
+		{len(included.networks), "networks", "this machine's address is " + cmp.Or(r.ip, "unknown")},
 	} {
 		if list.entries == 0 {
 			continue
@@ -124,7 +124,7 @@ func (a *Requester) whyNotIncluded(r *fsmpb.Restriction) string {
 		}
 	}
 	if lacksEmail {
-		facts = append(facts, a.User+" is not an e-mail address")
+		facts = append(facts, r.User+" is not an e-mail address")
 	}
 	summary := "access is limited to certain " + strings.Join(kinds, " or ")
 	return strings.Join(slices.Insert(facts, 0, summary), ", and ")

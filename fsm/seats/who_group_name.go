@@ -55,12 +55,12 @@ func (t *Tables) FindGroup(customer, name string) *Group {
 }
 
 // listsGroup reports whether the requester's groups include the group that a rule of the pool names.
-func (a *Requester) listsGroup(userGroups []string, nameInRule string) bool {
+func (r *Requester) listsGroup(userGroups []string, nameInRule string) bool {
 	return slices.ContainsFunc(userGroups, func(userGroup string) bool {
 		if userGroup == nameInRule {
 			return true
 		}
-		return equalFold(userGroup, nameInRule) && a.Tables.spellSameGroup(a.Pool, userGroup, nameInRule)
+		return equalFold(userGroup, nameInRule) && r.Tables.spellSameGroup(r.Pool, userGroup, nameInRule)
 	})
 }
 

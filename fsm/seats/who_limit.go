@@ -87,7 +87,7 @@ func (c LimitCounter) countsSame(x *fsmpb.Limit, subject string) bool {
 // LimitCounters returns the counters that the requester's seats of a product go into. If several limits would count
 // the same user, host or group for the same product, only the first applies. So "five seats for each administrator"
 // makes an exception from a later "two seats for each person".
-func (a *Requester) LimitCounters(product string) (list []LimitCounter) {
+func (r *Requester) LimitCounters(product string) (list []LimitCounter) {
 	add := func(limit *fsmpb.Limit, subject string) {
 		same := func(earlier LimitCounter) bool { return earlier.countsSame(limit, subject) }
 		overridden := limit.Each != "" && slices.ContainsFunc(list, same)
@@ -95,22 +95,22 @@ func (a *Requester) LimitCounters(product string) (list []LimitCounter) {
 			list = append(list, LimitCounter{limit, subject})
 		}
 	}
-	for _, limit := range a.Pool.Limits {
+	for _, limit := range r.Pool.Limits {
 		switch who := WhoOf(limit); {
 		case limit.Product != "" && limit.Product != product:
 			// The limit is for another product.
 		case limit.Each == EachGroup:
 			for _, name := range who.Groups {
-				if a.InGroup(name) {
+				if r.InGroup(name) {
 					add(limit, name)
 				}
 			}
-		case who.Len() > 0 && !a.Matches(who):
+		case who.Len() > 0 && !r.Matches(who):
 			// The limit is for other users.
 		case limit.Each == EachPerson:
-			add(limit, a.emailAddress())
+			add(limit, r.emailAddress())
 		case limit.Each == EachMachine:
-			add(limit, ShortHostName(a.machine))
+			add(limit, ShortHostName(r.machine))
 		default:
 			add(limit, "")
 		}

@@ -93,8 +93,8 @@ func (t *Tables) limitWeight(p *Pool, claimant Claimant, toJoin holdingRef, tick
 }
 
 // wouldExceedLimit reports whether further seats would exceed one of the requester's limits.
-func (a *Requester) wouldExceedLimit(product string, weight uint64) bool {
-	_, _, full := a.Tables.fullCounter(a.Pool, a.LimitCounters(product), weight, holdingRef{})
+func (r *Requester) wouldExceedLimit(product string, weight uint64) bool {
+	_, _, full := r.Tables.fullCounter(r.Pool, r.LimitCounters(product), weight, holdingRef{})
 	return full
 }
 

@@ -70,22 +70,22 @@ func (t *Tables) tallyOffer(d store.Direction, ticket *Ticket) {
 
 // tally adds seats to the requester's counters, or removes them. A session changes the number of seats only if it needs
 // a new seat: Ann's count rises when a fourth program starts, and falls when three are left.
-func (a *Requester) tally(d store.Direction, product string, count uint64, ref holdingRef) {
-	for _, counter := range a.LimitCounters(product) {
+func (r *Requester) tally(d store.Direction, product string, count uint64, ref holdingRef) {
+	for _, counter := range r.LimitCounters(product) {
 		if ref.namesHolding() {
-			otherSessions := a.tallySession(d, counter, ref)
+			otherSessions := r.tallySession(d, counter, ref)
 			if !ref.needsNewSeat(otherSessions) {
 				continue
 			}
 		}
-		store.UpdateCount(a.Tables.Tallies, d, counter.Key(a.Pool), count)
+		store.UpdateCount(r.Tables.Tallies, d, counter.Key(r.Pool), count)
 	}
 }
 
 // tallySession adds one session of a holding to a counter, or removes it. It returns how many other sessions of that
 // holding the counter has.
-func (a *Requester) tallySession(d store.Direction, counter LimitCounter, ref holdingRef) uint64 {
-	sessions := store.UpdateCount(a.Tables.Tallies, d, counter.sessionCountKey(a.Pool, ref), 1)
+func (r *Requester) tallySession(d store.Direction, counter LimitCounter, ref holdingRef) uint64 {
+	sessions := store.UpdateCount(r.Tables.Tallies, d, counter.sessionCountKey(r.Pool, ref), 1)
 	if d == store.Add {
 		return sessions - 1
 	}

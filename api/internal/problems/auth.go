@@ -7,7 +7,7 @@ import (
 
 // Values of the WWW-Authenticate header (RFC 6750, section 3).
 const (
-	ChallengeNoToken = `Bearer realm="licet"`
+	ChallengeNoToken = `Bearer realm="licet"` //nolint:gosec // G101: a challenge is no credential
 	ChallengeInvalid = `Bearer realm="licet", error="invalid_token"`
 	ChallengeScope   = `Bearer realm="licet", error="insufficient_scope"`
 )

@@ -36,7 +36,7 @@ func (e *Entry) firstValue(paths string) any {
 			inner, _ := value.(map[string]any)
 			value = inner[step]
 		}
-		isEmpty := value == nil || value == "" || value == false
+		isEmpty := value == nil || value == "" || value == any(false)
 		if !isEmpty {
 			return value
 		}
