@@ -88,7 +88,8 @@ func (r *Requester) whyExcluded(restriction *fsmpb.Restriction, rule string) str
 	case rule == "exclude_networks":
 		return "the address " + r.ip + " is in an excluded network"
 	case rule == "exclude_groups":
-		return "group " + restriction.ExcludeGroups[slices.IndexFunc(restriction.ExcludeGroups, r.InGroup)] + " is excluded"
+		i := slices.IndexFunc(restriction.ExcludeGroups, r.InGroup)
+		return "group " + restriction.ExcludeGroups[i] + " is excluded"
 	case rule == "not_included":
 		return r.whyNotIncluded(restriction)
 	}
