@@ -22,6 +22,14 @@ func (c *Contract) PendingRevisions() (list []*Contract) {
 	return list
 }
 
+// RevisionAt returns the last revision that has started by a wall time, or c if no pending one has.
+func (c *Contract) RevisionAt(ms int64) *Contract {
+	for c.Next != nil && c.Next.StartMs() <= ms {
+		c = c.Next
+	}
+	return c
+}
+
 // CanWaitForStart reports whether next starts in the future, and present has not ended.
 func (s *State) CanWaitForStart(present, next *Contract) bool {
 	return !present.HasEnded(s.Now) && s.Now.WallMs < next.StartMs()

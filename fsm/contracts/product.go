@@ -60,10 +60,7 @@ func (c *Contract) ReductionTimes() (times []int64) {
 // LimitAt returns how many seats of a product the contract will allow at wall time ms, including the overdraft and
 // extra seats. limited is false if the product is limited only by the units that it uses.
 func (c *Contract) LimitAt(product string, ms int64) (limit uint64, limited bool) {
-	revision := c
-	for revision.Next != nil && revision.Next.StartMs() <= ms {
-		revision = revision.Next
-	}
+	revision := c.RevisionAt(ms)
 	line := revision.Doc.Products[product]
 	extra := revision.Doc.ExtraAt(time.UnixMilli(ms))[product]
 	limit = line.Quantity + line.Overdraft + extra

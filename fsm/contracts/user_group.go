@@ -87,9 +87,7 @@ func (g Group) MaxUsers(area string, now base.Clock) uint64 {
 // UsersAt returns the named users that the contracts and their pending revisions grant at a wall time.
 func (g Group) UsersAt(ms int64) (sum base.Quantities) {
 	for _, c := range g {
-		for c.Next != nil && c.Next.StartMs() <= ms {
-			c = c.Next
-		}
+		c = c.RevisionAt(ms)
 		if c.StartMs() <= ms && ms < c.EndsMs() {
 			sum = sum.Plus(c.Users)
 		}

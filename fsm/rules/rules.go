@@ -279,6 +279,9 @@ const (
 	// RevisionsMayArriveLate accepts a contract's revision that is loaded after one with a higher number, unless that
 	// would undo a reduction of the contract (C3).
 	RevisionsMayArriveLate Change = Revision7
+	// SupplyFollowsAllRenewals considers all pending revisions of a pool's contracts when it predicts that the pool
+	// will shrink (U1).
+	SupplyFollowsAllRenewals Change = Revision7
 	// RestoresKeepContracts keeps the contracts that were loaded after a restored backup was taken (C3).
 	RestoresKeepContracts Change = Revision7
 	// BorrowsSurviveReductions lets as many borrowed seats be extended as a reduced contract still grants (C4).

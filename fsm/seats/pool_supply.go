@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/rules"
 )
 
 // This file reports how many seats a pool can get from its contracts, now and later. Suppose that a pool wants 30 seats
@@ -33,9 +34,9 @@ func (t *Tables) supplyAt(p *Pool, lineDemand *demand, atMs int64) (sum uint64) 
 // promised to that pool, plus those that are promised to none. A pending contract revision counts from its start.
 func (t *Tables) contractSupplyAt(p *Pool, c *contracts.Contract, line string, atMs int64) uint64 {
 	key := c.Key()
-	revision := c
-	if c.Next != nil && c.Next.StartMs() <= atMs {
-		revision = c.Next
+	revision := c.RevisionAt(atMs)
+	if revision != c && !t.HasRule(rules.SupplyFollowsAllRenewals) {
+		revision = c.Next // earlier rules look only at the first pending revision
 	}
 	if atMs < revision.StartMs() || atMs >= revision.EndsMs() {
 		return 0

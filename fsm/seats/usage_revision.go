@@ -72,11 +72,7 @@ func (t *Tables) openingOverdraft(c *contracts.Contract, line *Meter, month int6
 	}
 	meteringBeganMs := t.Meta.PeaksRecordedSinceMs
 	startMs := max(MonthBegins(month).UnixMilli(), meteringBeganMs)
-	// Next leads to the revisions that are loaded, but have not been applied yet.
-	revision := c
-	for revision.Next != nil && revision.Next.StartMs() <= startMs {
-		revision = revision.Next
-	}
+	revision := c.RevisionAt(startMs)
 	if !line.grantedBy(revision) {
 		// There is no quantity to compare with. If April's revision dropped cad, February's 12 seats were not all
 		// overdraft. Carry January's recorded 2 forward, but never report more overdraft than use.

@@ -1,0 +1,44 @@
+package seats_test
+
+import (
+	"testing"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
+)
+
+// U1: a three-year deal that was signed as one revision per year supplies each year's own quantity.
+func TestShrinkingWithSeveralPendingRenewals(t *testing.T) {
+	for revision, want := range map[uint32][2]uint64{
+		rules.Newest:    {30, 25},
+		rules.Revision6: {30, 20}, // wrong, but nodes of that release must still agree with this one
+	} {
+		r := NewReplica(t)
+		r.SetRules(revision)
+		load := func(id string, number, quantity uint64, fromMonth, toMonth int) {
+			doc := SeatContract(id, map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: quantity}})
+			doc.Revision = number
+			doc.Start = Epoch.AddDate(0, fromMonth, 0)
+			doc.Expiry = Epoch.AddDate(0, toMonth, 0)
+			body := ContractBody(MustSign(t, doc, VendorKey))
+			body.GetPutContract().Waits = true
+			r.Must(body)
+		}
+		load("deal", 1, 20, 0, 12)
+		load("deal", 2, 20, 12, 24)
+		load("deal", 3, 25, 24, 36)
+		load("extra", 1, 10, 0, 30)
+		r.Must(PoolBody(&fsmpb.Pool{
+			Name: "design", Contract: "deal", MoreContracts: []string{"extra"}, Size: 30,
+			Products: []*fsmpb.PoolProduct{{Name: "cad"}},
+		}, true))
+
+		pool, _ := r.State.PoolTable.Get("design")
+		got := r.State.NextShrinking(pool)
+		if got == nil || got.Contract != "extra" || got.From != want[0] || got.To != want[1] {
+			t.Errorf("rules %d: shrinking = %+v, want from %d to %d when extra ends", revision, got, want[0], want[1])
+		}
+	}
+}
