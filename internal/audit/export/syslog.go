@@ -41,8 +41,8 @@ type Syslog struct {
 	Node string
 
 	conn net.Conn
-	// peerClosed is closed once the other side has closed the connection.
-	peerClosed chan struct{}
+	// peerClosed receives nil when the other side closes the connection in good order, or the error that broke it.
+	peerClosed chan error
 	encoder    auditfile.ExportEncoder
 	// inFlight has the batches after lastDurableSeq, the oldest first.
 	lastDurableSeq uint64
@@ -72,7 +72,7 @@ func (s *Syslog) Open(ctx context.Context) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	s.peerClosed = make(chan struct{})
+	s.peerClosed = make(chan error, 1)
 	s.inFlight = nil
 	if s.isStream() {
 		go watchForClose(s.conn, s.peerClosed)
@@ -80,21 +80,20 @@ func (s *Syslog) Open(ctx context.Context) (uint64, error) {
 	return 0, nil
 }
 
-// watchForClose closes peerClosed when the receiver closes the connection, which only a read can detect. Receivers send
-// nothing.
-func watchForClose(conn net.Conn, peerClosed chan<- struct{}) {
-	defer close(peerClosed)
-	_, _ = io.Copy(io.Discard, conn)
+// watchForClose reports how the connection has ended, which only a read can detect. Receivers send nothing.
+func watchForClose(conn net.Conn, peerClosed chan<- error) {
+	_, err := io.Copy(io.Discard, conn)
+	peerClosed <- err
 }
+
+func (s *Syslog) peerHasClosed() bool { return len(s.peerClosed) > 0 }
 
 func (s *Syslog) isStream() bool { return s.URL.Scheme == "tcp" || s.URL.Scheme == "tls" }
 
 // Write implements Target.
 func (s *Syslog) Write(entries []Outgoing, timeout time.Duration) error {
-	select {
-	case <-s.peerClosed:
+	if s.peerHasClosed() {
 		return errors.New("the receiver has closed the connection")
-	default:
 	}
 	if err := s.conn.SetWriteDeadline(time.Now().Add(timeout)); err != nil {
 		return err
@@ -183,19 +182,21 @@ func (s *Syslog) Close(timeout time.Duration) {
 }
 
 // awaitDelivery closes the sending half of the connection. If the receiver then closes its half, it has read all
-// entries, so they count as durable.
+// entries, so they count as durable. A receiver that resets the connection, or has closed it before, may not have.
 func (s *Syslog) awaitDelivery(timeout time.Duration) {
 	stream, canHalfClose := s.conn.(interface{ CloseWrite() error })
-	if !canHalfClose {
+	if !canHalfClose || !s.isStream() || s.peerHasClosed() {
 		return
 	}
 	if err := stream.CloseWrite(); err != nil {
 		return
 	}
 	select {
-	case <-s.peerClosed:
-		s.lastDurableSeq = s.inFlight[len(s.inFlight)-1].lastSeq
-		s.inFlight = nil
+	case err := <-s.peerClosed:
+		if err == nil {
+			s.lastDurableSeq = s.inFlight[len(s.inFlight)-1].lastSeq
+			s.inFlight = nil
+		}
 	case <-time.After(timeout):
 	}
 }
