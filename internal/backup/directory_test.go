@@ -59,6 +59,7 @@ func TestCheck(t *testing.T) {
 		altered[len(whole)/2] ^= 1
 		for what, err := range map[string]error{
 			"altered":     Check(bytes.NewReader(altered), size, v.SigningKeys()),
+			"extra data":  Check(bytes.NewReader(append(bytes.Clone(whole), 0)), size, v.SigningKeys()),
 			"cut off":     Check(bytes.NewReader(whole[:len(whole)-1]), size, v.SigningKeys()),
 			"another key": Check(bytes.NewReader(whole), size, []ed25519.PublicKey{public(testKey(3))}),
 		} {

@@ -62,15 +62,10 @@ func Read(r io.Reader) (*Backup, error) {
 	}
 	b.SHA256 = hex.EncodeToString(in.checksum.Sum(nil))
 	bytesBeforeSeal := in.bytesRead
-	document, err := in.readFrame()
-	if err != nil {
+	if b.seal, err = in.readSeal(); err != nil {
 		return nil, err
 	}
-	b.seal = string(document)
 	b.Bytes = in.bytesRead
-	if !isAtEOF(r) {
-		return nil, fmt.Errorf("%w: it has extra data after its signature", ErrDamaged)
-	}
 	if err := b.checkConsistency(bytesBeforeSeal); err != nil {
 		return nil, err
 	}
@@ -221,6 +216,18 @@ func (in *frameReader) readFull(b []byte) error {
 	return nil
 }
 
+// readSeal reads the signed document that must end a backup.
+func (in *frameReader) readSeal() (string, error) {
+	document, err := in.readFrame()
+	if err != nil {
+		return "", err
+	}
+	if !isAtEOF(in.r) {
+		return "", fmt.Errorf("%w: it has extra data after its signature", ErrDamaged)
+	}
+	return string(document), nil
+}
+
 // maxLoadedBytes is the size of the largest backup that Check loads. A second copy of a larger state
 // could take a running node's memory.
 const maxLoadedBytes = 32 << 20
@@ -255,11 +262,11 @@ func checkWithoutLoading(r io.Reader, keys []ed25519.PublicKey) error {
 		}
 	}
 	sum := hex.EncodeToString(in.checksum.Sum(nil))
-	document, err := in.readFrame()
+	document, err := in.readSeal()
 	if err != nil {
 		return err
 	}
-	seal, err := signed.VerifyBackupSeal(string(document), keys)
+	seal, err := signed.VerifyBackupSeal(document, keys)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", ErrWrongSigner, err)
