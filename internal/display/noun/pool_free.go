@@ -229,7 +229,7 @@ func PoolNoneFreeReason(pool apiv1.Pool) string {
 		case productReason == "":
 			return ""
 		case commonReason != "" && commonReason != productReason:
-			return "the reason differs by product"
+			commonReason = "the reason differs by product"
 		default:
 			commonReason = productReason
 		}
