@@ -207,12 +207,13 @@ func (ids *idMap) bind(modelID, realID uint64) bool {
 	return true
 }
 
-// keepsOrder reports whether the known real ids stay in the order of the model's ids if live[at] gets realID.
+// keepsOrder reports whether the known real ids stay distinct and in the model's order if live[at] gets realID.
 func (ids *idMap) keepsOrder(at int, realID uint64) bool {
 	for i, other := range ids.live {
 		earlierInModel := i < at
 		earlierInCluster := other.realID < realID
-		if other.realID != 0 && earlierInModel != earlierInCluster {
+		outOfOrder := other.realID != 0 && earlierInModel != earlierInCluster
+		if outOfOrder || other.realID == realID {
 			return false
 		}
 	}
