@@ -144,9 +144,10 @@ func ChainHashAt(dir string, seq uint64) (chain auditfile.Hash, known bool, err 
 	if entry.Seq == seq {
 		return entry.Chain, true, nil
 	}
-	// If entry seq was folded on its own, the entry after it has its hash.
-	foldedAlone := entry.Seq == seq+1 && entry.FirstSeq() == seq
-	if foldedAlone {
+	// If entry seq was the last in a run of folded entries, the entry after it has its hash. ReadEntries has
+	// cut the run, so that it begins at seq.
+	isLastFolded := entry.Seq == seq+1 && entry.FirstSeq() == seq
+	if isLastFolded {
 		return entry.Fold.PreviousChain, true, nil
 	}
 	return auditfile.Hash{}, false, nil
