@@ -7,6 +7,8 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
+	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/fsm"
 )
 
@@ -47,6 +49,21 @@ func TestForwardedWriteOutlivesALeaderThatHangs(t *testing.T) {
 	if err := <-answered; err != nil {
 		t.Errorf("a write whose leader hangs while another one leads: %v (%s)", err, codeOf(err))
 	}
+}
+
+// E2: the leader may have applied a write that was sent to it, so the follower must not claim that nothing was done.
+func TestForwardedWriteWithoutAResponseIsUnknown(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		follower := followers(t, list)[0]
+		follower.propose(putContract(t, 30))
+		responses := network.Link{From: leaderOf(t, list).listen, To: follower.listen}
+		networkOf(t).SetBlocked(true, responses)
+		defer networkOf(t).SetBlocked(false, responses)
+		if _, err := proposeInstance(t.Context(), follower, "lyon"); codeOf(err) != cluster.OutcomeUnknown {
+			t.Errorf("the write ends with %s (%v), want outcome_unknown", codeOf(err), err)
+		}
+	})
 }
 
 func proposeInstance(ctx context.Context, s *site, name string) (refusal string, err error) {

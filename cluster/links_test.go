@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/licet/licet/cluster"
@@ -80,13 +81,20 @@ func TestNodeThatCannotForwardIsNotReady(t *testing.T) {
 		s.ready()
 		firewalled.Store(s, true)
 		networkOf(t).Reset(s.listen, leaderOf(t, list).listen)
+		synctest.Wait()
+		// The node doesn't know yet that it is isolated, but it knows that it has sent nothing.
+		c, _ := fsm.NewCommand("operator", "", putContract(t, 1))
+		ctx, cancel := context.WithTimeout(t.Context(), 1234*time.Millisecond) // ends between two retries
+		defer cancel()
+		if _, err := s.node.Propose(ctx, c); codeOf(err) != cluster.NoLeader {
+			t.Errorf("a write that was never sent ends with %s (%v), want no_leader", codeOf(err), err)
+		}
 		eventually(t, "the node is isolated and not ready", func() error {
 			if x := s.node.Status(); x.IsolatedFor == 0 || !strings.Contains(fmt.Sprint(x.Fault), "to forward writes") {
 				return errors.Join(errors.New("it doesn't say so"), x.Fault)
 			}
 			return nil
 		})
-		c, _ := fsm.NewCommand("operator", "", putContract(t, 1))
 		if _, err := s.node.Propose(t.Context(), c); !strings.Contains(fmt.Sprint(err), "has isolated it") {
 			t.Errorf("a write ends with %v, want the error of an isolated node", err)
 		}

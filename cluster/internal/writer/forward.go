@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
 	"github.com/licet/licet/cluster/clusterpb"
@@ -241,11 +243,16 @@ func (w *Writer) callForwardRPC(
 		return nil, failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
 	began := time.Now()
+	var receiver peer.Peer
 	// gofail: var beforeForward struct{}
-	reply, err := client.Forward(ctx, request)
+	reply, err := client.Forward(ctx, request, grpc.Peer(&receiver))
 	// gofail: var afterForward struct{}
 	if !request.Commands[0].MayWait { // all commands of a batch have the same value
 		w.core.Metrics.Forward.Observe(time.Since(began).Seconds())
+	}
+	// gRPC names the receiver of every call for which it has opened a stream. Without one, nothing was sent.
+	if err != nil && receiver.Addr == nil {
+		return nil, failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
 	if err != nil {
 		return nil, failure.Errorf(failure.OutcomeUnknown, "The leader did not respond: %s.",
