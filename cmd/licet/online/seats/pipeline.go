@@ -40,9 +40,12 @@ func prepareHandleFile(s *command.Session, request *apiv1.Checkout) error {
 		// The file is missing or names no lease or ticket, so it can be overwritten.
 		placeholder := savedHandle{kind: kindNone}
 		return placeholder.save(s)
-	case previous.kind == kindLease && !s.IsSet("request-id"):
-		// With --request-id, the check is skipped, because a retry gets the same lease again.
+	case s.IsSet("request-id"):
+		// A retry with the same id gets the same lease or ticket again.
+	case previous.kind == kindLease:
 		return checkLeaseEnded(s, previous)
+	case previous.kind == kindTicket && !s.Bool("dry-run"):
+		return cancelEarlierTicket(s, previous)
 	}
 	return nil
 }
@@ -73,6 +76,17 @@ func checkLeaseEnded(s *command.Session, lease savedHandle) error {
 		return command.Usagef("Run `licet checkin --handle-file "+file+"` first, or choose another file.",
 			"%s: %s has the handle of lease %d, which is still active", s.Name(), file, lease.id)
 	}
+	return nil
+}
+
+// cancelEarlierTicket cancels the ticket of an earlier attempt, so that a retried step doesn't wait behind itself.
+func cancelEarlierTicket(s *command.Session, ticket savedHandle) error {
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	_, _ = c.LeaveQueue(s.Ctx(), ticket.id, ticket.secret) // after an error, the ticket expires by itself
 	return nil
 }
 
