@@ -115,6 +115,9 @@ func badResponse(r *request, response *http.Response, meta Meta, description str
 		Detail: fmt.Sprintf("%s responded with status %d and %s.", meta.Endpoint, response.StatusCode, description),
 		Next:   "Check that the endpoint is a licet node, and that no proxy modifies its responses.",
 	}}
+	if response.StatusCode >= http.StatusBadGateway {
+		failure.Next += " A load balancer also responds like this if it reaches no node that is ready."
+	}
 	if strings.HasPrefix(meta.Endpoint, "http://") {
 		failure.Next += " If the node uses TLS, use https://."
 	}

@@ -112,7 +112,8 @@ func (f backupFilter) expectedOrigin(b *backup.Backup) string {
 func checkBackupOrigin(b *backup.Backup, from, into string) error {
 	switch {
 	case from == "" && b.Cluster != into:
-		return command.Failf(command.ExitRefused, "If this is what you want, add --from "+b.Cluster+".",
+		return command.Failf(command.ExitRefused,
+			"Check the id in --into. To restore another cluster's backup, add --from "+b.Cluster+".",
 			"the backup is from cluster %s, not from %s", b.Cluster, into)
 	case from != "" && b.Cluster != from:
 		return command.Failf(command.ExitRefused, "Choose the right backup.",
