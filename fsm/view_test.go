@@ -233,3 +233,20 @@ func TestViewOfCluster(t *testing.T) {
 		t.Error("a contract that is not there was found")
 	}
 }
+
+// Two forks of a view may store the same unchanged row again, as planning standby seats and undoing a refused command
+// do. The race detector fails this test if either writes to that row.
+func TestViewRowsCanBeStoredAgain(t *testing.T) {
+	view := NewReplica(t).State.View()
+	var forks sync.WaitGroup
+	for range 2 {
+		fork := view.Fork()
+		forks.Go(func() {
+			fork.SetMetaAndRules(fork.Meta)
+			if got := fork.View().Digest(); got != view.Digest() {
+				t.Errorf("the digest is %s, want %s", got, view.Digest())
+			}
+		})
+	}
+	forks.Wait()
+}

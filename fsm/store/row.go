@@ -19,8 +19,13 @@ type Hashed struct{ lanes Lanes }
 // RowHash implements Row.
 func (h *Hashed) RowHash() Lanes { return h.lanes }
 
-// SetRowHash implements Row.
-func (h *Hashed) SetRowHash(hash Lanes) { h.lanes = hash }
+// SetRowHash implements Row. It doesn't write to an unchanged row that is stored again, because other goroutines may
+// be reading that row through a view.
+func (h *Hashed) SetRowHash(hash Lanes) {
+	if h.lanes != hash {
+		h.lanes = hash
+	}
+}
 
 // Edit returns a shallow copy of a row for changing. Stored rows must not change, because views
 // share them.
