@@ -185,6 +185,10 @@ func (w *workday) recoverOutdatedNode() {
 func (w *workday) loseProvider() {
 	w.provider.down.Store(true)
 	w.awaitRenewals(6)
+	// A waiting job that lost its ticket in an earlier fault needs a valid sign-in to queue again. It would rightly
+	// exit if its refresh were rejected before the new login is saved.
+	w.provider.refreshDown.Store(true)
+	defer w.provider.refreshDown.Store(false)
 	w.provider.down.Store(false)
 	w.provider.endSessions()
 	w.user.logIn("Logged in")

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -19,6 +20,8 @@ import (
 type loginProvider struct {
 	*openID
 	t *testing.T
+	// refreshDown makes refreshes fail as in an outage, while new logins work.
+	refreshDown atomic.Bool
 
 	mu sync.Mutex
 	providerSettings
@@ -112,6 +115,8 @@ func (p *loginProvider) serve(w http.ResponseWriter, r *http.Request) {
 		oauthError(w, "invalid_client")
 	case path == "/revoke":
 		delete(p.grants, r.FormValue("token"))
+	case p.refreshDown.Load() && r.FormValue("grant_type") == "refresh_token":
+		w.WriteHeader(http.StatusServiceUnavailable)
 	case path == "/token":
 		p.issue(w, r)
 	case p.noDevice:
