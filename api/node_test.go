@@ -274,7 +274,7 @@ func (n *fakeNode) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome
 	if err := n.fault(ctx, "dry run"); err != nil {
 		return nil, err
 	}
-	return n.view().DryRun(c, n.now.UnixMilli())
+	return n.view().DryRun(c, n.Wall().UnixMilli())
 }
 
 func (n *fakeNode) Read(ctx context.Context, r api.ReadConsistency) (*fsm.View, time.Duration, error) {
@@ -376,7 +376,11 @@ func (n *fakeNode) Handle(actor, requestID string, item int) (string, error) {
 	return base64.RawURLEncoding.EncodeToString(sum[:24]), nil
 }
 
-func (n *fakeNode) Wall() time.Time { return n.now }
+func (n *fakeNode) Wall() time.Time {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.now
+}
 
 func (n *fakeNode) Status(context.Context) apiv1.NodeStatus {
 	if n.panics {
@@ -442,7 +446,7 @@ func (n *fakeNode) SignJoinToken(ctx context.Context, id string, lasts time.Dura
 	if n.signFail != nil {
 		return "", time.Time{}, n.signFail
 	}
-	return "join-" + id, n.now.Add(lasts), n.fault(ctx, fmt.Sprintf("join token of %s for %s", id, lasts))
+	return "join-" + id, n.Wall().Add(lasts), n.fault(ctx, fmt.Sprintf("join token of %s for %s", id, lasts))
 }
 
 func (n *fakeNode) Leave(ctx context.Context, who roles.Principal) error {
@@ -486,11 +490,12 @@ func (n *fakeNode) MayResume(uint64) bool { return true }
 func (n *fakeNode) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	v := n.View()
 	o, _ := v.Extend(renewal, seats.ExtensionInput{
-		Node: n.HomeNodeName(), LeaseMs: n.now.UnixMilli() - v.Clock().PauseMs,
-		WallMs: n.now.UnixMilli(),
+		Node: n.HomeNodeName(), LeaseMs: n.Wall().UnixMilli() - v.Clock().PauseMs,
+		WallMs: n.Wall().UnixMilli(),
 	})
 	if x := o.GetLease(); x != nil {
-		x.EndsMs, x.Anchor.UntilMs = n.now.UnixMilli()+int64(x.Lease.Ttl)*1000, n.now.UnixMilli()+int64(x.Anchor.RideFor)*1000
+		x.EndsMs = n.Wall().UnixMilli() + int64(x.Lease.Ttl)*1000
+		x.Anchor.UntilMs = n.Wall().UnixMilli() + int64(x.Anchor.RideFor)*1000
 	}
 	return o
 }
