@@ -105,9 +105,9 @@ func (s *State) sourcesForMove(
 	p *Pool, occ occupant, ask *fsmpb.Checkout, from *contracts.Contract, mustLeave func(*contracts.Contract) bool,
 ) sources {
 	// Look at the contracts as if the occupant's seats were free.
-	s.addUse(p, occ.product, occ.held.freedDelta())
+	s.addUse(p, occ.product, occ.useDelta().negative())
 	all := s.sourcesFor(p, ask, nil)
-	s.addUse(p, occ.product, occ.held.takenDelta())
+	s.addUse(p, occ.product, occ.useDelta())
 	for i, src := range all {
 		suitable := !mustLeave(src.Contract) && occ.endsBy(src.usableUntilMs()) &&
 			canTakeOver(src.Contract, from, occ.product, occ.held.Charge.GetUnits())

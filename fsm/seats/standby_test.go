@@ -77,6 +77,36 @@ func TestStandbySeatsAreNotUsage(t *testing.T) {
 	Equal(t, "the counted leases", v.LeaseCount(), 1)
 }
 
+// S8, U1: a standby seat does not become usage when its contract ends, and the other contract has no room for it.
+func TestStandbySeatOfEndedContract(t *testing.T) {
+	r := NewReplica(t)
+	for i, id := range []string{"acme", "more"} {
+		doc := SeatContract(id, map[string]signed.Product{
+			"f":       {Model: signed.Floating},
+			"credits": {Model: signed.Floating, Quantity: 2},
+		})
+		doc.Terms = map[string]signed.Terms{"f": {Uses: "credits", Cost: 2}}
+		doc.Expiry = r.Now.AddDate(1+i, 0, 0)
+		r.Must(ContractBody(MustSign(t, doc, VendorKey)))
+	}
+	r.Must(PoolBody(&fsmpb.Pool{
+		Name: "p", Contract: "acme", MoreContracts: []string{"more"}, Size: 4, Shared: true, RideOut: 3600,
+		Products: []*fsmpb.PoolProduct{{Name: "f", Standby: []*fsmpb.Quantity{{Name: "lyon", N: 1}}}},
+	}, true))
+	r.Must(ActivatePoolBody("p", true))
+	wantStandby(r, AtLyon, 1)
+	Equal(t, "the credits of the first contract", r.State.UseOfLine("acme", "credits").Used, 2)
+	r.Must(seatsBody(1))
+
+	cancelled := *r.State.ContractNamed("acme").Doc
+	cancelled.Revision++
+	cancelled.Expiry = r.Now.Add(5 * time.Second)
+	r.Must(ContractBody(MustSign(t, &cancelled, VendorKey)))
+	advance(r, 10*time.Second)
+	CheckDerived(t, r.State)
+	Equal(t, "the credits that stay taken", r.State.UseOfLine("acme", "credits").Used, 2)
+}
+
 // S8, H1
 func TestStandbyTakesOnlySpareSeats(t *testing.T) {
 	for name, x := range map[string]struct {
