@@ -51,7 +51,7 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 }
 
 // FetchNewestBorrow returns the entry whose token frees a stored borrow's seats, which is normally e. If another login
-// has extended the borrow, or the response to an extension was lost, Newest fetches and stores the newer borrow.
+// has extended the borrow, or the response to an extension was lost, it fetches and stores the newer borrow.
 func (s Store) FetchNewestBorrow(ctx context.Context, c *client.Client, e Entry) (Entry, error) {
 	l := e.Lease
 	checkout := apiv1.Checkout{Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client}

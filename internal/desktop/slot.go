@@ -28,6 +28,9 @@ import (
 //
 // An Entry is a lease or borrow that is saved on this machine.
 
+// turnTimeout is how long a program waits for others to finish counting the slots.
+const turnTimeout = 5 * time.Second
+
 // programSlot is a program's part of a borrow.
 type programSlot struct {
 	// slotKey stays the same when the borrow is extended.
@@ -63,13 +66,15 @@ func (e Entry) acquireSlot(
 	}
 	_ = os.Mkdir(dir, 0o700) // if the directory is unusable, all its slots count as free
 	// Only one program at a time counts the slots and takes one.
-	unlock := awaitLock(ctx, filepath.Join(dir, "turn.lock"), 5*time.Second)
+	unlock := awaitLock(ctx, filepath.Join(dir, "turn.lock"), turnTimeout)
 	defer unlock()
 	// The predecessor takes its slot before it releases its lock, so counting in this order never misses it.
 	used := e.reservedForPredecessor(previous) + countUsedSeats(dir, e.slotKeys())
 	if e.Lease.AllLogins {
 		// The slots of other logins count too, and the new slot must be where those logins can see it.
 		dir = machineDirectory()
+		unlockMachine := awaitMachineLock(ctx, filepath.Join(dir, slot.slotKey+".turn"))
+		defer unlockMachine()
 		used += countUsedSeats(dir, e.slotKeys())
 	}
 	if used+count > capacity {
@@ -77,6 +82,16 @@ func (e Entry) acquireSlot(
 	}
 	slot.createLockFile(dir, count, e.Lease.AllLogins)
 	return slot, nil
+}
+
+// awaitMachineLock is awaitLock for a file that all logins share.
+func awaitMachineLock(ctx context.Context, path string) func() {
+	// Creating is a separate step, because Linux can refuse O_CREATE for another login's file in /tmp.
+	if file, err := os.OpenFile(filepath.Clean(path), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600); err == nil {
+		_ = file.Chmod(0o666) // after an error, other logins go on without the lock
+		_ = file.Close()
+	}
+	return awaitLock(ctx, path, turnTimeout, flock.SetFlag(os.O_RDWR))
 }
 
 // slotKey returns the prefix of the slot files of a verified borrow. Slots are counted per user, or per machine if the

@@ -200,10 +200,10 @@ const lockRetryInterval = 50 * time.Millisecond
 
 // awaitLock waits for the lock on a file, and returns the function that unlocks it. It reports no failure: after the
 // timeout or an error, the caller goes on without the lock.
-func awaitLock(ctx context.Context, path string, timeout time.Duration) func() {
+func awaitLock(ctx context.Context, path string, timeout time.Duration, options ...flock.Option) func() {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	lock := flock.New(path)
+	lock := flock.New(path, options...)
 	_, _ = lock.TryLockContext(ctx, lockRetryInterval)
 	return func() { _ = lock.Close() }
 }
