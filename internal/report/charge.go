@@ -43,10 +43,8 @@ type bill struct {
 }
 
 type chargeKey struct {
-	payer, product string
-	// billedAs is the pool and product whose price applies.
-	billedAs       poolProduct
-	needsPseudonym bool
+	payer, pool, product string
+	needsPseudonym       bool
 }
 
 // answerSeatHours makes the report "seat-hours", which splits usage and cost between sites, groups, users or cost
@@ -83,7 +81,7 @@ func (r *reportRun) answerSeatHours() error {
 func (b *bill) addFromStatistics() error {
 	return b.visitHours(b.question.From, stats.PerPoolProduct, func(hour *stats.Hour) {
 		if hour.SeatMs > 0 {
-			key := chargeKey{payer: hour.Site, product: hour.Product, billedAs: b.billedAs(hour.Pool, hour.Product)}
+			key := chargeKey{payer: hour.Site, pool: hour.Pool, product: hour.Product}
 			b.seatMs[key] += float64(hour.SeatMs)
 		}
 	})
@@ -126,7 +124,6 @@ func (b *bill) hidesNamesAt(at time.Time) bool {
 
 // addSeatTime splits a checkout's seat time evenly between its payers.
 func (b *bill) addSeatTime(pool string, checkout *fsmpb.Checkout, ms int64, namesHidden bool) {
-	billedAs := b.billedAs(pool, checkout.Product)
 	var payers []string
 	switch b.question.GroupBy {
 	case "user":
@@ -138,7 +135,7 @@ func (b *bill) addSeatTime(pool string, checkout *fsmpb.Checkout, ms int64, name
 	}
 	login, _, _ := strings.Cut(checkout.User, "@")
 	for _, payer := range payers {
-		key := chargeKey{payer: payer, product: checkout.Product, billedAs: billedAs}
+		key := chargeKey{payer: payer, pool: pool, product: checkout.Product}
 		// A group or cost centre can reveal a person too. Unix, for example, names a group after each user.
 		isPerson := payer != "" && (strings.EqualFold(payer, checkout.User) || strings.EqualFold(payer, login))
 		if isPerson && namesHidden {
@@ -194,7 +191,7 @@ func (b *bill) mergeCharges(centsPerSeatMs map[poolProduct]float64) map[chargeKe
 			Payer:     shown.payer,
 			Product:   shown.product,
 			SeatHours: merged[shown].SeatHours + ms/float64(calc.HourMs),
-			Amount:    merged[shown].Amount + ms*centsPerSeatMs[key.billedAs],
+			Amount:    merged[shown].Amount + ms*centsPerSeatMs[b.billedAs(key.pool, key.product)],
 		}
 	}
 	return merged

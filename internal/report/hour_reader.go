@@ -46,12 +46,15 @@ type hourReader struct {
 	entriesFrom                    time.Time
 	trailComplete, trailStartKnown bool
 	notedHiddenPools               bool
+	// checkedForUnits has the products that noteDeletedUnitPool has already looked up.
+	checkedForUnits map[poolProduct]bool
 }
 
 // visitHours visits the hourly statistics from a time to the report's end, except hours that overlap a gap. Each
 // series is visited in order of time. The Hour is valid only during the call.
 func (r *reportRun) visitHours(from time.Time, levels stats.Level, visit func(*stats.Hour)) error {
 	reader := &hourReader{reportRun: r, wantedLevels: levels, visit: visit, visitedUntil: from}
+	reader.checkedForUnits = map[poolProduct]bool{}
 	reader.recent = r.source.Stats.recentChangesOf(r.source, r.question.Pool)
 	for level := range levels.All {
 		reader.sourceLevel[level] = sourceLevelFor(level, r.question.Span)

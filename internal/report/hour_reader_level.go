@@ -28,6 +28,7 @@ func (r *hourReader) emit(hour *stats.Hour) {
 		return
 	}
 	r.monitored.add(hour)
+	r.noteDeletedUnitPool(hour)
 	for level := range r.wantedLevels.All {
 		if r.sourceLevel[level] == hour.Level {
 			r.visit(r.relabel(hour, level))

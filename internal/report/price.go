@@ -33,7 +33,12 @@ func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
 	if len(r.loadPrices()) == 0 {
 		return nil, nil
 	}
+	knownUnitPools := len(r.unitPools)
 	costs, err := r.sumPoolCosts()
+	if err == nil && len(r.unitPools) > knownUnitPools {
+		// The statistics have revealed a deleted pool of units, whose hours were not all read as such.
+		costs, err = r.sumPoolCosts()
+	}
 	rates := map[poolProduct]float64{}
 	for key, total := range costs {
 		if r.isShared(key.Pool) {
@@ -64,6 +69,7 @@ func (r *reportRun) sumPoolCosts() (map[poolProduct]*poolCost, error) {
 	}
 	costs := map[poolProduct]*poolCost{}
 	scan := &reportRun{source: r.source, question: Question{Span: span}, percentDone: r.percentDone}
+	scan.unitPools = r.unitPools
 	err := scan.visitHours(span.From, levels, func(hour *stats.Hour) {
 		// A pool of units is priced as a whole, and any other pool by product.
 		isWholePool := hour.Level == stats.PerPool

@@ -17,13 +17,13 @@ import (
 //
 // Most pools count seats, but some count units. For example, a contract grants 30 "credits", and a seat of "solver"
 // costs 3 of them. The customer buys credits, so such a pool's whole usage counts for the product "credits".
-// r.unitPools lists these pools, as known from the state or from the audit entries read so far.
+// r.unitPools lists these pools, as far as the report has learnt of them.
 //
 // A pool contributes to its product in up to three ways. One of size 0 has nothing to resize, and counts as deleted.
 //
 //	PoolUsages         lists the existing pools, each of which gets a recommendation
 //	DeletedPoolsPeak   adds up the peaks of the deleted pools, whose users may now need the existing ones
-//	AddPool            adds the pool's daily peaks to the product's history; deleted pools of units are left out
+//	AddPool            adds the pool's daily peaks to the product's history
 
 // statisticsPercent is the progress of a recommendation once it has read the statistics. The replays take the rest.
 const statisticsPercent = 20
@@ -149,11 +149,11 @@ func (r *reportRun) readUnitUsage(findOrAddProduct func(*recommend.PoolUsage) *r
 		})
 		for _, pool := range pools {
 			product := findOrAddProduct(pool)
+			product.AddPool(pool.DailyUsage)
 			if !pool.Deleted && pool.Size > 0 {
 				product.PoolUsages = append(product.PoolUsages, pool)
 				product.SeatOrUnit = "unit"
 				product.HasGaps = part.gaps.Overlap(part.From, part.Until)
-				product.AddPool(pool.DailyUsage)
 			} else {
 				product.DeletedPoolsPeak += pool.Peak
 			}

@@ -28,7 +28,7 @@ type reportRun struct {
 	// unitsProduct is the product that the user asked about, if it grants units. question.Product is empty in that
 	// case.
 	unitsProduct string
-	// unitPools has the pools that count units, according to the state or the audit entries.
+	// unitPools has the pools that count units, according to the state, the audit entries or the statistics.
 	unitPools map[string]*fsmpb.Stock
 	monitored *monitoredSummary
 	// pendingSnapshot is the snapshot that the ledger loads when it reaches the snapshot's audit entry, or nil.

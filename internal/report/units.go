@@ -17,10 +17,11 @@ import (
 
 // Some pools count units instead of seats (rule U2). If a seat of cad costs 5 units, a peak of 10 in such a pool means
 // 2 seats. This file collects these pools in r.unitPools, and adds a note below the report that says what their numbers
-// mean. It learns about pools from two places:
+// mean. It learns about pools from three places:
 //
 //	r.source.State  a node's present state, or nil if the report has only audit files
 //	a ledger        the pools as the audit entries have defined them
+//	the statistics  the products and contracts of pools that the state no longer has
 
 // noteUnitAndMonitoredPools adds a ledger's pools of units to r.unitPools. In the same pass, it records whether any
 // pool monitors another license server, which gets a note too. It writes neither note itself.
@@ -33,7 +34,7 @@ func (r *reportRun) noteUnitAndMonitoredPools(ledger *events.Ledger) {
 		// customer's. A customer's report always has a State.
 		ofOtherCustomer := r.askedByCustomer() &&
 			r.source.State.CustomerOf(pool.Pool.Contract) != r.source.State.Customer()
-		if pool.Stock.GetUnits() != "" && !pool.Deleted && !ofOtherCustomer {
+		if pool.Stock.GetUnits() != "" && !ofOtherCustomer {
 			r.unitPools[name] = pool.Stock
 		}
 		// Without a node's state, the report has to learn of monitored pools from the audit entries.
@@ -42,6 +43,31 @@ func (r *reportRun) noteUnitAndMonitoredPools(ledger *events.Ledger) {
 			r.monitored.seenInAuditTrail = true
 		}
 	}
+}
+
+// noteDeletedUnitPool adds a deleted pool to r.unitPools if its contract prices the hour's product in units. The
+// statistics themselves don't say what they count.
+func (r *hourReader) noteDeletedUnitPool(hour *stats.Hour) {
+	view := r.source.State
+	if view == nil || r.unitPools == nil || hour.Level != stats.PerPoolProduct {
+		return
+	}
+	key := poolProduct{hour.Pool, hour.Product}
+	if r.checkedForUnits[key] {
+		return
+	}
+	r.checkedForUnits[key] = true
+	contract, found := view.ContractTable.Get(hour.Contract)
+	if !found || contract.Doc.Terms[hour.Product].Uses == "" {
+		return
+	}
+	if _, refusal := view.Pool(hour.Pool); refusal == nil {
+		return
+	}
+	terms := contract.Doc.Terms[hour.Product]
+	costs := base.QuantitiesFromProto(r.unitPools[hour.Pool].GetCosts())
+	costs = costs.With(base.Quantities{{Name: hour.Product, N: terms.Cost}})
+	r.unitPools[hour.Pool] = &fsmpb.Stock{Units: terms.Uses, Costs: costs.Proto()}
 }
 
 // unitPoolsOf returns the pools that count units in a node's state, which may be nil.

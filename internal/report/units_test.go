@@ -144,3 +144,58 @@ func TestReportsFollowAChangeOfCost(t *testing.T) {
 		t.Errorf("usage: %+v", a.Points)
 	}
 }
+
+// U2: the usage of a deleted pool still counts in units, in recommendations and in charges.
+func TestDeletedPoolOfUnits(t *testing.T) {
+	t.Parallel()
+	r := &node{Recorder: reporttest.NewCompany(t)}
+	r.restart()
+	document, err := (&signed.Contract{
+		ID: "acme", Revision: 2, Customer: "Acme", Email: "it@example.com",
+		Start: reporttest.Epoch.AddDate(0, -1, 0), Expiry: reporttest.Epoch.AddDate(5, 0, 0),
+		Products: map[string]signed.Product{
+			"tokens": {Model: signed.Floating, Quantity: 100},
+			"cad":    {Model: signed.Floating},
+		},
+		Terms: map[string]signed.Terms{"cad": {Uses: "tokens", Cost: 10}},
+	}).Sign(reporttest.VendorKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+	for name, size := range map[string]uint64{"large": 80, "small": 20} {
+		r.PutPool(&fsmpb.Pool{
+			Name: name, Size: size, TtlDefault: 3600, TtlMax: 3600, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
+		})
+	}
+	// Each day, 6 + 1 seats take 70 of the 100 units.
+	for range 22 {
+		ann := r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "large", Product: "cad", User: "ann", Count: 6}))
+		bob := r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "small", Product: "cad", User: "bob"}))
+		r.Wait(30 * time.Minute)
+		r.Do(reporttest.CheckIn(ann.GetLease().GetLease().GetId()))
+		r.Do(reporttest.CheckIn(bob.GetLease().GetLease().GetId()))
+		r.Wait(23*time.Hour + 30*time.Minute)
+	}
+	r.Do(reporttest.DeletePool("large"))
+	for range 3 {
+		r.Wait(day)
+		r.RequestSeats("small", "bob", 1)
+		r.upkeep()
+	}
+	live := r.source()
+	live.State = r.State.View()
+	span := core.Span{From: reporttest.Epoch}
+	for name, source := range map[string]report.Source{"node": live, "audit files": r.rowsAlone()} {
+		a := answer(t, source, report.Question{Kind: "verdict", Span: span})
+		if got := a.Recommendations; len(got) != 1 || got[0].Peak != 70 || got[0].Pools[0].SpareSeats != 0 {
+			t.Errorf("%s: want a peak of 70 units, and none to spare: %+v", name, got)
+		}
+		// A unit costs 0.10 an hour, and ann alone pays for 80 units: for 22 days, and the hour of the deletion.
+		source.Prices = base.Quantities{{Name: "tokens", N: 87600}}
+		a = answer(t, source, report.Question{Kind: "seat-hours", GroupBy: "user", Span: span})
+		if len(a.Charges) != 2 || a.Charges[0].Amount != 8*(22*24+1) {
+			t.Errorf("%s: want ann to pay 4232: %+v", name, a.Charges)
+		}
+	}
+}
