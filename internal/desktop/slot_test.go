@@ -21,7 +21,7 @@ func TestLoginsStartAtOnce(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "1.json")
 		logins[i] = Entry{Lease: apiv1.Lease{AllLogins: true}, verifiedBorrow: borrow, path: path}
 	}
-	defer os.Remove(filepath.Join(machineDirectory(), logins[0].slotKey()+".turn"))
+	t.Cleanup(func() { _ = os.Remove(filepath.Join(machineDirectory(), logins[0].slotKey()+".turn")) })
 	for range 20 {
 		slots := make(chan *programSlot, len(logins))
 		var programs sync.WaitGroup

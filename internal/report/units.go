@@ -57,11 +57,11 @@ func (r *hourReader) noteDeletedUnitPool(hour *stats.Hour) {
 		return
 	}
 	r.checkedForUnits[key] = true
-	contract, found := view.ContractTable.Get(hour.Contract)
-	if !found || contract.Doc.Terms[hour.Product].Uses == "" {
+	contract := view.ContractNamed(hour.Contract)
+	if contract == nil || contract.Doc.Terms[hour.Product].Uses == "" {
 		return
 	}
-	if _, refusal := view.Pool(hour.Pool); refusal == nil {
+	if view.PoolDefinition(hour.Pool) != nil {
 		return
 	}
 	terms := contract.Doc.Terms[hour.Product]
