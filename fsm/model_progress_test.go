@@ -78,7 +78,8 @@ func (m *mixedRun) checkProgress(t *rapid.T) {
 
 // alternates recognises the exception of rule Q9: the pool and the contract were full in turn.
 func alternates(lacked []refusals.Code) bool {
-	poolWasFull := slices.Contains(lacked, refusals.PoolFull) || slices.Contains(lacked, refusals.SeatsReserved)
+	poolWasFull := slices.Contains(lacked, refusals.PoolFull) || slices.Contains(lacked, refusals.SeatsReserved) ||
+		slices.Contains(lacked, refusals.CapReached)
 	return poolWasFull && slices.Contains(lacked, refusals.QuantityReached)
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -95,13 +96,21 @@ func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome)
 		}
 	}
 	told := &transition{was: was, now: x.now, outcomes: []*fsmpb.Outcome{o}, kinds: map[string]bool{kindOf(body): true}}
-	// A restoration withdraws the offers of watched pools, and drops the tickets behind standby seats. Its row never
-	// tells of seats.
-	untold := body.GetCompleteRestoration() != nil && (m.lines != nil || was.StandbyCount() > 0)
+	// A restoration withdraws the offers of monitored pools, drops the tickets behind standby seats, and ends the
+	// leases of blocked people. Its audit entry never lists seats.
+	untold := body.GetCompleteRestoration() != nil && (m.lines != nil || was.StandbyCount() > 0 || servesBlocked(was))
 	if fault := told.seatChanges(); fault != "" && !untold {
-		m.T.Fatalf("R2: outcomes tell all that happened to seats: %s", fault)
+		m.T.Fatalf("R2: outcomes tell all that happened to seats: %s\nafter %v\nwhich came to %v", fault, body, o)
 	}
 	x.reached("contract_in_use", o.Refusal.GetCode() == string(refusals.ContractInUse))
+}
+
+// servesBlocked reports whether a blocked person has a lease, as after a change of the pool's login domain.
+func servesBlocked(v *fsm.View) bool {
+	return slices.ContainsFunc(v.LeaseTable.Rows.Values(), func(l *seats.Lease) bool {
+		p := v.PoolByID(l.PoolID)
+		return !l.Borrow && len(v.BlocksOn(v.CustomerOf(p.Contract), p.LoginDomain, accounts.NameHash(l.User))) > 0
+	})
 }
 
 func (x *mixedStep) describe() (text string) {
@@ -140,6 +149,9 @@ func (x *mixedStep) grant(id, line string) signed.Product {
 // covers reports whether a contract is in force, and its document grants a request.
 func (x *mixedStep) covers(id string, ask *fsmpb.Checkout) bool {
 	c := x.contract(id)
+	if _, sold := c.ProductLine(ask.Product); !sold {
+		return false
+	}
 	until, limited := c.Doc.Updates[ask.Product]
 	borrow := c.Doc.Terms[ask.Product].Borrow
 	return !c.HasEnded(x.now.Now) && c.StartMs() <= x.now.Now.WallMs && (!limited || ask.ReleasedMs < until.UnixMilli()) &&
@@ -233,6 +245,9 @@ func (x *mixedStep) chargeOfLease(p *seats.Pool, now seatsOfRow, l *seats.Lease,
 	}
 	ask := store.Clone(x.asks[l.ID])
 	ask.Product = l.Product
+	if !old && x.ask != nil {
+		ask.Fingerprint = x.ask.Fingerprint // an inherited lock counts only when the seats move
+	}
 	if l.Borrow && old {
 		ask.BorrowDays = uint32((l.EndsMs - x.now.Now.WallMs + base.DayMs - 1) / base.DayMs)
 	}
