@@ -282,6 +282,9 @@ const (
 	// SupplyFollowsAllRenewals considers all pending revisions of a pool's contracts when it predicts that the pool
 	// will shrink (U1).
 	SupplyFollowsAllRenewals Change = Revision7
+	// ClaimsCoverLimitedSeats lets a ticket that waits for the limited seats of a product hold back other pools, even
+	// if those have the product's units allocated (Q1, U2).
+	ClaimsCoverLimitedSeats Change = Revision7
 	// RestoresKeepContracts keeps the contracts that were loaded after a restored backup was taken (C3).
 	RestoresKeepContracts Change = Revision7
 	// BorrowsSurviveReductions lets as many borrowed seats be extended as a reduced contract still grants (C4).

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/rules"
 )
 
 // This file keeps later requests from taking the seats that a ticket (a queued request) waits for (rule Q1). Otherwise
@@ -31,7 +32,8 @@ type contractClaim struct {
 	// line is the claimed product of the contract: the requested one, or the one whose units pay for it.
 	contract, line string
 	// promised is true if the claim covers even the seats that are promised to other pools, such as west's 1 seat. That
-	// happens only if the contract can't supply the seats that it has promised to the ticket's own pool.
+	// happens only if the contract can't supply the seats that it has promised to the ticket's own pool, or if
+	// the ticket lacks a product's seats, and the pools were promised only its units.
 	promised bool
 }
 
@@ -72,9 +74,11 @@ func (list contractClaims) withClaimsOf(t *Tables, p *Pool, claimant Claimant, t
 			// A contract that has shrunk may have fewer seats free than it has promised to the ticket's pool.
 			owedToPool := min(src.unusedPromise, needed)
 			promiseBroken := src.free[overdraftTier] < owedToPool
+			hasUnits := src.unitLine != "" && line != src.unitLine
+			lacksOnlySeats := hasUnits && src.free[overdraftTier] < min(src.freeInLine, needed)
 			list = append(list, contractClaim{
 				ticketID: ticketID, pool: p.ID, reservation: claimant.reservation, contract: src.Key(), line: line,
-				promised: promiseBroken,
+				promised: promiseBroken || lacksOnlySeats && t.HasRule(rules.ClaimsCoverLimitedSeats),
 			})
 		}
 		groupStart += len(group)
