@@ -285,6 +285,11 @@ const (
 	// ClaimsCoverLimitedSeats lets a ticket that waits for the limited seats of a product hold back other pools, even
 	// if those have the product's units allocated (Q1, U2).
 	ClaimsCoverLimitedSeats Change = Revision7
+	// UninvitedTicketsAreChecked ends a ticket that loses its invitation to share a seat, if it can never get a seat of
+	// its own (Q1).
+	UninvitedTicketsAreChecked Change = Revision7
+	// LimitsRuleOutContracts ignores the contracts in which a ticket costs more than its limits allow (Q9, W3).
+	LimitsRuleOutContracts Change = Revision7
 	// RestoresKeepContracts keeps the contracts that were loaded after a restored backup was taken (C3).
 	RestoresKeepContracts Change = Revision7
 	// BorrowsSurviveReductions lets as many borrowed seats be extended as a reduced contract still grants (C4).

@@ -36,6 +36,8 @@ type Claimant struct {
 	reusedLease *Lease
 	// ignoreLimits is true to ignore the pool's limits for users and groups, and ask only what is free.
 	ignoreLimits bool
+	// inQueue is true if the question is whose turn it is, and not why a checkout is denied.
+	inQueue bool
 }
 
 // ClaimantOf returns the claimant for a request or a ticket (a queued request) in a pool. No group has been chosen yet,
@@ -85,5 +87,25 @@ func (t *Tables) usableSources(p *Pool, claimant Claimant, buffer sources) sourc
 	if usable == nil {
 		return all
 	}
-	return usable
+	return t.sourcesWithinLimits(p, claimant, usable)
+}
+
+// sourcesWithinLimits leaves out the groups in which a ticket alone would exceed one of its limits, unless that is so
+// in all of them. Otherwise the ticket would seem to wait for the limit, and have no claim on the cheaper groups.
+func (t *Tables) sourcesWithinLimits(p *Pool, claimant Claimant, all sources) sources {
+	if len(p.Limits) == 0 || !claimant.inQueue || !t.costsMayDiffer(p) || !t.HasRule(rules.LimitsRuleOutContracts) {
+		return all
+	}
+	counters := t.RequesterOf(p, claimant.ask).LimitCounters(claimant.product)
+	var within sources
+	for group := range all.groups {
+		tooSmall := func(c LimitCounter) bool { return c.Seats < group.amountNeeded(claimant.ask) }
+		if !slices.ContainsFunc(counters, tooSmall) {
+			within = append(within, group...)
+		}
+	}
+	if within == nil {
+		return all
+	}
+	return within
 }

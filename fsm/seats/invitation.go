@@ -93,7 +93,7 @@ func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, search invitationSea
 	}
 	for _, ticket := range s.invitationsToChange(p, ref, ask.Project, search) {
 		if ticket.IsInvited() {
-			s.returnToQueues(p, ticket)
+			s.withdrawInvitation(p, ticket)
 		} else {
 			s.makeOffer(p, ticket, SeatCount{}) // an offer without seats is an invitation
 		}
@@ -192,7 +192,7 @@ func (s *State) updatePoolInvitations(p *Pool) {
 		switch {
 		case key == "" && ticket.IsInvited() && !s.ticketExpired(ticket):
 			// The request no longer shares a seat, so it has to wait for its own.
-			s.returnToQueues(p, ticket)
+			s.withdrawInvitation(p, ticket)
 		case !updatedHoldings[key]:
 			// One call covers all tickets of the holding. It does nothing for a request that shares no seat.
 			updatedHoldings[key] = true

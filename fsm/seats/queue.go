@@ -58,6 +58,7 @@ func (q *queueScan) nextServable() (*Ticket, SeatCount, *Pool) {
 		ticket, _ := q.tables.TicketTable.Get(head.id)
 		// The claimant describes the seats that the ticket wants.
 		claimant := q.tables.ClaimantOf(queue.pool, ticket.Ask, head.reservation)
+		claimant.inQueue = true
 		// A pool may let later requests overtake a ticket for a while (rule Q6). The ticket then holds nobody back.
 		passable := q.tables.MayBePassed(queue.pool, ticket)
 		if short := q.tables.awaitedSeat(queue.pool, claimant); short != nil {

@@ -42,3 +42,66 @@ func TestTicketClaimsLimitedSeats(t *testing.T) {
 		Equal(t, "dan gets another product", granted("allocated", "sim", "dan", 1), true)
 	}
 }
+
+// sellCredits loads a contract whose seats of cad are per person, and priced in credits.
+func sellCredits(r *Replica, id string, revision, credits, cost uint64) {
+	doc := SeatContract(id, map[string]signed.Product{
+		"cad":     {Model: signed.Floating},
+		"credits": {Model: signed.Floating, Quantity: credits},
+	})
+	doc.Revision = revision
+	doc.Terms = map[string]signed.Terms{"cad": {Uses: "credits", Cost: cost, Seat: signed.SeatPerson}}
+	r.Must(ContractBody(MustSign(r.T, doc, VendorKey)))
+}
+
+func queueForCad(r *Replica, user string, count uint64) *fsmpb.Outcome {
+	return r.Must(CheckoutBody(&fsmpb.Checkout{
+		Pool: "p", Product: "cad", User: user, Client: "h", Count: count, Holder: Holder(1), Queue: true,
+	}))
+}
+
+// Q9, W3: a ticket whose limit allows only the cheaper contract keeps its turn there, and leaves the other one free.
+func TestTicketClaimsCheaperContract(t *testing.T) {
+	for revision, want := range map[uint32]uint64{rules.Newest: 1, rules.Revision6: 2} {
+		r := NewReplica(t)
+		r.SetRules(revision)
+		sellCredits(r, "cheap", 1, 3, 1)
+		sellCredits(r, "dear", 1, 20, 2)
+		r.Must(PoolBody(&fsmpb.Pool{
+			Name: "p", Contract: "cheap", MoreContracts: []string{"dear"}, Size: 23, QueueLimit: 5,
+			Products: []*fsmpb.PoolProduct{{Name: "cad"}},
+			Limits:   []*fsmpb.Limit{{Name: "each", Seats: 4, Each: "person"}},
+		}, true))
+		r.Must(ActivatePoolBody("p", true))
+		queueForCad(r, "ann", 1)
+		Equal(t, "bob waits", queueForCad(r, "bob", 3).GetTicket() != nil, true)
+		Equal(t, "cid works", queueForCad(r, "cid", 1).GetLease() != nil, true)
+		Equal(t, "the cheap credits in use", r.State.UseOfLine("cheap", "credits").Used, want)
+	}
+}
+
+// Q1: a ticket ends with its invitation if a seat of its own has become too expensive for the pool.
+func TestUninvitedTicketEndsIfImpossible(t *testing.T) {
+	for revision, want := range map[uint32]int{rules.Newest: 0, rules.Revision6: 1} {
+		r := NewReplica(t)
+		r.SetRules(revision)
+		sellCredits(r, "acme", 1, 10, 2)
+		r.Must(PoolBody(&fsmpb.Pool{
+			Name: "p", Contract: "acme", Size: 2, QueueLimit: 5, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
+		}, true))
+		r.Must(ActivatePoolBody("p", true))
+		checkIn := func(o *fsmpb.Outcome) {
+			cmd := &fsmpb.CheckIn{Lease: o.GetLease().GetLease().GetId(), Holder: Holder(1)}
+			r.Must(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: cmd}})
+		}
+		ann := queueForCad(r, "ann", 1)
+		first := queueForCad(r, "bob", 1).GetTicket().GetTicket().GetId()
+		queueForCad(r, "bob", 1)
+		checkIn(ann)
+		bob := r.Must(ClaimBody(first, Holder(1)))
+		sellCredits(r, "acme", 2, 10, 3)
+		Equal(t, "the tickets while bob has a seat to share", r.State.TicketTable.Len(), 1)
+		checkIn(bob)
+		Equal(t, "the tickets afterwards", r.State.TicketTable.Len(), want)
+	}
+}

@@ -48,6 +48,18 @@ func (s *State) returnToQueues(p *Pool, ticket *Ticket) {
 	}
 }
 
+// withdrawInvitation is returnToQueues for an invitation to share a seat. The pool may have changed since the ticket
+// last needed a seat of its own, and a ticket that can never get one would block the queue.
+func (s *State) withdrawInvitation(p *Pool, ticket *Ticket) {
+	waiting := store.Edit(ticket)
+	waiting.Offered = false
+	if s.HasRule(rules.UninvitedTicketsAreChecked) && s.ticketRefusal(p, waiting) != nil {
+		s.rejectTicket(p, ticket, causeImpossible)
+		return
+	}
+	s.returnToQueues(p, ticket)
+}
+
 // withdrawOffer turns an offer back into a ticket that waits in the same pool, and returns that ticket.
 func (s *State) withdrawOffer(p *Pool, ticket *Ticket) *Ticket {
 	next := store.Edit(ticket)

@@ -134,6 +134,7 @@ func (t *Tables) ticketExceedsLimit(p *Pool, ticket *Ticket, toJoin holdingRef) 
 func (t *Tables) limitWeightOfAsk(p *Pool, ask *fsmpb.Checkout, toJoin holdingRef) uint64 {
 	reservation := t.ReservationFor(p, p.Product(ask.Product), ask)
 	claimant := t.ClaimantOf(p, ask, reservation)
+	claimant.inQueue = true
 	return t.limitWeight(p, claimant, toJoin, nil)
 }
 
