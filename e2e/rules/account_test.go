@@ -226,7 +226,11 @@ func (p *player) notices(ts *testscript.TestScript, page client.NumberPage) []ap
 }
 
 func (p *player) cmdNotices(ts *testscript.TestScript, args []string) {
-	rules.Expect(ts, "notices", uint64(len(p.notices(ts, client.NumberPage{Limit: 1000}))), rules.Number(ts, args[0]))
+	var kinds []string
+	for _, notice := range p.notices(ts, client.NumberPage{Limit: 1000}) {
+		kinds = append(kinds, notice.Kind)
+	}
+	rules.Expect(ts, fmt.Sprint("notices ", kinds), uint64(len(kinds)), rules.Number(ts, args[0]))
 }
 
 // storedRows looks into the state, for what no interface tells.

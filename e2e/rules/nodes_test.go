@@ -122,14 +122,21 @@ func (n *nodes) withoutLeader(ts *testscript.TestScript, to time.Time, outage ti
 	if to.After(now) {
 		n.advance(ts, to.Add(-down), 0)
 	}
-	n.agree()
-	n.stop()
+	n.shutDown()
 	if down > 0 {
 		n.clock.set(to)
 		// Where the clocks were put back before, the state's stood still meanwhile, and has less to make good.
 		n.paused += max(0, min(down, to.Sub(n.noted)))
 	}
 	n.start()
+}
+
+// shutDown stops all nodes once they agree. The leader goes first: after a jump of the clock, it would report a
+// follower that stops before it as lost.
+func (n *nodes) shutDown() {
+	n.agree()
+	check(n.t, n.leader().stop())
+	n.stop()
 }
 
 // elect hands leadership to another node. After an outage somebody is elected anyway.
@@ -155,8 +162,7 @@ func (n *nodes) elect(ts *testscript.TestScript, _ uint64, afterOutage bool) {
 }
 
 func (n *nodes) restart(*testscript.TestScript) {
-	n.agree()
-	n.stop()
+	n.shutDown()
 	n.start()
 }
 
