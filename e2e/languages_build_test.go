@@ -258,6 +258,9 @@ func (w *workshop) shell(t *testing.T, dir, script string, env ...string) string
 func (w *workshop) startWine(t *testing.T, dir, source string) {
 	t.Helper()
 	w.shell(t, dir, "mkdir wine")
+	// On Debian, the first Wine program in a prefix picks a random directory for the server's socket. Have that done
+	// now, or the server and its first probe may pick different ones. The command fails, because no server runs yet.
+	w.shell(t, dir, wineServer+" --kill=0 || true")
 	w.startWineServer(t, dir)
 	t.Cleanup(func() { w.stopWineServer(t, dir) })
 	w.shell(t, dir, wine+` wineboot --init
