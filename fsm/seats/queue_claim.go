@@ -3,6 +3,7 @@ package seats
 import (
 	"slices"
 
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/rules"
 )
@@ -33,7 +34,7 @@ type contractClaim struct {
 	contract, line string
 	// promised is true if the claim covers even the seats that are promised to other pools, such as west's 1 seat. That
 	// happens only if the contract can't supply the seats that it has promised to the ticket's own pool, or if
-	// the ticket lacks a product's seats, and the pools were promised only its units.
+	// the claim is on a product's seats, and the pools were promised only its units.
 	promised bool
 }
 
@@ -74,16 +75,31 @@ func (list contractClaims) withClaimsOf(t *Tables, p *Pool, claimant Claimant, t
 			// A contract that has shrunk may have fewer seats free than it has promised to the ticket's pool.
 			owedToPool := min(src.unusedPromise, needed)
 			promiseBroken := src.free[overdraftTier] < owedToPool
-			hasUnits := src.unitLine != "" && line != src.unitLine
-			lacksOnlySeats := hasUnits && src.free[overdraftTier] < min(src.freeInLine, needed)
-			list = append(list, contractClaim{
+			claim := contractClaim{
 				ticketID: ticketID, pool: p.ID, reservation: claimant.reservation, contract: src.Key(), line: line,
-				promised: promiseBroken || lacksOnlySeats && t.HasRule(rules.ClaimsCoverLimitedSeats),
-			})
+				promised: promiseBroken,
+			}
+			list = append(list, claim)
+			if t.needsLastSeats(src, claimant.ask) {
+				claim.line = claimant.product
+				claim.promised = true
+				list = append(list, claim)
+			}
 		}
 		groupStart += len(group)
 	}
 	return list
+}
+
+// needsLastSeats reports whether a contract limits the seats of a product that is priced in units, and has no more left
+// than a ticket asks for. The ticket then claims them even while it waits for units, or it might never have both.
+func (t *Tables) needsLastSeats(src source, ask *fsmpb.Checkout) bool {
+	if src.unitLine == "" || src.capacity == 0 || !t.HasRule(rules.ClaimsCoverLimitedSeats) {
+		return false
+	}
+	line, _ := src.ProductLine(ask.Product)
+	used := t.UseOfLine(src.Key(), ask.Product).Used
+	return line.Quantity > 0 && used+ask.Count >= line.Quantity+line.Overdraft
 }
 
 // lineToClaim returns what a ticket for a product is short of, which is normally that product. If the product is paid

@@ -11,6 +11,11 @@ import (
 
 // Q1, U2: allocated units don't let a pool overtake a ticket that waits for a product's limited seats.
 func TestTicketClaimsLimitedSeats(t *testing.T) {
+	t.Run("it lacks seats", func(t *testing.T) { checkLimitedSeats(t, 1, 2) })
+	t.Run("it lacks units", func(t *testing.T) { checkLimitedSeats(t, 10, 1) })
+}
+
+func checkLimitedSeats(t *testing.T, sharedUnitsInUse, wanted uint64) {
 	for revision, overtakes := range map[uint32]bool{
 		rules.Newest:    false,
 		rules.Revision6: true, // wrong, but nodes of that release must still agree with this one
@@ -24,9 +29,9 @@ func TestTicketClaimsLimitedSeats(t *testing.T) {
 		})
 		doc.Terms = map[string]signed.Terms{"cad": {Uses: "credits", Cost: 1}, "sim": {Uses: "credits", Cost: 1}}
 		r.Must(ContractBody(MustSign(t, doc, VendorKey)))
-		for _, name := range []string{"allocated", "shared"} {
+		for name, size := range map[string]uint64{"allocated": 10, "shared": 20} {
 			r.Must(PoolBody(&fsmpb.Pool{
-				Name: name, Contract: "acme", Size: 10, Shared: name == "shared", QueueLimit: 5,
+				Name: name, Contract: "acme", Size: size, Shared: name == "shared", QueueLimit: 5,
 				Products: []*fsmpb.PoolProduct{{Name: "cad"}, {Name: "sim"}},
 			}, true))
 			r.Must(ActivatePoolBody(name, true))
@@ -37,7 +42,8 @@ func TestTicketClaimsLimitedSeats(t *testing.T) {
 			})).GetLease() != nil
 		}
 		Equal(t, "ann gets the first seat", granted("allocated", "cad", "ann", 1), true)
-		Equal(t, "bob gets two seats", granted("shared", "cad", "bob", 2), false)
+		Equal(t, "eve gets units", granted("shared", "sim", "eve", sharedUnitsInUse), true)
+		Equal(t, "bob gets his seats", granted("shared", "cad", "bob", wanted), false)
 		Equal(t, "cid overtakes bob", granted("allocated", "cad", "cid", 1), overtakes)
 		Equal(t, "dan gets another product", granted("allocated", "sim", "dan", 1), true)
 	}
