@@ -89,7 +89,7 @@ func awaitMachineLock(ctx context.Context, path string) func() {
 	// Creating is a separate step, because Linux can refuse O_CREATE for another login's file in /tmp.
 	if file, err := os.OpenFile(filepath.Clean(path), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600); err == nil {
 		_ = file.Chmod(0o666) // after an error, other logins go on without the lock
-		_ = file.Close()
+		_ = file.Close()      // nothing was written
 	}
 	return awaitLock(ctx, path, turnTimeout, flock.SetFlag(os.O_RDWR))
 }
