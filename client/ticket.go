@@ -17,6 +17,9 @@ const cleanupTimeout = 3 * time.Second
 // longestPoll limits a poll for an offer, because a node reports that it is isolated only when a poll begins.
 const longestPoll = 15 * time.Second
 
+// shortestTicketTTL is the lowest ticket TTL that a pool can have.
+const shortestTicketTTL = 10 * time.Second
+
 // Await waits until a ticket gets an offer, and claims it (rules Q2, Q3). While it waits, it keeps
 // the ticket alive, passes the ticket's current state to each onTicket function, and retries through
 // outages. If ctx is done first, the ticket stays in the queue until it expires. Most programs
@@ -141,10 +144,16 @@ func (w *ticketWaiter) sendKeepAlive(ctx context.Context) error {
 // keep-alives in each TTL, so that a late one still arrives in time.
 func (w *ticketWaiter) readPoolTimes(ctx context.Context) error {
 	pool, err := w.client.Pool(ctx, w.ticket.Pool)
+	if CodeOf(err) == apiv1.CodeUnauthorized {
+		// The user's sign-in may have ended, but waiting needs only the handle (rule K6). If the handle is not enough,
+		// the next step fails.
+		w.keepAliveInterval = shortestTicketTTL / 3
+		return nil
+	}
 	e, ok := errors.AsType[*Error](err)
 	nodeResponded := ok && e.Meta.Endpoint != ""
 	if nodeResponded && isTemporary(err) {
-		// One cause of such an error is that the user's sign-in has expired. Reading the pool needs a sign-in, but a
+		// One cause of such an error is that the identity provider is down. Reading the pool needs a sign-in, but a
 		// keep-alive needs only the handle (rule K6). Send one, so that the ticket doesn't expire during the retries.
 		_, _ = w.client.KeepTicket(ctx, w.ticket.ID, w.ticket.Handle)
 	}

@@ -161,6 +161,49 @@ func TestHoldWaitsOutOutages(t *testing.T) {
 	}
 }
 
+// K6: a sign-in that ends before Hold has read the pool doesn't cost the ticket its place. A token that is rejected
+// for the ticket too ends the wait.
+func TestHoldWaitsWithoutSignIn(t *testing.T) {
+	rejecting := func(paths ...string) func(http.ResponseWriter, *http.Request) bool {
+		return func(w http.ResponseWriter, r *http.Request) bool {
+			rejected := slices.ContainsFunc(paths, func(path string) bool { return strings.HasPrefix(r.URL.Path, path) })
+			if rejected {
+				w.Header().Set("Content-Type", "application/problem+json")
+				w.WriteHeader(http.StatusUnauthorized)
+				fmt.Fprint(w, `{"code":"unauthorized","status":401,"detail":"The token has expired."}`)
+			}
+			return rejected
+		}
+	}
+	synctest.Test(t, func(t *testing.T) {
+		o := newOffice(30 * time.Second)
+		o.ticketTTL = 10
+		o.weather = rejecting("/v1/pools/")
+		c, _ := o.open(t)
+		last := time.Now()
+		q := o.queue(t, c)
+		pass(time.Minute)
+		o.set(func() { o.weather, o.offer = nil, true })
+		q.had(t)
+		if o.ticket != 1 {
+			t.Errorf("ticket %d, want the first", o.ticket)
+		}
+		for _, at := range append(o.kept, time.Now()) {
+			if gap := at.Sub(last); gap > 5*time.Second {
+				t.Errorf("not kept for %s, of 10 s", gap)
+			}
+			last = at
+		}
+
+		o.set(func() { o.weather, o.offer = rejecting("/v1/pools/", "/v1/tickets/"), false })
+		q = o.queue(t, c)
+		<-q.seat
+		if client.CodeOf(q.err) != apiv1.CodeUnauthorized {
+			t.Errorf("Hold returned %v, want the rejection", q.err)
+		}
+	})
+}
+
 // Hung nodes don't cost a ticket its place, even with a ticket TTL of only 10 s.
 func TestTicketOutlivesNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
