@@ -166,7 +166,8 @@ func TestHoldWaitsOutOutages(t *testing.T) {
 func TestHoldWaitsWithoutSignIn(t *testing.T) {
 	rejecting := func(paths ...string) func(http.ResponseWriter, *http.Request) bool {
 		return func(w http.ResponseWriter, r *http.Request) bool {
-			rejected := slices.ContainsFunc(paths, func(path string) bool { return strings.HasPrefix(r.URL.Path, path) })
+			matches := func(path string) bool { return strings.HasPrefix(r.URL.Path, path) }
+			rejected := slices.ContainsFunc(paths, matches)
 			if rejected {
 				w.Header().Set("Content-Type", "application/problem+json")
 				w.WriteHeader(http.StatusUnauthorized)
