@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/trail"
@@ -146,7 +147,8 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	// Revoked API tokens stay revoked, and suspended customers stay suspended. Only a cluster that was newly set up for
 	// the restore, and has no permanent operator token, takes the backup's tokens.
 	s.carryOverTokensAndCustomers(present, otherCluster)
-	if !otherCluster && s.HasRule(rules.RestoresKeepContracts) {
+	keepsPurchases := !otherCluster && s.HasRule(rules.RestoresKeepContracts)
+	if keepsPurchases {
 		s.carryOverLaterContracts(present) // Wednesday's purchase (rule C3)
 	}
 
@@ -171,6 +173,10 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	}
 	s.continueTrail(present)
 	s.resizeFollowingPools() // automatically sized pools grow by Wednesday's purchase
+	if keepsPurchases {
+		pooling.CarryOverSales(s.seats(), &present.Tables) // the month that a hosted customer has paid for (rule M5)
+		s.resizeFollowingPools()
+	}
 
 	s.seats().NoteForgotten(lastBackupLease, wallMs) // so that Thursday's holders learn why their leases are gone
 	// Ended leases stay ended (rule K14), blocked people stay blocked (rule R7), erased names stay erased, and replaced

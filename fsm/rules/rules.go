@@ -290,7 +290,8 @@ const (
 	UninvitedTicketsAreChecked Change = Revision7
 	// LimitsRuleOutContracts ignores the contracts in which a ticket costs more than its limits allow (Q9, W3).
 	LimitsRuleOutContracts Change = Revision7
-	// RestoresKeepContracts keeps the contracts that were loaded after a restored backup was taken (C3).
+	// RestoresKeepContracts keeps the contracts that were loaded after a restored backup was taken (C3), and the
+	// size and expiry of fixed pools (M5).
 	RestoresKeepContracts Change = Revision7
 	// BorrowsSurviveReductions lets as many borrowed seats be extended as a reduced contract still grants (C4).
 	BorrowsSurviveReductions Change = Revision7
