@@ -88,7 +88,8 @@ func (r *Report) checkRollback(s *Snapshot) {
 			continue
 		}
 		r.Warn("data",
-			"Find out which node was started from an old disk image or an old copy of its data. "+
+			"This is expected if you have rebuilt the cluster from a backup. "+
+				"Otherwise, find out which node was started from an old disk image or an old copy of its data. "+
 				"`licet audit list --kind note_setback` shows who detected it.",
 			"on %s, a program detected that the cluster had been rolled back to an older copy of its data; "+
 				"seats may have been granted twice", humanize.FormatTime(*status.SetBack))
