@@ -86,8 +86,12 @@ func (t *Tables) countFree(p *Pool, r *Request) (uint64, refusals.NoneFree) {
 	// fits reports whether a checkout of count seats would be granted now, without overtaking the queue.
 	fits := func(count uint64) bool {
 		r.Ask.Count = count
+		// As in a checkout, find the seats first: yieldToTickets compares its own search with this one.
+		if r.findSeats(nil) != nil {
+			return false
+		}
 		_, held := r.yieldToTickets(queue)
-		return !held && r.findSeats(nil) == nil
+		return !held
 	}
 	if queue != nil && !fits(1) {
 		return 0, refusals.NoneQueue

@@ -2,6 +2,7 @@ package seats_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
@@ -109,5 +110,37 @@ func TestUninvitedTicketEndsIfImpossible(t *testing.T) {
 		Equal(t, "the tickets while bob has a seat to share", r.State.TicketTable.Len(), 1)
 		checkIn(bob)
 		Equal(t, "the tickets afterwards", r.State.TicketTable.Len(), want)
+	}
+}
+
+// P9: a ticket of another pool claims the overdraft, so a pool has only its allocated seats. Two of them are needed for
+// a program whose contract has just ended.
+func TestFreeSeatsLeaveOutClaimedOverdraft(t *testing.T) {
+	for allocated := uint64(3); allocated <= 9; allocated++ {
+		r := NewReplica(t)
+		ending := SeatContract("ending", map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 6}})
+		ending.Expiry = Epoch.Add(5 * time.Minute)
+		ending.GraceDays = 0
+		r.Must(ContractBody(MustSign(t, ending, VendorKey)))
+		lasting := SeatContract("lasting", map[string]signed.Product{
+			"cad": {Model: signed.Floating, Quantity: allocated, Overdraft: 3},
+		})
+		r.Must(ContractBody(MustSign(t, lasting, VendorKey)))
+		for _, p := range []*fsmpb.Pool{
+			{Name: "both", Size: 6 + allocated, Contract: "ending", MoreContracts: []string{"lasting"}},
+			{Name: "p", Size: 4, Contract: "lasting", Shared: true, QueueLimit: 5},
+		} {
+			p.Products = []*fsmpb.PoolProduct{{Name: "cad"}}
+			r.Must(PoolBody(p, true))
+			r.Must(ActivatePoolBody(p.Name, true))
+		}
+		r.Must(CheckoutBody(&fsmpb.Checkout{
+			Pool: "both", Product: "cad", User: "ann", Client: "h", Count: 2, Holder: Holder(1),
+		}))
+		r.Now = ending.Expiry
+		queueForCad(r, "bob", 1)
+		Equal(t, "cid waits", queueForCad(r, "cid", 3).GetTicket() != nil, true)
+		both, _ := r.State.PoolTable.Get("both")
+		Equal(t, "free seats", r.State.PoolStatus(both).Free[0].Seats, allocated-2)
 	}
 }

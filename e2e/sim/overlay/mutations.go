@@ -498,7 +498,7 @@ var mutations = []mutation{
 		{"fsm/seats/pool.go", "\ts.WithdrawOffersWithoutSeat(p)\n", ""},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "free seats overlook the claims of tickets", edits: []edit{
-		{"fsm/seats/free.go", "return !held && r.findSeats(nil) == nil", "return (!held || count > 1) && r.findSeats(nil) == nil"},
+		{"fsm/seats/free.go", "return !held\n", "return !held || count > 1\n"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "one key proves what another has signed", edits: []edit{
 		{"fsm/seats/proof.go", "return c.Signer == key ||", "return c != nil ||"},
