@@ -3,7 +3,7 @@ package rules
 // Newest is the newest revision of the rules that this build knows. If builds would decide a command
 // differently, they all follow the revision that the cluster has adopted. A mixed cluster therefore
 // reaches the same state on every node, and a rollback works until a newer revision is adopted.
-const Newest = Revision7
+const Newest = Revision8
 
 // The revisions of the rules. Codes in parentheses, such as (Q5), refer to docs/internals/rules.md.
 const (
@@ -26,6 +26,8 @@ const (
 	Revision6 = 6
 	// Revision7 adds the changes below that have this value.
 	Revision7 = 7
+	// Revision8 adds the changes below that have this value.
+	Revision8 = 8
 )
 
 // Change names one decision that a revision has changed. Its value is that revision. Code asks whether the cluster
