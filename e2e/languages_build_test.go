@@ -52,6 +52,8 @@ type language struct {
 	olderChild string
 	// firstLibrary and firstChild are true if its source or its licet-seat is from firstRelease.
 	firstLibrary, firstChild bool
+	// before060 is true if its source or its licet-seat is from a release before 0.6.0.
+	before060 bool
 }
 
 // path writes a path as the application needs it.
@@ -187,6 +189,7 @@ func newWorkshop(t *testing.T) *workshop {
 			mixed := *l
 			mixed.name, mixed.program, mixed.olderChild = l.name+"-child"+suffix, old+"/licet-seat", old+"/licet-seat"
 			mixed.firstChild = strings.HasPrefix(release, firstRelease)
+			mixed.before060 = isBefore060(suffix)
 			if !l.windows && isChosen(mixed.name) {
 				w.shell(t, old, "[ -f licet-seat ] || go build -buildvcs=false ./cmd/licet-seat", goConfig)
 				w.earlier = append(w.earlier, &mixed)
@@ -199,6 +202,13 @@ func newWorkshop(t *testing.T) *workshop {
 		}
 	}
 	return w
+}
+
+// isBefore060 reports whether the suffix of a language's name stands for a release before 0.6.0.
+func isBefore060(suffix string) bool {
+	return slices.ContainsFunc([]string{firstRelease, "a773668", "bebea40"}, func(release string) bool {
+		return strings.Contains(suffix, release)
+	})
 }
 
 // build builds the applications of one source tree with the libraries of another, in dir.
@@ -231,6 +241,7 @@ func (w *workshop) build(t *testing.T, dir, source, libraries, suffix string) []
 		l.source, l.dist, l.apps = source, dir+"/dist", apps
 		l.rebuilt = source != libraries
 		l.firstLibrary = strings.Contains(suffix, firstRelease)
+		l.before060 = isBefore060(suffix)
 	}
 	if len(names) > 0 {
 		w.shell(t, dir, buildScript, "SOURCE="+source, "LIBRARIES="+libraries, "APPS="+apps, "LANGUAGES="+strings.Join(names, " "))

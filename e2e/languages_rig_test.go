@@ -22,7 +22,7 @@ var trialRigs = []apiv1.OwnSeat{
 // today's licet-seat.
 var rigTrials = []trial{
 	// V6
-	{name: "rig-named", todaysLibrary: true, run: func(a *application) {
+	{name: "rig-named", since060: true, run: func(a *application) {
 		a.do("rig-b")
 		if lease := a.take(); lease.Job != "nightly 7" {
 			a.t.Errorf("the job is %q", lease.Job)
@@ -33,7 +33,7 @@ var rigTrials = []trial{
 		a.take()
 		a.checkResources("1/rig-a/192.0.2.5;2/rig-b/" + editionValue + ";3/3/;")
 	}},
-	{name: "rig-borrowed", todaysLibrary: true, only: "python", run: func(a *application) {
+	{name: "rig-borrowed", since060: true, only: "python", run: func(a *application) {
 		a.do("rig-b")
 		a.do("borrow", "borrowed ")
 		a.do("take", "held")
@@ -77,7 +77,7 @@ var rigTrials = []trial{
 		a.checkFirstRig(apiv1.CodeSeatInUse)
 		a.leases(2, 0)
 	}},
-	{name: "rig-pytest", todaysLibrary: true, only: "python", run: (*application).runFixture},
+	{name: "rig-pytest", since060: true, only: "python", run: (*application).runFixture},
 }
 
 func (a *application) checkResources(want string) {

@@ -35,10 +35,10 @@ type trial struct {
 	forks, alone bool
 	// newLibrary: the applications of firstRelease can't pass it. newChild: its licet-seat can't.
 	newLibrary, newChild bool
-	// rigs: its pool has shared resources, which need today's licet-seat. todaysLibrary: no release's application
-	// can pass it.
-	rigs, todaysLibrary bool
-	// olderChild: it is for today's applications with a release's licet-seat.
+	// rigs: its pool has shared resources, which need the licet-seat of 0.6.0 or later. since060: it also needs such
+	// an application.
+	rigs, since060 bool
+	// olderChild: it is for today's applications with a licet-seat from before 0.6.0.
 	olderChild bool
 	// only names the languages that it is for, if not all.
 	only string
@@ -48,9 +48,9 @@ type trial struct {
 // suits says whether an application goes through the trial. Those with a ttl take long, and
 // today's libraries go through them with today's applications.
 func (tr trial) suits(l *language) bool {
+	hasOlderChild := l.olderChild != "" && l.before060
 	return (!tr.forks || l.forks) && (!tr.newLibrary || !l.firstLibrary) && (!tr.newChild || !l.firstChild) &&
-		(!tr.rigs || l.olderChild == "") && (!tr.todaysLibrary || l.name == l.kind) &&
-		(!tr.olderChild || l.olderChild != "") &&
+		(!tr.rigs || !hasOlderChild) && (!tr.since060 || !l.before060) && (!tr.olderChild || hasOlderChild) &&
 		(tr.ttl == 0 || !l.rebuilt) && (tr.only == "" || slices.Contains(strings.Fields(tr.only), l.kind))
 }
 
@@ -100,7 +100,7 @@ var trials = []trial{
 			a.t.Errorf("it is still in the queue: %s", left)
 		}
 	}},
-	{name: "wait-in-outage", rigs: true, todaysLibrary: true, run: func(a *application) {
+	{name: "wait-in-outage", rigs: true, since060: true, run: func(a *application) {
 		file := fmt.Sprintf(`{"endpoints": [%q], "token": %q}`, fakeIsolatedNode(a.t), token)
 		a.connection = a.o.write(a.pool+".licet", file)
 		a.do("cancel", "waiting The license servers are unavailable", "error cancelled")
@@ -281,9 +281,9 @@ var trials = []trial{
 		a.do("check", "held")
 	}},
 	{name: "laptop", newLibrary: true, run: (*application).activatesOnce},
-	{name: "activation", todaysLibrary: true, run: (*application).activatesAndHolds},
-	{name: "move", todaysLibrary: true, run: (*application).moves},
-	{name: "by-file", todaysLibrary: true, run: (*application).activatesByFile},
+	{name: "activation", since060: true, run: (*application).activatesAndHolds},
+	{name: "move", since060: true, run: (*application).moves},
+	{name: "by-file", since060: true, run: (*application).activatesByFile},
 	{name: "too-old", olderChild: true, run: (*application).findsItsChildTooOld},
 	{name: "borrow", alone: true, run: func(a *application) {
 		a.do("borrow")
