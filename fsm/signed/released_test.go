@@ -43,12 +43,47 @@ func validity(name string, want Validity) example {
 	}}
 }
 
+// contractForApplication is a contract of version 5.
+func contractForApplication() example {
+	c := testContract()
+	c.Application = "wiki"
+	c.Values = map[string]string{"edition": "pro"}
+	c.UserOverdraft = map[string]uint64{"primary": 3}
+	return example{"A contract for an application", vendor, c, func(text string, keys []ed25519.PublicKey) error {
+		_, _, err := VerifyContract(text, keys)
+		return err
+	}}
+}
+
+// fullPermit is an offline permit of version 2.
+func fullPermit() example {
+	at := time.Date(2026, 11, 27, 8, 0, 0, 0, time.UTC)
+	ends := at.AddDate(1, 0, 14)
+	return example{"An offline permit with terms", cluster, &Permit{
+		Cluster: "c1", Serial: 7, Contract: "themis",
+		Issued: at, Until: at.AddDate(0, 0, 7), Expiry: at.AddDate(1, 0, 0), Ends: ends,
+		Areas:    map[string]PermitArea{"primary": {Allocation: 33, Active: 2}},
+		Accounts: AccountsSum([]string{"ann", "bob"}),
+		Terms: &PermitTerms{
+			Purchase:  Purchase{Application: "wiki", Trial: true, Values: map[string]string{"edition": "pro"}},
+			Users:     []PermitUsers{{Area: "primary", Count: 2, Ends: ends}},
+			Overdraft: map[string]uint64{"primary": 3},
+			Contact:   "sales@example.com",
+		},
+	}, func(text string, keys []ed25519.PublicKey) error {
+		_, _, err := VerifyPermit(text, keys)
+		return err
+	}}
+}
+
 func releasedExamples() []example {
 	ends := time.Date(2026, 12, 27, 8, 0, 0, 0, time.UTC)
 	return append(examples(),
 		fullUsage(),
 		validity("Validity of a trial", Validity{Trial: true, Ends: &ends}),
 		validity("Validity without an end", Validity{}),
+		contractForApplication(),
+		fullPermit(),
 	)
 }
 
@@ -65,7 +100,7 @@ var renamedExamples = map[string]string{
 // and the example as the release signed it. A release's file has only the documents that were new in it.
 func TestDocumentsOfReleases(t *testing.T) {
 	all := releasedExamples()
-	for _, release := range []string{"552d427", "a773668", "bebea40"} {
+	for _, release := range []string{"552d427", "a773668", "bebea40", "07c36b9"} {
 		t.Run(release, func(t *testing.T) {
 			text, err := os.ReadFile("testdata/released/" + release + "/documents.txt")
 			if err != nil {

@@ -43,6 +43,11 @@ func TestTrailsOfReleases(t *testing.T) {
 			Node: "lyon", StoredEntries: 40,
 			LastHashHex: "6e8912218e0593973a28edefc983ca92861c1c88f4839c1567bd93a8ef6f8d7d",
 		},
+		// It has a following pool, a blocked person, a replaced license key, and a standby seat granted in a partition.
+		"07c36b9": {
+			Node: "lyon", StoredEntries: 38,
+			LastHashHex: "9b6eee6af1d757e538fa8e9f5f9e26789d82a0d69b3c4ca2aedd28cfd5036ac6",
+		},
 	} {
 		original, o := filepath.Join("testdata", "released", release), audittest.PackOptions(t, 1<<20)
 		o.MaxTotalBytes = 1 // everything is due

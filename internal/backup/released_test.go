@@ -23,6 +23,10 @@ func TestBackupsOfReleases(t *testing.T) {
 			"0d46aa9105b47717b2e8f6727f1a020d5b63892f9b253983b2a13c369e86dc04",
 			"2aba210c35aa4bf0729c72a407a149ee78186cad4967cb8184305a878b3cd2de",
 		},
+		"07c36b9": {
+			"8a78317cb672d69182b05083957fe5b3c26d33f3a3c4c99f438af02563659d60",
+			"5e6800067910b7b99fb6dff0bdef436e71d44010c33fe55d07ea8918f57a24e9",
+		},
 	} {
 		t.Run(release, func(t *testing.T) {
 			list, err := List(filepath.Join("testdata", "released", release))

@@ -26,6 +26,7 @@ func TestAnnouncementsOfReleases(t *testing.T) {
 		// Its former.json has the format of 552d427, so there is no second copy.
 		"a773668": {kinds: 71, features: 471},
 		"bebea40": {kinds: 72, features: 503},
+		"07c36b9": {kinds: 78, features: 552},
 	} {
 		t.Run(release, func(t *testing.T) {
 			dir := t.TempDir()
