@@ -20,6 +20,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/x509"
+	_ "embed"
 	"errors"
 	"fmt"
 	"net/http"
@@ -33,10 +34,14 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/limits"
 	"github.com/licet/licet/api/internal/waiters"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/system/intake"
 )
 
@@ -206,4 +211,100 @@ func (o *Options) fillInDefaults() {
 	if o.Log == nil {
 		o.Log = hclog.NewNullLogger()
 	}
+}
+
+// MaxHeader is the approximate limit for the request line and headers, in bytes.
+const MaxHeader = 16 << 10
+
+// Timeouts protect a server from slow clients by closing their connections. A zero field takes its
+// value from DefaultTimeouts.
+type Timeouts struct {
+	// Header limits the time to read the request line and headers.
+	Header time.Duration
+	// Read limits the time to read a whole request, including the body.
+	Read time.Duration
+	// Write limits the time from the end of the headers to the end of the response. It must allow
+	// for Read plus the request timeout.
+	Write time.Duration
+	// Idle limits the wait for the next request on a connection.
+	Idle time.Duration
+}
+
+// DefaultTimeouts returns timeouts that suit the given request timeout. Header is 5 s, Read is 15
+// s, Write is Read plus the request timeout plus 5 s, and Idle is two minutes.
+func DefaultTimeouts(request time.Duration) Timeouts {
+	const read = 15 * time.Second
+	return Timeouts{Header: 5 * time.Second, Read: read, Write: read + request + 5*time.Second, Idle: 2 * time.Minute}
+}
+
+// NewServer returns an HTTP server for the handler from New, with timeouts against slow clients. The
+// caller sets Addr or TLSConfig, starts the server and shuts it down.
+func NewServer(handler http.Handler, timeouts Timeouts, log hclog.Logger) *http.Server {
+	defaults := DefaultTimeouts(DefaultRequestTimeout)
+	if log == nil {
+		log = hclog.NewNullLogger()
+	}
+	return &http.Server{
+		Handler:           handler,
+		ConnContext:       limits.WithConn,
+		ReadHeaderTimeout: cmp.Or(timeouts.Header, defaults.Header),
+		ReadTimeout:       cmp.Or(timeouts.Read, defaults.Read),
+		WriteTimeout:      cmp.Or(timeouts.Write, defaults.Write),
+		IdleTimeout:       cmp.Or(timeouts.Idle, defaults.Idle),
+		MaxHeaderBytes:    MaxHeader,
+		ErrorLog:          log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
+		// Treat "OPTIONS *" like any other unknown path.
+		DisableGeneralOptionsHandler: true,
+	}
+}
+
+// OpenAPI is the API's OpenAPI 3.0 document, in YAML. Callers must not modify it.
+//
+//go:embed openapi.yaml
+var OpenAPI []byte
+
+// setClock handles POST /v1/cluster/clock. It sets the cluster's time to match the clocks of its nodes.
+func (s *service) setClock(c *call) (*response, error) {
+	command := &fsmpb.SetClock{Forward: c.form.Has("forward") && c.form.Bool("forward")}
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_SetClock{SetClock: command}})
+	if err != nil {
+		return nil, err
+	}
+	result := outcome.GetClockSet()
+	return okResponse(apiv1.ClockSet{
+		From:      time.UnixMilli(result.GetFromMs()).UTC(),
+		To:        time.UnixMilli(result.GetToMs()).UTC(),
+		Contracts: result.GetContracts(),
+		Borrows:   result.GetBorrows(),
+	}), nil
+}
+
+// getSettings handles GET /v1/settings. It returns the cluster-wide settings.
+func (s *service) getSettings(c *call) (*response, error) {
+	v, err := s.readView(c)
+	if err != nil {
+		return nil, err
+	}
+	return c.responseWithETag(v.Settings().Revision(), convert.Settings(v.Settings())), nil
+}
+
+// updateSettings handles PATCH /v1/settings. It changes one or more cluster-wide settings.
+func (s *service) updateSettings(c *call) (*response, error) {
+	changes := new(fsmpb.Settings)
+	c.form.FillMessage(noun.SettingsChangeFields, changes)
+	if len(c.form.Fields) == 0 {
+		c.form.Rejectf("body", "at least one setting is required")
+	}
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	command := &fsmpb.PutSettings{Settings: changes}
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: command}})
+	if err != nil {
+		return nil, err
+	}
+	return okResponse(convert.Settings(base.SettingsFromProto(outcome.GetSettings()))), nil
 }

@@ -1,27 +1,39 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"net/http"
+	"net/url"
+	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/tokens"
+	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/oidc"
 )
 
-// This file finds out who the caller is (the principal), from a bearer token or a client certificate. A principal has a
-// role, and a scope that can limit the role to certain objects, such as one pool. auth_rights.go enforces both.
+// This part finds out who the caller is (the principal), from a bearer token or a client certificate. A principal has a
+// role, and a scope that can limit the role to certain objects, such as one pool.
 
 // Token is a bearer token from the node's configuration, together with its principal.
 type Token struct {
@@ -238,4 +250,288 @@ func clientCertificate(r *http.Request) *x509.Certificate {
 		return nil
 	}
 	return r.TLS.VerifiedChains[0][0]
+}
+
+// This part authenticates people who sign in through their company's identity provider (the issuer). A person's role
+// normally follows from their groups at the issuer, but an operator can assign them another role in licet.
+
+// verifyOIDCToken verifies an OpenID Connect token. This may need a request to the issuer.
+func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error) {
+	// If the token is valid but grants no role, VerifyOIDCToken returns an error together with a principal that names
+	// the person. The two cases below let such a person in despite the error.
+	principal, err := s.VerifyOIDCToken(c.ctx, token)
+	if assigned := s.assignedRoleToken(c, principal); assigned != nil {
+		principal.Role = assigned.Role
+		principal.Scope = assigned.Scope
+		principal.ExpiryMs = assigned.ExpiryMs
+		c.roleTokenID = assigned.ID
+		s.tokenUses.recordUse(s, assigned)
+		return principal, nil
+	}
+	// A person needs no role for the routes about their own data.
+	needsNoRole := c.isPersonalRoute && principal.Person != ""
+	if err == nil || needsNoRole {
+		return principal, nil
+	}
+	return roles.Principal{}, problems.WithChallenge(err)
+}
+
+// assignedRoleToken returns the role that an operator has assigned to the person, which licet stores as a token. That
+// role replaces the one from the issuer's groups. It returns nil if this request is to use the issuer's role.
+func (s *service) assignedRoleToken(c *call, principal roles.Principal) *tokens.Token {
+	token := s.Node.View().TokenOfPerson(names.Person(principal.Person))
+	if token == nil || token.Expired(s.Node.Wall().UnixMilli()) || keepsClientRole(principal, token, c.requiredRight) {
+		return nil
+	}
+	return token
+}
+
+// keepsClientRole reports whether a person exercises a right with the role client from the issuer, although they were
+// assigned another role. For example, a person who was made an auditor can still check out seats.
+func keepsClientRole(fromIssuer roles.Principal, assigned *tokens.Token, right roles.Right) bool {
+	if fromIssuer.Role != roles.Client || !hasRight(fromIssuer, right) {
+		return false
+	}
+	if right == roles.MayHaveSeats && assigned.Role != roles.Operator {
+		return true // only operators use their assigned role for seats
+	}
+	return !hasRight(assigned.Principal(), right)
+}
+
+// isJWT reports whether a token has the two dots of a JSON Web Token (RFC 7515, section 7.1).
+func isJWT(token string) bool { return strings.Count(token, ".") == 2 }
+
+func isCompanySignIn(p roles.Principal) bool { return p.Kind == roles.ByIssuer }
+
+// This part checks what an authenticated caller (the principal) may do. A principal's role gives it rights, such as
+// reading pools. Its scope can limit those rights to certain objects, such as one pool or the seats of one user.
+// Checking a scope needs a view, which is a snapshot of the cluster's state.
+
+// authorise checks that the caller has the route's right. For a read by a scoped principal, it also
+// sets c.scopeTarget, which is checked once there is a view.
+func (s *service) authorise(c *call, rt *route) error {
+	principal := c.principal
+	// A personal route serves a person's own data, for which they need no right. If the route also names a right,
+	// callers who are not people can use it with that right, which is checked below.
+	onlyForPeople := rt.right == ""
+	if rt.personal && (onlyForPeople || c.personName() != "") {
+		return c.requirePerson()
+	}
+	if reason := principal.DenialReason(rt.right); reason != "" {
+		denied := problems.Forbidden(principal, reason)
+		if rt.right == roles.MayChangeVendorKeys {
+			denied.Next = "Use a token with the role vendor. " +
+				"An operator can create one with `licet token create NAME --role vendor`."
+		}
+		return denied
+	}
+	// A write needs no target, because authoriseCommand checks the scope against its command.
+	readsOneObject := rt.kind == read && rt.scopeParam != ""
+	if principal.Scoped() && readsOneObject {
+		c.scopeTarget = c.scopeTargetInPath(rt)
+	}
+	return nil
+}
+
+// scopeTargetInPath returns the object that the request's path names, with the right that the route needs for it.
+func (c *call) scopeTargetInPath(rt *route) *fsm.ReadTarget {
+	target := fsm.ReadTarget{Right: rt.right}
+	id := c.PathValue(rt.scopeParam)
+	// An invalid number becomes 0, which is in nobody's scope. The handler reports the mistake.
+	idAsNumber := func() uint64 {
+		number, _ := strconv.ParseUint(id, 10, 64)
+		return number
+	}
+	switch rt.scopeParam {
+	case "pool":
+		target.Pool = id
+	case "id":
+		target.Contract = id
+	case "serial":
+		target.Instance = idAsNumber()
+	case "lease":
+		target.Lease = idAsNumber()
+	case "ticket":
+		target.Ticket = idAsNumber()
+	}
+	return &target
+}
+
+// checkScope checks that the object named in the path is within the caller's scope.
+func (c *call) checkScope(v *fsm.View) error {
+	if c.scopeTarget == nil || v.MayRead(c.principal, *c.scopeTarget) {
+		return nil
+	}
+	return problems.Forbidden(c.principal, "the object is outside the caller's scope")
+}
+
+// authoriseCommand checks that the caller may propose the command. If the command refers to something that
+// this node has not seen yet, the check is left to the leader.
+func (c *call) authoriseCommand(v *fsm.View, body *fsmpb.Body) error {
+	verdict, reason := v.Authorise(c.principal, body)
+	// A dry run is never proposed, so the leader can't check it.
+	uncheckable := verdict == fsm.Undecided && c.dryRun
+	if verdict == fsm.Denied || uncheckable {
+		return problems.Forbidden(c.principal, reason)
+	}
+	return nil
+}
+
+// authoriseLocally is like authoriseCommand, with this node's own state. A node that is not ready
+// doesn't forbid a checkout, because it may not know yet that the token was given access to the pool.
+func (s *service) authoriseLocally(c *call, body *fsmpb.Body) error {
+	err := c.authoriseCommand(s.Node.View(), body)
+	if err != nil && body.GetCheckout() != nil {
+		if notReady := s.Node.Ready(); notReady != nil {
+			return notReady
+		}
+	}
+	return err
+}
+
+func hasRight(p roles.Principal, right roles.Right) bool { return p.DenialReason(right) == "" }
+
+// This part serves `licet login`. The node relays requests to the company's OpenID Connect provider, and turns its
+// tokens into a bearer token.
+
+// SignIns is the part of an [oidc.Issuer] that serves `licet login`.
+type SignIns interface {
+	Relay(context.Context, oidc.Endpoint, url.Values) (oidc.Reply, error)
+	LoginToken(context.Context, oidc.Tokens, func(group string) bool) (token string, complete bool, err error)
+}
+
+// maxProviderTextBytes is the maximum length of a provider's token, or of a form with one, in bytes.
+const maxProviderTextBytes = 256 << 10
+
+func readProviderText(f *request.Form, name string) string {
+	text := f.TextUpTo(name, maxProviderTextBytes)
+	if strings.ContainsFunc(text, unicode.IsControl) {
+		f.Rejectf(name, "it must not contain control characters")
+	}
+	return text
+}
+
+// getLoginProvider handles GET /v1/login. It returns the OpenID Connect identity provider that `licet login` signs
+// in with.
+func (s *service) getLoginProvider(*call) (*response, error) { return okResponse(s.LoginProvider), nil }
+
+// finishSignInForm fails if the body is malformed or the node has no identity provider.
+func (s *service) finishSignInForm(c *call) error {
+	if err := c.form.Finish(); err != nil {
+		return err
+	}
+	if s.SignIns != nil {
+		return nil
+	}
+	p := problems.Unauthorized(problems.ChallengeNoToken, "This node has no identity provider.")
+	p.Next = "Log in with an API token, or ask an operator to set oidc.issuer on every node."
+	return p
+}
+
+// relayLogin handles POST /v1/login/relay. It adds the client's secret to a request of `licet login`, and sends it
+// to the identity provider.
+func (s *service) relayLogin(c *call) (*response, error) {
+	endpoint := oidc.Endpoint(c.form.Text("endpoint", signed.CheckName))
+	form, err := url.ParseQuery(readProviderText(c.form, "form"))
+	if err != nil {
+		c.form.Rejectf("form", "it must be URL-encoded")
+	}
+	if err := s.finishSignInForm(c); err != nil {
+		return nil, err
+	}
+	reply, err := s.SignIns.Relay(c.ctx, endpoint, form)
+	if err != nil {
+		return nil, err
+	}
+	return okResponse(apiv1.ProviderResponse{Status: reply.Status, Body: reply.Body}), nil
+}
+
+// completeLogin handles POST /v1/login/token. It exchanges the identity provider's tokens for a bearer token with
+// the same role as in the console.
+func (s *service) completeLogin(c *call) (*response, error) {
+	tokens := oidc.Tokens{
+		IDToken:     readProviderText(c.form, "id_token"),
+		AccessToken: readProviderText(c.form, "access_token"),
+	}
+	if err := s.finishSignInForm(c); err != nil {
+		return nil, err
+	}
+	v := s.Node.View()
+	// LoginToken returns the provider's ID token if that is sufficient. Otherwise licet signs a token of its own, which
+	// also has the claims from the provider's UserInfo endpoint.
+	token, hasAllClaims, err := s.SignIns.LoginToken(c.ctx, tokens, v.GroupIsNamed)
+	if err != nil {
+		return nil, problems.WithChallenge(err)
+	}
+	out := apiv1.CompletedLogin{Token: token}
+	signedByLicet := token != tokens.IDToken
+	switch {
+	case signedByLicet && !v.HasRule(rules.LoginsUseUserInfo):
+		// Nodes of earlier releases would reject the token.
+		out.Token = tokens.IDToken
+		out.Warning = "Only the claims in the ID token count until the cluster's upgrade is finalised."
+	case !hasAllClaims:
+		out.Warning = "Node " + s.Node.ID() + " can't use the identity provider's UserInfo endpoint. Its log says why."
+	}
+	return okResponse(out), nil
+}
+
+// This part records sensitive reads, such as backups and exports, in the audit trail.
+
+// accessEntryTimeout is how long a read waits for its audit entry to be written.
+const accessEntryTimeout = 2 * time.Second
+
+// recordAccess writes an audit entry about a read (rule R2). If that fails, the read goes ahead anyway,
+// because a backup is needed most when nothing can be written. No entry is written until the upgrade
+// is finalised, so that an upgrade can still be rolled back.
+func (s *service) recordAccess(c *call, kind, object string) {
+	if s.Node.View().Rules() < rules.Revision3 {
+		return
+	}
+	if err := s.proposeAccessEntry(c, kind, object); err != nil {
+		s.Log.Warn("failed to record a read in the audit trail",
+			"what", kind, "of", object, "actor", c.actor, "reason", err)
+	}
+}
+
+// proposeAccessEntry proposes the audit entry for a read. Exports come in many pages, so an actor's
+// identical reads share one entry per minute. Each backup and each search for a person gets its own
+// entry.
+func (s *service) proposeAccessEntry(c *call, kind, object string) error {
+	// The cluster applies each request id only once, so reads with the same id share an entry.
+	minute := s.Node.Wall().Unix() / 60
+	requestID := fmt.Sprintf("read-%d-%.8x", minute, sha256.Sum256([]byte(kind+" "+object)))
+	if kind == trail.AccessBackup || kind == trail.AccessPerson {
+		requestID = c.exchange.id
+	}
+	note := &fsmpb.NoteAccess{What: kind, Of: object}
+	command, err := fsm.NewCommand(c.actor, requestID, &fsmpb.Body{Kind: &fsmpb.Body_NoteAccess{NoteAccess: note}})
+	if err != nil {
+		return err
+	}
+	earlier := s.Node.View().WriteForRequest(c.actor, requestID)
+	if earlier != nil && bytes.Equal(earlier.Body(), command.Body) {
+		return nil
+	}
+	command.ActorName = s.actorName(c)
+	if s.Node.View().HasRule(rules.CustomersAreApart) {
+		command.Customer = c.principal.Scope.Customer
+	}
+	ctx, cancel := context.WithTimeout(c.ctx, request.ShortenToDeadline(c.ctx, accessEntryTimeout))
+	defer cancel()
+	outcome, err := s.Node.ProposeFor(ctx, c.principal, command)
+	if err == nil && outcome.Refusal != nil {
+		return problems.FromRefusal(outcome.Refusal)
+	}
+	return err
+}
+
+// recordTrailAccess records a read of the audit trail. Exports are always recorded. Other reads are recorded
+// if reports use pseudonyms, because audit entries reveal the real names.
+func (s *service) recordTrailAccess(c *call, export bool) {
+	if export {
+		s.recordAccess(c, trail.AccessTrail, "")
+	} else if s.Node.View().Settings().PseudonymDays != base.ForEver {
+		s.recordAccess(c, trail.AccessRows, "")
+	}
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -14,13 +15,14 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file serves checkouts. A checkout ends with a lease, with a ticket in the pool's queue, or with a denial.
+// This part serves checkouts. A checkout ends with a lease, with a ticket in the pool's queue, or with a denial.
 // The caller also gets a handle, the secret that they need to use the lease or ticket. The state keeps only the
 // handle's hash, in the field Holder. A borrow is a lease for offline use, and also comes with a signed token.
 
@@ -253,4 +255,220 @@ func (s *service) explainCheckout(c *call) (*response, error) {
 		return nil, request.MalformedField("body", err.Error())
 	}
 	return okResponse(convert.Explanation(conditions)), nil
+}
+
+// withQueueAdvice corrects the next step of a denied checkout. A denial normally advises the user to wait in the
+// queue, which doesn't help if the pool has no queue or the queue is full. The problem in err is changed in place.
+func (s *service) withQueueAdvice(err error) error {
+	p, ok := errors.AsType[*problems.Problem](err)
+	if !ok || !seats.MayQueue(refusals.Code(p.Code)) {
+		return err
+	}
+	pool := p.Facts["pool"].String()
+	if !s.Node.View().QueueHasRoom(pool) {
+		p.Next = "Try again later, because the pool has no queue or its queue is full. " +
+			"An administrator can change that with `licet pool update " + pool + " --queue-limit N`."
+	}
+	return err
+}
+
+// This part serves bulk requests, which save log entries for callers that manage many seats.
+
+// bulk runs many checkouts, renewals and checkins as one write.
+func (s *service) bulk(c *call) (*response, error) {
+	batch := readBulk(c.form)
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	if err := s.checkFieldsSupported(c, batch.checkouts...); err != nil {
+		return nil, err
+	}
+	if err := s.preparePoolChoice(c, batch.checkouts...); err != nil {
+		return nil, err
+	}
+	if len(batch.items) > 1 {
+		if err := s.chargeRateLimit(c, len(batch.items)); err != nil {
+			return nil, err
+		}
+	}
+	for i, checkout := range batch.checkouts {
+		if checkout == nil {
+			continue
+		}
+		handle, err := s.newHandle(c, i)
+		if err != nil {
+			return nil, err
+		}
+		batch.handles[i] = handle
+		checkout.Holder = hashHandle(handle)
+		batch.sentNames[i] = spelling.SentNamesOf(checkout)
+		c.setMayRevoke(checkout)
+	}
+	clusterID, err := s.clusterIDForBorrows(c, batch.checkouts...)
+	if err != nil {
+		return nil, err
+	}
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_Bulk{Bulk: &fsmpb.Bulk{Items: batch.items}}})
+	if err != nil {
+		return nil, err
+	}
+	outcomes := outcome.GetBulk().GetOutcomes()
+	if len(outcomes) != len(batch.items) {
+		return nil, fmt.Errorf("a bulk request of %d items has %d outcomes at index %d",
+			len(batch.items), len(outcomes), outcome.Index)
+	}
+	out := apiv1.BulkDone{Results: make([]apiv1.BulkResult, len(outcomes))}
+	for i, itemOutcome := range outcomes {
+		if out.Results[i], err = s.bulkResult(c, clusterID, batch, i, itemOutcome); err != nil {
+			return nil, err
+		}
+		if err := s.addResourceValues(c, outcome.Index, out.Results[i].Lease); err != nil {
+			return nil, err
+		}
+	}
+	return okResponse(out), nil
+}
+
+// bulkItems holds the items of a bulk request, in order. The other slices run parallel to items,
+// and are only filled in for checkouts.
+type bulkItems struct {
+	items     []*fsmpb.Body
+	checkouts []*fsmpb.Checkout
+	handles   []string
+	sentNames []spelling.SentNames
+}
+
+// readBulk reads the items of a bulk request.
+func readBulk(f *request.Form) *bulkItems {
+	batch := new(bulkItems)
+	f.Array("items", fsm.MaxBulk, func(path string, value any) {
+		f.ParseObject("items", path, value, func(inner *request.Form) {
+			item, checkout := readBulkItem(inner)
+			batch.items = append(batch.items, item)
+			batch.checkouts = append(batch.checkouts, checkout)
+			batch.handles = append(batch.handles, "")
+			batch.sentNames = append(batch.sentNames, spelling.SentNames{})
+		})
+	})
+	if len(batch.items) == 0 && len(f.Faults) == 0 {
+		f.Rejectf("items", "items: at least one item is required")
+	}
+	return batch
+}
+
+// readBulkItem reads one checkout, renewal or checkin. checkout is nil unless the item is one.
+func readBulkItem(f *request.Form) (item *fsmpb.Body, checkout *fsmpb.Checkout) {
+	item = new(fsmpb.Body)
+	f.Object("checkout", func(inner *request.Form) {
+		checkout = readCheckout(inner)
+		item.Kind = &fsmpb.Body_Checkout{Checkout: checkout}
+	})
+	f.Object("renew", func(inner *request.Form) {
+		renewal := readRenewal(inner)
+		renewal.Lease = inner.RequiredNumber("lease", request.MaxID)
+		item.Kind = &fsmpb.Body_Renew{Renew: renewal}
+	})
+	f.Object("check_in", func(inner *request.Form) {
+		checkIn := &fsmpb.CheckIn{Holder: readHandleHash(inner), Lease: inner.RequiredNumber("lease", request.MaxID)}
+		item.Kind = &fsmpb.Body_CheckIn{CheckIn: checkIn}
+	})
+	if len(f.Fields) != 1 {
+		f.Rejectf("items", "it has %d fields, but must have exactly one of checkout, renew and check_in", len(f.Fields))
+	}
+	return item, checkout
+}
+
+// bulkResult converts the outcome of item i. A denied item gets a problem, and doesn't fail the request.
+func (s *service) bulkResult(
+	c *call, clusterID string, batch *bulkItems, i int, outcome *fsmpb.Outcome,
+) (result apiv1.BulkResult, err error) {
+	if outcome.Refusal != nil {
+		p := problems.FromRefusal(outcome.Refusal).Body(c.exchange.id)
+		return apiv1.BulkResult{Problem: &p}, nil
+	}
+	if batch.checkouts[i] != nil {
+		done, err := s.checkoutResult(c, clusterID, batch.sentNames[i], batch.handles[i], outcome)
+		return apiv1.BulkResult{Lease: done.Lease, Ticket: done.Ticket}, err
+	}
+	switch x := outcome.GetResult().(type) {
+	case *fsmpb.Outcome_Lease:
+		renewed := convert.Renewal(x.Lease)
+		result.Renewed = &renewed
+	case *fsmpb.Outcome_LeaseEnded:
+		result.Returned = &apiv1.LeaseEnded{
+			Lease:   x.LeaseEnded.Lease,
+			Already: x.LeaseEnded.Already,
+			Kept:    x.LeaseEnded.Kept,
+		}
+	default:
+		err = errors.New("an item of a bulk request has a result of an unknown type")
+	}
+	return result, err
+}
+
+// This part serves project tokens: seats that belong to an open project, to which users connect with leases.
+
+// listProjects handles GET /v1/pools/{pool}/projects. It lists the open projects of a pool, sorted by name.
+func (s *service) listProjects(c *call) (*response, error) {
+	after := c.query.Text("after", plain.CheckLine)
+	limit := c.query.PageSize()
+	v, pool, err := s.lookUpPool(c)
+	if err != nil {
+		return nil, err
+	}
+	var page apiv1.ProjectList
+	found := v.Projects(pool.Name, after, limit+1)
+	toAPI := func(x *seats.Holding) apiv1.Project { return convert.Project(x.Proto()) }
+	page.Projects, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Project) string { return x.Project })
+	return okResponse(page), nil
+}
+
+// convertProject handles POST /v1/pools/{pool}/projects/convert. It converts an open project between a `mono` and
+// a `team` token.
+func (s *service) convertProject(c *call) (*response, error) {
+	pool := c.PathValue("pool")
+	command := &fsmpb.ConvertProject{
+		Pool:    pool,
+		Project: c.form.Text("project", plain.CheckLine),
+		Product: c.form.Text("product", signed.CheckName),
+	}
+	// Only a pool manager may leave out the lease and its handle.
+	needsHandle := c.form.Has("lease") || c.form.Has("handle") || !hasRight(c.principal, roles.MayManagePools)
+	if needsHandle {
+		command.Lease = c.form.RequiredNumber("lease", request.MaxID)
+		command.Holder = readHandleHash(c.form)
+	}
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	if !needsHandle {
+		if err := s.useOldestConnection(c, command); err != nil {
+			return nil, err
+		}
+	}
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ConvertProject{ConvertProject: command}})
+	if err != nil {
+		return nil, err
+	}
+	return s.withProof(c, okResponse(convert.Project(outcome.GetProject().GetProject())), outcome)
+}
+
+// useOldestConnection fills in the lease and holder of the project's oldest connection. This lets a pool
+// manager convert a project without a handle.
+func (s *service) useOldestConnection(c *call, command *fsmpb.ConvertProject) error {
+	c.scopeTarget = &fsm.ReadTarget{Right: roles.MayManagePools, Pool: command.Pool}
+	v, err := s.readView(c)
+	if err != nil {
+		return err
+	}
+	found := v.Leases(seats.LeaseFilter{Pool: command.Pool, Project: command.Project, Limit: 1})
+	if len(found) == 0 {
+		p := problems.Newf(apiv1.CodeLeaseNotFound,
+			"Nobody is connected to project %s of pool %s.", command.Project, command.Pool)
+		p.Next = "You don't need to convert a project that isn't open: connect to it with the other product."
+		return p
+	}
+	command.Lease = found[0].Lease.Id
+	command.Holder = v.HandleHash(command.Lease, noTicketID)
+	return nil
 }

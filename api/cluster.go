@@ -1,20 +1,33 @@
 package api
 
 import (
+	"cmp"
 	"context"
+	"crypto"
 	"errors"
+	"io"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit/auditindex"
+	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/system/pace"
 )
 
-// This file serves the routes about the cluster itself: members, leadership, gossip keys, status and health.
+// This part serves the routes about the cluster itself: members, leadership, gossip keys, status and health.
 
 // listMembers handles GET /v1/cluster/members. It lists the members of the cluster.
 func (s *service) listMembers(c *call) (*response, error) {
@@ -209,4 +222,305 @@ func (s *service) getReadiness(*call) (*response, error) {
 // getDocument handles GET /v1/openapi.yaml. It returns the OpenAPI document of this API.
 func (s *service) getDocument(*call) (*response, error) {
 	return okResponse(encodedBody{"application/yaml", OpenAPI}), nil
+}
+
+// Node is the API's view of the cluster node that it runs on. Its methods must be safe for
+// concurrent use, and must return soon after their context ends.
+//
+// Errors that clients need to tell apart implement NodeError. A context error from ProposeFor means
+// that the outcome is unknown (rule E2). The same holds for Restore and for changes of members,
+// leader or keys. From other methods it means that nothing was done.
+type Node interface {
+	// ProposeFor sends a principal's command to the leader and returns its outcome (rule E3). The
+	// leader checks the principal's rights again.
+	ProposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error)
+	// ProposePatiently is like ProposeFor, but a renewal may wait to be committed with others (rule K2).
+	ProposePatiently(ctx context.Context, p roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error)
+	// HomeNodeName returns the name that identifies this node as the home node of leases (rule S1).
+	HomeNodeName() string
+	// IsHomeNodeReachable reports whether this node can reach the home node with the given name (rule S5).
+	IsHomeNodeReachable(ctx context.Context, name string) bool
+	// Extend answers a renewal that could not be committed, or returns nil if it may not (rule S2).
+	Extend(renewal *fsmpb.Renew) *fsmpb.Outcome
+	// MayResume reports whether this node may hand a lease back to its holder while isolated. The node must be
+	// sure that it didn't give the lease up before its last restart (rule S7).
+	MayResume(lease uint64) bool
+	// GrantStandby answers a checkout while the node is isolated. The outcome is nil if the request's pools keep no
+	// standby seats at this site (rule S10).
+	GrantStandby(origin *fsmpb.Command, checkout *fsmpb.Checkout) (outcome *fsmpb.Outcome, handle string)
+	// GrantedStandby returns the standby leases that this node has granted, but not yet reported.
+	GrantedStandby() []uint64
+	// ProposeBody proposes a command on the node's own behalf.
+	ProposeBody(ctx context.Context, body *fsmpb.Body) error
+	// View returns the state that this node has applied so far. It never blocks.
+	View() *fsm.View
+	// TokenSecret derives the secret for the API token that a request creates. Every node derives
+	// the same secret, so it is never stored.
+	TokenSecret(actor, requestID string) ([]byte, error)
+	// DryRun returns the outcome that a command would have, without changing anything (rule K7).
+	DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error)
+	// Read returns a view and, for a stale read, the age of its data.
+	Read(ctx context.Context, r ReadConsistency) (*fsm.View, time.Duration, error)
+	// Trail returns up to limit audit entries that follow entry number after. It reads them from the
+	// view, or from the node's files if the view no longer holds them. It skips entries that this node
+	// doesn't have.
+	Trail(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*trail.Write, error)
+	// History waits until the audit files hold all entries of a view, and returns their directory.
+	History(ctx context.Context, v *fsm.View) (string, error)
+	// TrailIndex returns the index that lets a search skip blocks of audit entries.
+	TrailIndex() *auditindex.Index
+	// HourlyStats returns the hourly statistics on which usage reports are based. It may be nil.
+	HourlyStats() *report.HourlyStats
+	// Pacer returns the pacer that makes long jobs yield to the node's writes.
+	Pacer() *pace.Pacer
+	// SignLicenseKey signs a license key with the cluster's signing key.
+	SignLicenseKey(ctx context.Context, k *signed.LicenseKey) (string, error)
+	// SignBorrow signs a borrow token with the cluster's signing key (rule K4).
+	SignBorrow(ctx context.Context, b *signed.Borrow) (string, error)
+	// Sign calls sign with the signing key that is current in the view (rule C6).
+	Sign(v *fsm.View, sign func(crypto.Signer) (string, error)) (string, error)
+	// Handle derives the secret handle for one item of a request. Every node derives the same
+	// handle, so it is never stored (rule K6).
+	Handle(actor, requestID string, item int) (string, error)
+	// Wall returns the time on the node's wall clock.
+	Wall() time.Time
+	// Status returns the node's own status. It never fails or blocks.
+	Status(ctx context.Context) apiv1.NodeStatus
+	// Ready returns nil if the node can serve requests, or else the reason why it can't.
+	Ready() error
+	// Members lists the members as the leader sees them, sorted by id.
+	Members(ctx context.Context) (apiv1.MemberList, error)
+	// Endpoints returns the URLs of the members' APIs without blocking, and a digest that changes with
+	// them. "" stands for members whose URL is not known. The list is nil if it may be out of date.
+	Endpoints() (urls []string, digest string)
+	// RemoveMember removes a member for good. For this and the other cluster changes, the leader
+	// checks the caller's rights again.
+	RemoveMember(ctx context.Context, id string, who roles.Principal) error
+	// ReplaceMember lets the next empty node that joins with this id take the member's place.
+	ReplaceMember(ctx context.Context, id string, who roles.Principal) error
+	// TransferLeadership moves leadership to the given voter, or to any voter if to is empty.
+	TransferLeadership(ctx context.Context, to string, who roles.Principal) error
+	// GossipKeys lists each member's gossip keys, sorted by member id.
+	GossipKeys(ctx context.Context) (apiv1.GossipKeyList, error)
+	// RotateGossipKey switches all members to a new gossip key. It is safe to repeat.
+	RotateGossipKey(ctx context.Context, who roles.Principal) (apiv1.GossipKeyRotation, error)
+	// SigningKeys lists the cluster's signing keys, and which members hold the current private key,
+	// sorted by id.
+	SigningKeys(ctx context.Context) (apiv1.SigningKeyList, error)
+	// RotateSigningKey switches the cluster to a new signing key. The leader checks the principal's
+	// rights. It is safe to repeat.
+	RotateSigningKey(ctx context.Context, p roles.Principal, requestID string) (apiv1.SigningKeyRotation, error)
+	// SignJoinToken creates a token that lets the node with this id join for a limited time.
+	SignJoinToken(ctx context.Context, id string, ttl time.Duration) (token string, expires time.Time, err error)
+	// Leave removes this node from the cluster.
+	Leave(ctx context.Context, who roles.Principal) error
+	// Backup writes a backup of a view. If withKey is set, it includes the private signing key.
+	Backup(w io.Writer, v *fsm.View, withKey bool) error
+	// Restore replaces the cluster's contents with a backup. into must be this cluster's id, and
+	// from the id of the cluster that wrote the backup. An empty from means the same as into.
+	Restore(ctx context.Context, backup io.Reader, into, from, actor, requestID string) (apiv1.Restored, error)
+	// ID returns the node's id.
+	ID() string
+}
+
+// ReadConsistency says how up to date a view must be.
+type ReadConsistency struct {
+	// Stale accepts the node's local state. Otherwise the read is linearizable.
+	Stale bool
+	// MinIndex makes the node wait until it has applied this log index.
+	MinIndex uint64
+}
+
+// NodeError is a Node error that is shown to API clients, with a problem code and advice.
+type NodeError = problems.NodeError
+
+// This part lets clients follow changes of the cluster's members, through headers on ordinary requests.
+
+// readClusterHeader returns the header in which the caller says what it knows of the cluster, in the form
+// "CLUSTER-ID/DIGEST-OF-MEMBERS". It returns "" if the caller doesn't track the members.
+func readClusterHeader(c *call) string {
+	// Header.Get would check the name's spelling for each request.
+	values := c.Header[connection.ClusterHeader]
+	if len(values) == 0 {
+		return ""
+	}
+	return values[0]
+}
+
+// checkIntendedCluster rejects a request that is meant for another cluster, whose node once had this
+// address. It comes before authentication, because two clusters can accept the same token.
+func (s *service) checkIntendedCluster(clusterHeader string) error {
+	if clusterHeader == "" {
+		return nil
+	}
+	intended, _, hasID := strings.Cut(clusterHeader, "/")
+	actual := s.Node.View().ClusterID()
+	if !hasID || actual == "" || intended == actual {
+		return nil
+	}
+	p := problems.Unauthorized(problems.ChallengeInvalid,
+		"The request is for cluster %.40q, but this node belongs to another one.", intended)
+	p.Next = "Send the request to a node of that cluster."
+	const maxEchoedBytes = 40
+	return p.WithFact(connection.OtherClusterFact, apiv1.Text(intended[:min(len(intended), maxEchoedBytes)]))
+}
+
+// setEndpointHeaders adds the members' addresses to the response, if the caller wants them and its list
+// is out of date (rule E5).
+func (s *service) setEndpointHeaders(c *call, clusterHeader string) {
+	if clusterHeader == "" {
+		return
+	}
+	urls, digest := s.Node.Endpoints()
+	cluster := s.Node.View().ClusterID()
+	_, knownDigest, _ := strings.Cut(clusterHeader, "/")
+	if urls == nil || cluster == "" || knownDigest == digest {
+		return
+	}
+	// A customer must not learn the addresses behind the vendor's proxy (rule M7).
+	isRequestHost := func(url string) bool {
+		return strings.HasSuffix(strings.ToLower(url), "://"+strings.ToLower(c.Host))
+	}
+	isCustomer := c.quotaCustomer != "" || c.principal.Scope.Customer != ""
+	if isCustomer && !slices.ContainsFunc(urls, isRequestHost) {
+		return
+	}
+	listed := make([]string, len(urls))
+	for i, url := range urls {
+		listed[i] = cmp.Or(url, connection.Unknown)
+	}
+	c.responseHeader.Set(connection.ClusterHeader, cluster+"/"+digest)
+	c.responseHeader.Set(connection.EndpointsHeader, strings.Join(listed, ", "))
+}
+
+// This part rejects new features during a rolling upgrade. Until the upgrade is finalised, the cluster follows the
+// earlier revision of the rules, so that it can be rolled back.
+
+// newerCheckoutFields are the fields of a checkout that were added by a later revision of the rules.
+var newerCheckoutFields = []struct {
+	// field and feature name the field in error messages.
+	field, feature string
+	since          rules.Change
+	isUsedBy       func(*fsmpb.Checkout) bool
+}{
+	{"a cost centre", "cost centres", rules.LeasesKeepTheirOrigin, isSet((*fsmpb.Checkout).GetCostCentre)},
+	{"a resource name", "requests for a specific resource", rules.ResourcesHaveNames, isSet((*fsmpb.Checkout).GetSeat)},
+	{"a job name", "job names", rules.ResourcesHaveNames, isSet((*fsmpb.Checkout).GetJob)},
+	{"a priority", "priorities", rules.TicketsHavePriorities, isSet((*fsmpb.Checkout).GetHeadStart)},
+	{
+		"a lease to replace",
+		"checkouts that replace a lease",
+		rules.CheckoutsReplaceLeases,
+		isSet((*fsmpb.Checkout).GetReplaces),
+	},
+	{"seat_numbers", "requests for several specific resources", rules.HoldersLearnOfRestores, hasSeatNumbers},
+	{"a fingerprint", "locking or moving borrowed seats", rules.BorrowsHaveLocks, hasLockOrMove},
+	{"a host to move from", "moves from a named host", rules.MovesNameMachines, isSet((*fsmpb.Checkout).GetMoveFrom)},
+}
+
+func hasSeatNumbers(checkout *fsmpb.Checkout) bool {
+	return len(checkout.GetReplaces().GetSeatNumbers()) > 0
+}
+
+func hasLockOrMove(checkout *fsmpb.Checkout) bool {
+	return checkout.GetFingerprint() != "" || checkout.GetPortable() || checkout.GetMove()
+}
+
+func isSet[T comparable](get func(*fsmpb.Checkout) T) func(*fsmpb.Checkout) bool {
+	var unset T
+	return func(checkout *fsmpb.Checkout) bool { return get(checkout) != unset }
+}
+
+// checkFieldsSupported rejects newerCheckoutFields until the upgrade that added them is finalised. Older versions
+// can't read such a field, so it would stop a non-voter and prevent a rollback.
+func (s *service) checkFieldsSupported(c *call, checkouts ...*fsmpb.Checkout) error {
+	for _, newer := range newerCheckoutFields {
+		if !slices.ContainsFunc(checkouts, newer.isUsedBy) {
+			continue
+		}
+		if err := s.requireSupport(c, newer.since, newer.feature, "send the request without "+newer.field); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// requireSupport rejects a feature until the upgrade is finalised, because using it would prevent a rollback.
+func (s *service) requireSupport(c *call, change rules.Change, feature, workaround string) error {
+	if adopted, err := s.clusterSupports(c, change); adopted || err != nil {
+		return err
+	}
+	if s.Node.View().ClusterID() == "" {
+		return problems.NotInitialised()
+	}
+	p := problems.Newf(apiv1.CodeUnsupported,
+		"The cluster doesn't support %s until the upgrade is finalised, a day after the last node was "+
+			"upgraded. Nothing was changed.", feature)
+	p.Next = "Until then, " + workaround + "."
+	return p
+}
+
+// clusterSupports reports whether the cluster follows a change of the rules.
+func (s *service) clusterSupports(c *call, change rules.Change) (bool, error) {
+	if s.Node.View().HasRule(change) {
+		return true, nil
+	}
+	// This node may be behind.
+	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
+	return err == nil && v.HasRule(change), err
+}
+
+// This part manages the keys with which the cluster signs license keys, borrow tokens and proofs.
+
+// listSigningKeys handles GET /v1/cluster/signing-key. It lists the cluster's signing keys, and which members can
+// sign with the current one.
+func (s *service) listSigningKeys(c *call) (*response, error) {
+	list, err := s.Node.SigningKeys(c.ctx)
+	if err != nil {
+		return nil, err
+	}
+	return okResponse(list), nil
+}
+
+// rotateSigningKey handles POST /v1/cluster/signing-key/rotate. It rotates the cluster's signing key.
+func (s *service) rotateSigningKey(c *call) (*response, error) {
+	rotated, err := s.Node.RotateSigningKey(c.ctx, c.principal, c.exchange.id)
+	if err != nil {
+		return nil, problems.AsUnknownOutcome(err,
+			"Run `licet cluster signing-key show` to see which key is current, "+
+				"and rotate again if it is still the old one.")
+	}
+	return okResponse(rotated), nil
+}
+
+// retireSigningKey handles DELETE /v1/cluster/signing-key/{key}. It retires a former signing key of the cluster.
+func (s *service) retireSigningKey(c *call) (*response, error) {
+	id := c.PathValue("key")
+	// Find the contracts whose proofs depend on the key. If the read fails, use this node's own state: the
+	// write below then fails too, with a more useful error.
+	view, _, _ := s.Node.Read(c.ctx, ReadConsistency{})
+	affectedContracts := cmp.Or(view, s.Node.View()).ContractsProvenBy(id)
+	command := &fsmpb.RetireSigningKey{Key: id}
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RetireSigningKey{RetireSigningKey: command}})
+	if err != nil {
+		return nil, err
+	}
+	retired := apiv1.SigningKey{ID: signed.KeyID(outcome.GetSigningKey().GetKey()), State: apiv1.SigningKeyStateRetired}
+	if affectedContracts != nil {
+		// The vendors' programs will reject the seats of these contracts until the vendors sign them again.
+		retired.Stops = &affectedContracts
+	}
+	return okResponse(retired), nil
+}
+
+// recordKeyExport records in the audit trail who asked for a backup that includes the private key. Call it before
+// the key is sent.
+func (s *service) recordKeyExport(c *call) error {
+	body := &fsmpb.Body{Kind: &fsmpb.Body_ExportSigningKey{ExportSigningKey: &fsmpb.ExportSigningKey{}}}
+	// This audit entry needs its own request id, because the entry about the backup uses c.exchange.id.
+	c.requestID = c.exchange.id + "-key"
+	_, err := s.runCommand(c, body)
+	// runCommand has put that internal id in the response's headers, but it doesn't identify the caller's request.
+	c.responseHeader.Del("Idempotency-Key")
+	return err
 }

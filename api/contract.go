@@ -2,21 +2,26 @@ package api
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
 )
 
-// This file loads and reads contracts, the signed documents in which a vendor grants seats and named users. A
+// This part loads and reads contracts, the signed documents in which a vendor grants seats and named users. A
 // contract may come with a binding, a second signed document that ties it to one cluster.
 
 // These values tell convert.Contract whether to include the signed document.
@@ -171,4 +176,335 @@ func (s *service) importedContractStatus(
 func contractNotFound(id string) error {
 	fact := &fsmpb.Fact{Name: "contract", Value: &fsmpb.Fact_Text{Text: id}}
 	return problems.FromRefusal(&fsmpb.Refusal{Code: string(refusals.ContractNotFound), Facts: []*fsmpb.Fact{fact}})
+}
+
+// This part translates between the names by which callers know contracts and the keys under which the state keeps them
+// (rule V2). Two vendors may use the same contract id, so the contract that a caller names "c-17" may have the key
+// "VENDOR:c-17". Names in a request are resolved to keys before a handler sees them, and replaceContractKeysWithNames
+// turns the keys in the response back into names. A cluster without vendor records has only one vendor, and needs no
+// prefixes.
+
+// latestView returns a view of the state that is as up to date as the request demands. If that fails, it returns the
+// node's local view. The handler's own read or write will then report the error.
+func (s *service) latestView(c *call) *fsm.View {
+	if v, _, err := s.Node.Read(c.ctx, c.consistency); err == nil {
+		return v
+	}
+	return s.Node.View()
+}
+
+// contractKey returns the key of the contract that the caller means.
+func (s *service) contractKey(c *call, name string) (string, error) {
+	if signed.CheckContractName("contract", name) != nil {
+		return name, nil //nolint:nilerr // the handler says what is wrong with it
+	}
+	v := s.Node.View()
+	_, found := v.Contract(name)
+	mayBeAmbiguous := v.HasVendorRecords()
+	if !found || mayBeAmbiguous {
+		// This node may be behind. The contract, or another vendor's with the same id, may just have been loaded.
+		v = s.latestView(c)
+	}
+	key, refusal := v.ContractKey(c.principal, name)
+	isWrite := c.requestID != "" // only writes have a request id
+	hasVendorPrefix := strings.Contains(key, ":")
+	switch {
+	case refusal != nil:
+		return "", problems.FromRefusal(refusal)
+	case isWrite && hasVendorPrefix && !v.HasRule(rules.VendorsAreMany):
+		// During an upgrade, older nodes would reject a write that has a vendor prefix with a different error, and
+		// the nodes' states would diverge.
+		return "", contractNotFound(name)
+	}
+	return key, nil
+}
+
+// resolveContractInURL replaces the contract's name in the path or the query with its key.
+func (s *service) resolveContractInURL(c *call, rt *route) error {
+	if strings.HasPrefix(rt.path, "/v1/contracts/{id}") {
+		key, err := s.contractKey(c, c.PathValue("id"))
+		c.SetPathValue("id", key)
+		if c.scopeTarget != nil {
+			c.scopeTarget.Contract = key // the caller's access will be checked against this contract
+		}
+		return err
+	}
+	if name := c.query.Values.Get("contract"); name != "" {
+		key, err := s.contractKey(c, name)
+		c.query.Values.Set("contract", key)
+		return err
+	}
+	return nil
+}
+
+// resolveContractsInCommand replaces the contracts' names in a command with their keys.
+func (s *service) resolveContractsInCommand(c *call, body *fsmpb.Body) (err error) {
+	switch k := body.Kind.(type) {
+	case *fsmpb.Body_CreateInstance:
+		k.CreateInstance.Contract, err = s.contractKey(c, k.CreateInstance.Contract)
+		return err
+	case *fsmpb.Body_OpenLicenseRequest:
+		k.OpenLicenseRequest.Contract, err = s.contractKey(c, k.OpenLicenseRequest.Contract)
+		return err
+	}
+	for _, put := range request.PutPoolCommands(body) {
+		if err := s.resolvePoolContracts(c, put); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// resolvePoolContracts resolves the contracts of a pool. It looks up an unqualified id among the contracts of the
+// pool's vendor first, so that a pool file keeps working when another vendor uses the same id.
+func (s *service) resolvePoolContracts(c *call, command *fsmpb.PutPool) (err error) {
+	pool := command.Pool
+	v := s.Node.View()
+	if contracts.IsResourceContract(pool.Contract) {
+		// The pool holds the company's own shared resources, such as phones, so there is no vendor's contract to
+		// resolve. The command states that it needs the revision of the state machine's rules that allows such pools.
+		command.Rules = rules.Revision4
+		return nil
+	}
+	currentContract := ""
+	if current, refusal := v.Pool(pool.Name); refusal == nil && !command.Create {
+		currentContract = current.Contract
+	}
+	if pool.Contract, err = s.contractKeyOfSameVendor(c, currentContract, pool.Contract); err != nil {
+		return err
+	}
+	for i, name := range pool.MoreContracts {
+		if pool.MoreContracts[i], err = s.contractKeyOfSameVendor(c, pool.Contract, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// contractKeyOfSameVendor is like contractKey, but prefers the vendor of another contract, whose key is sibling. For
+// example, with the sibling "V:a", the name "b" means "V:b" if that contract exists. An empty sibling prefers no
+// vendor.
+func (s *service) contractKeyOfSameVendor(c *call, sibling, name string) (string, error) {
+	if v := s.Node.View(); sibling != "" && !strings.Contains(name, ":") {
+		vendorPrefix := strings.TrimSuffix(sibling, contracts.ContractID(sibling))
+		key := vendorPrefix + name
+		if _, found := v.Contract(key); found {
+			return key, nil
+		}
+	}
+	return s.contractKey(c, name)
+}
+
+// replaceContractKeysWithNames replaces the keys in a response with the names by which the caller knows the
+// contracts.
+func (s *service) replaceContractKeysWithNames(c *call, resp *response) {
+	v := s.Node.View()
+	if resp == nil || !v.HasVendorRecords() {
+		return
+	}
+	nameOf := v.ContractNames(c.principal)
+	editContract := func(x *apiv1.Contract) { x.ID = nameOf(x.ID) }
+	editInstance := func(x *apiv1.Instance) { x.Contract = nameOf(x.Contract) }
+	editRequest := func(x *apiv1.LicenseRequest) { x.Contract = nameOf(x.Contract) }
+	editPool := func(x *apiv1.Pool) {
+		x.Definition.Contract = nameOf(x.Definition.Contract)
+		editEach(x.Definition.MoreContracts, func(key *string) { *key = nameOf(*key) })
+		if x.Supply != nil {
+			editEach(x.Supply.Contracts, func(y *apiv1.PoolContract) { y.Contract = nameOf(y.Contract) })
+		}
+	}
+	editQuota := func(x *apiv1.Share) { x.Contract = nameOf(x.Contract) }
+	editCustomer := func(x *apiv1.Customer) { x.Contract = nameOf(x.Contract) }
+	// Only the call that matches the body's type has an effect.
+	editBody(resp, editContract)
+	editBody(resp, editInstance)
+	editBody(resp, editRequest)
+	editBody(resp, editPool)
+	editBody(resp, editQuota)
+	editBody(resp, func(x *apiv1.ContractList) { editEach(x.Contracts, editContract) })
+	editBody(resp, func(x *apiv1.InstanceList) { editEach(x.Instances, editInstance) })
+	editBody(resp, func(x *apiv1.LicenseRequestList) { editEach(x.Requests, editRequest) })
+	editBody(resp, func(x *apiv1.PoolList) { editEach(x.Pools, editPool) })
+	editBody(resp, func(x *apiv1.PoolChange) { editPool(&x.Pool) })
+	editBody(resp, func(x *apiv1.PoolBatchResult) {
+		editEach(x.Pools, func(change *apiv1.PoolChange) { editPool(&change.Pool) })
+	})
+	editBody(resp, func(x *apiv1.CustomerSetup) {
+		x.Contract = nameOf(x.Contract)
+		editEach(x.Pools, editPool)
+	})
+	editBody(resp, editCustomer)
+	editBody(resp, func(x *apiv1.CustomerList) { editEach(x.Customers, editCustomer) })
+	editBody(resp, func(x *apiv1.ShareList) { editEach(x.Shares, editQuota) })
+	editBody(resp, func(x *apiv1.ContractUsage) { x.Contract = nameOf(x.Contract) })
+	editBody(resp, func(x *apiv1.Responsible) { x.Contract = nameOf(x.Contract) })
+	editBody(resp, func(x *apiv1.NoticeList) {
+		editEach(x.Notices, func(n *apiv1.Notice) { n.Contract = nameOf(n.Contract) })
+	})
+}
+
+// editBody changes a response's body if it has the type T.
+func editBody[T any](resp *response, change func(*T)) {
+	if _, ok := resp.body.(T); !ok {
+		return
+	}
+	// body escapes to the heap, so it is declared only once the type is known to match.
+	body := resp.body.(T)
+	change(&body)
+	resp.body = body
+}
+
+func editEach[T any](list []T, change func(*T)) {
+	for i := range list {
+		change(&list[i])
+	}
+}
+
+// shortfallsOf returns the seats that the customers of the listed contracts have bought, but that no pool can
+// grant. The result is keyed by contract, and leaves out pools that the caller may not see.
+func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractStatus) map[string][]apiv1.Shortfall {
+	mayListAllSites := hasRight(caller, roles.MayList) && caller.Scope.Site == ""
+	if !mayListAllSites {
+		return nil
+	}
+	// Report nothing until the upgrade is finalised. The usual fix is to let a pool grow with its contracts,
+	// and that setting would prevent a rollback.
+	if !v.HasRule(rules.PoolsFollowContracts) {
+		return nil
+	}
+	byContract := map[string][]apiv1.Shortfall{}
+	seenCustomers := map[string]bool{}
+	for _, contract := range list {
+		if seenCustomers[contract.Customer()] {
+			continue
+		}
+		seenCustomers[contract.Customer()] = true
+		for _, shortfall := range pooling.Shortfalls(&v.Tables, contract.Customer()) {
+			obstacle := pooling.ObstacleOf(&v.Tables, shortfall)
+			consumesUnits := v.ContractNamed(obstacle.Contract).Doc.Terms[shortfall.Product].Uses != ""
+			out := apiv1.Shortfall{
+				Product: shortfall.Product,
+				Bought:  shortfall.Bought,
+				Usable:  shortfall.Usable,
+				Cause:   obstacle.Cause,
+				Units:   consumesUnits,
+			}
+			if obstacle.Pool != nil {
+				out.Pool = obstacle.Pool.Name
+			}
+			if out.Pool == "" || v.CoversPool(caller, out.Pool) {
+				byContract[obstacle.Contract] = append(byContract[obstacle.Contract], out)
+			}
+		}
+	}
+	return byContract
+}
+
+// This part finds problems with a contract's named users, which responses report as hints.
+
+// unlicensedUsers returns how many of today's active users have no license once a loaded revision starts (rule C4).
+func unlicensedUsers(v *fsm.View, revision *contracts.Contract) map[string]uint64 {
+	// A group is a set of contracts whose named users add up.
+	group := v.GroupOf(revision.Key())
+	granted := group.UsersAt(max(revision.StartMs(), v.Now.WallMs))
+	if !v.HasRule(rules.InstancesFollowContracts) {
+		return nil
+	}
+	// When the last contract ends, the instances stop, and removing users doesn't help.
+	if len(granted) == 0 && revision.HasEnded(v.Now) {
+		return nil
+	}
+	var active base.Quantities
+	for _, key := range group.Keys() {
+		active = active.Plus(v.ActiveAccounts(key))
+	}
+	return active.ExcessOver(granted).Map()
+}
+
+// similarContractsOfOtherCustomers helps to find a misspelled customer name. For a contract without instances, it
+// returns the contracts for the same vendor and application that name another customer (rule I8). It ignores
+// hosted customers, who must not learn of each other (rule M1).
+func similarContractsOfOtherCustomers(v *fsm.View, p roles.Principal, contract *contracts.Contract) (keys []string) {
+	hasInstances := func(other *contracts.Contract) bool {
+		const after, limit = 0, 1
+		return len(v.InstancesInGroupOf(other.Key(), after, limit)) > 0
+	}
+	hosted := p.Scope.Customer != "" || v.IsHosted(contract.Customer())
+	if contract.Doc.Application == "" || hosted || hasInstances(contract) {
+		return nil
+	}
+	v.AscendContracts("", func(other *contracts.Contract) bool {
+		sameVendor := other.Vendor == contract.Vendor
+		sameApplication := sameVendor && other.Doc.Application == contract.Doc.Application
+		sameCustomer := other.Key() == contract.Key() || other.Customer() == contract.Customer()
+		if !sameApplication || sameCustomer || v.IsHosted(other.Customer()) {
+			return true
+		}
+		readable := v.MayRead(p, fsm.ReadTarget{Right: roles.MayReadContracts, Contract: other.Key()})
+		if !readable {
+			return true
+		}
+		if !other.HasEnded(v.Now) || hasInstances(other) {
+			keys = append(keys, other.Key())
+		}
+		return true
+	})
+	return keys
+}
+
+// This part serves site quotas (shares, in the API), which limit how much of a contract one site may use.
+
+// listShares handles GET /v1/contracts/{id}/shares. It lists the site quotas of a contract, and how much of each
+// is used.
+func (s *service) listShares(c *call) (*response, error) {
+	v, contract, err := s.lookUpContract(c)
+	if err != nil {
+		return nil, err
+	}
+	list := apiv1.ShareList{Shares: []apiv1.Share{}}
+	for _, x := range v.SiteQuotasOfContract(contract.Key()) {
+		if v.Covers(c.principal, x.Site, contract.Key()) {
+			list.Shares = append(list.Shares, convert.SiteQuota(v, x))
+		}
+	}
+	return okResponse(list), nil
+}
+
+// putShare handles PUT /v1/contracts/{id}/shares/{site}. It sets a site's quota, which limits how much of a
+// contract its instances and pools can have.
+func (s *service) putShare(c *call) (*response, error) {
+	const minEntries = 0
+	share := &fsmpb.ShareRecord{
+		Areas:    c.form.Quantities("areas", minEntries),
+		Products: c.form.Quantities("products", minEntries),
+	}
+	return s.runSiteQuotaCommand(c, &fsmpb.PutShare{Share: share})
+}
+
+// removeShare handles DELETE /v1/contracts/{id}/shares/{site}. It removes a site's quota.
+func (s *service) removeShare(c *call) (*response, error) {
+	return s.runSiteQuotaCommand(c, &fsmpb.PutShare{Share: new(fsmpb.ShareRecord), Remove: true})
+}
+
+// runSiteQuotaCommand sets or removes the quota of the contract and site in the path.
+func (s *service) runSiteQuotaCommand(c *call, command *fsmpb.PutShare) (*response, error) {
+	command.Share.Contract = c.PathValue("id")
+	command.Share.Site = c.PathValue("site")
+	if err := signed.CheckName("site", command.Share.Site); err != nil {
+		c.form.Rejectf("site", "%s", request.ClipError(err))
+	}
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_PutShare{PutShare: command}})
+	if err != nil {
+		return nil, err
+	}
+	out := convert.SiteQuota(s.viewAfter(c, outcome), contracts.SiteQuotaFromProto(outcome.GetShare()))
+	if command.Remove {
+		out.Contract = command.Share.Contract
+		out.Site = command.Share.Site
+		out.Revision = store.AbsentRevision
+	}
+	return okResponse(out), nil
 }

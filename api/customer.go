@@ -2,20 +2,35 @@ package api
 
 import (
 	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/stats"
 )
 
-// This file reads and changes hosted customers. A vendor can host many customers on one cluster, and each sees
+// This part reads and changes hosted customers. A vendor can host many customers on one cluster, and each sees
 // only its own data. A request first selects its customer, which checks the caller's access and sets call.customer.
 
 // customerID takes a hosted customer's id or current name, and returns the id. An unknown name is returned unchanged.
@@ -162,4 +177,356 @@ var customerStates = map[fsmpb.CustomerState]apiv1.CustomerState{
 	contracts.Active:    apiv1.CustomerActive,
 	contracts.Suspended: apiv1.CustomerSuspended,
 	contracts.Removed:   apiv1.CustomerRemoved,
+}
+
+// This part lists hosted customers in the order of their next renewal, with statistics for the vendor.
+
+// recentDenialHours is how far back the list of customers counts denials.
+const recentDenialHours = 30 * 24
+
+// listCustomers handles GET /v1/customers. It lists hosted customers, sorted by renewal date.
+func (s *service) listCustomers(c *call) (*response, error) {
+	after := c.query.Text("after", plain.CheckLine)
+	limit := c.query.PageSize()
+	matches := readSearchMatcher(c.query)
+	includeRemoved := c.query.Bool("removed")
+	only := c.query.Text("only", request.OneOf([]string{"renewals", "trials", "requests", "suspended"}))
+	v, err := s.readView(c)
+	if err != nil {
+		return nil, err
+	}
+	// The page cursor begins with a renewal date. A customer's name would not do, because the customer
+	// may have renewed since the previous page.
+	byCursor := map[string]*contracts.Customer{}
+	for _, renewal := range v.Renewals() {
+		customer := v.HostedCustomer(renewal.Contract.Customer())
+		cursor := fmt.Sprintf("%015d-%s", renewal.Rank(), renewal.Contract.Key())
+		nameMatches := matches(customer.Name) || matches(customer.Customer)
+		stateMatches := includeRemoved || customer.State != contracts.Removed
+		if cursor > after && nameMatches && stateMatches && passesCustomerFilter(only, v, customer, renewal) {
+			byCursor[cursor] = customer
+		}
+	}
+	cursors := slices.Sorted(maps.Keys(byCursor))
+	page := apiv1.CustomerList{Customers: []apiv1.Customer{}}
+	if len(cursors) > limit {
+		page.Next = cursors[limit-1]
+		cursors = cursors[:limit]
+	}
+	for _, cursor := range cursors {
+		page.Customers = append(page.Customers, s.convertCustomer(v, byCursor[cursor]))
+	}
+	return okResponse(page), nil
+}
+
+// passesCustomerFilter reports whether a customer with this next renewal passes the filter `only`.
+func passesCustomerFilter(only string, v *fsm.View, customer *contracts.Customer, renewal fsm.Renewal) bool {
+	trial := renewal.Contract.Doc.TrialDays > 0
+	switch only {
+	case "renewals":
+		return !renewal.Ended && !trial
+	case "trials":
+		return !renewal.Ended && trial
+	case "requests":
+		return countOpenRequests(v.ForCustomer(customer.Customer)) > 0
+	case "suspended":
+		return customer.State == contracts.Suspended
+	}
+	return true
+}
+
+// convertCustomer converts a customer for the API, and adds its next renewal and its statistics.
+func (s *service) convertCustomer(v *fsm.View, customer *contracts.Customer) apiv1.Customer {
+	out := apiv1.Customer{
+		ID:                  customer.Customer,
+		Name:                customer.Name,
+		ContactAddress:      v.CustomerContact(customer),
+		RecommendFewerSeats: customer.RecommendFewerSeats,
+		State:               customerStates[customer.State],
+		StateSince:          convert.OptionalTime(customer.ChangedMs),
+		Revision:            customer.Revision(),
+		EventTime:           convert.OptionalTime(customer.LastEventMs()),
+		EventIgnored:        customer.EventIgnored,
+	}
+	if customer.State == contracts.Suspended {
+		out.VendorContact = v.VendorContact(customer)
+	}
+	if renewal := v.RenewalOf(customer.Customer); renewal.Contract != nil {
+		out.Due = renewal.Due
+		out.Ended = renewal.Ended
+		out.Pool = renewal.Pool
+		out.Lapsed = renewal.Lapsed
+		out.Contract = renewal.Contract.Key()
+		out.Trial = renewal.Contract.Doc.TrialDays > 0
+	}
+	v = v.ForCustomer(customer.Customer)
+	addSeatTotals(v, &out)
+	out.Refusals = countRecentDenials(v, s.Node.Wall().UnixMilli()/hourMs)
+	out.OpenRequests = countOpenRequests(v)
+	return out
+}
+
+func countOpenRequests(v *fsm.View) (n uint64) {
+	for _, r := range v.LicenseRequests("", 0, math.MaxInt) {
+		if r.State == accounts.RequestOpen {
+			n++
+		}
+	}
+	return n
+}
+
+// addSeatTotals adds up the purchased and used seats and named users of the contracts that are in force.
+func addSeatTotals(v *fsm.View, out *apiv1.Customer) {
+	for _, contract := range v.Contracts("", math.MaxInt) {
+		if contract.Ended || contract.NotStarted || v.IsSupersededTrial(contract.Contract) {
+			continue
+		}
+		for _, product := range v.Products(contract.Contract) {
+			// A product that uses the units of another product has no seats of its own.
+			if contract.Doc.Terms[product.Name].Uses == "" {
+				out.Seats += product.Quantity
+				out.Used += product.Used
+			}
+		}
+		areas, _ := v.ContractTotals(contract.Key())
+		for _, totals := range areas {
+			out.Accounts += contract.Doc.Users[totals.Area]
+			out.Active += totals.Active
+		}
+	}
+}
+
+// countRecentDenials counts the denials in the view's pools during the recentDenialHours up to the given hour.
+func countRecentDenials(v *fsm.View, hour int64) (count uint64) {
+	for _, pool := range v.Pools("", "", math.MaxInt) {
+		for _, product := range v.ProductsWithUsage(pool.Name) {
+			from := max(hour+1-recentDenialHours, pool.CreatedMs/hourMs)
+			for _, usage := range v.Usage(pool.Name, product, from, hour+1, recentDenialHours) {
+				for _, denials := range usage.Denials {
+					count += denials.N
+				}
+			}
+		}
+	}
+	return count
+}
+
+// This part exports a hosted customer's data as one JSON document.
+
+// exportCustomer streams all that a customer has, with its usage by day (rule M9).
+func (s *service) exportCustomer(c *call) (*response, error) {
+	v, customer, err := s.lookUpCustomer(c)
+	if err != nil {
+		return nil, err
+	}
+	return s.streamFromTrail(c, v, "application/json", func(stream *trailStream) {
+		s.recordAccess(c, trail.AccessCustomer, customer.Customer)
+		out := s.buildExport(v, customer)
+		err := s.addExportedUsage(stream, v, &out)
+		stream.err = cmp.Or(stream.err, err)
+		stream.writeLine(out)
+	})
+}
+
+// buildExport collects what the customer's view v contains. addExportedUsage adds the usage from the audit trail.
+func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.CustomerExport {
+	const noLimit = math.MaxInt
+	convertContract := func(c accounts.ContractStatus) apiv1.Contract {
+		return convert.Contract(v, c, withSignedDocument)
+	}
+	convertGroup := func(g *seats.Group) apiv1.Group {
+		out := convert.Group(v, g)
+		out.Members = convert.GroupMembers(g.Members)
+		return out
+	}
+	convertInstance := func(i accounts.InstanceStatus) apiv1.ExportedInstance {
+		accounts, _ := v.Accounts(i.Serial, "", noLimit) // the view has the instance
+		return apiv1.ExportedInstance{Instance: convert.Instance(i), Accounts: convert.List(accounts, s.convertAccount)}
+	}
+	return apiv1.CustomerExport{
+		Exported:  s.Node.Wall().UTC(),
+		Customer:  s.convertCustomer(v, customer),
+		Contracts: convert.List(v.Contracts("", noLimit), convertContract),
+		Pools:     convert.List(v.Pools("", "", noLimit), convert.PoolStatus),
+		Groups:    convert.List(v.Groups("", noLimit), convertGroup),
+		Instances: convert.List(v.Instances("", 0, noLimit), convertInstance),
+		Tokens:    convert.List(v.Tokens(0, noLimit), s.convertToken),
+		Leases:    convert.List(v.Leases(seats.LeaseFilter{Limit: noLimit}), convert.Lease),
+		Requests:  convert.List(v.LicenseRequests("", 0, noLimit), convert.LicenseRequest),
+	}
+}
+
+// addExportedUsage adds the report that the customer's own administrator would get.
+func (s *service) addExportedUsage(stream *trailStream, v *fsm.View, out *apiv1.CustomerExport) error {
+	source := s.reportSource(v)
+	source.MaySeePool = poolHistoryFilter(v, roles.Principal{Scope: roles.Scope{Customer: v.Customer()}})
+	source.Path = stream.auditDir
+	source.LastSeq = stream.lastSeq
+	// Spaces, which JSON ignores, keep the connection alive while the report is computed.
+	source.OnProgress = func(int) error { return stream.yield(func() { stream.writeText(" ") }) }
+	usage, err := source.Answer(report.Question{Kind: "usage", GroupBy: "day", SplitBy: string(stats.ByPool)})
+	if err != nil {
+		return err
+	}
+	// Convert the report to the API's type by way of JSON.
+	text, err := json.Marshal(usage)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, &out.Usage)
+}
+
+// removal is one request to remove a customer whose licenses a vendor hosts on this cluster. It deletes the customer's
+// tokens, pools, instances and groups (rule M9). A repeated request deletes whatever is left.
+//
+// The removal is first planned: addStep tries each command on r.plannedState, a copy of the state, and returns the
+// error if the command would be rejected. Nothing changes in the cluster until commit sends the accepted commands.
+type removal struct {
+	*plan
+	// initialState has only the customer's objects, as they were before the first step.
+	initialState *fsm.View
+	result       apiv1.CustomerRemoval
+}
+
+// removeCustomer handles DELETE /v1/customers/{customer}. It removes a hosted customer (rule M9).
+func (s *service) removeCustomer(c *call) (*response, error) {
+	if err := s.selectCustomerFromPath(c); err != nil {
+		return nil, err
+	}
+	const ifInterrupted = "The customer may be only partly removed; sending the request again completes the removal."
+	p, err := s.newPlan(c, ifInterrupted)
+	if err != nil {
+		return nil, err
+	}
+	customer, refusal := p.plannedState.FindCustomer(c.customer)
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
+	}
+	r := &removal{plan: p, initialState: p.plannedState.ForCustomer(customer.Customer)}
+	r.result = apiv1.CustomerRemoval{Customer: customer.Customer, Name: customer.Name, Pools: []string{}}
+	stages := []func() error{r.markRemoved, r.revokeTokens, r.deletePools, r.deleteInstances, r.deleteGroups, r.commit}
+	for _, stage := range stages {
+		if err := stage(); err != nil {
+			return nil, err
+		}
+	}
+	r.reportBorrows()
+	r.reportKeptRecords()
+	return okResponse(r.result), nil
+}
+
+// stepID derives the request id of a step from the request's own id, so that a retry applies no step twice.
+func (r *removal) stepID(step ...any) string {
+	return hashRequestID(fmt.Sprintln(r.call.requestID, step))
+}
+
+// addRemainder tells the caller about something that the removal can't delete.
+func (r *removal) addRemainder(kind, what, why string) {
+	r.result.Remains = append(r.result.Remains, apiv1.CustomerRemainder{Kind: kind, What: what, Why: why})
+}
+
+// markRemoved comes first, so that nobody gets a seat if the removal is interrupted.
+func (r *removal) markRemoved() error {
+	command := &fsmpb.ChangeCustomer{Customer: r.result.Customer, State: uint32(contracts.Removed)}
+	return r.addStep(r.call.requestID, changeCustomerCommand(command))
+}
+
+func (r *removal) revokeTokens() error {
+	for _, token := range r.plannedState.TokensForCustomer(r.result.Customer) {
+		body := &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: token.ID}}}
+		if err := r.addStep(r.stepID("token", token.ID), body); err != nil {
+			return err
+		}
+		r.result.Tokens++
+	}
+	return nil
+}
+
+func (r *removal) deletePools() error {
+	for _, p := range r.initialState.PoolDefinitions() {
+		if p.Deleting {
+			continue
+		}
+		body := &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: p.Name, Force: true}}}
+		err := r.addStep(r.stepID("pool", p.Name), body)
+		switch {
+		case err == nil:
+			r.result.Pools = append(r.result.Pools, p.Name)
+		case problems.From(err).Code == apiv1.CodeBorrowNotReturnable:
+			r.addRemainder("pool", "Pool "+p.Name,
+				"It grants no seats, but has borrowed seats that its contract doesn't "+
+					"let anybody end early. Remove the customer again when they have expired.")
+		default:
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *removal) deleteInstances() error {
+	allInstances := r.initialState.Instances("", 0, math.MaxInt)
+	for _, instance := range allInstances {
+		command := &fsmpb.RemoveInstance{Serial: instance.Serial}
+		body := &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: command}}
+		if err := r.addStep(r.stepID("instance", instance.Serial), body); err != nil {
+			return err
+		}
+		r.result.Instances++
+	}
+	return nil
+}
+
+func (r *removal) deleteGroups() error {
+	allGroups := r.initialState.Groups("", math.MaxInt)
+	for _, g := range allGroups {
+		command := &fsmpb.ChangeGroup{Customer: g.Customer, Group: g.Name, Delete: true}
+		body := &fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: command}}
+		err := r.addStep(r.stepID("group", g.Name), body)
+		switch {
+		case err == nil:
+			r.result.Groups++
+		case problems.From(err).Code == apiv1.CodeGroupInUse:
+			r.addRemainder("group", "Group "+g.Name,
+				"A pool that still has seats in use refers to it. Remove the customer again when that pool is empty.")
+		default:
+			return err
+		}
+	}
+	return nil
+}
+
+// reportBorrows tells the caller how long borrowed seats keep working offline.
+func (r *removal) reportBorrows() {
+	var borrows uint64
+	var lastExpiry time.Time
+	for _, lease := range convert.List(r.initialState.Leases(seats.LeaseFilter{Limit: math.MaxInt}), convert.Lease) {
+		if !lease.Borrow {
+			continue
+		}
+		borrows += lease.Count
+		if lease.Ends.After(lastExpiry) {
+			lastExpiry = lease.Ends
+		}
+	}
+	if borrows > 0 {
+		r.addRemainder("borrowed_seats", humanize.Plural(borrows, "borrowed seat"),
+			"A borrowed seat works offline until it expires. The last one expires on "+humanize.LastDay(lastExpiry)+".")
+	}
+}
+
+// reportKeptRecords tells the caller that the contracts and the history stay.
+func (r *removal) reportKeptRecords() {
+	nameForCaller := r.plannedState.ContractNames(r.call.principal)
+	allContracts := r.initialState.Contracts("", math.MaxInt)
+	names := convert.List(allContracts, func(c accounts.ContractStatus) string { return nameForCaller(c.Key()) })
+	if len(names) > 0 {
+		r.addRemainder("contracts", "The customer's name, and its contracts ("+strings.Join(names, ", ")+")",
+			"They keep a repeated order from bringing the customer back, and a new buyer from getting its history.")
+	}
+	retention := "It is kept for ever, unless you set a retention period."
+	if days := r.plannedState.Settings().RetentionDays; days != base.ForEver {
+		retention = "It is deleted after the retention period of " + humanize.Plural(days, "day") + "."
+	}
+	r.addRemainder("history", "The history in the audit trail and in backups, with the users' names",
+		retention+" To erase a user now, run `licet person forget` with --customer.")
 }

@@ -2,17 +2,30 @@ package api
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
+	"math"
+	"net/url"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/tokens"
+	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -282,4 +295,306 @@ func (o *order) commitOrder() error {
 		return p
 	}
 	return err
+}
+
+// A vendor's shop sends an order, with a signed contract, for each purchase of a hosted customer. This file keeps two
+// buyers from getting the same customer name.
+//
+// A refund is an order too: a later revision of the contract, with an end date in the past. It can arrive before the
+// purchase that it cancels.
+
+// claimCustomerName rejects the order if its customer name already belongs to another buyer. Only the customer's name
+// says who owns a contract (rule M1), so two buyers called "Acme" would see each other's data.
+func (o *order) claimCustomerName() error {
+	customerView := o.plannedState.ForCustomer(o.customer)
+	// Any token with this customer name reserves the name, because it would give access to the new customer's pools.
+	hasRecordOrToken := o.customerRecord() != nil || len(customerView.Tokens(0, 1)) > 0
+	contractCount := len(slices.DeleteFunc(customerView.Contracts("", math.MaxInt), isEarlyRefund))
+	if contractCount == 0 && !hasRecordOrToken {
+		return o.claimFreeName()
+	}
+	// The name is in use, so something must show that the order comes from the same buyer.
+	if o.forExistingCustomer {
+		return nil
+	}
+	if renewed := o.currentRevision(); renewed != nil {
+		// Renewing one of the customer's contracts normally shows that. But if an operator has loaded several
+		// contracts with this name by hand, and never set up a customer, they may belong to different buyers.
+		mayBeSeveralBuyers := contractCount > 1 && !hasRecordOrToken && !cameWithOrder(renewed)
+		if !mayBeSeveralBuyers {
+			return nil
+		}
+	}
+	if o.hasCreatedCustomer() {
+		return nil
+	}
+	return o.nameTakenProblem()
+}
+
+// isEarlyRefund reports whether a contract is a refund that has overtaken its purchase, and so never had a pool. Such a
+// contract doesn't reserve the customer's name.
+func isEarlyRefund(c accounts.ContractStatus) bool {
+	return c.Ended && cameWithOrder(c.Contract) && !c.UsedByPool
+}
+
+// claimFreeName is claimCustomerName for a name that nobody uses yet.
+func (o *order) claimFreeName() error {
+	switch {
+	case o.revisionHasEnded() && o.contract.Doc.Revision == 1:
+		// A first revision can't be a refund, so the contract has simply expired.
+		return problems.FromRefusal(o.contract.EndedRefusal())
+	case o.revisionHasEnded():
+		return nil // an early refund leaves the name free for its purchase
+	case o.forExistingCustomer:
+		return invalidFieldProblem("existing", "If the customer's first order is still on its way, send this one again afterwards. "+
+			"Otherwise, spell the name as `licet customer list` does, or add it as a new customer.",
+			"There is no customer %q yet.", o.customer)
+	default:
+		// The request id depends only on the name, and the cluster rejects a different command with the same id. So if
+		// two buyers claim the name at the same time, only one succeeds.
+		return o.loadContractWithID(hashRequestID(o.customer))
+	}
+}
+
+// hasCreatedCustomer reports whether an earlier attempt at this order created the administrator's token, although the
+// customer now has no contract. That happens after an older backup is restored, because tokens survive a restore.
+func (o *order) hasCreatedCustomer() bool {
+	administrator, _ := o.tokenCommands()
+	token, err := o.findCreatedToken(administrator)
+	return err == nil && token != nil && len(o.plannedState.ForCustomer(o.customer).Contracts("", 1)) == 0
+}
+
+func (o *order) nameTakenProblem() error {
+	return problems.Newf(apiv1.CodeCustomerExists,
+		"A customer named %q already exists, and would share all of its data with the new customer.",
+		o.contract.Doc.Customer).WithFact("customer", apiv1.Text(o.customer))
+}
+
+// This part checks and shows the pools of an order, the request that sets up a hosted customer.
+
+// pools returns the pools of the order's contract.
+func (o *order) pools() []seats.PoolStatus {
+	return o.plannedState.Pools(o.contract.Key(), "", math.MaxInt)
+}
+
+// checkPoolOptions checks that the requested size and expiry of the pool suit the contract.
+func (o *order) checkPoolOptions() error {
+	const sizeAdvice = "Leave out the size. You can change a pool afterwards with `licet pool update`."
+	products := pooling.Products(o.contract.Doc)
+	neededPools := pooling.GroupProducts(o.contract.Doc, products)
+	granted := pooling.Peak(o.contract.Doc, products)
+	options := o.poolOptions
+	switch {
+	case len(neededPools) == 0 && options.ValidUntilMs != 0:
+		return invalidFieldProblem("valid_until",
+			"Set the expiry date in the contract instead.",
+			"The contract has only named users, so there is no pool to set an expiry for.")
+	case !o.alreadyLoaded && options.ValidUntilMs != 0 && options.ValidUntilMs <= o.Node.Wall().UnixMilli():
+		return invalidFieldProblem("valid_until", "Choose a later time, or leave out the expiry.",
+			"The pool's expiry is in the past.")
+	case options.Size == 0:
+		// The order sets no size, so there is nothing more to check.
+	case len(neededPools) != 1:
+		return invalidFieldProblem("size", sizeAdvice,
+			"You can set a size only if the contract needs exactly one pool, but it needs %d.", len(neededPools))
+	case options.Size > granted:
+		return invalidFieldProblem("size", sizeAdvice,
+			"A size of %d is more than the %d that the contract grants.", options.Size, granted)
+	}
+	return nil
+}
+
+// withoutAccessRules takes the access rules, which name people, out of a pool.
+func withoutAccessRules(status seats.PoolStatus) seats.PoolStatus {
+	pool := *status.Pool
+	pool.Pool = proto.CloneOf(pool.Pool)
+	pool.Restriction = nil
+	pool.Limits = nil
+	pool.Note = ""
+	for _, product := range pool.Products {
+		product.Restriction = nil
+		product.BorrowRestriction = nil
+		product.Reservations = nil
+	}
+	status.Pool = &pool
+	return status
+}
+
+// This part builds the response to an order, with which a vendor's shop sets up a hosted customer.
+
+// buildResponse describes the customer's pools and tokens after the order.
+func (o *order) buildResponse() (resp *response, err error) {
+	record := o.customerRecord()
+	out := apiv1.CustomerSetup{
+		Customer: o.customer,
+		Name:     cmp.Or(record.GetName(), o.customer),
+		State:    customerStates[cmp.Or(record.GetState(), contracts.Active)],
+		Contract: o.contract.Key(),
+		Repeated: o.isRepeat(),
+		Pools:    []apiv1.Pool{},
+	}
+	if record.GetState() == contracts.Removed {
+		return okResponse(out), nil
+	}
+	for _, p := range o.pools() {
+		if !hasRight(o.call.principal, roles.MayReadPool) {
+			p = withoutAccessRules(p)
+		}
+		out.Pools = append(out.Pools, convert.PoolStatus(p))
+	}
+	out.WithoutPool = o.unpooledProducts()
+	out.Warnings = o.warnings()
+	administrator, desktops := o.tokenCommands()
+	if out.Administrator, err = o.findCreatedToken(administrator); err != nil {
+		return nil, err
+	}
+	out.Desktops, err = o.findCreatedToken(desktops)
+	if out.Desktops != nil && out.Desktops.Token != "" {
+		out.ConnectionString = o.connectionFor(o.call, out.Desktops.Token).ConnectionString()
+	}
+	return okResponse(out), err
+}
+
+// isRepeat reports whether the order has changed nothing.
+func (o *order) isRepeat() bool {
+	if len(o.steps) == 0 {
+		return true
+	}
+	// Even a repeated order has one step, which loads the contract again.
+	if len(o.steps) > 1 || !o.previousRevision.HasRevision(o.contract.Doc.Revision) {
+		return false
+	}
+	gotFirstPool := o.previousRevision.UsedByPool != o.currentRevision().UsedByPool
+	return !gotFirstPool
+}
+
+// connectionFor returns the connection with which other machines reach the cluster: at its public address,
+// or otherwise as the caller does.
+func (s *service) connectionFor(c *call, token string) connection.File {
+	ownURL := url.URL{Scheme: "http", Host: c.Host}
+	if c.TLS != nil || c.Header.Get("X-Forwarded-Proto") == "https" {
+		ownURL.Scheme = "https"
+	}
+	var ca []byte
+	if s.CACertificate != nil {
+		ca = s.CACertificate()
+	}
+	if s.PublicURL != "" {
+		return connection.New([]string{s.PublicURL}, nil, ca, token)
+	}
+	members, _ := s.Node.Endpoints()
+	return connection.New(append([]string{ownURL.String()}, members...), nil, ca, token)
+}
+
+// This part creates the API tokens of a hosted customer when the vendor's shop sends an order for them. The shop may
+// repeat an order, and must then get the same tokens and secrets again.
+
+// createTokens ensures that the customer has an administrator's token, and a token for desktops if the contract
+// has seats.
+func (o *order) createTokens() error {
+	if o.revisionHasEnded() {
+		return nil // a refund needs no tokens
+	}
+	administrator, desktops := o.tokenCommands()
+	if err := o.ensureToken(administrator); err != nil {
+		return err
+	}
+	if len(o.contract.Doc.Products) == 0 {
+		return nil
+	}
+	return o.ensureToken(desktops)
+}
+
+// tokenCommands returns the commands that create the administrator's token and the desktops' token.
+func (o *order) tokenCommands() (administrator, desktops *fsmpb.CreateToken) {
+	// A token must not outlive the token that created it (rule R1).
+	expiryMs := o.call.principal.ExpiryMs
+	administrator = &fsmpb.CreateToken{
+		Name:     "administrator",
+		Role:     string(roles.SiteOperator),
+		Scope:    &fsmpb.TokenScope{Customer: o.customer, Names: true},
+		ExpiryMs: expiryMs,
+		Person:   o.adminSignInName,
+	}
+	desktops = &fsmpb.CreateToken{
+		Name:       "desktops",
+		Role:       string(roles.Client),
+		Scope:      &fsmpb.TokenScope{Customer: o.customer, Pools: []string{roles.AllPools}},
+		ExpiryMs:   expiryMs,
+		MaxLeases:  tokens.DefaultMaxLeases,
+		MaxTickets: tokens.DefaultMaxTickets,
+	}
+	return administrator, desktops
+}
+
+// ensureToken creates a token unless the customer has one with the same role. Even a revoked token can count, so that
+// repeating an order doesn't undo a revocation.
+func (o *order) ensureToken(command *fsmpb.CreateToken) error {
+	customerView := o.plannedState.ForCustomer(o.customer)
+	now := o.Node.Wall().UnixMilli()
+	isEquivalent := func(token *tokens.Token) bool {
+		isRestricted := token.Scope.Site != "" || token.Scope.Only != ""
+		return string(token.Role) == command.Role && !isRestricted && !o.shouldReplaceToken(token, now)
+	}
+	allTokens := slices.Concat(customerView.Tokens(0, math.MaxInt), customerView.RevokedTokens(0, math.MaxInt))
+	if slices.ContainsFunc(allTokens, isEquivalent) {
+		return nil
+	}
+	secret, err := o.deriveSecret(command, now)
+	if err != nil {
+		return err
+	}
+	if signsInWithSecret := command.Person == ""; signsInWithSecret {
+		hash := sha256.Sum256(secret)
+		command.Hash = hash[:]
+	}
+	return o.addStep(o.stepID(command.Name), &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: command}})
+}
+
+// shouldReplaceToken reports whether the customer needs a new token in place of an existing one. A new order replaces
+// a token that has expired or was revoked, but a repeated order normally doesn't.
+func (o *order) shouldReplaceToken(token *tokens.Token, nowMs int64) bool {
+	isRevoked := token.RevokedMs != 0
+	if !o.alreadyLoaded {
+		return isRevoked || token.Expired(nowMs)
+	}
+	// Removing a customer revokes their tokens. If the customer has since returned, they need new ones.
+	return isRevoked && token.RevokedMs <= o.customerRecord().GetReturnedMs()
+}
+
+// deriveSecret computes the secret of a token that is created at the time ms. The state has only a hash, so this is
+// how any node can return the same secret to a repeated order.
+//
+// The secret depends on the hour, so that a leaked secret can't come back once the cluster has forgotten its
+// revocation. Other tokens derive their secrets from request ids, which can't contain a space, so the prefix "order "
+// rules out a collision.
+func (o *order) deriveSecret(command *fsmpb.CreateToken, ms int64) ([]byte, error) {
+	return o.Node.TokenSecret(o.call.actor, "order "+o.stepID(command.Name, ms/hourMs))
+}
+
+// findCreatedToken returns the token that this caller has created with this document, now or earlier, or nil. It
+// recognises the token by deriving its secret again. A person's token has no secret, and is found by their name.
+func (o *order) findCreatedToken(command *fsmpb.CreateToken) (out *apiv1.Token, err error) {
+	personal := o.plannedState.TokenOfPerson(command.Person)
+	if personal != nil && personal.Scope.Customer == o.customer && personal.Name == command.Name {
+		return new(o.convertToken(personal)), nil
+	}
+	for _, token := range o.plannedState.ForCustomer(o.customer).Tokens(0, math.MaxInt) {
+		if token.Name != command.Name {
+			continue
+		}
+		// The secret depends on the hour on the node that derived it, but CreatedMs is the leader's time.
+		// So also try the hour before and the hour after.
+		for ms := token.CreatedMs - hourMs; ms <= token.CreatedMs+hourMs; ms += hourMs {
+			secret, err := o.deriveSecret(command, ms)
+			if err != nil {
+				return nil, err
+			}
+			if sha256.Sum256(secret) == token.Hash {
+				out = new(o.convertToken(token))
+				out.Token = o.call.secretUnlessDryRun(connection.TokenText(token.ID, secret))
+			}
+		}
+	}
+	return out, nil
 }

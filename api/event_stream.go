@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -17,12 +18,114 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// This file streams the audit trail as server-sent events.
+// This part selects the audit entries that an event stream sends. A reference is a pool, user, lease or ticket that
+// an entry affects.
+
+// eventFilter selects the events to send. An empty field matches every event.
+type eventFilter struct {
+	auditFilter
+	pool, user string
+	ticket     uint64
+}
+
+// needsOwners reports whether the filter needs to know the pool or user of leases and tickets.
+func (f *eventFilter) needsOwners() bool { return f.pool != "" || f.user != "" }
+
+// matches reports whether an entry passes the filter. It also adds the entry's leases and tickets to seen.
+func (f *eventFilter) matches(entry *trail.Write, seen *seatOwners) (bool, error) {
+	if !f.auditFilter.matches(entry) {
+		return false, nil
+	}
+	if !f.needsOwners() && f.ticket == 0 {
+		return true, nil
+	}
+	decisions, err := subject.Decisions(entry)
+	matches := false
+	for _, ref := range subject.SeatReferences(decisions) {
+		seen.remember(ref)
+		matches = matches || f.matchesReference(seen.addOwner(ref))
+	}
+	return matches, err
+}
+
+// matchesReference reports whether a reference passes the filter. A change to a lease or ticket passes if its
+// pool is no longer known, because a reader that counts seats must not miss a freed one.
+func (f *eventFilter) matchesReference(ref subject.Reference) bool {
+	if f.ticket != 0 && ref.Ticket != f.ticket {
+		return false
+	}
+	if ref.Pool == "" && ref.Changed && hasSeatID(ref) {
+		return true
+	}
+	return (f.pool == "" || ref.Pool == f.pool) && (f.user == "" || names.Key(ref.User) == f.user)
+}
+
+// hasSeatID reports whether a reference names a lease or a ticket.
+func hasSeatID(ref subject.Reference) bool { return ref.Lease != 0 || ref.Ticket != 0 }
+
+// maxRememberedSeats limits how many leases and tickets a stream remembers while it catches up with the
+// state.
+const maxRememberedSeats = 10_000
+
+// seatID identifies either a lease or a ticket.
+type seatID struct{ lease, ticket uint64 }
+
+// seatOwners maps a lease or ticket id to its pool and user, for audit entries that carry only the id. It
+// consults the entries seen so far, and the views from before and after those entries. A resumed stream
+// has no view from before.
+type seatOwners struct {
+	viewBeforeBatch, viewAfterBatch *fsm.View
+	remembered                      map[seatID]subject.Reference
+}
+
+// remember stores the pool and user of a lease or ticket, if the reference has them.
+func (o *seatOwners) remember(ref subject.Reference) {
+	if ref.User == "" || !hasSeatID(ref) {
+		return
+	}
+	if o.remembered == nil || len(o.remembered) >= maxRememberedSeats {
+		o.remembered = make(map[seatID]subject.Reference)
+	}
+	if ref.Lease != 0 {
+		o.remembered[seatID{lease: ref.Lease}] = ref
+	}
+	if ref.Ticket != 0 {
+		o.remembered[seatID{ticket: ref.Ticket}] = ref
+	}
+}
+
+// addOwner fills in the pool and user of a reference that has only an id, if they are known.
+func (o *seatOwners) addOwner(ref subject.Reference) subject.Reference {
+	if ref.User != "" || !hasSeatID(ref) {
+		return ref
+	}
+	id := seatID{ref.Lease, ref.Ticket}
+	if ref.Lease != 0 {
+		id.ticket = 0
+	}
+	if known, ok := o.remembered[id]; ok {
+		ref.Pool, ref.User = known.Pool, known.User
+		return ref
+	}
+	for _, v := range []*fsm.View{o.viewBeforeBatch, o.viewAfterBatch} {
+		if v == nil {
+			continue
+		}
+		if pool, user, ok := v.LeaseOrTicketOwner(id.lease, id.ticket); ok {
+			ref.Pool, ref.User = pool, user
+			break
+		}
+	}
+	return ref
+}
+
+// This part streams the audit trail as server-sent events.
 
 const (
 	eventMediaType = "text/event-stream"
@@ -308,4 +411,83 @@ func (e *eventStream) waitForEntries() error {
 		return errStreamEnded
 	}
 	return nil
+}
+
+const (
+	// maxTrailScans limits how many reports and searches for a person a node runs at the same time.
+	maxTrailScans = 8
+	// maxTrailScansPerCustomer is a hosted customer's quota of them (rule M6).
+	maxTrailScansPerCustomer = 2
+	// keepAliveInterval is the interval between keep-alive writes during a report or search.
+	keepAliveInterval = 200 * time.Millisecond
+)
+
+// trailStream is a streamed response that scans much of the audit trail. It keeps its first error.
+type trailStream struct {
+	out *deadlineStream
+	// pause waits when the scan must give way to the node's writes.
+	pause func() error
+	// auditDir is the directory of the audit files. lastSeq is the last entry to read.
+	auditDir      string
+	lastSeq       uint64
+	lastKeepAlive time.Time
+	err           error
+}
+
+// streamFromTrail returns a response that streams whatever write produces from the audit trail.
+func (s *service) streamFromTrail(c *call, v *fsm.View, mediaType string, write func(*trailStream)) (*response, error) {
+	dir, err := s.Node.History(c.ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	running, acquired := s.trailScans.Acquire(c.quotaCustomer, maxTrailScansPerCustomer, maxTrailScans)
+	if !acquired {
+		p := problems.Newf(apiv1.CodeOverloaded,
+			"This node is already generating %d reports, which is the maximum.", maxTrailScans)
+		if c.quotaCustomer != "" && running > 0 {
+			p = problems.Newf(apiv1.CodeOverloaded,
+				"This node is already generating as many reports for %s as the customer's quota currently allows: %d.",
+				c.quotaCustomer, running)
+		}
+		p.Next = "Try again when they have finished, or use another node."
+		p.RetryAfter = time.Second
+		return nil, p
+	}
+	return okResponse(streamedBody{mediaType, func(w io.Writer) error {
+		defer s.trailScans.Release(c.quotaCustomer)
+		stream := &trailStream{
+			out:           &deadlineStream{writer: w, connection: http.NewResponseController(c.exchange)},
+			pause:         s.Node.Pacer().Job(c.ctx),
+			auditDir:      dir,
+			lastKeepAlive: time.Now(),
+		}
+		stream.lastSeq = newestAuditSeq(v)
+		write(stream)
+		return stream.err
+	}}), nil
+}
+
+func (s *trailStream) writeText(text string) {
+	if s.err == nil {
+		_, s.err = io.WriteString(s.out, text)
+	}
+}
+
+// writeLine writes a value as a line of JSON.
+func (s *trailStream) writeLine(value any) {
+	text, err := encodeJSON(value)
+	s.err = cmp.Or(s.err, err, s.pause())
+	s.writeText(string(text))
+}
+
+// yield gives way to the node's writes, and should be called between small steps. Every
+// keepAliveInterval it calls sendKeepAlive and flushes, so that the client keeps waiting.
+func (s *trailStream) yield(sendKeepAlive func()) error {
+	s.err = cmp.Or(s.err, s.pause())
+	if time.Since(s.lastKeepAlive) >= keepAliveInterval {
+		sendKeepAlive()
+		s.lastKeepAlive = time.Now()
+		s.err = cmp.Or(s.err, s.out.connection.Flush())
+	}
+	return s.err
 }

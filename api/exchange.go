@@ -7,7 +7,9 @@ import (
 	"io"
 	"net/http"
 	"runtime/debug"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -16,11 +18,19 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/scim"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This file writes responses, and logs and measures each request.
+// This part writes responses, and logs and measures each request.
 
 // exchange records one request and its response for the log, the metrics and the trace.
 type exchange struct {
@@ -242,3 +252,211 @@ var personInPath = lazy.Regexp(`(/accounts/|/Users/).+`)
 // loggedPath returns the request path without personal names, because erasing a person's data can't
 // remove them from the logs.
 func loggedPath(r *http.Request) string { return personInPath().ReplaceAllString(r.URL.Path, "$1*") }
+
+// headerWriter sets the headers of a response more cheaply than http.Header.Set, which canonicalises each name and
+// allocates a slice for each value. Callers must pass names in their canonical form, such as "Content-Type".
+type headerWriter struct {
+	headers http.Header
+	// slots stores the values of the first headers. A response has about ten.
+	slots     [12]string
+	usedSlots int
+}
+
+// Set replaces a header.
+func (h *headerWriter) Set(name, value string) {
+	if h.usedSlots == len(h.slots) {
+		h.headers[name] = []string{value}
+		return
+	}
+	slot := h.usedSlots
+	h.usedSlots++
+	h.slots[slot] = value
+	// The slice has a capacity of 1, so that appending to it can't overwrite the next header.
+	h.headers[name] = h.slots[slot : slot+1 : slot+1]
+}
+
+// Del removes a header.
+func (h *headerWriter) Del(name string) { delete(h.headers, name) }
+
+// This part has the paging and searching that the routes for lists share.
+
+// buildPage converts up to limit rows into a page. Callers fetch limit+1 rows. If the extra row
+// exists, next is the key of the page's last row.
+func buildPage[T, Row any, K comparable](
+	found []T, limit int, toAPI func(T) Row, key func(Row) K,
+) (rows []Row, next K) {
+	count := min(limit, len(found))
+	rows = make([]Row, 0, count)
+	for _, x := range found[:count] {
+		rows = append(rows, toAPI(x))
+	}
+	if len(found) > limit {
+		next = key(rows[limit-1])
+	}
+	return rows, next
+}
+
+// fetchMatching reads page after page until it has limit+1 rows that the caller may see, or the rows run
+// out.
+func fetchMatching[K, T any](
+	after K, limit int, fetchPage func(after K, n int) []T, key func(T) K, matches func(T) bool,
+) []T {
+	var list []T
+	for {
+		rows := fetchPage(after, limit+1)
+		for _, row := range rows {
+			after = key(row)
+			if matches(row) {
+				list = append(list, row)
+			}
+			if len(list) > limit {
+				return list
+			}
+		}
+		if len(rows) <= limit {
+			return list
+		}
+	}
+}
+
+// readSearchMatcher reads the "search" parameter. It returns a function that reports whether a text contains it,
+// ignoring case.
+func readSearchMatcher(q *request.Query) func(text string) bool {
+	part := strings.ToLower(names.Person(q.Text("search", request.Normalised(plain.CheckLine))))
+	return func(text string) bool { return part == "" || strings.Contains(strings.ToLower(text), part) }
+}
+
+// This part implements conditional changes: a read returns the object's revision as its ETag, and a write can
+// require it with If-Match.
+
+// applyIfMatch makes a command depend on the revision in If-Match (rule E4). Older nodes can't read that
+// field. So until the upgrade is finalised, this node compares the revisions itself, which misses only
+// a concurrent change.
+func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body) error {
+	// PutPool has its own field for the expected revision, which every release can read.
+	if c.expectedRevision == 0 || body.GetPutPool() != nil {
+		return nil
+	}
+	v := s.Node.View()
+	if !v.HasRule(rules.ReplacementsNameRevisions) {
+		// This node may be behind, so get an up-to-date view.
+		var err error
+		if v, _, err = s.Node.Read(c.ctx, ReadConsistency{}); err != nil {
+			return err
+		}
+	}
+	if v.HasRule(rules.ReplacementsNameRevisions) {
+		command.Expected = c.expectedRevision
+		return nil
+	}
+	return c.compareRevisionLocally(v, body)
+}
+
+// compareRevisionLocally returns an error if the object that a command changes doesn't have the revision in If-Match.
+func (c *call) compareRevisionLocally(v *fsm.View, body *fsmpb.Body) error {
+	refusal := v.OutdatedRefusal(body, c.expectedRevision)
+	if refusal == nil {
+		return nil
+	}
+	// A retry finds the revision changed by its own first attempt. Let the retry through, so that it gets the
+	// outcome of that attempt (rule E1).
+	isRetry := v.WriteForRequest(c.actor, c.requestID) != nil
+	if isRetry {
+		return nil
+	}
+	// Only a caller who may send the command gets to know about the object's revision.
+	if err := c.authoriseCommand(v, body); err != nil {
+		return err
+	}
+	c.setViewHeaders(v)
+	return problems.FromRefusal(refusal)
+}
+
+// responseWithETag answers a read, with the revision as its entity tag.
+func (c *call) responseWithETag(revision uint64, body any) *response {
+	c.responseHeader.Set("Etag", etag(revision))
+	return okResponse(body)
+}
+
+// etag formats a revision as an entity tag.
+func etag(revision uint64) string { return `"` + strconv.FormatUint(revision, 10) + `"` }
+
+// pathChecks has the checks of path parameters, by the path up to the parameter. A route runs them
+// before its handler, so the handler can use the values as they are.
+//
+// Handlers check the remaining parameters themselves. They report some of them together with the
+// faults of the query or the body. The ids of leases and tickets are on the hot path, where parsePathID
+// parses them only once.
+var pathChecks = map[string]request.Check{
+	"/v1/audit/{seq}":                                  request.NumberUpTo(request.MaxID),
+	"/v1/cluster/members/{id}":                         request.CheckNodeID,
+	"/v1/cluster/signing-key/{key}":                    signed.CheckKeyID,
+	"/v1/contracts/{id}":                               request.WithClippedError(signed.CheckContractName),
+	"/v1/customers/{customer}":                         request.WithClippedError(plain.CheckLine),
+	"/v1/deliveries/{delivery}":                        request.NumberUpTo(request.MaxID),
+	"/v1/groups/{group}":                               request.CheckGroup,
+	"/v1/instances/{serial}":                           request.NumberUpTo(request.MaxID),
+	"/v1/instances/{serial}/accounts/{account}":        request.WithClippedError(checkAccountName),
+	"/v1/instances/{serial}/stagings/{staging}":        request.WithClippedError(signed.CheckName),
+	"/v1/instances/{serial}/stagings/{staging}/{part}": request.NumberUpTo(accounts.MaxParts),
+	"/v1/pools/{pool}":                                 signed.CheckName,
+	"/v1/requests/{request}":                           request.NumberUpTo(request.MaxID),
+	"/v1/sites/{site}":                                 signed.CheckName,
+	"/v1/tokens/{token}":                               request.NumberUpTo(request.MaxID),
+	"/v1/vendors/{vendor}":                             request.WithClippedError(signed.CheckName),
+	"/v1/webhooks/{webhook}":                           signed.CheckName,
+}
+
+// checkAccountName validates the name of an account as it was typed.
+var checkAccountName = request.Normalised(accounts.CheckAccountName)
+
+// routesWithOwnPathChecks lists the routes that skip pathChecks, because they report other faults first.
+var routesWithOwnPathChecks = []string{"DELETE /v1/pools/{pool}", "POST /v1/instances/{serial}/logins"}
+
+// withPathChecks returns a route's handler, preceded by the checks of its path from left to right.
+func withPathChecks(rt *route) func(*service, *call) (*response, error) {
+	handle := rt.handle
+	if slices.Contains(routesWithOwnPathChecks, rt.name) {
+		return handle
+	}
+	// Each check wraps the handler so far. Wrapping from right to left makes the leftmost check run first.
+	segments := strings.Split(rt.path, "/")
+	for i, segment := range slices.Backward(segments) {
+		check := pathChecks[strings.Join(segments[:i+1], "/")]
+		if check == nil {
+			continue
+		}
+		name := strings.Trim(segment, "{}")
+		next := handle
+		handle = func(s *service, c *call) (*response, error) {
+			if err := c.checkPathParam(name, check); err != nil {
+				return nil, err
+			}
+			return next(s, c)
+		}
+	}
+	return handle
+}
+
+// checkPathParam returns a bad_request problem if a path parameter fails its check.
+func (c *call) checkPathParam(name string, check request.Check) error {
+	if err := check(name, c.PathValue(name)); err != nil {
+		return request.MalformedField(name, err.Error())
+	}
+	return nil
+}
+
+// pathNumber returns a numeric path parameter that is listed in pathChecks.
+func (c *call) pathNumber(name string) uint64 {
+	n, _ := strconv.ParseUint(c.PathValue(name), 10, 64) // the route has checked it
+	return n
+}
+
+// parsePathID checks and returns a numeric path parameter that the route has not checked.
+func parsePathID(c *call, name string) (uint64, error) {
+	n, err := request.ParseUint(c.PathValue(name), 1, request.MaxID)
+	if err != nil {
+		return 0, request.MalformedField(name, name+": "+err.Error())
+	}
+	return n, nil
+}

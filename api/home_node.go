@@ -3,22 +3,30 @@ package api
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
-// This file keeps leases working through a network partition. A lease's home node (its anchor, in stored data) may
+// This part keeps leases working through a network partition. A lease's home node (its anchor, in stored data) may
 // extend the lease while its site is isolated. A revoked lease therefore keeps its seats until that node confirms.
 // Identifiers say "ride out" for working through a partition, and "dark" for a site that is marked as down.
 
@@ -189,4 +197,169 @@ func (s *service) getExposure(c *call) (*response, error) {
 		Away:       exposure.RemoteHomeNode,
 		Sites:      exposure.Sites,
 	}), nil
+}
+
+// This part serves checkouts while a network partition isolates this node, with an earlier lease or a standby
+// seat. Standby seats are set aside for a node in advance. Only a caller that accepts lease extensions from an
+// isolated node (acceptsExtension) can be served in this way.
+
+const resumeHeader = "Licet-Resume"
+
+// resumption names an earlier lease that the caller wants to use again if the node is isolated (rule S7). It is
+// sent in a header for two reasons: earlier releases ignore the header, and a retry that adds it still counts as
+// the same request (rule E1). The checkout's field `replaces` can't be used instead, because that lease may have
+// been checked in on the other side of the partition.
+type resumption struct {
+	lease  uint64
+	handle string
+}
+
+// readResumption returns nil if the request has no such header.
+func readResumption(h http.Header) (*resumption, error) {
+	values := h[resumeHeader]
+	if len(values) == 0 {
+		return nil, nil
+	}
+	id, handle, _ := strings.Cut(values[0], ".")
+	lease, err := request.ParseUint(id, 1, request.MaxID)
+	if err != nil || len(values) > 1 || !handlePattern().MatchString(handle) {
+		const why = ": it must be the id of one lease, a full stop, and the lease's handle"
+		return nil, request.MalformedField(resumeHeader, resumeHeader+why)
+	}
+	return &resumption{lease, handle}, nil
+}
+
+// checkoutWhileIsolated serves a checkout that has failed because the node is isolated. It returns cause if the
+// checkout has failed for another reason, or the node has no lease for it.
+func (s *service) checkoutWhileIsolated(
+	c *call, checkout *fsmpb.Checkout, cause error,
+) (_ *fsmpb.Outcome, handle string, _ error) {
+	if !c.acceptsExtension || c.dryRun || !problems.IsIsolated(cause) {
+		return nil, "", cause
+	}
+	// Check the caller's rights again. The first attempt may have hidden a missing right, because a node that
+	// isn't ready reports its own state instead.
+	if c.authoriseCommand(s.Node.View(), &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}}) != nil {
+		return nil, "", cause
+	}
+	if c.resumes == nil {
+		return s.grantStandby(c, checkout, cause)
+	}
+	if !s.Node.MayResume(c.resumes.lease) {
+		return nil, "", cause
+	}
+	start := s.localStart(c, checkout)
+	start.Lease = c.resumes.lease
+	start.Holder = hashHandle(c.resumes.handle)
+	outcome, err := c.localOutcome(s.Node.View().StartLocally(start), cause)
+	return outcome, c.resumes.handle, err
+}
+
+// localStart builds the request with which this node decides a checkout by itself, without the leader. To resume a
+// lease, set Lease and Holder in the result.
+func (s *service) localStart(c *call, checkout *fsmpb.Checkout) seats.LocalStart {
+	origin := new(fsmpb.Command)
+	s.addOrigin(c, origin, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
+	return seats.LocalStart{Ask: checkout, Origin: origin, Extend: s.Node.Extend}
+}
+
+// This part handles standby seats: free seats that a site's node keeps, so that it can grant them during a network
+// partition.
+
+// maxRecalls is how often one request may recall standby seats, which means asking their node to release them. One
+// recall may not be enough, because concurrent requests can take the released seats.
+const maxRecalls = 8
+
+// proposeAfterRecall proposes a command. If the command needs seats that are on standby, the state machine recalls
+// them. proposeAfterRecall then waits until their node has released them, and proposes the command again (rule S9).
+func (s *service) proposeAfterRecall(c *call, command *fsmpb.Command, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+	v := s.Node.View()
+	usesStandby := v.WantsStandby() || v.StandbyCount() != 0
+	if !usesStandby || c.dryRun || !fsm.MayNeedStandby(body) {
+		return s.proposeWithinQuota(c, command, body)
+	}
+	deadline, _ := c.ctx.Deadline()
+	// Keep the last third of the time for an attempt without a recall.
+	reserve := time.Until(deadline) / 3
+	for recalls := 0; ; recalls++ {
+		attempt := proto.CloneOf(command)
+		attempt.MayRecall = recalls < maxRecalls && time.Until(deadline) > reserve
+		outcome, err := s.proposeWithinQuota(c, attempt, body)
+		recalled := outcome.GetStandbyRecalled()
+		if recalled == nil {
+			return outcome, err
+		}
+		isRecallPending := func(v *fsm.View) bool {
+			// Standby seats are held as leases. With time 0, LeaseLastsUntil only checks that the lease exists.
+			stillHeld := func(id uint64) bool { return v.LeaseLastsUntil(id, 0) }
+			return slices.ContainsFunc(recalled.Leases, stillHeld)
+		}
+		s.awaitHomeNodes(c, outcome, isRecallPending)
+	}
+}
+
+// grantStandby serves a checkout at an isolated node with a standby seat (rule S10). cause is the error that kept
+// the checkout from reaching the leader. It is returned if no standby seat can serve the caller.
+func (s *service) grantStandby(
+	c *call, checkout *fsmpb.Checkout, cause error,
+) (_ *fsmpb.Outcome, handle string, _ error) {
+	if atCallerSite, siteKnown := s.isAtCallerSite(c); siteKnown && !atCallerSite {
+		return nil, "", cause
+	}
+	origin := s.localStart(c, checkout).Origin
+	origin.Actor, origin.RequestId = c.actor, c.requestID
+	outcome, handle := s.Node.GrantStandby(origin, checkout)
+	if refusals.Code(outcome.GetRefusal().GetCode()) == seats.SiteIsolated {
+		p := problems.From(cause)
+		if checkout.Count > 1 || checkout.BorrowDays > 0 {
+			p.Detail += " Standby seats serve only requests for one seat, and can't be borrowed."
+		} else {
+			p.Detail += " The site has no standby seat left for this request."
+		}
+		return nil, "", p
+	}
+	outcome, err := c.localOutcome(outcome, cause)
+	if err == nil && isCompanySignIn(c.principal) {
+		handle, err = s.newSignInHandle(c, standbyPrefix, handle)
+	}
+	return outcome, handle, err
+}
+
+// standbyWarnings says why pool p will have fewer standby seats than it asks for. It returns nil if put is nil,
+// because the command has then not defined the pool. Hosted customers get no such warnings.
+func (s *service) standbyWarnings(c *call, put *fsmpb.PutPool, p *fsmpb.Pool) (list []string) {
+	if put == nil || c.customer != "" {
+		return nil
+	}
+	for _, product := range p.GetProducts() {
+		for _, site := range product.Standby {
+			if why := s.whyNoStandby(c, p, product, site); why != "" {
+				list = append(list, fmt.Sprintf("Site %s won't get %s of %s, because %s.",
+					site.Name, humanize.Plural(site.N, "standby seat"), product.Name, why))
+			}
+		}
+		if product.Cap != 0 && product.Cap < p.Size {
+			list = append(list, warnings.StandbyShortfall("the cap of "+product.Name, product.Cap, product)...)
+		}
+	}
+	return append(list, warnings.StandbyShortfall("the pool's size", p.GetSize(), p.GetProducts()...)...)
+}
+
+// whyNoStandby returns why a site can get no standby seats of a product, or "".
+func (s *service) whyNoStandby(c *call, p *fsmpb.Pool, product *fsmpb.PoolProduct, site *fsmpb.Quantity) string {
+	members, err := s.Node.Members(c.ctx)
+	sites := noun.Sites(members.Members)
+	var model signed.Model
+	if contract := s.Node.View().ContractNamed(p.Contract); contract != nil {
+		model = contract.Doc.Products[product.Name].Model
+	}
+	switch {
+	case err == nil && !slices.Contains(sites, site.Name):
+		return "no node is at that site. The cluster's sites are: " + humanize.AbbreviateList(sites)
+	case p.RideOut == 0:
+		return "the pool has no partition grace period. Set one with `licet pool update " + p.Name + " --ride-out 24h`"
+	case model == signed.Mono || model == signed.Team:
+		return "project tokens always need a quorum"
+	}
+	return ""
 }

@@ -197,7 +197,7 @@ func TestNoRouteCrossesCustomers(t *testing.T) {
 
 // pagesOf returns the address of every page in the console's table, for the things of both customers.
 func pagesOf(t *testing.T) (list []string) {
-	source, err := os.ReadFile("../internal/console/route.go")
+	source, err := os.ReadFile("../internal/console/console.go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// This file serves instances. An instance is one installation of an application, with a license key and an
+// This part serves instances. An instance is one installation of an application, with a license key and an
 // allocation of named users.
 
 // listInstances handles GET /v1/instances. It lists instances, sorted by serial number.
@@ -178,4 +178,26 @@ func (s *service) runAndIssueKey(c *call, body *fsmpb.Body) (apiv1.Instance, err
 		return apiv1.Instance{}, p
 	}
 	return instance, nil
+}
+
+// getKeys handles GET /v1/keys. It returns the public keys of the vendors and of the cluster.
+func (s *service) getKeys(c *call) (*response, error) {
+	v, err := s.readView(c)
+	if err != nil {
+		return nil, err
+	}
+	vendorKeys, err := convert.VendorKeys(v, c.principal)
+	if err != nil {
+		return nil, err
+	}
+	keys := apiv1.Keys{Cluster: v.ClusterID(), VendorKeys: []apiv1.PublicKey{}}
+	for _, key := range vendorKeys {
+		if key.Revoked == nil {
+			keys.VendorKeys = append(keys.VendorKeys, apiv1.PublicKey{ID: key.ID, Pem: key.Pem, Vendor: key.Vendor})
+		}
+	}
+	if keys.SigningKeys, err = convert.PublicKeys(v.SigningKeys()); err != nil {
+		return nil, err
+	}
+	return okResponse(keys), nil
 }

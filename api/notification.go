@@ -2,6 +2,9 @@ package api
 
 import (
 	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
@@ -13,7 +16,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This file serves notifications (notices, in the API) and each contract's contact address (its responsible
+// This part serves notifications (notices, in the API) and each contract's contact address (its responsible
 // address).
 
 // listNotices handles GET /v1/notices. It lists notifications, oldest first.
@@ -110,4 +113,119 @@ func (s *service) runSetContact(c *call, id, address string) (*response, error) 
 		Overridden: contact.GetOverridden(),
 		Revision:   fsm.AddressRevision(contact.GetAddress()),
 	}), nil
+}
+
+// This part serves deliveries. A delivery tracks the sending of one notification to one e-mail address or webhook.
+
+// deliveryStates maps the values of the "state" parameter to delivery states.
+var deliveryStates = map[string]fsmpb.DeliveryState{
+	"waiting":   notices.DeliveryWaiting,
+	"delivered": notices.DeliveryDelivered,
+	"dead":      notices.DeliveryDead,
+}
+
+func checkDeliveryState(field, text string) error {
+	if _, ok := deliveryStates[text]; !ok {
+		return fmt.Errorf("%s: %.40q is not one of waiting, delivered, dead", field, text)
+	}
+	return nil
+}
+
+// listDeliveries handles GET /v1/deliveries. It lists the deliveries of notifications to their recipients, oldest
+// first.
+func (s *service) listDeliveries(c *call) (*response, error) {
+	page := notices.DeliveryPage{
+		After:  c.query.Number("after", 0, request.MaxID, 0),
+		Notice: c.query.Number("notice", 1, request.MaxID, 0),
+		State:  deliveryStates[c.query.Text("state", checkDeliveryState)],
+	}
+	limit := c.query.PageSize()
+	v, err := s.readView(c)
+	if err != nil {
+		return nil, err
+	}
+	var list apiv1.DeliveryList
+	found := v.Deliveries(page, limit+1)
+	toAPI := func(x *notices.Delivery) apiv1.Delivery { return convert.Delivery(x, v) }
+	list.Deliveries, list.Next = buildPage(found, limit, toAPI, func(x apiv1.Delivery) uint64 { return x.ID })
+	return okResponse(list), nil
+}
+
+// resendDelivery handles POST /v1/deliveries/{delivery}/resend. It retries a delivery now, even if licet had
+// stopped retrying it.
+func (s *service) resendDelivery(c *call) (*response, error) {
+	command := &fsmpb.ResendDelivery{Delivery: c.pathNumber("delivery")}
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ResendDelivery{ResendDelivery: command}})
+	if err != nil {
+		return nil, err
+	}
+	return okResponse(convert.Delivery(notices.DeliveryFromProto(outcome.GetDelivery()), s.Node.View())), nil
+}
+
+// This part manages webhooks, the URLs to which licet posts notifications.
+
+// listWebhooks handles GET /v1/webhooks. It lists the webhooks that receive notifications.
+func (s *service) listWebhooks(c *call) (*response, error) {
+	v, err := s.readView(c)
+	if err != nil {
+		return nil, err
+	}
+	list := apiv1.WebhookList{Webhooks: []apiv1.Webhook{}}
+	for _, w := range v.Webhooks() {
+		list.Webhooks = append(list.Webhooks, convert.Webhook(w))
+	}
+	return okResponse(list), nil
+}
+
+// putWebhook handles PUT /v1/webhooks/{webhook}. It creates or replaces a webhook.
+func (s *service) putWebhook(c *call) (*response, error) {
+	name := c.PathValue("webhook")
+	command := &fsmpb.PutWebhook{
+		Name:  name,
+		Url:   c.form.Text("url", checkWebhookURL),
+		Kinds: c.form.Texts("kinds", len(notices.NoticeKinds()), checkNoticeKind),
+	}
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	return s.runWebhookCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_PutWebhook{PutWebhook: command}})
+}
+
+// deleteWebhook handles DELETE /v1/webhooks/{webhook}. It removes a webhook.
+func (s *service) deleteWebhook(c *call) (*response, error) {
+	command := &fsmpb.DeleteWebhook{Name: c.PathValue("webhook")}
+	return s.runWebhookCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_DeleteWebhook{DeleteWebhook: command}})
+}
+
+func (s *service) runWebhookCommand(c *call, body *fsmpb.Body) (*response, error) {
+	outcome, err := s.runCommand(c, body)
+	if err != nil {
+		return nil, err
+	}
+	return okResponse(convert.Webhook(notices.WebhookFromProto(outcome.GetWebhook()))), nil
+}
+
+// checkWebhookURL accepts only well-formed HTTPS URLs without credentials or a fragment.
+func checkWebhookURL(field, text string) error {
+	u, err := url.Parse(text)
+	switch {
+	case len(text) > notices.MaxWebhookURL:
+		return fmt.Errorf("%s: %d bytes exceed the limit of %d", field, len(text), notices.MaxWebhookURL)
+	case err != nil || u.Scheme != "https" || u.Hostname() == "" || u.String() != text:
+		return fmt.Errorf("%s: it is not a URL of the form https://HOST/PATH", field)
+	case u.User != nil:
+		return fmt.Errorf("%s: it must not contain credentials, because the list of webhooks would show them; verify "+
+			"the signature of each notification instead", field)
+	case u.Fragment != "":
+		return fmt.Errorf("%s: it must not have a fragment, because the part after # is never sent", field)
+	}
+	return nil
+}
+
+func checkNoticeKind(field, text string) error {
+	if !slices.Contains(notices.NoticeKinds(), notices.NoticeKind(text)) {
+		return fmt.Errorf("%s: %.40q is not one of the kinds, such as %s, "+
+			"that `licet help settings webhook create` lists", field, text, notices.SeatsDenied)
+	}
+	return nil
 }

@@ -2,7 +2,9 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -10,19 +12,23 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/traces"
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit/auditindex"
+	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file erases a person's name from the state and the audit trail, together with the traces that would identify
+// This part erases a person's name from the state and the audit trail, together with the traces that would identify
 // them. The node first searches for the traces, and then sends one command. That command has only hashes of the texts,
 // called marks. For a request to forget ann:
 //
@@ -213,4 +219,164 @@ func noteKeptHosts(v *fsm.View, hosts []string, out *apiv1.PersonForgotten) {
 		}
 		out.AlsoErased = slices.DeleteFunc(out.AlsoErased, isKept)
 	})
+}
+
+// This part blocks and unblocks a person in all pools and instances, for example when they leave the company.
+
+var errDomainBlock = errors.New("name: a block is for one person; to exclude a domain, use a pool's access rules")
+
+// blockPerson handles POST /v1/people/block. It blocks a person in all pools and instances, or in those of one
+// customer (rule R7).
+func (s *service) blockPerson(c *call) (*response, error) { return s.changeBlock(c, false) }
+
+// unblockPerson handles POST /v1/people/unblock. It lifts a person's block, but doesn't give back their tokens,
+// reservations or named-user licenses.
+func (s *service) unblockPerson(c *call) (*response, error) { return s.changeBlock(c, true) }
+
+// changeBlock blocks the person named in the body, or unblocks them if unblock is set.
+func (s *service) changeBlock(c *call, unblock bool) (*response, error) {
+	name := names.Key(c.form.Text("name", request.Normalised(plain.CheckLine)))
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	if err := request.Malformed(request.FaultsOf("name", accountlist.CheckPasted(name))); err != nil {
+		return nil, err
+	}
+	if strings.HasPrefix(name, "@") || strings.HasPrefix(name, "*") {
+		return nil, request.Malformed(request.FaultsOf("name", errDomainBlock))
+	}
+	// Look for other people with this login first, because the block ends the leases that reveal them.
+	namesakes := warnings.Namesakes(s.Node.View().ForCustomer(c.customer), name)
+	// Older versions stored names without normalising them. The first spelling is name itself.
+	otherSpellings := names.Spellings(name)[1:]
+	cmd := &fsmpb.BlockPerson{User: name, Users: otherSpellings, Customer: c.customer, Lift: unblock}
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: cmd}})
+	if err != nil {
+		return nil, err
+	}
+	v := s.viewAfter(c, outcome).ForCustomer(c.customer)
+	out := convertBlockChange(v, name, outcome.GetBlock())
+	if unblock {
+		out.Warnings = warnings.AfterUnblock(outcome.GetBlock(), out)
+	} else {
+		out.Warnings = slices.Concat(namesakes, warnings.OfflineAccess(v, outcome.GetBlock(), out, s.Node.Wall()),
+			warnings.AfterBlock(v, outcome.GetBlock(), name))
+	}
+	return okResponse(out), nil
+}
+
+// convertBlockChange converts the result of a block for the API, with names in place of the ids of instances and
+// tokens.
+func convertBlockChange(v *fsm.View, name string, change *fsmpb.BlockChanged) apiv1.BlockChange {
+	out := apiv1.BlockChange{
+		Name:     name,
+		Customer: v.Customer(),
+		Leases:   change.GetLeases(),
+		Tickets:  change.GetTickets(),
+		Pools:    change.GetUnreserved(),
+	}
+	for _, serial := range change.GetInstances() {
+		if instance, refusal := v.Instance(serial); refusal == nil {
+			out.Instances = append(out.Instances, instance.Name)
+		}
+	}
+	for _, id := range change.GetTokens() {
+		if token := v.TokenEvenIfRevoked(id); token != nil {
+			out.Tokens = append(out.Tokens, token.Name)
+		}
+	}
+	for _, id := range change.GetKeptLeases() {
+		if lease, refusal := v.Lease(id); refusal == nil {
+			out.KeptLeases = append(out.KeptLeases, convert.Lease(lease))
+		}
+	}
+	return out
+}
+
+// listBlocks handles GET /v1/people/blocked. It lists the people who are blocked, in no particular order.
+func (s *service) listBlocks(c *call) (*response, error) {
+	after := c.query.Text("after", plain.CheckLine)
+	limit := c.query.PageSize()
+	v, err := s.readView(c)
+	if err != nil {
+		return nil, err
+	}
+	found := v.Blocks(after, limit+1)
+	toAPI := func(b *accounts.Block) apiv1.Block {
+		since := time.UnixMilli(b.SinceMs).UTC()
+		return apiv1.Block{Name: b.User, Customer: b.Customer, Since: since, ByOperator: b.ByOperator}
+	}
+	// The API's type lacks the hash, so the cursor comes from the stored block that is last on the page.
+	lastKey := func(apiv1.Block) string { return accounts.BlockKey(found[limit-1].Customer, found[limit-1].Hash) }
+	var page apiv1.BlockList
+	page.Blocks, page.Next = buildPage(found, limit, toAPI, lastKey)
+	return okResponse(page), nil
+}
+
+// This part supports the search for a person's data within one hosted customer.
+
+// ownerHistory collects from the audit trail which customer owned each pool and instance (rule R4).
+type ownerHistory struct {
+	*fsm.Owners
+	// lastSeq is the last entry that was looked at.
+	lastSeq uint64
+}
+
+// readOwnerHistory brings history up to a view's last audit entry, and calls yield after each block of entries. It
+// must not stop early: with an incomplete history, an erasure would miss the person's name in the entries of a removed
+// instance. To be fast enough, it reads only the blocks that have relevant entries.
+func (s *service) readOwnerHistory(c *call, v *fsm.View, history *ownerHistory, yield func() error) error {
+	history.SetView(v)
+	kinds := history.Kinds()
+	searches := make([]*auditindex.Search, len(kinds))
+	for i, kind := range kinds {
+		searches[i] = s.Node.TrailIndex().Search(kind)
+	}
+	defer func() {
+		for _, search := range searches {
+			search.Close()
+		}
+	}()
+	newestSeq := newestAuditSeq(v)
+	for history.lastSeq < newestSeq {
+		// Skip the next range of entries if the index shows that it has none of the relevant kinds.
+		rangeEnd := newestSeq
+		canSkip := true
+		for _, search := range searches {
+			part := search.Part(history.lastSeq + 1)
+			rangeEnd = min(rangeEnd, part.To)
+			canSkip = canSkip && part.CanSkip
+		}
+		if canSkip {
+			history.lastSeq = rangeEnd
+			continue
+		}
+		entries, err := s.Node.Trail(c.ctx, v, history.lastSeq, auditindex.BlockEntries)
+		if err := cmp.Or(err, yield()); err != nil {
+			return err
+		}
+		history.lastSeq = newestSeq // ends the loop if there are no more entries
+		for _, entry := range entries {
+			history.lastSeq = entry.Seq
+			if slices.Contains(kinds, entry.KindName()) {
+				history.AddRow(entry)
+			}
+		}
+	}
+	history.Finish()
+	return nil
+}
+
+// beginPersonSearch limits a customer to one search for a person at a time, because their quota of erasures
+// doesn't limit dry runs, which search too. Callers who are not customers have no such limit.
+func (s *service) beginPersonSearch(c *call) (done func(), err error) {
+	customer := c.principal.Scope.Customer
+	_, busy := s.personSearches.LoadOrStore(customer, true)
+	if busy && customer != "" {
+		p := problems.Newf(apiv1.CodeOverloaded, "This node is already searching for the data of one of your users.")
+		p.Next = "Try again when that search has finished, which takes at most a minute."
+		p.RetryAfter = time.Second
+		return nil, p
+	}
+	return func() { s.personSearches.Delete(customer) }, nil
 }

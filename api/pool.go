@@ -2,14 +2,21 @@ package api
 
 import (
 	"net/http"
+	"reflect"
 	"slices"
+	"weak"
+
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -17,7 +24,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// This file serves pools. A pool makes the seats of a contract available for checkout, under its own rules.
+// This part serves pools. A pool makes the seats of a contract available for checkout, under its own rules.
 
 // listPools handles GET /v1/pools. It lists pools, sorted by name.
 func (s *service) listPools(c *call) (*response, error) {
@@ -241,4 +248,264 @@ func (s *service) convertPoolChange(c *call, outcome *fsmpb.Outcome, put *fsmpb.
 		// NoClient tells the creator of a pool that no client has access to it yet.
 		NoClient: put.GetCreate() && !s.Node.View().HasClientToken(result.GetPool().GetPool()),
 	}
+}
+
+// This part creates or replaces several pools in one command.
+
+// applyPools handles POST /v1/pool-changes. It creates or replaces several pools in one step.
+func (s *service) applyPools(c *call) (*response, error) {
+	puts := readPoolBatch(c.form)
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	err := s.requireSupport(c, rules.PoolsChangeTogether, "changing several pools at once", "change them one by one")
+	if err != nil {
+		return nil, err
+	}
+	body := &fsmpb.Body{Kind: &fsmpb.Body_PutPools{PutPools: &fsmpb.PutPools{Pools: puts}}}
+	outcome, err := s.runCommand(c, body)
+	if err != nil {
+		return nil, err
+	}
+	changed := map[string]*fsmpb.Outcome{}
+	for _, item := range outcome.GetBulk().GetOutcomes() {
+		changed[item.GetPool().GetPool().GetPool().GetName()] = item
+	}
+	var result apiv1.PoolBatchResult
+	for _, put := range puts {
+		result.Pools = append(result.Pools, s.convertPoolChange(c, changed[put.Pool.Name], put))
+	}
+	for _, loss := range s.previewLosses(c, body) {
+		if i := slices.IndexFunc(puts, func(put *fsmpb.PutPool) bool { return put.Pool.Name == loss.Pool }); i >= 0 {
+			result.Pools[i].Losses = append(result.Pools[i].Losses, loss)
+		} else {
+			result.Losses = append(result.Losses, loss)
+		}
+	}
+	return okResponse(result), nil
+}
+
+// readPoolBatch reads the pools' definitions, each with the revision that it expects to replace.
+func readPoolBatch(f *request.Form) (puts []*fsmpb.PutPool) {
+	f.Array("pools", plain.MaxPoolsAtOnce, func(path string, value any) {
+		f.ParseObject("pools", path, value, func(item *request.Form) {
+			put := &fsmpb.PutPool{
+				Pool:     new(fsmpb.Pool),
+				Create:   item.Bool("create"),
+				Expected: item.Number("revision", 1, request.MaxID),
+			}
+			if !item.Has("definition") {
+				item.Rejectf("definition", "definition: the value is missing")
+			}
+			item.Object("definition", func(d *request.Form) { d.FillMessage(noun.PoolDefinitionFields, put.Pool) })
+			puts = append(puts, put)
+		})
+	})
+	if len(puts) == 0 && len(f.Faults) == 0 {
+		f.Rejectf("pools", "pools: at least one pool is required")
+	}
+	return puts
+}
+
+// A node caches up to maxCachedPools responses about pools, each of up to maxCachedBytes.
+const maxCachedPools, maxCachedBytes = 64, 64 << 10
+
+// poolCache keeps the latest responses about pools until the state changes. Programs that wait for a seat poll far
+// more often than the state changes, and building the response takes a fifth of the time of a read. The cache is
+// safe for concurrent use.
+type poolCache struct {
+	entries *lru.Cache[poolCacheKey, *cachedPool]
+}
+
+type poolCacheKey struct{ pool, actor string }
+
+// cachedPool is the response about a pool for one principal and one view.
+type cachedPool struct {
+	// view is a weak pointer, because an old view keeps everything alive that the state has dropped
+	// since.
+	view      weak.Pointer[fsm.View]
+	principal roles.Principal
+	etag      string
+	body      encodedBody
+}
+
+func newPoolCache() poolCache {
+	entries, _ := lru.New[poolCacheKey, *cachedPool](maxCachedPools) // it fails only for a size below 1
+	return poolCache{entries}
+}
+
+// getOrEncode returns the response about a pool for the caller. It calls encode unless the response is cached.
+func (p poolCache) getOrEncode(
+	c *call, v *fsm.View, poolName string, encode func() (*cachedPool, error),
+) (*cachedPool, error) {
+	key := poolCacheKey{poolName, c.actor}
+	fullView := v.ForCustomer("") // the view of all customers, whose address identifies this version of the state
+	// The same actor can come with other rights, for example with another token of an issuer.
+	cached, ok := p.entries.Get(key)
+	if ok && cached.view.Value() == fullView && reflect.DeepEqual(&cached.principal, &c.principal) {
+		return cached, nil
+	}
+	encoded, err := encode()
+	if err == nil && len(encoded.body.text) <= maxCachedBytes {
+		encoded.view = weak.Make(fullView)
+		encoded.principal = c.principal
+		p.entries.Add(key, encoded)
+	}
+	return encoded, err
+}
+
+// This part supports checkouts that name no pool, for which licet chooses one.
+
+// readPoolChoice reads a checkout's vendor and vendor keys, or returns nil if it has neither. Until
+// preparePoolChoice has run, Vendor holds a name and not an id.
+func readPoolChoice(f *request.Form) *fsmpb.Choice {
+	vendor := f.OptionalText("vendor", signed.CheckName)
+	keys := f.Texts("vendor_keys", base.MaxVendorKeys, signed.CheckKeyID)
+	switch {
+	case vendor != "":
+		return &fsmpb.Choice{Vendor: &vendor, VendorKeys: keys}
+	case keys != nil:
+		return &fsmpb.Choice{VendorKeys: keys}
+	}
+	return nil
+}
+
+// preparePoolChoice completes the Choice of each checkout that names no pool, so that the state machine can choose
+// among the caller's pools (rule K8). It removes the Choice from the other checkouts.
+func (s *service) preparePoolChoice(c *call, checkouts ...*fsmpb.Checkout) error {
+	for _, checkout := range checkouts {
+		if checkout == nil {
+			continue
+		}
+		requested := checkout.Choice
+		checkout.Choice = nil
+		if checkout.Pool != "" {
+			// The vendor keys still say which contracts can prove the seats to the program (rule C6). A call has only
+			// one list of trusted keys, so they are ignored in a batch of several checkouts.
+			if len(checkouts) == 1 {
+				c.trustedVendorKeys = requested.GetVendorKeys()
+			}
+			continue
+		}
+		v, err := s.viewForPoolChoice(c, requested.GetVendor())
+		if err != nil {
+			return err
+		}
+		checkout.Choice = seats.ChoiceOf(c.principal)
+		checkout.Choice.VendorKeys = slices.Sorted(slices.Values(requested.GetVendorKeys()))
+		if name := requested.GetVendor(); name != "" {
+			// An unknown name is the id of no vendor, so it finds no pool.
+			id, _ := v.VendorIDByName(name)
+			checkout.Choice.Vendor = &id
+		}
+	}
+	return nil
+}
+
+// viewForPoolChoice returns a view that is recent enough to look up the vendor. It fails until the upgrade that added
+// pool selection is finalised, because finalising it here would let any client prevent a rollback.
+func (s *service) viewForPoolChoice(c *call, vendor string) (*fsm.View, error) {
+	v := s.Node.View()
+	if v.HasRule(rules.LicetChoosesPools) && vendor == "" {
+		return v, nil
+	}
+	// This node may not have heard of the vendor or the finalised upgrade yet, so read the latest state.
+	latest, _, err := s.Node.Read(c.ctx, ReadConsistency{})
+	if problems.IsIsolated(err) && v.HasRule(rules.LicetChoosesPools) {
+		return v, nil // the node may still serve the request by itself (rule S7)
+	}
+	if err != nil || latest.HasRule(rules.LicetChoosesPools) {
+		return latest, err
+	}
+	p := problems.Newf(apiv1.CodeUnsupported,
+		"The cluster can't choose a pool for you until the upgrade is finalised, a day after the last node was "+
+			"upgraded. Nothing was changed.")
+	p.Next = "Until then, name the pool."
+	return nil, p
+}
+
+// explainPoolChoice shows the response of each pool that licet would try.
+func (s *service) explainPoolChoice(c *call, v *fsm.View, checkout *fsmpb.Checkout) (*response, error) {
+	list, refusal := v.ExplainChoice(checkout, c.actor, s.Node.Wall().UnixMilli())
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
+	}
+	var out apiv1.Explanation
+	for _, pool := range list {
+		explanation := convert.Explanation(pool.Conditions)
+		out.Pools = append(out.Pools, apiv1.PoolAnswer{
+			Pool:       pool.Pool,
+			Granted:    explanation.Granted,
+			Conditions: explanation.Conditions,
+		})
+		if pool.Chosen {
+			out.Pool = pool.Pool
+			out.Granted = explanation.Granted
+			out.Conditions = explanation.Conditions
+		}
+	}
+	return okResponse(out), nil
+}
+
+// previewLosses returns the seats that pools would lose through a new contract or pool definition. It includes
+// only the pools that the caller may list. Call it after a successful dry run, which has brought this
+// node up to date.
+func (s *service) previewLosses(c *call, body *fsmpb.Body) (list []apiv1.PoolLoss) {
+	changesSupply := body.GetPutContract() != nil || request.PutPoolCommands(body) != nil
+	if !c.dryRun || !changesSupply || !hasRight(c.principal, roles.MayList) {
+		return nil
+	}
+	command, err := fsm.NewCommand(c.actor, c.requestID, body)
+	if err != nil {
+		return nil
+	}
+	v := s.Node.View()
+	for _, loss := range v.PreviewLosses(command, body, s.Node.Wall().UnixMilli()) {
+		if v.CoversPool(c.principal, loss.Pool) {
+			list = append(list, apiv1.PoolLoss{
+				Pool:    loss.Pool,
+				Product: loss.Product,
+				At:      convert.OptionalTime(loss.AtMs),
+				From:    loss.From,
+				To:      loss.To,
+				Used:    loss.Used,
+				Units:   loss.Units,
+				Stops:   loss.Stops,
+				Why:     string(loss.Why),
+			})
+		}
+	}
+	return list
+}
+
+// moveSeats handles POST /v1/seat-moves. It moves seats of a product between pools of one contract.
+func (s *service) moveSeats(c *call) (*response, error) {
+	command := &fsmpb.MoveSeats{Product: c.form.Text("product", signed.CheckName)}
+	c.form.Array("moves", seats.MaxMoves, func(path string, value any) {
+		c.form.ParseObject("moves", path, value, func(f *request.Form) {
+			command.Moves = append(command.Moves, &fsmpb.SeatMove{
+				From:         f.OptionalText("from", signed.CheckName),
+				To:           f.Text("to", signed.CheckName),
+				Seats:        f.RequiredNumber("seats", signed.MaxQuantity),
+				FromRevision: f.Number("from_revision", 1, request.MaxID),
+				ToRevision:   f.Number("to_revision", 1, request.MaxID),
+			})
+		})
+	})
+	if len(command.Moves) == 0 && len(c.form.Faults) == 0 {
+		c.form.Rejectf("moves", "moves: at least one move is required")
+	}
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_MoveSeats{MoveSeats: command}})
+	if err != nil {
+		return nil, err
+	}
+	var changed apiv1.PoolList
+	for _, item := range outcome.GetBulk().GetOutcomes() {
+		changed.Pools = append(changed.Pools, convert.Pool(item.GetPool().GetPool(), item.GetPool().GetUse()))
+		changed.Warnings = append(changed.Warnings, warnings.FollowingEnded(nil, item)...)
+	}
+	return okResponse(changed), nil
 }

@@ -6,12 +6,13 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This file signs responses, so that an application can verify that its license server is genuine. The application
+// This part signs responses, so that an application can verify that its license server is genuine. The application
 // trusts only its vendor's key. The vendor signs a binding, which ties a contract to this cluster's key, and the
 // cluster signs the response. That chain of signed documents is a proof. A contract without a binding has no proofs.
 
@@ -146,3 +147,110 @@ func missingProofProblem(outcome *fsmpb.Outcome, err error) error {
 	p.Cause = err
 	return p
 }
+
+// A program verifies a borrowed seat offline, from documents that this file signs. If the vendor has tied the contract
+// to this cluster's key (a binding), they include a proof: a chain of signatures that starts at the vendor's key.
+
+// signBorrow adds the signed documents with which a borrowed seat works offline:
+//
+//   - the token, which is the signed borrow itself;
+//   - the validity, which says when the license ends;
+//   - the lock, if the seat is tied to one host;
+//   - the token's proof and the grant, which has the vendor's settings for the program, if the contract has a binding.
+func (s *service) signBorrow(c *call, outcome *fsmpb.Outcome, borrow *signed.Borrow, lease *apiv1.Lease) error {
+	v, err := s.viewAt(c.ctx, outcome.GetIndex())
+	if err != nil {
+		return err
+	}
+	record := outcome.GetLease().GetLease()
+	contract := v.ProvingContract(outcome)
+	grant := v.Grant(record)
+	lock := v.BorrowLock(record)
+	// The token says which other documents must come with it, so that nobody can leave them out.
+	if lock != nil {
+		borrow.RequireLock()
+		lease.AllLogins = v.LoginsShare(borrow.Pool, borrow.Product)
+	}
+	_, chain := v.BindingAndChain(contract)
+	hasBinding := chain != nil
+	if hasBinding && len(grant.Values) > 0 {
+		borrow.RequireGrant()
+	}
+	if lease.Token, err = s.Node.SignBorrow(c.ctx, borrow); err != nil {
+		return err
+	}
+	// Each of the other documents is tied to the token by the token's hash.
+	if validity := v.Validity(record); validity != nil && c.acceptsProofVersion2() {
+		validity.SHA256 = signed.Sum([]byte(lease.Token))
+		if lease.SignedValidity, err = s.Node.Sign(v, validity.Sign); err != nil {
+			return err
+		}
+	}
+	if lock != nil {
+		if err := s.addSignedLock(v, lock, lease); err != nil {
+			return err
+		}
+	}
+	const noRequestID = ""
+	lease.Proof, err = s.signProofUntil(c, v, contract, noRequestID, []byte(lease.Token), borrow.Expiry.UnixMilli())
+	if err != nil {
+		return err
+	}
+	if lease.Proof == "" || !c.acceptsProofVersion2() {
+		return nil
+	}
+	return s.addSignedGrant(v, grant, lease)
+}
+
+// addSignedGrant signs a grant, and appends it to the proof of a borrow.
+func (s *service) addSignedGrant(v *fsm.View, grant *signed.Grant, lease *apiv1.Lease) error {
+	grant.SHA256 = signed.Sum([]byte(lease.Token))
+	document, err := s.Node.Sign(v, grant.Sign)
+	lease.Proof += " " + document
+	return err
+}
+
+// addSignedLock signs a lock, and adds it to a borrow that already has its token.
+func (s *service) addSignedLock(v *fsm.View, lock *signed.Lock, lease *apiv1.Lease) error {
+	lock.SHA256 = signed.Sum([]byte(lease.Token))
+	document, err := s.Node.Sign(v, lock.Sign)
+	if err != nil {
+		return err
+	}
+	// The lock shares the field of the validity, because released programs would drop a new field when they
+	// store the borrow.
+	lease.SignedValidity = strings.TrimSpace(lease.SignedValidity + " " + document)
+	return nil
+}
+
+// A proof is a chain of signed documents, with which an application verifies that a response comes from a genuine
+// license server. Later releases have added kinds of documents, so a client says which version of proofs it accepts.
+
+// readProofHeaders reads the request headers about proofs, and about keeping a lease through a network partition.
+// Signed documents always come with a proof, so every route reads the proof version.
+func (c *call) readProofHeaders(routeHasProofs bool) (err error) {
+	c.proofVersion, err = request.ProofVersion(c.Header)
+	if err != nil || !routeHasProofs {
+		return err
+	}
+	if c.wantsProof, err = request.BoolHeader(c.Header, "Licet-Prove"); err != nil {
+		return err
+	}
+	if c.acceptsExtension, err = request.BoolHeader(c.Header, "Licet-Ride-Out"); err != nil {
+		return err
+	}
+	if c.resumes, err = readResumption(c.Header); err != nil {
+		return err
+	}
+	c.seenIndex, err = request.SeenIndex(c.Header)
+	return err
+}
+
+// acceptsProofVersion2 reports whether the caller accepts the documents that version 2 of proofs added: key rotation
+// records, and a borrow's grant and validity. Clients that know only version 1 reject key rotation records and grants.
+func (c *call) acceptsProofVersion2() bool { return c.proofVersion >= 2 }
+
+// acceptsProofVersion3 reports whether the caller accepts what version 3 added to offline permits, with which
+// applications check logins: the contract's terms (rule I11), and a proof from any of the instance's contracts (rule
+// I8). Clients up to release 0.5.0 don't.
+func (c *call) acceptsProofVersion3() bool { return c.proofVersion >= 3 }

@@ -1,8 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -10,13 +13,16 @@ import (
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/humanize"
 )
 
-// This file serves a pool's peak use and denials for each recent hour.
+// This part serves a pool's peak use and denials for each recent hour.
 
 const (
 	// maxUsageHours and defaultUsageHours are the maximum and default number of hours in one response.
@@ -157,4 +163,288 @@ func usedNow(pool seats.PoolStatus, product string) uint64 {
 		}
 	}
 	return 0
+}
+
+// This part serves signed usage reports, which a vendor can verify and use for billing.
+
+const monthLayout = "2006-01"
+
+// getContractUsage returns a contract's use in one month, with a signed copy for billing.
+func (s *service) getContractUsage(c *call) (*response, error) {
+	from, until := s.readMeteredMonth(c)
+	id := c.PathValue("id")
+	v, err := s.readView(c)
+	if err != nil {
+		return nil, err
+	}
+	contract, found := v.ContractOrShelved(id)
+	if !found {
+		return nil, contractNotFound(id)
+	}
+	report := convert.UsageReport(v, contract, from, until)
+	out := apiv1.ContractUsage{
+		Contract:     contract.Key(),
+		From:         report.From,
+		Until:        report.Until,
+		SetBack:      report.SetBack,
+		DetailedFrom: report.DetailedFrom,
+	}
+	out.Products = map[string]apiv1.PeakUsage{}
+	out.Areas = map[string]apiv1.PeakUsage{}
+	for name, used := range report.Products {
+		out.Products[name] = apiv1.PeakUsage{
+			Peak:            used.Peak,
+			Overdraft:       used.Overdraft,
+			SeatSeconds:     used.SeatSeconds,
+			PeakUnits:       used.PeakUnits,
+			UnitSeconds:     used.UnitSeconds,
+			EarlyReturns:    used.EarlyReturns,
+			ReturnedSeconds: used.ReturnedSeconds,
+			FreedDark:       used.FreedDark,
+		}
+	}
+	for name, used := range report.Areas {
+		out.Areas[name] = apiv1.PeakUsage{Peak: used.Peak, Overdraft: used.Overdraft}
+	}
+	out.ClockSetbacks = convert.ClockSetbacks(v.ClockSetbacks().InMonth(base.MonthOf(from)))
+	// Document has only each product's peak and overdraft. FullDocument adds the details, if any were recorded.
+	out.Document, err = s.Node.Sign(v, report.Plain().Sign)
+	if err == nil {
+		out.Proof, err = s.signProof(c, v, contract.Key(), "", []byte(out.Document))
+	}
+	if err == nil && report.DetailedFrom != nil {
+		out.FullDocument, err = s.Node.Sign(v, report.Sign)
+	}
+	return okResponse(out), err
+}
+
+// readMeteredMonth returns the requested month, cut to the period between the start of metering and
+// now.
+func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
+	// The signed document has whole seconds. Round up, so that the period is not empty for a
+	// cluster that is less than a second old.
+	now := s.Node.Wall().UTC().Add(time.Second - 1).Truncate(time.Second)
+	month, isValid := readUsageMonthParameter(c, now)
+	from = seats.MonthBegins(month)
+	until = seats.MonthBegins(month + 1)
+	if until.After(now) {
+		until = now
+	}
+	v := s.Node.View()
+	since, isMetered := v.MeteredSince()
+	since = since.Truncate(time.Second)
+	if since.After(from) {
+		from = since
+	}
+	switch {
+	case v.ClusterID() == "":
+		// This node has no cluster yet. The caller reports that when it reads the state.
+	case !isValid:
+		// The parameter has already been rejected.
+	case !isMetered:
+		c.query.Reject("month",
+			"month: the cluster doesn't record usage yet; "+
+				"it starts a day after all nodes have been upgraded to this version")
+	case !from.Before(until):
+		c.query.Reject("month", "month: no usage was recorded in this month; the cluster has recorded usage since "+
+			since.Format(time.RFC3339))
+	}
+	return from, until
+}
+
+// readUsageMonthParameter reads the query parameter "month", whose default is last month. It rejects a month that is
+// malformed or in the future.
+func readUsageMonthParameter(c *call, now time.Time) (month int64, isValid bool) {
+	if !c.query.Values.Has("month") {
+		return base.MonthOf(now) - 1, true
+	}
+	c.query.Text("month", func(field, text string) error {
+		at, err := time.Parse(monthLayout, text)
+		month = base.MonthOf(at)
+		isValid = err == nil && at.Year() >= 1970 && !at.After(now)
+		if !isValid {
+			return fmt.Errorf("%s: %.40q is not the current month or a past month, in the form 2026-12", field, text)
+		}
+		return nil
+	})
+	return month, isValid
+}
+
+// recordDataSetback records that the caller has already seen a higher index than this cluster has
+// reached. That means the cluster was restarted from an older copy of its data, which usage reports disclose
+// in SetBack.
+func (s *service) recordDataSetback(c *call, reached uint64) {
+	v := s.Node.View()
+	previous := v.DataRollback()
+	alreadyRecorded := previous != nil && c.seenIndex <= previous.Seen
+	if c.seenIndex <= reached || alreadyRecorded {
+		return
+	}
+	body := &fsmpb.Body{Kind: &fsmpb.Body_NoteSetback{NoteSetback: &fsmpb.NoteSetback{Seen: c.seenIndex, Met: reached}}}
+	command, err := fsm.NewCommand(c.actor, fmt.Sprintf("setback-%d-%d", c.seenIndex, reached), body)
+	if err == nil {
+		_, err = s.Node.ProposeFor(c.ctx, c.principal, command)
+	}
+	if err != nil {
+		s.Log.Warn("failed to record that the cluster was restarted from an older copy of its data",
+			"seen", c.seenIndex, "met", reached, "reason", err)
+	}
+}
+
+// maxScrapes limits the number of concurrent scrapes.
+const maxScrapes = 2
+
+// Meter collects request metrics and renders all of the node's metrics. It must be safe for
+// concurrent use.
+type Meter interface {
+	// Began counts a request as in flight until Served is called.
+	Began()
+	// Served records a finished request. route is the method and path pattern, or empty if no route
+	// matched. status is 0 if no response was sent.
+	Served(route string, status int, took time.Duration)
+	// Refused counts a request, wait or connection that exceeded a limit. kind names the limit.
+	Refused(kind string)
+	// Text returns all metrics in the Prometheus text format (version 0.0.4).
+	Text() ([]byte, error)
+}
+
+// noopMeter is a Meter that does nothing.
+type noopMeter struct{}
+
+func (noopMeter) Began()                            {}
+func (noopMeter) Served(string, int, time.Duration) {}
+func (noopMeter) Refused(string)                    {}
+func (noopMeter) Text() ([]byte, error)             { return nil, nil }
+
+// getMetrics serves a scrape. Only a few may run at once, because each one reads all pools.
+func (s *service) getMetrics(*call) (*response, error) {
+	select {
+	case s.scrapeSlots <- struct{}{}:
+		defer func() { <-s.scrapeSlots }()
+	default:
+		p := problems.Newf(apiv1.CodeOverloaded,
+			"The node is already serving %d scrapes, which is the maximum.", maxScrapes)
+		p.Next = "Use at most two scrapers for this node, each with an interval of at least 5 seconds."
+		return nil, p
+	}
+	text, err := s.Meter.Text()
+	if err != nil {
+		return nil, err
+	}
+	return okResponse(encodedBody{"text/plain; version=0.0.4; charset=utf-8", text}), nil
+}
+
+// This part serves the prices of products, which reports use to calculate costs. A price is stored under the
+// product's key, which is its name with the vendor as a prefix.
+
+// listPrices handles GET /v1/prices. It lists the annual price per seat of each product.
+func (s *service) listPrices(c *call) (*response, error) {
+	v, err := s.readView(c)
+	if err != nil {
+		return nil, err
+	}
+	list := apiv1.PriceList{Prices: []apiv1.Price{}}
+	for _, x := range v.Prices() {
+		list.Prices = append(list.Prices, convert.Price(v, x.Name, x.N))
+	}
+	return okResponse(list), nil
+}
+
+// putPrice handles PUT /v1/prices/{product}. It sets the annual price per seat of a product, which reports use to
+// calculate costs.
+func (s *service) putPrice(c *call) (*response, error) {
+	if !c.form.Has("cents") {
+		c.form.Rejectf("cents", "cents: the value is missing")
+	}
+	product := c.PathValue("product")
+	var vendor string
+	cents := c.form.Number("cents", 0, base.MaxPrice)
+	if c.form.Has("vendor") {
+		vendor = c.form.Text("vendor", signed.CheckName)
+	}
+	if err := signed.CheckName("product", product); err != nil {
+		c.form.Rejectf("product", "%v", err)
+	}
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	v := s.Node.View()
+	if len(productKeys(v, product)) == 0 {
+		// This node may not have heard of a new contract yet.
+		newest, err := s.readView(c)
+		if err != nil {
+			return nil, err
+		}
+		v = newest
+	}
+	key, err := resolveProductKey(v, product, vendor)
+	if err != nil {
+		return nil, err
+	}
+	change := &fsmpb.Settings{Prices: []*fsmpb.Quantity{{Name: key, N: cents}}}
+	body := &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: change}}}
+	if _, err := s.runCommand(c, body); err != nil {
+		return nil, err
+	}
+	return okResponse(convert.Price(v, key, cents)), nil
+}
+
+// resolveProductKey returns the key of a vendor's product. vendor may be empty if only one vendor has such a product.
+func resolveProductKey(v *fsm.View, product, vendor string) (string, error) {
+	var keys, vendors []string
+	for _, key := range productKeys(v, product) {
+		keyVendor := convert.Price(v, key, 0).Vendor
+		// The keys of the cluster's first vendor have no prefix.
+		matchesFirstVendor := vendor == contracts.FirstVendor && key == product
+		if vendor == "" || vendor == keyVendor || matchesFirstVendor {
+			keys = append(keys, key)
+			vendors = append(vendors, keyVendor)
+		}
+	}
+	switch {
+	case len(keys) == 0:
+		p := problems.Newf(apiv1.CodeNoPool,
+			"No contract or pool has seats of product %s.", humanize.JoinNonEmpty(" from ", product, vendor))
+		p.Next = "Check the name. If the product costs units, set the price on the product that grants the units."
+		return "", p
+	case len(keys) > 1:
+		p := problems.Newf(apiv1.CodeProductAmbiguous,
+			"More than one vendor has a product named %s: %s.", product, strings.Join(vendors, ", "))
+		p.Next = "Specify the vendor."
+		return "", p
+	}
+	return keys[0], nil
+}
+
+// productKeys returns the key of each vendor's product with this name, if the product has a price or can have one.
+func productKeys(v *fsm.View, product string) (keys []string) {
+	// addForVendorOf adds the product's key for the vendor who owns prefixedKey, the key of a contract or a price.
+	addForVendorOf := func(prefixedKey string) {
+		key := base.ProductKey(contracts.VendorOf(prefixedKey), product)
+		if !slices.Contains(keys, key) {
+			keys = append(keys, key)
+		}
+	}
+	for _, price := range v.Prices() {
+		pricedProduct := contracts.ContractID(price.Name) // removes the vendor prefix
+		if pricedProduct == product {
+			addForVendorOf(price.Name)
+		}
+	}
+	for _, contract := range v.Contracts("", math.MaxInt) {
+		for _, granted := range v.Products(contract.Contract) {
+			if granted.Name == product && granted.Quantity > 0 {
+				addForVendorOf(contract.Key())
+			}
+		}
+	}
+	for _, pool := range v.Pools("", "", math.MaxInt) {
+		for _, pooled := range pool.Pool.Products {
+			// In a pool of units, the price belongs to the product that grants the units.
+			if cmp.Or(pool.Stock.GetUnits(), pooled.Name) == product {
+				addForVendorOf(pool.Contract)
+			}
+		}
+	}
+	return keys
 }

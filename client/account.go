@@ -201,3 +201,23 @@ func (c *Client) LicenseRequests(
 ) (*Answer[apiv1.LicenseRequestList], error) {
 	return call[apiv1.LicenseRequestList](ctx, c, page.request(routeListRequests, options).ofContract(contract))
 }
+
+// DormantFor makes Accounts and AllAccounts list only the active users who have not logged in for
+// the given number of whole days, from 1 to 3,650 (rule A9).
+func DormantFor(days uint32) ReadOption {
+	return func(q url.Values) { q.Set("dormant_days", strconv.FormatUint(uint64(days), 10)) }
+}
+
+// CompleteLogin exchanges the identity provider's tokens for a bearer token with the role that the user has in the
+// console. It needs no token.
+func (c *Client) CompleteLogin(ctx context.Context, t apiv1.ProviderTokens) (*Answer[apiv1.CompletedLogin], error) {
+	return call[apiv1.CompletedLogin](ctx, c, routeCompleteLogin.read(nil).with(t))
+}
+
+// RelayLogin has a node add the client's secret to a request, and send it to the identity provider. It needs no token.
+func (c *Client) RelayLogin(ctx context.Context, r apiv1.ProviderRequest) (*Answer[apiv1.ProviderResponse], error) {
+	// A code or a refresh token works only once, so a slow provider must not cause a second attempt.
+	slowClient := *c
+	slowClient.attemptTimeout = c.timeout
+	return call[apiv1.ProviderResponse](ctx, &slowClient, routeRelayLogin.read(nil).with(r))
+}

@@ -1,12 +1,24 @@
 package client
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
 	"io"
+	"mime"
+	"net"
 	"net/http"
+	"net/url"
+	"os"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/licet/licet/api/apiv1"
 )
 
 // A call of the API consists of one or more attempts, possibly at different nodes. This file makes a single attempt.
@@ -111,5 +123,299 @@ func storeMax(highest *atomic.Uint64, n uint64) {
 		if old >= n || highest.CompareAndSwap(old, n) {
 			return
 		}
+	}
+}
+
+// newHTTPRequest builds the HTTP request for one attempt, with all its headers.
+func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request) (*http.Request, error) {
+	var body io.Reader
+	if r.body != nil {
+		body = bytes.NewReader(r.body)
+	}
+	httpRequest, err := http.NewRequestWithContext(ctx, r.method, r.url(endpoint), body)
+	if err != nil {
+		return nil, err
+	}
+	token := c.token
+	if token == "" && c.currentToken != nil {
+		token = c.currentToken()
+	}
+	if token != "" {
+		httpRequest.Header.Set("Authorization", "Bearer "+token)
+	}
+	if r.body != nil || r.uploadFrom != nil {
+		httpRequest.Header.Set("Content-Type", cmp.Or(r.contentType, jsonType))
+	}
+	for _, header := range []struct{ name, value string }{
+		{"Idempotency-Key", r.id}, {"If-Match", r.ifMatch}, {"Licet-Handle", r.handle}, {"Licet-Sender", r.sender},
+	} {
+		if header.value != "" {
+			httpRequest.Header.Set(header.name, header.value)
+		}
+	}
+	c.setClusterHeader(httpRequest.Header, endpoint, r)
+	c.setProofHeaders(httpRequest.Header, r)
+	c.setHomeNodeHeaders(ctx, httpRequest.Header, r)
+	if r.mayBatch {
+		httpRequest.Header.Set("Licet-May-Wait", "true")
+	}
+	isLocalRead := r.nodeLocal && !r.mutates
+	if deadline, ok := ctx.Deadline(); ok && !isLocalRead {
+		httpRequest.Header.Set("Licet-Timeout-Ms", strconv.FormatInt(nodeTimeoutMillis(deadline), 10))
+	}
+	return httpRequest, nil
+}
+
+// nodeTimeoutMillis returns how long the node may work on a request. The node should time out slightly before the
+// client does, because the node's error is more informative.
+func nodeTimeoutMillis(deadline time.Time) int64 {
+	const maxMargin = 250 * time.Millisecond
+	left := time.Until(deadline)
+	margin := min(left/10, maxMargin)
+	timeout := max(left-margin, time.Millisecond)
+	return min(timeout, time.Hour).Milliseconds()
+}
+
+// acquiresOrRenewsSeats reports whether the request is a checkout, a claim of an offer, a renewal or a project
+// conversion. It recognises them by checkResponse, which no other request sets.
+func (r *request) acquiresOrRenewsSeats() bool { return r.checkResponse != nil }
+
+// setHomeNodeHeaders sets the headers that keep a lease working through a network partition. The lease's home node is
+// the one that may extend it while isolated from the other nodes (rule S1).
+func (c *Client) setHomeNodeHeaders(ctx context.Context, header http.Header, r *request) {
+	// Ask this node to become the home node, unless the job that needs the seat has yet to start.
+	if c.wantsHomeNode && r.acquiresOrRenewsSeats() && !awaitsStart(ctx) {
+		header.Set("Licet-Ride-Out", "true")
+	}
+	// A restarted program names its earlier lease, to get it back.
+	if lease := r.resumeMark; lease != nil {
+		header.Set("Licet-Resume", fmt.Sprintf("%d.%s", lease.ID, lease.Handle))
+	}
+}
+
+// setProofHeaders asks the node for a proof, which is a chain of signatures from the vendor's key to the response.
+// It also sends the highest log index that the client has seen, so that a rollback of the cluster is detected.
+func (c *Client) setProofHeaders(header http.Header, r *request) {
+	verifiesProofs := len(c.vendorKeys) > 0
+	wantsProof := verifiesProofs || c.prefersProvableSeats
+	if r.acquiresOrRenewsSeats() && wantsProof {
+		header.Set("Licet-Prove", "true")
+	}
+	isLogin := strings.HasSuffix(r.path, "/logins")
+	mayReceiveProof := verifiesProofs || r.mayBorrow || r.method == http.MethodGet || isLogin
+	if mayReceiveProof {
+		const newestKnownFormat = "3"
+		header.Set("Licet-Proof-Version", newestKnownFormat)
+	}
+	if seen := c.highestLogIndex.Load(); r.acquiresOrRenewsSeats() && seen > 0 {
+		header.Set("Licet-Seen", strconv.FormatUint(seen, 10))
+	}
+}
+
+// This part interprets the result of one attempt to call the API. For a failure, it decides whether another attempt may
+// help, and whether the request is in doubt, which means that it may have been carried out all the same.
+
+// readResponse turns an HTTP response into a reply or a failure.
+func readResponse(endpoint string, r *request, response *http.Response) (*reply, *attemptFailure) {
+	meta := parseMeta(response.Header)
+	meta.Endpoint = endpoint
+	if response.StatusCode/100 != 2 {
+		return nil, readProblem(r, response, meta)
+	}
+	body, err := readBody(response.Body, maxResponseBytes)
+	switch {
+	case errors.Is(err, errTooLong):
+		return nil, badResponse(r, response, meta, err.Error())
+	case err != nil:
+		const nothingSent = false // the node has responded, so it has received the request
+		return nil, connectionFailure(endpoint, r, err, nothingSent)
+	case response.StatusCode == http.StatusNoContent && len(body) == 0:
+		return &reply{meta: meta}, nil
+	}
+	want := r.accept
+	if want == "" {
+		want = jsonType
+	}
+	if kind := mediaType(response.Header); kind != want {
+		return nil, badResponse(r, response, meta, fmt.Sprintf("%.60q instead of %s", kind, want))
+	}
+	if want == jsonType && !json.Valid(body) {
+		return nil, badResponse(r, response, meta, "malformed JSON")
+	}
+	return &reply{meta: meta, body: body}, nil
+}
+
+// errTooLong is always wrapped, to read "a body longer than N bytes".
+var errTooLong = errors.New("a body longer")
+
+func readBody(body io.Reader, limit int64) ([]byte, error) {
+	text, err := io.ReadAll(io.LimitReader(body, limit+1))
+	if err == nil && int64(len(text)) > limit {
+		err = fmt.Errorf("%w than %d bytes", errTooLong, limit)
+	}
+	return text, err
+}
+
+func mediaType(h http.Header) string {
+	kind, _, _ := mime.ParseMediaType(h.Get("Content-Type"))
+	return kind
+}
+
+// readProblem decodes an error response, and decides from its code and status whether a retry can
+// help.
+func readProblem(r *request, response *http.Response, meta Meta) *attemptFailure {
+	body, err := readBody(response.Body, maxProblemBytes)
+	var problem apiv1.Problem
+	switch kind := mediaType(response.Header); {
+	case kind != problemType:
+		return badResponse(r, response, meta, fmt.Sprintf("%.60q instead of %s", kind, problemType))
+	case err != nil || json.Unmarshal(body, &problem) != nil || problem.Code == "":
+		return badResponse(r, response, meta, "an unreadable error document")
+	}
+	meta.RequestID = r.id
+	failure := &attemptFailure{Error: &Error{
+		Code:      problem.Code,
+		Status:    response.StatusCode,
+		Detail:    problem.Detail,
+		Next:      problem.Next,
+		RequestID: r.id,
+		Facts:     problem.Facts,
+		Rows:      problem.Rows,
+		Meta:      meta,
+		Raw:       body,
+	}}
+	failure.retryAfter = retryAfter(response.Header)
+	switch {
+	case problem.Code == apiv1.CodeOutcomeUnknown, problem.Code == apiv1.CodeInternal:
+		failure.inDoubt = r.mutates
+		failure.allowRetryIfSafe(r)
+	case response.StatusCode == http.StatusServiceUnavailable, response.StatusCode == http.StatusTooManyRequests,
+		problem.Code == apiv1.CodeTimeout, problem.Code == apiv1.CodeIndexTimeout:
+		failure.retryable = true
+	case response.StatusCode >= 500 && problem.Code != apiv1.CodeUnsupported:
+		// This may be a newer node's code, so assume that the write may have happened.
+		failure.inDoubt = r.mutates
+	default:
+		// The node echoes the request id if the rejection is the cluster's decision about that id.
+		failure.rejectedByQuorum = r.id != "" && response.Header.Get("Idempotency-Key") == r.id
+	}
+	return failure
+}
+
+// badResponse returns the failure for a response that no licet node would send, such as a proxy's error page.
+func badResponse(r *request, response *http.Response, meta Meta, description string) *attemptFailure {
+	failure := &attemptFailure{Error: &Error{
+		Code: CodeBadAnswer, Status: response.StatusCode, RequestID: r.id, Meta: meta,
+		Detail: fmt.Sprintf("%s responded with status %d and %s.", meta.Endpoint, response.StatusCode, description),
+		Next:   "Check that the endpoint is a licet node, and that no proxy modifies its responses.",
+	}}
+	if response.StatusCode >= http.StatusBadGateway {
+		failure.Next += " A load balancer also responds like this if it reaches no node that is ready."
+	}
+	if strings.HasPrefix(meta.Endpoint, "http://") {
+		failure.Next += " If the node uses TLS, use https://."
+	}
+	// A proxy sends a redirect or a 4xx instead of forwarding the request. With other statuses, it may have forwarded
+	// it.
+	mayHaveReachedNode := response.StatusCode < 300 || response.StatusCode >= 500
+	failure.inDoubt = r.mutates && mayHaveReachedNode
+	failure.allowRetryIfSafe(r)
+	failure.excludeEndpoint = !mayHaveReachedNode
+	return failure
+}
+
+// retryAfter returns the wait in the Retry-After header, or 0 if there is none.
+func retryAfter(h http.Header) time.Duration {
+	seconds, err := strconv.ParseUint(h.Get("Retry-After"), 10, 31)
+	if err != nil {
+		return 0
+	}
+	return time.Duration(seconds) * time.Second
+}
+
+// connectionFailure describes an attempt that got no response. Its Detail holds only the bare reason.
+func connectionFailure(endpoint string, r *request, err error, nothingSent bool) *attemptFailure {
+	e := &Error{Code: CodeUnreachable, Detail: describeNetworkError(err), Meta: Meta{Endpoint: endpoint}, cause: err}
+	f := &attemptFailure{Error: e}
+	f.inDoubt = r.mutates && !nothingSent
+	f.allowRetryIfSafe(r)
+	return f
+}
+
+// describeNetworkError returns a short text for a network error, without the method, address and system call.
+func describeNetworkError(err error) string {
+	var netErr net.Error
+	networkTimeout := errors.As(err, &netErr) && netErr.Timeout()
+	if networkTimeout || errors.Is(err, context.DeadlineExceeded) {
+		return "timed out"
+	}
+	var request *url.Error
+	if errors.As(err, &request) {
+		err = request.Err
+	}
+	var op *net.OpError
+	if errors.As(err, &op) && op.Err != nil {
+		err = op.Err
+	}
+	var call *os.SyscallError
+	if errors.As(err, &call) {
+		err = call.Err
+	}
+	return err.Error()
+}
+
+// Answer is the response to a successful call.
+type Answer[T any] struct {
+	Meta
+	Value T
+	// Raw is the JSON body as the node sent it, or nil if there is none.
+	Raw json.RawMessage
+}
+
+// Meta holds the metadata of a response. Fields that a route does not supply are zero.
+type Meta struct {
+	// Index is the Raft index of the state that was read, or of the entry that held the write.
+	Index uint64
+	// Term is the Raft term of the state that was read.
+	Term uint64
+	// Node is the id of the node that responded, and Endpoint is its address.
+	Node, Endpoint string
+	// RequestID is the write's idempotency key (rule E1). It is empty for a read.
+	RequestID string
+	// ExchangeID identifies this attempt in the node's log.
+	ExchangeID string
+	// Age is the maximum age of the data in a stale read.
+	Age time.Duration
+	// Repeated is true if this is the recorded outcome of an earlier attempt with the same request
+	// id.
+	Repeated bool
+	// DryRun is true if the write was a dry run and changed nothing.
+	DryRun bool
+	// Attempts is the number of attempts that the call needed.
+	Attempts int
+	// Revision is the revision of the object that was read. Pass it to WithRevision to make a later
+	// write conditional (rule E4).
+	Revision uint64
+	// Date is the time of the response on the node's clock, in whole seconds.
+	Date time.Time
+}
+
+func parseMeta(h http.Header) Meta {
+	index, _ := strconv.ParseUint(h.Get("Licet-Index"), 10, 64)
+	term, _ := strconv.ParseUint(h.Get("Licet-Term"), 10, 64)
+	age, _ := strconv.ParseUint(h.Get("Licet-Age-Ms"), 10, 32)
+	revision, _ := strconv.ParseUint(strings.Trim(h.Get("ETag"), `W/"`), 10, 64)
+	date, _ := http.ParseTime(h.Get("Date"))
+	return Meta{
+		Revision:   revision,
+		Date:       date,
+		Index:      index,
+		Term:       term,
+		Node:       h.Get("Licet-Node"),
+		RequestID:  h.Get("Idempotency-Key"),
+		ExchangeID: h.Get("Licet-Request-Id"),
+		Age:        time.Duration(age) * time.Millisecond,
+		Repeated:   h.Get("Licet-Repeated") == "true",
+		DryRun:     h.Get("Licet-Dry-Run") == "true",
 	}
 }

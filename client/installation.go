@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -203,4 +205,355 @@ func (inst *Installation) RequestSeats(
 func (inst *Installation) Requests(ctx context.Context) (*Answer[apiv1.LicenseRequestList], error) {
 	page := NumberPage{Limit: 1000} // one page is always enough
 	return inst.instanceClient().LicenseRequests(ctx, inst.parsedKey.Contract, page)
+}
+
+// An Installation authenticates either with its license key, or with an API token with which it fetches that key. The
+// key identifies the instance, which is the cluster's record of the installation.
+
+// setLicenseKey parses the license key that identifies the instance.
+func (inst *Installation) setLicenseKey(key string) (err error) {
+	if inst.givenLicenseKey, err = signed.Received(key, signed.LicenseKeyKind); err == nil {
+		inst.parsedKey, _, err = signed.ReadLicenseKey(inst.givenLicenseKey)
+	}
+	if err != nil {
+		return fmt.Errorf("license key: %w", err)
+	}
+	return nil
+}
+
+// fetchLicenseKey fetches the license key if a token is the only credential (rule I12). It drops a stored permit that
+// belongs to another instance.
+func (inst *Installation) fetchLicenseKey(ctx context.Context) error {
+	if !inst.hasOnlyToken {
+		return nil
+	}
+	self, err := inst.client.Principal(ctx)
+	if err != nil {
+		return err
+	}
+	readOnly := self.Value.Token != nil && self.Value.Token.ReadOnly
+	if self.Value.Instance == 0 || readOnly {
+		return &Error{
+			Code:   apiv1.CodeForbidden,
+			Detail: "The installation needs a token that has the role instance and isn't read-only.",
+			Next: "Ask your license administrator to run " +
+				"`licet token create NAME --role instance --instance INSTANCE --connection FILE`.",
+		}
+	}
+	current, err := inst.instanceClient().InstanceKey(ctx, self.Value.Instance)
+	if err != nil {
+		return err
+	}
+	previous := inst.parsedKey
+	if err := inst.setLicenseKey(current.Value.Key); err != nil {
+		inst.permit.Store(nil)
+		return err
+	}
+	sameInstance := previous != nil && previous.Serial == inst.Serial() && previous.Cluster == inst.parsedKey.Cluster
+	if !sameInstance {
+		inst.permit.Store(nil)
+	}
+	return nil
+}
+
+// newestLicenseKey returns the newest license key that the installation knows.
+func (inst *Installation) newestLicenseKey() string {
+	if p := inst.permit.Load(); p != nil {
+		return p.saved.NewestLicenseKey
+	}
+	return inst.givenLicenseKey
+}
+
+// instanceClient returns a client that may activate the instance and report its counts. The client has no vendor keys,
+// so it doesn't ask for signed responses. Only permits grant anything, and Installation verifies those itself.
+func (inst *Installation) instanceClient() *Client {
+	c := *inst.client
+	c.vendorKeys = nil
+	if !inst.hasOnlyToken {
+		c.token = inst.newestLicenseKey()
+	}
+	return &c
+}
+
+// This part renews an Installation's offline permit, the signed document that lets the application work while the
+// cluster is unreachable. An Installation is either a Headcount, which counts its own users and reports the counts by
+// activating its instance again, or a Roster, whose users the cluster manages.
+
+const (
+	// permitRenewalInterval is the time between permit renewals. permitRetryInterval is the time between attempts
+	// after a failure.
+	permitRenewalInterval = 5 * time.Minute
+	permitRetryInterval   = 30 * time.Second
+	minPermitRenewalGap   = time.Second
+)
+
+// permitRenewal holds the time and the error of the last renewal.
+type permitRenewal struct {
+	at  time.Time
+	err error
+}
+
+func (inst *Installation) isHeadcount() bool { return inst.countActive != nil }
+
+// renewalAge returns the time since the last renewal. It takes the absolute value, so that a clock that
+// was turned back triggers a renewal too.
+func (inst *Installation) renewalAge() time.Duration {
+	return inst.verifier.Now().Sub(inst.lastRenewal.Load().at).Abs()
+}
+
+// keepRenewing renews the offline permit whenever that is due, until ctx is done.
+func (inst *Installation) keepRenewing(ctx context.Context) {
+	// All calls of renewSoon during the pause lead to a single renewal.
+	for sleep(ctx, minPermitRenewalGap) {
+		select {
+		case <-inst.renewalRequests:
+		case <-time.After(permitRetryInterval - minPermitRenewalGap):
+			if !inst.isPermitRenewalDue() {
+				continue
+			}
+		case <-ctx.Done():
+			return
+		}
+		_ = inst.Renew(ctx) // Status reports the error
+	}
+}
+
+// isPermitRenewalDue reports whether the last contact with the cluster has failed, or the regular interval has passed.
+func (inst *Installation) isPermitRenewalDue() bool {
+	return inst.offline.Load() || inst.lastRenewal.Load().err != nil || inst.renewalAge() >= permitRenewalInterval
+}
+
+// renewSoon asks keepRenewing for an early renewal. Call it when a response shows that the stored permit is out of
+// date, so that the application doesn't go back to that permit after a restart.
+func (inst *Installation) renewSoon() {
+	select {
+	case inst.renewalRequests <- struct{}{}:
+	default:
+	}
+}
+
+// Renew fetches a new offline permit now. A Headcount also reports any changed counts, so call
+// Renew after you have blocked or deleted users. If Renew fails, the last permit stays in use.
+func (inst *Installation) Renew(ctx context.Context) error {
+	const forceReport = false
+	return inst.renew(ctx, forceReport)
+}
+
+// renew renews the permit. With forceReport, it sends the user counts even if they have not changed.
+func (inst *Installation) renew(ctx context.Context, forceReport bool) error {
+	select {
+	case inst.renewalLock <- struct{}{}:
+		defer func() { <-inst.renewalLock }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	before := inst.permit.Load()
+	isFirstStart := before == nil
+	err := inst.syncWithCluster(withoutWriteOptions(ctx), forceReport)
+	if !isFirstStart && CodeOf(err) == apiv1.CodeInstanceRemoved {
+		// The cluster issues no permit for a removed instance, so install one that denies every login.
+		denyAll := *before.Permit
+		denyAll.Denial = signed.DeniedRemoved
+		denyAll.Areas = nil
+		saved := savedPermit{NewestLicenseKey: before.saved.NewestLicenseKey}
+		inst.permit.Store(&permit{Permit: &denyAll, saved: saved})
+	}
+	// Don't store the permit after a failed first start, so that the next start fails in the same
+	// way.
+	firstStartFailed := isFirstStart && err != nil
+	after := inst.permit.Load()
+	if after != before && !firstStartFailed {
+		err = errors.Join(err, inst.storePermit(after))
+	}
+	inst.recordRenewal(err, isFirstStart)
+	return err
+}
+
+// recordRenewal stores the result of a renewal. After the first start, it calls onProblem when renewals begin to fail,
+// and again, with nil, when they recover.
+func (inst *Installation) recordRenewal(err error, isFirstStart bool) {
+	last := inst.lastRenewal.Swap(&permitRenewal{inst.verifier.Now(), err})
+	failing := err != nil
+	wasFailing := last.err != nil
+	if failing != wasFailing && !isFirstStart && inst.onProblem != nil {
+		inst.onProblem(err)
+	}
+}
+
+// syncWithCluster fetches a permit. If the license key or the counts have changed, it activates the
+// instance again and fetches another permit.
+func (inst *Installation) syncWithCluster(ctx context.Context, forceReport bool) error {
+	licensee := inst.instanceClient() // has the credentials that may activate the instance
+	p, mustActivate, err := inst.fetchPermit(ctx, inst.newestLicenseKey())
+	if err != nil {
+		return err
+	}
+	if p.Denial == signed.DeniedEnded || p.Denial == signed.DeniedNotStarted {
+		return nil // there is nothing to activate while the contract is not in force
+	}
+	counts, changed, err := inst.countUsers(ctx, p)
+	if err != nil {
+		return err
+	}
+	// Also fetch a new license key if the signing key has changed, because the old signing key may
+	// be retired.
+	_, licenseKeySigner, _ := signed.ReadLicenseKey(inst.newestLicenseKey())
+	signingKeyChanged := licenseKeySigner != p.signingKeyID
+	needsActivation := mustActivate || changed || forceReport || signingKeyChanged
+	if !needsActivation {
+		return nil
+	}
+	current, err := licensee.InstanceKey(ctx, p.Serial)
+	if err != nil {
+		return err
+	}
+	if _, err := licensee.activate(ctx, current.Value.Key, counts, inst.senderID); err != nil {
+		return err
+	}
+	_, _, err = inst.fetchPermit(ctx, current.Value.Key)
+	return err
+}
+
+// fetchPermit gets a new permit and installs it together with the license key. It reports whether the
+// instance must activate with its current key.
+func (inst *Installation) fetchPermit(ctx context.Context, key string) (p *permit, mustActivate bool, err error) {
+	defer func() { inst.offline.Store(err != nil) }()
+	c := inst.client
+	if inst.isHeadcount() {
+		c = inst.instanceClient()
+	}
+	answer, err := c.Permit(ctx, inst.Serial())
+	if err != nil {
+		return nil, false, err
+	}
+	received := savedPermit{
+		SignedPermit: answer.Value.Permit, Accounts: answer.Value.Accounts,
+		GivenLicenseKey: inst.givenLicenseKey, NewestLicenseKey: key,
+	}
+	if p, err = inst.verifyNewPermit(received); err != nil {
+		return nil, false, err
+	}
+	inst.permit.Store(p)
+	return p, answer.Value.Activate, nil
+}
+
+// verifyNewPermit calls verifyPermit. It first adds the previous permit's key rotation records (Successors), which link
+// the application's trusted keys to the cluster's current signing key.
+func (inst *Installation) verifyNewPermit(saved savedPermit) (*permit, error) {
+	if before := inst.permit.Load(); before != nil {
+		saved.Successors += " " + before.saved.Successors
+	}
+	p, err := verifyPermit(saved, inst.verifier.Keys, inst.parsedKey)
+	if err != nil {
+		return nil, fmt.Errorf("the license server's offline permit does not match this application's public keys or "+
+			"license key: %w", err)
+	}
+	return p, nil
+}
+
+// countUsers returns the active users in each area, and whether the cluster needs a report of these counts. A Roster
+// has no counts.
+func (inst *Installation) countUsers(
+	ctx context.Context, p *permit,
+) (counts apiv1.Quantities, changed bool, err error) {
+	hasReported := p.Reports
+	if !inst.isHeadcount() {
+		if hasReported {
+			err = fmt.Errorf("instance %d reports its own user counts, so the license server stores no users for it; "+
+				"ask an operator to run `licet instance forget-report`, or use another license key", p.Serial)
+		}
+		return nil, false, err
+	}
+	active, err := inst.countActive(ctx)
+	if errors.Is(err, ErrCountUnknown) {
+		if hasReported {
+			return nil, false, nil // the previous report stays valid
+		}
+		// The first report is sent even if the application doesn't know its counts yet.
+	} else if err != nil {
+		return nil, false, fmt.Errorf("counting users: %w", err)
+	}
+	counts = apiv1.Quantities{}
+	for area := range p.Areas {
+		counts[area] = 0 // an omitted area would keep its old count
+	}
+	maps.Copy(counts, active)
+	for area, n := range counts {
+		changed = changed || n != p.Areas[area].Active
+	}
+	return counts, changed || !hasReported, nil
+}
+
+// storePermit saves a permit for the next start. The cluster has just answered, so it also resets the verifier's record
+// of the latest time seen, which serves to detect a clock that was turned back.
+func (inst *Installation) storePermit(p *permit) error {
+	content, err := json.Marshal(p.saved)
+	if err == nil {
+		// A permit is not a clock mark, but fileMark.Store can replace any file.
+		err = fileMark(inst.permitFile).Store(content)
+	}
+	return errors.Join(err, inst.verifier.Trust(inst.verifier.Now()))
+}
+
+// This part reports an Installation's license from its offline permit, the signed document that lets the application
+// work without the cluster.
+
+// Purchase says whether the license is a trial, and has the vendor's custom values, such as the edition (rule I11).
+// It comes from the offline permit, and is empty while the nodes run licet 0.5.0 or earlier.
+func (inst *Installation) Purchase() (purchase signed.Purchase) {
+	if terms := inst.permit.Load().Terms; terms != nil {
+		purchase = terms.Purchase
+		purchase.Values = maps.Clone(terms.Values)
+	}
+	return purchase
+}
+
+// InstallationStatus is the license status that an application shows to its administrator.
+type InstallationStatus struct {
+	// Permit holds the user counts and dates. If nobody may log in right now, its Denial says why.
+	signed.Permit
+	// Text gives the status in sentences, most urgent first, such as "primary: 3 of 30 left."
+	Text []string
+	// Problem is the error of the last renewal, or nil if it succeeded.
+	Problem error
+}
+
+// Status returns the current license status without contacting the cluster.
+func (inst *Installation) Status() InstallationStatus {
+	p := inst.permit.Load()
+	s := InstallationStatus{Permit: *p.Permit, Problem: inst.lastRenewal.Load().err}
+	// Copy the maps and slices, so that the caller can't change the permit.
+	s.Areas = maps.Clone(s.Areas)
+	s.Denial = inst.currentDenial(p)
+	if s.Terms != nil {
+		s.Terms = &signed.PermitTerms{
+			Purchase: inst.Purchase(), Users: slices.Clone(s.Terms.Users),
+			Overdraft: maps.Clone(s.Terms.Overdraft), Contact: s.Terms.Contact,
+		}
+	}
+	if s.Problem != nil && s.Denial == "" {
+		until := s.Until.Format("2006-01-02 15:04 UTC")
+		s.Text = []string{"The license could not be renewed. Logins work until " + until + "."}
+	}
+	s.Text = append(s.Text, s.Messages(inst.verifier.Now())...)
+	return s
+}
+
+// currentDenial returns why a permit lets nobody log in right now, or "" if it is valid. Checking the clock also saves
+// the latest known time (the clock mark). A failure to save it is ignored, so that a full disk locks nobody out.
+func (inst *Installation) currentDenial(p *permit) signed.Denial {
+	now, err := inst.verifier.advanceClockMark(time.Time{})
+	if errors.Is(err, ErrClockTurnedBack) || errors.Is(err, ErrMarkUnreadable) {
+		return signed.DeniedClock
+	}
+	if denial := p.Denies(now); denial != "" {
+		return denial
+	}
+	// A permit is valid either for a Headcount or for a Roster, depending on how the instance was activated.
+	activatedAsHeadcount := p.Reports
+	openedAsHeadcount := inst.countActive != nil
+	if activatedAsHeadcount != openedAsHeadcount {
+		return signed.DeniedNotActivated
+	}
+	return ""
 }

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"io"
+	"net/url"
 
 	"github.com/licet/licet/api/apiv1"
 )
@@ -33,4 +34,62 @@ func (c *Client) Blocks(ctx context.Context, after string, options ...ReadOption
 	r := routeListBlocks.list(0, options).ofCustomer(ctx)
 	r.set("after", after)
 	return call[apiv1.BlockList](ctx, c, r)
+}
+
+// MyPools lists one page of the pools that the caller may use, and whether each has a free seat.
+// The page starts after the given name. A pageSize of 0 means the node's default.
+func (c *Client) MyPools(
+	ctx context.Context, after string, pageSize int, options ...ReadOption,
+) (*Answer[apiv1.MyPoolList], error) {
+	r := routeListMyPools.list(pageSize, options)
+	r.set("after", after)
+	return call[apiv1.MyPoolList](ctx, c, r)
+}
+
+// GroupPage selects one page of groups, in name order.
+type GroupPage struct {
+	// After is the name after which the page starts. Leave it empty for the first page.
+	After string
+	// Limit is the page size, from 1 to 1000. 0 means the node's default.
+	Limit int
+}
+
+// Groups lists one page of the groups that are stored in the cluster, without their members.
+func (c *Client) Groups(ctx context.Context, page GroupPage, options ...ReadOption) (*Answer[apiv1.GroupList], error) {
+	r := routeListGroups.list(page.Limit, options).ofCustomer(ctx)
+	r.set("after", page.After)
+	return call[apiv1.GroupList](ctx, c, r)
+}
+
+// FromAddress makes Explain evaluate the request as if it came from this IP address (rule W1).
+func FromAddress(ip string) ReadOption { return func(q url.Values) { q.Set("address", ip) } }
+
+// Find searches for people, hosts, pools and products by part of their name. The results include
+// only what the caller's role may read.
+func (c *Client) Find(ctx context.Context, part string, options ...ReadOption) (*Answer[apiv1.Found], error) {
+	r := routeFind.read(options)
+	r.query.Set("q", part)
+	return call[apiv1.Found](ctx, c, r)
+}
+
+// PersonQuery selects a person's summary.
+type PersonQuery struct {
+	Name string
+	// Product, if set, adds to the summary whether the person would get a seat of this product.
+	Product string
+	// Before selects earlier events: set it to the Previous field of the last summary. 0 selects
+	// the newest events.
+	Before uint64
+}
+
+// PersonSummary returns a person's seats, queued requests and recent events, and whether they would
+// get a seat. People can look up themselves, and the help desk can look up anybody.
+func (c *Client) PersonSummary(
+	ctx context.Context, q PersonQuery, options ...ReadOption,
+) (*Answer[apiv1.PersonSummary], error) {
+	r := routeGetPerson.read(options)
+	r.query.Set("name", q.Name)
+	r.set("product", q.Product)
+	r.setNumber("before", q.Before)
+	return call[apiv1.PersonSummary](ctx, c, r)
 }

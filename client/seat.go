@@ -10,9 +10,10 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/desktop/rig"
 )
 
-// This file has the Seat and the methods that a program calls on it. Client.Hold starts a Seat, and the goroutine of
+// This part has the Seat and the methods that a program calls on it. Client.Hold starts a Seat, and the goroutine of
 // Seat.run then renews its lease. Points in time are readings of the client's clock, and have the type time.Duration.
 
 // The reasons why a seat is no longer held; see Seat.Err.
@@ -85,8 +86,7 @@ type Seat struct {
 	// failedRenewals counts from the last success.
 	failedRenewals int
 	lastRenewalErr error
-	// runsWithoutLease is true if the lease has ended, but the program may continue because its pool is monitored; see
-	// seat_monitored.go.
+	// runsWithoutLease is true if the lease has ended, but the program may continue because its pool is monitored.
 	runsWithoutLease bool
 }
 
@@ -217,4 +217,428 @@ func (s *Seat) releaseLease(lease apiv1.Lease) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), cleanupTimeout)
 	defer cancel()
 	_, _ = s.client.Return(ctx, lease.ID, lease.Handle)
+}
+
+// This part gets the lease for a Seat. If no seat is free, a request that may queue gets a ticket. The client then
+// waits until the ticket is offered seats, and claims them.
+//
+// Variables named sent hold the time at which a request was sent, as a reading of the client's clock (a time.Duration).
+// A lease's TTL counts from then, because the cluster can't have granted the lease sooner.
+
+// obtainLease checks out seats, and waits for them if the request is queued. It returns the lease, and when the
+// successful request was sent.
+func (c *Client) obtainLease(
+	ctx context.Context, checkout apiv1.Checkout, onTicket []func(apiv1.Ticket),
+) (*apiv1.Lease, time.Duration, error) {
+	requeuedForProof := false
+	if checkout.Queue {
+		ctx = withOutageLog(ctx)
+	}
+	// A queued request starts again, with a new request id, if its ticket or lease is gone before it can be used.
+	attemptCtx := ctx
+	for {
+		answer, sent, err := c.checkOutOrWait(attemptCtx, checkout, onTicket)
+		switch {
+		case err == nil && answer.Value.Lease == nil:
+			return nil, 0, &Error{
+				Code: CodeBadAnswer, Detail: "The license server's response to the checkout contains no seat.",
+				Next: "Check that the client and the nodes have compatible versions.", Meta: answer.Meta,
+			}
+		case err == nil:
+			return answer.Value.Lease, sent, nil
+		case ctx.Err() != nil && !errors.Is(err, ctx.Err()):
+			// The caller has given up, but the error doesn't say so yet.
+			return nil, 0, errors.Join(context.Cause(ctx), err)
+		case errors.Is(err, errUnprovenTicket) && !requeuedForProof:
+			// The ticket came without a signed proof, perhaps because the cluster was upgraded during the wait. Queue
+			// once more, to get a ticket with a proof.
+			requeuedForProof = true
+		case checkout.Queue && isLeaseOrTicketGone(err):
+			// Queue again.
+		default:
+			return nil, 0, err
+		}
+		attemptCtx = withoutRequestID(ctx)
+	}
+}
+
+// checkOutOrWait makes one checkout. If the request is queued, it waits for an offer and claims it. The duration is the
+// reading of the client's clock from which the lease time counts.
+func (c *Client) checkOutOrWait(
+	ctx context.Context, checkout apiv1.Checkout, onTicket []func(apiv1.Ticket),
+) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
+	callerGaveUp := c.newCallerGaveUpCheck(ctx)
+	answer, sent, err := c.checkOutThroughOutage(ctx, checkout)
+	// A request that may queue has already been retried through any outage, provided that a node has ever responded.
+	alreadyRetried := checkout.Queue && c.anyNodeResponded.Load()
+	if err != nil && (callerGaveUp() || alreadyRetried) {
+		// Nobody will retry this checkout. If its outcome is unknown, release any seats that it got.
+		c.undoCheckout(ctx, checkout, err)
+	}
+	ctx = withoutRequestID(ctx)
+	if err == nil && answer.Value.Ticket != nil {
+		answer, sent, err = c.waitInQueueAndClaim(ctx, checkout, *answer.Value.Ticket, onTicket)
+	}
+	if err != nil || answer.Value.Lease == nil {
+		return answer, sent, err
+	}
+	if checkout.Queue || isFromIsolatedNode(answer) {
+		// An outage may have delayed the response for much of the lease time.
+		sent, err = c.renewIfDelayed(ctx, answer.Value.Lease, sent)
+	}
+	return answer, sent, err
+}
+
+// waitInQueueAndClaim waits until a ticket is offered seats, and claims them. sent is when the claim was sent.
+func (c *Client) waitInQueueAndClaim(
+	ctx context.Context, checkout apiv1.Checkout, ticket apiv1.Ticket, onTicket []func(apiv1.Ticket),
+) (answer *Answer[apiv1.CheckoutDone], sent time.Duration, err error) {
+	waiter := ticketWaiter{client: c, ticket: ticket, spec: specOfCheckout(checkout), onTicket: onTicket}
+	answer, err = waiter.waitOrResume(ctx, checkout)
+	if err != nil {
+		waiter.leaveQueue(ctx)
+		// If a restored backup has lost the ticket, pause until the running programs have their seats again.
+		waiter.letHoldersGoFirst(ctx, err)
+	}
+	return answer, waiter.claimSentAt, err
+}
+
+// isLeaseOrTicketGone reports whether a ticket or a lease was gone before the caller could use it.
+func isLeaseOrTicketGone(err error) bool {
+	return isLeaseGone(err) || CodeOf(err) == apiv1.CodeTicketGone || CodeOf(err) == apiv1.CodeTicketNotFound
+}
+
+// withoutRequestID removes the caller's request id from ctx, because it is meant only for the
+// checkout.
+func withoutRequestID(ctx context.Context) context.Context {
+	return context.WithValue(ctx, requestIDKey{}, nil)
+}
+
+// This part creates and starts a Seat.
+//
+// Variables named sent hold the time at which a request was sent, as a reading of the client's clock (a time.Duration).
+// A lease's TTL counts from then, because the cluster can't have granted the lease sooner.
+
+// Hold checks out seats and renews their lease until the Seat is closed (rules K1, K2). The seats
+// are also released when ctx is done, so a project connection ends with its context (rule T1). If
+// the program crashes, the renewals stop and the seats are free one lease time (TTL) later.
+//
+// If the request is queued, Hold waits for an offer and claims it, unless ctx is done first
+// (rules Q2, Q3). While it waits, it calls each onTicket function with the current ticket, on the
+// caller's goroutine: at the start, after each change, and at least three times per ticket TTL.
+//
+// A request that may queue keeps waiting through a network partition or another outage, even if it
+// starts during one, and queues again if its ticket was dropped in the meantime. It fails only if no
+// node has ever responded to the client; see RetryInOutage.
+//
+// At an isolated site, Hold gets the lease of the user's last program on this machine, if that has
+// crashed or was closed during the partition (rule S7). A shared resource is passed on only after Close.
+//
+// The error is an *Error, joined with the context's error if ctx is done. Hold does not support dry
+// runs or borrowing; use Checkout for those.
+func (c *Client) Hold(ctx context.Context, checkout apiv1.Checkout, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
+	switch {
+	case checkout.BorrowDays != 0:
+		return nil, invalidRequest(errors.New("a borrowed seat needs no renewal, so use Checkout instead of Hold"))
+	case isDryRun(ctx):
+		return nil, errDryHold()
+	}
+	// Check out through a copy of the client, which differs in two ways. It asks for a home node, the node that
+	// extends the lease during a network partition. And it fills in newSeatResume with the lease's mark, a record on
+	// this machine with which the user's next program can take over the lease.
+	checkoutClient := *c
+	checkoutClient.wantsHomeNode = true
+	checkoutClient.newSeatResume = new(resumeState)
+	lease, sent, err := checkoutClient.obtainLease(ctx, checkout, onTicket)
+	if err != nil {
+		checkoutClient.newSeatResume.mark.RecordProgramStopped() // leave any resumable lease to the next program
+		return nil, err
+	}
+	s := c.newSeat(ctx, checkout, lease)
+	s.resume = checkoutClient.newSeatResume
+	s.sleep.lastReading = sent
+	s.adoptLease(sent, lease)
+	go s.run()
+	return s, nil
+}
+
+// Resume returns a new Seat for a lease whose Seat was lost because no node could renew it. The
+// cluster keeps leases through an outage, so the program can continue without losing its seat to a
+// queued request. checkout is the request that obtained the lease. If the error says that the lease has
+// ended, call Hold instead. Once Resume has succeeded, closing the lost Seat doesn't affect the
+// lease.
+//
+// A renewal does not prove which product a lease is for. With VendorKeys, take lease only from
+// Seat.Lease, and never from a file.
+func (c *Client) Resume(ctx context.Context, checkout apiv1.Checkout, lease apiv1.Lease) (*Seat, error) {
+	if isDryRun(ctx) {
+		return nil, errDryHold()
+	}
+	s := c.newSeat(ctx, checkout, &lease)
+	sent := c.clock()
+	answer, err := s.client.Renew(s.ctx, lease.ID, lease.Handle, 0)
+	if err != nil {
+		s.cancel(err)
+		return nil, err
+	}
+	pendingCheckIns.Delete(lease.Handle) // closing the lost Seat must no longer check in the lease
+	// A crashed process may have recorded the lease as resumable. Remove that record, or a second program could
+	// start on the same lease.
+	const removeRecord = true
+	c.resumeStore.SuspendForCheckIn(lease.Handle).Finish(removeRecord)
+	s.sleep.lastReading = sent
+	s.applyRenewal(sent, answer.Value)
+	go s.run()
+	return s, nil
+}
+
+func errDryHold() error {
+	return invalidRequest(errors.New("holding a seat does not support a dry run"))
+}
+
+// newSeat makes the Seat for a lease, and doesn't start it.
+func (c *Client) newSeat(ctx context.Context, checkout apiv1.Checkout, lease *apiv1.Lease) *Seat {
+	seatClient := *c
+	seatClient.wantsHomeNode = true
+	seatClient.attemptTimeout = min(c.attemptTimeout, seconds(lease.TTL)/attemptsPerTTL)
+	// The Seat has its own preferred node, so that the client's other calls don't redirect its renewals.
+	seatClient.preferredEndpoint = new(atomic.Pointer[string])
+	seatClient.preferredEndpoint.Store(c.preferredEndpoint.Load())
+	s := newOfflineSeat(ctx, checkout, lease)
+	s.client = &seatClient
+	s.idle.wakeUp = make(chan struct{}, 1)
+	return s
+}
+
+// newOfflineSeat makes a Seat without a client, which is all that a borrowed seat needs.
+func newOfflineSeat(ctx context.Context, checkout apiv1.Checkout, lease *apiv1.Lease) *Seat {
+	checkout.Replaces = nil
+	s := &Seat{
+		checkout:   checkout,
+		done:       make(chan struct{}),
+		newBorrows: make(chan borrowedLease, 1),
+		resume:     new(resumeState),
+	}
+	s.lease.Store(lease)
+	s.idle.events = make(chan SeatEvent, eventBufferSize)
+	s.ctx, s.cancel = context.WithCancelCause(withoutRequestID(ctx))
+	s.leaseCtx, s.cancelLease = context.WithCancel(s.ctx)
+	return s
+}
+
+// adoptLease makes the Seat use a new lease. sent is when its checkout was sent.
+func (s *Seat) adoptLease(sent time.Duration, lease *apiv1.Lease) {
+	s.renewalID = ""
+	s.failedRenewals = 0
+	s.lastRenewalErr = nil
+	s.lease.Store(lease)
+	s.idle.timeoutSeconds.Store(lease.IdleAfter)
+	s.extendDeadline(sent, seconds(lease.TTL))
+	s.clusterClock = clusterClock{}
+	s.limitDeadlineToExpiry(lease.Ends, lease.Since, seconds(lease.TTL))
+	fromIsolatedNode := lease.Riding
+	if fromIsolatedNode {
+		s.adoptIsolatedLease(sent, lease)
+	} else {
+		s.clearOutage()
+	}
+	hasHomeNode := lease.Anchor != ""
+	mayHaveGracePeriod := hasHomeNode || awaitsStart(s.ctx) // a job may get its grace period when it starts
+	s.prepareForPartition(mayHaveGracePeriod)
+}
+
+func seconds(n uint32) time.Duration { return time.Duration(n) * time.Second }
+
+// deferredStartKey is the context key for an *atomic.Bool, which becomes true when Seat.Start has succeeded.
+type deferredStartKey struct{}
+
+// WithDeferredStart returns a context for one call of Hold, by a job that can't start at once because it needs other
+// seats too. Until you call Seat.Start, the lease gets no home node, which is the node that extends it during a network
+// partition. If a partition begins before then, other sites can use the seat after one lease time, instead of after
+// the whole partition grace period (rule S1).
+func WithDeferredStart(ctx context.Context) context.Context {
+	return context.WithValue(ctx, deferredStartKey{}, new(atomic.Bool))
+}
+
+// awaitsStart reports whether ctx belongs to a seat whose job has yet to start.
+func awaitsStart(ctx context.Context) bool {
+	started, deferred := ctx.Value(deferredStartKey{}).(*atomic.Bool)
+	return deferred && !started.Load()
+}
+
+// Start gives a seat from WithDeferredStart its home node, so that the job can keep working through a network
+// partition. Start the job only after Start has succeeded; you can repeat the call with RetryInOutage. The error wraps
+// ErrLost if the lease has ended. For any other seat, Start is the same as Confirm.
+func (s *Seat) Start(ctx context.Context) error {
+	lease := s.Lease()
+	if lease.Borrow || !awaitsStart(s.ctx) {
+		return s.Confirm(ctx)
+	}
+	if home := s.partition.homeEndpoint.Load(); home != nil {
+		s.client.preferredEndpoint.Store(home)
+	}
+	// A renewal without deferredStartKey asks the node to become the home node.
+	ctx = context.WithValue(withoutRequestID(ctx), deferredStartKey{}, nil)
+	answer, err := s.client.Renew(ctx, lease.ID, lease.Handle, 0)
+	switch {
+	case err == nil:
+		s.recordHomeSite(lease.ID, answer.Value.Anchor)
+	case s.survivesLeaseEnd(err):
+		// In a monitored pool, another license server grants the seat, so the job can start anyway.
+	case isLeaseGone(err):
+		return fmt.Errorf("%w: %w", ErrLost, err)
+	default:
+		return err
+	}
+	started := s.ctx.Value(deferredStartKey{}).(*atomic.Bool)
+	started.Store(true)
+	return s.Err()
+}
+
+// recordHomeSite records the site of a lease's home node, unless the seat has another lease by now.
+func (s *Seat) recordHomeSite(id uint64, site string) {
+	old := s.lease.Load()
+	if lease := *old; lease.ID == id {
+		lease.Anchor = site
+		s.lease.CompareAndSwap(old, &lease)
+	}
+}
+
+// pendingCheckIns holds the leases of shared resources that a lost Seat will check in when it is closed. The key is the
+// lease's handle. The value identifies the Seat by its done channel, so that a Seat that is never closed can still be
+// garbage collected.
+//
+// Resume removes the entry, because closing the lost Seat would otherwise free the resources that the new Seat is
+// using. The map is not part of a Client, because another Client may resume the lease.
+var pendingCheckIns sync.Map
+
+// Resources returns the shared resources that the seat has, such as test rigs, with their names, numbers and values
+// (rules V5, V6). A resource without a name has its number as its name. To ask for one particular resource, set
+// Checkout.Seat.
+//
+// The result is nil for a vendor's seat. It is also nil for a borrowed seat, whose token doesn't name its resources.
+func (s *Seat) Resources() (resources []apiv1.LentSeat) {
+	for _, resource := range rig.ResourcesOf(s.Lease()) {
+		resources = append(resources, apiv1.LentSeat{
+			Number: resource.Number,
+			Name:   rig.Name(resource),
+			Values: maps.Clone(resource.Values),
+		})
+	}
+	return resources
+}
+
+// deferResourceCheckIn defers the check-in of shared resources until Close, because the program may still be using them
+// although the Seat has stopped renewing (rule V8).
+func (s *Seat) deferResourceCheckIn() {
+	if lease := s.Lease(); lease.SeatNumbers != nil {
+		pendingCheckIns.Store(lease.Handle, s.done)
+	}
+}
+
+// finishResourceCheckIn checks in a lease that deferResourceCheckIn has noted, unless another Seat has resumed it.
+func (s *Seat) finishResourceCheckIn() {
+	lease := s.Lease()
+	wasPending := pendingCheckIns.CompareAndDelete(lease.Handle, s.done)
+	if wasPending {
+		s.releaseLease(lease)
+	}
+}
+
+// awaitUseAndRenew waits until somebody uses the program again, and then tries to renew the idle lease of its shared
+// resources. finished is true if the Seat is held again or has ended. Otherwise the caller must check out a new lease.
+func (s *Seat) awaitUseAndRenew() (finished bool) {
+	if usedAgain := s.awaitUse(); !usedAgain {
+		return true // the Seat has ended
+	}
+	lease := s.Lease()
+	sent := s.client.clock()
+	answer, err := s.client.Renew(s.leaseCtx, lease.ID, lease.Handle, 0)
+	switch {
+	case err == nil:
+		s.applyRenewal(sent, answer.Value)
+		s.reportRegained()
+	case leaseEndCause(err) == "revoked":
+		s.endAsLost(err)
+	default:
+		return false
+	}
+	return true
+}
+
+// licenseWarningLeadTimes lists how long before the license expires the user is warned. The first warning allows for a
+// weekend, and the second leaves time to save. The contact address is notified much earlier.
+var licenseWarningLeadTimes = []time.Duration{3 * 24 * time.Hour, finalWarningTime}
+
+// licenseWarningState is the part of a Seat that warns of the end of its license. Only the goroutine of Seat.run
+// uses it.
+type licenseWarningState struct {
+	// warnedExpiry is the expiry that the user was last warned of, and warningsGiven is how many of
+	// licenseWarningLeadTimes were due then.
+	warnedExpiry       time.Time
+	warningsGiven      int
+	suspensionReported bool
+}
+
+// warnOfLicenseEndIfDue tells the user when a further warning is due (rule C10).
+func (s *Seat) warnOfLicenseEndIfDue(now time.Time) {
+	ends := s.ContractEnds()
+	left := ends.Sub(now)
+	if ends.IsZero() || left <= 0 {
+		return
+	}
+	due := 0
+	for due < len(licenseWarningLeadTimes) && left <= licenseWarningLeadTimes[due] {
+		due++
+	}
+	alreadyWarned := ends.Equal(s.license.warnedExpiry) && due <= s.license.warningsGiven
+	if due == 0 || alreadyWarned {
+		return
+	}
+	s.license.warnedExpiry = ends
+	s.license.warningsGiven = due
+	message := "The license for this seat expires "
+	if s.Trial() {
+		message = "Your trial expires "
+	}
+	if left > finalWarningTime {
+		message += "on " + ends.Local().Format("Monday 2 January, 15:04") + ". Tell your license administrator."
+	} else {
+		message += "at " + timeOfDay(now, left) + ". Save your work."
+	}
+	// Use emit instead of announce, which would log the message if the program has not called Events yet.
+	s.emit(SeatEvent{Kind: SeatLicenseEnding, Left: left, Message: message})
+}
+
+// reportSuspension tells the user when the vendor has suspended the license, and when it works again (rule M8). err is
+// the result of a renewal.
+func (s *Seat) reportSuspension(err error) {
+	var e *Error
+	switch {
+	case err == nil && s.license.suspensionReported:
+		s.license.suspensionReported = false
+		s.emit(SeatEvent{Kind: SeatAllWell, Message: "The vendor has resumed your company's licenses."})
+	case errors.As(err, &e) && e.Code == apiv1.CodeCustomerSuspended && !s.license.suspensionReported:
+		s.license.suspensionReported = true
+		left := s.Left()
+		message := e.Detail + " Your seat ends at " + timeOfDay(time.Now(), left) + ", so save your work. " + e.Next
+		s.emit(SeatEvent{Kind: SeatLicenseEnding, Left: left, Message: message})
+	}
+}
+
+// In a monitored pool, licet only decides when a program may start. The other license server grants the seat, so an
+// outage of licet is no reason to stop the program. If the lease expires meanwhile, the cluster goes on counting the
+// seat from that server's status (rule O4). The API marks a lease in a monitored pool as Watched.
+
+// extendIfMonitored keeps a seat in a monitored pool valid, whether or not its renewals succeed.
+func (s *Seat) extendIfMonitored(now time.Duration) {
+	if lease := s.lease.Load(); lease.Watched {
+		s.deadline = max(s.deadline, now+seconds(lease.TTL))
+		s.sharedDeadline.Store(int64(s.deadline))
+	}
+}
+
+// survivesLeaseEnd reports whether the program may go on after an error that says that its lease has ended.
+func (s *Seat) survivesLeaseEnd(err error) bool {
+	return s.lease.Load().Watched && leaseEndCause(err) != "revoked"
 }

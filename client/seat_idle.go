@@ -1,12 +1,16 @@
 package client
 
 import (
+	"errors"
+	"fmt"
+	"net/http"
 	"sync/atomic"
 	"time"
+
+	"github.com/licet/licet/api/apiv1"
 )
 
-// This file tracks whether somebody is using the program that holds a Seat. seat_idle_renewal.go handles the pool's
-// warning about an idle seat, and seat_idle_regain.go gets a new seat when the user is back.
+// This part tracks whether somebody is using the program that holds a Seat.
 
 const (
 	// maxIdleTime is the longest idle time that a renewal can report.
@@ -97,4 +101,261 @@ func (s *Seat) usedSinceWarning() bool {
 	}
 	lastRenewalSaidIdle := s.idle.reportedIdleTime >= s.IdleAfter()
 	return lastRenewalSaidIdle && s.isProgramInUse()
+}
+
+// ErrIdle is the reason of a SeatReleased event.
+var ErrIdle = errors.New("the seat was released")
+
+// SeatEventKind says what happened to a seat.
+type SeatEventKind int
+
+// The kinds of SeatEvent.
+const (
+	// SeatWarned means that the seat is idle, and will be released after Left unless somebody uses
+	// the program.
+	SeatWarned SeatEventKind = iota + 1
+	// SeatKept cancels a SeatWarned event.
+	SeatKept
+	// SeatReleased means that the idle seat was released. The program must pause until
+	// SeatRegained.
+	SeatReleased
+	// SeatWaiting means that the user is back or the process has woken, but the program has no seat
+	// yet.
+	SeatWaiting
+	// SeatRegained means that the program has a seat again.
+	SeatRegained
+	// SeatCutOff means that a network partition has isolated the site. The seat stays valid for
+	// Left.
+	SeatCutOff
+	// SeatEnding warns that the seat will be lost after Left, unless the cluster becomes reachable
+	// again.
+	SeatEnding
+	// SeatAllWell follows SeatCutOff, SeatEnding or a suspension once the cluster has renewed the lease again.
+	SeatAllWell
+	// SeatLapsed means that the lease expired while the process was asleep; see WaitAfterSleep. The
+	// program must pause until SeatRegained.
+	SeatLapsed
+	// SeatLicenseEnding warns that the seat's contract or pool expires after Left. It is sent three
+	// days before the expiry, and again 15 minutes before. It is also sent when the vendor suspends
+	// a hosted customer.
+	SeatLicenseEnding
+)
+
+// SeatEvent reports a change to a seat that is caused by idleness (rule L2), a network partition,
+// sleep or an expiring license.
+type SeatEvent struct {
+	Kind SeatEventKind
+	// Left is the time until the seat ends, for SeatWarned, SeatCutOff, SeatEnding and SeatLicenseEnding.
+	Left time.Duration
+	// Message is a text to show to the user, for SeatCutOff, SeatEnding, SeatAllWell and
+	// SeatLicenseEnding. It is empty for the other kinds.
+	Message string
+	// Ticket has the position in the queue, for SeatWaiting. It is nil if the request could not be
+	// queued; Err then says why.
+	Ticket *apiv1.Ticket
+	// Err is the reason, for SeatReleased and SeatWaiting.
+	Err error
+}
+
+// Events returns the channel on which the Seat reports idle warnings, the release of an idle seat,
+// a new checkout once the program is used again, network partitions, and a license that is about to
+// expire. None of these events closes the Seat or cancels its context. The channel buffers the last
+// 16 events, and is closed when the Seat ends.
+//
+// Until Events is called, messages about network outages go to the standard logger, so that the
+// user still sees them.
+func (s *Seat) Events() <-chan SeatEvent {
+	s.partition.hasListener.Store(true)
+	return s.idle.events
+}
+
+// emit sends an event without blocking. If the buffer is full, it drops the oldest event.
+func (s *Seat) emit(e SeatEvent) {
+	if len(s.idle.events) == eventBufferSize {
+		select {
+		case <-s.idle.events:
+		default:
+		}
+	}
+	s.idle.events <- e
+}
+
+// A Seat can be without a lease for a while: after the pool has reclaimed it as idle (released), or after it has
+// expired while the machine slept (lapsed). This file checks out a new lease, and tells the program when to pause and
+// resume.
+
+// reportReleased tells the program that it has no seat.
+func (s *Seat) reportReleased() {
+	s.idle.warned = false
+	s.sharedDeadline.Store(0)
+	s.idle.released.Store(true)
+	cause := fmt.Errorf("%w because the program was idle for %s",
+		ErrIdle, s.idle.reportedIdleTime.Truncate(time.Second))
+	s.emit(SeatEvent{Kind: SeatReleased, Err: cause})
+}
+
+// regainAfterIdle checks in the idle lease, waits until the program is used, and checks out again. A lease of
+// shared resources is left to expire, because the program needs time to stop using them.
+func (s *Seat) regainAfterIdle() {
+	lease := s.Lease()
+	hasResources := lease.SeatNumbers != nil
+	if hasResources {
+		// awaitUseAndRenew waits for the user, and renews the old lease if it has not expired by then.
+		if finished := s.awaitUseAndRenew(); finished {
+			return // the old lease is in use again, or the Seat has ended
+		}
+	} else {
+		// If the check-in fails, the lease expires in a moment.
+		_, _ = s.client.Return(s.leaseCtx, lease.ID, lease.Handle)
+	}
+	s.waitForSeat(s.awaitUse)
+}
+
+// waitForSeat checks out a new lease, through the queue if necessary. Before each attempt it calls wantsSeat, which
+// may block until the seat is needed, and must return false once s.leaseCtx has ended. The program gets a SeatWaiting
+// event whenever its position in the queue or the reason for the delay changes.
+func (s *Seat) waitForSeat(wantsSeat func() bool) {
+	var last apiv1.Ticket
+	reportPosition := func(t apiv1.Ticket) {
+		changed := t.Position != last.Position || t.OutOfService != last.OutOfService
+		if t.State == apiv1.TicketStateWaiting && changed {
+			last = t
+			s.emit(SeatEvent{Kind: SeatWaiting, Ticket: &t})
+		}
+	}
+	var lastCode apiv1.Code
+	reportDelay := func(err error) (keepWaiting bool) {
+		if CodeOf(err) != lastCode {
+			lastCode = CodeOf(err)
+			s.emit(SeatEvent{Kind: SeatWaiting, Err: err})
+		}
+		return true
+	}
+	ctx := WithOutageHandler(s.leaseCtx, reportDelay)
+	for wantsSeat() {
+		err := s.acquireNewLease(ctx, reportPosition)
+		switch {
+		case err == nil:
+			s.reportRegained()
+			return
+		case s.leaseCtx.Err() != nil:
+			// The Seat no longer needs a lease, so wantsSeat ends the loop.
+		case !s.isWorthWaiting(err):
+			s.endAsLost(err) // this ends the Seat, and so the loop
+		default:
+			reportDelay(err)
+		}
+		sleep(s.leaseCtx, checkoutRetryInterval)
+	}
+}
+
+// isWorthWaiting reports whether a denied checkout may succeed later.
+//
+// If the contract or pool has expired, the answer depends on why the seat is gone. A person who returns to an idle
+// program can wait until the license is renewed. But a process that has slept may be a batch job, which would hang.
+func (s *Seat) isWorthWaiting(err error) bool {
+	var e *Error
+	if !errors.As(err, &e) {
+		return false
+	}
+	if s.sleep.lapsed.Load() && (e.Code == apiv1.CodeContractEnded || e.Code == apiv1.CodePoolEnded) {
+		return false
+	}
+	// A user whose sign-in has expired overnight can sign in again.
+	signedOut := e.Code == apiv1.CodeUnauthorized && s.client.reauthenticate != nil
+	deniedForNow := e.Status == http.StatusConflict // for example, because the pool is full
+	return isTemporary(err) || deniedForNow || signedOut
+}
+
+// reportRegained tells a program that had to stop that it may work again.
+func (s *Seat) reportRegained() {
+	if s.Left() == 0 {
+		return // the machine has slept again, and the new lease has expired too
+	}
+	released := s.idle.released.Swap(false)
+	lapsed := s.sleep.lapsed.Swap(false)
+	if released || lapsed {
+		s.emit(SeatEvent{Kind: SeatRegained})
+	}
+}
+
+// awaitUse waits until somebody uses the program. It returns false if the Seat ends first.
+func (s *Seat) awaitUse() bool {
+	for s.leaseCtx.Err() == nil && !s.isProgramInUse() {
+		select {
+		case <-s.idle.wakeUp:
+		case <-s.leaseCtx.Done():
+		}
+	}
+	return s.leaseCtx.Err() == nil
+}
+
+// This part applies the cluster's response to the renewal of a Seat's lease. The response normally moves the deadline,
+// but can also warn that the seat is idle and will be reclaimed. Times are readings of the client's clock, which are
+// Durations.
+
+// applyRenewal updates the Seat from the response to a renewal that was sent at the given time.
+func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
+	s.renewalID = ""
+	s.failedRenewals = 0
+	s.lastRenewalErr = nil
+	oldDeadline := s.deadline
+	s.storeRenewedLease(renewal)
+	s.extendDeadline(sent, seconds(renewal.TTL))
+	if renewal.CutOff != "" {
+		// The node is isolated by a network partition, and has only granted a short extension.
+		s.applyExtension(sent, renewal)
+		return
+	}
+	if !renewal.Warned {
+		// Without an idle warning, an early end means that the pool or the contract expires within the TTL.
+		s.limitDeadlineToExpiry(renewal.Ends, time.Time{}, seconds(renewal.TTL))
+	}
+	s.clearOutage()
+	hasHomeNode := renewal.Anchor != "" // a home node can extend the lease during a network partition
+	s.prepareForPartition(hasHomeNode)
+	s.idle.timeoutSeconds.Store(renewal.IdleAfter)
+	s.updateIdleWarning(renewal.Warned, oldDeadline)
+}
+
+// updateIdleWarning records whether a renewal came with an idle warning, and tells the program if that has changed.
+// oldDeadline is the deadline from before the renewal.
+func (s *Seat) updateIdleWarning(isWarned bool, oldDeadline time.Duration) {
+	wasWarned := s.idle.warned
+	s.idle.warned = isWarned
+	switch {
+	case isWarned && wasWarned:
+		// A repeated idle warning must not postpone the deadline that the user was given.
+		s.deadline = min(s.deadline, oldDeadline)
+		s.sharedDeadline.Store(int64(s.deadline)) // the copy that other goroutines read
+	case isWarned:
+		s.emit(SeatEvent{Kind: SeatWarned, Left: max(s.deadline-s.client.clock(), 0)})
+	case wasWarned:
+		s.emit(SeatEvent{Kind: SeatKept})
+	}
+}
+
+// storeRenewedLease updates the lease's values and validity. A field that the renewal omits stays as it is, and an
+// empty set of values removes them.
+func (s *Seat) storeRenewedLease(renewal apiv1.Renewed) {
+	lease := s.Lease()
+	if renewal.Values != nil {
+		lease.Values = renewal.Values
+		if len(*renewal.Values) == 0 {
+			lease.Values = nil
+		}
+	}
+	if renewal.Validity != nil {
+		lease.Validity = renewal.Validity
+	}
+	s.lease.Store(&lease)
+}
+
+// leaseEndCause returns why the cluster ended a lease against its holder's will, or "".
+func leaseEndCause(err error) string {
+	var e *Error
+	if !errors.As(err, &e) || e.Code != apiv1.CodeLeaseEnded || e.Facts["cause"] == (apiv1.Fact{}) {
+		return ""
+	}
+	return e.Facts["cause"].String()
 }

@@ -1,15 +1,18 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 )
 
-// This file keeps a Seat's lease alive. Each renewal moves the deadline, at which the program must stop using the seat.
+// This part keeps a Seat's lease alive. Each renewal moves the deadline, at which the program must stop using the seat.
 // If the deadline passes, the seat is normally lost for good. But if the machine was asleep, or the pool has reclaimed
 // the seat because the program was idle, the Seat regains it with another checkout.
 //
@@ -184,5 +187,271 @@ func (s *Seat) endAsLost(cause error) {
 	if s.leaseCtx.Err() == nil {
 		s.deferResourceCheckIn()
 		s.cancel(fmt.Errorf("%w: %w", ErrLost, cause))
+	}
+}
+
+// This part sends one renewal of a Seat's lease, and handles the result. The loop in keepRenewingLease decides when to
+// do so. s.deadline is when the program must stop using the seat unless a renewal succeeds. Like all points in time
+// here, it is a reading of the client's clock, and has the type time.Duration.
+
+// renewalResult is the result of one renewal request.
+type renewalResult struct {
+	answer *Answer[apiv1.Renewed]
+	err    error
+	// newLease is set if the old lease had to be replaced.
+	newLease          *apiv1.Lease
+	newLeaseSentAt    time.Duration
+	replacementDenied bool
+}
+
+// prepareRenewal picks a request id for a renewal. It keeps the previous id if that renewal's outcome is
+// unknown (rule E2).
+func (s *Seat) prepareRenewal(now time.Duration) {
+	if s.renewalID == "" {
+		s.renewalID = newRequestID()
+		s.renewalSentAt = now
+		s.idle.reportedIdleTime = min(s.idleTime(), maxIdleTime)
+	}
+}
+
+// mayBatchRenewal reports whether the node may delay the renewal to batch it with others. The seat must be
+// healthy, the delay a small part of the attempt timeout, and three attempts must fit before the deadline.
+func (s *Seat) mayBatchRenewal(now time.Duration) bool {
+	healthy := s.failedRenewals == 0 && s.partition.isolatedSince == nil && !s.idle.warned
+	delayIsSmall := s.client.attemptTimeout >= 3*renewalBatchDelay
+	hasTimeToRetry := s.deadline-now >= 3*s.client.attemptTimeout
+	return healthy && delayIsSmall && hasTimeToRetry
+}
+
+// renew sends one renewal. It tries the lease's home node first, which can extend the lease even during a network
+// partition. If the cluster has lost the lease or its license has ended, renew may check out a replacement.
+func (s *Seat) renew(ctx context.Context, mayBatch bool) renewalResult {
+	lease := s.Lease()
+	idle := uint32(s.idle.reportedIdleTime / time.Second) //nolint:gosec // G115: at most maxIdleTime
+	if home := s.partition.homeEndpoint.Load(); home != nil {
+		s.client.preferredEndpoint.Store(home)
+	}
+	renewal := apiv1.Renewal{Handle: lease.Handle, Idle: idle}
+	answer, err := s.client.renew(ctx, lease.ID, renewal, mayBatch)
+	result := renewalResult{answer: answer, err: err}
+	if err == nil && answer.Value.CutOff != "" {
+		// An isolated node has only extended the lease. Another node may still reach a quorum.
+		result = s.retryAtQuorum(ctx, result, renewal)
+	}
+	if s.mayReplaceLease(result.err) {
+		return s.replaceLease(ctx, result.err)
+	}
+	return result
+}
+
+// handleRenewal updates the seat with the result of a renewal.
+func (s *Seat) handleRenewal(result renewalResult) {
+	defer s.reportSuspension(result.err)
+	switch {
+	case result.newLease != nil:
+		s.adoptLease(result.newLeaseSentAt, result.newLease)
+	case result.replacementDenied:
+		s.pauseOrLose(result.err) // a program that can pause waits for another seat
+	case result.err != nil:
+		s.handleFailedRenewal(result.err)
+	default:
+		s.applyRenewal(s.renewalSentAt, result.answer.Value)
+		s.endIfLeaseIsShared(result.answer.Value) // detects another program that renews the same lease
+	}
+}
+
+// handleFailedRenewal decides what becomes of the seat if its lease has ended, and otherwise schedules a retry.
+func (s *Seat) handleFailedRenewal(err error) {
+	if leaseEndCause(err) == "idle" {
+		// The pool has reclaimed the idle seat. Move the deadline into the past, so that keepRenewingLease calls
+		// regainExpiredSeat next.
+		s.idle.warned = true
+		s.deadline = 0
+		return
+	}
+	if isLeaseGone(err) && s.survivesLeaseEnd(err) {
+		// The pool only monitors another license server, so the program may continue without a lease.
+		s.runsWithoutLease = true
+		return
+	}
+	now, slept := s.readClockAndWakeState()
+	expiredDuringSleep := slept && now >= s.deadline // keepRenewingLease then checks out again
+	if isLeaseGone(err) && !expiredDuringSleep {
+		// Give the BeforeLoss callback time to switch to a borrowed seat. If it does, endAsLost has no effect.
+		s.runBeforeLoss(s.deadline - now)
+		s.endAsLost(err)
+		return
+	}
+	s.scheduleRenewalRetry(err)
+}
+
+// scheduleRenewalRetry records a failed renewal, and schedules the next one after a back-off.
+func (s *Seat) scheduleRenewalRetry(err error) {
+	if CodeOf(err) != apiv1.CodeOutcomeUnknown {
+		// The renewal certainly failed, so the next one gets a new request id.
+		s.renewalID = ""
+	}
+	s.lastRenewalErr = err
+	s.renewAt = s.client.clock() + backOff(s.failedRenewals)
+	s.failedRenewals++
+}
+
+// isLeaseGone reports whether a renewal failed because the lease no longer exists.
+func isLeaseGone(err error) bool {
+	switch CodeOf(err) {
+	case apiv1.CodeLeaseEnded, apiv1.CodeLeaseNotFound, apiv1.CodeNotHolder:
+		return true
+	}
+	return false
+}
+
+// clusterClock converts the cluster's timestamps to the client's clock, which measures time from an arbitrary
+// start. The machine's wall clock can't be used for this, because it may be wrong.
+type clusterClock struct {
+	// leaseEnd is the lease's expiry in the cluster's latest response.
+	leaseEnd time.Time
+	// epoch and previousEpoch are lower bounds for the cluster's time when the client's clock read zero. They
+	// come from the last two responses that changed leaseEnd. Two are kept because the latest lease may have
+	// been shortened by the contract's expiry, which makes its bound too low.
+	epoch, previousEpoch time.Time
+}
+
+// limitDeadlineToExpiry brings the seat's deadline forward if its pool or contract expires within the TTL (rule C5).
+// leaseEnd is the lease's expiry on the cluster's clock. since is a past time on that clock, or zero.
+func (s *Seat) limitDeadlineToExpiry(leaseEnd, since time.Time, ttl time.Duration) {
+	if leaseEnd.IsZero() {
+		return
+	}
+	now := s.client.clock()
+	estimate := &s.clusterClock
+	if !leaseEnd.Equal(estimate.leaseEnd) {
+		estimate.leaseEnd = leaseEnd
+		estimate.previousEpoch = estimate.epoch
+		// A lease lasts at most ttl, so the cluster's clock has passed both leaseEnd-ttl and since.
+		earliestClusterTime := later(since, leaseEnd.Add(-ttl))
+		estimate.epoch = earliestClusterTime.Add(-now)
+	}
+	bestEpoch := later(estimate.epoch, estimate.previousEpoch)
+	localEnd := leaseEnd.Sub(bestEpoch)
+	// Ignore an expiry that seems to be in the past: it means that the cluster's clock was set back.
+	if localEnd > now {
+		s.renewAt = min(s.renewAt, localEnd)
+		s.deadline = min(s.deadline, localEnd+expiryLeeway)
+		s.sharedDeadline.Store(int64(s.deadline))
+	}
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+const (
+	// sleepThreshold is the gap between two clock readings that counts as sleep and not just load.
+	sleepThreshold = 3 * time.Second
+	// reconnectTimeout is how long a machine may take to reach the cluster after waking up.
+	reconnectTimeout = time.Minute
+)
+
+// sleepState is the part of a Seat that notices that its machine slept or its process was stopped.
+type sleepState struct {
+	// programCanPause is set by WaitAfterSleep. lapsed is true from SeatLapsed until SeatRegained.
+	programCanPause, lapsed atomic.Bool
+
+	mu sync.Mutex
+	// lastReading is the latest reading of the clock. wokeAt is the first reading after the last sleep.
+	lastReading, wokeAt time.Duration
+}
+
+// readClock reads the clock, and also returns when the last sleep ended. It must be called every clockCheckInterval.
+func (state *sleepState) readClock(c clock) (now, woke time.Duration) {
+	state.mu.Lock()
+	defer state.mu.Unlock()
+	now = c()
+	if now-state.lastReading > sleepThreshold {
+		state.wokeAt = now
+	}
+	state.lastReading = now
+	return now, state.wokeAt
+}
+
+// readClockAndWakeState reads the clock, and reports whether the seat has yet to reach the cluster after a sleep.
+func (s *Seat) readClockAndWakeState() (now time.Duration, reconnecting bool) {
+	now, woke := s.sleep.readClock(s.client.clock)
+	return now, woke > s.confirmedAt && now-woke < reconnectTimeout
+}
+
+// WaitAfterSleep makes the Seat wait in the queue if its lease expired while the process was asleep
+// or suspended, and no seat is free. By default, the seat is lost in that case. The program must
+// read Events or check Held. It receives SeatLapsed, possibly SeatWaiting, and then SeatRegained.
+// The same applies if the cluster was restored from a backup that lacks the lease, unless the seat
+// is a shared resource.
+func (s *Seat) WaitAfterSleep() { s.sleep.programCanPause.Store(true) }
+
+// reportLapsed sends SeatLapsed, once, so that the program pauses. It does nothing unless WaitAfterSleep was called.
+func (s *Seat) reportLapsed() {
+	if !s.sleep.programCanPause.Load() {
+		return
+	}
+	if alreadyLapsed := s.sleep.lapsed.Swap(true); !alreadyLapsed {
+		s.emit(SeatEvent{Kind: SeatLapsed})
+	}
+}
+
+// runWatchingClock runs f and keeps reading the clock, so that a slow f is not mistaken for sleep.
+func (s *Seat) runWatchingClock(f func()) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		f()
+	}()
+	for {
+		select {
+		case <-done:
+			return
+		case <-time.After(clockCheckInterval):
+			s.sleep.readClock(s.client.clock)
+		}
+	}
+}
+
+// regainAfterSleep recovers a seat after the machine has slept past its end. It renews the lease if that
+// still exists, and otherwise checks out a new one.
+func (s *Seat) regainAfterSleep() {
+	lease := s.Lease()
+	for failures := 0; s.leaseCtx.Err() == nil; failures++ {
+		sent := s.client.clock()
+		renewed, err := s.client.Renew(s.leaseCtx, lease.ID, lease.Handle, 0)
+		if err == nil {
+			s.applyRenewal(sent, renewed.Value)
+		} else if isLeaseGone(err) {
+			// Give the program's BeforeLoss function a chance to switch to a borrowed seat.
+			s.runBeforeLoss(cleanupTimeout)
+			isSharedResource := lease.SeatNumbers != nil
+			switch {
+			case isSharedResource && leaseEndCause(err) == "revoked":
+			// Don't check out again what an operator has revoked. The seat is marked as lost below.
+			case s.sleep.lapsed.Load():
+				// The program was told to pause, so it can wait in the queue.
+				s.waitForSeat(s.needsLease)
+				return
+			default:
+				err = s.acquireNewLease(s.leaseCtx)
+			}
+		}
+		if err == nil {
+			s.reportRegained()
+			return
+		}
+		// The timeout counts from the latest wake-up, because a laptop may wake briefly and sleep again.
+		now, woke := s.sleep.readClock(s.client.clock)
+		if !isTemporary(err) || now-woke >= reconnectTimeout {
+			// This cancels leaseCtx, which ends the loop.
+			s.endAsLost(fmt.Errorf("lease %d ended while the program was suspended or the computer was asleep: %w",
+				lease.ID, err))
+		}
+		sleep(s.leaseCtx, backOff(failures))
 	}
 }

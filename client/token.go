@@ -2,8 +2,13 @@ package client
 
 import (
 	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // BootstrapTokens creates the first operator token, and works only once. With an empty name, the
@@ -29,4 +34,84 @@ func (c *Client) RevokedTokens(
 	r := page.request(routeListTokens, options).ofCustomer(ctx)
 	r.query.Set("revoked", "true")
 	return call[apiv1.TokenList](ctx, c, r)
+}
+
+// maxTokenFileBytes is the size of the largest token file that is read again, in bytes.
+const maxTokenFileBytes = 16 << 10
+
+// FollowTokenFile says that Token was read from a file. The client then reads that file again before
+// each request, so that another program can replace the token before it expires. While the file is
+// missing or empty, the client keeps the token that it has.
+//
+// FromEnvironment calls it for LICET_TOKEN_FILE. It has no effect if you change Token afterwards.
+func (o *Options) FollowTokenFile(path string) {
+	// The program may change its working directory.
+	path, err := filepath.Abs(path)
+	if err == nil && o.Token != "" {
+		o.tokenFile = &tokenFile{path: path, initialToken: o.Token, lastToken: o.Token}
+	}
+}
+
+// tokens returns the client's fixed token, and the function that it calls if there is none.
+func (o *Options) tokens() (fixed string, current func() string) {
+	if o.tokenFile != nil && o.tokenFile.initialToken == o.Token {
+		return "", o.tokenFile.current
+	}
+	return o.Token, o.CurrentToken
+}
+
+// tokenFile is a file whose token may be replaced. It is safe for concurrent use.
+type tokenFile struct {
+	path, initialToken string
+
+	mu        sync.Mutex
+	lastToken string
+}
+
+func (f *tokenFile) current() string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	// A pipe can be read only once, and opening it again would block.
+	info, err := os.Stat(f.path)
+	if err != nil || !info.Mode().IsRegular() || info.Size() > maxTokenFileBytes {
+		return f.lastToken
+	}
+	saved, err := os.ReadFile(f.path)
+	token := text.Word(saved)
+	if err == nil && token != "" && checkToken(token) == nil {
+		f.lastToken = token
+	}
+	return f.lastToken
+}
+
+// tryWithReauthentication is like tryEndpoint, but calls Options.Reauthenticate if the node rejects the token.
+func (c *Client) tryWithReauthentication(ctx context.Context, endpoint string, r *request) (*reply, *attemptFailure) {
+	response, failure := c.tryEndpoint(ctx, endpoint, r)
+	failure = c.ignoreNonMember(endpoint, failure)
+	if failure == nil || failure.Code != apiv1.CodeUnauthorized || c.reauthenticate == nil {
+		return response, failure
+	}
+	c.anyNodeResponded.Store(true) // even a rejection shows that the endpoints are right
+	if err := c.reauthenticate(ctx); err != nil {
+		return nil, reauthenticationFailure(err, r, failure)
+	}
+	if r.uploadFrom != nil {
+		// The request's body is a stream, which can't be sent twice.
+		return nil, failure
+	}
+	response, failure = c.tryEndpoint(ctx, endpoint, r)
+	return response, c.ignoreNonMember(endpoint, failure)
+}
+
+// reauthenticationFailure turns an error of Options.Reauthenticate into the failure of request r. It keeps the
+// metadata of the response that rejected the token.
+func reauthenticationFailure(err error, r *request, rejection *attemptFailure) *attemptFailure {
+	e := Error{Code: CodeUnreachable, Detail: err.Error(), Next: "Try again later."}
+	if given, ok := errors.AsType[*Error](err); ok {
+		e = *given
+	}
+	e.RequestID = r.id
+	e.Meta = rejection.Meta
+	e.cause = err
+	return &attemptFailure{Error: &e}
 }

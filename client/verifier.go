@@ -239,3 +239,148 @@ func (v *Verifier) checkUserAndClient() error {
 	}
 	return nil
 }
+
+// A user could turn the clock back to keep using an expired license. To detect that, a Verifier saves the latest time
+// that it has seen. This saved time is called the mark.
+
+// advanceClockMark returns the time to check documents against, and any problem with the clock. It first advances the
+// mark to the clock and to signedAt, which is a time from a signed document, or zero.
+func (v *Verifier) advanceClockMark(signedAt time.Time) (time.Time, error) {
+	now := time.Now
+	if v.Now != nil {
+		now = v.Now
+	}
+	tolerance := v.Tolerance
+	if tolerance == 0 {
+		tolerance = DefaultTolerance
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	clockTime := now()
+	if err := v.loadMark(); err != nil {
+		return clockTime, err
+	}
+	if signedAt.After(v.latestTime) {
+		v.latestTime = signedAt
+	}
+	var clockErr error
+	if back := v.latestTime.Sub(clockTime); back > tolerance {
+		clockErr = fmt.Errorf("%w: it shows %s, which is %s before the last known time, %s", ErrClockTurnedBack,
+			clockTime.UTC().Format(time.RFC3339), back.Round(time.Second), v.latestTime.UTC().Format(time.RFC3339))
+	}
+	if clockTime.After(v.latestTime) {
+		v.latestTime = clockTime
+	}
+	return v.latestTime, errors.Join(clockErr, v.storeMark())
+}
+
+// Trust sets the mark to a time from a trusted source, such as the cluster. It works even if that
+// time is earlier or the mark is unreadable. Use it to recover from a clock that was ahead, or from
+// a damaged mark.
+func (v *Verifier) Trust(now time.Time) error {
+	if err := v.checkRequiredFields(); err != nil {
+		return err
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.latestTime = now
+	v.storedTime = time.Time{} // forces storeMark to write
+	v.markLoaded = true
+	return v.storeMark()
+}
+
+func (v *Verifier) loadMark() error {
+	if v.markLoaded {
+		return nil
+	}
+	mark, err := v.Mark.Load()
+	if err == nil && mark != nil {
+		v.latestTime, err = decodeMark(mark)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrMarkUnreadable, err)
+	}
+	v.storedTime = v.latestTime
+	v.markLoaded = true
+	return nil
+}
+
+// storeMark saves v.latestTime, unless it has advanced by less than minMarkAdvance since it was last saved.
+func (v *Verifier) storeMark() error {
+	if !v.storedTime.IsZero() && v.latestTime.Sub(v.storedTime) < minMarkAdvance {
+		return nil
+	}
+	if err := v.Mark.Store(encodeMark(v.latestTime)); err != nil {
+		return fmt.Errorf("%w: %w", ErrMarkNotKept, err)
+	}
+	v.storedTime = v.latestTime
+	return nil
+}
+
+// The cluster signs documents such as borrow tokens. A Verifier trusts the cluster's key either directly or through a
+// proof, which is a chain of signatures from the vendor's key to the cluster's.
+//
+// In this file, text is the user's whole input. It holds a document, and perhaps its proof and accompanying documents.
+
+// signers holds the keys that may have signed a document.
+type signers struct {
+	keys []ed25519.PublicKey
+	// proof is nil if the keys are trusted directly.
+	proof *signed.Origin
+}
+
+// findSigners returns the cluster key that the proof in text establishes. It returns the Verifier's own
+// keys if there is no proof or an unknown key signed it, because a program that trusts the
+// cluster's keys needs no proof.
+func (v *Verifier) findSigners(text, document string) (signers, error) {
+	proof := signed.ReceivedProof(text)
+	if proof == "" {
+		return signers{keys: v.Keys}, nil
+	}
+	const noRequestID = "" // the proof is for a document, and not for the response to a request
+	origin, err := signed.VerifyProof(proof, v.Keys, noRequestID, []byte(document))
+	switch {
+	case errors.Is(err, signed.ErrUnknownKey):
+		return signers{keys: v.Keys}, nil
+	case err != nil:
+		return signers{}, err
+	}
+	return signers{[]ed25519.PublicKey{origin.Key}, origin}, nil
+}
+
+// checkExpiry returns an error that wraps kind if the proof's contract has ended, whatever the document's
+// own expiry is.
+func (s signers) checkExpiry(kind error, now time.Time) error {
+	if s.proof == nil || now.Before(s.proof.Expiry) {
+		return nil
+	}
+	return fmt.Errorf("%w: contract %s expired on %s", kind, s.proof.Contract, s.proof.Expiry.Format(time.RFC3339))
+}
+
+// verifyGrant returns the releases and custom values that a borrow token covers, or nil if text has no such document.
+func (s signers) verifyGrant(text, token string) (*signed.Grant, error) {
+	document, err := signed.ReceivedBeside(text, signed.GrantKind)
+	if err != nil || document == "" {
+		return nil, err
+	}
+	return signed.VerifyGrant(document, s.keys, token)
+}
+
+// verifyValidity returns the trial status and the end of a borrow token's contract, or nil if text has no such
+// document.
+func (s signers) verifyValidity(text, token string) (*signed.Validity, error) {
+	document, err := signed.ReceivedBeside(text, signed.ValidityKind)
+	if err != nil || document == "" {
+		return nil, err
+	}
+	return signed.VerifyValidity(document, s.keys, token)
+}
+
+// verifyLock returns the document that locks a borrow token to one machine, or nil if text has none.
+func (s signers) verifyLock(text, token string) (*signed.Lock, error) {
+	document, err := signed.ReceivedBeside(text, signed.LockKind)
+	if err != nil || document == "" {
+		return nil, err
+	}
+	return signed.VerifyLock(document, s.keys, token)
+}

@@ -8,6 +8,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/input/yamlfile"
 )
 
 // maxFileBytes limits the size of the configuration file, because the YAML parser takes quadratic time on
@@ -219,4 +222,230 @@ func (l *loader) deriveAdvertise(section string, listen HostPort, advertise *Hos
 		return
 	}
 	*advertise = listen
+}
+
+// loadFile applies the keys of the YAML file, and reports whether the file could be parsed.
+func (l *loader) loadFile(data []byte) bool {
+	if len(text.Decode(data)) > maxFileBytes {
+		l.addProblem(l.fileLabel(), "", "the file has more than %d bytes", maxFileBytes)
+		return false
+	}
+	root, fault := yamlfile.Parse(data)
+	switch {
+	case fault != nil:
+		// Drop the part of the message that quotes the file, because it may contain a password.
+		message, _, _ := strings.Cut(fault.Text, `"`)
+		l.addProblem(l.originAt(fault.Line).source, "", "%s", strings.TrimSpace(message))
+		return false
+	case root == nil:
+		// The file is empty.
+	case root.Kind != yamlfile.Mapping:
+		l.addProblem(l.originAt(root.Line).source, "",
+			"found %s; allowed: sections (%s)", describeNode(root), sectionNames())
+		return false
+	default:
+		l.eachPair(root, "", l.loadSection)
+	}
+	return true
+}
+
+func (l *loader) originAt(line int) origin {
+	if line == 0 {
+		return origin{source: l.fileLabel(), inFile: true}
+	}
+	return origin{source: fmt.Sprintf("%s:%d", l.fileLabel(), line), inFile: true}
+}
+
+// eachPair calls f for each key of a mapping, and reports malformed and duplicate keys. section is empty at the
+// top level.
+func (l *loader) eachPair(
+	mapping *yamlfile.Node,
+	section string,
+	f func(name string, from origin, value *yamlfile.Node),
+) {
+	for _, pair := range mapping.Pairs {
+		from := l.originAt(pair.Key.Line)
+		name := pair.Key.Text
+		if pair.Key.Kind != yamlfile.Text {
+			l.addProblem(from.source, "", "found %s as a key; allowed: a plain word", describeNode(pair.Key))
+			continue
+		}
+		if section != "" {
+			name = section + "." + name
+		}
+		if pair.FirstLine != 0 {
+			place := from.placeOf(quoteIfNeeded(name))
+			l.addProblem(place, knownKeyOrEmpty(name), "duplicate key, first set on line %d", pair.FirstLine)
+			// A duplicate section is still read, so that its keys are not also reported as missing.
+			if section != "" {
+				continue
+			}
+		}
+		f(name, from, pair.Value)
+	}
+}
+
+func (l *loader) loadSection(section string, from origin, value *yamlfile.Node) {
+	if keyNamesIn(section) == "" {
+		l.addProblem(from.placeOf(quoteIfNeeded(section)), "", "unknown section; allowed: %s", sectionNames())
+		return
+	}
+	// A section whose keys are all commented out is an empty one.
+	if value.Kind == yamlfile.Nothing {
+		return
+	}
+	if value.Kind != yamlfile.Mapping {
+		l.addProblem(from.placeOf(section), "",
+			"found %s; allowed: the keys %s", describeNode(value), keyNamesIn(section))
+		return
+	}
+	l.eachPair(value, section, func(name string, from origin, value *yamlfile.Node) {
+		k := keyNamed(name)
+		if k == nil {
+			l.addProblem(from.placeOf(quoteIfNeeded(name)), "", "%s", unknownKeyMessage(section))
+			return
+		}
+		l.loadValue(k, from, value)
+	})
+}
+
+// loadValue applies one key's value: a scalar, or a sequence of scalars for a list.
+func (l *loader) loadValue(k *key, from origin, value *yamlfile.Node) {
+	nodes := []*yamlfile.Node{value}
+	if k.isList {
+		// A list whose items are all commented out is an empty one.
+		if value.Kind != yamlfile.List && value.Kind != yamlfile.Nothing {
+			l.addProblem(from.placeOf(k.name), k.name, "found %s; allowed: %s", describeNode(value), k.allowedText)
+			return
+		}
+		nodes = value.Items
+	}
+	var items []rawValue
+	for _, node := range nodes {
+		if !node.Kind.Scalar() {
+			place := l.originAt(node.Line).placeOf(k.name)
+			l.addProblem(place, k.name, "found %s; allowed: %s", describeNode(node), k.allowedText)
+			continue
+		}
+		items = append(items, rawValue{text: node.Text, origin: l.originAt(node.Line)})
+	}
+	l.assign(k, items, from)
+}
+
+// describeNode names the type of a YAML node for an error message, without its contents.
+func describeNode(node *yamlfile.Node) string {
+	switch node.Kind {
+	case yamlfile.Nothing:
+		return `nothing (write "" for an empty value, or leave the key out)`
+	case yamlfile.Mapping:
+		// The YAML library wrongly parses host:1 as a mapping in {key: [host:1]}.
+		return "a mapping (in a list inside { }, put quotes around values that contain a colon)"
+	}
+	return node.Kind.String()
+}
+
+const (
+	envPrefix      = "LICET_"
+	overrideSource = "--set"
+)
+
+// loadEnvironment applies the variables that begin with LICET_. It sorts them, so that errors have a stable
+// order.
+func (l *loader) loadEnvironment(environ []string) {
+	sorted := slices.Sorted(slices.Values(environ))
+	seen := map[string]bool{}
+	for _, entry := range sorted {
+		variable, value, _ := strings.Cut(entry, "=")
+		hasPrefix := func(prefix string) bool { return strings.HasPrefix(variable, prefix) }
+		isJobVariable := slices.ContainsFunc(jobVariablePrefixes, hasPrefix)
+		if !strings.HasPrefix(variable, envPrefix) || slices.Contains(ClientEnvironment, variable) || isJobVariable {
+			continue
+		}
+		from := origin{source: "environment " + quoteIfNeeded(variable)}
+		k := keyOfVariable(variable)
+		switch {
+		case k == nil:
+			l.addProblem(from.source, "", "%s%s", unknownVariableMessage(variable), serviceLinkHint(variable))
+		case seen[variable]:
+			l.addProblem(from.source, k.name, "set twice")
+		default:
+			seen[variable] = true
+			l.assignText(k, strings.TrimRight(value, "\r\n"), from)
+		}
+	}
+}
+
+func keyOfVariable(variable string) *key {
+	for i := range allKeys {
+		if allKeys[i].envName() == variable {
+			return &allKeys[i]
+		}
+	}
+	return nil
+}
+
+func unknownVariableMessage(variable string) string {
+	section, _, _ := strings.Cut(strings.TrimPrefix(variable, envPrefix), "_")
+	if section != strings.ToUpper(section) {
+		return "unknown variable; variables are named LICET_<SECTION>_<KEY>, in upper case"
+	}
+	return "unknown variable; variables are named LICET_<SECTION>_<KEY>: " + unknownKeyMessage(strings.ToLower(section))
+}
+
+// serviceLinkHint returns a hint if the variable looks like one that Kubernetes sets in every pod for a Service
+// named licet. Such variables are still rejected, because LICET_HTTP_PORT could also be a mistake.
+func serviceLinkHint(variable string) string {
+	isServiceLink := strings.HasSuffix(variable, "_PORT") || strings.HasSuffix(variable, "_SERVICE_HOST") ||
+		strings.Contains(variable, "_SERVICE_PORT") ||
+		strings.Contains(variable, "_TCP") || strings.Contains(variable, "_UDP")
+	if !isServiceLink {
+		return ""
+	}
+	return " (Kubernetes sets such variables for a Service; turn that off with enableServiceLinks: " +
+		"false in the pod spec)"
+}
+
+// loadOverrides applies each "section.key=value" in order.
+func (l *loader) loadOverrides(overrides []string) {
+	seen := map[string]bool{}
+	for _, override := range overrides {
+		name, value, found := strings.Cut(override, "=")
+		from := origin{source: overrideSource}
+		place := from.placeOf(quoteIfNeeded(name))
+		k := keyNamed(name)
+		section, _, _ := strings.Cut(name, ".")
+		switch {
+		case !found && k == nil:
+			// Don't quote the text, because it could be a misplaced token.
+			l.addProblem(overrideSource, "", "found an override without =; allowed: section.key=value")
+		case !found:
+			l.addProblem(place, k.name, "found no value; allowed: %s=value", k.name)
+		case k == nil:
+			l.addProblem(place, "", "%s", unknownKeyMessage(section))
+		case seen[name]:
+			l.addProblem(place, k.name, "set twice")
+		default:
+			seen[name] = true
+			l.assignText(k, value, from)
+		}
+	}
+}
+
+// assignText assigns a value that is given as one string, with commas between the items of a list.
+func (l *loader) assignText(k *key, text string, from origin) {
+	var items []rawValue
+	for _, t := range k.splitItems(text) {
+		items = append(items, rawValue{text: t, origin: from})
+	}
+	l.assign(k, items, from)
+}
+
+// quoteIfNeeded formats a name for an error message. It quotes the name only if it is empty, long or has unusual
+// characters.
+func quoteIfNeeded(name string) string {
+	const maxPlainBytes = 64
+	if name == "" || len(name) > maxPlainBytes || !consistsOf(name, alphanumerics+"._-") {
+		return quoteTruncated(name)
+	}
+	return name
 }

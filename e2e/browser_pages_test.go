@@ -29,7 +29,7 @@ const phone, laptop = 390, 1280
 
 // consoleRoutes reads the console's paths from its source, so that no new page escapes the tests.
 var consoleRoutes = sync.OnceValues(func() ([]string, *http.ServeMux) {
-	source, err := os.ReadFile("../internal/console/route.go")
+	source, err := os.ReadFile("../internal/console/console.go")
 	if err != nil {
 		panic(err)
 	}

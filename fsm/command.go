@@ -5,17 +5,19 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file encodes and decodes Raft log entries. An entry holds commands, and each command has an encoded body.
+// This part encodes and decodes Raft log entries. An entry holds commands, and each command has an encoded body.
 //
 // The generated protobuf methods (those ending in VT) are fast, but accept unknown fields and invalid UTF-8. So the
-// bytes are also compared with the message's shape, a description of its wire format (see command_wire.go). If they
+// bytes are also compared with the message's shape, a description of its wire format. If they
 // don't fit the shape, the slower package proto decides whether they are valid.
 
 // entryFormat is the log entry format that this build writes, and the newest that it reads.
@@ -126,4 +128,253 @@ func decodeStrictly(data []byte, m fastMessage, s *shape) error {
 		return fmt.Errorf("%d of %d bytes understood: %w", size, len(data), store.ErrUnknown)
 	}
 	return nil
+}
+
+// This part is a hand-written, fast decoder for an entry of the Raft log, which holds a batch of commands. It checks
+// nothing. The caller must first call entryShape().fits, which verifies that the data is well-formed protobuf with
+// only known fields.
+
+// The protobuf field numbers of fsmpb.Entry.
+const (
+	entryFieldFormat   = 1
+	entryFieldTerm     = 2
+	entryFieldWallMs   = 3
+	entryFieldPauseMs  = 4
+	entryFieldCommands = 5
+)
+
+// The protobuf field numbers of fsmpb.Command.
+const (
+	commandFieldActor       = 1
+	commandFieldRequestID   = 2
+	commandFieldBody        = 3
+	commandFieldActorName   = 4
+	commandFieldIP          = 5
+	commandFieldGroups      = 6
+	commandFieldAnchor      = 7
+	commandFieldProof       = 8
+	commandFieldTrustedKeys = 9
+	commandFieldAway        = 10
+	commandFieldCustomer    = 11
+	commandFieldSite        = 12
+	commandFieldExpected    = 15
+)
+
+// entryDecoder decodes an Entry without an allocation for each string and body. All strings share one copy
+// of the input. The bodies point into the input, which must not change afterwards.
+type entryDecoder struct{ fsmpb.Entry }
+
+// UnmarshalVT decodes data. It overrides the generated method of fsmpb.Entry.
+func (e *entryDecoder) UnmarshalVT(data []byte) error {
+	text := string(data)
+	count := countField(data, entryFieldCommands)
+	e.Commands = make([]*fsmpb.Command, 0, count)
+	storage := make([]fsmpb.Command, count) // one allocation for all commands
+	for offset := 0; offset < len(data); {
+		number, varint, from, to := nextField(data, offset)
+		switch number {
+		case entryFieldFormat:
+			e.Format = uint32(varint) //nolint:gosec // G115: its bits are kept, as protobuf keeps them
+		case entryFieldTerm:
+			e.Term = varint
+		case entryFieldWallMs:
+			e.WallMs = int64(varint) //nolint:gosec // G115: its bits are kept, as protobuf keeps them
+		case entryFieldPauseMs:
+			e.PauseMs = int64(varint) //nolint:gosec // G115: its bits are kept, as protobuf keeps them
+		case entryFieldCommands:
+			c := &storage[len(e.Commands)] // the first unused element
+			readCommand(c, data[from:to:to], text[from:to])
+			e.Commands = append(e.Commands, c)
+		}
+		offset = to
+	}
+	return nil
+}
+
+// readCommand decodes a Command. data and text must hold the same bytes.
+func readCommand(c *fsmpb.Command, data []byte, text string) {
+	for offset := 0; offset < len(data); {
+		number, varint, from, to := nextField(data, offset)
+		switch number {
+		case commandFieldActor:
+			c.Actor = text[from:to]
+		case commandFieldRequestID:
+			c.RequestId = text[from:to]
+		case commandFieldBody:
+			c.Body = data[from:to:to]
+		case commandFieldActorName:
+			c.ActorName = text[from:to]
+		case commandFieldIP:
+			c.Ip = text[from:to]
+		case commandFieldGroups:
+			c.Groups = append(c.Groups, text[from:to])
+		case commandFieldAnchor:
+			c.Anchor = text[from:to]
+		case commandFieldProof:
+			c.Proof = varint != 0
+		case commandFieldTrustedKeys:
+			c.TrustedKeys = append(c.TrustedKeys, text[from:to])
+		case commandFieldAway:
+			c.Away = varint != 0
+		case commandFieldCustomer:
+			c.Customer = text[from:to]
+		case commandFieldSite:
+			c.Site = text[from:to]
+		case commandFieldExpected:
+			c.Expected = varint
+		}
+		offset = to
+	}
+}
+
+// countField returns how often a field occurs in a message.
+func countField(data []byte, wanted protowire.Number) (count int) {
+	for offset := 0; offset < len(data); {
+		number, _, _, to := nextField(data, offset)
+		if number == wanted {
+			count++
+		}
+		offset = to
+	}
+	return count
+}
+
+// nextField decodes the field at the given offset. A numeric value is in varint, and any other value is
+// data[from:to]. The next field starts at index to.
+func nextField(data []byte, offset int) (number protowire.Number, varint uint64, from, to int) {
+	number, wire, size := protowire.ConsumeTag(data[offset:])
+	offset += size
+	varint, size = protowire.ConsumeVarint(data[offset:])
+	from = offset + size
+	if wire == protowire.VarintType {
+		return number, varint, from, from
+	}
+	// In a string or a nested message, the number after the tag is the length of the value.
+	length := int(varint) //nolint:gosec // G115: shape.fits has checked the length
+	return number, 0, from, from + length
+}
+
+// maxNesting limits how deep shape.fits descends into nested messages. Commands nest 4 deep.
+const maxNesting = 16
+
+// shape describes the wire format of a protobuf message, so that encoded data can be checked without decoding it. The
+// generated decoder is faster than proto.Unmarshal, but can't discard unknown fields and accepts invalid UTF-8. It is
+// therefore safe only for data that fits the shape.
+type shape struct {
+	// fields is indexed by field number. Unknown and unsupported fields have the wire type unsupportedWire.
+	fields []shapeField
+}
+
+type shapeField struct {
+	wire protowire.Type
+	// isString is true for a string, which must be UTF-8.
+	isString bool
+	// message is the shape of a nested message, or nil for other fields.
+	message *shape
+}
+
+// unsupportedWire matches no real wire type.
+const unsupportedWire protowire.Type = -1
+
+// shapeCache caches the shapes of messages by their full name.
+type shapeCache map[protoreflect.FullName]*shape
+
+// shapeOf returns the shape of a message. It caches the shape before it fills it in, because messages can be recursive.
+func (cache shapeCache) shapeOf(m protoreflect.MessageDescriptor) *shape {
+	if s := cache[m.FullName()]; s != nil {
+		return s
+	}
+	s := new(shape)
+	cache[m.FullName()] = s
+	for i := range m.Fields().Len() {
+		f := m.Fields().Get(i)
+		for len(s.fields) <= int(f.Number()) {
+			s.fields = append(s.fields, shapeField{wire: unsupportedWire})
+		}
+		s.fields[f.Number()] = cache.field(f)
+	}
+	return s
+}
+
+func (cache shapeCache) field(f protoreflect.FieldDescriptor) shapeField {
+	if f.IsMap() || f.IsPacked() {
+		return shapeField{wire: unsupportedWire}
+	}
+	switch f.Kind() {
+	case protoreflect.MessageKind:
+		return shapeField{wire: protowire.BytesType, message: cache.shapeOf(f.Message())}
+	case protoreflect.StringKind:
+		return shapeField{wire: protowire.BytesType, isString: true}
+	case protoreflect.BytesKind:
+		return shapeField{wire: protowire.BytesType}
+	case protoreflect.BoolKind, protoreflect.Uint32Kind, protoreflect.Uint64Kind, protoreflect.Int64Kind:
+		return shapeField{wire: protowire.VarintType}
+	}
+	return shapeField{wire: unsupportedWire}
+}
+
+// fits reports whether all fields are known and have the right wire type, and all strings are
+// UTF-8. False does not prove the data invalid; the caller must then use the slower check.
+func (s *shape) fits(data []byte, depthLeft int) bool {
+	if depthLeft == 0 {
+		return false
+	}
+	for len(data) > 0 {
+		number, wire, tagSize := protowire.ConsumeTag(data)
+		if tagSize < 0 || int(number) >= len(s.fields) || s.fields[number].wire != wire {
+			return false
+		}
+		valueSize, ok := s.fields[number].valueFits(data[tagSize:], depthLeft)
+		if !ok {
+			return false
+		}
+		data = data[tagSize+valueSize:]
+	}
+	return true
+}
+
+// valueFits checks the field's value at the start of data, and returns its encoded size.
+func (f *shapeField) valueFits(data []byte, depthLeft int) (size int, ok bool) {
+	if f.wire == protowire.VarintType {
+		_, size = protowire.ConsumeVarint(data)
+		return size, size >= 0
+	}
+	content, size := protowire.ConsumeBytes(data)
+	switch {
+	case size < 0:
+		return 0, false
+	case f.isString:
+		return size, utf8.Valid(content)
+	case f.message != nil:
+		return size, f.message.fits(content, depthLeft-1)
+	}
+	return size, true
+}
+
+// maxMessages limits the nested messages in one snapshot record, and so the memory that decoding it takes. The limit is
+// the number of messages that fit into the longest command.
+const maxMessages = MaxBody / minMessageBytes
+
+// minMessageBytes is the size of an empty nested message: one byte each for its tag and its length.
+const minMessageBytes = 2
+
+// countMessages counts the messages that decoding would allocate. Like the decoder, it skips unknown
+// fields and stops at corrupt data.
+func (s *shape) countMessages(data []byte, depthLeft int) (count int) {
+	if depthLeft == 0 {
+		return len(data) / minMessageBytes // too deep to count, so assume the worst
+	}
+	for len(data) > 0 {
+		number, wire, size := protowire.ConsumeField(data)
+		if size < 0 {
+			break
+		}
+		if wire == protowire.BytesType && int(number) < len(s.fields) && s.fields[number].message != nil {
+			_, _, tagSize := protowire.ConsumeTag(data)
+			content, _ := protowire.ConsumeBytes(data[tagSize:])
+			count += 1 + s.fields[number].message.countMessages(content, depthLeft-1)
+		}
+		data = data[size:]
+	}
+	return count
 }

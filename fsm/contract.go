@@ -2,11 +2,21 @@ package fsm
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -126,4 +136,440 @@ func (s *State) checkRevisionOrder(
 		return prior, s.LowerRevisionRefusal(present, next)
 	}
 	return prior, refusal
+}
+
+// The state stores a contract under a key. For the cluster's first vendor, whose id is "", the key is the contract's
+// id. For other vendors it also has the vendor's id. This file converts between keys and the names that callers use.
+
+// ContractKey returns the key of the contract that a principal means by ID or VENDOR:ID (rule V2).
+// It refuses a bare id that several vendors use. The contract need not exist: a name that matches
+// nothing is returned unchanged.
+func (v *View) ContractKey(p roles.Principal, name string) (string, *fsmpb.Refusal) {
+	if vendor, id, qualified := strings.Cut(name, ":"); qualified {
+		if row, ok := v.FindVendor(vendor); ok {
+			return base.ContractKey(row.ID, id), nil
+		}
+		return name, nil
+	}
+	if vendor, ok := v.soleVendor(p); ok {
+		return base.ContractKey(vendor, name), nil
+	}
+	vendors := v.VendorsWithContract(p, name)
+	if len(vendors) == 0 {
+		// The last signed usage report of a contract is often fetched after its vendor has been removed.
+		vendors = v.removedVendorsWithContract(p, name)
+	}
+	switch len(vendors) {
+	case 0:
+		return name, nil
+	case 1:
+		return base.ContractKey(vendors[0].ID, name), nil
+	}
+	choices := lists.Map(vendors, func(row *contracts.VendorRow) string { return row.Name + ":" + name })
+	return "", refusals.New(refusals.ContractAmbiguous, "contract", name, "choices", strings.Join(choices, ", "))
+}
+
+// removedVendorsWithContract returns the removed vendors that had a contract with the given id. A principal who is
+// limited to one customer sees none of them.
+func (v *View) removedVendorsWithContract(p roles.Principal, id string) (vendors []*contracts.VendorRow) {
+	if p.Scope.Customer != "" {
+		return nil
+	}
+	for _, vendor := range v.AllVendors() {
+		if _, ok := v.ShelfTable.Get(base.ContractKey(vendor.ID, id)); ok {
+			vendors = append(vendors, vendor)
+		}
+	}
+	return vendors
+}
+
+// ContractNames returns the reverse of ContractKey: a function that gives the name by which a principal knows a
+// contract. A principal who deals with only one vendor sees bare ids. Everybody else sees VENDOR:ID, except that the
+// first vendor's contracts keep their bare ids as long as those are unambiguous.
+func (v *View) ContractNames(p roles.Principal) func(key string) string {
+	if _, ok := v.soleVendor(p); ok {
+		return contracts.ContractID
+	}
+	// Cache the names, because many rows of a list have the same contract.
+	names := map[string]string{}
+	return func(key string) string {
+		if key == "" || contracts.VendorOf(key) != "" {
+			return key // only the first vendor's keys lack a vendor, and so can be ambiguous
+		}
+		if name, ok := names[key]; ok {
+			return name
+		}
+		name := v.nameOfFirstVendorContract(p, key)
+		names[key] = name
+		return name
+	}
+}
+
+// nameOfFirstVendorContract returns the contract's bare id if ContractKey resolves it to this contract, and otherwise
+// VENDOR:ID. If that is too long, VENDOR is the short alias that always names the first vendor.
+func (v *View) nameOfFirstVendorContract(p roles.Principal, id string) string {
+	const firstVendorID = ""
+	name := id
+	if resolved, _ := v.ContractKey(p, id); resolved != id {
+		name = v.VendorName(firstVendorID) + ":" + id
+	}
+	if len(name) > signed.MaxName {
+		name = contracts.FirstVendor + ":" + id
+	}
+	return name
+}
+
+// soleVendor returns the only vendor that a principal deals with. There is one if the principal is itself a vendor, or
+// is limited to one instance (an installation of a vendor's application).
+func (v *View) soleVendor(p roles.Principal) (id string, ok bool) {
+	if p.Role == roles.Vendor {
+		// A scope that names no vendor stands for the first vendor.
+		id, _ = v.VendorIDByName(cmp.Or(p.Scope.Vendor, contracts.FirstVendor))
+		return id, true
+	}
+	if i, ok := v.InstanceTable.Get(p.Scope.Instance); ok {
+		return contracts.VendorOf(i.Contract), true
+	}
+	return "", false
+}
+
+// This part puts a revision of a contract into force, and updates the pools and requests that depend on the contract.
+
+// replaceContract puts next into force in place of old, which is nil for a new contract. next is a new revision, or the
+// same revision with a new signature.
+//
+// Say that revision 2 raises 10 seats to 15. The vendor's document says nothing of what has happened in this cluster,
+// so next first inherits that from old. Then next is stored. Only after that can the pools see the 5 new seats, and
+// offer them to tickets (queued requests).
+func (s *State) replaceContract(old, next *contracts.Contract) {
+	next.InheritTrial(old, s.Now.WallMs) // a revision doesn't restart a running trial
+	if len(next.Doc.Extra) > 0 {
+		next.ApplyExtraSeats(s.Now.WallMs) // counts the temporary seats that are valid now
+	}
+	s.contracts().AssignCustomer(old, next)
+	contracts.InheritGroup(old, next) // its named users still add up with those of the same contracts
+	if old != nil {
+		s.carryOverContractHistory(old, next)
+		s.IndexContract(store.Remove, old) // drops old's index entries and deadlines
+	}
+	next.Ended = s.Now.WallMs >= next.EndsMs()
+	revivesContract := old != nil && old.HasEnded(s.Now) && !next.Ended
+	if revivesContract {
+		// End the leases and tickets that are left in ended pools before storing next, or they would become valid again
+		// (rule K2).
+		for _, p := range s.ContractPools(next.Key()) {
+			if s.PoolHasEnded(p) {
+				s.seats().DrainFully(p, new(fsmpb.PoolChanged))
+			}
+		}
+	}
+	s.contracts().SetContract(next)
+	s.seats().RematchForNewCustomer(old, next) // group names in the pools' rules refer to the customer's groups
+	s.applyContractToPools(next)
+	pooling.MarkRevision(s.seats(), old, next) // notes the products that the revision adds, which may need pools
+	s.accounts().AnswerLicenseRequests(next)   // closes the requests for more licenses that it answers
+}
+
+// carryOverContractHistory records what must be remembered of the revision old when next replaces it.
+func (s *State) carryOverContractHistory(old, next *contracts.Contract) {
+	s.contracts().RememberHighestRevision(old, next) // so that an outdated document can't be loaded again
+	s.rememberFormerRevision(old, next)              // so that setting the clock back can undo a renewal
+	s.contracts().NoteReductions(old, next)          // to tell which seats were borrowed before a reduction
+	s.seats().FreezePastOverdrafts(old, next)        // a past use of 12 seats stays 2 too many, although next has 15
+	next.Backlog = old.Backlog                       // tracks lower revisions that have yet to arrive
+	next.DateChanges = old.DateChanges
+	// New dates make the contract's license keys outdated. That doesn't apply to a contract that shares its named
+	// users with a group of contracts (UserGrant), because its keys have the group's dates.
+	datesChanged := !next.Doc.Expiry.Equal(old.Doc.Expiry) || next.Doc.GraceDays != old.Doc.GraceDays
+	if datesChanged && next.UserGrant == nil {
+		next.DateChanges++
+	}
+}
+
+// applyContractToPools applies a contract change to its pools. It marks ended pools, drops tickets that can
+// never be served, and offers any new seats.
+func (s *State) applyContractToPools(c *contracts.Contract) {
+	for _, p := range s.ContractPools(c.Key()) {
+		p = s.seats().Restock(p) // divides the pool's seats among its contracts again
+		s.UpdateEndingPools(p)
+		if s.HasTickets(p) {
+			s.seats().DropImpossibleTickets(p, new(fsmpb.PoolChanged))
+		}
+	}
+	// Today, the mark has the queues served at the end of the command. WakeContracts serves them at once, but only when
+	// old log entries are replayed.
+	s.seats().MarkContractsChanged(c.Key())
+	s.seats().WakeContracts(c.Key())
+}
+
+// A contract has one revision in force, and may have pending ones, such as next year's renewal. This file fits a newly
+// arrived revision in among them.
+//
+// The revisions form a list, linked through Next. present is the first of the list so far, and head is the first
+// afterwards. If present is revision 1, for this year:
+//
+//	arrived                   the list afterwards
+//	2, for next year          1, 2: present stays
+//	2, with more seats today  2: present is replaced
+//
+// A revision is overtaken if a higher one came first, such as 3 before 2. The contract's backlog has kept the
+// revisions, and they are applied again in the right order. HasRule(rules.RevisionsMayArriveLate) is false only when
+// old log entries are replayed.
+
+// scheduleRevision puts arrived into force, or among the pending revisions (rule C3). It returns the numbers of the
+// renewals that arrived cancels. backlog includes arrived.
+func (s *State) scheduleRevision(
+	present, arrived *contracts.Contract, backlog *fsmpb.Backlog,
+) (dropped []uint64, refusal *fsmpb.Refusal) {
+	// The pending revisions are linked to head through Next.
+	head, presentStays := contracts.Schedule(present, arrived, s.Now)
+	if s.IsOvertaken(present, arrived) {
+		head, refusal = s.contracts().ReplayBacklog(present, arrived, backlog)
+		if refusal != nil {
+			return nil, refusal
+		}
+		presentStays = head.Document == present.Document
+	}
+	if len(head.PendingRevisions()) > contracts.MaxWaiting {
+		return nil, refusals.BadInput(fmt.Errorf("contract %s has reached its limit of %d pending revisions; "+
+			"apply this one after the first of them has started", arrived.Key(), contracts.MaxWaiting))
+	}
+	renewals := s.renewalsAtStake(present, head)
+	if presentStays {
+		s.contracts().SetNextRevision(present, head.Next)
+		return cancelledRenewals(renewals, head.Next, arrived), nil
+	}
+	if s.leavesGap(present, head) {
+		present = s.endContractNow(present)
+	}
+	s.replaceContract(present, head)
+	return cancelledRenewals(renewals, head, arrived), nil
+}
+
+// renewalsAtStake returns the renewals that may be cancelled when the revision head takes effect. These are the
+// pending revisions. present counts too if it is a renewal that has already started, and head is for the term before
+// it.
+func (s *State) renewalsAtStake(present, head *contracts.Contract) []*contracts.Contract {
+	renewals := present.PendingRevisions()
+	if s.HasRule(rules.RevisionsMayArriveLate) && head.ExpiresBeforeRenewal(present, s.Now) {
+		return slices.Insert(renewals, 0, present)
+	}
+	return renewals
+}
+
+// cancelledRenewals returns the numbers of the renewals that are missing from kept, a linked list of revisions. A
+// renewal with the same number as arrived doesn't count, because arrived takes its place.
+func cancelledRenewals(renewals []*contracts.Contract, kept, arrived *contracts.Contract) (numbers []uint64) {
+	for _, renewal := range renewals {
+		if renewal.Doc.Revision != arrived.Doc.Revision && kept.RevisionWithDocument(renewal.Document) == nil {
+			numbers = append(numbers, renewal.Doc.Revision)
+		}
+	}
+	return numbers
+}
+
+// leavesGap reports whether replacing present with head leaves the contract without seats for a while: present has
+// started, but head has not. Suppose that the vendor refunds this year, with a revision that ends the contract, and
+// then sells next year. present is still running if the refund arrived out of order, or no Expire command has applied
+// it yet.
+func (s *State) leavesGap(present, head *contracts.Contract) bool {
+	now := s.Now.WallMs
+	return s.HasRule(rules.RevisionsMayArriveLate) && present.StartMs() <= now && now < head.StartMs()
+}
+
+// endContractNow ends a contract that is about to be replaced, and returns the ended contract. Its leases move to other
+// contracts or end. replaceContract later drains the pools that have no other contract.
+func (s *State) endContractNow(c *contracts.Contract) *contracts.Contract {
+	if !c.HasEnded(s.Now) {
+		c = store.Edit(c)
+		c.Doc = store.Edit(c.Doc)
+		c.Doc.Expiry = s.Now.Wall()
+		c.Doc.GraceDays = 0
+		c.Next = nil
+		s.contracts().SetContract(c)
+	}
+	// Do what an Expire command does at the end of a contract. Its result is not needed.
+	discarded := new(fsmpb.Expired)
+	s.applyDeadline(base.Deadline{Kind: base.ContractEnds, Name: c.Key()}, discarded)
+	for _, p := range s.ContractPools(c.Key()) {
+		if !s.PoolHasEnded(p) {
+			s.seats().SettleStock(p, discarded)
+		}
+	}
+	return s.ContractNamed(c.Key())
+}
+
+// putSiteQuota sets or removes a site's quota, which limits how many of a contract's named users (by area) and seats
+// (by product) the site can have. A site that is already above its new quota keeps what it has, but can't grow. The
+// stored formats call a quota a share.
+func (s *State) putSiteQuota(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal) {
+	areas, areasErr := base.ParseAreas("areas", cmd.Share.GetAreas())
+	products, productsErr := base.ParseAreas("products", cmd.Share.GetProducts())
+	quota := &contracts.SiteQuota{
+		Contract: cmd.Share.GetContract(),
+		Site:     cmd.Share.GetSite(),
+		Areas:    areas,
+		Products: products,
+	}
+	err := errors.Join(contracts.CheckVendorContract(quota.Contract), signed.CheckName("site", quota.Site), areasErr,
+		productsErr)
+	if err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	c, ok := s.ContractTable.Get(quota.Contract)
+	if !ok {
+		return nil, refusals.New(refusals.ContractNotFound, "contract", quota.Contract)
+	}
+	if cmd.Remove {
+		s.accounts().MarkGroupForReview(quota.Contract)
+		s.ShareTable.Delete(&s.Checksum, store.NameKey(quota.Contract, quota.Site))
+		s.seats().RestockSite(quota)
+		return nil, nil
+	}
+	if err := s.contracts().CheckSiteQuota(c, quota); err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	s.ShareTable.Set(&s.Checksum, store.NameKey(quota.Contract, quota.Site), quota)
+	s.seats().RestockSite(quota)
+	return &fsmpb.Outcome_Share{Share: quota.Proto()}, nil
+}
+
+// An order is a contract that a vendor's shop loads for a hosted customer, with a request to put its seats into
+// pools. This file connects the loading of contracts with package pooling, which chooses and resizes the pools.
+//
+// A pool "follows" its contracts if it grows and shrinks with them automatically (rule P11). A command first marks the
+// contracts and pools that it affects, in FollowMarks. pooling.Settle then updates the pools, and clears the marks.
+
+// rulesForPutContract returns the revision of the rules that the command needs.
+func rulesForPutContract(cmd *fsmpb.PutContract) uint32 {
+	if cmd.GetOrder() != nil {
+		return max(cmd.Rules, uint32(rules.PoolsFollowContracts))
+	}
+	return cmd.GetRules()
+}
+
+// putContractOrOrder loads a contract. For an order it also puts the seats into pools, and changes nothing if either
+// step fails (rule M11).
+func (s *State) putContractOrOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
+	if cmd.Order == nil {
+		s.putContract(o, cmd)
+		return
+	}
+	if err := pooling.CheckOrder(cmd.Order); err != nil {
+		o.Refusal = refusals.BadInput(err)
+		return
+	}
+	// Try the order on a copy first, because the requested pool can only be checked after the contract is loaded.
+	dryRun := s.View().Fork()
+	dryRun.Command = s.Command
+	o.Refusal = dryRun.placeOrder(new(fsmpb.Outcome), cmd)
+	if o.Refusal == nil {
+		o.Refusal = s.placeOrder(o, cmd)
+	}
+}
+
+// placeOrder loads an order's contract and updates the pools. It may have changed the state even if it fails.
+func (s *State) placeOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) *fsmpb.Refusal {
+	next, err := s.VerifyContract(cmd.Document, cmd.Binding)
+	if err != nil {
+		return contracts.RefuseDocument(refusals.DocumentInvalid, err)
+	}
+	old := s.ContractNamed(next.Key()) // nil for a new contract
+	alreadyPlaced := old != nil && old.HasRevision(next.Doc.Revision) && old.UsedByPool
+	if alreadyPlaced {
+		// The shop has sent the order again. Leave the pools alone: administrators may have changed them since.
+		s.putContract(o, cmd)
+		return o.Refusal
+	}
+	// A pool starts to follow only if it has all seats of its contracts, so decide that before the contracts change.
+	pooling.StartFollowing(s.seats(), s.CustomerFor(next))
+	s.putContract(o, cmd)
+	if o.Refusal != nil {
+		return o.Refusal
+	}
+	pooling.MarkOrder(s.seats(), old, next, cmd.Order)
+	return pooling.Settle(s.seats())
+}
+
+// resizeFollowingPools updates the pools for any marks that the current command has left.
+func (s *State) resizeFollowingPools() {
+	if len(s.seats().FollowMarks) > 0 {
+		// Settle fails only if an order can't have its pool. placeOrder has settled any new order, so a failure here
+		// concerns an earlier one, and must not fail this command. The health checks show what is missing.
+		_ = pooling.Settle(s.seats())
+	}
+}
+
+// makeHostedPoolsFollow makes the existing pools of hosted customers follow their contracts. It runs when the cluster
+// adopts the rules that allow this. Under the older rules, each order enlarged a pool once.
+func (s *State) makeHostedPoolsFollow() {
+	for _, customer := range s.CustomerTable.Rows.Keys() {
+		pooling.StartFollowing(s.seats(), customer)
+	}
+}
+
+// removeVendor removes a vendor with its tokens, and moves its contracts to an archive, the shelf (rule V3). It scans
+// all contracts and tokens, which is acceptable for such a rare command.
+func (s *State) removeVendor(cmd *fsmpb.RemoveVendor) (fsmpb.Result, *fsmpb.Refusal) {
+	old, refusal := s.ActiveVendor(cmd.Name)
+	if refusal != nil {
+		return nil, refusal
+	}
+	ofAnotherVendor := func(c *contracts.Contract) bool { return c.Vendor != old.ID }
+	vendorContracts := slices.DeleteFunc(s.ContractTable.Rows.Values(), ofAnotherVendor)
+	if refusal := s.vendorInUseRefusal(old, vendorContracts); refusal != nil {
+		return nil, refusal
+	}
+	vendor := store.Edit(old)
+	vendor.RemovedMs = s.Now.WallMs
+	status := s.VendorStatus(vendor)
+	for _, c := range vendorContracts {
+		s.dropContract(c)
+		s.contracts().ShelveContract(c)
+		status.Contracts++
+	}
+	for _, token := range s.TokenTable.Rows.Values() {
+		if vendorID, ok := s.VendorOfPrincipal(token.Principal()); ok && vendorID == vendor.ID {
+			s.tokens().RevokeUnchecked(token)
+			status.Tokens++
+		}
+	}
+	s.contracts().SetVendor(vendor)
+	return &fsmpb.Outcome_Vendor{Vendor: status}, nil
+}
+
+// vendorInUseRefusal refuses to remove a vendor if one of its contracts still has a pool or an instance.
+func (t *tables) vendorInUseRefusal(vendor *contracts.VendorRow, vendorContracts []*contracts.Contract) *fsmpb.Refusal {
+	for _, c := range vendorContracts {
+		name := vendor.Name + ":" + c.Doc.ID
+		if pools := t.ContractPools(c.Key()); len(pools) > 0 {
+			return refusals.New(refusals.VendorInUse,
+				"vendor", vendor.Name, "contract", name, "what", "pool", "which", pools[0].Name)
+		}
+		const fromStart, limit = 0, 1
+		instances := store.RowsOwned(t.InstanceTable, t.InstancesByContract, []string{c.Key()}, fromStart, limit)
+		if len(instances) > 0 {
+			return refusals.New(refusals.VendorInUse,
+				"vendor", vendor.Name, "contract", name, "what", "instance", "which", instances[0].Serial)
+		}
+	}
+	return nil
+}
+
+// dropContract deletes a contract without pools and instances, together with its license requests,
+// quotas, contact address and the records of its notifications.
+func (s *State) dropContract(c *contracts.Contract) {
+	open, closed := s.LicenseRequestsOf(c.Key())
+	for _, r := range slices.Concat(open, closed) {
+		s.accounts().DropLicenseRequest(r)
+	}
+	contractPrefix := store.NameKey(c.Key(), "")
+	store.DeleteWithPrefix(&s.Checksum, s.ShareTable, contractPrefix) // the quotas
+	s.ContactTable.Delete(&s.Checksum, c.Key())
+	for _, kind := range []notices.NoticeKind{notices.ContractExpires, notices.GraceBegun, notices.ContractOver} {
+		sent := &sentNotice{Kind: kind, Name: c.Key()}
+		s.sentNotices.Delete(&s.Checksum, sent.key())
+	}
+	s.IndexContract(store.Remove, c)
+	s.ContractTable.Delete(&s.Checksum, c.Key())
 }

@@ -2,15 +2,20 @@ package fsm
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -163,4 +168,243 @@ func (v *View) OwnerOfPoolName(pool string) string {
 		return former.Customer
 	}
 	return ""
+}
+
+// This part tells a vendor what each of the customers that it hosts has to renew next.
+
+// overduePeriodMs is how long an expired pool is shown as overdue. Only a customer's most urgent renewal is shown, so a
+// pool that stayed overdue for ever would hide all others.
+const overduePeriodMs = 30 * 24 * base.HourMs
+
+// Renewal is the contract or pool that a customer has to renew next. If all have ended, it is the one that ended last.
+type Renewal struct {
+	Contract *contracts.Contract
+	// Pool is set if that pool ends before the contract expires (rule P3).
+	Pool string
+	// Due is the expiry of Pool, or else of Contract.
+	Due time.Time
+	// Ended is true if the contract or pool is over, and its renewal is no longer urgent.
+	Ended bool
+	// Lapsed is set instead of Ended if the renewal is overdue: the vendor sold Pool for a limited time, which ran out
+	// recently, and the customer still has other pools or contracts in force.
+	Lapsed bool
+}
+
+// Rank orders renewals by urgency, lowest first. Those that have ended come last, the most recent first.
+func (r Renewal) Rank() int64 {
+	if r.Ended {
+		const afterAllDates = base.MaxDateMs
+		recentFirst := base.MaxDateMs - r.Due.UnixMilli()
+		return afterAllDates + recentFirst
+	}
+	return r.Due.UnixMilli()
+}
+
+// Renewals returns the next renewal of each hosted customer, by id. It reads neither leases nor usage.
+func (v *View) Renewals() (list []Renewal) {
+	// The index has a key for each contract, sorted by customer.
+	key, ok := v.ContractsByCustomer.Keys.Min()
+	for ok {
+		customer := key.Owner
+		// OwnVendor is no real customer. It owns the company's shared resources, such as test rigs.
+		if customer != contracts.OwnVendor && v.IsHosted(customer) {
+			list = append(list, v.RenewalOf(customer))
+		}
+		afterCustomer := store.OwnedName{Owner: customer + "\x00"} // sorts directly after all of the customer's keys
+		key, ok = v.ContractsByCustomer.FirstFrom(afterCustomer)
+	}
+	return list
+}
+
+// RenewalOf returns a customer's next renewal. Its Contract is nil if the customer has no contract.
+func (v *View) RenewalOf(customer string) (next Renewal) {
+	var renewals []Renewal
+	for _, c := range v.CustomerContracts(customer) {
+		renewals = append(renewals, v.contractRenewals(c)...)
+	}
+	anyInForce := slices.ContainsFunc(renewals, func(r Renewal) bool { return !r.Ended })
+	for _, r := range renewals {
+		if anyInForce && v.hasLapsed(r) {
+			// Rank the pool as overdue, so that it comes before the renewals that are still ahead.
+			r.Ended = false
+			r.Lapsed = true
+		}
+		if next.Contract == nil || r.Rank() < next.Rank() {
+			next = r
+		}
+	}
+	return next
+}
+
+// hasLapsed reports whether a pool has recently reached an expiry that the vendor has set, and can be extended.
+func (t *tables) hasLapsed(r Renewal) bool {
+	onlyPoolHasEnded := r.Ended && r.Pool != "" && !r.Contract.HasEnded(t.Now)
+	if !onlyPoolHasEnded || r.Contract.Doc.TrialDays > 0 {
+		return false
+	}
+	p := t.PoolDefinition(r.Pool)
+	// The vendor has either locked the pool's expiry (Fixed), or given that date in the order for the contract.
+	expirySetByVendor := p.GetFixed() || p.ValidUntilMs == r.Contract.Order.GetValidUntilMs()
+	return expirySetByVendor && !p.Deleting && t.Now.WallMs < p.ValidUntilMs+overduePeriodMs
+}
+
+// contractRenewals returns a contract's renewals. Each pool has one, because a contract for seats is of no use once all
+// its pools have ended. A trial that was followed by a purchase has none.
+func (t *tables) contractRenewals(c *contracts.Contract) (list []Renewal) {
+	if t.IsSupersededTrial(c) {
+		return nil
+	}
+	contractRenewal := Renewal{Contract: c, Due: c.Expires(), Ended: c.HasEnded(t.Now)}
+	for _, p := range t.ContractPools(c.Key()) {
+		r := contractRenewal
+		if p.ValidUntilMs != 0 && p.ValidUntilMs < r.Due.UnixMilli() {
+			r.Pool = p.Name
+			r.Due = time.UnixMilli(p.ValidUntilMs).UTC()
+		}
+		r.Ended = r.Ended || t.PoolHasEnded(p)
+		list = append(list, r)
+	}
+	// Named-user licenses need no pool, so they last as long as the contract itself.
+	if len(list) == 0 || len(c.Users) > 0 {
+		list = append(list, contractRenewal)
+	}
+	return list
+}
+
+// A vendor can host several customers, say Acme and Bolt, on one cluster. To Acme, Bolt's pools, groups, tokens and
+// instances (installed applications) are foreign. This file limits three kinds of caller:
+//
+//	Acme's administrator  can't change foreign objects, or create a token for them
+//	a signed-in person    can't learn of other customers' pools
+//	the vendor's shop     can only place orders, and suspend or resume customers
+//
+// A View is a read-only copy of the state's tables, and may lag behind the leader. A scope lists what a token may
+// access.
+
+// authoriseCustomerAdmin limits a customer's administrator to their own groups and tokens (rules M3, M4). It returns
+// the result and its reason. Undecided means that this view may be too old to decide; on the leader it counts as
+// Denied. t describes the group or token that the command acts on.
+func (v *View) authoriseCustomerAdmin(p roles.Principal, t target) (AuthResult, string) {
+	const foreignReason = "the object does not exist, or belongs to a different customer"
+	switch {
+	case !v.HasRule(rules.CustomersAreApart):
+		return Undecided, "the upgrade to this version is not finalised yet"
+	case t.tokenID > v.Counters.LastToken: // the token is newer than this view, if it exists at all
+		return Undecided, foreignReason
+	case t.customer != p.Scope.Customer:
+		return Denied, foreignReason
+	case t.newToken == nil: // the command defines no token, so there is no scope to check
+		return Granted, ""
+	}
+	return v.authoriseCustomerTokenScope(p, t)
+}
+
+// authoriseCustomerTokenScope checks the rights that a customer's administrator wants to give to t.newToken.
+func (v *View) authoriseCustomerTokenScope(p roles.Principal, t target) (AuthResult, string) {
+	switch {
+	case t.newToken.Person != "":
+		// A token with a Person has no secret: it gives its role to whoever signs in under that name. A person has only
+		// one role, so Acme could replace the role that somebody has at Bolt.
+		return Denied, "only operators can give a role to a sign-in account"
+	case t.newToken.Scope.Site != "":
+		// Quotas apply only to hosted customers. Today, a customer is hosted if they have a customer record. Before
+		// rules.CustomersHaveRecords, they needed a group or a token without a site, so Acme could have escaped its
+		// quotas by giving every token a site.
+		return Denied, "only operators can assign or remove a site"
+	case t.newToken.Scope.Names && !p.Scope.Names:
+		return Denied, "the caller can't see names in reports, so it can't grant that right"
+	}
+	if object, exists := v.foreignObject(t.newToken.Scope); object != "" {
+		reason := object + " does not exist, or belongs to a different customer"
+		if !exists {
+			return Undecided, reason // the object may be newer than this view
+		}
+		return Denied, reason
+	}
+	// The token's role needs no check here: the state machine refuses the roles that can't be limited to a customer.
+	return Granted, ""
+}
+
+// foreignObject names a pool or instance in a scope that doesn't belong to the scope's customer, or returns "".
+// exists is true if the named object is another customer's, and false if there is no such object.
+func (t *tables) foreignObject(scope roles.Scope) (object string, exists bool) {
+	if scope.Customer == "" {
+		return "", false
+	}
+	for _, name := range scope.Pools {
+		if !roles.IsWildcard(name) && !t.ScopeCoversPool(scope, name) {
+			_, exists = t.PoolTable.Get(name)
+			return fmt.Sprintf("pool %.64s", name), exists
+		}
+	}
+	if scope.Instance == 0 {
+		return "", false
+	}
+	i, exists := t.InstanceTable.Get(scope.Instance)
+	if !exists || t.CustomerOf(i.Contract) != scope.Customer {
+		return fmt.Sprintf("instance %d", scope.Instance), exists
+	}
+	return "", false
+}
+
+// foreignScopeRefusal refuses a scope with a pool or instance that doesn't belong to its customer.
+func (t *tables) foreignScopeRefusal(scope roles.Scope) *fsmpb.Refusal {
+	if object, _ := t.foreignObject(scope); object != "" {
+		return refusals.BadInput(fmt.Errorf("customer: %s does not belong to %s", object, scope.Customer))
+	}
+	return nil
+}
+
+// IsOnePerson reports whether a user's name can mean only one person. Two customers may both have a jdoe, but an
+// e-mail address is the same person everywhere (rule M7).
+func (v *View) IsOnePerson(name string) bool {
+	return strings.Contains(name, "@") || !v.HostsSeveralCustomers()
+}
+
+// MayKnowOfPool reports whether a signed-in person who has no role for a pool may learn that it exists. users holds the
+// spellings of their name. Normally everybody may. But if the cluster hosts several customers, or the pool is a hosted
+// customer's, then the pool must name the person, or they must have a seat or ticket there (rule M7).
+func (v *View) MayKnowOfPool(users []string, pool string) bool {
+	p, exists := v.PoolTable.Get(pool)
+	isPrivate := v.HostsSeveralCustomers() || (exists && v.IsHosted(v.CustomerOf(p.Contract)))
+	if !isPrivate {
+		return true
+	}
+	return exists && slices.ContainsFunc(seats.NormaliseList(users), func(user string) bool {
+		return v.IsOnePerson(user) && (v.poolNamesUser(p, user) || v.userHoldsOrWaits(p, user))
+	})
+}
+
+// poolNamesUser reports whether an include list of a pool, or of one of its products, matches a user.
+func (v *View) poolNamesUser(p *seats.Pool, user string) bool {
+	// If the pool's login domain is acme.com, ann in a list matches ann@acme.com. For a pool without a login domain,
+	// such matching is turned off, because it would also reveal the pool to ann@bolt.com.
+	requester := &seats.Requester{Tables: &v.Tables, Pool: p, User: user, LoginsMatchEmails: p.LoginDomain != ""}
+	includes := func(r *fsmpb.Restriction) bool {
+		return requester.IsOneOf(r.GetIncludeEmails()) || requester.Matches(seats.Included(r))
+	}
+	return includes(p.Restriction) ||
+		slices.ContainsFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return includes(x.Restriction) })
+}
+
+// userHoldsOrWaits reports whether a user has a lease or a ticket in a pool.
+func (v *View) userHoldsOrWaits(p *seats.Pool, user string) bool {
+	leases := v.Leases(seats.LeaseFilter{Pool: p.Name, Users: []string{user}, Limit: 1})
+	return len(leases) > 0 || len(v.UserTicketStatuses(p, user, 1)) > 0
+}
+
+// shopMaySend reports whether a vendor's online shop may send a command. A shop suspends or resumes customers, and
+// places orders, which add a contract, pools and the customer's tokens (rule M10). These coarse checks are enough,
+// because the server builds the commands: a shop's token can't use the general API routes for them.
+func shopMaySend(body *fsmpb.Body) bool {
+	switch k := body.GetKind().(type) {
+	case *fsmpb.Body_PutContract, *fsmpb.Body_PutPool, *fsmpb.Body_ActivatePool:
+		return true
+	case *fsmpb.Body_CreateToken:
+		return k.CreateToken.GetScope().GetCustomer() != ""
+	case *fsmpb.Body_ChangeCustomer:
+		state := contracts.RequestedState(k.ChangeCustomer)
+		return state == contracts.Active || state == contracts.Suspended
+	}
+	return false
 }

@@ -1,10 +1,17 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/tokens"
 )
 
 // Each check in this file decides whether one subject, such as a contract or a pool, needs a notification ("notice" in
@@ -130,4 +137,349 @@ func (t *tables) checkOffer(id uint64) noticeCheck {
 		check.newRecord = subject
 	}
 	return check
+}
+
+// This part decides when to send a reminder that a subject, such as a contract or a token, is about to expire. Each
+// check compares its subject with the record of the previous notification (sentNotice), and changes nothing. The
+// record's Step is the value of reminderDays for which that reminder was sent.
+//
+// Some reminders came with a later revision of the rules, and are sent only once the cluster has adopted it.
+
+// reminderDays lists how many days before an end the reminders go out, earliest first.
+var reminderDays = []uint64{60, 30, 7, 1}
+
+// checkReminder checks whether a reminder of endMs is due. An endMs of 0 means no end. The reminders
+// start again if the end has changed. subject is a record with only its identifying fields, and notice is the
+// reminder to send, still without its dates.
+func (t *tables) checkReminder(subject *sentNotice, endMs int64, notice notices.Notice) noticeCheck {
+	sent, wasSent := t.previousNotice(subject)
+	check := noticeCheck{previous: sent}
+	step := reminderStep(t.Now.WallMs, endMs)
+	alreadyReminded := wasSent && sent.EndMs == endMs && sent.Step <= step
+	switch {
+	case step == 0:
+		check.previousObsolete = wasSent
+	case !alreadyReminded:
+		notice.EndMs = endMs
+		// A part of a day counts as a whole one.
+		daysLeft := (endMs - t.Now.WallMs + base.DayMs - 1) / base.DayMs
+		notice.Days = uint64(daysLeft) //nolint:gosec // G115: the end is in the future
+		check.notice = &notice
+		check.newRecord = &sentNotice{
+			Kind:   subject.Kind,
+			Name:   subject.Name,
+			Serial: subject.Serial,
+			EndMs:  endMs,
+			Step:   step,
+		}
+	}
+	return check
+}
+
+// reminderStep returns the latest step of reminderDays that has been reached. It returns 0 if the end
+// is too far away or has passed. For example, with 20 days left the step is 30.
+func reminderStep(nowMs, endMs int64) (days uint64) {
+	leftMs := endMs - nowMs
+	for _, step := range reminderDays {
+		if leftMs > 0 && uint64(leftMs) <= step*base.DayMs {
+			days = step
+		}
+	}
+	return days
+}
+
+// noReminderDue is the result for a subject that has no end to announce. Any earlier reminder is obsolete.
+func (t *tables) noReminderDue(subject *sentNotice) noticeCheck {
+	const noEnd = 0
+	return t.checkReminder(subject, noEnd, notices.Notice{})
+}
+
+// checkContractExpiry checks for a reminder that a contract expires.
+func (t *tables) checkContractExpiry(id string) noticeCheck {
+	subject := &sentNotice{Kind: notices.ContractExpires, Name: id}
+	var endMs int64
+	if c, ok := t.ContractTable.Get(id); ok {
+		endMs = c.Expires().UnixMilli()
+	}
+	notice := notices.Notice{Kind: notices.ContractExpires, Contract: id, Address: t.ContractContact(id)}
+	return t.checkReminder(subject, endMs, notice)
+}
+
+// checkPoolExpiry checks for a reminder about an active pool that ends before its contract (rule P3).
+func (t *tables) checkPoolExpiry(name string) noticeCheck {
+	subject := &sentNotice{Kind: notices.PoolExpires, Name: name}
+	p, ok := t.PoolTable.Get(name)
+	if !ok {
+		return t.noReminderDue(subject)
+	}
+	endMs := p.ValidUntilMs
+	// An inactive pool needs no reminder, and the contract's own reminder covers a pool that lasts as long.
+	if !p.Active || endMs >= t.LastContract(p).Expires().UnixMilli() {
+		endMs = 0
+	}
+	return t.checkReminder(subject, endMs, notices.Notice{
+		Kind:     notices.PoolExpires,
+		Contract: p.Contract,
+		Address:  t.ContractContact(p.Contract),
+		Pool:     name,
+	})
+}
+
+// checkPoolShrinking checks for a reminder that an active pool loses seats with one of its contracts.
+func (t *tables) checkPoolShrinking(name string) noticeCheck {
+	subject := &sentNotice{Kind: notices.PoolShrinks, Name: name}
+	if p, ok := t.PoolTable.Get(name); ok && p.Active {
+		if shrinking := t.NextShrinking(p); shrinking != nil {
+			return t.checkReminder(subject, shrinking.AtMs, notices.Notice{
+				Kind:       notices.PoolShrinks,
+				Contract:   shrinking.Contract,
+				Address:    t.ContractContact(shrinking.Contract),
+				Pool:       name,
+				Product:    shrinking.Line,
+				Size:       shrinking.From, // the seats before
+				Allocation: shrinking.To,   // the seats afterwards
+			})
+		}
+	}
+	return t.noReminderDue(subject)
+}
+
+// checkCertificateExpiry checks for a reminder to the operators that a node's certificate expires.
+// endMs is 0 if the node has left the cluster.
+func (t *tables) checkCertificateExpiry(node string, endMs int64) noticeCheck {
+	if !t.HasRule(rules.NoticesSayMore) {
+		return noticeCheck{}
+	}
+	subject := &sentNotice{Kind: notices.CertificateExpires, Name: node}
+	notice := notices.Notice{Kind: notices.CertificateExpires, Node: node, Address: t.Meta.Settings.OperatorAddress}
+	return t.checkReminder(subject, endMs, notice)
+}
+
+// checkTokenExpiry checks for a reminder that a token is about to expire.
+func (t *tables) checkTokenExpiry(id uint64) noticeCheck {
+	subject := &sentNotice{Kind: notices.TokenExpires, Serial: id}
+	if token, ok := t.TokenTable.Get(id); ok && t.Meta.Rules >= rules.Revision3 {
+		if from, warns := token.ExpiryWarningsFromMs(); warns && t.Now.WallMs >= from {
+			return t.checkReminder(subject, token.ExpiryMs, t.tokenNotice(token))
+		}
+	}
+	return t.noReminderDue(subject)
+}
+
+// tokenNotice addresses the reminder of a token to its hosted customer, or else to the operators.
+func (t *tables) tokenNotice(token *tokens.Token) notices.Notice {
+	notice := notices.Notice{Kind: notices.TokenExpires, Token: token.ID, TokenName: token.Name}
+	notice.Address = t.Meta.Settings.OperatorAddress
+	notice.Customer = t.CallerQuotaCustomer(token.Scope)
+	if owner, hosted := t.CustomerTable.Get(token.Scope.Customer); hosted {
+		notice.Address = t.CustomerContact(owner)
+		notice.Customer = owner.Customer
+	}
+	return notice
+}
+
+// This part decides when to warn that a subject, such as a pool, is running out of licenses. Each check compares its
+// subject with the record of the previous notification (sentNotice), and changes nothing. The record's Step is the
+// threshold, in percent, that the previous warning reported.
+
+// checkUsage checks whether use has reached a warning threshold. Each threshold triggers one
+// notification. The warning is cleared once use is well below the lower threshold and a day has
+// passed, so that fluctuating use does not flood anybody.
+func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notices.Notice) noticeCheck {
+	sent, wasSent := t.previousNotice(subject)
+	check := noticeCheck{previous: sent}
+	settings := t.Meta.Settings
+	var percent uint64
+	if size >= minWarnedSize {
+		percent = used * 100 / size
+	}
+	reachedThreshold := t.usageThresholdReached(percent)
+	warnedThreshold := sent.Step // 0 if there was no warning
+	switch {
+	case reachedThreshold > warnedThreshold:
+		notice.Used = used
+		notice.Size = size
+		notice.Percent = reachedThreshold
+		check.notice = &notice
+		check.newRecord = &sentNotice{
+			Kind:   subject.Kind,
+			Name:   subject.Name,
+			Serial: subject.Serial,
+			Area:   subject.Area,
+			Step:   reachedThreshold,
+		}
+	case wasSent:
+		wellBelow := percent+clearMarginPercent <= min(settings.WarnPercent, settings.AlarmPercent)
+		dayHasPassed := t.Now.WallMs-sent.SentMs >= usageWarningIntervalMs
+		check.previousObsolete = size == 0 || (wellBelow && dayHasPassed)
+	}
+	return check
+}
+
+// usageThresholdReached returns the highest warning threshold that a percentage reaches, or 0 if it reaches none.
+func (t *tables) usageThresholdReached(percent uint64) (reached uint64) {
+	for _, threshold := range []uint64{t.Meta.Settings.WarnPercent, t.Meta.Settings.AlarmPercent} {
+		if percent >= threshold {
+			reached = max(reached, threshold)
+		}
+	}
+	return reached
+}
+
+// noUsageWarningDue is the result for a pool or area that has ended or is gone. Any earlier warning is obsolete.
+func (t *tables) noUsageWarningDue(subject *sentNotice) noticeCheck {
+	const used, size = 0, 0
+	return t.checkUsage(subject, used, size, notices.Notice{})
+}
+
+// checkPoolUsage checks a pool's use. It takes the hour's high-water mark, so that it sees a peak between two scans.
+func (t *tables) checkPoolUsage(name string) noticeCheck {
+	subject := &sentNotice{Kind: notices.PoolFilling, Name: name}
+	p, ok := t.PoolTable.Get(name)
+	if !ok || t.PoolHasEnded(p) {
+		return t.noUsageWarningDue(subject)
+	}
+	used := t.UseOf(p).InUse()
+	// The pool's total is recorded under the empty product name, unless the pool has only one product.
+	product := ""
+	if len(p.Products) == 1 {
+		product = p.Products[0].Name
+	}
+	if row, ok := t.UsageTable.Get(seats.UsageKey(name, product, t.Now.WallMs/base.HourMs)); ok {
+		used = max(used, row.HighWater)
+	}
+	size := p.MaxInUse()
+	if len(p.MoreContracts) > 0 {
+		// Some of the pool's contracts may not be in force now.
+		size = min(size, t.CurrentSupply(p))
+	}
+	return t.checkUsage(subject, used, size, notices.Notice{
+		Kind:     notices.PoolFilling,
+		Contract: p.Contract,
+		Address:  t.ContractContact(p.Contract),
+		Pool:     name,
+		Product:  p.Stock.GetUnits(), // empty unless the pool counts units rather than seats
+	})
+}
+
+// checkAreaUsage checks how much of an area's allocation its active accounts use. An area is a class of named users in
+// an instance of an application, and serial identifies the instance.
+func (t *tables) checkAreaUsage(serial uint64, area string) noticeCheck {
+	subject := &sentNotice{Kind: notices.AreaFilling, Serial: serial, Area: area}
+	i, ok := t.InstanceTable.Get(serial)
+	if !ok {
+		return t.noUsageWarningDue(subject)
+	}
+	notice := t.AreaNotice(notices.AreaFilling, i, area)
+	if notice.Active > notice.Allocation && t.Meta.Rules >= rules.Revision2 {
+		return noticeCheck{} // checkAreaExcess reports this case
+	}
+	// notice.Allocation may include an overdraft. Leave that out, to warn before the vendor bills for it.
+	notice.Allocation = min(notice.Allocation, i.Allocation.Get(area))
+	return t.checkUsage(subject, notice.Active, notice.Allocation, *notice)
+}
+
+// This part has the notifications about other license servers that licet monitors. Each feature of such a server is a
+// pool whose Monitoring field is set. A server can have hundreds of features, so it gets one notification for all of
+// them (rule O9).
+//
+// A check changes nothing, but returns a noticeCheck with any notification to send. Each sent notification leaves a
+// record (a sentNotice), which prevents a repetition until a later check finds it obsolete.
+
+// outageNoticeIntervalMs is the least time between two notifications about a server that keeps going down.
+const outageNoticeIntervalMs = base.HourMs
+
+// collectServer adds a monitored server to found if one of its checks has work to do.
+func (t *tables) collectServer(found *fsmpb.PostNotices, server string) {
+	if slices.ContainsFunc(t.checkServer(server), noticeCheck.hasWork) {
+		found.Servers = append(found.Servers, server)
+	}
+}
+
+// checkServer runs all checks for a monitored server.
+func (t *tables) checkServer(server string) []noticeCheck {
+	if !t.HasRule(rules.ObservationsSayMore) {
+		return nil
+	}
+	monitored := func(p *seats.Pool) bool { return p.Active && !p.Monitoring.Ignored && !t.PoolHasEnded(p) }
+	pools := slices.Collect(lists.Where(t.PoolsOfServer(server), monitored))
+	return append(t.checkLicenseExpiries(server, pools), t.checkServerDown(server, pools))
+}
+
+// serverNotice returns a notification to the operators about pools of one server. It names the first pool, and has
+// the number of pools in Size. pools must not be empty.
+func (t *tables) serverNotice(kind notices.NoticeKind, pools []*seats.Pool) notices.Notice {
+	return notices.Notice{
+		Kind: kind, Server: pools[0].Monitoring.Server, Pool: pools[0].Name, Size: uint64(len(pools)),
+		Address: t.Meta.Settings.OperatorAddress,
+	}
+}
+
+// checkServerDown checks whether all pools of a server are stale, which means that no recent status has arrived.
+func (t *tables) checkServerDown(server string, pools []*seats.Pool) noticeCheck {
+	sent, wasSent := t.previousNotice(&sentNotice{Kind: notices.ServerDown, Name: server})
+	if wasSent && t.Now.WallMs-sent.SentMs < outageNoticeIntervalMs {
+		return noticeCheck{}
+	}
+	hasRecentStatus := func(p *seats.Pool) bool { return !p.Monitoring.Stale }
+	if len(pools) == 0 || slices.ContainsFunc(pools, hasRecentStatus) {
+		// The server is up, or is no longer monitored, so any reported outage is over.
+		return noticeCheck{previous: sent, previousObsolete: wasSent}
+	}
+	notice := t.serverNotice(notices.ServerDown, pools)
+	notice.SinceMs = t.serverLastSeenMs(pools)
+	// An outage is identified by its start, which its record keeps in the general-purpose field Step.
+	outageID := uint64(max(notice.SinceMs, 0))
+	if alreadyReported := wasSent && sent.Step == outageID; alreadyReported {
+		return noticeCheck{}
+	}
+	return noticeCheck{notice: &notice, newRecord: &sentNotice{Kind: notices.ServerDown, Name: server, Step: outageID}}
+}
+
+// serverLastSeenMs returns the time of the latest status of any of a server's pools.
+func (t *tables) serverLastSeenMs(pools []*seats.Pool) (ms int64) {
+	for _, p := range pools {
+		ms = max(ms, t.LastObservation(p).GetSeenMs())
+	}
+	return ms
+}
+
+// checkLicenseExpiries checks whether a reminder is due, for each date on which some of a server's licenses will soon
+// expire. It also checks which records of earlier reminders are obsolete.
+func (t *tables) checkLicenseExpiries(server string, pools []*seats.Pool) (checks []noticeCheck) {
+	var dates []int64
+	expiring := map[int64][]*seats.Pool{}
+	for _, p := range pools {
+		for _, expiry := range p.Monitoring.Expiries {
+			expiresSoon := reminderStep(t.Now.WallMs, expiry.EndsMs) != 0
+			if expiresSoon {
+				dates = append(dates, expiry.EndsMs)
+				expiring[expiry.EndsMs] = append(expiring[expiry.EndsMs], p)
+			}
+		}
+	}
+	for _, endMs := range lists.SortedSet(dates) {
+		subject := licenseExpirySubject(server, endMs)
+		notice := t.serverNotice(notices.LicensesExpire, expiring[endMs])
+		checks = append(checks, t.checkReminder(subject, endMs, notice))
+	}
+	return t.appendReminderCleanup(checks, server)
+}
+
+// licenseExpirySubject identifies the reminders about the licenses of a server that expire at endMs. The date serves as
+// the serial number, so that each date has a record of its own.
+func licenseExpirySubject(server string, endMs int64) *sentNotice {
+	return &sentNotice{Kind: notices.LicensesExpire, Name: server, Serial: uint64(max(endMs, 0))}
+}
+
+// appendReminderCleanup appends checks that delete the records of a server's reminders once their dates have passed.
+// A record must stay that long even if the server's status no longer shows the date. The status may show a date only
+// intermittently, and the reminder would repeat each time.
+func (t *tables) appendReminderCleanup(checks []noticeCheck, server string) []noticeCheck {
+	// The keys of the records begin with "KIND\x00SERVER\x00".
+	prefix := store.NameKey(string(notices.LicensesExpire), store.NameKey(server, ""))
+	for sent := range store.RowsWithPrefix(t.sentNotices, prefix) {
+		checks = append(checks, noticeCheck{previous: sent, previousObsolete: sent.EndMs <= t.Now.WallMs})
+	}
+	return checks
 }

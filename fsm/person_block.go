@@ -2,16 +2,19 @@ package fsm
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/tokens"
 )
 
 // When Ann leaves the company, an administrator blocks her, in the whole cluster or for one customer. She loses her
@@ -170,4 +173,205 @@ func (s *State) enforceBlocks() {
 		s.resizeFollowingPools()
 		s.seats().ServeQueues()
 	}
+}
+
+// blockPass takes away what a blocked person still has (rule R7). When Jane Doe leaves, an administrator blocks her.
+// licet first stores a block, which is a ban on a name, for each spelling, such as jdoe and jdoe@example.com. The
+// command then calls revokeTokens, which can still fail, and finally enforce, which can't.
+//
+// Restoring a backup can bring back what blocked people had, so a restore calls enforce too, for all blocks at once.
+type blockPass struct {
+	*State
+	// spellings are the person's names, and customer is the hosted customer at which they are blocked, or "" for the
+	// whole cluster. After a restore, both are empty.
+	spellings []string
+	customer  string
+	result    *fsmpb.BlockChanged
+}
+
+func (b *blockPass) enforcesAllBlocks() bool { return b.spellings == nil }
+
+// enforcesBlock reports whether a block is one of those that the pass is about.
+func (b *blockPass) enforcesBlock(block *accounts.Block) bool {
+	if b.enforcesAllBlocks() {
+		return true
+	}
+	return block.Customer == b.customer && slices.Contains(b.spellings, block.User)
+}
+
+// loginMatches is a quick filter before the exact check in covers. It compares only logins, the part of a name before
+// any "@". If it returns false, none of the pass's blocks applies to the user.
+func (b *blockPass) loginMatches(user string) bool {
+	login := seats.LoginOf(plain.Lower(user))
+	sameLogin := func(name string) bool { return seats.LoginOf(name) == login }
+	return b.enforcesAllBlocks() || slices.ContainsFunc(b.spellings, sameLogin)
+}
+
+// covers reports whether one of the pass's blocks applies to a user of a customer. loginDomain is an optional setting
+// of a pool: with example.com, the pool's user jdoe is jdoe@example.com.
+func (b *blockPass) covers(customer, loginDomain, user string) bool {
+	return user != "" && b.loginMatches(user) &&
+		slices.ContainsFunc(b.BlocksOn(customer, loginDomain, accounts.NameHash(user)), b.enforcesBlock)
+}
+
+// coversPoolUser reports whether one of the pass's blocks applies to a user of a pool.
+func (b *blockPass) coversPoolUser(p *seats.Pool, user string) bool {
+	return b.covers(b.CustomerOf(p.Contract), p.LoginDomain, user)
+}
+
+// addIfRoom adds an item to a list of an outcome, unless the list has it or is full.
+func addIfRoom[T comparable](list *[]T, x T) {
+	if len(*list) < base.NamedAtOnce {
+		lists.AddOnce(list, x)
+	}
+}
+
+// enforce ends tickets (queued requests), leases and reservations, and disables named-user accounts.
+func (b *blockPass) enforce() {
+	for _, p := range b.View().ForCustomer(b.customer).PoolDefinitions() {
+		b.dropTicketsIn(p)
+		isBlocked := func(user string) bool { return b.coversPoolUser(p, user) }
+		if freed := b.freeReservations(p, isBlocked); freed {
+			addIfRoom(&b.result.Unreserved, p.Name)
+		}
+	}
+	b.endLeases()
+	b.blockAccounts()
+}
+
+// dropTicketsIn removes the blocked users' tickets from a pool's queue.
+func (b *blockPass) dropTicketsIn(p *seats.Pool) {
+	ofBlockedUser := func(t *seats.Ticket) bool { return b.coversPoolUser(p, t.Ask.User) }
+	if !slices.ContainsFunc(b.PoolTickets(p, math.MaxInt), ofBlockedUser) {
+		return
+	}
+	// The block is already stored, so the tickets of its user count as impossible to serve.
+	dropped := new(fsmpb.PoolChanged)
+	b.seats().DropImpossibleTickets(p, dropped)
+	b.result.Tickets += dropped.TicketsTotal
+}
+
+// endLeases ends the blocked users' leases in all pools.
+func (b *blockPass) endLeases() {
+	// Scan all leases. The index by user is no help, because the login jdoe matches jdoe@ at any domain.
+	filter := seats.LeaseFilter{MatchesUserOrHost: b.loginMatches, Limit: math.MaxInt}
+	for _, status := range b.View().ForCustomer(b.customer).Leases(filter) {
+		if l, ok := b.LeaseTable.Get(status.Lease.Id); ok && b.coversPoolUser(b.PoolByID(l.PoolID), l.User) {
+			b.endLease(l)
+		}
+	}
+}
+
+// endLease revokes a lease. It keeps a borrow and a checkout at another license server (an external lease), because
+// their programs would keep working anyway.
+func (b *blockPass) endLease(l *seats.Lease) {
+	if l.Borrow || l.IsExternal() {
+		addIfRoom(&b.result.KeptLeases, l.ID)
+		return
+	}
+	// Revoke either removes a lease or withdraws it. A withdrawn lease has ended, but stays in the table and keeps its
+	// seats while its program may still be running (rule S4).
+	if !l.Withdrawn() {
+		_, _ = b.seats().Revoke(&fsmpb.Revoke{Lease: l.ID}) // it refuses only borrowed and external leases
+		b.result.Leases++
+	}
+	if _, stays := b.LeaseTable.Get(l.ID); stays {
+		b.result.Withdrawn++
+	}
+	b.markEndedByBlock(l.ID)
+}
+
+// markEndedByBlock updates the record of why a lease has ended, if there is one, to name a block as the cause.
+func (b *blockPass) markEndedByBlock(leaseID uint64) {
+	if x, ok := b.EndingTable.Get(leaseID); ok {
+		ending := store.Clone(x.EndingRecord)
+		ending.Blocked = true
+		ending.Reason = ""
+		b.seats().SetEnding(ending)
+	}
+}
+
+// freeReservations takes users out of a pool's reservations, and reports whether it had any of them.
+func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool) bool {
+	if p.Deleting || !slices.ContainsFunc(seats.Reserved(p.Pool).Users, isLeaving) {
+		return false
+	}
+	next := store.Edit(p)
+	next.Pool = store.Clone(p.Pool)
+	next.Revision = s.Counters.LastAuditRow + 1 // the number of this command's audit row
+	seats.Unreserve(next.Pool, isLeaving)
+	s.seats().ReplacePool(p, next)
+	// Match the pool's limits and queue against the new definition.
+	s.seats().RematchGroups([]*seats.Pool{next}, new(fsmpb.PoolChanged))
+	// If licet manages the pool's size, have that size checked again.
+	s.seats().SchedulePoolUpdate(seats.FollowMark{Pool: p.Name})
+	// Usage reports need each definition that a pool has had. The audit entry's list of resized pools carries this one,
+	// although the size is unchanged.
+	record := next.Proto()
+	record.FormerSize = p.Size
+	s.seats().Recorder.AddResizedPool(record)
+	return true
+}
+
+// blockAccounts disables the accounts that the pass covers, and lists their instances (the installations of an
+// application) in the result.
+func (b *blockPass) blockAccounts() {
+	for _, i := range b.View().ForCustomer(b.customer).ListedInstances() {
+		for _, a := range b.candidateAccounts(i.Serial) {
+			if isCovered := b.BlockedNameHash(i, a, b.enforcesBlock) != ""; isCovered {
+				b.accounts().ApplyBlock(i, a)
+				addIfRoom(&b.result.Instances, i.Serial)
+			}
+		}
+	}
+}
+
+// candidateAccounts returns the accounts of an instance that the pass may cover, each once: those whose name begins
+// with the person's login, and those with the person's e-mail address.
+func (b *blockPass) candidateAccounts(serial uint64) (list []*accounts.Account) {
+	if b.enforcesAllBlocks() {
+		return slices.Collect(b.InstanceAccounts(serial))
+	}
+	for _, name := range b.spellings {
+		list = slices.AppendSeq(
+			list,
+			store.RowsWithPrefix(b.AccountTable, accounts.AccountKey(serial, seats.LoginOf(name))),
+		)
+		const skipNone = 0
+		list = slices.AppendSeq(list, b.FindAccounts(serial, accounts.WithEmail, name, skipNone))
+	}
+	slices.SortFunc(list, func(x, y *accounts.Account) int { return cmp.Compare(x.Name, y.Name) })
+	return slices.Compact(list)
+}
+
+// ownsToken reports whether a token belongs to the blocked person.
+func (b *blockPass) ownsToken(token *tokens.Token) bool {
+	const noLoginDomain = "" // only pools have one
+	owner := b.presumedOwner(token)
+	return b.loginMatches(owner) && b.covers(b.locationOfToken(token).Customer, noLoginDomain, owner)
+}
+
+// presumedOwner returns the person or user that a token is for, or "". If an administrator's token of the pass's
+// customer names neither, the token's own name is taken as its owner's login.
+func (b *blockPass) presumedOwner(token *tokens.Token) string {
+	if owner := cmp.Or(token.Person, token.Scope.User); owner != "" {
+		return owner
+	}
+	hasAdministratorRole := tokens.CheckPersonRole(token.Role) == nil
+	if hasAdministratorRole && token.Scope.Customer == b.customer {
+		return token.Name
+	}
+	return ""
+}
+
+// revokeTokens revokes the person's tokens. If one is the cluster's last operator token, it returns a refusal: that
+// token can't be revoked, and the person could use it to lift the block.
+func (b *blockPass) revokeTokens() *fsmpb.Refusal {
+	for _, token := range slices.Collect(store.RowsWhere(b.TokenTable, b.ownsToken)) {
+		if _, refusal := b.tokens().RevokeToken(&fsmpb.RevokeToken{Token: token.ID}); refusal != nil {
+			return refusal
+		}
+		addIfRoom(&b.result.Tokens, token.ID)
+	}
+	return nil
 }

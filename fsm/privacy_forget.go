@@ -1,13 +1,22 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/fsm/trail"
 )
 
@@ -161,4 +170,246 @@ func (v *View) EarlierForgetCommand(actor, requestID string) *fsmpb.ForgetPerson
 		return &fsmpb.ForgetPerson{Marks: x.Marks, Words: x.Words, Within: x.Within}
 	}
 	return nil
+}
+
+// An erasure removes two things from the state: history that is past the retention period, and the names of people whom
+// licet was asked to forget (rules R3, R4). The leader's Expire commands do the work in batches. When the erasure has
+// finished, each node erases the same data from its disk.
+//
+// The rows of the audit trail have the type trail.Write, and are stored in WriteTable.
+
+// erasureBatch is the number of audit rows that one command examines.
+const erasureBatch = 1000
+
+// nextErasureMs returns when the next daily erasure is due: at the first midnight (UTC) after the last one. ok is false
+// if history is kept for ever.
+func (t *tables) nextErasureMs() (ms int64, ok bool) {
+	lastDay := t.Meta.Erasure.GetWallMs() / base.DayMs
+	return (lastDay + 1) * base.DayMs, t.Meta.Settings.RetentionDays != base.ForEver
+}
+
+// RetainedFromMs returns the wall time before which history is deleted.
+func (t *tables) RetainedFromMs() int64 {
+	if t.Meta.Settings.RetentionDays == base.ForEver {
+		return 0
+	}
+	days := int64(t.Meta.Settings.RetentionDays) //nolint:gosec // G115: the setting's bounds have been checked
+	return t.Now.WallMs - days*base.DayMs
+}
+
+// LastErasureIndex returns the log index at which the last erasure finished. It returns 0 if there was none or one is
+// running.
+func (v *View) LastErasureIndex() uint64 {
+	if v.Meta.Erasure.GetRunning() {
+		return 0
+	}
+	return v.Meta.Erasure.GetIndex()
+}
+
+// continueErasure does the next batch of an erasure that is running or due. It first drops old audit
+// rows, then erases names from the remaining ones, and finally drops other old records.
+func (s *State) continueErasure() {
+	dueMs, historyExpires := s.nextErasureMs()
+	isDue := historyExpires && dueMs <= s.Now.WallMs
+	if !isDue && !s.Meta.Erasure.GetRunning() {
+		return
+	}
+	lastSearchedRow := s.Meta.Erasure.GetSearched()
+	workRemains := s.dropOldAuditRows()
+	if !workRemains {
+		lastSearchedRow, workRemains = s.eraseNamesAfterRow(lastSearchedRow)
+	}
+	if workRemains {
+		// The next Expire command continues from here.
+		s.base().RunErasureAfterRow(lastSearchedRow)
+		return
+	}
+	s.dropOldRecords()
+	finished := &fsmpb.Erasure{Searched: lastSearchedRow, Index: s.LastIndex, WallMs: s.Now.WallMs}
+	s.base().SetErasure(finished)
+}
+
+// eraseNamesAfterRow erases the names of forgotten people from the next batch of audit rows. It returns the last row
+// that has been searched, and whether more rows must be searched.
+func (s *State) eraseNamesAfterRow(after uint64) (lastSearched uint64, more bool) {
+	rows := store.RowsAfter(s.WriteTable, after, erasureBatch)
+	if len(rows) == 0 {
+		return after, false
+	}
+	eraser := s.Eraser(rows[0].Seq) // for the people who were forgotten since that row
+	for _, row := range rows {
+		s.replaceAuditRow(row, eraser.EraseRow(row))
+	}
+	lastSearched = rows[len(rows)-1].Seq
+	return lastSearched, lastSearched < eraser.LastForgettingRow
+}
+
+// dropOldAuditRows drops a batch of audit rows past the retention period, and reports whether more may be left.
+func (s *State) dropOldAuditRows() (more bool) {
+	for range erasureBatch {
+		_, oldest, ok := s.WriteTable.Rows.Min()
+		if !ok || s.CorrectedWallMs(oldest) >= s.RetainedFromMs() {
+			return false
+		}
+		s.trail().DropWrite(oldest)
+	}
+	return true
+}
+
+// replaceAuditRow replaces an audit row with its erased copy. The state's checksum needs no update, because the copy
+// keeps the original's value in the audit trail's hash chain.
+func (s *State) replaceAuditRow(old, next *trail.Write) {
+	if old == next {
+		return // the row has no name to erase
+	}
+	s.WriteTable.Rows.Set(next.Seq, next)
+	s.WriteBytes += next.MemoryBytes() - old.MemoryBytes()
+	// RequestIndex finds the row that answers a retried request. The erased copy may no longer be able to answer.
+	if seq, ok := s.RequestIndex.Get(old.Key); ok && seq == old.Seq && !next.CanAnswerRetry() {
+		s.RequestIndex.Delete(old.Key)
+	}
+}
+
+// dropOldRecords applies the retention period to denials, notices, revoked tokens, closed requests and
+// backups. These tables are bounded, so it scans them whole.
+func (s *State) dropOldRecords() {
+	cutoffMs := s.RetainedFromMs()
+	s.seats().DropDenials(func(d *seats.Denial) bool { return d.LastMs < cutoffMs })
+	for _, x := range s.NoticeTable.Rows.Values() {
+		if x.WallMs < cutoffMs {
+			s.notices().DropNotice(x.ID)
+		}
+	}
+	for _, x := range s.RevokedTokenTable.Rows.Values() {
+		if x.RevokedMs < cutoffMs {
+			s.tokens().ForgetRevokedToken(x.ID)
+		}
+	}
+	for _, x := range s.RequestTable.Rows.Values() {
+		if x.State != accounts.RequestOpen && x.ClosedMs < cutoffMs {
+			s.accounts().DropLicenseRequest(x)
+		}
+	}
+	for _, x := range s.BackupTable.Rows.Values() {
+		// The backup may still exist, so keep the record and erase only the actor.
+		if x.WallMs < cutoffMs && x.Actor != base.ErasedName {
+			r := &fsmpb.BackupRecord{Row: x.Row, WallMs: x.WallMs, Actor: base.ErasedName, Node: x.Node}
+			s.BackupTable.Set(&s.Checksum, x.Row, &trail.TakenBackup{BackupRecord: r})
+		}
+	}
+}
+
+// This part finds the data about a person, for a request to see it or to erase ("forget") it. A person can be known by
+// several spellings of their name, such as a login and an e-mail address.
+
+// RecordsAbout returns copies of the records that name the person whom an Eraser matches. It erases the person from a
+// throwaway copy of the state, and so finds exactly the records that a real erasure would change.
+func (v *View) RecordsAbout(person *trail.Eraser) []proto.Message {
+	pass := &erasurePass{State: v.Fork(), eraser: person, onlyCustomer: v.OnlyCustomer}
+	pass.endSeats()
+	pass.run()
+	return pass.matchedRecords
+}
+
+// OtherNames returns the person's other logins and e-mail addresses from their accounts, sorted. It
+// skips an address that several accounts of an instance share.
+func (v *View) OtherNames(spellings []string) (others []string) {
+	for _, i := range v.ListedInstances() {
+		for _, name := range spellings {
+			byName, _ := v.AccountTable.Get(accounts.AccountKey(i.Serial, name))
+			byEmail := v.OnlyAccountWithEmail(i.Serial, name)
+			if account := cmp.Or(byName, byEmail); account != nil {
+				others = v.appendNamesOfAccount(others, i, account)
+			}
+		}
+	}
+	slices.Sort(others)
+	alreadyKnown := func(name string) bool { return slices.Contains(spellings, name) }
+	return slices.DeleteFunc(slices.Compact(others), alreadyKnown)
+}
+
+// appendNamesOfAccount appends an account's login, and the e-mail addresses that no other account of its instance has.
+func (v *View) appendNamesOfAccount(names []string, i *accounts.Instance, account *accounts.Account) []string {
+	names = append(names, plain.Lower(account.Name))
+	for _, email := range account.Profile.GetEmails() {
+		if v.OnlyAccountWithEmail(i.Serial, email.Value) == account {
+			names = append(names, plain.Lower(email.Value))
+		}
+	}
+	return names
+}
+
+// FormerNames returns the names under which the person's accounts were created, in lower case.
+func (v *View) FormerNames(spellings []string) (former []string) {
+	for _, i := range v.ListedInstances() {
+		for _, name := range spellings {
+			a, ok := v.AccountTable.Get(accounts.AccountKey(i.Serial, name))
+			if !ok {
+				continue
+			}
+			// An account's id survives a renaming, and has the original name encoded in it.
+			if original := base.NameInDirectoryID(a.FixedDirectoryID); original != "" {
+				former = append(former, plain.Lower(original))
+			}
+		}
+	}
+	return former
+}
+
+// HasAccount reports whether any instance of the view has an account of that name.
+func (v *View) HasAccount(name string) bool {
+	return slices.ContainsFunc(v.ListedInstances(), func(i *accounts.Instance) bool {
+		_, ok := v.AccountTable.Get(accounts.AccountKey(i.Serial, name))
+		return ok
+	})
+}
+
+// TokensIncludingRevoked returns the view's tokens in force and the revoked ones that the state still knows.
+func (v *View) TokensIncludingRevoked() []*tokens.Token {
+	all := slices.Concat(v.TokenTable.Rows.Values(), v.RevokedTokenTable.Rows.Values())
+	return slices.DeleteFunc(all, func(x *tokens.Token) bool {
+		return v.OnlyCustomer != "" && v.locationOfToken(x).Customer != v.OnlyCustomer
+	})
+}
+
+// VisitListedMachines visits the entries of groups and pools that name one of the machines, with or without a domain.
+// Forgetting a person doesn't erase these entries, because the machine's next user would then escape an exclusion or a
+// limit. visit gets the entry as it is written, the kind of its owner ("group" or "pool"), and the owner's name.
+func (v *View) VisitListedMachines(machines []string, visit func(entry, kind, name string)) {
+	search := func(kind, name string, entries []string) {
+		for _, entry := range entries {
+			host := strings.TrimSuffix(entry, "*") // an entry may end with a wildcard
+			if slices.Contains(machines, host) || slices.Contains(machines, seats.ShortHostName(host)) {
+				visit(entry, kind, name)
+			}
+		}
+	}
+	for _, g := range v.GroupTable.Rows.Values() {
+		if v.OnlyCustomer == "" || g.Customer == v.OnlyCustomer {
+			search("group", g.Name, g.Who().Machines)
+		}
+	}
+	for _, p := range v.PoolDefinitions() {
+		search("pool", p.Name, machinesOf(p.Pool))
+	}
+}
+
+// machinesOf returns the machines in a pool's restrictions, limits and reservations, each once.
+func machinesOf(p *fsmpb.Pool) (list []string) {
+	restrictions := []*fsmpb.Restriction{p.Restriction}
+	for _, x := range p.Limits {
+		list = append(list, x.Machines...)
+	}
+	for _, x := range p.Products {
+		restrictions = append(restrictions, x.Restriction, x.BorrowRestriction)
+		for _, r := range x.Reservations {
+			list = append(list, r.Machines...)
+		}
+	}
+	for _, r := range restrictions {
+		list = append(list, r.GetIncludeMachines()...)
+		list = append(list, r.GetExcludeMachines()...)
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
 }

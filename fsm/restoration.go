@@ -1,20 +1,29 @@
 package fsm
 
 import (
+	"bytes"
+	"compress/flate"
 	"crypto/ed25519"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
 )
 
-// This file restores a backup into a running cluster. The backup arrives in parts, which are staged, and is then loaded
+// This part restores a backup into a running cluster. The backup arrives in parts, which are staged, and is then loaded
 // as a State. In TakeOverFrom and its steps, s is that state, and present is the state that it is about to replace.
 //
 // HasRule reports whether a state has adopted a change of the rules. Until it has, the older behaviour applies.
@@ -215,4 +224,272 @@ func (s *State) continueTrail(present *View) {
 	s.Counters.LastAuditRow = presentCounters.LastAuditRow
 	s.Counters.ChainHead = presentCounters.ChainHead
 	s.Counters.ChainBase = presentCounters.ChainHead // the hash before the state's oldest row, which is yet to come
+}
+
+// A cluster that continues from an older state doesn't know which ids, such as lease ids, were issued later. This file
+// keeps it from issuing them again.
+
+// PrepareRecovery prepares the state of a node that continues without the other nodes. It skips the ids
+// that they may have issued in the meantime. nowMs is the current time, in Unix milliseconds.
+func (s *State) PrepareRecovery(nowMs int64) {
+	lastLease := s.Counters.LastLease
+	s.skipIDs(nowMs - s.Now.WallMs)
+	s.seats().NoteForgotten(lastLease, nowMs) // records which lease ids may have been lost
+	if s.HasRule(rules.HoldersLearnOfRestores) {
+		// A lease's home node has to confirm that the lease has ended, and the lost nodes never will (rule S5).
+		s.seats().DropAllHomeNodes()
+	}
+}
+
+// maxIDsPerMs is an upper bound on how many ids of one kind, such as lease ids, a cluster can issue in a millisecond.
+const maxIDsPerMs = 1000
+
+// skipIDs advances the counters past every id that could have been issued in the elapsed time.
+func (s *State) skipIDs(elapsedMs int64) {
+	if elapsedMs <= -base.ClockTolerance.Milliseconds() {
+		// The state's clock was ahead, so the real time span is unknown. Assume a day.
+		elapsedMs = base.DayMs
+	}
+	for _, n := range s.Counters.IDCounters() {
+		*n += uint64(max(elapsedMs, 1)) * maxIDsPerMs
+	}
+}
+
+// Suppose that on Friday an operator restores Monday's backup. They want Monday's pools and settings back, but an API
+// token that was revoked on Tuesday must stay revoked. The functions in this file carry such facts over. TakeOverFrom
+// calls them in the order in which they appear here.
+//
+//	s             Monday's state, which is edited and then replaces Friday's
+//	present       Friday's state, which is only read
+//	otherCluster  true if the backup was taken from a different cluster
+//
+// HasRule reports whether a state has adopted a change of the rules. Until it has, the older behaviour applies.
+
+// continueClock moves the backup's wall clock to the present time. If it has to set the clock back for that, it returns
+// the setback for the caller to record.
+func (s *State) continueClock(present *View, nowMs int64) *fsmpb.ClockSetback {
+	now := max(present.Now.WallMs, nowMs)
+	var setback *fsmpb.ClockSetback
+	// All members must decide alike, and older versions of licet never set a backup's clock back. So do it only if none
+	// of them can be a member: either state has adopted the newer rule, or the cluster's clock was set back before.
+	maySetBack := s.HasRule(rules.BackupsKeepTheClock) ||
+		present.HasRule(rules.BackupsKeepTheClock) ||
+		len(present.Meta.ClockSetbacks) > 0
+	backupIsAhead := s.Now.WallMs-now >= base.ClockTolerance.Milliseconds()
+	if maySetBack && backupIsAhead {
+		_, setback = s.setClockBack(now)
+	}
+	wallMs := max(s.Now.WallMs, now)
+	// Leases expire by the wall time minus PauseMs. The four days count as a pause, so leases keep their remaining
+	// time.
+	s.Now = base.Clock{WallMs: wallMs, PauseMs: s.Now.PauseMs + wallMs - s.Now.WallMs}
+	return setback
+}
+
+// mergeIdentity keeps Friday's cluster id, and merges the keys, vendors and contracts of both states, so that signed
+// documents still verify. currentKey, which may be nil, selects the merged key with which the cluster will sign.
+func (s *State) mergeIdentity(present *View, currentKey ed25519.PublicKey) error {
+	// merged starts as Friday's metadata. s.Meta remains Monday's until SetMetaAndRules.
+	merged := store.Edit(present.Meta)
+	merged.Settings = s.Meta.Settings
+	merged.Prices = s.Meta.Prices
+	merged.LostLeases = s.Meta.LostLeases // the lease ids that earlier restores have lost
+	if merged.ClusterID == s.Meta.ClusterID {
+		// The present audit trail continues, so its privacy settings stay too.
+		merged.Settings.RetentionDays = present.Meta.Settings.RetentionDays
+		merged.Settings.PseudonymDays = present.Meta.Settings.PseudonymDays
+	}
+	merged.Rules = max(merged.Rules, s.Meta.Rules)
+	if rules.MetersHaveDetails.In(merged.Rules) {
+		// The usage statistics of both states are kept, so metering began at the earlier of their two times.
+		merged.PeaksRecordedSinceMs = s.seats().EarlierTime(merged.PeaksRecordedSinceMs, s.Meta.PeaksRecordedSinceMs)
+		merged.SeatHoursRecordedSinceMs = s.seats().
+			EarlierTime(merged.SeatHoursRecordedSinceMs, s.Meta.SeatHoursRecordedSinceMs)
+	}
+	var err error
+	if merged.VendorKeys, err = s.mergeVendorKeys(merged.VendorKeys, s.Meta.VendorKeys); err != nil {
+		return err
+	}
+	if err := merged.MergeSigningKeys(s.Meta, currentKey); err != nil {
+		return err
+	}
+	s.SetMetaAndRules(merged)
+	if err := s.mergeVendors(present); err != nil {
+		return err
+	}
+	return s.mergeContracts(present)
+}
+
+// carryOverTokensAndCustomers keeps Friday's API tokens and customer records, so that revocations and suspensions last.
+// Only a cluster that was newly set up for the restore takes the backup's tokens, so applications need no new ones.
+func (s *State) carryOverTokensAndCustomers(present *View, otherCluster bool) {
+	tokensCopied := present.CopyTokensTo(s.tokens(), otherCluster)
+	if tokensCopied && otherCluster {
+		s.seats().ClearAPITokens() // the token ids in the backup's leases and tickets would name the wrong tokens
+	}
+	s.contracts().CarryOverCustomers(present.CustomerTable.Rows.Values())
+}
+
+// dropOutsideKnowledge drops Monday's outdated data about other machines: which nodes may extend each lease during a
+// network partition (its home nodes), the status of the license servers that licet monitors, and how far it had read
+// their logs.
+func (s *State) dropOutsideKnowledge() {
+	s.seats().DropAllHomeNodes()
+	s.seats().ExpireObservations(math.MaxInt64) // all observations, however recent
+	s.seats().ClearLogCursors()
+}
+
+// repeatIrreversibleChanges applies to the backup what has happened since and must not be undone: the ends of leases,
+// denials, blocks of people, erasures of their names, and replacements of license keys. backupRow is the last entry of
+// this cluster's audit trail that the backup includes.
+func (s *State) repeatIrreversibleChanges(present *View, otherCluster bool, backupRow uint64) {
+	if !otherCluster {
+		s.seats().CatchUpWith(&present.Tables) // ends the leases that have ended since, and adds the later borrows
+	}
+	s.seats().KeepDenialsOf(&present.Tables)
+	// If Friday's state descends from Monday's, a block that only the backup has was lifted since, and is dropped.
+	// Otherwise the blocks of both states apply.
+	presentContinuesBackup := !otherCluster && present.Counters.LastAuditRow >= backupRow
+	s.carryOverBlocks(present, presentContinuesBackup)
+	s.repeatErasures(present, backupRow)
+	s.enforceBlocks()
+	allInstances := present.Instances("", 0, present.InstanceTable.Len())
+	s.accounts().CarryOverKeyRevisions(allInstances)
+}
+
+// A backup is too large for one log entry. To restore it, the leader compresses it and sends it through the log in
+// parts. The state keeps (stages) the parts until a CompleteRestoration command loads them.
+
+// Limits for the staged parts of a backup.
+const (
+	// maxRestorationPart is the maximum size of a part, in bytes.
+	maxRestorationPart = 256 << 10
+	// maxRestorationParts is the maximum number of parts.
+	maxRestorationParts = 32 << 10
+	// restorationTTLSeconds is how long the parts are kept after the last one arrived.
+	restorationTTLSeconds = 600
+)
+
+// restorationPart is one staged part of a backup. It is immutable.
+type restorationPart struct {
+	*fsmpb.RestorationPartRecord
+	store.Hashed
+}
+
+// Message returns the row's snapshot record.
+func (x *restorationPart) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindRestorationPart, x.RestorationPartRecord
+}
+
+func (s *State) setRestorationPart(r *fsmpb.RestorationPartRecord) {
+	s.restoration.Set(&s.Checksum, r.Part, &restorationPart{RestorationPartRecord: r})
+}
+
+// stageRestoration stores one part. Parts must arrive in order. Part 1 starts a new restoration and
+// discards any earlier parts.
+func (s *State) stageRestoration(cmd *fsmpb.StageRestoration) *fsmpb.Refusal {
+	if n := len(cmd.Data); n == 0 || n > maxRestorationPart {
+		return refusals.BadInput(fmt.Errorf("data: it has %d bytes, but must have 1 to %d", n, maxRestorationPart))
+	}
+	if cmd.Part == 0 || cmd.Part > maxRestorationParts {
+		return refusals.BadInput(fmt.Errorf("part: %d is not between 1 and %d", cmd.Part, maxRestorationParts))
+	}
+	if cmd.Part == 1 {
+		s.dropRestorationParts()
+	}
+	earlierParts := cmd.Part - 1
+	if refusal := s.requireStagedParts(earlierParts, cmd.Part); refusal != nil {
+		return refusal
+	}
+	s.setRestorationPart(&fsmpb.RestorationPartRecord{Part: cmd.Part, StagedMs: s.Now.WallMs, Data: cmd.Data})
+	return nil
+}
+
+// requireStagedParts returns a refusal unless exactly the needed number of parts is staged. The refusal names the first
+// part that is missing or surplus. total is only reported in the refusal, as the number of parts.
+func (s *State) requireStagedParts(needed, total uint32) *fsmpb.Refusal {
+	staged := uint32(s.restoration.Len()) //nolint:gosec // G115: it is at most maxRestorationParts
+	if staged == needed {
+		return nil
+	}
+	firstWrong := uint64(min(staged, needed) + 1)
+	return refusals.New(refusals.StagingIncomplete,
+		"staging", "restoration", "part", firstWrong, "parts", uint64(total))
+}
+
+func (s *State) dropRestorationParts() {
+	store.DeleteRows(&s.Checksum, s.restoration, func(*restorationPart) bool { return true })
+}
+
+// dropExpiredRestorationParts deletes the parts if none has arrived for restorationTTLSeconds. By then their leader
+// has failed or given up.
+func (s *State) dropExpiredRestorationParts() {
+	if due, ok := s.restorationExpiryMs(); ok && due <= s.Now.WallMs {
+		s.dropRestorationParts()
+	}
+}
+
+// restorationExpiryMs returns the wall time at which the staged parts expire.
+func (t *tables) restorationExpiryMs() (ms int64, ok bool) {
+	_, last, ok := t.restoration.Rows.Max()
+	if !ok {
+		return 0, false
+	}
+	return last.StagedMs + restorationTTLSeconds*1000, true
+}
+
+// loadRestorationParts assembles the parts and loads them as a state. Exactly one result is not nil: the state, a
+// refusal if the parts are incomplete or damaged, or an error that wraps store.ErrSnapshotVersion if they need a newer
+// build.
+func (s *State) loadRestorationParts(cmd *fsmpb.CompleteRestoration) (*State, *fsmpb.Refusal, error) {
+	if cmd.Parts == 0 {
+		return nil, refusals.BadInput(errors.New("parts: at least one is needed")), nil
+	}
+	if refusal := s.requireStagedParts(cmd.Parts, cmd.Parts); refusal != nil {
+		return nil, refusal, nil
+	}
+	sum := sha256.New()
+	var parts []io.Reader
+	for _, x := range s.restoration.Rows.Values() {
+		sum.Write(x.Data)
+		parts = append(parts, bytes.NewReader(x.Data))
+	}
+	if !bytes.Equal(sum.Sum(nil), cmd.Sha256) {
+		return nil, refusals.BadInput(errors.New("sha256: it does not match the uploaded parts")), nil
+	}
+	next, err := Restore(flate.NewReader(io.MultiReader(parts...)))
+	switch {
+	case errors.Is(err, store.ErrSnapshotVersion):
+		return nil, nil, err
+	case err != nil:
+		return nil, refusals.BadInput(err), nil
+	}
+	return next, nil, nil
+}
+
+// SplitForRestore splits a backup's state into parts and passes each to stage. It returns the command that
+// completes the restoration; the caller adds the backup's checksum and the signing key. The parts
+// leave out the audit trail, which a restoration does not use.
+//
+// The caller must be the only user of s, and must discard s afterwards.
+func (s *State) SplitForRestore(stage func(*fsmpb.StageRestoration) error) (*fsmpb.CompleteRestoration, error) {
+	complete := &fsmpb.CompleteRestoration{Cluster: s.Meta.ClusterID, Index: s.LastIndex, Digest: s.Digest().String()}
+	for _, w := range s.WriteTable.Rows.Values() {
+		s.trail().DropWrite(w)
+	}
+	s.dropRestorationParts() // the backup may itself contain staged parts
+	var compressed bytes.Buffer
+	deflate, _ := flate.NewWriter(&compressed, flate.BestSpeed) // It only refuses an unknown level.
+	if err := errors.Join(s.View().Snapshot(deflate), deflate.Close()); err != nil {
+		return nil, err
+	}
+	for part := range slices.Chunk(compressed.Bytes(), maxRestorationPart) {
+		complete.Parts++
+		if err := stage(&fsmpb.StageRestoration{Part: complete.Parts, Data: part}); err != nil {
+			return nil, err
+		}
+	}
+	sum := sha256.Sum256(compressed.Bytes())
+	complete.Sha256 = sum[:]
+	return complete, nil
 }

@@ -2,15 +2,18 @@ package fsm
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file decides which contracts apply after a backup is restored. The receiver s is the backup's state, and present
+// This part decides which contracts apply after a backup is restored. The receiver s is the backup's state, and present
 // is the running cluster's state, which s is about to replace.
 //
 // A vendor changes a contract by signing a new revision, which is pending until its start date. A vendor can also
@@ -105,4 +108,122 @@ func (s *State) carryOverLaterContracts(present *View) {
 			s.carryOverContract(nil, c)
 		}
 	}
+}
+
+// These functions merge vendors while a backup is restored. The receiver s is the backup's state, and present is the
+// cluster's state before the restore. The cluster's first vendor has the id "", and its keys are in the meta row. The
+// shelf (ShelfTable) holds the contracts of removed vendors.
+
+// mergeVendorKeys returns a vendor's present keys, and revokes those that a backup has revoked (rule C2). If
+// the cluster doesn't know the vendor, it returns the backup's.
+func (s *State) mergeVendorKeys(present, backup base.VendorKeys) (base.VendorKeys, error) {
+	if len(present) == 0 {
+		return backup, nil
+	}
+	keys := slices.Clone(present)
+	for i, k := range keys {
+		if !k.Revoked() && backup.Revoked(k.ID()) {
+			keys[i].RevokedMs = s.Now.WallMs
+			keys[i].RevokedBy = s.Actor
+			keys[i].RevokedWithKeyID = backup[backup.IndexOf(k.ID())].RevokedWithKeyID
+		}
+	}
+	if len(keys.Active()) == 0 {
+		return nil, errors.New("the backup lists every vendor key of this cluster as revoked; " +
+			"set up the cluster with a key that is still active")
+	}
+	return keys, nil
+}
+
+// mergeVendors merges the present vendors with those of a backup. If both know a vendor, the backup
+// decides whether it is removed, because the backup's pools may need the vendor.
+func (s *State) mergeVendors(present *View) error {
+	for _, current := range present.VendorTable.Rows.Values() {
+		merged := store.Edit(current)
+		isFirstVendor := merged.ID == ""
+		if inBackup, known := s.VendorTable.Get(merged.ID); known {
+			merged.RemovedMs = inBackup.RemovedMs
+		} else if isFirstVendor {
+			// The first vendor exists even without a row, so a backup without one has not removed that vendor.
+			merged.RemovedMs = 0
+		}
+		if !isFirstVendor { // the first vendor's keys are not in this row
+			var err error
+			if merged.Keys, err = s.mergeVendorKeys(current.Keys, s.VendorKeysOf(merged.ID)); err != nil {
+				return fmt.Errorf("vendor %s: %w", merged.Name, err)
+			}
+		}
+		s.contracts().SetVendor(merged)
+	}
+	if err := s.reindexVendors(); err != nil {
+		return err
+	}
+	s.mergeShelf(present)
+	return nil
+}
+
+// reindexVendors rebuilds the index of keys, and checks that no two of the merged vendors share a name or a key.
+func (s *State) reindexVendors() error {
+	s.KeyOwners = store.NewOrdered[string, string]()
+	vendors := s.AllVendors()
+	if len(vendors) > contracts.MaxVendors+1 { // the first vendor doesn't count
+		return fmt.Errorf("the cluster and the backup have %d vendors in total, but the limit is %d",
+			len(vendors), contracts.MaxVendors)
+	}
+	for _, vendor := range vendors {
+		if nameTaken := s.VendorNameRefusal(vendor.Name, vendor) != nil; nameTaken {
+			return fmt.Errorf("the name %s belongs to different vendors in the cluster and in the backup; "+
+				"restore the backup into a cluster without vendors", vendor.Name)
+		}
+		for _, key := range vendor.Keys {
+			if s.KeyTakenRefusal(vendor.ID, key.ID()) != nil {
+				return fmt.Errorf("the key %s belongs to different vendors in the cluster and in the backup; "+
+					"restore the backup into a cluster without vendors", key.ID())
+			}
+			s.KeyOwners.Set(key.ID(), vendor.ID)
+		}
+	}
+	return nil
+}
+
+// mergeShelf drops the backup's shelved contracts that the merged keys don't verify. It then shelves the cluster's
+// present contracts of each vendor that is removed after the merge.
+func (s *State) mergeShelf(present *View) {
+	store.DeleteRows(&s.Checksum, s.ShelfTable, s.shelvedFailsVerification)
+	for _, c := range present.contractsIncludingShelved() {
+		vendorRemoved := s.VendorRemovedRefusal(c.Vendor) != nil
+		if vendorRemoved {
+			s.contracts().ShelveContract(c)
+		}
+	}
+}
+
+// shelvedFailsVerification reports whether a shelved contract is no longer signed by a key of its own vendor.
+func (s *State) shelvedFailsVerification(shelved *contracts.ShelvedContract) bool {
+	// Rebuilding a contract from its snapshot record verifies the signature, and looks up the signer's vendor.
+	_, record := shelved.Contract.Message(nil)
+	rebuilt, err := s.contracts().ContractFromRecord(record.(*fsmpb.ContractRecord))
+	if err != nil {
+		return true
+	}
+	vendorChanged := rebuilt.Key() != shelved.Contract.Key() // Key is the table key: the vendor and the contract's id
+	return vendorChanged
+}
+
+// contractsIncludingShelved returns all contracts, including those of removed vendors.
+func (t *tables) contractsIncludingShelved() []*contracts.Contract {
+	all := t.ContractTable.Rows.Values()
+	for _, x := range t.ShelfTable.Rows.Values() {
+		all = append(all, x.Contract)
+	}
+	return all
+}
+
+// verifyAgain checks a backup's contract against the present keys of its vendor.
+func (s *State) verifyAgain(c *contracts.Contract) error {
+	verified, err := s.VerifyContract(c.Document, c.Binding)
+	if err == nil && verified.Vendor != c.Vendor {
+		return fmt.Errorf("its key %s belongs to another vendor in this cluster", c.Signer)
+	}
+	return err
 }

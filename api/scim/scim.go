@@ -11,9 +11,16 @@
 package scim
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -23,6 +30,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/internal/input/names"
 )
 
 const (
@@ -104,3 +113,127 @@ func CleanPath(path string) string {
 
 // baseURL returns the base path of an area's SCIM endpoints.
 func baseURL(serial, area string) string { return pathPrefix + "instances/" + serial + "/" + area }
+
+// Error is an error that this package detected itself. Either Refusal or Code is set.
+type Error struct {
+	// Refusal is what the state machine would have answered.
+	Refusal *fsmpb.Refusal
+	Code    apiv1.Code
+	// Detail is a sentence for the client.
+	Detail string
+	// Next tells the client what to do, if the code has no default advice.
+	Next string
+	// Type is SCIM's keyword for a malformed request (RFC 7644, section 3.12).
+	Type string
+	// Cause is for the log only.
+	Cause error
+}
+
+func (e *Error) Error() string {
+	if e.Refusal != nil {
+		return e.Refusal.Code + ": " + refusals.Detail(e.Refusal)
+	}
+	return string(e.Code) + ": " + e.Detail
+}
+
+// CodedError is an error from [Cluster] that carries a problem code.
+type CodedError interface {
+	error
+	ProblemCode() apiv1.Code
+}
+
+// hasCode reports whether a command was refused with this code.
+func hasCode(err error, code apiv1.Code) bool {
+	var coded CodedError
+	return errors.As(err, &coded) && coded.ProblemCode() == code
+}
+
+func malformedError(scimType, format string, args ...any) error {
+	return &Error{
+		Code:   apiv1.CodeBadRequest,
+		Type:   scimType,
+		Detail: "The request is malformed: " + fmt.Sprintf(format, args...) + ".",
+	}
+}
+
+// newRefusal returns a refusal about an account or area of an instance. fact is "account" or "area".
+func newRefusal(code refusals.Code, serial uint64, fact, name string) error {
+	return &Error{Refusal: &fsmpb.Refusal{Code: string(code), Facts: []*fsmpb.Fact{
+		{Name: "serial", Value: &fsmpb.Fact_Number{Number: int64(serial)}}, //nolint:gosec // G115: below 2^53
+		{Name: fact, Value: &fsmpb.Fact_Text{Text: name}},
+	}}}
+}
+
+// scimTypeByCode gives the SCIM keyword for problems from package api or the state machine.
+var scimTypeByCode = map[apiv1.Code]string{apiv1.CodeBadRequest: "invalidSyntax", apiv1.CodeAccountExists: "uniqueness"}
+
+// ErrorBody wraps a problem in SCIM's format for errors. scimType is the Type of its [Error], or
+// empty.
+func ErrorBody(p apiv1.Problem, scimType string) apiv1.ScimError {
+	return apiv1.ScimError{
+		Schemas:  []string{errorSchema},
+		Status:   strconv.Itoa(p.Status),
+		ScimType: cmp.Or(scimType, scimTypeByCode[p.Code]),
+		Detail:   strings.TrimSpace(p.Detail + " " + p.Next),
+		Problem:  p,
+	}
+}
+
+// object is a JSON object.
+type object = map[string]any
+
+// lowerKeys returns a copy of an object with its keys in lower case.
+func lowerKeys(o object) (object, error) {
+	out := make(object, len(o))
+	for _, name := range slices.Sorted(maps.Keys(o)) {
+		low := names.LowerASCII(name)
+		if _, duplicate := out[low]; duplicate {
+			return nil, malformedError("invalidSyntax", "attribute %.80q appears twice", name)
+		}
+		out[low] = o[name]
+	}
+	return out, nil
+}
+
+// singleValue unwraps the value of a single-valued attribute. Older Entra ID connections send it as
+// a list of one object.
+func singleValue(value any) any {
+	if list, isList := value.([]any); isList && len(list) == 1 {
+		value = list[0]
+	}
+	if o, isObject := value.(object); isObject {
+		if inner, ok := o["value"]; ok {
+			return inner
+		}
+	}
+	return value
+}
+
+// parseBool reads a boolean, which some providers send as a string.
+func parseBool(value any) (result, ok bool) {
+	switch x := value.(type) {
+	case bool:
+		return x, true
+	case string:
+		text := names.LowerASCII(x)
+		return text == "true", text == "true" || text == "false"
+	}
+	return false, false
+}
+
+func typeName(value any) string {
+	switch value.(type) {
+	case object:
+		return "an object"
+	case []any:
+		return "an array"
+	case string:
+		return "a string"
+	case json.Number:
+		return "a number"
+	case bool:
+		return "a boolean"
+	default:
+		return "null"
+	}
+}

@@ -1,6 +1,7 @@
 package scim
 
 import (
+	"fmt"
 	"net/url"
 	"strconv"
 	"strings"
@@ -9,9 +10,12 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This file converts accounts to the users in SCIM responses.
+// This part converts accounts to the users in SCIM responses.
 
 func userLocation(a *accounts.Account, area string) string {
 	return baseURL(strconv.FormatUint(a.Serial, 10), area) + "/Users/" + a.DirectoryID()
@@ -122,4 +126,168 @@ func (s attributeSelection) addProfile(user *apiv1.ScimUser, profile *fsmpb.Prof
 			Display: e.Display,
 		})
 	}
+}
+
+// This part matches a SCIM user to an account. A name can pass to another person, but externalId is permanent.
+
+// externalID returns the person's permanent id after the change, or "".
+func (c *userChange) externalID() string { return c.profile.GetExternalId() }
+
+// findByExternalID returns the account that has the request's permanent id, or nil (rule A3). Older versions
+// allowed several such accounts. In that case it prefers the one with the request's name.
+func (d *directory) findByExternalID(requested *userChange) (found *accounts.Account) {
+	named := d.findByName(requested.name)
+	for a := range d.view.FindAccounts(d.serial, accounts.WithExternalID, requested.externalID(), 0) {
+		if found == nil || a == named {
+			found = a
+		}
+	}
+	return found
+}
+
+// findByName returns the instance's account with a name in any spelling, or nil.
+func (d *directory) findByName(name string) *accounts.Account {
+	a, _ := d.view.Account(d.serial, d.Cluster.StoredName(d.view, d.serial, name))
+	return a
+}
+
+// duplicateIDError returns the error for a second account with the same permanent id.
+func duplicateIDError(existing *accounts.Account) error {
+	return &Error{
+		Code: apiv1.CodeAccountExists,
+		Detail: fmt.Sprintf("User %s in area %s already has this externalId, which must be unique to one person.",
+			existing.Name, existing.Area),
+		Next: "Delete one of the two users, or configure the identity provider to send a unique externalId for " +
+			"each person.",
+	}
+}
+
+// deletePreviousNameHolder deletes the blocked account of a previous holder of the requested name, so that the new
+// person inherits nothing (rule A3). It fails if the previous holder is active or waits for a license. target is the
+// account that the request changes, or nil.
+func (d *directory) deletePreviousNameHolder(requested *userChange, target *accounts.Account) error {
+	earlier := d.findByName(requested.name)
+	if earlier == nil || earlier == target || !earlier.HasOtherExternalID(requested.externalID()) {
+		return nil
+	}
+	waitsForLicense := earlier.Blocked == accounts.BlockedByLimit && earlier.AssignedTo(earlier.Area)
+	if earlier.Active() || waitsForLicense {
+		return newRefusal(refusals.AccountExists, d.serial, "account", requested.name)
+	}
+	if instance, _ := d.view.Instance(d.serial); instance.Ended {
+		// An ended instance accepts no new user, so deleting the old account would achieve nothing.
+		return nil
+	}
+	return d.Cluster.RunPrerequisite(d.stepID("vacate"), d.deleteCommand(earlier.Name, ""))
+}
+
+// This part names the attributes of a SCIM user, and says how filters read and compare them.
+
+// attributeName is the name of an attribute, in lower case.
+type attributeName struct {
+	// schema is a URN, or empty. name may have a sub-attribute after a dot.
+	schema, name string
+}
+
+// attributeSyntax matches an optional schema URN, followed by a name such as "name.givenname".
+var attributeSyntax = lazy.Regexp(`^(?:(urn:[a-z0-9._:-]+):)?([a-z$][a-z0-9$_-]*(?:\.[a-z$][a-z0-9$_-]*)*)$`)
+
+func parseAttribute(text string) (attributeName, bool) {
+	m := attributeSyntax().FindStringSubmatch(names.LowerASCII(text))
+	if m == nil {
+		return attributeName{}, false
+	}
+	return attributeName{schema: m[1], name: m[2]}, true
+}
+
+// inUserSchema reports whether the attribute belongs to the core schema of users.
+func (x attributeName) inUserSchema() bool {
+	return x.schema == "" || x.schema == names.LowerASCII(userSchema)
+}
+
+// valueType says how values of an attribute are written and compared.
+type valueType int
+
+const (
+	caseInsensitiveText valueType = iota
+	caseSensitiveText
+	boolean
+	dateTime
+)
+
+// userAttributes lists the attributes that filters can use. Each value is rendered as a string that
+// sorts in the same order as the value.
+var userAttributes = map[string]struct {
+	kind   valueType
+	values func(candidate) []string
+}{
+	"id": {caseSensitiveText, func(x candidate) []string { return []string{x.DirectoryID()} }},
+	"username": {caseInsensitiveText, func(x candidate) []string {
+		return []string{names.LowerASCII(names.Person(x.Name))}
+	}},
+	"active": {boolean, func(x candidate) []string { return []string{strconv.FormatBool(x.enabled)} }},
+	"schemas": {caseInsensitiveText, func(candidate) []string {
+		return []string{names.LowerASCII(userSchema)}
+	}},
+	"meta.resourcetype": {caseInsensitiveText, func(candidate) []string { return []string{"user"} }},
+	"meta.created": {dateTime, func(x candidate) []string {
+		return []string{sortableTime(time.UnixMilli(x.CreatedMs))}
+	}},
+	"meta.lastmodified": {dateTime, func(x candidate) []string {
+		return []string{sortableTime(time.UnixMilli(x.ChangedMs))}
+	}},
+
+	"externalid":      {caseSensitiveText, profileTextReader("externalid")},
+	"displayname":     {caseInsensitiveText, profileTextReader("displayname")},
+	"name.formatted":  {caseInsensitiveText, profileTextReader("name.formatted")},
+	"name.familyname": {caseInsensitiveText, profileTextReader("name.familyname")},
+	"name.givenname":  {caseInsensitiveText, profileTextReader("name.givenname")},
+	"emails":          {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetValue)},
+	"emails.value":    {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetValue)},
+	"emails.type":     {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetType)},
+	"emails.primary":  {boolean, emailTextReader(func(e *fsmpb.Email) string { return strconv.FormatBool(e.Primary) })},
+}
+
+// profileTextReader reads an attribute of a profile in the form that filters compare.
+func profileTextReader(name string) func(candidate) []string {
+	return func(x candidate) []string {
+		if x.Account == nil || x.Profile == nil {
+			return nil
+		}
+		text := *profileTextFields[name](x.Profile)
+		switch {
+		case text == "":
+			return nil
+		case name == "externalid":
+			return []string{text}
+		}
+		return []string{names.LowerASCII(text)}
+	}
+}
+
+// emailTextReader reads a sub-attribute of the e-mail addresses in the form that filters compare.
+func emailTextReader(getText func(*fsmpb.Email) string) func(candidate) []string {
+	return func(x candidate) (values []string) {
+		for _, e := range x.emails {
+			if text := getText(e); text != "" {
+				values = append(values, names.LowerASCII(text))
+			}
+		}
+		return values
+	}
+}
+
+func sortableTime(at time.Time) string { return at.UTC().Format("2006-01-02T15:04:05.000") }
+
+// comparisons maps each filter operator to its function.
+var comparisons = map[string]func(got, want string) bool{
+	"eq": func(got, want string) bool { return got == want },
+	"ne": func(got, want string) bool { return got != want },
+	"co": strings.Contains,
+	"sw": strings.HasPrefix,
+	"ew": strings.HasSuffix,
+	"gt": func(got, want string) bool { return got > want },
+	"ge": func(got, want string) bool { return got >= want },
+	"lt": func(got, want string) bool { return got < want },
+	"le": func(got, want string) bool { return got <= want },
 }

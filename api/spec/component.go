@@ -2,13 +2,18 @@ package main
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
+	"regexp"
 	"slices"
+	"strings"
+
+	"github.com/goccy/go-yaml"
 
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// This file builds the components section of the OpenAPI document from the API's YAML sources. The sources use a
+// This part builds the components section of the OpenAPI document from the API's YAML sources. The sources use a
 // shorthand (see main.go), which is expanded here. For example, `items: Pool` becomes a $ref to the schema Pool.
 //
 // An object is a YAML mapping that keeps its order. as[T] is a type assertion that gives the zero value if it fails.
@@ -172,4 +177,116 @@ func expandProperty(shorthand any, required bool) object {
 		return property
 	}
 	return append(property, entry("x-go-type-skip-optional-pointer", true))
+}
+
+// object is a YAML mapping that keeps its order.
+type object = yaml.MapSlice
+
+func entry(key string, value any) yaml.MapItem { return yaml.MapItem{Key: key, Value: value} }
+
+// get returns the value of a key, or nil.
+func get(o object, key any) any {
+	for _, e := range o {
+		if e.Key == key {
+			return e.Value
+		}
+	}
+	return nil
+}
+
+// removeKey removes a key and returns its value, or nil.
+func removeKey(o *object, key string) any {
+	value := get(*o, key)
+	*o = slices.DeleteFunc(slices.Clone(*o), func(e yaml.MapItem) bool { return e.Key == key })
+	return value
+}
+
+// as returns a value as a T, or zero if it is something else.
+func as[T any](value any) T {
+	t, _ := value.(T)
+	return t
+}
+
+// mapValues returns a copy in which f has replaced each value.
+func mapValues(o object, f func(key string, value any) any) object {
+	mapped := make(object, len(o))
+	for i, e := range o {
+		mapped[i] = yaml.MapItem{Key: e.Key, Value: f(as[string](e.Key), e.Value)}
+	}
+	return mapped
+}
+
+// withFlowStyle marks each list or mapping of simple values to be written on one line.
+func withFlowStyle(value any) any {
+	var allSimple bool
+	switch v := value.(type) {
+	case object:
+		allSimple = !slices.ContainsFunc(v, func(e yaml.MapItem) bool { return needsOwnLine(e.Value) })
+		value = mapValues(v, func(_ string, child any) any { return withFlowStyle(child) })
+	case []any:
+		allSimple = !slices.ContainsFunc(v, needsOwnLine)
+		list := make([]any, len(v))
+		for i, child := range v {
+			list[i] = withFlowStyle(child)
+		}
+		value = list
+	default:
+		return value
+	}
+	if allSimple {
+		return flowStyle{value}
+	}
+	return value
+}
+
+// needsOwnLine reports whether a value is a mapping, a list or a text of several lines.
+func needsOwnLine(value any) bool {
+	switch v := value.(type) {
+	case object, []any:
+		return true
+	case string:
+		return strings.Contains(v, "\n")
+	}
+	return false
+}
+
+// flowStyle is a list or mapping that is written in YAML's flow style, such as [a, b].
+type flowStyle struct{ value any }
+
+func (o flowStyle) MarshalYAML() ([]byte, error) {
+	return yaml.MarshalWithOptions(o.value, yaml.Flow(true))
+}
+
+// apiv1TypePattern matches a Go type that only package apiv1 has, such as Code or map[string]Fact.
+var apiv1TypePattern = regexp.MustCompile(`(^|[\]*])[A-Z]`)
+
+// extractGoTypes returns value without the x-go-type hints that name types of package apiv1, because clients that
+// other people generate would not compile with them. For each hint, it appends to actions an OpenAPI overlay action
+// that restores the hint. path is the JSONPath of value.
+func extractGoTypes(value any, path string, actions *[]any) any {
+	switch v := value.(type) {
+	case object:
+		if apiv1TypePattern.MatchString(as[string](get(v, "x-go-type"))) {
+			hint := entry("x-go-type", removeKey(&v, "x-go-type"))
+			*actions = append(*actions, object{entry("target", path), entry("update", object{hint})})
+		}
+		return mapValues(v, func(key string, child any) any {
+			return extractGoTypes(child, fmt.Sprintf("%s['%s']", path, key), actions)
+		})
+	case []any:
+		list := make([]any, len(v))
+		for i, child := range v {
+			list[i] = extractGoTypes(child, fmt.Sprintf("%s[%d]", path, i), actions)
+		}
+		return list
+	}
+	return value
+}
+
+// splitOverlay returns the document for everybody, and the overlay for package apiv1.
+func splitOverlay(document object) (public, overlay any) {
+	var actions []any
+	public = extractGoTypes(document, "$", &actions)
+	info := object{entry("title", "The Go types of package apiv1"), entry("version", "1")}
+	return public, object{entry("overlay", "1.0.0"), entry("info", info), entry("actions", actions)}
 }

@@ -1,5 +1,5 @@
 # What routes have in common. A route names its kinds, and gets all that they and their own kinds list.
-# Among them it names the right that it needs, such as MayRead of fsm/roles/role.go, unless it is open or personal.
+# Among them it names the right that it needs, such as MayRead of fsm/roles/roles.go, unless it is open or personal.
 # `serve` sets fields of the type route in api/route.go, which explains them.
 kinds:
   # All routes.

@@ -1,6 +1,6 @@
 // Spec generates api/openapi.yaml, api/route.gen.go, client/route.gen.go and
 // internal/display/noun/fields.gen.go from the YAML files in this directory, and the files that follow from
-// the settings of pools (see setting_files.go). `make generate` runs it.
+// the settings of pools (see setting.go). `make generate` runs it.
 //
 // document.yaml is the beginning of openapi.yaml. Every other file can have the sections of
 // [source]. Parameters, headers and schemas are written as in OpenAPI, with these shortcuts:

@@ -25,6 +25,6 @@
 // copies a row with store.Edit, changes the copy and stores it. Running [Counts] for each instance and contract
 // tell whether a license is free, without a scan of the accounts.
 //
-// Start with [State.CreateInstance] in instance_commands.go and [State.CreateAccount] in account_commands.go. Then
+// Start with [State.CreateInstance] in instance.go and [State.CreateAccount] in account.go. Then
 // read login.go and sync.go. A list that is too long for one command arrives in parts, which staging.go collects.
 package accounts

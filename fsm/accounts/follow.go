@@ -1,14 +1,18 @@
 package accounts
 
 import (
+	"cmp"
+	"math"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -128,4 +132,317 @@ func (s *State) ClearGrantDeadline(contract string) {
 	grant := store.Clone(c.UserGrant)
 	grant.DueMs = 0
 	s.setGrant(c, grant)
+}
+
+// An instance is one installation of an application. Its allocation says how many named users it may have in each area
+// (a class of users), and its license key passes these limits on to the application.
+//
+// The users come from a group of contracts, and this file updates the instances when the group's total changes. For
+// example, a customer has one instance with all their 10 users, and buys a second contract for 5. The allocation then
+// grows to 15, and the license key gets a new revision.
+
+// applyGroupTotal updates the allocations and license keys of a group's instances if its total has changed. lastToEnd
+// is the contract that ends last, whose dates apply to the keys.
+//
+// Each contract's UserGrant still has the total (10) and the dates of the previous update. The caller stores the new
+// total (15) and dates there afterwards, with setGrant.
+func (s *State) applyGroupTotal(group contracts.Group, total base.Quantities, lastToEnd *signed.Contract) {
+	isOutdated := func(c *contracts.Contract) bool { return !appliedTotal(c).Equal(total) }
+	if !slices.ContainsFunc(group, isOutdated) {
+		return
+	}
+	instances := s.InstancesOf(group, math.MaxInt)
+	for _, old := range instances {
+		c := s.ContractNamed(old.Contract)
+		oldTotal := appliedTotal(c)
+		next := store.Edit(old)
+		if len(instances) == 1 { // several instances keep their allocations
+			next.Allocation = s.soleInstanceAllocation(old, oldTotal, total)
+		}
+		// A key never allows more than the total: if that falls to 8, so does the key of an instance that is allocated
+		// 10. loweredLimits returns the limits that are cut in this way.
+		sameLimits := loweredLimits(old.Allocation, oldTotal).Equal(loweredLimits(old.Allocation, total))
+		if !sameLimits || !next.Allocation.Equal(old.Allocation) {
+			s.storeWithRevisedKey(old, next, c.UserGrant, lastToEnd)
+		}
+		// An episode is a period in which an area denies new users for lack of licenses. More licenses end it.
+		grownAreas := total.ExcessOver(oldTotal)
+		for _, area := range grownAreas {
+			s.EndEpisodeIfLicenseFree(next, area.Name)
+		}
+	}
+}
+
+// appliedTotal returns what a contract's group granted when its instances were last updated.
+func appliedTotal(c *contracts.Contract) base.Quantities {
+	return base.QuantitiesFromProto(c.UserGrant.GetTotal())
+}
+
+// storeWithRevisedKey stores an instance whose limits have changed. Its license key's revision must rise exactly once:
+//
+//	what has changed  who raises the revision
+//	only the limits   this function, through the instance's KeyRevisionOffset
+//	the dates too     setGrant, afterwards, for all instances of the contract
+func (s *State) storeWithRevisedKey(old, next *Instance, applied *fsmpb.UserGrant, lastToEnd *signed.Contract) {
+	sameDates := applied.ExpiryMs == lastToEnd.Expiry.UnixMilli() && applied.GraceDays == lastToEnd.GraceDays
+	if sameDates {
+		next.KeyRevisionOffset++
+	}
+	s.updateAllocatedTotals(old.Contract, old.Allocation, next.Allocation)
+	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+}
+
+// soleInstanceAllocation returns the allocation of a group's only instance after the group's total has changed (rule
+// I9). If the instance had all licenses of an area, it gets the area's new total. If it had all licenses of every
+// area, it also gets any new area.
+func (t *Tables) soleInstanceAllocation(i *Instance, oldTotal, total base.Quantities) base.Quantities {
+	unallocated := oldTotal.ExcessOver(i.Allocation)
+	hadEverything := len(unallocated) == 0
+	quota := t.totalSiteQuota(i.Contract, i.Site)
+	next := i.Allocation
+	oldAndNewAreas := areaNames(oldTotal.Plus(total))
+	for _, area := range oldAndNewAreas {
+		allocated := i.Allocation.Get(area)
+		mayAddArea := hadEverything && len(next) < signed.MaxAreas
+		mayHave := next.Has(area) || mayAddArea
+		hadWholeArea := allocated == oldTotal.Get(area)
+		if !hadWholeArea || !mayHave {
+			continue
+		}
+		users := total.Get(area)
+		if quota != nil {
+			// The site's quota limits growth, but takes nothing away that is already allocated.
+			users = min(users, max(allocated, quota.Areas.Get(area)))
+		}
+		next = next.With(base.Quantities{{Name: area, N: users}})
+	}
+	return next
+}
+
+// Contracts whose named users add up form a group, such as a purchase of 10 users and a later one of 5 for the same
+// application. This file puts a contract into its group.
+//
+// The group's instances (installations of the application) share the 15 users. When the total or the expiry changes,
+// licet updates the instances' allocations and license keys. To notice such a change, each contract has a UserGrant,
+// with the group's name, and the total and the dates as of the last update.
+
+// moveIntoGroup moves a contract to the group that it belongs to, and returns the group's name.
+func (s *State) moveIntoGroup(c *contracts.Contract) string {
+	// The application that a contract names normally determines its group. A customer whom the vendor hosts may also
+	// order a contract that names none. It then permanently joins the best match among the customer's other such
+	// contracts (the partners), or starts its own group.
+	orderedByHostedCustomer := c.Order != nil
+	if orderedByHostedCustomer && c.ChosenGroup == "" && c.Doc.Application == "" {
+		c = s.chooseGroup(c, s.partnerCandidates(c))
+	}
+	name := c.GroupName()
+	if c.UserGrant.GetGroup() == name {
+		return name
+	}
+	// The usage statistics need the counts of both groups from before the move. Any member stands for its group.
+	s.rememberActiveAccounts(c.Key())
+	others := s.GroupNamed(name)
+	if len(others) > 0 {
+		s.rememberActiveAccounts(others[0].Key())
+	}
+	next := store.Edit(c)
+	next.UserGrant = s.grantAsLastMember(c, name, others)
+	s.contracts().SetContract(next)
+	if len(others) > 0 {
+		// The contract may answer license requests that were opened under another contract of its new group.
+		s.AnswerLicenseRequests(next)
+	}
+	return name
+}
+
+// grantAsLastMember returns a copy of a contract's UserGrant that puts it into a group, behind the other members.
+// Position breaks ties: if two contracts with the same start set a custom value, such as the application's edition, the
+// one that joined last wins (rule I11).
+func (t *Tables) grantAsLastMember(c *contracts.Contract, groupName string, others contracts.Group) *fsmpb.UserGrant {
+	old := c.UserGrant
+	if old == nil {
+		old = t.firstGrant(c)
+	}
+	grant := store.Clone(old)
+	grant.Group = groupName
+	for _, other := range others {
+		grant.Position = max(grant.Position, other.UserGrant.Position+1)
+	}
+	return grant
+}
+
+// firstGrant returns the UserGrant of a contract that has never been in a group. The contract is either new, or was
+// stored by a version of licet without groups, and may then have instances already.
+func (t *Tables) firstGrant(c *contracts.Contract) *fsmpb.UserGrant {
+	allocated, _ := t.Allocated.Get(c.Key())
+	// Those versions left the instances alone when a contract was reduced. If it went from 10 users to 8, they may
+	// still have 10. Total is then 10, so that the next update notices the reduction.
+	overallocated := allocated.ExcessOver(c.Users)
+	grant := &fsmpb.UserGrant{
+		Total:      c.Users.Plus(overallocated).Proto(),
+		ExpiryMs:   c.Doc.Expiry.UnixMilli(),
+		GraceDays:  c.Doc.GraceDays,
+		ValuesOnly: c.Users.Sum() == 0, // it only sets custom values, such as a better edition
+	}
+	if c.Doc.TrialDays > 0 && len(allocated) > 0 {
+		// Instances already have licenses from this trial. Note its areas (classes of users), because their users may
+		// have to be blocked when it ends.
+		grant.TrialAreas = areaNames(c.Users)
+	}
+	return grant
+}
+
+func areaNames(areas base.Quantities) []string {
+	return lists.Map(areas, func(x base.Quantity) string { return x.Name })
+}
+
+// needsGroup reports whether a contract has, or has had, named users or instances.
+func (t *Tables) needsGroup(c *contracts.Contract) bool {
+	return c.UserGrant != nil || len(c.Users) > 0 || t.hasInstances(contracts.Group{c})
+}
+
+func (t *Tables) hasInstances(g contracts.Group) bool {
+	const limit = 1
+	return len(t.InstancesOf(g, limit)) > 0
+}
+
+// The contracts of a group add up: with contracts for 100 and for 50 named users, the installations of an application
+// (its instances) can have 150. Users are counted separately for each area (class of users).
+//
+// Contracts normally form a group by naming the same application. But when a vendor hosts licet for its customers, a
+// contract may name none. This file then picks another contract of the customer, the partner, whose group it joins. The
+// choice is stored in Contract.ChosenGroup, and takes effect in applyChosenGroups or at the end of the command.
+
+// chooseGroup decides permanently which contracts c adds up with, and returns c as stored. It prefers a partner with
+// an area in common, then one with an instance, and then the one that ends last.
+func (s *State) chooseGroup(c *contracts.Contract, partners []*contracts.Contract) *contracts.Contract {
+	if len(partners) == 0 {
+		return s.setChosenGroup(c, c.Key()) // c starts a group of its own
+	}
+	best := slices.MaxFunc(partners, func(a, b *contracts.Contract) int {
+		byScore := cmp.Compare(s.partnerScore(c, a), s.partnerScore(c, b))
+		return cmp.Or(byScore, a.Ends().Compare(b.Ends()))
+	})
+	// If the partner has not joined a group yet, the new group is named after the partner.
+	group := cmp.Or(best.ChosenGroup, best.Key())
+	s.setChosenGroup(best, group)
+	return s.setChosenGroup(c, group)
+}
+
+// partnerScore rates how well a partner's group suits c. A higher score is better.
+func (s *State) partnerScore(c, partner *contracts.Contract) (score int) {
+	const commonAreaScore, instanceScore = 2, 1
+	instances := s.InstancesOf(s.GroupOf(partner.Key()), math.MaxInt)
+	// Check the instances too, because they keep their areas even while their contracts grant no users.
+	hasArea := func(i *Instance) bool { return slices.ContainsFunc(areaNames(c.Users), i.Allocation.Has) }
+	if haveCommonArea(c, partner) || slices.ContainsFunc(instances, hasArea) {
+		score += commonAreaScore
+	}
+	if len(instances) > 0 {
+		score += instanceScore
+	}
+	return score
+}
+
+// partnerCandidates returns the contracts that a hosted customer's contract without an application could join (rule
+// I8). It leaves out those that name an application, or may be for a different one.
+func (t *Tables) partnerCandidates(c *contracts.Contract) []*contracts.Contract {
+	hasOwnInstances := t.hasInstances(t.GroupOf(c.Key()))
+	return slices.DeleteFunc(t.contractsInOtherGroups(c), func(other *contracts.Contract) bool {
+		if other.Doc.Application != "" {
+			return true
+		}
+		// If both groups have instances already, those may be of different applications.
+		return hasOwnInstances && t.hasInstances(t.GroupOf(other.Key()))
+	})
+}
+
+// contractsInOtherGroups returns the contracts for named users that have c's vendor and customer, but don't add up with
+// c.
+func (t *Tables) contractsInOtherGroups(c *contracts.Contract) []*contracts.Contract {
+	return slices.DeleteFunc(t.CustomerContracts(c.Customer()), func(other *contracts.Contract) bool {
+		keep := other.Vendor == c.Vendor && t.needsGroup(other) && other.GroupName() != c.GroupName()
+		return !keep
+	})
+}
+
+// applyChosenGroups updates the groups and instances of the contracts that the command has stored so far.
+func (s *State) applyChosenGroups() {
+	s.UpdateChangedGroups(nil) // only an Expire command passes a result to fill in
+}
+
+// setChosenGroup stores and returns a copy of c with a new ChosenGroup. Contracts with the same value add up.
+func (s *State) setChosenGroup(c *contracts.Contract, name string) *contracts.Contract {
+	next := store.Edit(c)
+	next.ChosenGroup = name
+	s.contracts().SetContract(next)
+	return next
+}
+
+func haveCommonArea(a, b *contracts.Contract) bool {
+	return slices.ContainsFunc(a.Users, func(area base.Quantity) bool { return b.Users.Has(area.Name) })
+}
+
+// UnintentionallySeparateFrom returns the contracts that the given one was probably meant to add up with, but doesn't.
+// For example, a customer buys more users, but the new contract lands in a group without instances, where nobody can
+// use them. The result lists the customer's contracts that do have instances, and have an area in common with the given
+// one. If the vendor has named an application in both contracts, they are separate on purpose.
+func (t *Tables) UnintentionallySeparateFrom(contract string) (keys []string) {
+	c := t.ContractNamed(contract)
+	if c == nil || len(c.Users) == 0 || t.hasInstances(t.GroupOf(contract)) {
+		return nil
+	}
+	for _, other := range t.contractsInOtherGroups(c) {
+		lacksApplication := c.Doc.Application == "" || other.Doc.Application == ""
+		if lacksApplication && haveCommonArea(c, other) && t.hasInstances(contracts.Group{other}) {
+			keys = append(keys, other.Key())
+		}
+	}
+	return keys
+}
+
+// Contracts whose named users add up form a group, and the installations of an application (instances) share the
+// group's licenses. This file puts existing contracts into groups after an upgrade or a restore.
+
+// GroupOlderContracts groups the existing contracts when the cluster adopts rules.InstancesFollowContracts. A hosted
+// customer's trial joins one of their purchases. Each purchase gets a group of its own, because two purchases may be
+// for different applications. They stay separate even when orders renew them.
+func (s *State) GroupOlderContracts() {
+	s.UpdateAllGroups() // gives each contract with named users a UserGrant
+	isTrial := func(c *contracts.Contract) bool { return c.Doc.TrialDays > 0 }
+	for _, key := range s.ContractTable.Rows.Keys() {
+		c := s.ContractNamed(key)
+		if c.UserGrant == nil || !s.IsHosted(c.Customer()) {
+			continue
+		}
+		var partners []*contracts.Contract
+		if isTrial(c) {
+			partners = slices.DeleteFunc(s.partnerCandidates(c), isTrial)
+		}
+		s.chooseGroup(c, partners)
+		s.applyChosenGroups()
+	}
+}
+
+// UpdateRestoredGroups updates the instances of a restored backup. present holds the contracts from just before the
+// restore. They stay in their groups, even if the backup is from before they joined them.
+func (s *State) UpdateRestoredGroups(present []*contracts.Contract) {
+	for _, current := range present {
+		if restored := s.ContractNamed(current.Key()); restored != nil && current.ChosenGroup != "" {
+			s.setChosenGroup(restored, current.ChosenGroup)
+		}
+	}
+	s.UpdateAllGroups()
+	// Two fields record history that the restore doesn't repeat, so copy them: Position is the order in which the
+	// contracts entered their group, and ValuesOnly says that no revision of the contract has ever granted a user.
+	for _, current := range present {
+		restored := s.ContractNamed(current.Key())
+		if restored != nil && restored.UserGrant != nil && current.UserGrant != nil {
+			grant := store.Clone(restored.UserGrant)
+			grant.Position = current.UserGrant.Position
+			grant.ValuesOnly = current.UserGrant.ValuesOnly
+			s.setGrant(restored, grant)
+		}
+	}
+	s.applyChosenGroups()
 }

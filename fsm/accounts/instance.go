@@ -1,12 +1,20 @@
 package accounts
 
 import (
+	"cmp"
 	"encoding/binary"
+	"fmt"
+	"time"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -182,4 +190,439 @@ func (t *Tables) FindInstance(serial uint64) (*Instance, *fsmpb.Refusal) {
 		return nil, refusals.New(refusals.InstanceRemoved, "serial", serial)
 	}
 	return nil, refusals.New(refusals.InstanceNotFound, "serial", serial)
+}
+
+// An instance is one installation of an application. It is allocated named-user licenses in areas, which are categories
+// of users. Contracts whose licenses add up form a group, whose leading contract decides whether the instances work.
+// An episode is a period in which an area denies users, and causes one notification.
+
+// CreateInstance allocates users of a contract to a new instance (rules I1, I4).
+func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.Refusal) {
+	allocation, err := base.ParseAreas("allocation", cmd.Allocation)
+	err = cmp.Or(
+		err,
+		signed.CheckName("name", cmd.Name),
+		// Validate the contract's name too, because a refusal would record it.
+		contracts.CheckVendorContract(cmd.Contract),
+		roles.CheckSite(cmd.Site),
+		plain.CheckNote("note", cmd.Note),
+		plain.ErrorIf(len(allocation) == 0, "allocation: the value is missing"),
+	)
+	if err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	_, refusal := s.contracts().UnendedContract(s.leadingContractKey(cmd.Contract))
+	if refusal != nil {
+		return nil, refusal
+	}
+	c := s.ContractNamed(cmd.Contract)
+	// A license key's revision is KeyRevisionOffset plus the number of changes to the contract's dates. The first key
+	// must have revision 1.
+	revisionOffset := 1 - int64(c.DateChanges) //nolint:gosec // G115: the count is far below 2^63
+	i := &Instance{
+		Serial:            s.Counters.LastSerial + 1,
+		Contract:          c.Key(),
+		Name:              cmd.Name,
+		Allocation:        allocation,
+		KeyRevisionOffset: revisionOffset,
+		CreatedMs:         s.Now.WallMs,
+		Site:              cmd.Site,
+		Note:              cmd.Note,
+	}
+	refusal = cmp.Or(
+		s.checkInstanceName(i.Contract, i.Name),
+		s.checkInstanceQuota(i.Contract),
+		s.checkAllocation(c, nil, allocation),
+		s.checkSiteQuota(nil, i),
+	)
+	if refusal != nil {
+		return nil, refusal
+	}
+	s.Counters.LastSerial++
+	s.InstanceTable.Set(&s.Checksum, i.Serial, i)
+	s.IndexInstance(i)
+	s.MarkGroupForReview(i.Contract) // the limits of the group's other instances may change too
+	return s.instanceResult(i), nil
+}
+
+// checkInstanceName refuses a name that another instance of the contract has.
+func (s *State) checkInstanceName(contract, name string) *fsmpb.Refusal {
+	if other, ok := s.InstancesByName.Get(store.NameKey(contract, name)); ok {
+		return refusals.New(refusals.InstanceExists, "contract", contract, "name", name, "serial", other)
+	}
+	return nil
+}
+
+// checkAllocation refuses a change of allocation that would exceed the contract (rule I1). A reduction
+// always passes (rule I2), even if the contract is over-allocated (rule C4).
+func (s *State) checkAllocation(c *contracts.Contract, from, to base.Quantities) *fsmpb.Refusal {
+	group := s.GroupOf(c.Key())
+	allocated := s.groupAllocation(group)
+	users := group.Users(s.Now)
+	for _, area := range to {
+		before := from.Get(area.Name)
+		if area.N <= before {
+			continue
+		}
+		allocatedToOthers := allocated.Get(area.Name) - before
+		granted := users.Get(area.Name)
+		if area.N+allocatedToOthers > granted {
+			free := granted - min(allocatedToOthers, granted)
+			return refusals.New(refusals.ContractExhausted,
+				"contract", c.Key(), "of", "area", "line", area.Name, "area", area.Name,
+				"asked", area.N, "free", free, "allocated", allocated.Get(area.Name), "max", granted)
+		}
+	}
+	return nil
+}
+
+// ResizeInstance changes the allocation of the listed areas (rules I1, I2, I4). It can also change
+// the site and the note.
+func (s *State) ResizeInstance(cmd *fsmpb.ResizeInstance) (fsmpb.Result, *fsmpb.Refusal) {
+	changes, err := base.ParseAreas("allocation", cmd.Allocation)
+	empty := len(changes) == 0 && cmd.Site == nil && cmd.Note == nil
+	err = cmp.Or(
+		err,
+		plain.ErrorIf(empty, "allocation: the value is missing"),
+		roles.CheckSite(cmd.GetSite()),
+		plain.CheckNote("note", cmd.GetNote()),
+	)
+	if err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	i, refusal := s.FindInstance(cmd.Serial)
+	if refusal != nil {
+		return nil, refusal
+	}
+	next := store.Edit(i)
+	next.Allocation = i.Allocation.With(changes)
+	next.Site = lists.ValueOr(cmd.Site, i.Site)
+	next.Note = lists.ValueOr(cmd.Note, i.Note)
+	if n := len(next.Allocation); n > signed.MaxAreas {
+		// A license key with that many areas could not be signed.
+		return nil, refusals.BadInput(fmt.Errorf("allocation: %d areas exceed the limit of %d", n, signed.MaxAreas))
+	}
+	c, _ := s.ContractTable.Get(i.Contract)
+	refusal = cmp.Or(
+		s.checkEnlargement(c, i.Allocation, next.Allocation),
+		s.checkSiteQuota(i, next),
+	)
+	if refusal != nil {
+		return nil, refusal
+	}
+	if !i.Allocation.Equal(next.Allocation) {
+		next.KeyRevisionOffset++ // the license key contains the allocation, so it gets a new revision
+		s.updateAllocatedTotals(i.Contract, i.Allocation, next.Allocation)
+		s.endEpisodesAfterResize(next, i.Allocation)
+	}
+	s.MarkGroupForReview(i.Contract) // the limits of the group's other instances may change too
+	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+	return s.instanceResult(next), nil
+}
+
+// checkEnlargement refuses a larger allocation if it exceeds the contract or the contract has ended. A
+// reduction always passes (rule I2).
+func (s *State) checkEnlargement(c *contracts.Contract, from, to base.Quantities) *fsmpb.Refusal {
+	if len(to.ExcessOver(from)) == 0 {
+		return nil
+	}
+	if _, refusal := s.contracts().UnendedContract(s.leadingContractKey(c.Key())); refusal != nil {
+		return refusal
+	}
+	return s.checkAllocation(c, from, to)
+}
+
+// RemoveInstance stops an instance for good (rule I3).
+func (s *State) RemoveInstance(cmd *fsmpb.RemoveInstance) (fsmpb.Result, *fsmpb.Refusal) {
+	i, refusal := s.FindInstance(cmd.Serial)
+	if refusal != nil {
+		return nil, refusal
+	}
+	result := s.instanceResult(i)
+	s.InstanceTable.Delete(&s.Checksum, i.Serial)
+	s.unindexInstance(i)
+	s.orphanAccounts(i) // later commands delete them in batches
+	s.dropStagingsOf(i) // lists of users that were uploaded for a sync
+	return result, nil
+}
+
+// instanceResult builds the outcome of a command on an instance.
+func (s *State) instanceResult(i *Instance) *fsmpb.Outcome_Instance {
+	current := s.instanceStatus(i)
+	// The outcome's three messages have the same lifetime, so allocate them together.
+	var result struct {
+		fsmpb.Outcome_Instance
+		status fsmpb.InstanceStatus
+		record fsmpb.InstanceRecord
+	}
+	result.Instance = &result.status
+	result.status = fsmpb.InstanceStatus{
+		Instance:    i.fillRecord(&result.record, i.Allocation.Proto(), current.Active.Proto()),
+		KeyRevision: current.KeyRevision,
+		ExpiryMs:    current.Expiry.UnixMilli(),
+		GraceDays:   current.GraceDays,
+		Ended:       current.Ended,
+		Blocked:     current.Blocked.Proto(),
+		Limits:      current.AdjustedLimits.Proto(),
+		KeyLimits:   current.keyLimits.Proto(),
+	}
+	// The audit trail keeps the outcome, so leave out what it doesn't need: the reported counts of each sender, which
+	// earlier entries have, and the time of the instance's next internal review.
+	result.record.Senders = nil
+	result.record.ReviewMs = 0
+	return &result.Outcome_Instance
+}
+
+// An instance is one installation of an application, and activates its license key with the cluster. Either the cluster
+// manages the instance's users, or the instance keeps its own accounts. In the second case, each activation reports the
+// number of active users in each area (a class of users).
+
+// ActivateInstance verifies a license key and records the instance's report (rules I4, I5, I6).
+func (s *State) ActivateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fsmpb.Refusal) {
+	active, err := base.ParseAreas("active", cmd.Active)
+	err = cmp.Or(err, plain.ErrorIf(!cmd.Reports && len(active) > 0,
+		"active: only an instance that reports its own users can send this"))
+	err = cmp.Or(err, plain.CheckOptional(signed.CheckName, "sender", cmd.Sender))
+	if err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	key, err := signed.VerifyLicenseKey(cmd.Key, s.Meta.SigningKeys)
+	if err != nil {
+		return nil, contracts.RefuseDocument(refusals.KeyInvalid, err)
+	}
+	i, refusal := s.FindInstance(key.Serial)
+	if refusal != nil {
+		return nil, refusal
+	}
+	if refusal := s.denyInvalidActivation(i, key, active); refusal != nil {
+		return nil, refusal
+	}
+	next := store.Edit(i)
+	if cmd.Reports {
+		if refusal := s.checkNoManagedAccounts(i); refusal != nil {
+			return nil, refusal
+		}
+		if refusal := s.applyReport(next, cmd.Sender, active); refusal != nil {
+			return nil, refusal
+		}
+	}
+	next.ActivatedMs = s.Now.WallMs
+	next.ActivatedRevision = key.Revision
+	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+	return s.instanceResult(next), nil
+}
+
+// denyInvalidActivation refuses an activation if the contract is not in force or the key is stale. Before
+// rules.Revision2, it also refuses a count that grows above the allocation.
+func (s *State) denyInvalidActivation(i *Instance, key *signed.LicenseKey, active base.Quantities) *fsmpb.Refusal {
+	_, refusal := s.contracts().StartedContract(s.leadingContractKey(i.Contract))
+	if refusal != nil {
+		return refusal
+	}
+	if current := i.keyRevision(s.ContractNamed(i.Contract)); key.Revision != current {
+		return refusals.New(refusals.KeyStale, "serial", i.Serial, "revision", key.Revision, "current", current)
+	}
+	hasReportedBefore := i.KeepsOwnAccounts
+	if hasReportedBefore && s.Meta.Rules < rules.Revision2 {
+		return s.denyReportedGrowth(i, active)
+	}
+	return nil
+}
+
+// denyReportedGrowth refuses a report in which an area's active users exceed both the allocation and the last report.
+func (s *State) denyReportedGrowth(i *Instance, active base.Quantities) *fsmpb.Refusal {
+	for _, excess := range active.ExcessOver(i.Allocation) {
+		reported := active.Get(excess.Name)
+		before := i.Active.Get(excess.Name)
+		if reported > before {
+			// The command is refused, but the notification still goes out (rule A6).
+			s.beginEpisodeOnce(i, excess.Name, refusals.AreaFull)
+			return refusals.New(refusals.AreaFull,
+				"serial", i.Serial, "area", excess.Name, "active", reported, "before", before,
+				"allocation", i.Allocation.Get(excess.Name), "excess", excess.N)
+		}
+	}
+	return nil
+}
+
+// Each license key of an instance has a revision number. The current revision is the instance's KeyRevisionOffset plus
+// the number of changes to its contract's dates, so raising KeyRevisionOffset makes a new key. Keys below
+// minKeyRevision are revoked.
+
+// ReplaceLicenseKey gives an instance a new license key, and revokes all earlier ones (rule I14).
+func (s *State) ReplaceLicenseKey(cmd *fsmpb.ReplaceLicenseKey) (fsmpb.Result, *fsmpb.Refusal) {
+	i, refusal := s.FindInstance(cmd.Serial)
+	if refusal != nil {
+		return nil, refusal
+	}
+	next := store.Edit(i)
+	next.KeyRevisionOffset++
+	next.minKeyRevision = next.keyRevision(s.ContractNamed(i.Contract))
+	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+	return s.instanceResult(next), nil
+}
+
+// KeyReplaced reports whether ReplaceLicenseKey has revoked a license key. An application can exchange a key that is
+// merely outdated for the current one, but can't exchange a revoked key.
+func (t *Tables) KeyReplaced(key *signed.LicenseKey) bool {
+	i, ok := t.InstanceTable.Get(key.Serial)
+	return ok && key.Revision < i.minKeyRevision
+}
+
+// CarryOverKeyRevisions runs on a restored backup, and keeps revoked license keys revoked. present holds the instances
+// from before the restore. It also raises each key's revision to the present one. Otherwise a later replacement, which
+// revokes only lower revisions, would miss the keys that were issued since the backup.
+func (s *State) CarryOverKeyRevisions(present []InstanceStatus) {
+	for _, current := range present {
+		i, ok := s.InstanceTable.Get(current.Serial)
+		sameInstance := ok && i.CreatedMs == current.CreatedMs // and not just the same serial number
+		if !sameInstance || !s.HasRule(rules.KeysCanBeReplaced) {
+			continue
+		}
+		next := store.Edit(i)
+		next.minKeyRevision = max(i.minKeyRevision, current.minKeyRevision)
+		if restored := i.keyRevision(s.ContractNamed(i.Contract)); restored < current.KeyRevision {
+			next.KeyRevisionOffset += int64(current.KeyRevision - restored) //nolint:gosec // G115: far below 2^63
+			// The restored key now has the present key's revision. If their allocations differ, they are different
+			// keys, and must not share a revision.
+			if !i.Allocation.Equal(current.Allocation) {
+				next.KeyRevisionOffset++
+			}
+		}
+		s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+	}
+}
+
+// This part answers queries about instances. An instance is one installation of an application, and its allocation says
+// how many named users it may have in each area (a category of users). A reporting instance manages its accounts
+// itself, and only reports their number.
+
+// InstanceStatus is an instance with its account counts and the values derived from its contract.
+type InstanceStatus struct {
+	*Instance
+	// Active and Blocked count the instance's accounts by area. For a reporting instance, Active
+	// holds its last report (rule I5).
+	Active, Blocked base.Quantities
+	// KeyRevision is the revision of the license key in force (rule I4).
+	KeyRevision uint64
+	Expiry      time.Time
+	GraceDays   uint32
+	// Ended is true if all its contracts are past expiry and grace (rule C5).
+	Ended bool
+	// AdjustedLimits holds the user limit of each area in which that limit differs from the allocation, for example
+	// because the contract has shrunk (rules C4, I15).
+	AdjustedLimits base.Quantities
+	// keyLimits holds the contracts' total for each area in which that total is below the allocation. The license key
+	// states these limits and not AdjustedLimits, which can change whenever another instance gains a user.
+	keyLimits base.Quantities
+}
+
+// Limits returns how many users may be active in each area.
+func (x InstanceStatus) Limits() base.Quantities { return x.Allocation.With(x.AdjustedLimits) }
+
+// Excess returns the number of active accounts above the limit, by area (rule I5).
+func (x InstanceStatus) Excess() base.Quantities { return x.Active.ExcessOver(x.Limits()) }
+
+// LicenseKey returns the unsigned content of the current license key (rule I4).
+func (x InstanceStatus) LicenseKey(cluster string) *signed.LicenseKey {
+	return &signed.LicenseKey{
+		Cluster:    cluster,
+		Serial:     x.Serial,
+		Contract:   contracts.ContractID(x.Contract),
+		Revision:   x.KeyRevision,
+		Expiry:     x.Expiry,
+		GraceDays:  x.GraceDays,
+		Allocation: x.Allocation.With(x.keyLimits).Map(),
+	}
+}
+
+func (t *Tables) instanceStatus(i *Instance) InstanceStatus {
+	c, _ := t.ContractTable.Get(i.Contract)
+	leadingContract := t.GroupOf(i.Contract).Leading(t.Now)
+	status := InstanceStatus{
+		Instance:       i,
+		Active:         i.Active,
+		KeyRevision:    i.keyRevision(c),
+		Expiry:         c.Doc.Expiry,
+		GraceDays:      c.Doc.GraceDays,
+		Ended:          leadingContract.HasEnded(t.Now),
+		AdjustedLimits: adjustedLimits(i.Allocation, t.Limits(i)),
+	}
+	if grant := c.UserGrant; grant != nil {
+		// The named users of several contracts can add up. The grant has the totals and dates of that whole group.
+		status.Expiry = time.UnixMilli(grant.ExpiryMs).UTC()
+		status.GraceDays = grant.GraceDays
+		status.keyLimits = keyLimits(i.Allocation, grant)
+	}
+	if !i.KeepsOwnAccounts {
+		counts, _ := t.AccountCounts.Get(i.Serial)
+		status.Active = counts.Active
+		status.Blocked = counts.Blocked
+	}
+	return status
+}
+
+// InstanceStatusFromProto converts the instance status of an outcome.
+func InstanceStatusFromProto(p *fsmpb.InstanceStatus) InstanceStatus {
+	i := instanceFromProto(p.GetInstance())
+	return InstanceStatus{
+		Instance:       i,
+		Active:         i.Active,
+		Blocked:        base.QuantitiesFromProto(p.GetBlocked()),
+		KeyRevision:    p.GetKeyRevision(),
+		Expiry:         time.UnixMilli(p.GetExpiryMs()).UTC(),
+		GraceDays:      p.GetGraceDays(),
+		Ended:          p.GetEnded(),
+		AdjustedLimits: base.QuantitiesFromProto(p.GetLimits()),
+		keyLimits:      base.QuantitiesFromProto(p.GetKeyLimits()),
+	}
+}
+
+// Instance looks up an instance by its serial number. It returns a refusal if there is none.
+func (t *Tables) Instance(serial uint64) (InstanceStatus, *fsmpb.Refusal) {
+	i, refusal := t.FindInstance(serial)
+	if refusal != nil {
+		return InstanceStatus{}, refusal
+	}
+	return t.instanceStatus(i), nil
+}
+
+// Instances returns up to limit instances of a contract in serial number order, starting after the
+// given number. An empty contract selects all contracts.
+func (t *Tables) Instances(contract string, after uint64, limit int) []InstanceStatus {
+	if after >= t.Counters.LastSerial {
+		return nil
+	}
+	page := rowsOfContract(t, t.InstanceTable, t.InstancesByContract, contract, after, limit)
+	return lists.Map(page, t.instanceStatus)
+}
+
+// InstancesInGroupOf is like Instances, but includes the instances of all contracts in the given one's group. The
+// contracts of a group combine their named-user licenses.
+func (t *Tables) InstancesInGroupOf(contract string, after uint64, limit int) []InstanceStatus {
+	if contract == "" || after >= t.Counters.LastSerial {
+		return t.Instances(contract, after, limit)
+	}
+	page := store.RowsOwned(t.InstanceTable, t.InstancesByContract, t.GroupOf(contract).Keys(), after, limit)
+	return lists.Map(page, t.instanceStatus)
+}
+
+// ListedInstances returns all instances, or only those of t.OnlyCustomer if that is set.
+func (t *Tables) ListedInstances() []*Instance {
+	return rowsOfContract(t, t.InstanceTable, t.InstancesByContract, "", 0, t.InstanceTable.Len())
+}
+
+// rowsOfContract returns a page of the rows that an index lists for a contract. An empty contract selects all
+// contracts, or those of t.OnlyCustomer if that is set.
+func rowsOfContract[R store.Row](
+	t *Tables, table store.Table[uint64, R], index store.Index[store.OwnedID], contract string, after uint64, limit int,
+) []R {
+	switch {
+	case contract != "":
+		return store.RowsOwned(table, index, []string{contract}, after, limit)
+	case t.OnlyCustomer != "":
+		keys := store.NamesOwnedBy(t.ContractsByCustomer, t.OnlyCustomer)
+		return store.RowsOwned(table, index, keys, after, limit)
+	}
+	return store.RowsAfter(table, after, limit)
 }

@@ -7,13 +7,17 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
 )
 
 // An instance (an installation of an application) has three numbers of users for each area (class of users):
 //
 //   - The allocation is what an administrator has given it of the contracts' licenses.
-//   - The ceiling is the number up to which it may add users (see limit_ceiling.go).
+//   - The ceiling is the number up to which it may add users.
 //   - The limit is the number above which it must remove users. This file computes it.
 //
 // Normally all three are equal. But suppose that two instances each use an allocation of 50, and the contract shrinks
@@ -115,4 +119,330 @@ func keyLimits(allocation base.Quantities, grant *fsmpb.UserGrant) (list base.Qu
 		}
 	}
 	return list
+}
+
+// This part computes the ceiling of an instance (an installation of an application): the number of active users up to
+// which it may add more. There is one ceiling for each area (class of users).
+//
+// Several instances share the licenses of a group of contracts, and each has an allocation of them. The ceiling is
+// normally that allocation. It is higher if the contracts allow an overdraft, and lower if they have shrunk. For
+// example, if they now grant 90 users and the other instances have 50, the ceiling is at most 40.
+//
+// Some instances keep their own users, and only report the counts. When such an instance adds a user, licet promises it
+// the new total for a while. With 10 users reported and a total of 12 promised, 2 are unreported, but take licenses.
+//
+// contracts.Excess(a, b) is a - b, or 0 if b is larger.
+
+// ceilings returns the ceiling of each area of an instance: the lower of two bounds (rules C4, I15). Suppose that the
+// contracts allow an overdraft of 10 users beyond the purchase, and i and another instance are allocated 50 each:
+//
+//	granted  the other uses  instanceBound  contractBound  ceiling
+//	100      20              50+10          100+10-20      60
+//	100      54              50+6           100+10-54      56
+//	90       50              50+10          90+10-50       50
+func (t *Tables) ceilings(i *Instance) base.Quantities {
+	if !t.HasRule(rules.InstancesFollowContracts) {
+		return i.Allocation // only for replaying old log entries
+	}
+	group := t.GroupOf(i.Contract)
+	// For each area, add the group's active users and the other instances' unreported ones.
+	taken := combine(t.groupCounts(group).Active, t.promisedToOthers(group, i), base.Quantities.Plus)
+	granted := group.Users(t.Now)
+	ceilings := i.Allocation
+	for _, area := range i.Allocation {
+		takenByOthers := taken.Get(area.Name) - t.activeCount(i, area.Name)
+		overdraft := group.Overdraft(area.Name, t.Now)
+		contractBound := contracts.Excess(granted.Get(area.Name)+overdraft, takenByOthers)
+		instanceBound := area.N + t.usableOverdraft(group, i, area.Name, overdraft)
+		ceiling := min(contractBound, instanceBound, signed.MaxQuantity)
+		if ceiling != area.N {
+			ceilings = ceilings.With(base.Quantities{{Name: area.Name, N: ceiling}})
+		}
+	}
+	return ceilings
+}
+
+// usableOverdraft returns how much of an area's overdraft the other instances leave to i (rule I15). It is 0 where
+// an administrator limits the instance: by keeping licenses unallocated, by an allocation of 0, or by a site's quota.
+func (t *Tables) usableOverdraft(g contracts.Group, i *Instance, area string, overdraft uint64) uint64 {
+	if overdraft == 0 || i.Allocation.Get(area) == 0 {
+		return 0
+	}
+	hasUnallocated := t.groupAllocation(g).Get(area) < g.Users(t.Now).Get(area)
+	if hasUnallocated || t.totalSiteQuota(i.Contract, i.Site) != nil {
+		return 0
+	}
+	var usedByOthers uint64
+	for _, other := range t.InstancesOf(g, math.MaxInt) {
+		if other.Serial != i.Serial {
+			// unexpiredPromises is the instance's total, including the users that it hasn't reported yet.
+			taken := max(t.activeCount(other, area), t.unexpiredPromises(other).Get(area))
+			usedByOthers += contracts.Excess(taken, other.Allocation.Get(area))
+		}
+	}
+	return contracts.Excess(overdraft, usedByOthers)
+}
+
+// promisedToOthers counts the unreported users of a group's instances other than i (rule I6).
+func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quantities) {
+	if t.withPromises.Keys.Len() == 0 {
+		return nil
+	}
+	for _, other := range store.RowsOwned(t.InstanceTable, t.withPromises, g.Keys(), 0, math.MaxInt) {
+		if other.Serial != i.Serial {
+			unreported := t.unexpiredPromises(other).ExcessOver(other.Active)
+			sum = sum.Plus(unreported)
+		}
+	}
+	return sum
+}
+
+// freeLicenses returns the number of free licenses in an area (rules A2, I6).
+func (t *Tables) freeLicenses(i *Instance, area string) uint64 {
+	return t.freeBelowCeiling(t.ceilings(i), i, area)
+}
+
+// freeBelowCeiling is like freeLicenses, for a command that has worked out the instance's ceilings once for a whole
+// list.
+func (t *Tables) freeBelowCeiling(ceilings base.Quantities, i *Instance, area string) uint64 {
+	return contracts.Excess(ceilings.Get(area), t.activeCount(i, area))
+}
+
+// An instance is an installation of an application. Its allocation is the number of named-user licenses that it has in
+// each area, which is a category of users. This file makes a full area cause one notification, not one for each denial.
+
+// Episode is a period in which people are denied a license in one area of an instance (rule A6). It begins
+// with the first denial. It ends when a license becomes free because an account leaves or the allocation grows.
+type Episode struct {
+	// Serial is the serial number of the instance.
+	Serial  uint64
+	Area    string
+	SinceMs int64
+	// Notice is the id of the episode's only notification.
+	Notice uint64
+	store.Hashed
+}
+
+// Message implements store.Row.
+func (e *Episode) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindEpisode, &fsmpb.EpisodeRecord{Serial: e.Serial, Area: e.Area, SinceMs: e.SinceMs, Notice: e.Notice}
+}
+
+// beginEpisodeOnce records that somebody was denied because of a limit. The first denial opens an episode and
+// creates its notification. Later denials change nothing (rule A6).
+func (s *State) beginEpisodeOnce(i *Instance, area string, code refusals.Code) {
+	key := InstanceKey(i.Serial, area)
+	// Skip areas without an allocation: callers could invent any number of them.
+	if _, open := s.EpisodeTable.Get(key); open || !i.Allocation.Has(area) {
+		return
+	}
+	// The refusal's code is also the kind of the notification.
+	s.notifyAndStoreEpisode(s.AreaNotice(notices.NoticeKind(code), i, area))
+}
+
+// notifyAndStoreEpisode sends a notification about an area, and begins an episode with it.
+func (s *State) notifyAndStoreEpisode(n *notices.Notice) {
+	s.notices().AddNotice(n)
+	e := &Episode{Serial: n.Serial, Area: n.Area, SinceMs: n.WallMs, Notice: n.ID}
+	s.EpisodeTable.Set(&s.Checksum, InstanceKey(n.Serial, n.Area), e)
+}
+
+// EndEpisodeIfLicenseFree ends an area's episode if a license is free. Call it after an account has left the area or
+// the allocation has grown.
+func (s *State) EndEpisodeIfLicenseFree(i *Instance, area string) {
+	key := InstanceKey(i.Serial, area)
+	if _, open := s.EpisodeTable.Get(key); open && s.freeLicenses(i, area) > 0 {
+		s.EpisodeTable.Delete(&s.Checksum, key)
+	}
+}
+
+// EndSharedEpisodes runs after each command. When one instance frees a license, other instances of the same contracts
+// may be able to use it, so their episodes end too.
+func (s *State) EndSharedEpisodes() {
+	if s.EpisodeTable.Len() == 0 || !s.HasRule(rules.InstancesFollowContracts) {
+		return
+	}
+	for _, before := range s.AccountCountsBefore {
+		s.endEpisodesOfGroup(before.Contract, before.Active)
+	}
+}
+
+// endEpisodesOfGroup ends the episodes that a change in a contract's active users may have resolved. It covers the
+// instances of the contract's group, which consists of the contracts whose named users add up.
+func (s *State) endEpisodesOfGroup(contract string, activeBefore base.Quantities) {
+	c := s.ContractNamed(contract)
+	freed := activeBefore.ExcessOver(s.ActiveAccounts(contract)) // by how much each area's count has fallen
+	overdrafts := base.QuantitiesOf(c.Doc.UserOverdraft)
+	freedOrOverdraftAreas := areaNames(freed.Plus(overdrafts))
+	for _, area := range freedOrOverdraftAreas {
+		// Normally only its own allocation limits an instance. Instances compete for licenses only if the contract
+		// itself is used up, or if it has an overdraft, which they share.
+		wasUsedUp := activeBefore.Get(area) >= c.Users.Get(area)
+		hasOverdraft := c.Doc.UserOverdraft[area] > 0
+		if wasUsedUp || hasOverdraft {
+			for _, i := range s.InstancesOf(s.GroupOf(contract), math.MaxInt) {
+				s.EndEpisodeIfLicenseFree(i, area)
+			}
+		}
+	}
+}
+
+// endEpisodesAfterResize ends the episodes of the areas that grew.
+func (s *State) endEpisodesAfterResize(i *Instance, before base.Quantities) {
+	for _, area := range i.Allocation.ExcessOver(before) {
+		s.EndEpisodeIfLicenseFree(i, area.Name)
+	}
+}
+
+// dropEpisodes ends all episodes of a removed instance.
+func (s *State) dropEpisodes(i *Instance) {
+	for _, area := range i.Allocation {
+		s.EpisodeTable.Delete(&s.Checksum, InstanceKey(i.Serial, area.Name))
+	}
+}
+
+// AreaNotice returns a notification with the present counts of an area.
+func (t *Tables) AreaNotice(kind notices.NoticeKind, i *Instance, area string) *notices.Notice {
+	counts, _ := t.AccountCounts.Get(i.Serial)
+	return &notices.Notice{
+		Kind:       kind,
+		Contract:   i.Contract,
+		Address:    t.instanceContact(i),
+		Serial:     i.Serial,
+		Instance:   i.Name,
+		Area:       area,
+		Allocation: t.Limits(i).Get(area),
+		Active:     counts.Active.Get(area),
+		Blocked:    counts.Blocked.Get(area),
+	}
+}
+
+// instanceContact returns the contact address of an instance's contract. Once that contract has ended, it returns the
+// address of the contract that keeps the instance working, unless an administrator has set an address for the ended
+// contract.
+func (t *Tables) instanceContact(i *Instance) string {
+	_, setByAdministrator := t.ContactTable.Get(i.Contract)
+	if setByAdministrator || !t.ContractNamed(i.Contract).HasEnded(t.Now) {
+		return t.ContractContact(i.Contract)
+	}
+	return t.ContractContact(t.leadingContractKey(i.Contract))
+}
+
+// Shortage describes the lack of licenses in an area of an instance (rules A3, A6).
+type Shortage struct {
+	// Waiting is the number of accounts that wait for a license.
+	Waiting uint64
+	// SinceMs is when the area's current episode began, or 0 if it has none.
+	SinceMs int64
+}
+
+// Shortage returns the shortage of an area, without reading its accounts.
+func (t *Tables) Shortage(serial uint64, area string) Shortage {
+	shortage := Shortage{Waiting: t.CountAccounts(serial, WaitingIn, area)}
+	if e, open := t.EpisodeTable.Get(InstanceKey(serial, area)); open {
+		shortage.SinceMs = e.SinceMs
+	}
+	return shortage
+}
+
+// Contracts whose named users (accounts) add up form a group. The installations of an application (instances) share the
+// group's licenses. This file finds a group's instances, and adds up their numbers for each area (class of users).
+
+// InstancesOf returns up to limit instances of a group of contracts, oldest first.
+func (t *Tables) InstancesOf(g contracts.Group, limit int) []*Instance {
+	return store.RowsOwned(t.InstanceTable, t.InstancesByContract, g.Keys(), 0, limit)
+}
+
+// groupAllocation returns the sum of the allocations of a group's instances.
+func (t *Tables) groupAllocation(g contracts.Group) (sum base.Quantities) {
+	for _, c := range g {
+		allocated, _ := t.Allocated.Get(c.Key())
+		sum = combine(allocated, sum, base.Quantities.Plus)
+	}
+	return sum
+}
+
+// groupCounts returns the numbers of accounts of a group's instances.
+func (t *Tables) groupCounts(g contracts.Group) (sum Counts) {
+	for _, c := range g {
+		counts, _ := t.ContractCounts.Get(c.Key())
+		sum = counts.plus(sum)
+	}
+	return sum
+}
+
+func (t *Tables) activeCount(i *Instance, area string) uint64 {
+	counts, _ := t.AccountCounts.Get(i.Serial)
+	return counts.Active.Get(area)
+}
+
+// leadingContractKey returns the key of the contract that decides whether the instances of a contract work.
+func (t *Tables) leadingContractKey(contract string) string {
+	if g := t.GroupOf(contract); g != nil {
+		return g.Leading(t.Now).Key()
+	}
+	return contract
+}
+
+// A customer's contracts for the same application form a group, and their named users add up. So notifications about
+// one contract must consider the whole group. For example, the end of this year's contract needs no warning if next
+// year's contract grants as many users. Named users are counted by area, which is a class of users.
+
+// Notify creates a notification that the leader has found to be due, unless it is about the end of a contract that
+// others replace. If an area has too many users, the operators may get a copy.
+func (s *State) Notify(notice *notices.Notice) {
+	aboutEnd := notice.Kind == notices.ContractExpires ||
+		notice.Kind == notices.GraceBegun ||
+		notice.Kind == notices.ContractOver
+	if aboutEnd {
+		remainingUsers, replaced := s.UsersAfterEndOf(notice.Contract)
+		if replaced {
+			return
+		}
+		notice.Size = remainingUsers // in these kinds of notification, Size is the number of users that remain
+	}
+	s.notices().AddNotice(notice)
+	if notice.Kind == notices.AreaOver && s.concernsOperators(notice) {
+		operatorCopy := store.Edit(notice)
+		operatorCopy.Address = s.Meta.Settings.OperatorAddress
+		s.notices().AddNotice(operatorCopy)
+	}
+}
+
+// UsersAfterEndOf returns how many named users the rest of a contract's group grants once the contract has ended.
+// replaced is true if the customer then loses nothing, so that the contract needs no renewal.
+func (t *Tables) UsersAfterEndOf(contract string) (users uint64, replaced bool) {
+	group := t.GroupOf(contract)
+	if len(group) < 2 {
+		return 0, false // there is no other contract
+	}
+	c := t.ContractNamed(contract)
+	remaining := group.UsersAt(max(c.EndsMs(), t.Now.WallMs))
+	// The customer needs as many users as they had just before the expiry or, after a trial, as many as are active.
+	needed := group.UsersAt(c.Expires().UnixMilli() - 1)
+	if c.Doc.TrialDays > 0 {
+		needed = t.groupCounts(group).Active
+	}
+	if len(remaining) == 0 {
+		return 0, false
+	}
+	missing := needed.ExcessOver(remaining)
+	// The group replaces only named users. Any seats of products end with the contract.
+	losesProducts := len(c.Doc.Products) > 0
+	return remaining.Sum(), len(missing) == 0 && !losesProducts
+}
+
+// concernsOperators reports whether the cluster's operators also get a notification about too many users. They do if
+// a hosted customer has more active users than their contracts allow (rule C4).
+func (t *Tables) concernsOperators(notice *notices.Notice) bool {
+	address := t.Meta.Settings.OperatorAddress
+	if !t.HasRule(rules.InstancesFollowContracts) || address == "" || address == notice.Address {
+		return false
+	}
+	group := t.GroupOf(notice.Contract)
+	if !t.IsHosted(group[0].Customer()) {
+		return false
+	}
+	activeUsers := t.groupCounts(group).Active.Get(notice.Area)
+	return activeUsers > group.MaxUsers(notice.Area, t.Now)
 }

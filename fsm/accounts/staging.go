@@ -1,13 +1,18 @@
 package accounts
 
 import (
+	"crypto/sha256"
 	"encoding/binary"
 	"errors"
+	"fmt"
+	"io"
 	"slices"
 
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -202,4 +207,161 @@ func (s *State) dropAppliedStaging(serial uint64, staged *fsmpb.StagedList) {
 // NotStagedRefusal returns the refusal for a staged list that doesn't exist.
 func NotStagedRefusal(staging string) *fsmpb.Refusal {
 	return refusals.New(refusals.StagingNotFound, "staging", staging)
+}
+
+// Long lists of accounts (named users) are uploaded in parts, and stay in the state until an import or sync uses them.
+// This part limits how much space these staged lists take. If the cluster hosts several customers, each also has a
+// quota, so that one customer can't take all the space.
+
+// checkStagingLimits refuses a part that would exceed the cluster's limits or the customer's quota (rule M6).
+func (s *State) checkStagingLimits(i *Instance, part *StagedPart) *fsmpb.Refusal {
+	totals, listExists := s.Stagings.Get(part.StagingKey())
+	accounts := totals.Accounts + len(part.Accounts)
+	addedBytes := part.size
+	if old, ok := s.StageTable.Get(part.key()); ok {
+		// The part replaces an earlier upload with the same number.
+		accounts -= len(old.Accounts)
+		addedBytes -= old.size
+	}
+
+	customerContracts := s.contracts().QuotaContracts(i.Contract)
+	hasQuota := customerContracts != nil
+	all, customer := s.stagingUsage(customerContracts)
+	all.bytes += addedBytes
+	customer.bytes += addedBytes
+	// A customer's quota shrinks in proportion to how much of the total the others use.
+	listQuota := contracts.ScaledQuota(contracts.MaxCustomerStagings, MaxStagings, all.lists-customer.lists)
+	byteQuota := contracts.ScaledQuota(contracts.MaxCustomerStagedBytes, MaxStagedBytes, all.bytes-customer.bytes)
+
+	refuse := func(what string, asked, limit any) *fsmpb.Refusal {
+		return refusals.New(refusals.StagingLimitReached, "what", what, "asked", asked, "max", limit)
+	}
+	switch {
+	case accounts > s.maxListed():
+		return refuse("accounts", int64(accounts), int64(s.maxListed()))
+	case !listExists && all.lists >= MaxStagings:
+		return refuse("lists", uint64(all.lists+1), uint64(MaxStagings))
+	case all.bytes > MaxStagedBytes:
+		return refuse("bytes", uint64(all.bytes), uint64(MaxStagedBytes))
+	case !listExists && customer.lists >= listQuota:
+		return refuse("lists of one customer", int64(customer.lists+1), int64(listQuota))
+	case hasQuota && customer.bytes > byteQuota:
+		return refuse("bytes of one customer", int64(customer.bytes), int64(byteQuota))
+	}
+	return nil
+}
+
+// stagedAmount is a number of staged lists, with their total size.
+type stagedAmount struct{ lists, bytes int }
+
+// stagingUsage adds up all staged lists, and those for the instances of one customer's contracts.
+func (t *Tables) stagingUsage(customerContracts []string) (all, customer stagedAmount) {
+	for key, totals := range t.Stagings.Scan {
+		all.lists++
+		all.bytes += totals.Bytes
+		owner, ok := t.InstanceTable.Get(serialOfStaging(key))
+		if ok && slices.Contains(customerContracts, owner.Contract) {
+			customer.lists++
+			customer.bytes += totals.Bytes
+		}
+	}
+	return all, customer
+}
+
+// maxListed returns the maximum length of a list under the revision of the rules that the cluster follows.
+func (t *Tables) maxListed() int {
+	if t.Meta.Rules < rules.Revision3 {
+		return MaxInline
+	}
+	return MaxListed
+}
+
+// This part gets and validates the list of accounts (named users) for an import or sync. A short list is inline in the
+// command. A long one was staged, which means uploaded in parts, and the command has only its name and checksum.
+
+// accountList returns the accounts of an import or sync. They are either inline in the command or staged.
+func (s *State) accountList(
+	serial uint64, inline []*fsmpb.ListedAccount, staged *fsmpb.StagedList,
+) ([]*fsmpb.ListedAccount, *fsmpb.Refusal) {
+	if staged == nil {
+		if err := checkAccountList(inline); err != nil {
+			return nil, refusals.BadInput(err)
+		}
+		return inline, nil
+	}
+	err := errors.Join(
+		signed.CheckName("staging", staged.Staging),
+		plain.ErrorIf(len(inline) > 0, "accounts: leave this out when you use a staged list"),
+		plain.CheckRange("parts", uint64(staged.Parts), 1, MaxParts),
+		plain.ErrorIf(len(staged.Sha256) != sha256.Size,
+			"sha256: it has %d bytes instead of %d", len(staged.Sha256), sha256.Size),
+	)
+	if err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	return s.stagedList(stagingKey(serial, staged.Staging), staged)
+}
+
+// stagedList assembles a staged list. It refuses the list if a part is missing or the checksum differs.
+func (s *State) stagedList(key string, staged *fsmpb.StagedList) ([]*fsmpb.ListedAccount, *fsmpb.Refusal) {
+	parts := s.stagedParts(key)
+	if len(parts) == 0 {
+		return nil, NotStagedRefusal(staged.Staging)
+	}
+	var list []*fsmpb.ListedAccount
+	for n := range staged.Parts {
+		number := n + 1 // parts are numbered from 1
+		isMissing := int(n) >= len(parts) || parts[n].Part != number
+		if isMissing {
+			return nil, refusals.New(refusals.StagingIncomplete,
+				"staging", staged.Staging, "part", uint64(number), "parts", uint64(staged.Parts))
+		}
+		list = append(list, parts[n].Accounts...)
+	}
+	hasExtraParts := len(parts) > int(staged.Parts)
+	if hasExtraParts || AccountListChecksum(list) != [sha256.Size]byte(staged.Sha256) {
+		return nil, refusals.New(refusals.StagingMismatch,
+			"staging", staged.Staging, "accounts", uint64(len(list)), "parts", uint64(len(parts)))
+	}
+	return list, nil
+}
+
+// AccountListChecksum returns the SHA-256 checksum of a staged list; see fsmpb.StagedList for the format.
+func AccountListChecksum(list []*fsmpb.ListedAccount) [sha256.Size]byte {
+	hash := sha256.New()
+	for _, a := range list {
+		active := "Yes"
+		if a.Blocked {
+			active = "No"
+		}
+		// Writing to a hash never fails.
+		_, _ = io.WriteString(hash, a.Name+"\t"+a.Area+"\t"+active+"\n")
+	}
+	return [sha256.Size]byte(hash.Sum(nil))
+}
+
+// checkAccountList validates a list of accounts. An error for an entry includes its line number.
+func checkAccountList(list []*fsmpb.ListedAccount) error {
+	if len(list) == 0 || len(list) > MaxInline {
+		return fmt.Errorf("accounts: the list has %d entries, but must have 1 to %d", len(list), MaxInline)
+	}
+	for n, a := range list {
+		err := errors.Join(
+			CheckAccountName("name", a.Name),
+			signed.CheckName("area", a.Area),
+			CheckExternalID("external id", a.ExternalId),
+		)
+		if err != nil {
+			return fmt.Errorf("line %d: %w", lineOf(n, a), err)
+		}
+	}
+	return nil
+}
+
+// lineOf returns the line number to report for entry n: its line in the source file, or else n+1.
+func lineOf(n int, a *fsmpb.ListedAccount) uint32 {
+	if a.Line != 0 {
+		return a.Line
+	}
+	return uint32(n) + 1 //nolint:gosec // G115: n is below MaxListed
 }

@@ -1,9 +1,13 @@
 package base
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
 )
 
 // HourMs is an hour in milliseconds.
@@ -81,4 +85,131 @@ func (s *State) Tick(stampMs, pauseMs int64) {
 func MonthOf(t time.Time) int64 {
 	year, month, _ := t.UTC().Date()
 	return int64(year)*12 + int64(month) - 1
+}
+
+// MaxClockSetbacks is how many setbacks the state remembers.
+const MaxClockSetbacks = 100
+
+// ClockSetbacks lists the times that the wall clock was set back, oldest first. It is immutable. In each setback, the
+// clock went from the wrong time FromMs back to ToMs, and Row is the number of the audit row that records this.
+type ClockSetbacks []*fsmpb.ClockSetback
+
+// ClockSetbacks returns the most recent setbacks of the wall clock (rule D5).
+func (t *Tables) ClockSetbacks() ClockSetbacks { return t.Meta.ClockSetbacks }
+
+// RecordClockSetback records a setback under the number of the next audit row. If the list is full, it drops
+// the oldest setback.
+func (s *State) RecordClockSetback(setback *fsmpb.ClockSetback) {
+	setback.Row = s.Counters.LastAuditRow + 1
+	m := store.Edit(s.Meta)
+	excess := max(0, len(m.ClockSetbacks)+1-MaxClockSetbacks)
+	m.ClockSetbacks = append(slices.Clone(m.ClockSetbacks[excess:]), setback)
+	s.SetMeta(m)
+}
+
+// CorrectedMs returns the corrected time of the audit row with the given number and timestamp. For example, if the row
+// is stamped 15:00 and the clock was later set back to 12:00, the result is 12:00. Stored rows keep their wrong
+// timestamps, but corrected times never decrease from one row to the next.
+func (l ClockSetbacks) CorrectedMs(row uint64, ms int64) int64 {
+	// Only the setbacks that came after the row affect it.
+	for i := len(l) - 1; i >= 0 && l[i].Row > row; i-- {
+		ms = min(ms, l[i].ToMs)
+	}
+	return ms
+}
+
+// InMonth returns the setbacks that may have changed the peak usage that is recorded for a month (see MonthOf).
+func (l ClockSetbacks) InMonth(month int64) (found ClockSetbacks) {
+	for _, setback := range l {
+		if setbackAffectsMonth(setback, month) {
+			found = append(found, setback)
+		}
+	}
+	return found
+}
+
+func setbackAffectsMonth(setback *fsmpb.ClockSetback, month int64) bool {
+	wrongMonth := MonthOf(Clock{WallMs: setback.FromMs}.Wall())
+	correctMonth := MonthOf(Clock{WallMs: setback.ToMs}.Wall())
+	if month == wrongMonth || month == correctMonth {
+		return true
+	}
+	// Usage is kept for MeteredMonths. While the clock was ahead, a past month may have looked old enough to delete.
+	lookedTooOld := month <= wrongMonth-MeteredMonths
+	if month <= correctMonth && lookedTooOld {
+		return true
+	}
+	// Months lists the future months whose peaks the setback has moved into the correct month.
+	return slices.Contains(setback.Months, month)
+}
+
+// The leader sends an Expire command to apply the deadlines that are due. There are two clocks. Calendar dates use the
+// wall clock. Leases and tickets (queued requests) use the lease clock, which stands still while there is no leader.
+
+// ExpireLimit keeps an Expire command short. One command handles up to this many of each of the following: Deadlines,
+// LeaseDeadlines, and the leases and tickets of pools that have ended.
+const ExpireLimit = 1000
+
+// deadlineKind says what happens at a Deadline.
+type deadlineKind uint8
+
+// The kinds of deadline. Deadlines with the same time are applied in this order.
+const (
+	// ContractRenews replaces a contract with its pending revision. It sorts before ContractEnds, so that a
+	// revision that starts at the old one's end follows it without a gap.
+	ContractRenews deadlineKind = iota
+	// ContractEnds marks a contract as ended.
+	ContractEnds
+	// PoolEnds marks a pool as ended.
+	PoolEnds
+	// BorrowEnds ends the lease of a borrowed seat.
+	BorrowEnds
+	// ExtraSeatsChange starts or ends a contract's temporary extra seats (signed.Extra).
+	ExtraSeatsChange
+	// StockChanges updates the seats that a pool gets from its contracts. It sorts after the deadlines of contracts,
+	// so that the contracts are already up to date.
+	StockChanges
+	// TicketWakes repeats the search for a pool, for a queued request (a ticket) that names no pool itself.
+	TicketWakes
+	// NamedUsersChange adds the named users of a contract that starts, or blocks more users of a trial that has ended.
+	NamedUsersChange
+)
+
+// Deadline is a wall clock time at which something ends or changes.
+type Deadline struct {
+	Ms   int64
+	Kind deadlineKind
+	// Name identifies a contract or pool, and ID a borrowed seat or ticket.
+	Name string
+	ID   uint64
+}
+
+// Less orders deadlines by time, then by kind, name and id.
+func (a Deadline) Less(b Deadline) bool {
+	if a.Ms != b.Ms {
+		return a.Ms < b.Ms
+	}
+	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) < 0
+}
+
+// LeaseDeadline is the lease clock time at which a lease, offer or ticket ends. Each of them has
+// one, so it is packed into two words.
+type LeaseDeadline struct {
+	Ms int64
+	// TaggedID is the id shifted left by one bit. The low bit is set for a ticket.
+	TaggedID uint64
+}
+
+// ID returns the id of the lease or ticket.
+func (a LeaseDeadline) ID() uint64 { return a.TaggedID >> 1 }
+
+// IsTicket reports whether the deadline belongs to a ticket, and not to a lease.
+func (a LeaseDeadline) IsTicket() bool { return a.TaggedID&1 == 1 }
+
+// Less orders deadlines by time, then by id.
+func (a LeaseDeadline) Less(b LeaseDeadline) bool {
+	if a.Ms != b.Ms {
+		return a.Ms < b.Ms
+	}
+	return a.TaggedID < b.TaggedID
 }

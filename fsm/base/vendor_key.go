@@ -3,10 +3,13 @@ package base
 import (
 	"crypto/ed25519"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -143,4 +146,182 @@ func (keys VendorKeys) writeTo(r *fsmpb.MetaRecord) {
 	} else {
 		r.VendorKeys = lists.Map(keys, func(k VendorKey) []byte { return k.Key })
 	}
+}
+
+// A vendor adds, limits and revokes keys with key rotation records. In this file, document is the signed text of such a
+// record, statement is its parsed content, and signer is the id of the key that signed it.
+//
+// A record that adds a key without limits is an endorsement: if key A endorses key B, a program that trusts only A
+// also accepts contracts signed by B. A record can instead limit what the added key may sign. The key then keeps that
+// record.
+//
+// Records have two formats. Older programs follow only the format signed.LimitedKind. Despite its name, an endorsement
+// can have that format too.
+
+// MaxEndorsements is the maximum number of key rotation records that are kept for one vendor key.
+const MaxEndorsements = 4
+
+// LimitsChangedBy reports whether a key rotation record changes the limits of a key that is already active. Only a
+// newer record does, so replaying an old one can't bring back wider limits.
+func (k VendorKey) LimitsChangedBy(s *signed.Statement) bool {
+	if k.LimitsStatement != nil {
+		return k.LimitsStatement.Issued.Before(s.Issued)
+	}
+	// The key has no limits so far, so only a record that sets some is a change.
+	return s.Limits != nil && s.Issued.UnixMilli() > k.AddedMs
+}
+
+// outranksSigner reports whether keys[i] comes before the signer in the list. The signer may then neither limit nor
+// revoke that key.
+func (keys VendorKeys) outranksSigner(i int, signer string) bool { return i < keys.IndexOf(signer) }
+
+// CheckAddition returns how many keys a key rotation record adds, 0 or 1. It returns a refusal if the key can't be
+// added, or if the signer may not change its limits.
+func (keys VendorKeys) CheckAddition(statement *signed.Statement, signer string) (int, *fsmpb.Refusal) {
+	key := statement.AddedKey()
+	if key == nil {
+		return 0, nil
+	}
+	i := keys.IndexOf(signed.KeyID(key))
+	switch {
+	case i < 0:
+		return 1, nil
+	case !keys[i].Key.Equal(key):
+		return 0, refusals.BadInput(fmt.Errorf("adds: another key already has the id %s", keys[i].ID()))
+	case keys[i].Revoked():
+		return 0, refusals.New(refusals.VendorKeyRevoked, "key", keys[i].ID())
+	case keys[i].LimitsChangedBy(statement) && keys.outranksSigner(i, signer):
+		return 0, refusals.New(refusals.VendorKeyOutranked, "key", keys[i].ID(), "signer", signer)
+	}
+	return 0, nil
+}
+
+// CheckRevocation returns how many active keys a key rotation record revokes, 0 or 1. It returns a refusal if the
+// key is unknown or outranks the signer.
+func (keys VendorKeys) CheckRevocation(statement *signed.Statement, signer string) (int, *fsmpb.Refusal) {
+	id := statement.Revokes
+	if id == "" {
+		return 0, nil
+	}
+	i := keys.IndexOf(id)
+	switch {
+	case i < 0:
+		return 0, refusals.New(refusals.VendorKeyNotFound, "key", id)
+	case keys.outranksSigner(i, signer):
+		return 0, refusals.New(refusals.VendorKeyOutranked, "key", id, "signer", signer)
+	case keys[i].Revoked():
+		return 0, nil
+	}
+	return 1, nil
+}
+
+// CheckCount refuses a key rotation record that would leave no active key, or too many keys. added and revoked are
+// the results of CheckAddition and CheckRevocation.
+func (keys VendorKeys) CheckCount(statement *signed.Statement, added, revoked int) *fsmpb.Refusal {
+	active := len(keys.Active()) - revoked + added
+	switch {
+	case active == 0:
+		return refusals.New(refusals.LastVendorKey, "key", statement.Revokes)
+	case added > 0 && active > MaxKeys:
+		return refusals.New(refusals.VendorKeyLimitReached, "max", uint64(MaxKeys))
+	case added > 0 && len(keys) >= MaxVendorKeys: // this limit includes the revoked keys
+		return refusals.New(refusals.VendorKeyLimitReached, "max", uint64(MaxVendorKeys))
+	}
+	return nil
+}
+
+// AddEndorsement keeps the key rotation record in which another key adds k, so that programs that trust the other
+// key accept k (rule C9). It keeps each signer's latest record. It changes k, which must be a copy that is not
+// stored yet.
+func (k *VendorKey) AddEndorsement(document string, statement *signed.Statement, signer string) {
+	if k.LimitsStatement != nil || statement.Limits != nil || signer == k.ID() {
+		return // only an unlimited key can be endorsed, and only by another key
+	}
+	list := slices.Clone(k.Endorsements)
+	if i := slices.IndexFunc(list, func(d string) bool { return signed.SignerOf(d) == signer }); i >= 0 {
+		if !replacesEndorsement(document, statement, list[i]) {
+			return
+		}
+		list = slices.Delete(list, i, i+1)
+	}
+	list = append(list, strings.TrimSpace(document))
+	excess := max(len(list)-MaxEndorsements, 0)
+	k.Endorsements = list[excess:] // drop the oldest
+}
+
+// replacesEndorsement reports whether a key rotation record is newer than the stored one of the same signer.
+func replacesEndorsement(document string, statement *signed.Statement, stored string) bool {
+	old, err := signed.ReadStatement(stored)
+	if err != nil {
+		return true
+	}
+	if statement.Issued.Equal(old.Issued) {
+		// Of two records from the same second, prefer the kind that older programs can follow.
+		return signed.Kind(document) == signed.LimitedKind && signed.Kind(stored) != signed.LimitedKind
+	}
+	return old.Issued.Before(statement.Issued)
+}
+
+// OnlyEndorses reports whether a key rotation record does nothing but add an unlimited key that is already active.
+// Even a revoked key may sign such a record. It gains nothing by doing so, and programs that trust no other key
+// need the record.
+func (keys VendorKeys) OnlyEndorses(statement *signed.Statement) bool {
+	if statement.Revokes != "" || statement.Limits != nil {
+		return false
+	}
+	i := keys.IndexOf(signed.KeyID(statement.AddedKey()))
+	return i >= 0 && keys[i].CanRotateKeys()
+}
+
+// RotationChain returns the key rotation records that lead a program from the key that it trusts to the key with
+// the given id. The records that add this key itself come last. With olderProgram, the result suits programs that
+// follow only one record, which must be of signed.LimitedKind.
+func (keys VendorKeys) RotationChain(id string, olderProgram bool) (chain []string) {
+	if olderProgram {
+		return keys.chainForOlderProgram(id)
+	}
+	// Search breadth first, from the key to the keys that have signed it. Visited keys stay in the queue, so that each
+	// signer is used once. The records are collected backwards, and reversed at the end.
+	queue := []string{id}
+	for n := 0; n < len(queue); n++ {
+		i := keys.IndexOf(queue[n])
+		if i < 0 {
+			continue
+		}
+		if isSigner := n > 0; isSigner && keys[i].LimitsStatement != nil {
+			continue // a limited key can't endorse other keys
+		}
+		for _, document := range slices.Backward(keys[i].addingRecords()) {
+			signer := signed.SignerOf(document)
+			if len(chain) < signed.MaxStatements && !slices.Contains(queue, signer) {
+				chain = append(chain, document)
+				queue = append(queue, signer)
+			}
+		}
+	}
+	slices.Reverse(chain)
+	return chain
+}
+
+// chainForOlderProgram returns only the newest record of signed.LimitedKind that adds a key, or nil if there is none.
+func (keys VendorKeys) chainForOlderProgram(id string) []string {
+	i := keys.IndexOf(id)
+	if i < 0 {
+		return nil
+	}
+	for _, document := range slices.Backward(keys[i].addingRecords()) {
+		if signed.Kind(document) == signed.LimitedKind {
+			return []string{document}
+		}
+	}
+	return nil
+}
+
+// addingRecords returns the key rotation records in which other keys add k, oldest first. For a limited key, only the
+// record with its limits counts.
+func (k VendorKey) addingRecords() []string {
+	if k.LimitsDocument != "" {
+		return []string{k.LimitsDocument}
+	}
+	return k.Endorsements
 }

@@ -1,7 +1,10 @@
 package contracts
 
 import (
+	"cmp"
 	"crypto/ed25519"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -235,5 +239,251 @@ func (t *Tables) IndexContract(direction store.Direction, c *Contract) {
 	}
 	for _, deadline := range c.deadlines() {
 		store.UpdateIndex(&t.Deadlines, direction, deadline)
+	}
+}
+
+// A trial is a contract that lasts for Doc.TrialDays from when it takes effect on the cluster, and at most until its
+// expiry date. Later revisions of the contract don't restart it.
+
+// BeginTrial starts a trial at wall time ms, and moves the expiry to the end of the trial if that
+// is earlier. It does nothing for other contracts.
+func (c *Contract) BeginTrial(ms int64) {
+	if c.Doc.TrialDays == 0 {
+		return
+	}
+	c.TrialStartMs = ms
+	doc := store.Edit(c.Doc)
+	// Times in documents are whole seconds.
+	start := time.UnixMilli(ms).UTC().Truncate(time.Second)
+	end := start.AddDate(0, 0, int(doc.TrialDays))
+	if end.Before(doc.Expiry) {
+		doc.Expiry = end
+	}
+	c.Doc = doc
+}
+
+// InheritTrial sets the start of the trial of c, which replaces old at wall time ms. old is nil for a new contract.
+func (c *Contract) InheritTrial(old *Contract, ms int64) {
+	switch {
+	case c.TrialStartMs != 0:
+		// The trial has already begun.
+	case old != nil && old.TrialStartMs != 0:
+		c.BeginTrial(old.TrialStartMs)
+	default:
+		c.BeginTrial(max(ms, c.StartMs()))
+	}
+}
+
+// ProjectedEnd follows a contract through the pending revisions that leave no gap. It returns whether the
+// last of them is a trial, and when it ends (rule C10). Unlike Ends, it counts the days of a trial that has
+// yet to begin.
+func (c *Contract) ProjectedEnd() (trial bool, endsMs int64) {
+	for c.continuesAfter(c.Doc.Ends()) {
+		next := store.Edit(c.Next)
+		trialStartMs := cmp.Or(c.TrialStartMs, next.StartMs()) // a new revision doesn't restart a trial
+		next.BeginTrial(trialStartMs)
+		c = next
+	}
+	// The days of a trial may have run out before its last revision starts. That revision then ends at its start.
+	endsMs = max(c.Doc.Ends().UnixMilli(), c.StartMs())
+	return c.Doc.TrialDays > 0, endsMs
+}
+
+// Purchase returns the terms that an application learns from the group's current contracts: its name, whether it
+// runs as a trial, and the vendor's custom values (rule I11). Trials count only if there is no purchase. Each value
+// comes from the latest contract that sets it, so an order for more users needn't repeat it.
+func (g Group) Purchase(now base.Clock) signed.Purchase {
+	current := g.Current(now).filterOrAll(func(c *Contract) bool { return c.Doc.TrialDays == 0 })
+	first := current[0].Doc
+	purchase := signed.Purchase{Application: first.Application, Trial: first.TrialDays > 0, Values: map[string]string{}}
+	for _, c := range slices.SortedStableFunc(slices.Values(g), byStartAndArrival) {
+		// A contract that has never had named users is an upgrade: it only sets custom values.
+		upgrade := c.UserGrant.GetValuesOnly() && c.InForce(now) && c.Doc.TrialDays == 0
+		if upgrade || slices.Contains(current, c) {
+			maps.Copy(purchase.Values, c.Doc.Values)
+		}
+	}
+	return purchase
+}
+
+func byStartAndArrival(a, b *Contract) int {
+	return cmp.Or(a.Doc.Start.Compare(b.Doc.Start), cmp.Compare(a.UserGrant.GetPosition(), b.UserGrant.GetPosition()))
+}
+
+// AreaEnds returns when the last contract that grants users in an area ends, unless further contracts are loaded.
+// AreaHasEnded is true from then on.
+func (g Group) AreaEnds(area string, now base.Clock) time.Time {
+	anyRevisionHasArea := func(c *Contract) bool {
+		for c != nil && c.Users.Get(area) == 0 {
+			c = c.Next
+		}
+		return c != nil
+	}
+	return g.filterOrAll(anyRevisionHasArea).LastWithoutGap(now).Ends()
+}
+
+// ResourceContractKey returns the key of the contract behind a pool of shared resources, such as test rigs (rule V4).
+func ResourceContractKey(pool string) string { return base.ContractKey(OwnVendor, pool) }
+
+// IsResourceContract reports whether a contract's key belongs to a pool of shared resources.
+func IsResourceContract(contract string) bool { return VendorOf(contract) == OwnVendor }
+
+// NewResourceContract builds the unsigned contract that lets a pool of shared resources work like any other pool. The
+// contract has no binding, so its seats come without proofs.
+func NewResourceContract(own *fsmpb.OwnSeats) *Contract {
+	doc := &signed.Contract{
+		ID:       own.Pool,
+		Revision: 1,
+		Customer: OwnVendor,
+		Start:    time.Unix(0, 0).UTC(),
+		Expiry:   signed.Never,
+		Products: map[string]signed.Product{own.Product: {Model: signed.Floating, Quantity: own.Seats}},
+	}
+	return &Contract{Vendor: OwnVendor, CachedKey: ResourceContractKey(own.Pool), SharedResources: own, Doc: doc}
+}
+
+// CheckVendorContract validates the key of a contract that must come from a vendor.
+func CheckVendorContract(key string) error {
+	if err := signed.CheckContractName("contract", key); err != nil {
+		return err
+	}
+	if !IsResourceContract(key) {
+		return nil
+	}
+	return fmt.Errorf("contract: %s belongs to a resource pool, and can't be used anywhere else", key)
+}
+
+// A vendor delivers a contract as a signed document. A second signed document, the binding, can tie the contract to one
+// cluster by naming that cluster's key. This file verifies both.
+
+// RulesForContract returns the revision of the state machine's rules that introduced a document's format, or 0 for the
+// original, plain format (rule C1).
+func RulesForContract(document string) uint32 {
+	switch signed.Kind(document) {
+	case signed.ApplicationContractKind:
+		return rules.Revision7
+	case signed.MovesContractKind:
+		return rules.Revision6
+	case signed.TermsContractKind:
+		return rules.Revision4
+	case signed.FullContractKind:
+		return rules.Revision1
+	}
+	return 0
+}
+
+// VerifyContract verifies a contract document (rule C2) and its optional binding (rule C6), and returns the
+// contract without storing it. It accepts signatures by revoked keys, so callers must check for those.
+func (t *Tables) VerifyContract(document, binding string) (*Contract, error) {
+	verify := signed.VerifyContract
+	if t.Meta.Rules < RulesForContract(document) {
+		// The cluster's rules don't allow this format yet. Use the verifier that knows only the plain format, so that
+		// this node rejects the document with the same error as the earliest versions of licet.
+		verify = signed.VerifyPlainContract
+	}
+	vendor, _ := t.VendorOfDocument(document)
+	keys := t.VendorKeysOf(vendor).PublicKeys()
+	doc, signer, err := verify(document, keys)
+	if err != nil {
+		return nil, err
+	}
+	c := &Contract{
+		Doc:      doc,
+		Document: strings.TrimSpace(document),
+		Signer:   signer,
+		Users:    base.QuantitiesOf(doc.Users),
+		Binding:  strings.TrimSpace(binding),
+	}
+	if vendor != "" { // the cluster's first vendor has no id
+		c.Vendor = vendor
+		c.CachedKey = base.ContractKey(vendor, doc.ID)
+	}
+	if c.Binding == "" {
+		return c, nil
+	}
+	c.BoundKey, err = verifiedBoundKey(c, keys)
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// verifiedBoundKey verifies a contract's binding, and returns the cluster key that the binding names.
+func verifiedBoundKey(c *Contract, vendorKeys []ed25519.PublicKey) (ed25519.PublicKey, error) {
+	binding, signer, err := signed.VerifyBinding(c.Binding, vendorKeys)
+	if err != nil {
+		return nil, fmt.Errorf("binding: %w", err)
+	}
+	// Without this check, anybody with a vendor key could reuse a binding that was signed for another contract.
+	if signer != c.Signer || binding.Contract != c.Doc.ID {
+		return nil, fmt.Errorf("%w: the binding is for contract %s, signed by %s, and not for %s, signed by %s",
+			signed.ErrMalformed, binding.Contract, signer, c.Doc.ID, c.Signer)
+	}
+	return binding.PublicKey(), nil
+}
+
+// PreviewContract verifies a document and its binding, and returns the contract that an import at wall time
+// nowMs would create.
+func (t *Tables) PreviewContract(document, binding string, nowMs int64) (*Contract, error) {
+	// Work on a copy that has the given time and the newest rules.
+	const noPause = 0
+	preview := *t
+	preview.Now = preview.Now.Tick(nowMs, noPause)
+	preview.Meta = store.Edit(preview.Meta)
+	preview.Meta.Rules = rules.Newest
+	c, err := preview.VerifyContract(document, binding)
+	if err != nil {
+		return nil, err
+	}
+	c.BeginTrial(max(preview.Now.WallMs, c.StartMs())) // has no effect unless the contract is a trial
+	c.ApplyExtraSeats(preview.Now.WallMs)
+	return c, nil
+}
+
+// IDLengthRefusal refuses a contract whose key, VENDOR:ID, would be longer than a name may be.
+func IDLengthRefusal(c *Contract) *fsmpb.Refusal {
+	if c.Vendor == "" {
+		return nil // the contracts of the cluster's first vendor are stored under their plain ids
+	}
+	// If the first vendor has a contract with the same id, users must call that one "first:ID". So that must fit too.
+	prefixLen := max(len(c.Vendor), len(FirstVendor)) + len(":")
+	maxLen := max(signed.MaxName-prefixLen, 0)
+	if len(c.Doc.ID) <= maxLen {
+		return nil
+	}
+	return refusals.BadInput(fmt.Errorf("id: it has %d bytes, but a contract id of vendor %s can have at most %d; "+
+		"ask the vendor for a shorter one", len(c.Doc.ID), c.Vendor, maxLen))
+}
+
+// KeyLimitRefusal refuses a contract that exceeds the limits of the vendor key that signed it.
+func KeyLimitRefusal(keys base.VendorKeys, c *Contract) *fsmpb.Refusal {
+	i := keys.IndexOf(c.Signer)
+	if i < 0 || keys[i].LimitsStatement == nil {
+		return nil
+	}
+	excess := keys[i].SigningLimits().Exceeded(c.Doc)
+	if excess == nil {
+		return nil
+	}
+	return refusals.New(refusals.VendorKeyLimited, "key", c.Signer, "name", keys[i].Name,
+		"what", excess.What, "asked", excess.Asked, "allowed", excess.Allowed)
+}
+
+// RefuseDocument turns a verification error into a refusal.
+func RefuseDocument(code refusals.Code, err error) *fsmpb.Refusal {
+	r := refusals.New(code, "reason", documentErrorReason(err))
+	r.Hint = err.Error()
+	return r
+}
+
+// documentErrorReason returns a stable code for a verification error. The code must be the same in every build.
+func documentErrorReason(err error) string {
+	switch {
+	case errors.Is(err, signed.ErrUnknownKey):
+		return "unknown_key"
+	case errors.Is(err, signed.ErrSignature):
+		return "signature"
+	default:
+		return "malformed"
 	}
 }

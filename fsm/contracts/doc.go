@@ -4,16 +4,16 @@
 //
 //   - A [VendorRow] is a vendor, with the keys that sign its contracts (vendor.go, vendor_key.go).
 //   - A [Contract] is a verified contract document, which grants seats and named users (contract.go). The table
-//     holds the revision in force, and later revisions wait behind it in the list Contract.Next (pending.go).
-//     A binding ties a contract to one cluster, so that programs can verify their seats (binding.go).
+//     holds the revision in force, and later revisions wait behind it in the list Contract.Next (revision.go).
+//     A binding ties a contract to one cluster, so that programs can verify their seats (vendor_key.go).
 //   - A [SiteQuota] is one site's quota of a contract (site_quota.go).
-//   - A [Customer] is a hosted customer, which the cluster isolates from the others (customer_record.go) and
-//     limits with quotas (customer_quota.go).
+//   - A [Customer] is a hosted customer, which the cluster isolates from the others and
+//     limits with quotas (customer.go).
 //
 // The state names a contract by its key, which is VENDOR:ID, or the bare id for the cluster's first vendor. A pool
-// of shared resources, such as test rigs, has an unsigned contract of the vendor "own" (resources.go).
+// of shared resources, such as test rigs, has an unsigned contract of the vendor "own" (contract.go).
 //
 // [Tables] answers queries, and [State] changes the tables. Loading a contract also affects pools and instances,
 // so that command is in package fsm. Start reading at contract.go, and then follow putContract of package fsm
-// through document.go and revision.go.
+// through revision.go.
 package contracts

@@ -1,10 +1,16 @@
 package contracts
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -87,3 +93,97 @@ func (c *Contract) Overdrawn(product string, used uint64) uint64 {
 
 // Excess returns by how much n exceeds limit, or 0 if it doesn't.
 func Excess(n, limit uint64) uint64 { return n - min(n, limit) }
+
+// A new revision of a contract can grant fewer seats of a product. Seats that were borrowed before such a reduction can
+// still be extended, up to the new quantity (rule C4). So the contract remembers which leases came before it.
+
+// NoteReductions runs when the revision next is about to replace old. For each product that loses seats, it records the
+// id of the newest lease. Ids only grow, so licet can later tell which seats were borrowed before the reduction. The
+// other products keep the id from their last reduction, if they had one.
+func (s *State) NoteReductions(old, next *Contract) {
+	if !s.HasRule(rules.BorrowsSurviveReductions) {
+		return
+	}
+	next.ReducedAfterLease = nil
+	for _, name := range slices.Sorted(maps.Keys(next.Doc.Products)) {
+		oldLine, _ := old.ProductLine(name)
+		newLine, _ := next.ProductLine(name)
+		lastLeaseID := old.lastLeaseBeforeReduction(name)
+		if newLine.Quantity+newLine.Overdraft < oldLine.Quantity+oldLine.Overdraft {
+			lastLeaseID = s.Counters.LastLease
+		}
+		if lastLeaseID > 0 {
+			next.noteLastLeaseBeforeReduction(name, lastLeaseID)
+		}
+	}
+}
+
+// lastLeaseBeforeReduction returns the id of the last lease that was granted before a product lost seats, or 0.
+func (c *Contract) lastLeaseBeforeReduction(product string) uint64 {
+	return c.ReducedAfterLease.Get(product)
+}
+
+// noteLastLeaseBeforeReduction adds an entry to ReducedAfterLease, which serves as a sorted map from products to lease
+// ids. Products must be added in the order of their names.
+func (c *Contract) noteLastLeaseBeforeReduction(product string, leaseID uint64) {
+	c.ReducedAfterLease = append(c.ReducedAfterLease, base.Quantity{Name: product, N: leaseID})
+}
+
+// BorrowRefusal denies a checkout that borrows a seat against the vendor's terms (rule C8).
+func (c *Contract) BorrowRefusal(request *fsmpb.Checkout) *fsmpb.Refusal {
+	product := request.Product
+	days := request.BorrowDays
+	if days == 0 {
+		return nil // the checkout is not a borrow
+	}
+	terms := c.Doc.Terms[product].Borrow
+	switch {
+	case request.Fingerprint == "" && c.RequiresMachineLock(product):
+		return refusals.New(refusals.BorrowNeedsLock, "contract", c.Key(), "product", product)
+	case terms == nil || days <= terms.Days:
+		return nil
+	case terms.Days == 0:
+		return refusals.New(refusals.BorrowForbidden, "contract", c.Key(), "product", product)
+	default:
+		return refusals.New(refusals.BorrowBeyondTerms, "contract", c.Key(), "product", product,
+			"days", uint64(days), "max", uint64(terms.Days))
+	}
+}
+
+// RequiresMachineLock reports whether borrowing a product needs the fingerprint of a machine. It does if the vendor
+// limits how often a borrowed seat may move to another machine (rule C8).
+func (c *Contract) RequiresMachineLock(product string) bool {
+	terms := c.Doc.Terms[product].Borrow
+	return terms != nil && terms.Moves != nil
+}
+
+// ReturnPolicy says how strictly a contract limits early returns of borrowed seats. A higher value is
+// stricter.
+type ReturnPolicy int
+
+const (
+	// ReturnsFree allows any number of early returns.
+	ReturnsFree ReturnPolicy = iota
+	// ReturnsCounted allows a limited number of early returns in twelve months. The contract's term "moves" sets it.
+	ReturnsCounted
+	// ReturnsNever allows none.
+	ReturnsNever
+)
+
+// ReturnPolicy returns how the contract limits early returns of a product's borrowed seats (rule C8).
+func (c *Contract) ReturnPolicy(product string) ReturnPolicy {
+	terms := c.Doc.Terms[product].Borrow
+	switch {
+	case terms == nil:
+		return ReturnsFree
+	case terms.Moves != nil:
+		// Moves limits early returns as well as moves to another machine, and overrides EarlyReturn.
+		if *terms.Moves > 0 {
+			return ReturnsCounted
+		}
+		return ReturnsNever
+	case terms.EarlyReturn:
+		return ReturnsFree
+	}
+	return ReturnsNever
+}

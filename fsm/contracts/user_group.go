@@ -1,11 +1,13 @@
 package contracts
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
 )
 
 // Group is a list of contracts whose named users add up (rule I8). Purchases come before trials, and the contracts
@@ -149,4 +151,141 @@ func (g Group) AreaHasEnded(area string, now base.Clock) bool {
 func (t *Tables) InstanceProofContract(contract string) string {
 	bound := t.GroupOf(contract).filterOrAll(func(c *Contract) bool { return t.ProofChain(c) != nil })
 	return bound.LastToEnd(t.Now).Key()
+}
+
+// The named users of the contracts in a Group add up, but usage is reported for each contract. This file divides a
+// group's users among its contracts, separately for each area (a class of users).
+
+// Charge returns the part of a group's total, such as its active users, that is charged to one contract. The total
+// fills the contracts in order, and then their overdrafts. Any remainder is charged to the first contract that has the
+// area. For example, if two contracts grant 10 users each and 14 are active, the first is charged 10 and the second 4.
+//
+// Charge must not read the clock. Its result could then change between commands, and the usage statistics would miss
+// that change.
+func (g Group) Charge(contract string, total base.Quantities) (part base.Quantities) {
+	if len(g) < 2 {
+		return total
+	}
+	for _, area := range total {
+		charged := g.chargeInArea(contract, area)
+		if charged > 0 {
+			part = append(part, base.Quantity{Name: area.Name, N: charged})
+		}
+	}
+	return part
+}
+
+// chargeInArea is Charge for the total of one area.
+func (g Group) chargeInArea(contract string, area base.Quantity) uint64 {
+	// The payers are the contracts that contribute users to the area now. If there are none, they are the contracts
+	// that list the area, or else all contracts.
+	payers := g.filterOrAll(func(c *Contract) bool { return c.contribution().Has(area.Name) })
+	payers = payers.filterOrAll(func(c *Contract) bool { return c.Users.Has(area.Name) })
+	var charged uint64
+	remaining := area.N
+	// fill assigns up to room of the remaining users to c. Only the part of the requested contract is added up.
+	fill := func(c *Contract, room uint64) {
+		n := min(remaining, room)
+		remaining -= n
+		if c.Key() == contract {
+			charged += n
+		}
+	}
+	for _, c := range payers {
+		fill(c, c.contribution().Get(area.Name))
+	}
+	for _, c := range payers {
+		fill(c, c.Doc.UserOverdraft[area.Name])
+	}
+	if payers[0].Key() == contract {
+		charged += remaining
+	}
+	return charged
+}
+
+// contribution returns the named users that the contract currently adds to its group.
+func (c *Contract) contribution() base.Quantities {
+	return base.QuantitiesFromProto(c.UserGrant.GetOwn())
+}
+
+// This part decides which contracts form a Group, whose named users add up (rule I8). GroupName says where a contract
+// belongs. Once the contract has been entered into that group, its UserGrant records the group's name.
+
+// GroupName returns the name of the group to which the contract belongs. Only the vendor's signature or order can
+// put two contracts into one group. Otherwise a customer could run an application on a cheaper one's licenses.
+func (c *Contract) GroupName() string {
+	owner := store.NameKey(c.Vendor, c.Customer())
+	if c.Doc.Application != "" {
+		return store.NameKey(owner, "application "+c.Doc.Application)
+	}
+	// ChosenGroup links a hosted customer's contracts that name no application. Without it, the contract is alone.
+	return store.NameKey(owner, cmp.Or(c.ChosenGroup, c.Key()))
+}
+
+// GroupOf returns the group of a stored contract. Before rules.InstancesFollowContracts, each contract is alone.
+func (t *Tables) GroupOf(contract string) Group {
+	// Most groups are small, and this buffer stays on the caller's stack.
+	return t.appendGroupOf(make(Group, 0, 2), contract)
+}
+
+// appendGroupOf is GroupOf with a buffer g for the result.
+func (t *Tables) appendGroupOf(g Group, contract string) Group {
+	switch c := t.ContractNamed(contract); {
+	case c == nil:
+		return nil
+	case c.UserGrant == nil: // the contract has not been entered into a group
+		return append(g, c)
+	default:
+		return t.appendGroup(g, c.UserGrant.Group)
+	}
+}
+
+// GroupNamed returns the contracts that have been entered into a group.
+func (t *Tables) GroupNamed(name string) Group { return t.appendGroup(nil, name) }
+
+// appendGroup is GroupNamed with a buffer g for the result.
+func (t *Tables) appendGroup(g Group, name string) Group {
+	keys, _ := t.contractsByGroup.Get(name)
+	for _, key := range keys {
+		g = append(g, t.ContractNamed(key))
+	}
+	slices.SortStableFunc(g, func(a, b *Contract) int {
+		return cmp.Compare(trialRank(a), trialRank(b))
+	})
+	return g
+}
+
+// trialRank sorts purchases before trials.
+func trialRank(c *Contract) int {
+	if c.Doc.TrialDays > 0 {
+		return 1
+	}
+	return 0
+}
+
+// groupKeys holds the sorted keys of a group's contracts. It is never changed in place.
+type groupKeys []string
+
+// Equal lets a node compare its index with a rebuilt one (rule D6).
+func (k groupKeys) Equal(other groupKeys) bool { return slices.Equal(k, other) }
+
+// indexGroup adds a contract to the index of groups, or removes it.
+func (t *Tables) indexGroup(d store.Direction, c *Contract) {
+	keys, _ := t.contractsByGroup.Get(c.UserGrant.Group)
+	keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return key == c.Key() })
+	if d == store.Add {
+		keys = lists.SortedSet(append(keys, c.Key()))
+	}
+	groupExists := len(keys) > 0
+	store.SetOrDelete(groupExists, t.contractsByGroup, c.UserGrant.Group, keys)
+}
+
+// InheritGroup keeps a contract in its group when the revision next replaces old. For a new contract, old is nil, and
+// next loses any UserGrant that it has brought from another state.
+func InheritGroup(old, next *Contract) {
+	next.UserGrant = nil
+	if old != nil {
+		next.UserGrant = old.UserGrant
+		next.ChosenGroup = cmp.Or(next.ChosenGroup, old.ChosenGroup)
+	}
 }

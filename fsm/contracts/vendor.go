@@ -1,8 +1,11 @@
 package contracts
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -175,4 +178,220 @@ func (t *Tables) VendorName(id string) string {
 		return vendor.Name
 	}
 	return id
+}
+
+// A cluster accepts the contracts that its vendors' keys have signed. The "first vendor" is the one with whose keys the
+// cluster was created. An administrator adds the others.
+
+// AddVendor adds a vendor (rule V1). Adding it again changes nothing, unless it was removed.
+func (s *State) AddVendor(cmd *fsmpb.AdmitVendor) (fsmpb.Result, *fsmpb.Refusal) {
+	keys, keysErr := parseVendorKeys(cmd.Keys)
+	if keysErr == nil {
+		if old, known := s.FindVendor(cmd.Name); known {
+			return s.addVendorAgain(old, keys)
+		}
+	}
+	// Report an invalid name and invalid keys together.
+	nameErr := checkNewVendorName("name", cmd.Name)
+	if err := errors.Join(nameErr, keysErr); err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	vendor := &VendorRow{ID: cmd.Name, Name: cmd.Name, Keys: keys, addedMs: s.Now.WallMs}
+	if refusal := s.newVendorRefusal(vendor); refusal != nil {
+		return nil, refusal
+	}
+	s.SetVendor(vendor)
+	return &fsmpb.Outcome_Vendor{Vendor: s.VendorStatus(vendor)}, nil
+}
+
+// parseVendorKeys validates and converts the public keys of a new vendor.
+func parseVendorKeys(raw [][]byte) (base.VendorKeys, error) {
+	if n := len(raw); n == 0 || n > base.MaxKeys {
+		return nil, fmt.Errorf("keys: the list has %d keys, but must have 1 to %d", n, base.MaxKeys)
+	}
+	keys, err := base.InitialVendorKeys(raw)
+	if err != nil {
+		return nil, fmt.Errorf("keys: %w", err)
+	}
+	for i, k := range keys {
+		if keys.IndexOf(k.ID()) != i {
+			return nil, fmt.Errorf("keys: %s appears twice", k.ID())
+		}
+	}
+	return keys, nil
+}
+
+// checkNewVendorName validates a name. Two names are reserved: FirstVendor always refers to the first vendor, and
+// OwnVendor to the company that runs the cluster.
+func checkNewVendorName(field, name string) error {
+	if strings.EqualFold(name, FirstVendor) || strings.EqualFold(name, OwnVendor) {
+		return fmt.Errorf("%s: the name %s is reserved; choose another", field, name)
+	}
+	return signed.CheckName(field, name)
+}
+
+// newVendorRefusal refuses a new vendor whose name or keys are taken, or for which there is no room.
+func (t *Tables) newVendorRefusal(vendor *VendorRow) *fsmpb.Refusal {
+	if refusal := t.VendorNameRefusal(vendor.Name, nil); refusal != nil {
+		return refusal
+	}
+	for _, key := range vendor.Keys {
+		if refusal := t.KeyTakenRefusal(vendor.ID, key.ID()); refusal != nil {
+			return refusal
+		}
+	}
+	added := t.VendorTable.Len()
+	if _, ok := t.VendorTable.Get(idOfFirstVendor); ok {
+		added-- // the first vendor doesn't count
+	}
+	if added >= MaxVendors {
+		return refusals.New(refusals.VendorLimitReached, "max", uint64(MaxVendors))
+	}
+	return nil
+}
+
+// VendorNameRefusal refuses a name that a vendor already has, ignoring case. It skips except, which may be nil.
+func (t *Tables) VendorNameRefusal(name string, except *VendorRow) *fsmpb.Refusal {
+	for _, x := range t.AllVendors() {
+		if strings.EqualFold(x.Name, name) && (except == nil || x.ID != except.ID) {
+			return refusals.New(refusals.VendorExists, "vendor", x.Name)
+		}
+	}
+	return nil
+}
+
+// addVendorAgain handles a vendor that is added again. If the vendor was removed, it comes back with the keys and
+// contracts that it had. addVendorAgain accepts no new key, and revives no revoked one, because only the vendor changes
+// its keys (rule C2).
+func (s *State) addVendorAgain(old *VendorRow, keys base.VendorKeys) (fsmpb.Result, *fsmpb.Refusal) {
+	isNew := func(k base.VendorKey) bool { return s.VendorKeysOf(old.ID).IndexOf(k.ID()) < 0 }
+	if slices.ContainsFunc(keys, isNew) {
+		return nil, refusals.New(refusals.VendorExists, "vendor", old.Name)
+	}
+	vendor := old
+	var restoredContracts uint64
+	if old.RemovedMs != 0 {
+		vendor = store.Edit(old)
+		vendor.addedMs = s.Now.WallMs
+		vendor.RemovedMs = 0
+		s.SetVendor(vendor)
+		restoredContracts = s.restoreVendorContracts(vendor.ID)
+	}
+	status := s.VendorStatus(vendor)
+	status.Contracts = restoredContracts
+	return &fsmpb.Outcome_Vendor{Vendor: status}, nil
+}
+
+// RenameVendor renames the first vendor. The others can't be renamed, because their names are part of the
+// identifiers under which their contracts are stored.
+func (s *State) RenameVendor(cmd *fsmpb.RenameVendor) (fsmpb.Result, *fsmpb.Refusal) {
+	if err := checkNewVendorName("name", cmd.To); err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	old, refusal := s.ActiveVendor(cmd.Name)
+	if refusal != nil {
+		return nil, refusal
+	}
+	if old.ID != idOfFirstVendor {
+		return nil, refusals.New(refusals.VendorNameFixed, "vendor", old.Name)
+	}
+	if refusal := s.VendorNameRefusal(cmd.To, old); refusal != nil {
+		return nil, refusal
+	}
+	vendor := store.Edit(old)
+	vendor.Name = cmd.To
+	s.SetVendor(vendor)
+	return &fsmpb.Outcome_Vendor{Vendor: s.VendorStatus(vendor)}, nil
+}
+
+// ShelvedContract is a contract of a removed vendor. The state keeps it because a customer could otherwise remove a
+// vendor and add it again to restart a trial, load an older revision or erase a month's usage.
+type ShelvedContract struct {
+	Contract *Contract
+	store.Hashed
+}
+
+// Message implements store.Row.
+func (x *ShelvedContract) Message(e *store.Encoder) (store.RecordKind, store.Message) {
+	_, r := x.Contract.Message(e)
+	return store.KindShelvedContract, r
+}
+
+// ShelveContract stores a contract of a removed vendor in ShelfTable.
+func (s *State) ShelveContract(c *Contract) {
+	s.ShelfTable.Set(&s.Checksum, c.Key(), &ShelvedContract{Contract: c})
+}
+
+// ContractOrShelved finds a contract, even one of a removed vendor, whose last months must still be billed.
+func (t *Tables) ContractOrShelved(key string) (*Contract, bool) {
+	if x, ok := t.ShelfTable.Get(key); ok {
+		return x.Contract, true
+	}
+	return t.ContractTable.Get(key)
+}
+
+// restoreVendorContracts brings back a vendor's contracts, and returns how many there are. The next Expire
+// command applies the dates that have passed meanwhile.
+func (s *State) restoreVendorContracts(vendor string) (n uint64) {
+	for _, x := range s.ShelfTable.Rows.Values() {
+		c := store.Edit(x.Contract)
+		if c.Vendor == vendor {
+			s.ShelfTable.Delete(&s.Checksum, c.Key())
+			s.SetContract(c)
+			n++
+		}
+	}
+	return n
+}
+
+// A cluster can hold the contracts of several vendors. This file works out which vendor is meant by a principal (an
+// authenticated caller), by a contract id, or by a request for an API token.
+
+// VendorOfPrincipal returns the vendor that a principal of the role Vendor acts for. It returns false
+// for other roles, and if that vendor is unknown or removed.
+func (t *Tables) VendorOfPrincipal(p roles.Principal) (id string, ok bool) {
+	if p.Role != roles.Vendor {
+		return "", false
+	}
+	// A scope that names no vendor stands for the cluster's first vendor.
+	vendor, ok := t.FindVendor(cmp.Or(p.Scope.Vendor, FirstVendor))
+	if !ok {
+		return "", false
+	}
+	active := vendor.RemovedMs == 0
+	return vendor.ID, active
+}
+
+// VendorsWithContract returns the vendors that have a contract with the given id. If the principal is limited to a
+// customer, only that customer's contracts count.
+func (t *Tables) VendorsWithContract(p roles.Principal, id string) (list []*VendorRow) {
+	for _, vendor := range t.AllVendors() {
+		c, ok := t.ContractTable.Get(base.ContractKey(vendor.ID, id))
+		if ok && (p.Scope.Customer == "" || c.Customer() == p.Scope.Customer) {
+			list = append(list, vendor)
+		}
+	}
+	return list
+}
+
+// TokenVendor returns the id of the vendor that a new token of the role Vendor is for. name may be
+// empty if the cluster has only one vendor.
+func (t *Tables) TokenVendor(name string) (string, *fsmpb.Refusal) {
+	if name == "" {
+		var activeNames []string
+		for _, vendor := range t.AllVendors() {
+			if vendor.RemovedMs == 0 {
+				activeNames = append(activeNames, vendor.Name)
+			}
+		}
+		if len(activeNames) != 1 {
+			return "", refusals.New(refusals.VendorNeeded, "vendors", cmp.Or(strings.Join(activeNames, ", "), "none"))
+		}
+		name = activeNames[0]
+	}
+	vendor, refusal := t.ActiveVendor(name)
+	if refusal != nil {
+		return "", refusal
+	}
+	return vendor.ID, nil
 }

@@ -1,16 +1,20 @@
 package contracts
 
 import (
+	"cmp"
+	"crypto/ed25519"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file stores and looks up the keys with which vendors sign contracts. A vendor's keys are ranked from senior to
+// This part stores and looks up the keys with which vendors sign contracts. A vendor's keys are ranked from senior to
 // junior, and a key can't revoke one that is senior to it.
 //
 // The cluster's first vendor has the id "", and its keys are in Meta. All other vendors are in VendorTable.
@@ -67,4 +71,271 @@ func (t *Tables) KeyTakenRefusal(vendor, id string) *fsmpb.Refusal {
 		return refusals.New(refusals.VendorKeyTaken, "key", id)
 	}
 	return nil
+}
+
+// A vendor adds and revokes its signing keys with key rotation records, such as "add key B and revoke key A", signed
+// with A. The keys are ranked from senior to junior, and a key can't revoke one that is senior to it. A record can also
+// set limits on the contracts that the added key may sign. In this file:
+//
+//	document, cmd.Statement  the record's signed text
+//	statement                the same record, parsed
+//	signer                   the id of the key that signed it
+//
+// B keeps the record as an endorsement, so that a licensed program that knows only A can trust B.
+//
+// The checks of s.Meta.Rules and s.HasRule let old log entries replay unchanged. Today, records can have limits, and
+// everything under rules.KeysKeepEndorsements applies.
+
+// ChangeVendorKeys applies a key rotation record (a signed.Statement), which adds, revokes or replaces one of a
+// vendor's keys (rule C2). The signer must be in force, and must not be junior to the key that it revokes. Applying
+// a record twice changes nothing.
+func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fsmpb.Refusal) {
+	verify := signed.VerifyStatement
+	if s.Meta.Rules == 0 {
+		verify = signed.VerifyPlainStatement // for log entries from before limits existed
+	}
+	vendor, _ := s.VendorOfDocument(cmd.Statement) // verify rejects an unknown key
+	keys := slices.Clone(s.VendorKeysOf(vendor))
+	statement, signer, err := verify(cmd.Statement, keys.PublicKeys())
+	if err != nil {
+		return nil, RefuseDocument(refusals.DocumentInvalid, err)
+	}
+	// Programs built with client library 0.2.0 accept an endorsement only if it has limits. For their sake, a vendor
+	// can give an unlimited key a special (nominal) value that means "no limits".
+	if s.HasRule(rules.KeysKeepEndorsements) && statement.Limits.Nominal() {
+		statement.Limits = nil
+	}
+	refusal := cmp.Or(
+		s.VendorRemovedRefusal(vendor),
+		s.rotationRefusal(vendor, statement, signer),
+	)
+	if refusal != nil {
+		return nil, refusal
+	}
+	keys, changed := s.applyKeyRotation(keys, cmd.Statement, statement, signer)
+	if !slices.ContainsFunc(keys, base.VendorKey.CanRotateKeys) {
+		return nil, refusals.New(refusals.LastVendorKey, "key", cmp.Or(statement.Revokes, signer))
+	}
+	s.SetVendorKeys(vendor, keys)
+	s.dropRevokedRevisions() // revisions of contracts that a revoked key has signed must not start later
+	return &fsmpb.Outcome_VendorKeys{VendorKeys: changed}, nil
+}
+
+// applyKeyRotation revokes and adds the keys that a record names. document is the record's signed text, and statement
+// is its parsed form. It modifies keys, and returns the new list and the command's result.
+func (s *State) applyKeyRotation(
+	keys base.VendorKeys, document string, statement *signed.Statement, signer string,
+) (base.VendorKeys, *fsmpb.VendorKeysChanged) {
+	changed := new(fsmpb.VendorKeysChanged)
+	// A new key is the most junior one, unless it takes the rank of the key that it replaces.
+	rank := len(keys)
+	if id := statement.Revokes; id != "" {
+		rank = keys.IndexOf(id)
+		s.markVendorKeyRevoked(&keys[rank], signer)
+		changed.Revoked = protoWithoutEndorsements(&keys[rank])
+	}
+	if key := statement.AddedKey(); key != nil {
+		added := s.newVendorKeyEntry(key, document, statement, signer)
+		i := keys.IndexOf(signed.KeyID(key))
+		switch {
+		case i < 0: // the key is new
+			i = rank
+			keys = slices.Insert(keys, i, added)
+		case keys[i].LimitsChangedBy(statement): // the record changes the limits of a known key
+			keys[i] = added
+		}
+		changed.Added = protoWithoutEndorsements(&keys[i])
+		if s.HasRule(rules.KeysKeepEndorsements) {
+			keys[i].AddEndorsement(document, statement, signer)
+		}
+	}
+	return keys, changed
+}
+
+// protoWithoutEndorsements converts a key for a command's result.
+func protoWithoutEndorsements(key *base.VendorKey) *fsmpb.VendorKeyRecord {
+	record := key.Proto()
+	record.Endorsements = nil
+	return record
+}
+
+// markVendorKeyRevoked records when and by whom a key was revoked, unless it is already revoked.
+func (s *State) markVendorKeyRevoked(key *base.VendorKey, signer string) {
+	if !key.Revoked() {
+		key.RevokedMs = s.Now.WallMs
+		key.RevokedBy = s.Actor
+		key.RevokedWithKeyID = signer
+	}
+}
+
+// newVendorKeyEntry describes the key that a key rotation record adds. document is the record's signed text, and
+// statement is its parsed form. If the record limits what the key may sign, the entry keeps both.
+func (s *State) newVendorKeyEntry(
+	key ed25519.PublicKey, document string, statement *signed.Statement, signer string,
+) base.VendorKey {
+	entry := base.VendorKey{
+		Key:            key,
+		Name:           statement.Name,
+		AddedMs:        s.Now.WallMs,
+		AddedBy:        s.Actor,
+		AddedWithKeyID: signer,
+	}
+	if statement.Limits != nil {
+		entry.LimitsDocument = strings.TrimSpace(document)
+		entry.LimitsStatement = statement
+	}
+	return entry
+}
+
+// rotationRefusal checks whether a correctly signed key rotation record may be applied.
+func (s *State) rotationRefusal(vendor string, statement *signed.Statement, signer string) *fsmpb.Refusal {
+	keys := s.VendorKeysOf(vendor)
+	if keys.Revoked(signer) {
+		// A revoked key may still endorse a key that is already in force, for the sake of programs that trust only the
+		// revoked key (rule C9).
+		allowed := s.HasRule(rules.KeysKeepEndorsements) && keys.OnlyEndorses(statement)
+		if !allowed {
+			return refusals.New(refusals.VendorKeyRevoked, "key", signer)
+		}
+	}
+	signerKey := keys[keys.IndexOf(signer)]
+	onlyRevokesItself := statement.Adds == "" && statement.Revokes == signer
+	switch {
+	case signerKey.LimitsStatement != nil && !onlyRevokesItself:
+		// A key with limits may sign contracts, but must not change other keys.
+		return refusals.New(refusals.VendorKeyLimited, "key", signer, "name", signerKey.Name,
+			"what", "the document", "asked", "a statement", "allowed", "contracts")
+	case statement.Cluster != "" && statement.Cluster != s.Meta.ClusterID:
+		return refusals.New(refusals.DocumentInvalid, "reason", "other_cluster")
+	case s.Now.WallMs >= statement.Expiry.UnixMilli():
+		return refusals.New(refusals.DocumentInvalid, "reason", "expired")
+	}
+	// addedCount and revokedCount are 0 or 1. A key that is already known, or already revoked, doesn't count.
+	addedCount, refusal := keys.CheckAddition(statement, signer)
+	if refusal != nil {
+		return refusal
+	}
+	if addedCount > 0 {
+		if refusal := s.KeyTakenRefusal(vendor, signed.KeyID(statement.AddedKey())); refusal != nil {
+			return refusal
+		}
+	}
+	revokedCount, refusal := keys.CheckRevocation(statement, signer)
+	if refusal != nil {
+		return refusal
+	}
+	return keys.CheckCount(statement, addedCount, revokedCount)
+}
+
+// A binding is a document in which the vendor ties a contract to one cluster's signing key (rule C6). A licensed
+// program trusts only the vendor's key. It verifies a seat through a proof: a chain of signed documents from the
+// vendor's key to the key with which the cluster signs today. The chain has three parts:
+//
+//  1. Key rotation records lead from the trusted key to the vendor key that signed the contract, if the two differ.
+//  2. The binding names a key of the cluster.
+//  3. Successor documents lead from that key to the cluster's current key, if the cluster has changed its key since.
+//
+// Part 1 has two forms. Suppose that the vendor's key A has signed a new key B, and B has signed a key C for an online
+// shop. C is a limited key: its record says what it may sell, such as at most 10 seats. If C signs the contract:
+//
+//	default chain   only "B signs C", because older programs read just one record, and only that of a limited key
+//	all rotations   "A signs B" and "B signs C", so a newer program that trusts only A can verify the proof too
+//
+// If the contract's signer is not a limited key, the default chain has no part 1.
+
+// BoundKeyID returns the id of the cluster key that the vendor bound the contract to, or "" for an
+// unbound contract (rule C6).
+func (c *Contract) BoundKeyID() string {
+	if c.Binding == "" {
+		return ""
+	}
+	return signed.KeyID(c.BoundKey)
+}
+
+// checkBinding refuses a contract that is bound to another cluster. It also refuses an unbound
+// revision of a bound contract, because programs that require proofs would lose their seats (rule C6).
+func (s *State) checkBinding(old, next *Contract) *fsmpb.Refusal {
+	if next.Binding == "" {
+		if wasBoundHere := old != nil && s.ProofChain(old) != nil; wasBoundHere {
+			return refusals.New(refusals.ContractUnbound, "contract", next.Key(), "revision", next.Doc.Revision)
+		}
+		return nil
+	}
+	if _, boundHere := s.Meta.SuccessorChain(next.BoundKey); !boundHere {
+		return refusals.New(refusals.ContractElsewhere, "contract", next.Key(), "key", signed.KeyID(next.BoundKey))
+	}
+	return nil
+}
+
+// BindingAndChain returns the binding of a contract's current revision, and the default chain of documents, which
+// includes the binding. There are no documents unless the contract is bound to this cluster.
+func (t *Tables) BindingAndChain(contract string) (binding string, documents []string) {
+	const (
+		untilMs      = 0 // asks for no particular date, and so selects the current revision
+		allRotations = false
+	)
+	return t.BindingAndChainUntil(contract, untilMs, allRotations)
+}
+
+// BindingAndChainUntil is like BindingAndChain, for a proof that must stay valid until untilMs. If allRotations is
+// true, the chain has all key rotation records, which only newer programs can read (rule C9).
+func (t *Tables) BindingAndChainUntil(
+	contract string,
+	untilMs int64,
+	allRotations bool,
+) (binding string, documents []string) {
+	c, ok := t.ContractOrShelved(contract) // also finds the contracts of a removed vendor
+	if !ok {
+		return "", nil
+	}
+	c = t.revisionBoundUntil(c, untilMs)
+	documents = t.ProofChain(c)
+	if documents != nil && allRotations {
+		// Replace the single record before the binding, if there is one, with all records.
+		const forOlderPrograms = false
+		rotations := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, forOlderPrograms)
+		fromBinding := documents[slices.Index(documents, c.Binding):]
+		documents = slices.Concat(rotations, fromBinding)
+	}
+	return c.Binding, documents
+}
+
+// revisionBoundUntil returns the revision of a contract whose binding lasts until untilMs, or comes closest. A binding
+// ends with its revision, so this may be a future revision, if that follows without a gap and is bound to this cluster.
+func (t *Tables) revisionBoundUntil(c *Contract, untilMs int64) *Contract {
+	for c.Binding != "" && c.Doc.Ends().UnixMilli() < untilMs {
+		nextTakesOver := c.continuesAfter(c.Doc.Ends()) && t.ProofChain(c.Next) != nil
+		if !nextTakesOver {
+			break
+		}
+		c = c.Next
+	}
+	return c
+}
+
+// ProofChain returns the default chain of documents for one revision of a contract. It returns nil unless the revision
+// is bound to this cluster.
+func (t *Tables) ProofChain(c *Contract) []string {
+	if c.Binding == "" {
+		return nil
+	}
+	successors, boundHere := t.Meta.SuccessorChain(c.BoundKey)
+	if !boundHere {
+		return nil
+	}
+	const forOlderPrograms = true // at most one record: "B signs C"
+	limitedKeyRecord := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, forOlderPrograms)
+	return slices.Concat(limitedKeyRecord, []string{c.Binding}, successors)
+}
+
+// ContractsProvenBy lists the contracts that still depend on a former signing key: they have not ended, and that key
+// has signed a document in their chain.
+func (t *Tables) ContractsProvenBy(keyID string) (list []string) {
+	signedByKey := func(document string) bool { return signed.SignerOf(document) == keyID }
+	for _, c := range t.ContractTable.Rows.Values() {
+		if !c.Ended && slices.ContainsFunc(t.ProofChain(c), signedByKey) {
+			list = append(list, c.Key())
+		}
+	}
+	return list
 }

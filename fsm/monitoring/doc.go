@@ -14,7 +14,7 @@
 // work as in any other pool. [State] wraps the state of that package, and [State.Observe] is the only command.
 //
 // Start reading in observe.go, which creates and resizes the pools. Then line.go matches status lines with leases,
-// and log.go replays the log, with sharing.go for sessions that share a seat. check.go validates the command.
+// and log.go replays the log.
 package monitoring
 
 import "github.com/licet/licet/fsm/seats"

@@ -3,8 +3,11 @@ package monitoring
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 )
@@ -149,4 +152,218 @@ func (s *State) storeLines(j *job) {
 	next := store.Edit(j.Lease)
 	next.SetStatusLines(lines)
 	s.ReplaceLease(j.Lease, next)
+}
+
+// The status of a monitored license server has a line for each holder of seats. Seats that match none of licet's own
+// leases were checked out directly from that server. This file mirrors them as external leases, one for each line.
+
+// externalHolder identifies an external lease. If any field changes, the lease ends and a new one begins.
+type externalHolder struct {
+	key, seats   uint64
+	user, client string
+}
+
+// diffExternalLeases returns the external leases that must end and begin, so that they match the seats that are
+// left of the status lines, up to a total (rule O2).
+func diffExternalLeases(
+	old []*seats.Lease, lines []*statusLine, total uint64,
+) (ending []*seats.Lease, beginning []externalHolder) {
+	wanted := wantedExternalHolders(lines, total)
+	// missing counts the wanted leases that don't exist yet. Identical status lines result in identical holders.
+	missing := map[externalHolder]int{}
+	for _, holder := range wanted {
+		missing[holder]++
+	}
+	for _, l := range old {
+		holder := externalHolder{key: l.StatusLines()[0].Key, seats: l.Held.Count, user: l.User, client: l.Client}
+		if missing[holder] > 0 {
+			missing[holder]--
+		} else {
+			ending = append(ending, l)
+		}
+	}
+	for _, holder := range wanted {
+		if missing[holder] > 0 {
+			missing[holder]--
+			beginning = append(beginning, holder)
+		}
+	}
+	return ending, beginning
+}
+
+// wantedExternalHolders returns a holder for each status line with unmatched seats, until they have total seats.
+func wantedExternalHolders(lines []*statusLine, total uint64) (wanted []externalHolder) {
+	for _, line := range lines {
+		holder := externalHolder{
+			key:    line.Key,
+			seats:  min(line.unmatchedSeats, total),
+			user:   plain.Lower(line.User),
+			client: line.Client,
+		}
+		if holder.seats > 0 {
+			wanted = append(wanted, holder)
+			total -= holder.seats
+		}
+	}
+	return wanted
+}
+
+// beginExternalLease adds an external lease that began at the given wall time.
+func (s *State) beginExternalLease(p *seats.Pool, holder externalHolder, sinceMs int64) *seats.Lease {
+	l := &seats.Lease{User: strings.Clone(holder.user), Client: strings.Clone(holder.client), SinceMs: sinceMs}
+	s.AddExternalLease(p, l, &fsmpb.LineSeats{Key: holder.key, Seats: holder.seats})
+	return l
+}
+
+// A job is a program that has both a lease from licet and seats on a monitored license server, where it appears as
+// lines in the server's status. This file keeps a job matched with the same lines from one reading of the status (an
+// observation) to the next. A line is recognised by its key, a number that need not be unique.
+
+// classifyLines compares status lines with the sorted keys of the previous observation. It returns all lines, those
+// that were there before by their keys, and the new ones.
+func classifyLines(observed []*fsmpb.ObservedLine, previous []uint64) (
+	all []*statusLine, known map[uint64][]*statusLine, newLines []*statusLine,
+) {
+	known = map[uint64][]*statusLine{}
+	for _, o := range observed {
+		line := &statusLine{ObservedLine: o, unmatchedSeats: o.Seats}
+		all = append(all, line)
+		// If several lines have the same key, only as many are known as there were last time.
+		alreadyKnown := len(known[line.Key])
+		if keyOccursMoreThan(previous, line.Key, alreadyKnown) {
+			known[line.Key] = append(known[line.Key], line)
+		} else {
+			newLines = append(newLines, line)
+		}
+	}
+	return all, known, newLines
+}
+
+// keyOccursMoreThan reports whether a key occurs more than n times in a sorted list.
+func keyOccursMoreThan(sorted []uint64, key uint64, n int) bool {
+	first, _ := slices.BinarySearch(sorted, key)
+	return first+n < len(sorted) && sorted[first+n] == key
+}
+
+// matchKnownLines matches each job with the status lines that it had in the previous observation, if they still
+// exist. A line can have gained seats since then. The job gets the additional seats in a second pass, after every job
+// has got its previous seats back.
+func matchKnownLines(jobs []*job, known map[uint64][]*statusLine) {
+	type pair struct {
+		job  *job
+		line *statusLine
+	}
+	var withSeatsLeft []pair
+	for _, j := range jobs {
+		for _, previous := range j.StatusLines() {
+			line := j.rematch(previous, known)
+			if line != nil {
+				withSeatsLeft = append(withSeatsLeft, pair{j, line})
+			}
+		}
+	}
+	for _, m := range withSeatsLeft {
+		m.job.match(m.line, m.line.unmatchedSeats)
+	}
+}
+
+// rematch gives the job back the seats that it previously had from the lines with one key. It removes the lines that it
+// uses up from known. It returns the last line that it used if that has seats left, and otherwise nil.
+func (j *job) rematch(previous *fsmpb.LineSeats, known map[uint64][]*statusLine) *statusLine {
+	missing := previous.Seats
+	for missing > 0 && len(known[previous.Key]) > 0 {
+		// If several lines have the same key, take the last. The job's line was added after the others.
+		sameKey := known[previous.Key]
+		line := sameKey[len(sameKey)-1]
+		missing -= j.match(line, missing)
+		if line.unmatchedSeats > 0 {
+			return line
+		}
+		known[previous.Key] = sameKey[:len(sameKey)-1]
+	}
+	return nil
+}
+
+// matchLeftoverLines corrects earlier wrong matches. If a user starts jobs A and B together, B's status line may be
+// matched with A. When A ends, that line is left over, and is now matched with B. A job that is newer than the
+// previous observation gets no such line, and the lines of external leases are not reassigned.
+func (s *State) matchLeftoverLines(p *seats.Pool, jobs []*job, all []*statusLine, external []*seats.Lease) {
+	if !s.HasRule(rules.ObservationsSayMore) {
+		// Earlier revisions of the rules give leftover lines only to jobs that have lost a line.
+		keptItsLines := func(j *job) bool { return seats.SeatsOfLines(j.StatusLines()) <= j.matchedSeats() }
+		jobs = slices.DeleteFunc(slices.Clone(jobs), keptItsLines)
+	}
+	if s.HasRule(rules.OldLinesFillNoNewJobs) {
+		lastLease := s.LastObservation(p).GetLastLease()
+		jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *job) bool { return j.ID > lastLease })
+	}
+	// An external lease stands for a checkout that was made without licet, so its line belongs to no job.
+	wasExternal := map[uint64]bool{}
+	for _, l := range external {
+		wasExternal[l.StatusLines()[0].Key] = true // each of these leases has exactly one line
+	}
+	leftover := slices.DeleteFunc(slices.Clone(all), func(x *statusLine) bool {
+		return x.unmatchedSeats == 0 || wasExternal[x.Key]
+	})
+	matchByUser(jobs, leftover)
+}
+
+// A job is a program that has both a lease from licet and seats on a monitored license server, where it appears as
+// lines in the server's status. This file finds the job that a line belongs to, by the names of its user and host.
+
+// maxNameWords is how many words a user's name can have, and still be found at the start of a line.
+const maxNameWords = 6
+
+// matchByUser matches status lines with the jobs of their user: first those on the same host, and then any.
+func matchByUser(jobs []*job, lines []*statusLine) {
+	if len(jobs) > 0 {
+		matchByUserAndPlace(jobs, lines, seats.ShortHostName)
+		anywhere := func(string) string { return "" }
+		matchByUserAndPlace(jobs, lines, anywhere)
+	}
+}
+
+// matchByUserAndPlace matches status lines with the jobs that have the same user and place, the oldest job first.
+// place maps a host's name to the part of it that must be equal.
+func matchByUserAndPlace(jobs []*job, lines []*statusLine, place func(host string) string) {
+	type origin struct{ login, place string }
+	unmatchedJobs := map[origin][]*job{}
+	for _, j := range jobs {
+		if j.unmatchedSeats > 0 && !j.Lingering {
+			key := origin{seats.LoginOf(j.User), place(j.requester.Machine())}
+			unmatchedJobs[key] = append(unmatchedJobs[key], j)
+		}
+	}
+	for _, line := range lines {
+		// A user's name can have spaces, but line.User is only the first word. The following words are in Words, or in
+		// Client if there is just one. So for "ann lee pc7", try the user "ann" on the host "lee", and then the user
+		// "ann lee" on the host "pc7".
+		user := plain.Lower(line.User)
+		following := plain.Lower(cmp.Or(line.Words, line.Client))
+		for _, word := range strings.SplitN(following, " ", maxNameWords+1) {
+			key := origin{seats.LoginOf(user), place(word)}
+			if candidates := unmatchedJobs[key]; len(candidates) > 0 {
+				unmatchedJobs[key] = matchJobsOfUser(candidates, user, line)
+			}
+			user += " " + word
+		}
+	}
+}
+
+// matchJobsOfUser matches a status line with those of the jobs that belong to a user, until the line is used up. It
+// drops completely matched jobs from the front of the list, so that later lines skip them, and returns the rest.
+func matchJobsOfUser(jobs []*job, user string, line *statusLine) []*job {
+	rest := jobs
+	for _, j := range jobs {
+		if j.requester.IsOneOf([]string{user}) {
+			j.match(line, line.unmatchedSeats)
+		}
+		if rest[0].unmatchedSeats == 0 {
+			rest = rest[1:]
+		}
+		if line.unmatchedSeats == 0 {
+			break
+		}
+	}
+	return rest
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 )
@@ -145,4 +146,281 @@ func LoggedRequest(kind string) (fsmpb.SeatEvent, refusals.Code) {
 		return fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, Substituted
 	}
 	return fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, DeniedByServer
+}
+
+// licet reads the status of a monitored license server at intervals, and mirrors each checkout as an external lease.
+// Comparing two such observations shows which leases end and begin. The server's log adds when they did so, and the
+// short checkouts that began and ended in between (rule O8).
+//
+// This part first plans a step for each event of the log, and then applies the steps in order.
+
+// replayLog ends and begins external leases in the order of a log, and records the log's denials and queue events.
+// Leases that are not in the log end first and begin last, so that a seat which changes hands causes no false peak.
+//
+// status is the pool's part of the observation, or nil. ending has the leases that the status no longer shows, and
+// beginning has the holders that are new in it.
+func (s *State) replayLog(
+	p *seats.Pool, status *fsmpb.ObservedFeature, log []*fsmpb.LogEvent,
+	ending []*seats.Lease, beginning []externalHolder,
+) {
+	steps := make([]logStep, len(log)) // steps[i] is the effect of log[i]
+	unloggedEnding, unloggedBeginning := matchLeasesWithEvents(log, steps, ending, beginning)
+	if len(log) > 0 {
+		pairShortCheckouts(log, steps, s.jobLogins(p))
+	}
+	for _, l := range unloggedEnding {
+		s.RemoveLease(p, l, seats.CauseReturned)
+	}
+	s.applyLogSteps(p, status, log, steps)
+	for _, holder := range unloggedBeginning {
+		s.beginExternalLease(p, holder, s.Now.WallMs)
+	}
+}
+
+// logStep is the effect of one logged event on the external leases.
+type logStep struct {
+	// endedLease is set for a check-in that ends a lease, and newHolder for a checkout that begins one.
+	endedLease *seats.Lease
+	newHolder  *externalHolder
+	// checkInIndex is set for a short checkout, which no status has shown, to the index of its check-in. That index is
+	// never 0, because the check-in comes after the checkout.
+	checkInIndex int
+}
+
+// logHolder is the key that matches a lease with its lines in the log. It omits the host, because a log and a status
+// may spell hosts differently.
+type logHolder struct {
+	user  string
+	seats uint64
+}
+
+// matchLeasesWithEvents fills in steps. It matches each user's ending leases with their first check-ins in the log, and
+// the beginning leases with their last checkouts. It returns the leases that have no event.
+func matchLeasesWithEvents(log []*fsmpb.LogEvent, steps []logStep, ending []*seats.Lease, beginning []externalHolder) (
+	unloggedEnding []*seats.Lease, unloggedBeginning []externalHolder,
+) {
+	// Both maps hold the indexes of the events that are not matched yet.
+	checkIns := map[logHolder][]int{}
+	checkouts := map[logHolder][]int{}
+	for i, e := range log {
+		key := logHolder{e.User, e.Seats}
+		switch e.Kind {
+		case LogIn:
+			checkIns[key] = append(checkIns[key], i)
+		case LogOut:
+			checkouts[key] = append(checkouts[key], i)
+		}
+	}
+	for _, l := range ending {
+		key := logHolder{l.User, l.Held.Count}
+		if len(checkIns[key]) == 0 {
+			unloggedEnding = append(unloggedEnding, l)
+			continue
+		}
+		firstCheckIn := checkIns[key][0]
+		steps[firstCheckIn].endedLease = l
+		checkIns[key] = checkIns[key][1:]
+	}
+	for _, holder := range beginning {
+		key := logHolder{holder.user, holder.seats}
+		last := len(checkouts[key]) - 1
+		if last < 0 {
+			unloggedBeginning = append(unloggedBeginning, holder)
+			continue
+		}
+		lastCheckout := checkouts[key][last]
+		steps[lastCheckout].newHolder = &holder
+		checkouts[key] = checkouts[key][:last]
+	}
+	return unloggedEnding, unloggedBeginning
+}
+
+// pairShortCheckouts fills in the steps of checkouts that were checked in again before any status showed them. It skips
+// the checkouts of jobs, because a job has a lease from licet and would otherwise count twice.
+func pairShortCheckouts(log []*fsmpb.LogEvent, steps []logStep, jobLogins map[uint64]bool) {
+	unpaired := map[logHolder][]int{}
+	for i, e := range log {
+		alreadyMatched := steps[i] != (logStep{})
+		if alreadyMatched || e.Seats == 0 {
+			continue
+		}
+		if len(jobLogins) > 0 && jobLogins[store.Hash64(seats.LoginOf(e.User))] {
+			continue
+		}
+		key := logHolder{e.User, e.Seats}
+		switch {
+		case e.Kind == LogOut:
+			unpaired[key] = append(unpaired[key], i)
+		case e.Kind == LogIn && len(unpaired[key]) > 0:
+			checkoutIndex := unpaired[key][0]
+			unpaired[key] = unpaired[key][1:]
+			holder := &externalHolder{seats: e.Seats, user: e.User, client: log[checkoutIndex].Client}
+			steps[checkoutIndex] = logStep{newHolder: holder, checkInIndex: i}
+		}
+	}
+}
+
+// jobLogins returns the hashed logins of the users who have run a job since the pool's last observation. A job is a
+// program that checks out from licet as well as from the server.
+func (s *State) jobLogins(p *seats.Pool) map[uint64]bool {
+	logins := map[uint64]bool{}
+	for _, login := range s.LastObservation(p).GetJobs() {
+		logins[login] = true
+	}
+	for _, l := range s.LeasesByAge(p) {
+		if !l.IsExternal() {
+			logins[store.Hash64(seats.LoginOf(l.User))] = true
+		}
+	}
+	return logins
+}
+
+// applyLogSteps carries out the step of each event, at the event's time. A checkout or check-in with an empty step has
+// no effect.
+func (s *State) applyLogSteps(p *seats.Pool, status *fsmpb.ObservedFeature, log []*fsmpb.LogEvent, steps []logStep) {
+	// sessions begins and ends the leases. It knows when a user's checkouts on one host share a lease.
+	sessions := s.newSessionReplay(p, status, steps)
+	for i, e := range log {
+		step := steps[i]
+		switch {
+		case step.endedLease != nil:
+			sessions.end(step.endedLease, e.AtMs)
+		case step.newHolder != nil:
+			isShort := step.checkInIndex != 0
+			l := sessions.begin(*step.newHolder, e.AtMs, isShort)
+			if isShort {
+				steps[step.checkInIndex].endedLease = l // the loop ends the lease when it reaches the check-in
+			}
+		case e.Kind != LogOut && e.Kind != LogIn: // a denial or a queue event
+			event, code := LoggedRequest(e.Kind)
+			s.RecordLoggedRequest(p, e, event, code)
+		}
+	}
+}
+
+// licet monitors another license server, such as FlexNet, and mirrors its seats as external leases. The server's
+// regular status report decides who has seats. Its log adds the exact times, and the sessions (running programs) that
+// began and ended between two reports:
+//
+//	short session  no report has shown it; the log has its checkout and check-in
+//	long session   the new report shows it; the log has only its checkout
+//
+// Say Ann runs cad all day, and a second copy on the same host from 10:01 to 10:02. The log has two checkouts, even if
+// the server lets both share a seat. A second lease would overstate the peak use, so the short session joins Ann's
+// lease, unless the server is known to count each session (rule O8).
+
+type userOnHost struct{ user, host string }
+
+func newUserOnHost(user, client string) userOnHost {
+	return userOnHost{plain.Lower(user), seats.ShortHostName(plain.Lower(client))}
+}
+
+// usesSeatPerSession reports whether the server gives each session its own seat. f is the server's status report for
+// the pool, with a line for each session. For example, if it has two one-seat lines for the same user and host, a total
+// of 2 seats in use means yes, and a total of 1 means no.
+func (s *State) usesSeatPerSession(p *seats.Pool, f *fsmpb.ObservedFeature) bool {
+	holders := map[userOnHost]bool{}
+	listedSeats := uint64(0)
+	for _, line := range f.GetLines() {
+		holders[newUserOnHost(line.User, line.Client)] = true
+		listedSeats += line.Seats
+	}
+	if len(holders) == len(f.GetLines()) {
+		// Nobody has two sessions on one host, so this report can't tell. Keep the previous answer.
+		return s.LastObservation(p).GetCountsSessions()
+	}
+	return listedSeats <= f.InUse
+}
+
+// sessionReplay begins and ends the external leases of one pool while its log is replayed.
+type sessionReplay struct {
+	*State
+	pool           *seats.Pool
+	seatPerSession bool
+	// newestLease has the newest lease, external or not, of each user on each host.
+	newestLease map[userOnHost]*seats.Lease
+	// extraSessions has, by lease id, the number of short sessions that have joined a lease, less the check-ins since,
+	// or alreadyEnded.
+	extraSessions map[uint64]int
+	// endsInLog has the leases that the log will end.
+	endsInLog map[uint64]bool
+}
+
+// alreadyEnded marks a lease whose seat a long session has taken over. The check-ins of its sessions are then ignored.
+const alreadyEnded = -1
+
+// newSessionReplay prepares the replay of a log, or returns nil if the log is empty. Each step says which lease one
+// logged event begins or ends, if any.
+func (s *State) newSessionReplay(p *seats.Pool, f *fsmpb.ObservedFeature, steps []logStep) *sessionReplay {
+	if len(steps) == 0 {
+		return nil
+	}
+	replay := &sessionReplay{
+		State: s, pool: p, seatPerSession: s.usesSeatPerSession(p, f),
+		newestLease: map[userOnHost]*seats.Lease{}, extraSessions: map[uint64]int{}, endsInLog: map[uint64]bool{},
+	}
+	for _, l := range s.LeasesByAge(p) {
+		replay.newestLease[newUserOnHost(l.User, l.Client)] = l
+	}
+	for _, step := range steps {
+		if step.endedLease != nil {
+			replay.endsInLog[step.endedLease.ID] = true
+		}
+	}
+	return replay
+}
+
+// begin starts a session, and returns the lease that it uses. A long session always gets a new lease, because the
+// leases must match the status report in the end. If the user has an existing lease whose seat may be shared:
+//
+//	short, fits into the existing lease  joins that lease
+//	short, needs more seats              gets a new lease
+//	long, the log ends the existing one  gets a new lease, and the existing one ends early
+//	long, the existing one stays         gets a new lease beside it
+func (r *sessionReplay) begin(holder externalHolder, atMs int64, isShort bool) *seats.Lease {
+	key := newUserOnHost(holder.user, holder.client)
+	if existing := r.newestLease[key]; r.mayShareSeat(existing, holder, atMs) {
+		if isShort && holder.seats <= existing.Held.Count {
+			r.extraSessions[existing.ID]++
+			return existing
+		}
+		if !isShort && r.endsInLog[existing.ID] {
+			// End the existing lease now, or the seat would count twice until its check-in.
+			r.EndExternalLease(r.pool, existing, atMs)
+			r.extraSessions[existing.ID] = alreadyEnded
+		}
+	}
+	l := r.beginExternalLease(r.pool, holder, atMs)
+	r.newestLease[key] = l
+	r.endsInLog[l.ID] = isShort
+	return l
+}
+
+// mayShareSeat reports whether a session that begins at atMs may use the seat of an existing lease, which may be nil.
+func (r *sessionReplay) mayShareSeat(existing *seats.Lease, holder externalHolder, atMs int64) bool {
+	// HasRule is true today. It is false only for replaying old entries of licet's own log.
+	if existing == nil || existing.SinceMs > atMs || !r.HasRule(rules.LoggedSessionsShareSeats) {
+		return false
+	}
+	if !r.seatPerSession {
+		return true
+	}
+	// Even if the server counts each session, a session gets its own seat only if the pool has room for it.
+	return r.UseOf(r.pool).Used+holder.seats > r.pool.Size
+}
+
+// end ends one session on a lease. If that was the last session, the lease ends too.
+func (r *sessionReplay) end(l *seats.Lease, atMs int64) {
+	if r.extraSessions[l.ID] == alreadyEnded {
+		return
+	}
+	if r.extraSessions[l.ID] > 0 {
+		r.extraSessions[l.ID]--
+		return
+	}
+	r.EndExternalLease(r.pool, l, atMs)
+	key := newUserOnHost(l.User, l.Client)
+	if newest := r.newestLease[key]; newest != nil && newest.ID == l.ID {
+		delete(r.newestLease, key)
+	}
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+	"unicode/utf8"
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -104,4 +106,119 @@ func (s *State) LoadContact(p *fsmpb.ResponsibleRecord) error {
 	contact := &Contact{Contract: p.Contract, Address: p.Address, SinceMs: p.SinceMs}
 	s.ContactTable.Set(&s.Checksum, p.Contract, contact)
 	return nil
+}
+
+// Letter is an outgoing message: the delivery of one notification to one e-mail address or webhook, with everything
+// that the leader needs to send it.
+type Letter struct {
+	*Delivery
+	// Cluster is the cluster's id.
+	Cluster string
+	Notice  *Notice
+	// To is the receiving webhook. It is nil for an e-mail, or if the webhook has been deleted.
+	To *Webhook
+}
+
+// quotaCustomer returns the hosted customer towards whose quota of letters in flight this letter counts, or "" if there
+// is none. Letters to webhooks count for no customer, because webhooks belong to the cluster's operators.
+func (l *Letter) quotaCustomer() string {
+	if l.Webhook != "" {
+		return ""
+	}
+	return l.Notice.Customer
+}
+
+// DueLetters returns the letters to send at wall time nowMs. inFlight lists the letters that are already being sent,
+// which count towards limit. Each receiver without a letter in flight gets its oldest waiting delivery, unless that
+// delivery is waiting for a retry.
+func (t *Tables) DueLetters(nowMs int64, limit int, inFlight ...*Letter) []*Letter {
+	// letters holds those in flight, followed by the new ones. Only the new ones are returned.
+	letters := slices.Clip(inFlight) // so that append doesn't write to the caller's array
+	var cursor store.OwnedID
+	for len(letters) < limit {
+		first := t.firstInOutbox(cursor)
+		if first == nil {
+			break
+		}
+		if first.NextAttemptMs <= nowMs {
+			notice, _ := t.NoticeTable.Get(first.Notice)
+			webhook, _ := t.WebhookTable.Get(first.Webhook)
+			letter := &Letter{Delivery: first, Cluster: t.Meta.ClusterID, Notice: notice, To: webhook}
+			if letter.canSendWith(letters, limit) {
+				letters = append(letters, letter)
+			}
+		}
+		// Skip to the next receiver. A name with a NUL appended sorts directly after the name itself.
+		cursor = store.OwnedID{Owner: first.Receiver() + "\x00"}
+	}
+	return letters[len(inFlight):]
+}
+
+// firstInOutbox returns the first delivery at or after a position in the outbox, or nil. The outbox is sorted by
+// receiver (Owner), and then by age.
+func (t *Tables) firstInOutbox(from store.OwnedID) (first *Delivery) {
+	t.Outbox.Keys.Ascend(from, func(row store.OwnedID) bool {
+		first, _ = t.DeliveryTable.Get(row.ID)
+		return false
+	})
+	return first
+}
+
+// canSendWith reports whether l may be in flight at the same time as the others. Each receiver gets one
+// letter at a time, and a customer's quota is at most a quarter of limit (rule M6).
+func (l *Letter) canSendWith(others []*Letter, limit int) bool {
+	customer := l.quotaCustomer()
+	sameCustomer := 0
+	for _, other := range others {
+		// Tests count as going to a receiver of their own, so that they don't wait for real notifications.
+		sameReceiver := other.Address == l.Address && other.Webhook == l.Webhook && other.IsTest == l.IsTest
+		if sameReceiver {
+			return false
+		}
+		if other.quotaCustomer() == customer {
+			sameCustomer++
+		}
+	}
+	if customer == "" {
+		return true
+	}
+	// The quota shrinks in proportion to how much of limit everybody else is using.
+	fullQuota := limit / 4
+	usedByOthers := len(others) - sameCustomer
+	return sameCustomer < contracts.ScaledQuota(fullQuota, limit, usedByOthers)
+}
+
+// Attempt is the result of one attempt to send a delivery.
+type Attempt struct {
+	Delivered         bool
+	FailedPermanently bool
+	// PauseMs is the pause that the receiver asked for, or 0.
+	PauseMs int64
+	// UnsubscribedURL is the webhook's URL if the webhook answered that it wants no more notifications.
+	UnsubscribedURL string
+	// Reason tells people what went wrong and what to do about it. It may contain text from the receiver.
+	Reason string
+}
+
+// Command builds the command that records the attempt. It replaces unprintable characters in the
+// reason and cuts it to plain.MaxNote bytes.
+func (a Attempt) Command(delivery uint64) *fsmpb.Body {
+	reason := strings.Map(func(r rune) rune {
+		if plain.Unprintable(r) {
+			return ' '
+		}
+		return r
+	}, strings.ToValidUTF8(a.Reason, "?"))
+	for len(reason) > plain.MaxNote {
+		_, last := utf8.DecodeLastRuneInString(reason)
+		reason = reason[:len(reason)-last]
+	}
+	return &fsmpb.Body{Kind: &fsmpb.Body_NoteDelivery{NoteDelivery: &fsmpb.NoteDelivery{
+		Delivery:  delivery,
+		Delivered: a.Delivered,
+		Hopeless:  a.FailedPermanently,
+		Reason:    reason,
+		PauseMs:   a.PauseMs,
+		Gone:      a.UnsubscribedURL,
+	}}}
 }

@@ -15,5 +15,5 @@
 // keeps at most [MaxNotices] notifications, and deletes their deliveries with them.
 //
 // [Tables] holds the rows and answers queries, and [State] applies commands. Start with notice.go, and then read
-// delivery.go and letter.go.
+// delivery.go and contact.go.
 package notices

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -119,3 +120,192 @@ func (u *poolUpdate) recordChange(p *seats.Pool) {
 }
 
 func productNames(p *seats.Pool) []string { return lists.Map(p.Products, (*fsmpb.PoolProduct).GetName) }
+
+// This part adjusts a pool's size and its list of contracts after those contracts have changed (rule P11).
+
+// resizeFollowing resizes those of the named pools that exist and follow their contracts.
+func (u *poolUpdate) resizeFollowing(pools []string) {
+	for _, name := range lists.SortedSet(pools) {
+		if p, ok := u.PoolTable.Get(name); ok && isFollowing(p) {
+			u.resize(p)
+		}
+	}
+}
+
+// isFollowing reports whether a pool follows its contracts, which means that they determine its size and products.
+func isFollowing(p *seats.Pool) bool { return p.GetFollow() && !p.Deleting }
+
+// resize gives a following pool the size that its contracts grant. An ended pool keeps its last size.
+func (u *poolUpdate) resize(p *seats.Pool) {
+	if u.LastContract(p).HasEnded(u.Now) {
+		return
+	}
+	next := editableCopy(p)
+	u.pruneContracts(next)
+	// After a contract has shrunk, more seats may be in use than it grants. The pool keeps room for them for now.
+	granted, excessInUse := u.FollowedSize(p, next)
+	next.Oversized = excessInUse > 0
+	next.Size = min(granted+excessInUse, signed.MaxQuantity)
+	// A pool that is smaller than its reservations is invalid, and the administrator couldn't save changes to it.
+	next.Size = max(next.Size, lists.Sum(p.Products, reservedSeats))
+	if next.Size != p.Size || next.Oversized != p.Oversized || !slices.Equal(next.Contracts(), p.Contracts()) {
+		u.replacePool(p, next)
+	}
+}
+
+func reservedSeats(x *fsmpb.PoolProduct) uint64 {
+	return lists.Sum(x.Reservations, (*fsmpb.Reservation).GetSeats)
+}
+
+// pruneContracts removes the contracts that supply no seats from an edited pool, unless none would be left. A pool
+// uses its contracts in order, so pruneContracts also puts purchases before trials (rule U3).
+func (u *poolUpdate) pruneContracts(next *seats.Pool) {
+	var purchases, trials []string
+	for _, c := range u.ContractsOfPool(next) {
+		if !u.poolNeedsContract(next, c) {
+			continue
+		}
+		if isTrial(c) {
+			trials = append(trials, c.Key())
+		} else {
+			purchases = append(purchases, c.Key())
+		}
+	}
+	if keys := slices.Concat(purchases, trials); len(keys) > 0 {
+		next.Contract = keys[0]
+		next.MoreContracts = keys[1:]
+	}
+}
+
+// poolNeedsContract reports whether a contract must stay in a pool: it supplies one of the pool's products, has a
+// pending revision, or has seats in use there.
+func (u *poolUpdate) poolNeedsContract(p *seats.Pool, c *contracts.Contract) bool {
+	// A new revision may count a product's seats in a way that this pool can't serve. The contract then stays in this
+	// pool until the product has another pool.
+	withoutPool := UnpooledProducts(u.Tables, c)
+	belongsHere := func(product string) bool {
+		return u.TakesProductFrom(p, c, product) || slices.Contains(withoutPool, product)
+	}
+	if !c.HasEnded(u.Now) && slices.ContainsFunc(productNames(p), belongsHere) {
+		return true
+	}
+	hasPendingRevision := c.Next != nil
+	return hasPendingRevision || u.UsesContract(p, c.Key())
+}
+
+// A pool "follows" its contracts if they determine its size and products (rule P11). If an administrator has given a
+// pool all the seats that were bought, licet assumes that the pool should get later purchases too.
+
+// StartFollowing turns on Follow for each of a customer's pools that already has all the seats of its contracts. It
+// skips a pool for which an administrator has set Follow to either value. Call it before the contracts change, because
+// a pool no longer has all their seats once they have grown.
+func StartFollowing(s *seats.State, customer string) {
+	for _, p := range s.CustomerPools(customer) {
+		if p.Follow == nil && !p.Deleting && !contracts.IsResourceContract(p.Contract) && hasAllSeats(s.Tables, p) {
+			next := editableCopy(p)
+			next.Follow = new(true)
+			// Unlike replacePool, keep the pool's revision. This also runs when the cluster adopts new rules, which can
+			// be part of a command that edits this pool and expects the old revision (rule E4).
+			s.RedefinePool(p, next)
+			s.SchedulePoolUpdate(seats.FollowMark{Pool: p.Name})
+		}
+	}
+}
+
+// hasAllSeats reports whether a pool has room for all seats of its purchased contracts, and every product of those
+// contracts is in some pool. If the pool has no current purchase, its last contract is checked instead.
+func hasAllSeats(t *seats.Tables, p *seats.Pool) bool {
+	counted := purchasesOf(t, p)
+	if len(counted) == 0 {
+		counted = append(counted, t.LastContract(p))
+	}
+	var granted uint64
+	for _, c := range counted {
+		if len(UnpooledProducts(t, c)) > 0 {
+			return false
+		}
+		// Products that are paid for with the same units share one line of the contract, which counts only once.
+		for _, name := range chargedLines(c.Doc, productNames(p)) {
+			line, _ := c.ProductLine(name)
+			granted += line.Quantity
+			if p.Shared {
+				granted += line.Overdraft
+			}
+		}
+	}
+	return p.Size >= min(granted, signed.MaxQuantity)
+}
+
+// purchasesOf returns a pool's contracts, without trials and those that have ended.
+func purchasesOf(t *seats.Tables, p *seats.Pool) []*contracts.Contract {
+	return slices.DeleteFunc(t.ContractsOfPool(p), func(c *contracts.Contract) bool {
+		return isTrial(c) || c.HasEnded(t.Now)
+	})
+}
+
+// The size and expiry of a hosted customer's fixed pool say what the vendor has sold, such as 8 seats until March. Like
+// a contract, they outlast the restore of a backup (rule M5).
+
+// CarryOverSales gives the fixed pools of a restored backup the size and expiry that they have in the present state.
+// Call it after the later orders have been delivered, and then call Settle.
+func CarryOverSales(s *seats.State, present *seats.Tables) {
+	update := &poolUpdate{State: s, formerVersions: map[string]*seats.Pool{}}
+	var shrinking, others []*seats.Pool
+	for _, sold := range present.PoolTable.Rows.Values() {
+		restored, exists := s.PoolTable.Get(sold.Name)
+		if !exists || !update.missesSale(restored, sold) {
+			continue
+		}
+		if sold.Size < restored.Size {
+			shrinking = append(shrinking, sold)
+		} else {
+			others = append(others, sold)
+		}
+	}
+	// A growing pool may need the seats that another one gives up.
+	for _, sold := range slices.Concat(shrinking, others) {
+		update.applySale(sold)
+	}
+}
+
+// missesSale reports whether the vendor has changed the terms of a restored pool since the backup. sold is the present
+// pool of the same name.
+func (u *poolUpdate) missesSale(restored, sold *seats.Pool) bool {
+	if restored.Deleting || sold.Deleting || contracts.IsResourceContract(restored.Contract) {
+		return false
+	}
+	sharesContract := slices.ContainsFunc(sold.Contracts(), restored.DrawsOn)
+	if !sharesContract || !u.IsHosted(u.CustomerOf(restored.Contract)) {
+		return false
+	}
+	if restored.GetFixed() != sold.GetFixed() {
+		return true
+	}
+	sameSize := restored.Size == sold.Size && restored.GetFollow() == sold.GetFollow()
+	return sold.GetFixed() && (!sameSize || restored.ValidUntilMs != sold.ValidUntilMs)
+}
+
+// applySale copies the vendor's terms to the restored pool. The customer's own settings stay as in the backup.
+func (u *poolUpdate) applySale(sold *seats.Pool) {
+	restored, _ := u.PoolTable.Get(sold.Name)
+	// Set the expiry first. If the backup's has passed, replacePool would end the leases of running programs.
+	extended := editableCopy(restored)
+	extended.ValidUntilMs = sold.ValidUntilMs
+	u.ReplacePool(restored, extended)
+
+	next := editableCopy(extended)
+	next.Fixed = sold.Fixed
+	next.Follow = sold.Follow
+	next.Size = sold.Size
+	next.Oversized = sold.Oversized
+	if lists.Sum(next.Products, reservedSeats) > next.Size {
+		// A pool can't be smaller than its reservations.
+		for _, product := range next.Products {
+			product.Reservations = nil
+		}
+	}
+	u.replacePool(extended, next)
+	u.DropImpossibleTicketsAround(next)
+	u.WakeContracts(next.Contracts()...)
+	u.SchedulePoolUpdate(seats.FollowMark{Contract: next.Contract})
+}

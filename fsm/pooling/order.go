@@ -3,11 +3,16 @@ package pooling
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
+	"time"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -210,4 +215,319 @@ func (pl *placement) joinNamedPool(products []string) *fsmpb.Refusal {
 		return nil // the pool has at least one of the contract's products
 	}
 	return lastRefusal
+}
+
+// When a contract gets a new revision, its pools may have to change. This file only schedules that work, as a
+// seats.FollowMark. Settle does it at the end of the command.
+//
+// A revision from a vendor's shop comes with an order, which may name a pool, a size and an expiry (0 if not set).
+// Delivering the order applies these to the pools. Contract.Order keeps the latest order, whose Revision is the
+// contract revision that came with it. A command from the shop runs these steps:
+//
+//	MarkRevision  if the revision comes into force now; the contract still has its previous order
+//	MarkOrder     stores the new order, and schedules its delivery
+//	Settle        changes the pools
+//
+// MarkRevision also runs without MarkOrder, for example when a renewal reaches its start date.
+
+// MarkRevision tells Settle that a new revision of a contract has come into force, and which products the revision
+// adds. old is the previous revision, or nil for a new contract.
+func MarkRevision(s *seats.State, old, next *contracts.Contract) {
+	mark := seats.FollowMark{Contract: next.Key(), AddedProducts: Products(next.Doc), Order: next.Order}
+	if old != nil {
+		wasOrdered := next.Order.GetRevision() >= next.Doc.Revision // the shop has sent this revision or a later one
+		mark.EndsTrial = isTrial(old) && !isTrial(next) && wasOrdered
+		// A revision normally inherits the order of the previous one; only a restored backup brings a different order.
+		// An inherited order is delivered again only if a purchase now replaces a trial, to lift the trial's limits.
+		alreadyDelivered := old.Order.GetRevision() == next.Order.GetRevision()
+		if alreadyDelivered && !mark.EndsTrial {
+			mark.Order = nil
+		}
+	}
+	// If the previous revision had ended, all products count as added.
+	if old != nil && !old.HasEnded(s.Now) {
+		oldProducts := Products(old.Doc)
+		mark.AddedProducts = slices.DeleteFunc(
+			mark.AddedProducts,
+			func(name string) bool { return slices.Contains(oldProducts, name) },
+		)
+	}
+	s.SchedulePoolUpdate(mark)
+}
+
+// MarkOrder stores the given order in its contract, and schedules its delivery. If the order for revision 2 is delayed,
+// and arrives after the one for revision 3, the three contracts are:
+//
+//	old      3  the contract before the command, or nil if it is new
+//	loaded   2  the revision that came with the order
+//	current  3  the contract as it is stored now
+func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Order) {
+	current := store.Edit(s.ContractNamed(loaded.Key()))
+	order := store.Clone(given)
+	order.Revision = loaded.Doc.Revision
+	arrivedLate := current.Order.GetRevision() > order.Revision
+	if arrivedLate {
+		yieldToNewerOrder(order, loaded, current)
+	}
+	// The stored order remembers the last pool that any order named, in case a backup without that pool is restored.
+	lastNamedPool := cmp.Or(order.Pool, current.Order.GetPool())
+	current.Order = store.Clone(order)
+	current.Order.Pool = lastNamedPool
+	s.ContractState(s.Current).SetContract(current)
+	endsTrial := old != nil && isTrial(old) && !isTrial(current)
+	s.SchedulePoolUpdate(seats.FollowMark{Contract: current.Key(), Order: order, EndsTrial: endsTrial})
+}
+
+// yieldToNewerOrder keeps the delayed order 2 from undoing order 3. The size and expiry of order 2 apply only if order
+// 3 has left them unset.
+func yieldToNewerOrder(order *fsmpb.Order, loaded, current *contracts.Contract) {
+	if isTrial(loaded) && !isTrial(current) {
+		// The limits of a late trial must not apply to the purchase that has replaced it.
+		order.Size = 0
+		order.ValidUntilMs = 0
+	}
+	later := current.Order
+	order.Revision = later.Revision
+	order.Size = cmp.Or(later.Size, order.Size)
+	order.ValidUntilMs = cmp.Or(later.ValidUntilMs, order.ValidUntilMs)
+}
+
+// CheckOrder validates the fields of an order.
+func CheckOrder(order *fsmpb.Order) error {
+	return cmp.Or(
+		plain.CheckOptional(signed.CheckName, "pool", order.Pool),
+		plain.CheckRange("size", order.Size, 0, signed.MaxQuantity),
+		plain.ErrorIf(order.ValidUntilMs < 0 || order.ValidUntilMs > base.MaxDateMs,
+			"valid_until: it is not between 1970 and 9900"),
+	)
+}
+
+// This part creates pools for a contract that a customer has bought. A placement holds that contract, and the vendor's
+// order, which may prescribe the name, size and expiry of the pools.
+
+const (
+	// firstQueueLimit is how many requests may wait in a customer's first pool.
+	firstQueueLimit = 100
+	// maxNameAttempts is the highest number that is appended to a new pool's name to make it unique.
+	maxNameAttempts = 999
+	// maxNameStem leaves room for ".999" in a name of 64 characters.
+	maxNameStem = 60
+)
+
+// createPools creates pools for the products of a contract that fit into no existing pool. A new pool copies its
+// access rules from an existing pool, its template. Products with different templates get separate pools.
+func (pl *placement) createPools(products []string) *fsmpb.Refusal {
+	byTemplate := map[string][]string{}
+	for _, product := range products {
+		template := pl.templateFor(product).Name
+		byTemplate[template] = append(byTemplate[template], product)
+	}
+	for _, template := range slices.Sorted(maps.Keys(byTemplate)) {
+		// Split the products further if they are too many for one pool, or are paid for with different units.
+		for _, group := range GroupProducts(pl.contract.Doc, byTemplate[template]) {
+			if refusal := pl.createNumberedPool(group); refusal != nil {
+				return refusal
+			}
+		}
+	}
+	return nil
+}
+
+// createNumberedPool creates a pool with the name from the order, or else with the contract's id. If that name is
+// taken, it tries NAME.2, NAME.3 and so on, and shortens NAME to leave room for the number.
+func (pl *placement) createNumberedPool(products []string) *fsmpb.Refusal {
+	name := cmp.Or(pl.order.Pool, pl.contract.Doc.ID)
+	refusal := pl.createPool(name, products)
+	for n := 2; n <= maxNameAttempts && isNameTaken(refusal); n++ {
+		refusal = pl.createPool(fmt.Sprintf("%.*s.%d", maxNameStem, name, n), products)
+	}
+	return refusal
+}
+
+func isNameTaken(refusal *fsmpb.Refusal) bool {
+	code := refusals.Code(refusal.GetCode())
+	return code == refusals.PoolExists || code == refusals.PoolNameTaken
+}
+
+// templateFor returns the pool from which a new pool for a product copies its access rules. A purchase thus gives no
+// access to users whom the customer has excluded. If the customer has no pool of this vendor yet, the template is a
+// nameless pool with default settings.
+func (pl *placement) templateFor(product string) *seats.Pool {
+	if pools := pl.candidatePools(product); len(pools) > 0 {
+		return pools[0] // the best match
+	}
+	return &seats.Pool{Pool: &fsmpb.Pool{QueueLimit: firstQueueLimit}}
+}
+
+// createPool creates an active pool. The pool is shared, which means that it sets none of the contract's seats aside,
+// so the customer can still allocate them to other pools.
+func (pl *placement) createPool(name string, products []string) *fsmpb.Refusal {
+	p := poolFromTemplate(pl.templateFor(products[0]), products) // all the products have the same template
+	p.Name = name
+	p.Contract = pl.contract.Key()
+	p.Shared = true
+	p.Follow = new(true) // its size and products follow what the customer buys (rule P11)
+	applyOrder(p, pl.order)
+	created := new(fsmpb.Outcome)
+	pl.PutAnyPool(created, &fsmpb.PutPool{Pool: p.Pool, Create: true})
+	if created.Refusal != nil {
+		return created.Refusal
+	}
+	pl.noteChange(name, nil) // nil, because the pool has no previous definition
+	_, refusal := pl.ActivatePool(&fsmpb.ActivatePool{Pool: name, Active: true})
+	return refusal
+}
+
+// poolFromTemplate returns a pool for some products with the access rules and settings of a template. It doesn't copy
+// reservations, because their users would then have reserved seats in both pools.
+func poolFromTemplate(template *seats.Pool, products []string) *seats.Pool {
+	p := editableCopy(template)
+	isUnwanted := func(product string) bool { return !slices.Contains(products, product) }
+	p.Products = slices.DeleteFunc(p.Products, func(product *fsmpb.PoolProduct) bool {
+		return isUnwanted(product.Name)
+	})
+	p.Limits = slices.DeleteFunc(p.Limits, func(l *fsmpb.Limit) bool {
+		return l.Product != "" && isUnwanted(l.Product)
+	})
+	clearPurchaseDetails(p)
+	clearLicenseTerms(p)
+	// Add the products that the template lacks, with the longest possible borrowing period.
+	for _, name := range products {
+		addProduct(p, name, seats.MaxCheckoutDays)
+	}
+	return p
+}
+
+// clearPurchaseDetails clears the fields of a copied pool that describe or divide the template's own seats.
+func clearPurchaseDetails(p *seats.Pool) {
+	p.Size = 0
+	p.MoreContracts = nil
+	p.ValidUntilMs = 0
+	p.Fixed = nil
+	p.Note = ""
+	for _, product := range p.Products {
+		product.Cap = 0
+		product.LowWater = 0
+		product.Reservations = nil
+	}
+}
+
+// clearLicenseTerms clears a copied pool's settings for sharing seats and for reclaiming idle ones, because the new
+// contract may have stricter terms.
+func clearLicenseTerms(p *seats.Pool) {
+	p.IdleAfter = 0
+	p.IdleAlways = false
+	for _, product := range p.Products {
+		product.Seat = ""
+		product.Sessions = 0
+		product.IdleAfter = 0
+	}
+}
+
+// Shortfall says that a customer has bought more of a product than all their pools together can grant.
+type Shortfall struct {
+	Vendor, Product string
+	// Bought and Usable count seats, or units if the product is priced in units. They leave out trials and overdrafts.
+	Bought, Usable uint64
+	// Contracts lists the purchased contracts with the product. Unpooled lists those that supply it to no pool.
+	Contracts, Unpooled []string
+	// Pools lists the pools that take the product from these contracts, including inactive and expired ones.
+	Pools []*seats.Pool
+}
+
+// Shortfalls returns the purchased seats of a customer that no pool can grant now, by vendor and product.
+func Shortfalls(t *seats.Tables, customer string) []Shortfall {
+	return ShortfallsAt(t, customer, t.Now.WallMs)
+}
+
+// ShortfallsAt is like Shortfalls, but for wall time ms, which may be in the future. It looks only at the products
+// that the contracts have today, but uses the quantities that they will have then.
+func ShortfallsAt(t *seats.Tables, customer string, ms int64) (list []Shortfall) {
+	// purchases lists the contracts by "VENDOR PRODUCT". The company's shared resources are not purchases.
+	purchases := map[string][]*contracts.Contract{}
+	for _, c := range t.CustomerContracts(customer) {
+		if c.SharedResources != nil || customerIsRemoved(t, c) || c.HasEnded(t.Now) {
+			continue
+		}
+		for _, product := range Products(c.Doc) {
+			if boughtAt(c, product, ms) > 0 {
+				key := c.Vendor + " " + product
+				purchases[key] = append(purchases[key], c)
+			}
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(purchases)) {
+		_, product, _ := strings.Cut(key, " ")
+		if x := shortfallOf(t, purchases[key], product, ms); x.Usable < x.Bought {
+			list = append(list, x)
+		}
+	}
+	return list
+}
+
+// boughtAt returns how many purchased seats of a product, or units, a contract grants at wall time ms.
+func boughtAt(c *contracts.Contract, product string, ms int64) uint64 {
+	for c.Next != nil && c.Next.StartMs() <= ms {
+		c = c.Next // this pending revision will be in force by then
+	}
+	if isTrial(c) || ms < c.StartMs() || ms >= c.Doc.Expiry.UnixMilli() {
+		return 0
+	}
+	// If the product is priced in units, count the product that provides them.
+	line := cmp.Or(c.Doc.Terms[product].Uses, product)
+	temporarySeats := c.Doc.ExtraAt(time.UnixMilli(ms))[line]
+	return c.Doc.Products[line].Quantity + temporarySeats
+}
+
+// shortfallOf compares the bought and the usable seats of a product. Contracts and pools can overlap in any way, so it
+// estimates the usable seats as the lower of two upper bounds. The estimate is never too low, so there are no false
+// alarms.
+//
+//   - By contract: each contract supplies at most the capacity of its pools.
+//   - By pool: each pool grants at most what its contracts supply.
+//
+// For example, two contracts for 10 seats each supply one pool of 15. The bounds are 10 + 10 and 15, so 15 are usable.
+func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product string, ms int64) Shortfall {
+	shortfall := Shortfall{Vendor: purchases[0].Vendor, Product: product}
+	isOpen := func(p *seats.Pool) bool { return p.Active && (p.ValidUntilMs == 0 || ms < p.ValidUntilMs) }
+	isFuture := ms > t.Now.WallMs
+	var usableByContract uint64
+	supply := map[*seats.Pool]uint64{} // the bought seats of all contracts of each open pool
+	for _, c := range purchases {
+		bought := boughtAt(c, product, ms)
+		shortfall.Bought += bought
+		shortfall.Contracts = append(shortfall.Contracts, c.Key())
+		unrelated := func(p *seats.Pool) bool { return !t.TakesProductFrom(p, c, product) }
+		pools := slices.DeleteFunc(t.ContractPools(c.Key()), unrelated)
+		if len(pools) == 0 {
+			shortfall.Unpooled = append(shortfall.Unpooled, c.Key())
+		}
+		var capacity uint64
+		for _, p := range pools {
+			lists.AddOnce(&shortfall.Pools, p)
+			if isOpen(p) {
+				supply[p] += bought
+				capacity += capacityOf(p, product, isFuture)
+			}
+		}
+		usableByContract += min(bought, capacity)
+	}
+	usableIn := func(p *seats.Pool) uint64 { return min(supply[p], capacityOf(p, product, isFuture)) }
+	usableByPool := lists.Sum(shortfall.Pools, usableIn)
+	shortfall.Usable = min(usableByContract, usableByPool)
+	return shortfall
+}
+
+// capacityOf returns how much of a product a pool's size and cap allow. For a future time, the size of a pool that
+// grows with its contracts (Follow) is no limit.
+func capacityOf(p *seats.Pool, product string, isFuture bool) uint64 {
+	capacity := p.Size
+	if isFuture && p.GetFollow() {
+		capacity = signed.MaxQuantity
+	}
+	// In a pool of units, a cap wastes nothing, because the other products can use the remaining units.
+	if limit := p.Product(product).Cap; limit != 0 && p.Stock.GetUnits() == "" {
+		return min(capacity, limit)
+	}
+	return capacity
 }

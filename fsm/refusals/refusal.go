@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -182,3 +183,331 @@ func triedOtherPools(r *fsmpb.Refusal) bool {
 
 // Next returns the next step for whoever got the refusal.
 func Next(r *fsmpb.Refusal) string { return fill(cmp.Or(definitionFor(r).Next, r.Code), r) }
+
+// A refusal has a code and named values, its facts. Each code has two templates in codes.go: a message (Detail) and a
+// next step (Next). This file replaces them in special cases. In a template, {name} stands for a fact, and {name:s}
+// for a plural "s".
+
+// The values of the fact "what" for the quotas of a hosted customer that no operator can raise.
+const (
+	AccountsQuota = "accounts"
+	SessionsQuota = "sessions on one seat"
+)
+
+// afterBlock is the next step for a user who is blocked.
+const afterBlock = "If that is a mistake, tell your license administrator."
+
+// definitionFor returns the templates for a refusal. Some facts call for other texts than the code's own.
+func definitionFor(r *fsmpb.Refusal) definition {
+	code := Code(r.Code)
+	def := Definitions[code].forQuota(r).forBorrow(r)
+	switch {
+	case code == CountAboveLimit && factIsZero(r, "max"):
+		// The pool can grant no seats at all. The texts depend on the reason, and the key "" has the general ones.
+		why := NoneFree(Fact(r, "why").GetText())
+		def = cmp.Or(emptyPoolTexts[why], emptyPoolTexts[""])
+		def.Detail += seatCost // a sentence that appears only if a seat costs units
+	case code == ContractExhausted && Fact(r, "of").GetText() == "product":
+		// A pool was defined with more of a product than its contract has left. licet has computed that number, so the
+		// usual "you asked for" would confuse (rule P1).
+		def.Detail = "Contract {contract} has {max} seat{max:s} of {line}, of which this pool can have at most {free}. " +
+			"The pool would need {asked}."
+		def.Next = "Make this pool or another one smaller, cap the product, make the pool shared, " +
+			"or ask the vendor for more seats."
+	case code == QueueFull && factIsZero(r, "limit"):
+		def.Detail = "No seat is free for product {product} in pool {pool}, and the pool has no queue."
+		def.Next = "Try again later. An operator can enable the queue with `licet pool update {pool} --queue-limit N`."
+	case carriesFact(r, "server"):
+		// The pool only monitors another license server.
+		def.Next = cmp.Or(monitoredNextSteps[code], def.Next)
+	case endedWithLicense(r):
+		def.Next = "Ask the vendor to renew the contract, or extend the pool if it has its own expiry."
+	case carriesFact(r, "user_blocked"):
+		def.Next = afterBlock
+	case code == RequestTooLarge && factIsZero(r, "max"):
+		// A license request would move seats out of an area that has none.
+		def.Next = "Move seats from an area that has some, or request additional seats."
+	case code == VendorKeyLimited && Fact(r, "what").GetText() == "the document":
+		// The key may not sign this kind of document at all. The usual text is about one field of a contract.
+		def.Detail = "Vendor key {key} ({name}) is limited to signing contracts, so it can't sign a key rotation record."
+	}
+	return def
+}
+
+func carriesFact(r *fsmpb.Refusal, name string) bool { return Fact(r, name) != nil }
+
+// factIsZero reports whether a refusal has the named fact, and its number is 0.
+func factIsZero(r *fsmpb.Refusal, name string) bool {
+	f := Fact(r, name)
+	return f != nil && f.GetNumber() == 0
+}
+
+// monitoredNextSteps replaces the next step of an error that names a monitored server.
+var monitoredNextSteps = map[Code]string{
+	BorrowNotAllowed: "licet only monitors these seats. Borrow them with the tools of server {server}.",
+	PoolInUse: "Delete it with --force, which ends only the leases that licet granted. " +
+		"The pool is created again if licet observes this feature on server {server}.",
+}
+
+// forQuota replaces the texts for the quotas that no operator can raise.
+func (def definition) forQuota(r *fsmpb.Refusal) definition {
+	code := Code(r.Code)
+	what := Fact(r, "what").GetText()
+	switch {
+	case code == CustomerLimitReached && what == AccountsQuota:
+		def.Next = "Delete blocked users that you no longer need, shorten the list, or ask the vendor for more users."
+	case code == CustomerLimitReached && what == SessionsQuota:
+		def.Next = "Close some of the programs that share this seat."
+	case code == QueueFull && carriesFact(r, "of"):
+		// The limit is the customer's quota, not the pool's queue limit.
+		def.Detail = "No seat is free for product {product} in pool {pool}, and your company's queues are full " +
+			"({ahead} requests waiting, and the quota per customer is {limit})."
+		def.Next = "Try again when fewer requests are waiting."
+	}
+	return def
+}
+
+// forBorrow replaces the texts for errors about borrowed seats, depending on their facts. A borrowed seat is
+// checked out for offline use, and a move transfers it to another machine.
+func (def definition) forBorrow(r *fsmpb.Refusal) definition {
+	switch {
+	case carriesFact(r, "moves") && carriesFact(r, "used"):
+		// The contract's allowance of moves and early returns doesn't cover this one.
+		def.Detail = "Lease {lease} has {seats} seat{seats:s} borrowed until {until}. " +
+			"Contract {contract} allows {moves} move{moves:s} or early return{moves:s} of {product} in 12 months, " +
+			"with {used} already used."
+		def.Next = "Wait until the borrowed seat expires, or ask the vendor for more moves."
+	case carriesFact(r, "moves"):
+		// The borrow would end early together with its pool.
+		def.Detail = "Lease {lease} is borrowed until {until}, " +
+			"and contract {contract} limits the number of early returns of {product}."
+		def.Next = "Revoke the pool's borrowed seats first (`licet lease revoke {lease}`), or wait until they expire."
+	case Code(r.Code) == BorrowNotMovable && carriesFact(r, "user"):
+		// The caller's token doesn't prove that they are the borrower.
+		def.Detail = "Lease {lease} can't be moved with a shared API token, because its contract does not set `moves`."
+		def.Next = "Return it on the other machine, ask an operator to revoke it, or use a personal token."
+	case Code(r.Code) == BorrowNotMovable && carriesFact(r, "field"):
+		// The request's field move_from matches no borrow.
+		def.Detail = "You have no borrowed seat of {product} on the machine that you named."
+		def.Next = "Check the host name. If that machine's seat has expired or was revoked, borrow without a move."
+	case carriesFact(r, "movable"):
+		// Here and in the next case, the user was denied a seat but has borrowed one on another machine ("there").
+		def.Next = "If you no longer need it there, move it: `licet-seat borrow {product} --days longest --move`."
+	case carriesFact(r, "own_lease"):
+		def.Next = "If the contract allows, return it there or have it revoked. Otherwise, wait until it expires."
+	}
+	return def
+}
+
+// endedDetail returns the sentence for a refusal that says why a lease ended, or "".
+func endedDetail(r *fsmpb.Refusal) string {
+	switch {
+	case Code(r.Code) != LeaseEnded || !carriesFact(r, "cause"):
+		return ""
+	case endedWithLicense(r):
+		return "Lease {lease} has ended because the license has expired"
+	case Fact(r, "cause").GetText() == "forgotten":
+		return "The license server was restored to a time before lease {lease}, and no longer knows it"
+	case carriesFact(r, "idle"):
+		idle := formatSeconds(Fact(r, "idle").GetNumber())
+		return "Lease {lease} was reclaimed because the program had been idle for " + idle
+	case carriesFact(r, "note"):
+		return "Lease {lease} was revoked: {note}"
+	}
+	return "Lease {lease} was revoked"
+}
+
+func endedWithLicense(r *fsmpb.Refusal) bool { return Fact(r, "cause").GetText() == "license_ended" }
+
+// formatSeconds writes a duration in seconds, or from two minutes on in whole minutes.
+func formatSeconds(seconds int64) string {
+	if seconds < 120 {
+		return fmt.Sprint(seconds, " seconds")
+	}
+	return fmt.Sprint(seconds/60, " minutes")
+}
+
+// NoneFree says why a pool can grant no seat of a product (rule P9). The values are part of the API.
+type NoneFree string
+
+// The reasons why no seat is free. Read NoneReserved as "none is free, because the seats are reserved".
+const (
+	NoneInactive   NoneFree = "inactive"
+	NoneNotStarted NoneFree = "not_started"
+	NoneEnded      NoneFree = "ended"
+	NoneNotGranted NoneFree = "not_granted"
+	NonePromised   NoneFree = "promised" // the contract's seats are allocated to other pools
+	NoneTooSmall   NoneFree = "too_small"
+	NoneReserved   NoneFree = "reserved"
+	NoneOffered    NoneFree = "offered" // the seats are offered to queued requests
+	NoneInUse      NoneFree = "in_use"
+	NoneOtherPools NoneFree = "other_pools" // other pools are using the contract's seats
+	NoneQueue      NoneFree = "queue"       // queued requests come first
+	NoneOverdrawn  NoneFree = "overdrawn"
+	NoneShare      NoneFree = "share" // the site's quota leaves no seats
+	NoneStale      NoneFree = "stale" // the status of a monitored server is out of date
+	NoneSuspended  NoneFree = "suspended"
+	// NoneStandby means that a node keeps the seats in reserve for a network partition, and they can't be recalled
+	// (rule S9).
+	NoneStandby NoneFree = "standby"
+	// NoneInService means that shared resources are out of service (rule V7).
+	NoneInService NoneFree = "out_of_service"
+	// NoneCaps means that the caps of a pool's products add up to less than its size. It is given only as the reason
+	// for a reduced capacity.
+	NoneCaps NoneFree = "caps"
+)
+
+// emptyPoolTexts replaces the texts of the error count_above_limit if the pool can grant the caller no seats at all.
+// The key is the refusal's fact "why". Refusals from earlier releases lack that fact, and get the entry for "".
+var emptyPoolTexts = map[NoneFree]definition{
+	NonePromised: {
+		Detail: "Pool {pool} is shared, and all of the contract's seats of {product} are allocated to other pools.",
+		Next:   "Use one of those pools, or ask an operator to make one of them smaller or shared.",
+	},
+	NoneShare: {
+		Detail: "Pool {pool} has no seats of {product}, because its site's quota leaves none for it.",
+		Next:   "Ask an operator to raise the site's quota.",
+	},
+	NoneTooSmall: {
+		Detail: "The size or cap of pool {pool} is too small for one seat of {product}.",
+		Next:   "Ask an operator to add units to this pool.",
+	},
+	NoneReserved: {
+		Detail: "All seats of {product} in pool {pool} are reserved for others.",
+		Next:   "Ask an operator for a reservation, or for a larger pool.",
+	},
+	NoneNotGranted: {
+		Detail: "The contract of pool {pool} does not grant enough for one seat of {product}.",
+		Next:   "Ask the vendor for more.",
+	},
+	"": {
+		Detail: "Pool {pool} has no seats of {product} for you: " +
+			"they are reserved for others, allocated to other pools, or not granted by the contract.",
+		Next: "Ask an operator for seats. `licet pool show {pool}` shows why there are none.",
+	},
+}
+
+// fill renders a template with the facts of a refusal, which are named numbers or texts. A template is text with these
+// elements:
+//
+//	{name}         the fact of that name; the placeholder stays if there is no such fact
+//	{name:s}       a plural "s", unless the fact is 1
+//	[name?text]    text, if the fact is present and not 0
+//	[name>1?text]  text, if the fact is above 1
+//	[name?a|b]     a if the condition holds, and otherwise b
+//
+// Clauses in brackets can be nested. The text of a fact is never read as a template.
+func fill(template string, r *fsmpb.Refusal) string {
+	var text strings.Builder
+	for rest := resolveClauses(template, r); rest != ""; {
+		literal, tail, found := strings.Cut(rest, "{")
+		text.WriteString(literal)
+		if !found {
+			break
+		}
+		var placeholder string
+		placeholder, rest, _ = strings.Cut(tail, "}")
+		text.WriteString(placeholderText(placeholder, r))
+	}
+	return text.String()
+}
+
+// resolveClauses replaces each clause in brackets with the text that applies, innermost first.
+func resolveClauses(template string, r *fsmpb.Refusal) string {
+	for {
+		// The clause that opens last can't contain another one.
+		start := strings.LastIndexByte(template, '[')
+		if start < 0 {
+			return template
+		}
+		clause, rest, _ := strings.Cut(template[start+1:], "]")
+		test, choices, _ := strings.Cut(clause, "?")
+		text, otherwise, _ := strings.Cut(choices, "|")
+		if !clauseApplies(test, r) {
+			text = otherwise
+		}
+		template = template[:start] + text + rest
+	}
+}
+
+// clauseApplies evaluates the test of a clause, which is either "name" or "name>1".
+func clauseApplies(test string, r *fsmpb.Refusal) bool {
+	name, needsMoreThanOne := strings.CutSuffix(test, ">1")
+	f := Fact(r, name)
+	if needsMoreThanOne {
+		return f.GetNumber() > 1
+	}
+	return f.GetNumber() != 0 || f.GetText() != ""
+}
+
+// placeholderText returns the text for a placeholder, given without its braces.
+func placeholderText(placeholder string, r *fsmpb.Refusal) string {
+	name, plural := strings.CutSuffix(placeholder, ":s")
+	f := Fact(r, name)
+	switch {
+	case plural && f.GetNumber() == 1:
+		return ""
+	case plural:
+		return "s"
+	case f == nil:
+		return "{" + name + "}"
+	}
+	if n, ok := f.Value.(*fsmpb.Fact_Number); ok {
+		return strconv.FormatInt(n.Number, 10)
+	}
+	return shownText(name, f.GetText())
+}
+
+// rewordings lists the facts whose stored text is a code or uses older terms, with the text to show instead. The stored
+// texts can't be changed, because they are part of the audit trail. A stored text that ends with a space is a prefix:
+// "the share of site berlin" is shown as "the quota of site berlin".
+var rewordings = []struct{ fact, stored, shown string }{
+	{"reason", "malformed", "it is malformed"},
+	{"reason", "unknown_key", "it is signed by an unknown key"},
+	{"reason", "signature", "its signature does not match"},
+	{"reason", "other_cluster", "it was issued for a different cluster"},
+	{"reason", "expired", "it has expired"},
+
+	{"rule", "not_included", "the user is not on the list of allowed users"},
+	{"rule", "exclude_users", "the user name is excluded"},
+	{"rule", "exclude_emails", "the user's e-mail address is excluded"},
+	{"rule", "exclude_domains", "the user's e-mail domain is excluded"},
+	{"rule", "exclude_groups", "one of the user's groups is excluded"},
+	{"rule", "exclude_machines", "this machine is excluded"},
+	{"rule", "exclude_networks", "this machine's network is excluded"},
+
+	{"what", "accounts", "users"},
+	{"what", "tickets", "queued requests"},
+	{"what", "end", "the contract's end date"},
+	{"what", "names forgotten in five weeks", "names erased in five weeks"},
+	{"what", "the account", "the user"},
+	{"what", "the accounts of instance ", "the users of instance "},
+	{"what", "the responsible address of contract ", "the contact address of contract "},
+	{"what", "the share of site ", "the quota of site "},
+	{"whose", "all whom it names", "everyone who shares the limit"},
+
+	{"why", "the handle is not that lease's", "the handle does not belong to that lease"},
+	{"why", "only a borrow can replace a borrow", "a borrowed seat can only be replaced by borrowing again"},
+	{"why", "it has more seats", "it has more seats than you asked for"},
+	{
+		"why", "the other server counts its seats, so the new lease needs as many in the same pool",
+		"a monitored server counts its seats, so the new lease needs at least as many seats in the same pool",
+	},
+}
+
+// shownText returns the wording in which a stored fact is shown.
+func shownText(name, stored string) string {
+	for _, rewording := range rewordings {
+		if rewording.fact != name {
+			continue
+		}
+		if stored == rewording.stored {
+			return rewording.shown
+		}
+		isPrefix := strings.HasSuffix(rewording.stored, " ")
+		if rest, found := strings.CutPrefix(stored, rewording.stored); found && isPrefix {
+			return rewording.shown + rest
+		}
+	}
+	return stored
+}

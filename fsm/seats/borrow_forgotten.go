@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -11,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
 )
 
 // A borrow is a lease for offline use, which its machine proves with a signed token. The token keeps working even if a
@@ -231,4 +233,134 @@ func (r *Request) canKeepResources() bool {
 	// The replaced borrow's token still works, so the forgotten borrow must include all of that borrow's resources.
 	isLeftOut := func(n uint32) bool { return !slices.Contains(numbers, n) }
 	return !slices.ContainsFunc(replacedNumbers, isLeftOut)
+}
+
+// A borrow (a lease for offline use) has a signed token, with which its machine can bring back a lease that a restore
+// has lost, or "forgotten". That must not work for a borrow that was returned or revoked, so the state keeps a record
+// of each early end: an ending (rule K15).
+//
+// Extending a borrow replaces its lease with one that has a higher id. If Ann's lease 7 was extended as lease 9, the
+// ending of 9 must apply to the token of 7 too. So an ending can be found in two ways:
+//
+//	EndingTable    by lease id, which matches only the token of 9
+//	endedBorrows   by borrower, a hash of pool, product, user and machine, which also matches the token of 7
+//
+// If several users (logins) of a machine share one borrow, the hash has anyLogin in place of the user.
+
+// endIsRecorded reports whether the state has an ending for a borrow, or for a later one that has extended it.
+func (t *Tables) endIsRecorded(l *Lease) bool {
+	_, hasOwnEnding := t.EndingTable.Get(l.ID)
+	endedForUser := t.borrowerHasEndingSince(l, l.User)
+	endedForAllLogins := t.borrowerHasEndingSince(l, anyLogin)
+	return hasOwnEnding || endedForUser || endedForAllLogins
+}
+
+// tokenHasEnding is endIsRecorded for a token whose lease is not stored.
+func (r *Request) tokenHasEnding(token *signed.Borrow) bool {
+	ask := r.Ask
+	presented := &Lease{
+		ID: token.Lease, Pool: ask.Pool, Product: ask.Product, User: ask.User, Client: ask.Client,
+		Details: &LeaseDetails{machine: ask.Machine, fingerprint: ask.Fingerprint, locked: token.Lock != nil},
+	}
+	return r.Tables.endIsRecorded(presented)
+}
+
+// borrowerHasEndingSince reports whether an ending is indexed under a user for the borrow l, or for a later borrow with
+// the same pool, product and machine.
+func (t *Tables) borrowerHasEndingSince(l *Lease, user string) bool {
+	borrower := hashBorrower(l.Pool, l.Product, user, l.machineKey())
+	// The index reuses the type PoolKey, without a pool, to sort by borrower and then by lease id. FirstFrom returns
+	// the first key at or after its argument, so a search from 7 finds 9.
+	first, ok := t.endedBorrows.FirstFrom(PoolKey{group: borrower, ID: l.ID})
+	return ok && first.group == borrower
+}
+
+// hashBorrower hashes the fields that stay the same when a borrow is extended. An ending is indexed by this hash, and
+// so also applies to the machine's earlier tokens. The hash uses the pool's name, because a restore may lose the pool.
+func hashBorrower(pool, product, user, machine string) uint64 {
+	return loginHash(user) ^ store.Hash64(pool+" "+product+" "+machine)
+}
+
+// borrowerHash returns the hash under which a lease's end is recorded, or 0 if its machine is unknown.
+func (l *Lease) borrowerHash() uint64 {
+	switch machine := l.machineKey(); {
+	case machine == "":
+		return 0
+	case len(l.OtherLogins()) > 0:
+		// The borrow has several logins, so its ending must match whichever one a token names.
+		return hashBorrower(l.Pool, l.Product, anyLogin, machine)
+	default:
+		return hashBorrower(l.Pool, l.Product, l.User, machine)
+	}
+}
+
+// returnForgotten records the return of a forgotten borrow. The return frees no seat, so it doesn't count towards the
+// contract's limit on early returns.
+func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refusal) {
+	if s.Now.WallMs >= token.Expiry.UnixMilli() {
+		return alreadyEndedResult(token.Lease), nil
+	}
+	r := &Request{Tables: s.Tables, Ask: s.checkoutForToken(token, nil)}
+	// resolvePool returns a refusal, so nil means that it has found the pool and set r.contract. If the pool is lost
+	// too, there is no contract to forbid the return.
+	if r.resolvePool() == nil && r.contract.ReturnPolicy(token.Product) == contracts.ReturnsNever {
+		return nil, refusals.New(refusals.BorrowNotReturnable, "lease", token.Lease,
+			"until", token.Expiry.Format(time.RFC3339), "contract", r.contract.Key(), "product", token.Product)
+	}
+	// This lease names no machine, so its ending is found only by id, and doesn't cover the machine's earlier tokens.
+	s.rememberEnding(&Lease{ID: token.Lease, Pool: token.Pool, Borrow: true}, CauseReturned, "")
+	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: token.Lease}}, nil
+}
+
+// Restoring a backup doesn't affect the signed tokens with which machines use borrowed seats offline. This file
+// therefore brings the backup's borrows up to date, from the state that the restore replaces (rule K15).
+
+// updateRestoredBorrow ends a borrow of a backup if it was revoked, moved or returned after the backup was taken. s is
+// the backup's state, and present is the state that the restore replaces.
+func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
+	if _, stillExists := present.LeaseTable.Get(l.ID); stillExists {
+		return
+	}
+	// The borrow may be missing from the present state because it was extended. Normally keepLaterBorrows then
+	// replaces it with the extension, which it matches by machine. A borrow whose machine is unknown can't be
+	// matched, so it must end here, or its seats would count twice.
+	machineUnknown := l.machineKey() == ""
+	mayCountTwice := machineUnknown && !present.isForgotten(l.ID) && present.hasLivePool(l.PoolID)
+	if mayCountTwice || s.endIsRecorded(l) {
+		// Any other cause would count as an early return, which the present usage statistics already include.
+		s.EndLease(l, CauseReplaced)
+	}
+}
+
+// keepLaterBorrows adds the borrows that were granted after a backup to the backup's state s, as if their machines had
+// presented the tokens. present is the state that the restore replaces. Without this step, each restore would let the
+// same seats be borrowed once more.
+func (s *State) keepLaterBorrows(present *Tables) {
+	for _, l := range present.LeaseTable.Rows.Values() {
+		if !l.Borrow || present.LeaseHasEnded(l) {
+			continue
+		}
+		record := l.Record(new(fsmpb.LeaseRecord))
+		token := BorrowToken("", &fsmpb.LeaseStatus{Lease: record, EndsMs: l.EndsMs})
+		ask := s.checkoutForBorrowRecord(token, record)
+		r := &Request{Tables: s.Tables, Ask: ask, forgottenBorrowID: l.ID, restoredLogins: record.OtherLogins}
+		if r.findSeatsForForgotten(token) {
+			s.grant(r)
+		}
+	}
+}
+
+// checkoutForBorrowRecord is like checkoutForToken, but takes the fields that the token lacks from its lease.
+func (s *State) checkoutForBorrowRecord(token *signed.Borrow, record *fsmpb.LeaseRecord) *fsmpb.Checkout {
+	ask := s.checkoutForToken(token, &fsmpb.Checkout{
+		Machine: record.SpelledClient, Holder: record.Holder, Groups: record.Groups, CostCentre: record.CostCentre,
+		Fingerprint: record.Fingerprint, Replaces: &fsmpb.Replaced{SeatNumbers: record.SeatNumbers},
+	})
+	ask.Portable = ask.Portable && !record.Locked
+	ask.Ip = record.Ip
+	ask.VouchedGroups = record.VouchedGroups
+	ask.ReleasedMs = record.ReleasedMs
+	ask.Proof = record.Proof
+	ask.TrustedKeys = record.TrustedKeys
+	return ask
 }

@@ -2,12 +2,13 @@ package seats
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 )
 
-// This file records seat changes in a command's outcome, for the audit trail and for reports. A change says what
+// This part records seat changes in a command's outcome, for the audit trail and for reports. A change says what
 // happened to a lease or a queued request (a ticket). Recording is off if s.Recorder.Outcome is nil.
 //
 // A change normally has the names of its pool, product, user and host. To save space, the change for a new lease or
@@ -144,5 +145,212 @@ func (s *State) recordConversion(r *Request, from *Holding) {
 		// Earlier rules record one token each, even if a token costs several units.
 		record(from.Product, -1)
 		record(r.product.Name, 1)
+	}
+}
+
+// This part reads the seat changes in a command's outcome. A change says what happened to a lease or a queued request
+// (a ticket), and normally has the names of its pool, product, user and host.
+//
+// To save space, the change for a new lease or ticket is abbreviated. Its names must be taken from the outcome's
+// result, which is that same lease or ticket.
+
+// SeatChanges returns what one command, or one item of a bulk command, did to leases, offers and tickets,
+// in order. Revisions before rules.Revision4 recorded nothing of this. The changes must not be modified.
+func SeatChanges(o *fsmpb.Outcome) []*fsmpb.SeatChange {
+	// An outcome has one result, and so at most one abbreviated change.
+	i := slices.IndexFunc(o.GetSeatChanges(), isAbbreviatedChange)
+	if i < 0 {
+		return o.GetSeatChanges()
+	}
+	list := slices.Clone(o.SeatChanges)
+	list[i] = completeSeatChange(list[i], o)
+	return list
+}
+
+func isAbbreviatedChange(c *fsmpb.SeatChange) bool { return c.Pool == "" }
+
+// completeSeatChange returns a copy of an abbreviated change, with the names of the lease or ticket in o's result.
+func completeSeatChange(c *fsmpb.SeatChange, o *fsmpb.Outcome) *fsmpb.SeatChange {
+	full := &fsmpb.SeatChange{Event: c.Event, Seats: c.Seats, Ticket: c.Ticket, Lacks: c.Lacks}
+	if l := o.GetLease().GetLease(); l != nil {
+		full.Lease = l.Id
+		full.Pool = l.Pool
+		full.Product = l.Product
+		full.User = l.User
+		full.Client = l.Client
+		full.Project = l.Project
+		full.CostCentre = l.CostCentre
+		full.SinceMs = l.SinceMs
+	} else if t := o.GetTicket().GetTicket(); t.GetAsk() != nil {
+		describeTicket(full, t.Id, t.Ask, t.SinceMs)
+	}
+	return full
+}
+
+// SeatNames says whose seat a change is about.
+type SeatNames interface {
+	GetPool() string
+	GetProduct() string
+	GetUser() string
+	GetClient() string
+}
+
+// NamesOf returns the names of one of o.SeatChanges. Unlike SeatChanges, it copies nothing.
+func NamesOf(c *fsmpb.SeatChange, o *fsmpb.Outcome) SeatNames {
+	if !isAbbreviatedChange(c) {
+		return c
+	}
+	if l := o.GetLease().GetLease(); l != nil {
+		return l
+	}
+	return o.GetTicket().GetTicket().GetAsk()
+}
+
+func describeTicket(c *fsmpb.SeatChange, id uint64, ask *fsmpb.Checkout, sinceMs int64) {
+	c.Ticket = id
+	c.Pool = ask.Pool
+	c.Product = ask.Product
+	c.User = ask.User
+	c.Client = ask.Client
+	c.Project = ask.Project
+	c.CostCentre = ask.CostCentre
+	c.SinceMs = sinceMs
+}
+
+// A command's outcome lists its seat changes, such as a lease that began or ended, and is stored in an audit entry.
+// This part collects the changes, and limits their size. The limit matters for commands such as Expire, with which the
+// leader ends many overdue leases at once.
+
+const (
+	// maxChangeBytes limits the size of the seat changes in one audit entry, so that it fits into a record of a
+	// snapshot. Further changes are only counted.
+	maxChangeBytes = 2 << 20
+	// nearlyFullBytes is the size at which an Expire command leaves the rest to the next one. That leaves room
+	// to end another base.ExpireLimit leases, even if they have the longest possible names.
+	nearlyFullBytes = maxChangeBytes / 4
+)
+
+// ChangeRecorder adds what a command does to seats to its outcome, for the audit trail and for reports. The zero
+// value records nothing.
+type ChangeRecorder struct {
+	// Outcome is the outcome of the command, or of the current item of a bulk command. It is nil if recording is off.
+	Outcome *fsmpb.Outcome
+	// Bytes estimates the size of the changes so far.
+	Bytes int
+	// CommandTooLong is true if the command is too long for its audit entry.
+	CommandTooLong bool
+	// queueReason is the code of the denial for which a request is about to get a ticket.
+	queueReason string
+	// checkedInMs is set while a lease of a monitored license server is being ended. It is the time of the check-in
+	// according to that server's log, or 0.
+	checkedInMs int64
+}
+
+// SwitchTo records further changes in the outcome of an item of a bulk command, if recording is on.
+func (x *ChangeRecorder) SwitchTo(item *fsmpb.Outcome) {
+	if x.Outcome != nil {
+		x.Outcome = item
+	}
+}
+
+// NearlyFull reports whether an Expire command should leave its remaining work to the next one.
+func (x *ChangeRecorder) NearlyFull() bool { return x.Bytes >= nearlyFullBytes }
+
+// add appends a change that is still empty. Its caller fills it in, and calls addSize if a command
+// can have many of its kind. If the audit entry is full, the change is only counted, and what the
+// caller fills in is discarded.
+func (x *ChangeRecorder) add() *fsmpb.SeatChange {
+	// Most commands have one change, so it shares an allocation with the list.
+	storage := new(struct {
+		change fsmpb.SeatChange
+		list   [1]*fsmpb.SeatChange
+	})
+	switch {
+	case x.Bytes >= maxChangeBytes:
+		x.Outcome.SeatChangesOmitted++
+	case x.Outcome.SeatChanges == nil:
+		storage.list[0] = &storage.change
+		x.Outcome.SeatChanges = storage.list[:]
+	default:
+		x.Outcome.SeatChanges = append(x.Outcome.SeatChanges, &storage.change)
+	}
+	return &storage.change
+}
+
+// AddResizedPool records a pool that was changed automatically to match its contracts, if recording is on.
+func (x *ChangeRecorder) AddResizedPool(p *fsmpb.PoolRecord) {
+	if x.Outcome == nil {
+		return
+	}
+	size := p.SizeVT()
+	if x.Bytes+size > maxChangeBytes {
+		x.Outcome.SeatChangesOmitted++
+		return
+	}
+	x.Bytes += size
+	x.Outcome.Followed = append(x.Outcome.Followed, p)
+}
+
+// addSize adds an estimate of a change's size to Bytes, which is cheaper than encoding the change.
+func (x *ChangeRecorder) addSize(c *fsmpb.SeatChange) {
+	const fixedBytes = 64 // for the numeric fields and the framing
+	nameBytes := len(c.Pool) + len(c.Product) + len(c.User) + len(c.Client) + len(c.Project) + len(c.CostCentre)
+	x.Bytes += fixedBytes + nameBytes
+}
+
+// Reports need to know what each checkout asked for. An audit entry has a command's body and its outcome, and the
+// request is normally in the body. If the body doesn't show it, for example because it is too long to keep, the request
+// is copied into the outcome's field Ask. This file writes that copy, and finds the request again.
+
+// AskOf returns the request for seats behind an audit entry, or nil if the entry doesn't have it. The entry is for a
+// checkout, the claim of an offer, or an item of a bulk command. body is nil if the entry didn't keep the command.
+//
+// The request may not be normalised: the user's name may have capitals, and a count of 0 means 1. It must not be
+// modified.
+func AskOf(body *fsmpb.Body, o *fsmpb.Outcome) *fsmpb.Checkout {
+	l := o.GetLease().GetLease()
+	switch {
+	case o.GetAsk() != nil:
+		// Prefer the request from recordRequest to the body, because it has the pool that licet chose.
+		return o.Ask
+	case body.GetCheckout() != nil:
+		return body.GetCheckout()
+	case l.GetPool() != "":
+		// Rebuild the request from the lease that it got.
+		return &fsmpb.Checkout{
+			Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: l.Count, Ttl: l.Ttl,
+			Project: l.Project, Groups: l.Groups, CostCentre: l.CostCentre, Machine: l.Machine,
+		}
+	case body.GetKind() == nil:
+		// The body was not kept, but if the request was queued, its ticket has a copy.
+		return o.GetTicket().GetTicket().GetAsk()
+	}
+	return nil
+}
+
+// recordRequest copies a request into the outcome. It is for requests that the audit entry's command doesn't show.
+func (s *State) recordRequest(ask *fsmpb.Checkout) {
+	if s.Recorder.Outcome != nil && s.Recorder.Outcome.Ask == nil {
+		s.Recorder.Outcome.Ask = PublicAsk(ask)
+	}
+}
+
+// recordLongRequest records a checkout whose body is too long for the audit entry. A granted one is left out if
+// its lease says all that it asked for.
+func (s *State) recordLongRequest(ask *fsmpb.Checkout, granted bool) {
+	leaseShowsRequest := granted && !ask.GetQueue() && ask.GetBorrowDays() == 0
+	if s.Recorder.CommandTooLong && !leaseShowsRequest {
+		s.recordRequest(ask)
+	}
+}
+
+// recordCustomer adds the customer to the outcome's copy of a request, if there is one. Normally a request's pool shows
+// which customer it belongs to. But a request that let licet choose among the pools in c, and got none, has no pool.
+func (s *State) recordCustomer(o *fsmpb.Outcome, c *fsmpb.Choice) {
+	if o.Ask == nil || !s.HasRule(rules.CustomersAreApart) {
+		return
+	}
+	if customer := cmp.Or(c.Customer, s.customerOfPools(c.Pools)); customer != "" {
+		o.Ask.Choice = &fsmpb.Choice{Customer: customer}
 	}
 }

@@ -1,6 +1,7 @@
 package seats
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -163,4 +165,206 @@ func (s *State) ExplainPoolChoice(cmd *fsmpb.Checkout, actor string, nowMs int64
 		list[i] = PoolAnswer{Pool: p.Name, Conditions: s.explain(ask, actor), Chosen: p.Name == chosen}
 	}
 	return list, nil
+}
+
+// A checkout that names no pool has a Choice, which describes the pools that the caller may use. This file lists these
+// pools in the order in which licet tries them.
+
+// candidatePools returns the pools of a choice that have the product of a request, in the order of trying.
+func (t *Tables) candidatePools(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*Pool) {
+	switch {
+	case len(c.Pools) > 0 && !roles.HasWildcard(c.Pools):
+		list = lists.Map(c.Pools, t.PoolDefinition)
+	case c.Customer != "":
+		list = t.CustomerPools(c.Customer)
+	default:
+		list = t.poolsIn(t.byProduct, ask.Product)
+	}
+	unsuitable := func(p *Pool) bool { return p == nil || p.Product(ask.Product) == nil || !t.choiceIncludes(c, p) }
+	list = slices.DeleteFunc(list, unsuitable)
+	list = t.dropLastResortPools(list, c, ask)
+	slices.SortFunc(list, t.comparePools)
+	return list[:min(len(list), MaxChoices)]
+}
+
+// CandidatePoolNames returns the names of the pools that licet would try for a checkout without a pool.
+func (t *Tables) CandidatePoolNames(ask *fsmpb.Checkout) []string {
+	return namesOfPools(t.candidatePools(ask.Choice, ask))
+}
+
+// choiceIncludes reports whether a pool is among those of a choice.
+func (t *Tables) choiceIncludes(c *fsmpb.Choice, p *Pool) bool {
+	vendor := contracts.VendorOf(p.Contract)
+	ofVendor := func(id string) bool {
+		owner, known := t.VendorOfKey(id)
+		return known && owner == vendor
+	}
+	return !p.Deleting &&
+		(len(c.Pools) == 0 || t.coversPool(c.Pools, p.Pool)) &&
+		(c.Site == "" || c.Site == p.Site) &&
+		(c.Customer == "" || c.Customer == t.ContractNamed(p.Contract).Customer()) &&
+		(c.Vendor == nil || *c.Vendor == vendor) &&
+		(len(c.VendorKeys) == 0 || slices.ContainsFunc(c.VendorKeys, ofVendor))
+}
+
+// dropLastResortPools removes two kinds of pools from list, each only if a better kind is there: pools that can't give
+// the proof that the request needs, and pools that mirror another license server.
+func (t *Tables) dropLastResortPools(list []*Pool, c *fsmpb.Choice, ask *fsmpb.Checkout) []*Pool {
+	needsProof := ask.Proof || len(c.VendorKeys) > 0
+	if needsProof && slices.ContainsFunc(list, t.hasBoundContract) {
+		// Only a bound contract can prove that a seat is genuine. The program would reject any other seat, and fail.
+		list = slices.DeleteFunc(list, func(p *Pool) bool { return !t.hasBoundContract(p) })
+	}
+	notMonitored := func(p *Pool) bool { return p.Monitoring == nil }
+	if t.HasRule(rules.ObservationsSayMore) && slices.ContainsFunc(list, notMonitored) {
+		// Starting to monitor a server must not redirect anybody, unless the operator gives its pool an order.
+		list = slices.DeleteFunc(list, func(p *Pool) bool { return p.Monitoring != nil && p.Order == 0 })
+	}
+	return list
+}
+
+// hasBoundContract reports whether a pool has a contract that is signed for this cluster (rule C6).
+func (t *Tables) hasBoundContract(p *Pool) bool {
+	return slices.ContainsFunc(t.ContractsOfPool(p), func(c *contracts.Contract) bool { return c.Binding != "" })
+}
+
+// comparePools orders pools as licet tries them: by their order setting, then purchases before trials, then those
+// that have seats set aside before shared ones, then by name.
+func (t *Tables) comparePools(a, b *Pool) int {
+	const unordered = MaxOrder + 1 // pools without an order setting come last
+	order := func(p *Pool) uint32 { return cmp.Or(p.Order, unordered) }
+	isTrial := func(p *Pool) bool { return t.Trials.Len() > 0 && t.hasOnlyTrials(p) }
+	return cmp.Or(
+		cmp.Compare(order(a), order(b)),
+		comparePoolFlags(isTrial(a), isTrial(b)),
+		comparePoolFlags(a.Shared, b.Shared),
+		strings.Compare(a.Name, b.Name),
+	)
+}
+
+// comparePoolFlags orders false before true.
+func comparePoolFlags(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+func (t *Tables) hasOnlyTrials(p *Pool) bool {
+	purchased := func(c *contracts.Contract) bool { return !t.yieldsToPurchases(c) }
+	return !slices.ContainsFunc(t.ContractsOfPool(p), purchased)
+}
+
+// yieldsToPurchases reports whether a contract's seats are used only while no purchased seat is free (rule U3).
+func (t *Tables) yieldsToPurchases(c *contracts.Contract) bool {
+	return c.Doc.TrialDays > 0 && t.HasRule(rules.PurchasesTakeOver)
+}
+
+// indexProducts adds a pool to the indexes by product and by site with standby seats, or removes it.
+func (t *Tables) indexProducts(d store.Direction, p *Pool) {
+	for _, product := range p.Products {
+		store.UpdateIndex(&t.byProduct, d, store.OwnedName{Owner: product.Name, Name: p.Name})
+		for _, site := range product.Standby {
+			store.UpdateIndex(&t.standbyPools, d, store.OwnedName{Owner: site.Name, Name: p.Name})
+		}
+	}
+}
+
+// If a checkout names no pool, licet tries it in each pool that the caller may use. This file rates the answers, so
+// that the request gets the best seat, or else the most helpful denial.
+
+// merit ranks what a pool would answer. licet takes the first pool with the highest merit.
+type merit int
+
+// unrated is below the merit of every pool.
+const unrated merit = -1
+
+// The merits, from worst to best.
+const (
+	// poolGone and personExcluded mark the pools that the person can't use at all.
+	poolGone merit = iota
+	personExcluded
+	poolNotOpenYet
+	// needsOtherRequest is a denial that another request would avoid, such as one for fewer seats.
+	needsOtherRequest
+	// tryLater is a temporary denial for which the request can't queue.
+	tryLater
+	// queueIsFull and mayQueue mean that the request would have to wait in the pool's queue.
+	queueIsFull
+	mayQueue
+	hasFreeSeats
+	// deniedByOpenProject is a denial by the pool in which the request's project is already open. It outranks free
+	// seats, because a second project token from another pool would get around the denial (rules T2 and T4).
+	deniedByOpenProject
+	// needsNoNewSeat means that the request needs no new seat: it joins a shared seat, or gets its lingering seat back.
+	needsNoNewSeat
+)
+
+// poolRating says how well one pool could serve a request.
+type poolRating struct {
+	pool  *Pool
+	merit merit
+	// tieBreaker decides between equal merits, and the highest wins. For a granted borrow it is the borrow's end, so
+	// the longest borrow wins. For needsOtherRequest it is the maximum that the pool allows, so the most generous pool
+	// wins.
+	tieBreaker int64
+}
+
+func (a poolRating) isBetterThan(b poolRating) bool {
+	return cmp.Or(cmp.Compare(a.merit, b.merit), cmp.Compare(a.tieBreaker, b.tieBreaker)) > 0
+}
+
+// ratePool checks a request in the pool that it names, and changes nothing.
+func (r *Request) ratePool() poolRating {
+	refusal := r.Decide(PhaseCheckout)
+	rating := poolRating{pool: r.pool}
+	switch code := refusals.Code(refusal.GetCode()); {
+	case refusal == nil:
+		rating.merit = r.meritOfSeats()
+		if r.Ask.BorrowDays > 0 && r.Tables.HasRule(rules.BorrowsGetLastingSeats) {
+			rating.tieBreaker = r.endsMs
+		}
+	case code.Is(refusals.HeldByProject):
+		rating.merit = deniedByOpenProject
+	case r.mayWait(refusal) && r.pool.QueueLimit > 0:
+		rating.merit = mayQueue
+		if r.queueRefusal() != nil {
+			rating.merit = queueIsFull
+		}
+	case code.Is(refusals.NotNow):
+		rating.merit = tryLater
+	case code.Is(refusals.NotAnyMore):
+		rating.merit = poolGone
+	case code.Is(refusals.NotForYou):
+		rating.merit = personExcluded
+	case code.Is(refusals.NotYet), lacksBorrowToMove(refusal):
+		// A request to move a borrow from another machine should be answered by the pool that has the borrow. So the
+		// other pools rank as low as one that isn't open yet.
+		rating.merit = poolNotOpenYet
+		// Decide stops at the first denial, so check whether the pool would exclude the person anyway.
+		if r.resolveProduct() != nil || r.checkRestriction() != nil {
+			rating.merit = personExcluded
+		}
+	default:
+		rating.merit = needsOtherRequest
+		rating.tieBreaker = refusals.Fact(refusal, "max").GetNumber()
+	}
+	return rating
+}
+
+// lacksBorrowToMove reports whether a pool has denied a request to move a borrow from another machine, because that
+// machine has no borrow in the pool.
+func lacksBorrowToMove(refusal *fsmpb.Refusal) bool {
+	return refusals.Fact(refusal, "field").GetText() == "move_from"
+}
+
+// meritOfSeats ranks a pool that would grant the request.
+func (r *Request) meritOfSeats() merit {
+	if r.joinedHolding != nil || r.reusedLease != nil {
+		return needsNoNewSeat
+	}
+	return hasFreeSeats
 }

@@ -43,16 +43,16 @@
 //
 //	tables, index, count, snapshot   the data, what is derived from it, and loading it
 //	checkout, condition, choice      deciding a request, and choosing its pool
-//	fit, source, charge, free        finding free seats, and charging them to contracts
-//	move, proof, terms               moving seats between contracts, proving them, and the vendor's terms
-//	lease, expiry, ending            leases, their expiry, and why they ended
+//	fit, source, free                finding free seats, and charging them to contracts
+//	move, terms                      moving seats between contracts, and the vendor's terms
+//	lease, expiry                    leases, their expiry, and why they ended
 //	linger, idle, replacement        keeping a seat after check-in, reclaiming it, and replacing a lease
-//	holding, project, invitation     seats that several leases share
+//	holding, project                 seats that several leases share
 //	ticket, queue, settle            tickets, their order, and making offers
 //	borrow                           seats for offline use
 //	home_node, withdrawal            home nodes, which extend leases during a network partition
 //	standby                          seats that a node holds, to grant them during a network partition
-//	pool, contract, customer, site   defining pools, what they have of their contracts, and quotas
+//	pool, customer, site             defining pools, what they have of their contracts, and quotas
 //	who                              groups, access rules and limits
 //	resource                         shared resources, such as test rigs
 //	monitored                        pools that monitor another license server

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -184,4 +186,246 @@ func (t *Tables) releaseRefusal(p *Pool, holding *Holding, ask *fsmpb.Checkout) 
 		}
 	}
 	return nil
+}
+
+// This part adds, removes and lists sessions, which are leases that share a seat. A Holding is such a seat, and a key
+// says whose it is, such as a person's or a project's. If a seat allows three sessions and Ann runs four programs, her
+// key has two holdings:
+//
+//	Number  Connections (sessions)  Held
+//	0       3                       1 seat of contract A
+//	1       1                       1 seat of contract B
+//
+// A session belongs to the key, and the holdings only count sessions. Only the newest holding, s.Holding(key), gains
+// and loses any. So whichever program Ann closes, holding 1 closes and frees its seat.
+//
+// A queued request (a ticket) that could share a holding gets an invitation to join it, so these changes can affect the
+// queue.
+
+// addSession creates a lease that shares seats. If it joins no holding, it opens one with the given
+// seats.
+func (s *State) addSession(r *Request, held SeatCount) *Lease {
+	var next *Holding
+	if r.joinedHolding != nil {
+		next = store.Edit(r.joinedHolding)
+		// Today, joining leaves the seats unchanged. This branch only replays old log entries, for which the holding
+		// recorded the newest software release date among its sessions.
+		if !s.HasRule(rules.SessionsFitTheirSeats) {
+			next.Held = next.Held.withRelease(r.Ask.ReleasedMs)
+		}
+	} else {
+		next = s.newHoldingFor(r, held)
+		s.changeUse(r.pool, next.Product, held.takenDelta())
+	}
+	next.Connections++
+	s.setHolding(next)
+	lingering := s.lingeringInHolding(r.holdingRef.key)
+	l := s.addLease(r, SeatCount{}) // the holding has the seats, so the lease has none
+	if lingering != nil {
+		s.RemoveLease(r.pool, lingering, causeLingerEnded)
+	}
+	// Waiting tickets are affected if there is a new holding to join, or less room in an old one. And even a session
+	// that takes no seat can move its holding into or out of one of the pool's limits (rule W3).
+	affectsTickets := r.joinedHolding == nil || r.holdingRef.sessionsPerSeat != 0 || len(r.pool.Limits) > 0
+	if s.HasRule(rules.TicketsJoinSharedSeats) && affectsTickets {
+		s.markInvitationsStale(r.pool, r.Ask)
+		s.WakePool(r.pool)
+	}
+	return l
+}
+
+// newHoldingFor returns the next holding of a request's key, with the given seats and no sessions yet.
+func (s *State) newHoldingFor(r *Request, held SeatCount) *Holding {
+	holding := &Holding{
+		Pool: r.pool.Name, Product: r.product.Name, Project: r.Ask.Project,
+		User: r.holdingRef.user, Machine: r.holdingRef.machine, SinceMs: s.Now.WallMs, Held: held,
+	}
+	if holding.Project == "" {
+		holding.seatsPerSession = r.Ask.Count
+	}
+	if last := s.Holding(r.holdingRef.key); last != nil {
+		holding.Number = last.Number + 1
+	}
+	return holding
+}
+
+// preferFreeingEndedSeats runs before a lease is removed, and endSharingSession afterwards. Suppose that contract A has
+// ended when Ann closes a program. She should lose A's seat and keep B's, but only the newest holding can close. So her
+// two holdings first swap their seats.
+func (s *State) preferFreeingEndedSeats(p *Pool, l *Lease) {
+	const wantEndedContract = true
+	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), wantEndedContract)
+}
+
+// endSharingSession takes a removed lease out of its holding, and records the lease's end.
+func (s *State) endSharingSession(p *Pool, l *Lease, cause fsmpb.SeatCause) {
+	freed := s.leaveHolding(p, l.HoldingKey())
+	// The newest holding may have stayed open with the ended contract's seat. Its contract decides until when all of
+	// the key's sessions may run, so swap a seat of a running contract back in.
+	const wantEndedContract = false
+	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), wantEndedContract)
+	s.recordLease(LeaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
+	s.markInvitationsOfLease(p, l, freed)
+}
+
+// leaveHolding subtracts a session from a key's newest holding, and closes the holding if that leaves it empty. It
+// returns how many seats that frees.
+func (s *State) leaveHolding(p *Pool, key string) (freed uint64) {
+	holding := s.Holding(key)
+	if holding.Connections > 1 {
+		next := store.Edit(holding)
+		next.Connections--
+		s.setHolding(next)
+		return 0
+	}
+	s.HoldingTable.Delete(&s.Checksum, holding.rowKey())
+	if holding.Project != "" {
+		// setHolding counted the project when it opened.
+		s.OpenProjects--
+	}
+	s.changeUse(p, holding.Product, holding.Held.freedDelta())
+	return holding.Held.Count
+}
+
+// sessionKey is an entry in Tables.members, the index of each key's sessions. Those in use sort before the overdue
+// ones, which have been idle for too long.
+type sessionKey struct {
+	key     string
+	overdue bool
+	id      uint64
+}
+
+func (a sessionKey) less(b sessionKey) bool {
+	if a.key != b.key {
+		return a.key < b.key
+	}
+	if a.overdue != b.overdue {
+		return b.overdue
+	}
+	return a.id < b.id
+}
+
+// sessionsOf returns up to limit sessions of a key, those in use first.
+func (t *Tables) sessionsOf(key string, limit int) []*Lease {
+	inHolding := func(k sessionKey) (uint64, bool) { return k.id, k.key == key }
+	return lists.UpTo(limit, store.RowsBy(t.LeaseTable, t.members, sessionKey{key: key}, inHolding))
+}
+
+// lingeringInHolding returns a holding's lingering lease, which was checked in but still keeps the seat, or nil. A
+// session lingers only if it was the holding's only one, and a new session replaces it.
+func (t *Tables) lingeringInHolding(key string) *Lease {
+	if first := t.sessionsOf(key, 1); len(first) > 0 && first[0].Lingering {
+		return first[0]
+	}
+	return nil
+}
+
+// sharesWithOthers reports whether a lease's key has other sessions too.
+func (t *Tables) sharesWithOthers(l *Lease) bool {
+	key := l.HoldingKey()
+	return key != "" && len(t.sessionsOf(key, 2)) > 1
+}
+
+// Ann opens a program three times. If the product is licensed per person, her three leases share one seat. The seat
+// then belongs to a Holding, which the leases find by a key. This file has what a lease stores about that sharing.
+//
+//	the lease                             its number of seats   the key of its Holding
+//	has seats of its own                  Lease.Held            none
+//	shares a person's or machine's seat   session.sharedSeats   stored in session.holdingKey
+//	shares a project's seat               0                     computed from the pool and project
+//
+// A lease has two forms: a Lease in memory, and a LeaseRecord for storage. Each form has a HoldingKey function.
+
+// session is an optional, immutable part of a Lease. It combines two unrelated things that few leases need: how the
+// lease shares a person's or machine's seat, and how long its program has been idle.
+type session struct {
+	// holdingKey and the next four fields are set only if the lease shares a person's or machine's seat.
+	holdingKey string
+	// sharing has kind, which says whose leases share a seat, and sessionsPerSeat, how many may (0 for any number).
+	sharing
+	machine     string
+	sharedSeats uint64
+	// byLogin is true if the key has "ann" for the user "ann@example.com", so that both names share one seat.
+	byLogin bool
+	// Idleness has the idle time (seconds), whether that is too long for the pool (overdue), and whether the lease was
+	// therefore not extended (Warned).
+	Idleness
+}
+
+// newSharingSession returns the session for a request that shares a person's or machine's seat.
+func (r *Request) newSharingSession() *session {
+	ref := &r.holdingRef
+	return &session{
+		holdingKey:  ref.key,
+		sharing:     ref.sharing,
+		machine:     ref.machine,
+		sharedSeats: r.Ask.Count,
+		byLogin:     ref.user != "" && ref.user != r.Ask.User,
+	}
+}
+
+// fillRecord adds the session's fields to the record of its lease. The record's Seat is the kind of sharing.
+func (x *session) fillRecord(r *fsmpb.LeaseRecord) {
+	if x.holdingKey != "" {
+		r.Seat = string(x.kind)
+		r.Sessions = x.sessionsPerSeat
+		r.Machine = x.machine
+		r.Count = x.sharedSeats
+		r.ByLogin = x.byLogin
+	}
+	r.Idle = x.seconds
+	r.Overdue = x.overdue
+	r.Warned = x.Warned
+}
+
+// sessionFromProto returns nil for a lease that needs no session.
+func sessionFromProto(r *fsmpb.LeaseRecord) *session {
+	if r.Seat == "" && r.Idle == 0 {
+		return nil
+	}
+	result := &session{Idleness: Idleness{seconds: r.Idle, overdue: r.Overdue, Warned: r.Warned}}
+	if r.Seat != "" {
+		result.holdingKey = HoldingKey(r)
+		result.sharing = sharing{kind: signed.SeatKind(r.Seat), sessionsPerSeat: r.Sessions}
+		result.machine = r.Machine
+		result.sharedSeats = r.Count
+		result.byLogin = r.ByLogin
+	}
+	return result
+}
+
+// HoldingKey returns a key that is the same for all leases that share seats, or "" if the lease has seats of its own.
+// Leases share only if they ask for the same number of seats, so the count is part of the key.
+func HoldingKey(r *fsmpb.LeaseRecord) string {
+	switch {
+	case r.Project != "":
+		return projectKey(r.Pool, r.Project)
+	case r.Seat == "":
+		return ""
+	case r.Seat == string(signed.SeatMachine):
+		return seatKey(r.Pool, r.Product, "", r.Machine, r.Count)
+	case r.ByLogin:
+		return seatKey(r.Pool, r.Product, LoginOf(r.User), r.Machine, r.Count)
+	}
+	return seatKey(r.Pool, r.Product, r.User, r.Machine, r.Count)
+}
+
+// HoldingKey returns the key of the lease's holding, or "" if the lease has seats of its own.
+func (l *Lease) HoldingKey() string {
+	switch {
+	case l.Held.Count > 0:
+		return ""
+	case l.Project != "":
+		return projectKey(l.Pool, l.Project)
+	}
+	return l.session.holdingKey
+}
+
+// Count returns how many seats the lease has or shares, or 0 for a project's lease. Held.Count is in units, of which a
+// seat may cost several, and Held.seats converts it to seats.
+func (l *Lease) Count() uint64 {
+	if l.session == nil {
+		return l.Held.seats()
+	}
+	return l.Held.seats() + l.session.sharedSeats // a lease either has seats or shares them, so one of these is 0
 }

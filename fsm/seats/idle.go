@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/store"
 )
@@ -125,4 +126,136 @@ func (t *Tables) indexSession(d store.Direction, l *Lease) {
 func (t *Tables) secondsLeft(l *Lease) uint32 {
 	seconds := (l.EndsMs - t.Now.LeaseMs()) / 1000
 	return uint32(min(max(seconds, 0), math.MaxUint32))
+}
+
+// A pool normally reclaims an idle seat only if that helps a ticket, which is a request in the queue. This file finds
+// out whether it would. A lease is warned once licet has decided to reclaim its seat.
+//
+// Several leases can use one seat. That seat is called a holding, and its leases are its sessions.
+
+// queueNeedsSeats reports whether ending the idle lease l would help to serve a waiting ticket (rule L3). It simulates
+// this on two copies of the state, one with l and one without, so that every rule about seats and queues applies.
+//
+// Ending l may help only together with other idle leases, for example if a ticket asks for two seats. So the other idle
+// leases end one by one in both copies. l is needed if the copy without it gets ahead at any point.
+func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
+	if !s.ticketsAwaitSeatsOf(p) {
+		return false
+	}
+	warned, unwarned := s.otherIdleLeases(p, l)
+	if len(warned) >= maxIdleExamined {
+		return false // there are too many to simulate, so l keeps its seat for now
+	}
+	withLease := &idleSimulation{State: s.fork(), leaseBudget: maxIdleExamined}
+	// The leases that have been warned will end in any case.
+	for _, other := range warned {
+		withLease.endSessions(other)
+	}
+	// The comparison starts here, so both copies begin with no tickets served and a full budget.
+	withoutLease := &idleSimulation{State: withLease.fork(), leaseBudget: maxIdleExamined}
+	withLease.served = 0
+	withLease.leaseBudget = maxIdleExamined
+	withoutLease.endSessions(l)
+	for _, other := range unwarned {
+		if withoutLease.served > withLease.served || !withLease.ticketsAwaitSeatsOf(p) {
+			break
+		}
+		withLease.endSessions(other)
+		withoutLease.endSessions(other)
+	}
+	return withoutLease.served > withLease.served
+}
+
+// ticketsAwaitSeatsOf reports whether any ticket waits for seats that a pool has. A ticket counts even if its user has
+// reached a limit on their seats, because reclaiming an idle seat may bring them below the limit.
+func (t *Tables) ticketsAwaitSeatsOf(p *Pool) bool {
+	hasWaitingTickets := func(queue *scannedQueue) bool { return t.UseOf(queue.pool).Waiting > 0 }
+	return slices.ContainsFunc(t.scanQueues(p).queues, hasWaitingTickets)
+}
+
+// otherIdleLeases returns the idle leases that don't share l's seat, from the pools whose seats can serve the same
+// tickets. unwarned has up to maxIdleExamined of those that have not been warned.
+func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, unwarned []*Lease) {
+	pools := []*Pool{p}
+	holdingKey := l.HoldingKey()
+	if p.Shared {
+		pools = t.sharedPoolsOf(p)
+	}
+	for _, pool := range pools {
+		idleLeases := rowsIn(t.LeaseTable, t.idlers, PoolKey{Pool: pool.ID})
+		for _, other := range lists.UpTo(maxIdleExamined+1, idleLeases) { // one more, because l may be among them
+			sameHolding := holdingKey != "" && other.HoldingKey() == holdingKey
+			switch {
+			case other.ID == l.ID, sameHolding, !t.otherSessionsAreIdle(other):
+				// Skip l's own seat, and seats that another session is still using.
+			case other.Idleness().Warned:
+				warned = append(warned, other)
+			case len(unwarned) < maxIdleExamined:
+				unwarned = append(unwarned, other)
+			}
+		}
+	}
+	return warned, unwarned
+}
+
+// sharedPoolsOf returns the shared pools that compete with p for seats, including p. A shared pool has no seats set
+// aside, and uses what its contracts have left. The search is transitive: if p uses contract A, and another shared pool
+// uses A and B, then the shared pools of B count too.
+func (t *Tables) sharedPoolsOf(p *Pool) (list []*Pool) {
+	contracts := p.Contracts()
+	known := func(key string) bool { return slices.Contains(contracts, key) }
+	// contracts grows during the loop. A pool that draws on a visited contract is already in the list.
+	for i := 0; i < len(contracts); i++ {
+		visited := contracts[:i]
+		for _, pool := range t.ContractPools(contracts[i]) {
+			if pool.Shared && !slices.ContainsFunc(visited, pool.DrawsOn) {
+				list = append(list, pool)
+				newContracts := slices.DeleteFunc(pool.Contracts(), known)
+				contracts = append(contracts, newContracts...)
+			}
+		}
+	}
+	return list
+}
+
+// idleSimulation is a copy of the state in which idle leases end, and every offer is claimed at once.
+type idleSimulation struct {
+	*State
+	// served counts the tickets that got an offer.
+	served int
+	// leaseBudget is how many more leases may end. It bounds the work for one renewal.
+	leaseBudget int
+}
+
+// endSessions ends a lease and all other sessions of its holding, and claims the offers that result.
+func (sim *idleSimulation) endSessions(l *Lease) {
+	list := []*Lease{l}
+	if key := l.HoldingKey(); key != "" {
+		list = sim.sessionsOf(key, sim.leaseBudget)
+	}
+	outcome := new(fsmpb.Outcome)
+	sim.Recorder = ChangeRecorder{Outcome: outcome}
+	for _, lease := range list {
+		if _, ok := sim.LeaseTable.Get(lease.ID); ok && sim.leaseBudget > 0 {
+			sim.leaseBudget--
+			sim.EndLease(lease, causeIdle)
+			sim.ServeQueues()
+		}
+	}
+	sim.claimRecordedOffers(outcome)
+}
+
+// claimRecordedOffers claims the offers in an outcome that are still open. The outcome grows meanwhile, because a claim
+// can open a holding, which other tickets are then offered to join.
+func (sim *idleSimulation) claimRecordedOffers(outcome *fsmpb.Outcome) {
+	seen := map[uint64]bool{}
+	for i := 0; i < len(outcome.SeatChanges); i++ {
+		ticket, ok := sim.TicketTable.Get(outcome.SeatChanges[i].Ticket)
+		if ok && ticket.Offered && !seen[ticket.ID] {
+			seen[ticket.ID] = true
+			sim.served++
+			sim.ClaimOffer(&fsmpb.ClaimOffer{Ticket: ticket.ID, Holder: ticket.Ask.Holder})
+			sim.ServeQueues()
+		}
+	}
 }

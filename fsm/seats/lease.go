@@ -2,16 +2,18 @@ package seats
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file creates, renews and removes leases. A lease is a program's right to use seats of a pool. Say that Ann
+// This part creates, renews and removes leases. A lease is a program's right to use seats of a pool. Say that Ann
 // checks out a seat at 9:00 with a TTL of 5 minutes. Her lease ends at 9:05, and a renewal at 9:02 extends it to 9:07.
 //
 // The TTL runs on the lease clock (Now.LeaseMs), which stands still while the cluster has no leader. A borrow is a
@@ -228,4 +230,354 @@ func (l *Lease) useDelta() useDelta {
 // so the lowest bit of TaggedID is 0 for a lease, and 1 for a queued request.
 func (l *Lease) deadline() base.LeaseDeadline {
 	return base.LeaseDeadline{Ms: l.keptUntilMs(), TaggedID: l.ID << 1}
+}
+
+// This part ends a lease early: its holder checks it in, or an administrator revokes it. The seats are normally free at
+// once, with two exceptions:
+//
+//   - The lease lingers: the pool keeps the seats for the same user for a while.
+//   - The lease is withdrawn: it can't be renewed, but the program may not know that yet. The seats stay taken until
+//     the end is confirmed, by the program or by the nodes that could extend the lease during a network partition (its
+//     home nodes).
+//
+// For example, an administrator revokes Ann's lease of a test rig while her job is running. The lease is withdrawn, so
+// that Bob doesn't get a rig that is still in use. Her job then stops and checks in, which frees the rig.
+//
+// tryWithdrawLease and withdrawIfAwaited both withdraw a lease if a confirmation is needed, and otherwise return false.
+// The second only differs in letting its caller say whether to wait for the program.
+
+// CheckIn releases a lease (rule K3). It also succeeds if the lease has already ended.
+func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
+	l, refusal := s.leaseOfHolder(cmd.Lease, cmd.Holder)
+	switch {
+	case refusal.GetCode() == string(refusals.LeaseEnded):
+		s.checkInWithdrawn(cmd) // if the lease is withdrawn, as Ann's is, this frees its seats
+		return alreadyEndedResult(cmd.Lease), nil
+	case refusal != nil:
+		// If only a monitored server can end the lease, report that instead of a wrong handle.
+		stored, _ := s.LeaseTable.Get(cmd.Lease)
+		return nil, cmp.Or(s.externalLeaseRefusal(stored), refusal)
+	case l.Borrow:
+		return nil, refusals.New(refusals.BorrowTokenNeeded, "lease", l.ID)
+	}
+	withdrawn := false
+	if cmd.ByPerson {
+		// The user checked in, not the program. If the program may still be running, the seats may have to stay taken.
+		withdrawn = s.tryWithdrawLease(l, CauseReturned)
+	}
+	result := s.endResult(l.ID, withdrawn)
+	if !withdrawn {
+		s.releaseLease(l)
+	}
+	return result, nil
+}
+
+// releaseLease frees a lease's seats at once, or after the pool's linger time.
+func (s *State) releaseLease(l *Lease) {
+	p := s.PoolByID(l.PoolID)
+	if l.Idleness().Warned {
+		s.reclaimIdle(l) // the holder was warned that the lease is idle, so idleness is recorded as the cause
+		return
+	}
+	// A seat lingers only for a single user: not if it belongs to a project, is on standby for a network partition, or
+	// is still shared with other leases (sessions). Nor does it linger if the queue has waited too long.
+	mayLinger := p.Linger != 0 && l.Project == "" && l.Standby() == nil && !s.sharesWithOthers(l)
+	if !mayLinger || s.lingerWouldStarve(p) {
+		s.EndLease(l, CauseReturned)
+		return
+	}
+	// The lease stays in the table, without what belonged to the running program: its secret handle, its home nodes,
+	// its idle time, and its lines in the status of another license server that licet monitors.
+	next := store.Edit(l)
+	next.Lingering = true
+	next.HandleHash = [HandleHashSize]byte{}
+	next.HomeNodes = nil
+	next.setIdleness(Idleness{})
+	next.SetStatusLines(nil)
+	next.EndsMs = s.Now.LeaseMs() + int64(p.Linger)*1000
+	s.setLastHeard(next)
+	s.ReplaceLease(l, next)
+	s.MarkPoolChanged(p)
+	s.recordLease(LeaseLingers, CauseReturned, next, 0)
+	if wasLastSession := l.Held.Count == 0; wasLastSession {
+		// A lease without seats of its own is a session on a shared seat, and mayLinger has shown that it was the last.
+		// A queued request may now be able to join that seat, so update the offers to join it (invitations).
+		const freedSeats = 0
+		s.markInvitationsOfLease(p, l, freedSeats)
+		s.WakePool(p)
+	}
+}
+
+// Revoke ends a lease without its handle (rule K6).
+func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
+	if err := plain.CheckOptional(plain.CheckLine, "reason", cmd.Reason); err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	l, ok := s.LeaseTable.Get(cmd.Lease)
+	if !ok {
+		_, refusal := s.FindLease(cmd.Lease)
+		return nil, refusal
+	}
+	// Only a monitored server can end the leases that it granted, and a vendor may forbid ending a borrow early.
+	if refusal := cmp.Or(s.externalLeaseRefusal(l), s.returnRefusal(l)); refusal != nil {
+		return nil, refusal
+	}
+	if cmd.Force {
+		// Force never waits for the program. For shared resources such as rigs, it skips the home nodes too.
+		l = s.overrideHomeNodes(l)
+	}
+	awaitHolder := !cmd.Force && s.mayStillRun(l)
+	withdrawn := s.withdrawIfAwaited(l, CauseRevoked, awaitHolder)
+	result := s.endResult(l.ID, withdrawn)
+	if !withdrawn {
+		s.EndLease(l, CauseRevoked)
+	}
+	s.rememberEnding(l, CauseRevoked, cmd.Reason)
+	return result, nil
+}
+
+// endResult is the result for a lease that is about to end, or was just withdrawn. It says whether other sessions
+// keep the lease's seat in use.
+func (s *State) endResult(id uint64, withdrawn bool) fsmpb.Result {
+	l, _ := s.LeaseTable.Get(id)
+	seatStays := l.session != nil && l.session.holdingKey != "" && s.Holding(l.session.holdingKey).Connections > 1
+	ended := &fsmpb.LeaseEnded{Lease: id, Kept: seatStays}
+	if withdrawn {
+		// Say which home node (Anchor) the seats are waiting for, and until when they wait for the program.
+		ended.Anchor = s.homeNodeStatus(s.PoolByID(l.PoolID), l)
+		ended.HeldUntilMs = s.awaitedUntilMs(l)
+	}
+	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: ended}
+}
+
+func alreadyEndedResult(lease uint64) fsmpb.Result {
+	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: lease, Already: true}}
+}
+
+// This part tracks when the cluster last heard from the holder of a lease. A lingering lease is one that has been
+// checked in, but keeps its seats for the pool's linger time.
+
+// setLastHeard notes that a lease's holder has just renewed it or checked it in.
+func (s *State) setLastHeard(l *Lease) {
+	if s.HasRule(rules.LeasesKeepTheirOrigin) {
+		l.HeardMs = s.Now.WallMs
+	}
+}
+
+// lastHeardMs returns the wall time of the last checkout, renewal or check-in by a lease's holder.
+func (t *Tables) lastHeardMs(l *Lease) int64 {
+	onlyCheckedOut := l.Renewals == 0 && !l.Lingering
+	if l.HeardMs != 0 || onlyCheckedOut {
+		return max(l.HeardMs, l.SinceMs)
+	}
+	// Earlier rules didn't set HeardMs, so subtract the lease time or linger time from the lease's end.
+	seconds := l.TTL
+	if l.Lingering {
+		seconds = t.PoolByID(l.PoolID).Linger
+	}
+	endsWallMs := l.EndsMs + t.Now.PauseMs // a lease's clock leaves out the time without a leader
+	heardMs := endsWallMs - int64(seconds)*1000
+	return min(max(heardMs, l.SinceMs), t.Now.WallMs)
+}
+
+// This part defines a lease, and converts it to and from its stored record. Some of the record's fields have older
+// names, such as Anchorage for HomeNodes.
+
+// Lease holds the seats of a successful checkout (rules K2 to K6). It is immutable.
+type Lease struct {
+	// ID also serves as a fencing token: a later lease always has a higher ID (rule K6).
+	ID                  uint64
+	Pool, Product, User string
+	PoolID              uint64
+	Client, Project     string
+	// Held is the lease's seats. It is empty if several leases share the seats, such as the sessions of one person. A
+	// separate record, the Holding, then counts them.
+	Held SeatCount
+	// HandleHash is the hash of the secret handle with which the lease is renewed and checked in.
+	HandleHash [HandleHashSize]byte
+	SinceMs    int64
+	// EndsMs is on the lease clock, which stands still while the cluster has no leader. For a borrow, it is on the wall
+	// clock.
+	EndsMs int64
+	// TTL is the lease time in seconds, or 0 for a borrow. It is next to the flags to keep a Lease at 256 bytes.
+	TTL uint32
+	// A borrow is a lease for offline use. A lingering lease has been checked in, but keeps its seats for a while.
+	Borrow, Lingering bool
+	Renewals          uint64
+	// HeardMs is the wall time of the last renewal, or of the check-in if the lease lingers. It is 0
+	// if there was neither since rules.Revision4.
+	HeardMs int64
+	// Details is nil if the lease needs none of its fields.
+	Details *LeaseDetails
+	// session is nil unless the lease shares a person's or machine's seat, or is idle.
+	session *session
+	// HomeNodes lists the nodes that may extend the lease during a network partition (rule S1). It also records an
+	// early end that still awaits confirmation. It is nil if there is neither, and is immutable.
+	HomeNodes *fsmpb.Anchorage
+	// apiToken is the id of the API token that took the lease, or 0 if that token has no limits.
+	apiToken uint64
+	store.Hashed
+}
+
+// LeaseDetails holds the fields that most leases don't need, such as who pays for the seats and for whose limits
+// they count. It is immutable.
+type LeaseDetails struct {
+	CostCentre, Job string
+	Groups          []string
+	// ip and vouchedGroups are the caller's address and groups, as the node observed them (rule W1).
+	ip            string
+	vouchedGroups []string
+	// machine is the canonical name of the host, if Client differs from it by more than a domain and ASCII case.
+	machine string
+	// resourceNumbers says which shared resources the lease has (rule V5).
+	resourceNumbers []uint32
+	// These restrict the contracts to which the seats may move (rules U1, T5): the program's release date, whether it
+	// asked for a proof of its license, and the vendor keys that it trusts.
+	releasedMs  int64
+	needsProof  bool
+	trustedKeys []string
+	// These are for a pool that monitors another license server (rules O2, O3). external means that licet didn't grant
+	// the lease, and statusLines says where that server's status shows its seats.
+	external    bool
+	statusLines []*fsmpb.LineSeats
+	// fingerprint identifies the machine that asked for a borrow. A locked borrow works only there (rule K12).
+	fingerprint string
+	locked      bool
+	// otherLogins are the machine's other users who have earlier tokens for this borrow (rule K11).
+	otherLogins []string
+	// standby is set while a node keeps the lease in reserve for a partition. Client is then its site (rule S8).
+	standby *fsmpb.Standby
+}
+
+// NewLeaseDetails returns a pointer to a copy of x, or nil if x has nothing worth storing.
+func NewLeaseDetails(x LeaseDetails) *LeaseDetails {
+	noTexts := x.CostCentre == "" && x.Job == "" && x.ip == "" && x.machine == "" && x.fingerprint == ""
+	noLists := len(x.Groups) == 0 && len(x.vouchedGroups) == 0 && len(x.resourceNumbers) == 0 && len(x.statusLines) == 0
+	if noTexts && noLists && x.standby == nil && x.releasedMs == 0 && !x.needsProof {
+		return nil
+	}
+	return new(x)
+}
+
+// Message implements store.Row.
+func (l *Lease) Message(e *store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindLease, l.Record(&e.LeaseRecord)
+}
+
+// Record overwrites into with the lease's record for an outcome or snapshot, and returns it.
+func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
+	*into = fsmpb.LeaseRecord{
+		Id:          l.ID,
+		Pool:        l.Pool,
+		Product:     l.Product,
+		User:        l.User,
+		Client:      l.Client,
+		Count:       l.Held.seats(),
+		Charge:      l.Held.Charge,
+		Reserved:    l.Held.reserved,
+		Reservation: l.Held.reservation,
+		Project:     l.Project,
+		Holder:      l.HandleHash[:],
+		SinceMs:     l.SinceMs,
+		Ttl:         l.TTL,
+		EndsMs:      l.EndsMs,
+		Borrow:      l.Borrow,
+		Lingering:   l.Lingering,
+		Renewals:    l.Renewals,
+		ApiToken:    l.apiToken,
+		HeardMs:     l.HeardMs,
+		Anchorage:   l.HomeNodes,
+	}
+	if details := l.Details; details != nil {
+		into.CostCentre = details.CostCentre
+		into.Job = details.Job
+		into.Groups = details.Groups
+		into.Ip = details.ip
+		into.VouchedGroups = details.vouchedGroups
+		into.SpelledClient = details.machine
+		into.SeatNumbers = details.resourceNumbers
+		into.ReleasedMs = details.releasedMs
+		into.Proof = details.needsProof
+		into.TrustedKeys = details.trustedKeys
+		into.Outside = details.external
+		into.Lines = details.statusLines
+		into.Standby = details.standby
+		into.Fingerprint = details.fingerprint
+		into.Locked = details.locked
+		into.OtherLogins = details.otherLogins
+	}
+	if l.session != nil {
+		l.session.fillRecord(into)
+	}
+	return into
+}
+
+// leaseFromProto converts a lease record. It reuses the pool's strings to save memory, because a
+// million leases may share a few names.
+func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
+	l := &Lease{
+		ID:        r.Id,
+		Pool:      p.Name,
+		PoolID:    p.ID,
+		Product:   r.Product,
+		User:      r.User,
+		Client:    r.Client,
+		Project:   r.Project,
+		Held:      newSeatCount(r.Count, r.Reserved, r.Reservation, r.Charge),
+		SinceMs:   r.SinceMs,
+		TTL:       r.Ttl,
+		EndsMs:    r.EndsMs,
+		Borrow:    r.Borrow,
+		Lingering: r.Lingering,
+		Renewals:  r.Renewals,
+		apiToken:  r.ApiToken,
+		HomeNodes: r.Anchorage,
+		HeardMs:   r.HeardMs,
+		Details: NewLeaseDetails(LeaseDetails{
+			CostCentre: r.CostCentre, Job: r.Job, Groups: r.Groups,
+			ip: r.Ip, vouchedGroups: r.VouchedGroups, machine: r.SpelledClient,
+			resourceNumbers: r.SeatNumbers,
+			releasedMs:      r.ReleasedMs, needsProof: r.Proof, trustedKeys: r.TrustedKeys,
+			external: r.Outside, statusLines: r.Lines, standby: r.Standby,
+			fingerprint: r.Fingerprint, locked: r.Locked, otherLogins: r.OtherLogins,
+		}),
+	}
+	copy(l.HandleHash[:], r.Holder)
+	l.session = sessionFromProto(r)
+	if r.Seat != "" {
+		// The lease shares a person's or machine's seat, which its holding counts.
+		l.Held = SeatCount{}
+	}
+	if product := p.Product(r.Product); product != nil {
+		l.Product = product.Name
+		if own := reservationNamed(product, r.Reservation); own != nil {
+			l.Held.reservation = own.Name
+		}
+	}
+	return l
+}
+
+// This part builds what a successful checkout returns. A borrow is a lease for offline use.
+
+// grantResult is the result for the new lease of a request. HasValues says whether a contract may have custom
+// values for the program (rule C8). If it is false, the API saves looking them up.
+func (r *Request) grantResult(l *Lease) fsmpb.Result {
+	status := r.Tables.leaseStatus(r.pool, l)
+	status.HasValues = len(r.contract.Doc.Terms[r.Ask.Product].Values) > 0 || len(r.pool.MoreContracts) > 0
+	if r.foundOwnBorrow || r.movesBorrow {
+		// The new borrow replaces one that the user already had, on this machine or another.
+		status.Replaced = r.replacedLeases[0].ID
+		status.Moved = r.movesBorrow
+	}
+	return &fsmpb.Outcome_Lease{Lease: status}
+}
+
+// BorrowToken returns the unsigned content of a borrow's token (rule K4).
+func BorrowToken(cluster string, status *fsmpb.LeaseStatus) *signed.Borrow {
+	l := status.Lease
+	return &signed.Borrow{
+		Cluster: cluster, Lease: l.Id, Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: l.Count,
+		Issued: time.UnixMilli(l.SinceMs).UTC().Truncate(time.Second),
+		Expiry: time.UnixMilli(status.EndsMs).UTC().Truncate(time.Second),
+	}
 }

@@ -2,14 +2,24 @@ package seats
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
+	"strings"
 
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
 )
 
-// This file checks that a pool's contracts can supply what an administrator defines. next is the new definition, and
+// This part checks that a pool's contracts can supply what an administrator defines. next is the new definition, and
 // old is the stored pool, or nil for a new pool.
 //
 // A simple pool has one contract. If the contract has 10 seats and the pool's size is 6, the pool "promises" 6 seats to
@@ -94,6 +104,364 @@ func (s *State) promiseRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Re
 			return refusals.New(refusals.ContractExhausted, "contract", c.Key(),
 				"of", "product", "line", product.Name, "product", product.Name, "asked", wants,
 				"free", contracts.Excess(line.Quantity, byOthers), "allocated", promised, "max", line.Quantity)
+		}
+	}
+	return nil
+}
+
+// An administrator switches a pool from one contract to another while 6 of its 10 seats are in use. Nobody may lose a
+// seat, so the new contract must pass three checks. Each returns nil if it has no objection.
+//
+//	productMoveRefusal  Has it room for the 6 seats in use?
+//	promiseRefusal      Can it set aside 10 seats for the pool, besides those of its other pools?
+//	takeoverRefusal     Would its terms allow each of the 6 checkouts?
+//
+// Only simple pools get here, which have one contract and count plain seats. checkAndAssignStock handles the others,
+// such as those whose products are priced in units.
+//
+// old is the stored pool, and next is its new definition. A line is the part of a contract that grants one product.
+
+// contractSwitchRefusal checks that another contract can take over a pool with all its seats in use, so that
+// nobody loses a seat (rule P1).
+func (s *State) contractSwitchRefusal(to *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
+	if s.Meta.Rules == 0 {
+		// Under the original rules, a pool can't change its contract.
+		return refusals.New(refusals.PoolExists, "pool", old.Name, "contract", old.Contract)
+	}
+	if _, refusal := s.contracts().StartedContract(to.Key()); refusal != nil {
+		return refusal
+	}
+	from, _ := s.ContractTable.Get(old.Contract)
+	// All nodes must refuse the same product, so sort by name. The list's own order differs after loading a snapshot.
+	byName := func(a, b *productUse) int { return strings.Compare(a.Product, b.Product) }
+	for _, counts := range slices.SortedFunc(slices.Values(s.UseOf(old).Products), byName) {
+		if counts.Used == 0 {
+			continue
+		}
+		if refusal := s.productMoveRefusal(to, from, counts); refusal != nil {
+			return refusal
+		}
+	}
+	// None of the new contract's seats are set aside for the pool yet, so promiseRefusal checks it like a new pool.
+	return cmp.Or(s.promiseRefusal(to, nil, next), s.takeoverRefusal(to, from, old))
+}
+
+// productMoveRefusal checks that the new contract grants a product under the same license model as the old one, and
+// has room for the seats that the pool has in use.
+func (s *State) productMoveRefusal(to, from *contracts.Contract, counts *productUse) *fsmpb.Refusal {
+	line, granted := to.ProductLine(counts.Product)
+	oldModel := from.Doc.Products[counts.Product].Model
+	modelDiffers := oldModel != "" && oldModel != line.Model
+	if !granted || modelDiffers {
+		return refusals.New(refusals.ProductNotGranted, "contract", to.Key(), "product", counts.Product)
+	}
+	taken := s.UseOfLine(to.Key(), counts.Product).Used
+	limit := line.Quantity + line.Overdraft
+	if taken+counts.Used > limit {
+		return refusals.New(refusals.ContractExhausted, "contract", to.Key(),
+			"of", "product", "line", counts.Product, "product", counts.Product,
+			"asked", counts.Used, "free", contracts.Excess(limit, taken), "allocated", taken, "max", limit)
+	}
+	return nil
+}
+
+// takeoverRefusal checks that a contract would grant each request that has seats in a pool.
+func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.Refusal {
+	if !t.HasRule(rules.SeatsMoveAsRequests) {
+		return nil // only for replaying old log entries, from before this check existed
+	}
+	inUse := func(product string) *fsmpb.Refusal {
+		used := t.UseOf(p).ofProduct(product).Used
+		return refusals.New(refusals.ContractInUse, "pool", p.Name, "contract", from.Key(), "line", product,
+			"used", used)
+	}
+	anyContract := func(*contracts.Contract) bool { return true }
+	definingContract := to // the contract that will define what counts as one seat
+	const noUnits = ""     // a simple pool counts plain seats
+	// An occupant is whatever has seats: a lease, several leases that share a seat, or an offer to a queued request.
+	for _, holder := range t.occupants(p, anyContract) {
+		granted := t.wouldGrant(to, definingContract, t.requestOf(holder))
+		// A borrow works offline and can't be stopped, so it must not outlast the new contract (endsBy). Both contracts
+		// must also mean the same by a seat, such as one per host (canTakeOver).
+		if !granted || !holder.endsBy(to.EndsMs()) || !canTakeOver(to, from, holder.product, noUnits) {
+			return inUse(holder.product)
+		}
+	}
+	// Room today is not enough for a borrow. The contract must have room until the borrow ends.
+	if l := t.borrowWithoutRoom(p, to); l != nil {
+		return inUse(l.Product)
+	}
+	return nil
+}
+
+// This part validates and normalises the definition of a pool. It also works out which revision of the state machine's
+// rules a definition needs, because a cluster with older rules doesn't know the newer settings.
+
+// NormalisePool validates a pool definition and returns a copy with the defaults filled in.
+func NormalisePool(definition *fsmpb.Pool) (*fsmpb.Pool, error) {
+	if definition == nil {
+		return nil, fmt.Errorf("pool: the value is missing")
+	}
+	p := store.Clone(definition)
+	p.TtlMin = cmp.Or(p.TtlMin, DefaultTTLMin)
+	p.TtlMax = cmp.Or(p.TtlMax, DefaultTTLMax)
+	p.OfferTtl = cmp.Or(p.OfferTtl, DefaultOfferTTL)
+	p.TicketTtl = cmp.Or(p.TicketTtl, DefaultTicketTTL)
+	if p.TtlDefault == 0 {
+		p.TtlDefault = min(max(DefaultTTL, p.TtlMin), p.TtlMax)
+	}
+	if err := cmp.Or(
+		signed.CheckName("name", p.Name),
+		signed.CheckContractName("contract", p.Contract),
+		plain.CheckRange("size", p.Size, 1, signed.MaxQuantity),
+		plain.CheckRange("ttl_min", uint64(p.TtlMin), base.MinTTL, base.MaxTTL),
+		plain.CheckRange("ttl_max", uint64(p.TtlMax), uint64(p.TtlMin), base.MaxTTL),
+		plain.CheckRange("ttl_default", uint64(p.TtlDefault), uint64(p.TtlMin), uint64(p.TtlMax)),
+		checkPoolFields(p),
+		plain.CheckRange("number of products", uint64(len(p.Products)), 1, MaxPoolProducts),
+		plain.CheckNote("note", p.Note),
+		checkMoreContracts(p),
+		checkSeatTerms(p),
+		plain.ErrorIf(p.MailOffers && p.OfferTtl < MinMailedOffer,
+			"mail_offers: an offer that lasts %d seconds would expire before the e-mail is read; "+
+				"set offer_ttl to at least %d", p.OfferTtl, MinMailedOffer),
+		roles.CheckSite(p.Site),
+		plain.ErrorIf(p.ValidUntilMs < 0 || p.ValidUntilMs > base.MaxDateMs,
+			"valid_until: it is not between 1970 and 9900"),
+	); err != nil {
+		return nil, err
+	}
+	var restrictionErr error
+	p.Restriction, restrictionErr = normalRestriction("restriction", p.Restriction)
+	return p, cmp.Or(restrictionErr, normaliseLoginDomain(p), normaliseProducts(p), normaliseLimits(p))
+}
+
+// poolField is a plain setting of a pool: a number or a boolean. The list of them, poolFields, is generated from
+// api/spec/pools.yaml.
+type poolField struct {
+	name protoreflect.Name
+	// least and most are its bounds. A boolean counts as 0 or 1.
+	least, most uint64
+	// since is the revision of the rules that a value other than 0 needs.
+	since uint32
+}
+
+// value returns the setting's value in a pool, which may be nil.
+func (f poolField) value(p *fsmpb.Pool) uint64 {
+	m := p.ProtoReflect()
+	field := m.Descriptor().Fields().ByName(f.name)
+	switch {
+	case !m.Has(field): // 0 and false count as not set
+		return 0
+	case field.Kind() == protoreflect.BoolKind:
+		return 1
+	}
+	return m.Get(field).Uint()
+}
+
+// checkPoolFields returns an error for the first plain setting that is out of bounds.
+func checkPoolFields(p *fsmpb.Pool) error {
+	for _, f := range poolFields {
+		if err := plain.CheckRange(string(f.name), f.value(p), f.least, f.most); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rulesForPoolFields returns the revision of the rules that a pool's plain settings need.
+func rulesForPoolFields(p *fsmpb.Pool) uint32 {
+	var revision uint32
+	for _, f := range poolFields {
+		if f.since > revision && f.value(p) != 0 {
+			revision = f.since
+		}
+	}
+	return revision
+}
+
+// normaliseProducts sorts, normalises and validates a pool's products in place.
+func normaliseProducts(p *fsmpb.Pool) error {
+	slices.SortFunc(p.Products, func(a, b *fsmpb.PoolProduct) int { return strings.Compare(a.Name, b.Name) })
+	reserved := uint64(0)
+	for i, product := range p.Products {
+		if i > 0 && p.Products[i-1].Name == product.Name {
+			return fmt.Errorf("products: %s appears twice", product.Name)
+		}
+		seats, err := normaliseProduct("products."+product.GetName(), product)
+		if err != nil {
+			return err
+		}
+		reserved += seats
+		if product.Cap != 0 && seats > product.Cap {
+			return fmt.Errorf("products.%s.reservations: %d reserved seats exceed the cap of %d",
+				product.Name, seats, product.Cap)
+		}
+	}
+	return plain.ErrorIf(reserved > p.Size, "reservations: %d reserved seats exceed the pool's size of %d",
+		reserved, p.Size)
+}
+
+// normaliseProduct normalises and validates a product in place, and returns the number of its reserved seats.
+func normaliseProduct(field string, product *fsmpb.PoolProduct) (reserved uint64, err error) {
+	var usersErr, borrowersErr error
+	product.Restriction, usersErr = normalRestriction(field+".restriction", product.Restriction)
+	product.BorrowRestriction, borrowersErr = normalRestriction(field+".borrow_restriction", product.BorrowRestriction)
+	if err := cmp.Or(
+		signed.CheckName("products", product.Name),
+		plain.CheckRange(field+".cap", product.Cap, 0, signed.MaxQuantity),
+		plain.CheckRange(field+".low_water", product.LowWater, 0, signed.MaxQuantity),
+		plain.CheckRange(field+".max_checkout_days", uint64(product.MaxCheckoutDays), 0, MaxCheckoutDays),
+		plain.CheckRange(field+": number of reservations", uint64(len(product.Reservations)), 0, MaxReservations),
+		normaliseStandby(field+".standby", product),
+		usersErr,
+		borrowersErr,
+	); err != nil {
+		return 0, err
+	}
+	names := make([]string, 0, len(product.Reservations))
+	for _, r := range product.Reservations {
+		if err := normaliseReservation(field+".reservations."+r.GetName(), r); err != nil {
+			return 0, err
+		}
+		if slices.Contains(names, r.Name) {
+			return 0, fmt.Errorf("%s.reservations: %s appears twice", field, r.Name)
+		}
+		names = append(names, r.Name)
+		reserved += r.Seats
+	}
+	return reserved, nil
+}
+
+// normaliseReservation normalises and validates a reservation in place, including the lists of who may use it.
+func normaliseReservation(field string, r *fsmpb.Reservation) error {
+	who, whoErr := WhoOf(r).normalised(field + ".")
+	r.Users = who.Users
+	r.Domains = who.domains
+	r.Groups = who.Groups
+	r.Machines = who.Machines
+	r.Networks = who.networks
+	return cmp.Or(
+		signed.CheckName(field+".name", r.Name),
+		plain.CheckRange(field+".seats", r.Seats, 1, signed.MaxQuantity),
+		whoErr,
+		plain.ErrorIf(who.Len() == 0, "%s: it must name at least one user, domain, group, machine or network", field),
+	)
+}
+
+// Unreserve takes users out of a definition's reservations, and drops the reservations that then name nobody.
+func Unreserve(p *fsmpb.Pool, shouldRemove func(user string) bool) {
+	for _, product := range p.Products {
+		for _, r := range product.Reservations {
+			r.Users = slices.DeleteFunc(r.Users, shouldRemove)
+		}
+		forNobody := func(r *fsmpb.Reservation) bool { return WhoOf(r).Len() == 0 }
+		product.Reservations = slices.DeleteFunc(product.Reservations, forNobody)
+	}
+}
+
+// Reserved returns the users and groups that a definition's reservations name. p may be nil.
+func Reserved(p *fsmpb.Pool) (w Who) {
+	for _, product := range p.GetProducts() {
+		for _, r := range product.Reservations {
+			w.Users = append(w.Users, r.Users...)
+			w.Groups = append(w.Groups, r.Groups...)
+		}
+	}
+	return w
+}
+
+// normaliseLoginDomain converts a pool's optional login domain to lower case, and validates it.
+func normaliseLoginDomain(p *fsmpb.Pool) error {
+	p.LoginDomain = plain.Lower(p.LoginDomain)
+	if p.LoginDomain == "" {
+		return nil
+	}
+	isWildcard := strings.HasPrefix(p.LoginDomain, "*") // checkDomain would accept *.example.org
+	if checkDomain("login_domain", p.LoginDomain) != nil || isWildcard {
+		return fmt.Errorf("login_domain: %.80q is not a domain, such as example.org", p.LoginDomain)
+	}
+	return nil
+}
+
+// RulesForPool returns the oldest revision of the state machine's rules that supports all of a pool's definition. p may
+// be nil.
+func RulesForPool(p *fsmpb.Pool) uint32 {
+	revision := rulesForPoolFields(p)
+	if p == nil {
+		return revision
+	}
+	// Each case lists the other settings that a revision introduced. The newest revision comes first.
+	switch {
+	case p.Follow != nil, slices.ContainsFunc(p.Products, hasStandby):
+		return max(revision, rules.Revision7)
+	case len(p.Seats) > 0, p.Fixed != nil:
+		return max(revision, rules.Revision5)
+	case hasRevision4AccessRules(p), p.GetIdleAfter() != 0, len(p.MoreContracts) > 0,
+		slices.ContainsFunc(p.Products, setsSharingOrIdleLimit):
+		return max(revision, rules.Revision4)
+	}
+	return revision
+}
+
+// setsSharingOrIdleLimit reports whether a product says how sessions share a seat, or when a seat counts as idle.
+func setsSharingOrIdleLimit(product *fsmpb.PoolProduct) bool {
+	return product.GetSeat() != "" || product.GetIdleAfter() != 0 || product.GetSessions() != 0
+}
+
+// A quota (contracts.Share) limits how much of a contract one site may use. A line is one product of a contract, and
+// a pool's allotment is the most that the pool could grant of a line.
+
+// UsedOfQuota returns how much of a site's quota is taken: named users by area, and seats by product. A pool counts
+// with its allotment, or with its seats in use if those are more, and likewise an instance. Otherwise a site could fill
+// a pool, shrink it while the seats stay in use, and open another pool with the freed quota.
+func (t *Tables) UsedOfQuota(quota *contracts.SiteQuota) (areas, products base.Quantities) {
+	for _, p := range t.ContractPools(quota.Contract) {
+		products = products.Plus(t.usedOfQuotaByPool(quota, p))
+	}
+	return t.QuotaUsedByInstances(quota), products
+}
+
+// usedOfQuotaByPool returns the most seats that a pool could grant, or its current use if that is higher.
+// This applies to shared pools too, although the contract sets no seats aside for them. p may be nil.
+func (t *Tables) usedOfQuotaByPool(quota *contracts.SiteQuota, p *Pool) (total base.Quantities) {
+	if p == nil || !p.DrawsOn(quota.Contract) || p.Site != quota.Site {
+		return nil
+	}
+	for key, n := range p.allotments {
+		if key.contract == quota.Contract {
+			total = total.Plus(base.Quantities{{Name: key.line, N: n}})
+		}
+	}
+	stored, exists := t.PoolTable.Get(p.Name)
+	if !exists {
+		return total // a new pool has no seats in use
+	}
+	// p may be a proposed definition that switches the stored pool from another contract to the quota's. If p has a
+	// single contract and no Stock (a division among contracts), the seats in use would switch too, so they all count.
+	allSeatsCount := p.Stock == nil
+	t.UseOf(stored).eachUsedLine(func(contract, line string, used uint64) {
+		if contract == quota.Contract || allSeatsCount {
+			// Raise the line's total to the number in use, if that is higher.
+			inUse := base.Quantities{{Name: line, N: used}}
+			beyondAllotment := inUse.ExcessOver(total)
+			total = total.Plus(beyondAllotment)
+		}
+	})
+	return total
+}
+
+// poolQuotaRefusal refuses a change that would take a pool's site beyond its quota (rule P8).
+func (t *Tables) poolQuotaRefusal(old, next *Pool) *fsmpb.Refusal {
+	for _, key := range next.Contracts() {
+		if quota, ok := t.ShareTable.Get(store.NameKey(key, next.Site)); ok {
+			_, taken := t.UsedOfQuota(quota)
+			after := t.usedOfQuotaByPool(quota, next)
+			before := t.usedOfQuotaByPool(quota, old)
+			growth := after.ExcessOver(before)
+			if refusal := quota.ExceededRefusal(quota.Products, taken, growth); refusal != nil {
+				return refusal
+			}
 		}
 	}
 	return nil

@@ -1,10 +1,17 @@
 package seats
 
 import (
+	"fmt"
+	"slices"
+
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
 )
 
 // A pool that follows its contracts grows and shrinks automatically as seats are bought or expire (rule P11). This file
@@ -79,4 +86,150 @@ func (t *Tables) TakesProductFrom(p *Pool, c *contracts.Contract, product string
 func (t *Tables) UsesContract(p *Pool, key string) (found bool) {
 	t.UseOf(p).eachUsedLine(func(contract, _ string, _ uint64) { found = found || contract == key })
 	return found
+}
+
+// A pool that follows its contracts grows and shrinks automatically as seats are bought or expire (rule P11). This file
+// interprets the setting `follow` when a caller creates or replaces a pool.
+//
+// Throughout, given is the definition as the caller sent it, old is the stored pool, or nil if there is none, and next
+// is the pool that will replace it.
+
+// withFollowedSize fills in the size of a definition that asks to follow its contracts, and has no size. The
+// definition may have been written before the last purchase, so a pool that is already following keeps its
+// contracts and products.
+func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
+	if !given.GetFollow() || given.Size != 0 {
+		return given
+	}
+	next := &Pool{Pool: store.Clone(given)}
+	old, exists := t.PoolTable.Get(given.Name)
+	next.Size = 1 // the smallest valid size
+	if t.namesUnknownContract(next) {
+		return next.Pool // checkAndCompletePool rejects the definition later, and names the contract
+	}
+	if exists && old.GetFollow() {
+		t.mergeStoredFollower(old, next)
+	}
+	granted, _ := t.FollowedSize(old, next)
+	next.Size = max(next.Size, granted)
+	return next.Pool
+}
+
+func (t *Tables) namesUnknownContract(p *Pool) bool {
+	return slices.Contains(t.ContractsOfPool(p), nil)
+}
+
+// mergeStoredFollower gives a new definition the stored pool's size, contracts and products. The definition can add
+// products, and contracts that have not ended.
+func (t *Tables) mergeStoredFollower(old, next *Pool) {
+	added := slices.DeleteFunc(next.Contracts(), func(key string) bool {
+		return old.DrawsOn(key) || t.ContractNamed(key).HasEnded(t.Now)
+	})
+	next.Contract = old.Contract
+	next.MoreContracts = slices.Concat(old.MoreContracts, added)
+	next.Size = old.Size
+	for _, product := range old.Products {
+		if next.Product(product.Name) == nil {
+			next.Products = append(next.Products, product)
+		}
+	}
+}
+
+// resolveFollow sets next.Follow. A definition that has both `follow` and a size is handled as follows:
+//
+//   - A pool that already follows stops doing so if the definition changes its size, products or contracts. Scripts
+//     that read, edit and write a pool repeat `follow` without meaning it.
+//   - Any other pool starts to follow, provided that the size is the one that its contracts give it.
+func (t *Tables) resolveFollow(given *fsmpb.Pool, old, next *Pool) *fsmpb.Refusal {
+	if old != nil && next.Follow == nil {
+		next.Follow = old.Follow
+	}
+	if !next.GetFollow() || given.Size == 0 || t.namesUnknownContract(next) {
+		return nil
+	}
+	if old != nil && old.GetFollow() {
+		sameName := func(a, b *fsmpb.PoolProduct) bool { return a.Name == b.Name }
+		sameProducts := slices.EqualFunc(old.Products, next.Products, sameName)
+		unchanged := old.Size == next.Size && sameProducts && old.HasContractsOf(next)
+		next.Follow = &unchanged
+		return nil
+	}
+	if granted, _ := t.FollowedSize(old, next); granted != next.Size {
+		return refusals.BadInput(fmt.Errorf("size: if the pool follows its contracts, its size is %d, not %d; "+
+			"leave out either size or follow", granted, next.Size))
+	}
+	return nil
+}
+
+// HasContractsOf reports whether two pools have the same contracts, in any order.
+func (p *Pool) HasContractsOf(other *Pool) bool {
+	return slices.Equal(lists.SortedSet(p.Contracts()), lists.SortedSet(other.Contracts()))
+}
+
+// A pool with the setting Follow is resized automatically (rule P11): if it has 10 seats and the customer buys 5 more,
+// it grows to 15. A command first only marks what has changed. At the end of the command, package pooling works out the
+// new pools, and stores them with RedefinePool.
+
+// FollowMark is a reminder to resize such pools at the end of the current command. It names either a contract that has
+// changed, or a single pool whose size may be out of date.
+type FollowMark struct {
+	Contract, Pool string
+	// AddedProducts lists the products that the contract did not grant before.
+	AddedProducts []string
+	// Order is set if the contract's seats have just been ordered.
+	Order *fsmpb.Order
+	// EndsTrial is true if the contract was a trial before this order.
+	EndsTrial bool
+}
+
+// SchedulePoolUpdate keeps a mark for the end of the command.
+func (s *State) SchedulePoolUpdate(m FollowMark) {
+	// s.HasRule is unrelated to the pool's setting. It is true today, and false for log entries from before this
+	// feature.
+	if s.HasRule(rules.PoolsFollowContracts) {
+		s.FollowMarks = append(s.FollowMarks, m)
+	}
+}
+
+// markPoolsForResize marks the automatically resized pools that use a contract of a changed pool. If that pool has
+// shrunk from 10 seats to 6, they can have the other 4. A pool with the setting Shared has no seats allocated to it, so
+// it neither gives nor gets any.
+func (s *State) markPoolsForResize(changed *Pool) {
+	if changed.Shared {
+		return
+	}
+	for _, name := range s.PoolsOfContracts(changed.Contracts()) {
+		if p, _ := s.PoolTable.Get(name); p.GetFollow() && !p.Shared {
+			s.SchedulePoolUpdate(FollowMark{Pool: name})
+		}
+	}
+}
+
+// RedefinePool stores a pool that the state machine itself has changed. next is an edited copy of old, and must keep
+// every contract that has seats in use. If the contracts can't cover the pool's size, the pool gets the seats that they
+// have.
+func (s *State) RedefinePool(old, next *Pool) {
+	next.Ended = next.ValidUntilMs != 0 && s.Now.WallMs >= next.ValidUntilMs
+	if s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
+		// The pool is being extended after its end. Its old leases and tickets must not become valid again.
+		s.DrainFully(old, new(fsmpb.PoolChanged))
+	}
+	// A stock records how many seats each contract gives the pool. A pool without one counts as taking its whole size
+	// from its only contract. So keep the stock where that may be wrong: the pool is more complex (NeedsStock), it
+	// wants 15 seats but gets 12 (fallsShort), or a quota limits what its site may take.
+	stock, wantedAndAllotted := s.allot(old, next)
+	next.Stock = nil
+	if s.NeedsStock(old, next) || fallsShort(next, wantedAndAllotted) || s.HasSiteQuota(next.Contract, next.Site) {
+		next.Stock = stock
+	}
+	s.ReplacePool(old, next)
+	s.noteContractsHavePool(next) // so that a repeated order doesn't put the same seats into a pool again
+}
+
+// DropImpossibleTicketsAround is called after a pool has changed. It drops the tickets (queued requests) that can now
+// never be served, in that pool and in the other pools of its contracts.
+func (s *State) DropImpossibleTicketsAround(p *Pool) {
+	for _, pool := range append(s.competingPoolsWithQueue(p), p) {
+		s.DropImpossibleTickets(pool, new(fsmpb.PoolChanged))
+	}
 }

@@ -1,12 +1,19 @@
 package seats
 
 import (
+	"net/netip"
 	"slices"
+	"strings"
 
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file reports which seats are kept for isolated sites, and which seats would survive a partition.
+// This part reports which seats are kept for isolated sites, and which seats would survive a partition.
 //
 // A lease's home node (an Anchor in protobuf) keeps extending the lease while a network partition isolates the node's
 // site. So the cluster keeps the seats until the node confirms that it has stopped, even if the lease has been
@@ -128,4 +135,142 @@ func (t *Tables) Exposure() (exposure Exposure) {
 		return true
 	})
 	return exposure
+}
+
+// A lease's home node (an Anchor in protobuf) keeps extending the lease while a network partition isolates the node's
+// site. So the cluster keeps the seats until the node confirms that it has stopped, even if the lease has been
+// withdrawn from its holder.
+//
+// A node that is lost never confirms anything. An operator can then free the seats by marking its site as down ("dark"
+// in protobuf names).
+
+// MarkSiteDown marks a site as down. It removes the site's nodes from their leases, as if they had confirmed that they
+// no longer extend them (rule S5).
+func (s *State) MarkSiteDown(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refusal) {
+	if err := signed.CheckName("site", cmd.Site); err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	nodes := s.HomeNodesToMarkDown(cmd.Site)
+	if len(nodes) == 0 {
+		return nil, refusals.New(refusals.NothingAnchored, "site", cmd.Site)
+	}
+	done := &fsmpb.DarkSite{Site: cmd.Site}
+	counter := seatCounter{}
+	var expired []uint64 // as many as one command may end; a later Expire command ends the others
+	for _, node := range nodes {
+		for _, l := range s.leasesOfHomeNode(node) {
+			l = s.dropHomeNodes(l, func(a *fsmpb.Anchor) bool { return a.Node == node })
+			if len(l.HomeNodes.GetAnchors()) > 0 {
+				continue // another home node may still extend the lease
+			}
+			held := counter.addLease(s.Tables, l)
+			done.Leases++
+			done.Seats += held.seats()
+			s.meterFreedBySiteDown(l, held)
+			if l.keptUntilMs() <= s.Now.LeaseMs() && len(expired) < base.ExpireLimit {
+				expired = append(expired, l.ID)
+			}
+		}
+	}
+	s.expireLeasesOfDownSite(expired)
+	return &fsmpb.Outcome_Dark{Dark: done}, nil
+}
+
+// meterFreedBySiteDown records in the vendor's usage meter that MarkSiteDown has freed a lease's seats. It skips the
+// company's shared resources, such as test rigs, which have no vendor.
+func (s *State) meterFreedBySiteDown(l *Lease, held SeatCount) {
+	if held.Count > 0 && !contracts.IsResourceContract(s.PoolByID(l.PoolID).Contract) {
+		s.meterSeats(l, held, func(row *Meter, n uint64) { row.FreedSiteDown += n })
+	}
+}
+
+// expireLeasesOfDownSite ends the given leases, as long as the command's audit entry has room to record them.
+func (s *State) expireLeasesOfDownSite(ids []uint64) {
+	for _, id := range ids {
+		if l, ok := s.LeaseTable.Get(id); ok && !s.Recorder.NearlyFull() {
+			s.ExpireLeaseOrTicket(l.deadline(), new(fsmpb.Expired))
+		}
+	}
+}
+
+// HomeNodesToMarkDown returns the home nodes that MarkSiteDown would remove for the name of a site or node. If the
+// cluster is waiting for a confirmation from some of these nodes, it returns only those. The others are alive: a second
+// node of the site, or one that has replaced the lost node.
+func (t *Tables) HomeNodesToMarkDown(name string) []string {
+	var all, awaited []string
+	for k := range t.firstHomeNodeKeys {
+		if site, node, _ := SplitHomeNodeName(k.node); site != name && node != name {
+			continue
+		}
+		all = append(all, k.node)
+		hasWithdrawnLease := !k.running // k is the node's first key, and withdrawn leases sort before running ones
+		if hasWithdrawnLease || t.confirmationOverdue(k.node, t.Now.LeaseMs()) {
+			awaited = append(awaited, k.node)
+		}
+	}
+	if len(awaited) > 0 {
+		return awaited
+	}
+	return all
+}
+
+// This part finds the site of a host by its IP address. The networks of the site "lyon" are the members of the group
+// "site-lyon".
+
+// SiteGroupPrefix is the prefix of the name of a group that lists the networks of a site (rule S6).
+const SiteGroupPrefix = "site-"
+
+// sites yields each site whose group has networks.
+func (t *Tables) sites(yield func(site string, networks []string) bool) {
+	t.GroupTable.Rows.Ascend(SiteGroupPrefix, func(name string, group *Group) bool {
+		site, isSiteGroup := strings.CutPrefix(name, SiteGroupPrefix)
+		if !isSiteGroup {
+			return false // the groups are sorted by name, so no more sites follow
+		}
+		networks := group.Who().networks
+		if len(networks) == 0 {
+			return true
+		}
+		return yield(site, networks)
+	})
+}
+
+// SiteOf returns the site with the narrowest network that contains an IP address, or "" (rule S6). It calls address
+// only if some site has networks.
+func (t *Tables) SiteOf(address func() netip.Addr) (found string) {
+	longestPrefix := -1
+	for site, networks := range t.sites {
+		ip := address()
+		for _, text := range networks {
+			if network, _ := parseNetwork(text); network.Contains(ip) && network.Bits() > longestPrefix {
+				found = site
+				longestPrefix = network.Bits()
+			}
+		}
+	}
+	return found
+}
+
+// seatCounter helps to add up the seats of leases without counting a shared seat twice. The leases that share seats
+// are the sessions of one holding. The map counts the sessions seen so far, by holding.
+type seatCounter map[string]uint32
+
+// addLease records a lease, and returns the seats that it adds to the total. For example, if a seat allows two
+// sessions, the first, third and fifth session of a holding each add a seat.
+func (c seatCounter) addLease(t *Tables, l *Lease) SeatCount {
+	key := l.HoldingKey()
+	if key == "" {
+		return t.occupantOf(l).held // the lease shares no seat
+	}
+	earlierSessions := c[key]
+	c[key]++
+	var sessionsPerSeat uint32 // 0 means any number
+	if l.session != nil {
+		sessionsPerSeat = l.session.sessionsPerSeat
+	}
+	seatsAreFull := sessionsPerSeat != 0 && earlierSessions%sessionsPerSeat == 0
+	if earlierSessions == 0 || seatsAreFull {
+		return t.occupantOf(l).held
+	}
+	return SeatCount{}
 }

@@ -2,12 +2,18 @@ package seats
 
 import (
 	"cmp"
+	"errors"
+	"iter"
 	"slices"
 	"strings"
 
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -15,7 +21,7 @@ import (
 // called standby seats (rule S8). During a partition, it grants one by giving a user the lease's handle, the secret
 // with which a lease is renewed.
 //
-// This file creates, renews and releases these leases. A node calls PlanStandby, and sends the result as a KeepStandby
+// This part creates, renews and releases these leases. A node calls PlanStandby, and sends the result as a KeepStandby
 // command. In the command, Anchor is the node, and a Holder is the hash of a lease's handle.
 
 const (
@@ -145,5 +151,291 @@ func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
 	l.HomeNodes = nil // newLease set these before EndsMs was changed
 	s.addHomeNode(r.pool, l)
 	s.storeLease(r.pool, l)
+	return true
+}
+
+// Standby seats are leases that a node checks out in advance, to grant them while a network partition isolates its site
+// (rule S8). This file lists and counts them. In such a lease, Client is the node's site. The lease takes its seat like
+// any other, but is not usage until it has a user.
+
+// Standby returns nil unless the lease is a standby seat without a known user.
+func (l *Lease) Standby() *fsmpb.Standby {
+	if l.Details == nil {
+		return nil
+	}
+	return l.Details.standby
+}
+
+// standbyLeases yields all standby leases, by pool and then by age.
+func (t *Tables) standbyLeases() iter.Seq[*Lease] {
+	return store.RowsBy(t.LeaseTable, t.standby, PoolKey{}, func(k PoolKey) (uint64, bool) { return k.ID, true })
+}
+
+// StandbyAt returns the standby leases of a node, by pool and then by age.
+func (t *Tables) StandbyAt(node string) []*Lease {
+	return slices.Collect(lists.Where(t.standbyLeases(), func(l *Lease) bool { return l.Standby().Node == node }))
+}
+
+// StandbyCount returns the number of standby leases.
+func (t *Tables) StandbyCount() int { return t.standby.Keys.Len() }
+
+// WantsStandby reports whether any pool is configured to have standby seats.
+func (t *Tables) WantsStandby() bool { return t.standbyPools.Keys.Len() > 0 }
+
+// StandbySeats counts a site's standby seats of a product. A seat is ready if its node still renews it and would
+// release it on request. The others are unconfirmed: they may have a user whom the node has not reported yet. granted
+// lists the ids of leases that the caller knows to have such a user, and these count as unconfirmed too.
+func (t *Tables) StandbySeats(p *Pool, product, site string, granted []uint64) (ready, unconfirmed uint64) {
+	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
+		if l.Product != product || l.Client != site {
+			continue
+		}
+		if t.isRecallable(l) && !slices.Contains(granted, l.ID) {
+			ready++
+		} else {
+			unconfirmed++
+		}
+	}
+	return ready, unconfirmed
+}
+
+// standbyChargedTo returns how many seats or units the standby leases of a pool charge to a line, which is one product
+// of a contract.
+func (t *Tables) standbyChargedTo(p *Pool, contract, line string) (n uint64) {
+	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
+		// A product that is priced in units is charged to the line that has the units.
+		chargedLine := cmp.Or(l.Held.Charge.GetUnits(), l.Product)
+		if chargedLine == line {
+			byContract := base.QuantitiesFromProto(p.ChargedTo(l.Held.Charge, l.Held.Count))
+			n += byContract.Get(contract)
+		}
+	}
+	return n
+}
+
+// A standby seat is a lease that a node takes in advance, to grant it during a network partition. Only that node knows
+// whether the seat is unused. So the cluster never takes one back by itself, but recalls it, and the node releases it
+// (rule S9).
+
+// recallTimeoutMs is how long commands wait for a node to release a recalled seat.
+const recallTimeoutMs = 2000
+
+// ignoresRecall reports whether a standby lease's node should have released it by now. A node can't release an
+// abandoned lease, because it no longer has the lease's handle.
+func (t *Tables) ignoresRecall(l *Lease) bool {
+	standby := l.Standby()
+	wasRecalled := standby.RecalledMs != 0
+	return wasRecalled && !standby.Abandoned && t.Now.LeaseMs() >= standby.RecalledMs+recallTimeoutMs
+}
+
+// isRecallable reports whether a standby lease's node can be expected to release it.
+func (t *Tables) isRecallable(l *Lease) bool {
+	return !l.Standby().Abandoned && !l.Withdrawn() && t.Now.LeaseMs() < l.EndsMs && !t.ignoresRecall(l)
+}
+
+// RecallableStandby returns the standby leases of the nodes that seem to be connected. A node that ignores one
+// recall counts as isolated, and all its leases are left out.
+func (t *Tables) RecallableStandby() []*Lease {
+	isolatedNodes := map[string]bool{}
+	for l := range lists.Where(t.standbyLeases(), t.ignoresRecall) {
+		isolatedNodes[l.Standby().Node] = true
+	}
+	responds := func(l *Lease) bool { return t.isRecallable(l) && !isolatedNodes[l.Standby().Node] }
+	return slices.Collect(lists.Where(t.standbyLeases(), responds))
+}
+
+// StandbyToRecallFor returns the recallable leases whose release may free a seat for a request, the most promising
+// first. These are the leases of the requested product, and those whose pool shares a contract with the requested pool.
+// Either name may be empty. Without a pool, all recallable leases are returned.
+func (t *Tables) StandbyToRecallFor(pool, product string) []*Lease {
+	p := t.PoolDefinition(pool)
+	list := t.RecallableStandby()
+	if p != nil {
+		unrelated := func(l *Lease) bool {
+			return l.Product != product && !slices.ContainsFunc(p.Contracts(), t.PoolByID(l.PoolID).DrawsOn)
+		}
+		list = slices.DeleteFunc(list, unrelated)
+	}
+	slices.SortStableFunc(list, func(a, b *Lease) int {
+		return cmp.Compare(recallPenalty(a, pool, product), recallPenalty(b, pool, product))
+	})
+	return list
+}
+
+// recallPenalty rates how badly a standby lease suits a request for a pool and a product. The best leases get 0.
+func recallPenalty(l *Lease, pool, product string) (penalty int) {
+	// Each penalty outweighs the smaller ones together.
+	const (
+		otherProduct    = 4
+		otherPool       = 2
+		alreadyRecalled = 1 // the lease's seat is meant for another request
+	)
+	if l.Product != product {
+		penalty += otherProduct
+	}
+	if l.Pool != pool {
+		penalty += otherPool
+	}
+	if l.Standby().RecalledMs != 0 {
+		penalty += alreadyRecalled
+	}
+	return penalty
+}
+
+// RecallStandby asks a standby lease's node to release it. A repeated recall keeps the time of the first.
+func (s *State) RecallStandby(l *Lease) {
+	next := l.editStandby()
+	if l.Standby().RecalledMs == 0 {
+		next.Standby().RecalledMs = s.Now.LeaseMs()
+	}
+	s.ReplaceLease(l, next)
+}
+
+// Nodes set standby seats aside for network partitions. The cluster asks for such seats back if a checkout would
+// otherwise be denied or use a contract's overdraft (rule S9). This file detects those cases.
+
+// LacksPurchasedSeats reports whether a checkout would find no seats, or only overdraft seats, which a contract
+// allows beyond the purchased quantity. It changes nothing.
+func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
+	// Prepare the request as a real checkout does. If it is invalid or has no pool, more seats wouldn't help.
+	ask, err := normaliseCheckout(cmd)
+	if err != nil {
+		return false
+	}
+	s.AddObservedOrigin(ask)
+	if ask.Choice != nil { // the request lets licet choose the pool
+		ask, _, _ = s.choosePool(ask, s.Actor)
+	}
+	if ask == nil {
+		return false // no pool could be chosen
+	}
+	s.chooseBorrowDays(ask, s.Actor)
+	r := &Request{Tables: s.Tables, Ask: ask}
+	refusal := r.Decide(PhaseCheckout)
+	if LacksSeats(refusal) {
+		return true
+	}
+	return refusal == nil && !s.fitsWithoutOverdraft(r.pool, ask.Product, r.seats)
+}
+
+// IsOverdrawn reports whether a lease is charged to a contract whose overdraft is in use. l may be nil.
+func (t *Tables) IsOverdrawn(l *fsmpb.LeaseRecord) bool {
+	charge := l.GetCharge()
+	// A line is an item of a contract: the product itself, unless that is paid for in units of another line.
+	line := cmp.Or(charge.GetUnits(), l.GetProduct())
+	for _, contract := range charge.GetContracts() {
+		inUse := t.UseOfLine(contract.Name, line).inUse()
+		if t.ContractNamed(contract.Name).Overdrawn(line, inUse) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// Standby seats are leases that a node checks out in advance, to grant them while a network partition isolates its site
+// (rule S8). This file reads and validates how many of them a pool's definition asks for at each site.
+
+func hasStandby(x *fsmpb.PoolProduct) bool { return len(x.GetStandby()) > 0 }
+
+// standbyFor returns how many standby seats of a product a site should have. x may be nil.
+func standbyFor(x *fsmpb.PoolProduct, site string) uint64 {
+	return base.QuantitiesFromProto(x.GetStandby()).Get(site)
+}
+
+// normaliseStandby sorts and validates a product's setting in place.
+func normaliseStandby(field string, product *fsmpb.PoolProduct) error {
+	product.Standby = slices.DeleteFunc(product.Standby, func(site *fsmpb.Quantity) bool { return site.GetN() == 0 })
+	slices.SortFunc(product.Standby, func(a, b *fsmpb.Quantity) int { return strings.Compare(a.Name, b.Name) })
+	err := plain.CheckRange(field+": number of sites", uint64(len(product.Standby)), 0, signed.MaxAreas)
+	for i, site := range product.Standby {
+		err = cmp.Or(err,
+			signed.CheckName(field, site.Name),
+			plain.CheckRange(field+"."+site.Name, site.N, 0, maxStandby),
+			plain.ErrorIf(i > 0 && product.Standby[i-1].Name == site.Name, "%s: %s appears twice", field, site.Name))
+	}
+	return err
+}
+
+// standbyRefusal refuses a change to a pool in which a hosted customer raises a number of standby seats. All customers
+// of the cluster share maxStandby, so one of them could use it up. old is nil for a new pool.
+func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
+	if s.Command.GetCustomer() == "" {
+		return nil
+	}
+	for _, product := range next.Products {
+		raised := func(q *fsmpb.Quantity) bool {
+			return old == nil || q.N > standbyFor(old.Product(product.Name), q.Name)
+		}
+		if slices.ContainsFunc(product.Standby, raised) {
+			return refusals.BadInput(errors.New("standby: only the operator of the license server can set this"))
+		}
+	}
+	return nil
+}
+
+// Standby seats are leases that a node checks out in advance, to grant them while a network partition isolates its site
+// (rule S8). This file finds seats for them that nobody else needs.
+
+// requestForSpareSeat looks for a purchased seat that nobody has reserved or is waiting for, and returns a checkout
+// request that is ready to take it. It returns nil if there is no such seat, or if the site needs no further standby
+// seat.
+func (t *Tables) requestForSpareSeat(site, pool, product string) *Request {
+	p := t.PoolDefinition(pool)
+	// Without a partition grace period (RideOut), an isolated node could not keep the lease alive.
+	if p == nil || p.RideOut == 0 || t.expectsMoves(p) {
+		return nil
+	}
+	existing, _ := t.standbyCounts.Get(standbyKey(pool, product, site))
+	r, _ := t.anonymousRequest(p, product)
+	if r == nil || r.model != signed.Floating || existing >= standbyFor(r.product, site) {
+		return nil
+	}
+	// The seat's future user is unknown, so prefer a contract that serves the most demanding program: one that was
+	// released today and needs a signed proof of its seat.
+	r.Ask.ReleasedMs = t.Now.WallMs
+	r.Ask.Proof = true
+	if t.findSpareSeat(r, p, product) {
+		return r
+	}
+	// Otherwise any contract will do.
+	r.Ask.ReleasedMs = 0
+	r.Ask.Proof = false
+	if t.findSpareSeat(r, p, product) {
+		return r
+	}
+	return nil
+}
+
+// findSpareSeat stores a free seat in r.seats. It reports whether there is one that no ticket is waiting for, and that
+// needs no overdraft.
+func (t *Tables) findSpareSeat(r *Request, p *Pool, product string) bool {
+	if shortage := r.findSeats(nil); shortage != nil {
+		return false
+	}
+	if refusal := r.yieldToQueue(); refusal != nil {
+		return false
+	}
+	return t.fitsWithoutOverdraft(p, product, r.seats)
+}
+
+func standbyKey(pool, product, site string) string { return pool + "\x00" + product + "\x00" + site }
+
+// expectsMoves reports whether one of a pool's contracts is about to end, so that its leases will need free seats in
+// the pool's other contracts (rule U1).
+func (t *Tables) expectsMoves(p *Pool) bool {
+	return len(p.MoreContracts) > 0 && slices.ContainsFunc(t.ContractsOfPool(p), func(c *contracts.Contract) bool {
+		return !c.Ended && c.EndsMs() < t.Now.WallMs+standbyReleaseLeadMs
+	})
+}
+
+// fitsWithoutOverdraft reports whether the seats in held fit into what their contracts have left, without an overdraft.
+// The seats must not be counted as in use yet.
+func (t *Tables) fitsWithoutOverdraft(p *Pool, product string, held SeatCount) bool {
+	for _, part := range p.ChargedTo(held.Charge, held.Count) {
+		supply := t.newSource(p, t.ContractNamed(part.Name), product, held.Charge.GetCost())
+		if supply.free[boughtTier] < part.N {
+			return false
+		}
+	}
 	return true
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
@@ -150,4 +151,85 @@ func (s *State) beginUnreportedStandbyUse(p *Pool, l *Lease) *Lease {
 	next.SinceMs = s.Now.WallMs
 	s.beginStandbyUse(p, l, next)
 	return next
+}
+
+// A standby seat is a lease that a node takes in advance, to grant it while a network partition isolates the node. Such
+// a node can't write to the log, so it checks each checkout against its own copy of the state (rule S10).
+
+// StandbyRequests tells an isolated node which pools could serve a checkout from their standby seats at a site. For
+// each such pool, it returns a copy of the checkout that names the pool. It returns a denial only if the checkout has a
+// single candidate pool, which denies it and wouldn't queue it. For a malformed checkout, it returns neither.
+func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb.Checkout, _ *fsmpb.Refusal) {
+	original, err := normaliseCheckout(cmd)
+	if err != nil {
+		return nil, nil
+	}
+	s.AddObservedOrigin(original)
+	original.Replaces = nil // an isolated node can't end another lease
+	pools := []*Pool{s.PoolDefinition(original.Pool)}
+	if original.Choice != nil { // the checkout leaves the choice of the pool to licet
+		_, pools, _ = s.choosePool(original, s.Actor)
+	}
+	for _, p := range pools {
+		if p == nil || standbyFor(p.Product(original.Product), site) == 0 {
+			continue
+		}
+		r := &Request{Tables: s.Tables, Ask: store.Clone(original), apiToken: s.TokenWithLimits(s.Actor)}
+		r.Ask.Pool = p.Name
+		r.Ask.Choice = nil
+		// A standby seat is counted already, like a seat that is offered to a queued request. So the same checks apply
+		// as for claiming such an offer.
+		refusal := r.Decide(phaseClaim)
+		if refusal == nil {
+			asks = append(asks, r.Ask)
+		} else if len(pools) == 1 && !r.mayWait(refusal) {
+			return nil, refusal
+		}
+	}
+	return asks, nil
+}
+
+// During a network partition (an outage), an isolated node grants standby seats, which it has taken in advance. The
+// cluster learns of their use only afterwards. This file adds that past use to the meters, which sum up each contract's
+// usage by product and month.
+
+// meterOutage accounts for the time that a standby seat was used before countedFromMs, when normal metering took over.
+// It adds the time to the usage meters, and to the grant that the caller has just recorded for the audit trail.
+func (s *State) meterOutage(request *fsmpb.OutageRequest, l *Lease, countedFromMs int64) {
+	if s.findContractsOfCharge(l.Pool, request.Charge) == nil {
+		return // the pool or one of the contracts no longer exists
+	}
+	p := s.PoolDefinition(l.Pool)
+	// The seat was in use for one more lease time after its last renewal. An isolated node limits that time.
+	ttlSeconds := min(cmp.Or(request.Ask.Ttl, p.TtlDefault), maxExtensionSeconds)
+	lastRenewalMs := max(l.SinceMs, l.HeardMs)
+	endMs := min(countedFromMs, lastRenewalMs+int64(ttlSeconds)*1000)
+	usedMs := uint64(max(endMs-l.SinceMs, 0))
+	const oneSeat = 1
+	// Each element has a contract's key (Name), and the seats or units that are charged to it (N).
+	for _, charged := range p.ChargedTo(request.Charge, oneSeat) {
+		contract := charged.Name
+		s.addPastUseToMeter(contract, l.Product, oneSeat, usedMs)
+		if unitsProduct := request.Charge.GetUnits(); unitsProduct != "" {
+			// The seat cost units. They are metered for the product that provides them, and for the one that used them.
+			s.addPastUseToMeter(contract, unitsProduct, charged.N, usedMs)
+			s.addPastUseToMeter(contract, l.Product+contracts.UnitsSuffix, charged.N, usedMs)
+		}
+	}
+	if changes := s.Recorder.Outcome.GetSeatChanges(); len(changes) > 0 {
+		grant := changes[len(changes)-1]
+		seatsOrUnits := max(request.Charge.GetCost(), oneSeat)
+		grant.EarlierSeatMs = seatsOrUnits * usedMs
+	}
+}
+
+// addPastUseToMeter records that an amount of seats or units was used for usedMs. The use counts for the present month,
+// because an earlier month's usage report may be signed already.
+func (s *State) addPastUseToMeter(contract, product string, amount, usedMs uint64) {
+	meter := &Meter{Contract: contract, Product: product}
+	// The current use is the same before and after, so this only brings the month's row up to date.
+	row := store.Edit(s.updateMeter(meter, s.meteredUse(meter), s.meteredUse(meter)))
+	row.SeatMs += amount * usedMs
+	row.Peak = max(row.Peak, amount)
+	s.MeterTable.Set(&s.Checksum, row.Key(), row)
 }

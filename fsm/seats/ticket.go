@@ -1,11 +1,17 @@
 package seats
 
 import (
+	"bytes"
 	"cmp"
+	"iter"
+	"math"
+	"sort"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -238,4 +244,257 @@ func (t *Tables) ticketStatusAt(queuePool *Pool, ticket *Ticket, ahead uint64) *
 func (t *Ticket) deadline() base.LeaseDeadline {
 	const ticketTag = 1 // the lowest bit is 0 for a lease
 	return base.LeaseDeadline{Ms: t.EndsMs, TaggedID: t.ID<<1 | ticketTag}
+}
+
+// This part looks up and lists tickets. A ticket is the place of a request (Ask) in a pool's queue, and has an offer
+// once seats are kept for it. A ticket's turn decides its order in the queue.
+
+// FindTicket finds a ticket that has not expired. A missing ticket with an issued id is reported as gone.
+func (t *Tables) FindTicket(id uint64) (*Ticket, *fsmpb.Refusal) {
+	ticket, ok := t.TicketTable.Get(id)
+	if ok && !t.ticketExpired(ticket) {
+		return ticket, nil
+	}
+	if !ok && id != 0 && id <= t.Meta.LostLeases.GetLastTicket() {
+		// A restore or a recovery has lost the ticket (rule K14).
+		return nil, refusals.New(refusals.TicketGone, "ticket", id, "cause", "forgotten")
+	}
+	if id != 0 && id <= t.Counters.LastTicket {
+		return nil, refusals.New(refusals.TicketGone, "ticket", id)
+	}
+	return nil, refusals.New(refusals.TicketNotFound, "ticket", id)
+}
+
+// ticketOfHolder finds a ticket, and checks that it belongs to the caller. holder is the hash of the secret handle that
+// the caller has presented.
+func (t *Tables) ticketOfHolder(id uint64, holder []byte) (*Ticket, *Pool, *fsmpb.Refusal) {
+	if err := checkHandleHash(holder); err != nil {
+		return nil, nil, refusals.BadInput(err)
+	}
+	ticket, refusal := t.FindTicket(id)
+	if refusal != nil {
+		return nil, nil, refusal
+	}
+	if !bytes.Equal(ticket.Ask.Holder, holder) {
+		return nil, nil, refusals.New(refusals.NotTicketHolder, "ticket", id)
+	}
+	return ticket, t.PoolByID(ticket.PoolID), nil
+}
+
+// firstTicketFor returns the user's first ticket for the pool and product, or nil.
+func (t *Tables) firstTicketFor(ask *fsmpb.Checkout) *Ticket {
+	p, ok := t.PoolTable.Get(ask.Pool)
+	if !ok {
+		return nil
+	}
+	sameProduct := func(x *Ticket) bool { return x.Ask.Product == ask.Product }
+	return lists.First(lists.Where(t.ticketsOfUser(p, ask.User), sameProduct))
+}
+
+// ticketsOfUser yields a person's tickets in a pool, in queue order.
+func (t *Tables) ticketsOfUser(p *Pool, user string) iter.Seq[*Ticket] {
+	samePerson := func(x *Ticket) bool { return t.personIn(p, x.Ask.User) == t.personIn(p, user) }
+	return lists.Where(t.ticketsUnder(t.ticketUsers, p, loginHash(user)), samePerson)
+}
+
+// ticketsUnder yields a pool's tickets for one name, such as a user's login, in queue order. index holds only hashes of
+// the names, so the caller must compare the name itself.
+func (t *Tables) ticketsUnder(index store.Index[ticketKey], p *Pool, nameHash uint64) iter.Seq[*Ticket] {
+	idWhileInRange := func(k ticketKey) (uint64, bool) { return k.id, k.pool == p.ID && k.nameHash == nameHash }
+	return store.RowsBy(t.TicketTable, index, ticketKey{pool: p.ID, nameHash: nameHash}, idWhileInRange)
+}
+
+// PoolTickets returns up to limit tickets of a pool in id order, including offers and expired tickets.
+func (t *Tables) PoolTickets(p *Pool, limit int) []*Ticket {
+	return lists.UpTo(limit, rowsIn(t.TicketTable, t.TicketsByPool, PoolKey{Pool: p.ID}))
+}
+
+// HasTickets reports whether a pool has any ticket, including offers and expired tickets.
+func (t *Tables) HasTickets(p *Pool) bool { return len(t.PoolTickets(p, 1)) > 0 }
+
+// Ticket looks up a ticket by its id. It returns a refusal if the ticket is gone or never existed.
+func (t *Tables) Ticket(id uint64) (*fsmpb.TicketStatus, *fsmpb.Refusal) {
+	ticket, refusal := t.FindTicket(id)
+	if refusal != nil {
+		return nil, refusal
+	}
+	return t.TicketStatus(ticket), nil
+}
+
+// Tickets returns up to limit tickets of a pool in the order of their ids, starting after the given id. A
+// ticket that waits in several pools is shown as it stands in this one.
+func (t *Tables) Tickets(pool string, after uint64, limit int) []*fsmpb.TicketStatus {
+	p, ok := t.PoolTable.Get(pool)
+	if !ok {
+		return nil
+	}
+	tickets := rowsIn(t.TicketTable, t.TicketsByPool, PoolKey{Pool: p.ID, ID: after + 1})
+	return lists.Map(lists.UpTo(limit, tickets), func(ticket *Ticket) *fsmpb.TicketStatus {
+		status := t.ticketStatusAt(p, ticket, t.aheadIn(p, ticket))
+		status.Ticket.Ask.Pool = p.Name
+		return status
+	})
+}
+
+// aheadIn returns how many tickets wait before this one in a pool. It returns 0 for an offer.
+func (t *Tables) aheadIn(p *Pool, ticket *Ticket) uint64 {
+	if ticket.Offered {
+		return 0
+	}
+	// The index is sorted by pool and then by turn, so a key without a turn marks the start of the pool's queue.
+	position := t.waitingRank(ticketKey{pool: p.ID, turn: ticket.turn()})
+	queueStart := t.waitingRank(ticketKey{pool: p.ID})
+	return uint64(position - queueStart) //nolint:gosec // G115: a count is not negative
+}
+
+// waitingRank returns the position of k in the index of all waiting tickets.
+func (t *Tables) waitingRank(k ticketKey) int {
+	return sort.Search(t.WaitingTickets.Keys.Len(), func(i int) bool {
+		at, _ := t.WaitingTickets.Keys.GetAt(i)
+		return !at.less(k)
+	})
+}
+
+// publicTicket returns a ticket's record without the hash of its handle, its turn and the pools that it may choose
+// from.
+func publicTicket(ticket *Ticket) *fsmpb.TicketRecord {
+	record := ticket.Proto()
+	record.Ask = PublicAsk(ticket.Ask)
+	record.TurnMs = 0
+	if ticket.choice != nil {
+		record.Choice = new(fsmpb.Choice) // shows only that the request named no pool
+		record.OtherPools = nil
+		record.WakeMs = 0
+	}
+	return record
+}
+
+// PublicAsk copies the fields of a request that results may show. It leaves out the hash of the handle, and what
+// only the state machine needs.
+func PublicAsk(ask *fsmpb.Checkout) *fsmpb.Checkout {
+	return &fsmpb.Checkout{
+		Pool: ask.Pool, Product: ask.Product, Count: ask.Count, Seat: ask.Seat, ReleasedMs: ask.ReleasedMs,
+		User: ask.User, Client: ask.Client, Machine: ask.Machine, Groups: ask.Groups,
+		Project: ask.Project, CostCentre: ask.CostCentre, Job: ask.Job,
+		Ttl: ask.Ttl, Queue: ask.Queue, HeadStart: ask.HeadStart,
+		BorrowDays: ask.BorrowDays, Fingerprint: ask.Fingerprint, Portable: ask.Portable,
+		Move: ask.Move, MoveFrom: ask.MoveFrom, MayRevoke: ask.MayRevoke,
+	}
+}
+
+// This part converts a Ticket, which is a place in a pool's queue, to and from its stored form.
+
+// Message returns the ticket's record for snapshots and the checksum. The record is stored in e.
+func (t *Ticket) Message(e *store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindTicket, t.record(&e.TicketRecord)
+}
+
+// Proto returns the ticket as a new record, which shares the ticket's request.
+func (t *Ticket) Proto() *fsmpb.TicketRecord { return t.record(new(fsmpb.TicketRecord)) }
+
+func (t *Ticket) record(into *fsmpb.TicketRecord) *fsmpb.TicketRecord {
+	*into = fsmpb.TicketRecord{
+		Id:          t.ID,
+		Ask:         t.Ask,
+		SinceMs:     t.SinceMs,
+		TurnMs:      t.TurnMs,
+		EndsMs:      t.EndsMs,
+		Offered:     t.Offered,
+		Reserved:    t.Held.reserved,
+		Reservation: t.Held.reservation,
+		Charge:      t.Held.Charge,
+		ApiToken:    t.apiToken,
+		Joins:       t.IsInvited(),
+		SeatNumber:  t.ResourceNumber,
+	}
+	if c := t.choice; c != nil {
+		into.Choice = c.scope
+		into.OtherPools = c.otherPoolIDs
+		into.WakeMs = c.nextContractStartMs
+	}
+	return into
+}
+
+func ticketFromProto(r *fsmpb.TicketRecord, p *Pool) *Ticket {
+	ticket := &Ticket{
+		ID:             r.Id,
+		PoolID:         p.ID,
+		Ask:            r.Ask,
+		SinceMs:        r.SinceMs,
+		TurnMs:         r.TurnMs,
+		EndsMs:         r.EndsMs,
+		Offered:        r.Offered,
+		ResourceNumber: r.SeatNumber,
+		apiToken:       r.ApiToken,
+	}
+	if r.Choice != nil {
+		ticket.choice = &ticketChoice{scope: r.Choice, otherPoolIDs: r.OtherPools, nextContractStartMs: r.WakeMs}
+	}
+	if ticket.Offered && !r.Joins { // an offer to join a seat that is already in use holds no seats
+		ticket.Held = newSeatCount(r.GetAsk().GetCount(), r.Reserved, r.Reservation, r.Charge)
+	}
+	return ticket
+}
+
+// A ticket is a place in a pool's queue, and has an offer once seats are kept for it. This file takes offers back after
+// a pool or its contracts have changed.
+
+// withdrawOffers turns a pool's offers back into waiting tickets, which keep their places (rule
+// P6). It deletes expired offers.
+func (s *State) withdrawOffers(p *Pool, changed *fsmpb.PoolChanged) {
+	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
+		switch {
+		case !ticket.Offered:
+			// The ticket is waiting already.
+		case s.ticketExpired(ticket):
+			s.removeTicket(p, ticket, CauseRanOut)
+			countAndListID(&changed.Tickets, &changed.TicketsTotal, ticket.ID)
+		default:
+			s.returnToQueues(p, ticket)
+		}
+	}
+}
+
+// withdrawDisallowedOffers withdraws the offers that their contracts would no longer grant. Another contract of the
+// pool may serve their tickets (rule U1).
+func (s *State) withdrawDisallowedOffers(p *Pool) {
+	if len(p.MoreContracts) == 0 || !s.HasRule(rules.SeatsMoveAsRequests) {
+		return
+	}
+	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
+		if ticket.Held.Count > 0 && !s.ticketExpired(ticket) && !s.chargeAllows(p, ticket.Held, ticket.Ask) {
+			s.returnToQueues(p, ticket)
+		}
+	}
+}
+
+// returnToQueues withdraws an offer. Its ticket waits again in its place, in all the queues that could serve it.
+func (s *State) returnToQueues(p *Pool, ticket *Ticket) {
+	ticket = s.withdrawOffer(p, ticket)
+	if ticket.choice != nil { // the request named no pool
+		s.UpdateTicketQueues(ticket)
+	}
+}
+
+// withdrawInvitation is returnToQueues for an invitation to share a seat. The pool may have changed since the ticket
+// last needed a seat of its own, and a ticket that can never get one would block the queue.
+func (s *State) withdrawInvitation(p *Pool, ticket *Ticket) {
+	waiting := store.Edit(ticket)
+	waiting.Offered = false
+	if s.HasRule(rules.UninvitedTicketsAreChecked) && s.ticketRefusal(p, waiting) != nil {
+		s.rejectTicket(p, ticket, causeImpossible)
+		return
+	}
+	s.returnToQueues(p, ticket)
+}
+
+// withdrawOffer turns an offer back into a ticket that waits in the same pool, and returns that ticket.
+func (s *State) withdrawOffer(p *Pool, ticket *Ticket) *Ticket {
+	next := store.Edit(ticket)
+	next.Offered = false
+	next.Held = SeatCount{}
+	next.ResourceNumber = 0
+	next.EndsMs = s.newTicketEndMs(p)
+	s.setTicket(p, ticket, next)
+	return next
 }

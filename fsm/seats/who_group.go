@@ -1,13 +1,20 @@
 package seats
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -141,4 +148,339 @@ func (g *Group) Revision() uint64 {
 		return store.AbsentRevision
 	}
 	return store.AsRevision(g.RowHash()[0])
+}
+
+// This part creates, changes and deletes the groups that pools can name in their rules. A group belongs to one of the
+// customers that the cluster hosts, or to the whole cluster if its Customer is empty. A Who holds a group's members.
+
+// ChangeGroup creates, changes or deletes a group. Holders keep their seats, which from then on
+// count for the limits of their new groups.
+func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusal) {
+	name := cmd.Group
+	old := s.FindGroup(cmd.Customer, cmd.Group)
+	if old != nil {
+		name = old.Name // the command may spell the name in a different case
+	}
+	next, err := membersAfterChange(old, cmd)
+	if err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	if refusal := s.groupRefusal(cmd, old, next); refusal != nil {
+		return nil, refusal
+	}
+	changed := new(fsmpb.PoolChanged)
+	if cmd.Delete {
+		next = Who{}
+		s.deleteGroup(old, changed)
+	} else {
+		s.SetGroup(&fsmpb.GroupRecord{Name: name, Customer: cmd.Customer, Members: next.Members(MaxMembers)})
+		s.contracts().EnsureCustomerRecord(cmd.Customer)
+	}
+	added := next.Without(old.Who())
+	removed := old.Who().Without(next)
+	membersChanged := added.Len()+removed.Len() > 0
+	// A customer's new group affects pools even if it is empty, because it hides the cluster's group of that name.
+	newCustomerGroup := old == nil && cmd.Customer != ""
+	g, stored := s.GroupTable.Get(groupKey(cmd.Customer, name))
+	if stored && (membersChanged || newCustomerGroup) {
+		s.RematchGroups(s.poolsUsingGroup(g), changed)
+	}
+	return &fsmpb.Outcome_Group{Group: &fsmpb.GroupChanged{
+		Customer: cmd.Customer, Group: name, Size: memberCount(next),
+		Added: added.Members(base.NamedAtOnce), AddedTotal: memberCount(added),
+		Removed: removed.Members(base.NamedAtOnce), RemovedTotal: memberCount(removed),
+		Tickets: changed.Tickets, TicketsTotal: changed.TicketsTotal,
+	}}, nil
+}
+
+// membersAfterChange validates a command, and returns the members that the group would have afterwards. old is nil
+// for a new group.
+func membersAfterChange(old *Group, cmd *fsmpb.ChangeGroup) (Who, error) {
+	kept := old.Who()
+	if cmd.Replace || cmd.Delete {
+		kept = Who{}
+	}
+	toRemove, removeErr := mergeMembers(cmd.Remove, Who{}) // only validates and normalises the list
+	next, addErr := mergeMembers(cmd.Add, kept.Without(toRemove))
+	return next, cmp.Or(plain.CheckGroup("group", cmd.Group), removeErr, addErr)
+}
+
+// deleteGroup removes a group from the table, the indexes and the counts. It adds any tickets that it drops to changed.
+func (s *State) deleteGroup(group *Group, changed *fsmpb.PoolChanged) {
+	s.GroupTable.Delete(&s.Checksum, groupKey(group.Customer, group.Name))
+	store.UpdateIndex(&s.groupSpellings, store.Remove, group.spellingKey())
+	count, _ := s.groupTotals(group.Customer)
+	count.add(store.Remove, group)
+	s.CountCustomerRef(store.Remove, roles.Scope{Customer: group.Customer})
+	// The name may now stand for another group, whose name differs only in case.
+	if s.FindGroup(group.Customer, group.Name) != nil {
+		s.RematchGroups(s.poolsNamingAnyCase(group.Name), changed)
+	}
+}
+
+// mergeMembers validates the members m, and returns them together with the existing ones, in normalised form.
+func mergeMembers(m *fsmpb.Members, existing Who) (Who, error) {
+	err := cmp.Or(
+		plain.CheckEach("users", m.GetUsers(), plain.CheckLine),
+		plain.CheckEach("machines", m.GetMachines(), CheckMachine),
+		plain.CheckEach("networks", m.GetNetworks(), CheckNetwork),
+	)
+	return Who{
+		Users:    NormaliseList(slices.Concat(m.GetUsers(), existing.Users)),
+		Machines: NormaliseList(slices.Concat(m.GetMachines(), existing.Machines)),
+		networks: normalNetworks(slices.Concat(m.GetNetworks(), existing.networks)),
+	}, err
+}
+
+// groupRefusal checks that a group can be deleted, or that its next members are within all limits.
+func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmpb.Refusal {
+	mayCreate := cmd.Replace && !cmd.Delete
+	if old == nil && !mayCreate {
+		return refusals.New(refusals.GroupNotFound, "group", cmd.Group)
+	}
+	if cmd.Delete {
+		// A group that is in use must stay. Otherwise a pool that excludes the group would silently allow its members.
+		if pools := s.poolsUsingGroup(old); len(pools) > 0 {
+			return refusals.New(refusals.GroupInUse,
+				"group", cmd.Group, "pool", pools[0].Name, "pools", int64(len(pools)))
+		}
+		return nil
+	}
+	if cmd.Customer != "" && len(s.CustomerContracts(cmd.Customer)) == 0 {
+		return refusals.BadInput(fmt.Errorf("customer: no contract has the customer %.80q", cmd.Customer))
+	}
+	return s.groupSizeRefusal(cmd, old, next)
+}
+
+// groupSizeRefusal checks a group's next members against the cluster's limits, and then against the customer's quotas.
+// old is nil for a new group.
+func (s *State) groupSizeRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmpb.Refusal {
+	growth := groupCount{members: next.Len() - old.Who().Len()}
+	if old == nil {
+		growth.groups = 1
+	}
+	all, maximum := s.groupTotals(cmd.Customer)
+	for _, bound := range []struct {
+		what         string
+		asked, limit int
+	}{
+		{"groups", all.groups + growth.groups, maximum.groups},
+		{"members of one group", next.Len(), MaxMembers},
+		{"networks of one group", len(next.networks), plain.MaxEntries},
+		{"members of all groups", all.members + growth.members, maximum.members},
+	} {
+		if bound.asked > bound.limit {
+			return refusals.New(refusals.GroupLimitReached, "group", cmd.Group,
+				"what", bound.what, "asked", int64(bound.asked), "max", int64(bound.limit))
+		}
+	}
+	return s.customerGroupQuotaRefusal(cmd.Customer, growth)
+}
+
+// customerGroupQuotaRefusal checks that a customer's quotas have room for additional groups and members.
+func (s *State) customerGroupQuotaRefusal(customer string, growth groupCount) *fsmpb.Refusal {
+	var total groupCount
+	if customer != "" {
+		for _, g := range s.CustomerGroups(customer, "", math.MaxInt) {
+			total.add(store.Add, g)
+		}
+	}
+	return cmp.Or(
+		s.contracts().CustomerQuotaRefusal("groups",
+			total.groups, total.groups+growth.groups, contracts.MaxCustomerGroups),
+		s.contracts().CustomerQuotaRefusal("members in all groups",
+			total.members, total.members+growth.members, contracts.MaxCustomerMembers),
+	)
+}
+
+// SetGroup stores and indexes a group. It doesn't update the pools that name it.
+func (s *State) SetGroup(r *fsmpb.GroupRecord) {
+	g := &Group{GroupRecord: r}
+	count, _ := s.groupTotals(r.Customer)
+	old := s.GroupTable.Set(&s.Checksum, groupKey(r.Customer, r.Name), g)
+	count.add(store.Remove, old)
+	if old == nil {
+		s.CountCustomerRef(store.Add, roles.Scope{Customer: r.Customer})
+	}
+	count.add(store.Add, g)
+	store.UpdateIndex(&s.groupSpellings, store.Add, g.spellingKey())
+}
+
+// This part matches the names of user groups. Once a cluster has adopted rules.GroupsHaveDirectoryNames, names may
+// contain spaces and accents, and case doesn't matter: "CAD" and "cad" are the same group. But a cluster may have
+// stored both under earlier rules. Those two groups then stay separate.
+
+// RulesForGroupNames returns the revision of the state machine's rules that a command with these group names needs. It
+// returns 0 if the revision makes no difference, because each name is valid under the old rules, or invalid under both.
+func RulesForGroupNames(names ...string) uint32 {
+	for _, name := range names {
+		validUnderOldRules := signed.CheckName("group", name) == nil
+		if !validUnderOldRules && plain.CheckGroup("group", name) == nil {
+			return uint32(rules.GroupsHaveDirectoryNames)
+		}
+	}
+	return 0
+}
+
+// AcceptsGroup reports whether a name is valid for a group under the rules that the cluster has adopted.
+func (t *Tables) AcceptsGroup(name string) bool {
+	if t.HasRule(rules.GroupsHaveDirectoryNames) {
+		return plain.CheckGroup("group", name) == nil
+	}
+	return signed.CheckName("group", name) == nil
+}
+
+// spellingKey returns the group's entry in groupSpellings, the index that finds groups regardless of case. For a group
+// "CAD", Owner is the table key for "cad", and Name is "CAD".
+func (g *Group) spellingKey() store.OwnedName {
+	return store.OwnedName{Owner: groupKey(g.Customer, plain.Lower(g.Name)), Name: g.Name}
+}
+
+// FindGroup returns a customer's group, or the cluster's if customer is empty. It is nil if there is none.
+func (t *Tables) FindGroup(customer, name string) *Group {
+	g, ok := t.GroupTable.Get(groupKey(customer, name))
+	if ok || !t.HasRule(rules.GroupsHaveDirectoryNames) {
+		return g
+	}
+	// No group has this exact spelling, so take the first one that differs only in case.
+	lowerKey := groupKey(customer, plain.Lower(name))
+	first, _ := t.groupSpellings.FirstFrom(store.OwnedName{Owner: lowerKey})
+	if first.Owner == lowerKey {
+		g, _ = t.GroupTable.Get(groupKey(customer, first.Name))
+	}
+	return g
+}
+
+// listsGroup reports whether the requester's groups include the group that a rule of the pool names.
+func (r *Requester) listsGroup(userGroups []string, nameInRule string) bool {
+	return slices.ContainsFunc(userGroups, func(userGroup string) bool {
+		if userGroup == nameInRule {
+			return true
+		}
+		return equalFold(userGroup, nameInRule) && r.Tables.spellSameGroup(r.Pool, userGroup, nameInRule)
+	})
+}
+
+// equalFold compares names regardless of case. Unlike strings.EqualFold, it doesn't depend on Unicode tables, which can
+// differ between the nodes' builds.
+func equalFold(a, b string) bool { return len(a) == len(b) && plain.Lower(a) == plain.Lower(b) }
+
+// spellSameGroup reports whether two names that differ only in case mean the same group in a pool.
+func (t *Tables) spellSameGroup(p *Pool, userGroup, nameInRule string) bool {
+	if !t.HasRule(rules.GroupsHaveDirectoryNames) {
+		return false
+	}
+	ruleGroup := t.GroupIn(p, nameInRule)
+	if ruleGroup == nil {
+		return true // no such group is stored, so there can't be two separate ones
+	}
+	exactMatch, stored := t.GroupTable.Get(groupKey(ruleGroup.Customer, userGroup))
+	areSeparate := stored && exactMatch != ruleGroup
+	return !areSeparate
+}
+
+// poolsNamingAnyCase returns the pools whose rules have a group's name, ignoring case.
+func (t *Tables) poolsNamingAnyCase(name string) (pools []*Pool) {
+	name = plain.Lower(name)
+	sameName := func(k store.OwnedID) bool { return k.Owner == name }
+	for k := range store.KeysWhile(t.groupPools, store.OwnedID{Owner: name}, sameName) {
+		pools = append(pools, t.PoolByID(k.ID))
+	}
+	return pools
+}
+
+// ReindexGroups works out again which reservations and limits apply to whom, in every pool that names a group. It runs
+// when the cluster adopts rules.GroupsHaveDirectoryNames. It changes only derived data, so if the adoption is rolled
+// back, a second call restores the earlier state.
+func (t *Tables) ReindexGroups() {
+	for _, p := range t.PoolTable.Rows.Values() {
+		if len(p.lookup.groups) > 0 {
+			t.reassignLanes(p)
+			t.RecountLimits(p)
+		}
+	}
+}
+
+// A pool's restrictions, reservations and limits can name groups of users and hosts. If Ann moves from the group
+// "design" to "sales", her seats count towards other limits. Her ticket (queued request) may match another reservation,
+// or be excluded from the pool. This file finds the pools that use a group, and updates them after such a change. It
+// also sets the default for whether a request may name its own groups.
+
+// RematchGroups updates the limits, reservations and queues of pools after the members of their groups have changed. It
+// lists the tickets that it ends in result.
+//
+// It makes no offers of seats, but marks the contracts and pools whose queues are served at the end of the command.
+// Only in old log entries, from before rules.QueuesAreServedLast, does WakePool serve them at once.
+func (s *State) RematchGroups(pools []*Pool, result *fsmpb.PoolChanged) {
+	// Pools can compete for seats, so all indexes must be right before any ticket is served.
+	for _, p := range pools {
+		s.reassignLanes(p) // indexes each ticket under the reservation that it matches now
+		s.RecountLimits(p)
+		s.MarkContractsChanged(p.Contracts()...)
+	}
+	for _, p := range pools {
+		s.DropImpossibleTickets(p, result)
+		s.widenQueue(p) // adds the tickets that name no pool, if this pool can now serve them
+	}
+	// Mark all waiting pools as changed before waking any, because a ticket that several of them can serve must get
+	// its offer from the first (rule K8).
+	for _, p := range pools {
+		if s.UseOf(p).Waiting > 0 {
+			lists.AddOnce(&s.changedPools, p.ID)
+		}
+	}
+	for _, p := range pools {
+		s.WakePool(p) // does nothing under today's rules
+	}
+}
+
+// ResolveTrust fills in whether a pool believes a request that says "I am in design", if its new definition, spec,
+// doesn't say (rule W2). An existing pool (old) keeps its setting, and a new pool believes no such claim. In log
+// entries from before rules.PoolsKnowWhoAsks, the setting stays nil, which counts as true.
+func (t *Tables) ResolveTrust(spec *fsmpb.Pool, old *Pool) {
+	switch {
+	case spec.TrustCallerGroups != nil:
+		// Keep the explicit setting.
+	case old != nil:
+		spec.TrustCallerGroups = old.TrustCallerGroups
+	case t.HasRule(rules.PoolsKnowWhoAsks):
+		spec.TrustCallerGroups = new(false)
+	}
+}
+
+// indexAccessRules adds a pool to the index by group name and to the count of limits if d is 1, and removes it if d is
+// -1.
+func (t *Tables) indexAccessRules(d store.Direction, p *Pool) {
+	t.LimitCount += int(d) * len(p.Limits)
+	for _, name := range p.lookup.groups {
+		store.UpdateIndex(&t.groupPools, d, store.OwnedID{Owner: plain.Lower(name), ID: p.ID})
+	}
+}
+
+// poolsUsingGroup returns the pools in whose rules a name refers to this group. The name alone isn't enough, because
+// the cluster and each customer can have their own "design". GroupIn returns the one that a pool means.
+func (t *Tables) poolsUsingGroup(group *Group) []*Pool {
+	unaffected := func(p *Pool) bool {
+		return !slices.ContainsFunc(p.lookup.groups, func(name string) bool {
+			return equalFold(name, group.Name) && t.GroupIn(p, name) == group
+		})
+	}
+	if group.Customer != "" {
+		return slices.DeleteFunc(t.CustomerPools(group.Customer), unaffected)
+	}
+	return slices.DeleteFunc(t.poolsNamingAnyCase(group.Name), unaffected)
+}
+
+// PoolsNaming returns the names of the pools whose rules name a group, sorted.
+func (t *Tables) PoolsNaming(g *Group) []string {
+	return lists.SortedSet(namesOfPools(t.poolsUsingGroup(g)))
+}
+
+// GroupIsNamed reports whether the rules of any pool have a group of this name, ignoring case.
+func (t *Tables) GroupIsNamed(group string) bool {
+	group = plain.Lower(group)
+	// The index has a key for each group name (Owner) and pool. FirstFrom returns the first key at or after its
+	// argument.
+	first, _ := t.groupPools.FirstFrom(store.OwnedID{Owner: group})
+	return first.Owner == group
 }

@@ -12,5 +12,5 @@
 // further commands are applied. Nothing here has a lock, so only one goroutine may change a given copy. Each
 // package of the state machine lists its collections as [Named] values, to create, copy and check them together.
 //
-// Start with table.go and index.go. range.go has the iterators.
+// Start with table.go and index.go.
 package store

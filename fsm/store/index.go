@@ -4,7 +4,11 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"iter"
 	"slices"
+	"strings"
+
+	"github.com/tidwall/btree"
 
 	"github.com/licet/licet/fsm/internal/lists"
 )
@@ -138,4 +142,126 @@ func NameKey(owner, name string) string { return owner + "\x00" + name }
 func Hash64(text string) uint64 {
 	hash := sha256.Sum256([]byte(text))
 	return binary.LittleEndian.Uint64(hash[:])
+}
+
+// Ordered is a map that is sorted by key. Its only implementation is *btree.Map, so the type assertions below are safe.
+//
+// The interface exists to keep builds fast. With the concrete type, each importing package would compile the generic
+// tree again for every key and value type. A wrapper struct would make the compiler generate thousands of methods.
+type Ordered[K cmp.Ordered, V any] interface {
+	Get(k K) (V, bool)
+	Set(k K, v V) (V, bool)
+	Delete(k K) (V, bool)
+	Len() int
+	Min() (K, V, bool)
+	Max() (K, V, bool)
+	Scan(f func(K, V) bool)
+	Ascend(k K, f func(K, V) bool)
+	Keys() []K
+	Values() []V
+}
+
+// sortedSet is the interface of a btree.BTreeG. It exists for the same reason as Ordered.
+type sortedSet[T any] interface {
+	Get(k T) (T, bool)
+	Set(k T) (T, bool)
+	SetHint(k T, hint *pathHint) (T, bool)
+	Delete(k T) (T, bool)
+	DeleteHint(k T, hint *pathHint) (T, bool)
+	Len() int
+	Min() (T, bool)
+	PopMin() (T, bool)
+	GetAt(i int) (T, bool)
+	Scan(f func(T) bool)
+	Ascend(k T, f func(T) bool)
+	Items() []T
+}
+
+// pathHint tells a tree where to begin its search. It has no effect on what the tree holds.
+type pathHint = btree.PathHint
+
+// degree is half the number of items that fit into a tree node. Readers hold copy-on-write copies of the trees, so
+// each log entry has to copy the nodes that it changes. With larger nodes, that copying would cost more than the
+// shallower tree saves.
+const degree = 16
+
+// NewOrdered returns an empty map.
+func NewOrdered[K cmp.Ordered, V any]() Ordered[K, V] { return btree.NewMap[K, V](degree) }
+
+// copyOrdered returns a copy-on-write copy of x, in constant time.
+func copyOrdered[K cmp.Ordered, V any](x Ordered[K, V]) Ordered[K, V] {
+	return x.(*btree.Map[K, V]).Copy()
+}
+
+// LookUp is like x.Get, but can save an allocation. An argument of an interface method escapes to the heap. LookUp
+// calls the tree directly, so a key such as a+b can stay on the caller's stack.
+func LookUp[V any](x Ordered[string, V], key string) (V, bool) {
+	return x.(*btree.Map[string, V]).Get(key)
+}
+
+func newSorted[T any](less func(a, b T) bool) sortedSet[T] {
+	return btree.NewBTreeGOptions(less, btree.Options{NoLocks: true, Degree: degree})
+}
+
+// copySorted returns a copy-on-write copy of x, in constant time.
+func copySorted[T any](x sortedSet[T]) sortedSet[T] { return x.(*btree.BTreeG[T]).Copy() }
+
+// These functions walk parts of tables and indexes. A loop must not change the collection that it walks. To
+// change entries, collect them first.
+
+// KeysWhile yields the keys of an index in order, starting at from, until inRange returns false.
+func KeysWhile[T any](index Index[T], from T, inRange func(T) bool) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		index.Keys.Ascend(from, func(k T) bool { return inRange(k) && yield(k) })
+	}
+}
+
+// RowsWhile is like KeysWhile for the rows of a table.
+func RowsWhile[K cmp.Ordered, R Row](t Table[K, R], from K, inRange func(R) bool) iter.Seq[R] {
+	return func(yield func(R) bool) {
+		t.Rows.Ascend(from, func(_ K, r R) bool { return inRange(r) && yield(r) })
+	}
+}
+
+// RowsWhere yields the rows of a whole table that pass a test.
+func RowsWhere[K cmp.Ordered, R Row](t Table[K, R], passes func(R) bool) iter.Seq[R] {
+	return func(yield func(R) bool) {
+		t.Rows.Scan(func(_ K, r R) bool {
+			if !passes(r) {
+				return true // skip the row
+			}
+			return yield(r)
+		})
+	}
+}
+
+// RowsAfter returns up to limit rows in id order, starting after the given id.
+func RowsAfter[R Row](t Table[uint64, R], after uint64, limit int) []R {
+	return lists.UpTo(limit, func(yield func(R) bool) {
+		t.Rows.Ascend(after+1, func(_ uint64, r R) bool { return yield(r) })
+	})
+}
+
+// RowsWithPrefix yields the rows whose keys begin with a prefix, in order.
+func RowsWithPrefix[R Row](t Table[string, R], prefix string) iter.Seq[R] {
+	return func(yield func(R) bool) {
+		t.Rows.Ascend(prefix, func(key string, r R) bool { return strings.HasPrefix(key, prefix) && yield(r) })
+	}
+}
+
+// RowsBy yields rows of t in the order of an index, starting at from. For each index key, rowKeyOf returns the
+// row's key in t, and false once the index key is outside the range.
+func RowsBy[T any, K cmp.Ordered, R Row](
+	t Table[K, R], index Index[T], from T, rowKeyOf func(T) (K, bool),
+) iter.Seq[R] {
+	return func(yield func(R) bool) {
+		index.Keys.Ascend(from, func(k T) bool {
+			key, inRange := rowKeyOf(k)
+			if !inRange {
+				return false
+			}
+			r, _ := t.Get(key)
+			return yield(r)
+		})
+	}
 }

@@ -1,16 +1,34 @@
+// Package subject says what a row of the audit trail is about, for people, searches and exports. It only reads
+// rows, and has no state.
+//
+// It offers three views of a row:
+//
+//   - JSON. [CommandJSON] returns the row's command and [ResultJSON] its result, and [Of] picks the
+//     more informative of the two. All three leave out the hashes of handles and tokens. Of and ResultJSON also cut
+//     webhook URLs down to their host.
+//   - The pools, users, leases and tickets that the row concerns, each as a [Reference].
+//   - The fields that the command changed, each as a [Change].
+//
+// A row for a bulk command holds several commands. [Decisions] decodes a row into one [Decision] for each of them,
+// and is the place to start reading.
 package subject
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/trail"
 )
 
@@ -113,4 +131,388 @@ func clearHashes(m protoreflect.Message) {
 // oneofField returns the field that is set in the oneof of a Body, Outcome or Version, or nil.
 func oneofField(m protoreflect.Message) protoreflect.FieldDescriptor {
 	return m.WhichOneof(m.Descriptor().Oneofs().Get(0))
+}
+
+// Change is a field that a command changed. A value is empty if the field had none.
+type Change struct{ Field, Before, After string }
+
+// Changes returns what a command changed, in the order of the fields. For a list of names, Before holds only the
+// removed names, and After only the added ones.
+func Changes(o *fsmpb.Outcome) (list []Change) {
+	// Before and After are two versions of the changed object. Their oneof says what it is, such as a pool.
+	before := o.GetBefore().ProtoReflect()
+	if kind := oneofField(before); kind != nil {
+		after := o.GetAfter().ProtoReflect()
+		list = compare("", before.Get(kind).Message(), after.Get(kind).Message())
+	}
+	// A directory sync has renamed these accounts.
+	for _, r := range o.GetSynced().GetRenames() {
+		list = append(list, Change{"name", r.Name, r.NewName})
+	}
+	// These pools were resized automatically, because their contracts changed.
+	for _, record := range o.GetFollowed() {
+		change := Change{Field: "pools." + record.Pool.GetName() + ".size", After: fmt.Sprint(record.Pool.GetSize())}
+		if record.FormerSize != 0 {
+			change.Before = fmt.Sprint(record.FormerSize)
+		}
+		if change.Before != change.After {
+			list = append(list, change)
+		}
+	}
+	// These pools mirror a monitored license server, whose status changed.
+	for _, record := range o.GetWatched() {
+		observed := fmt.Sprintf("%d issued, %d reserved", record.Pool.GetSize(), record.Watch.GetReserved())
+		if record.Watch.GetStale() {
+			observed = "stale"
+		}
+		list = append(list, Change{Field: "pools." + record.Pool.GetName() + ".observed", After: observed})
+	}
+	return list
+}
+
+// compare returns the differences between two messages of one type. prefix goes before the names of their fields,
+// and ends with a dot unless it is empty.
+func compare(prefix string, before, after protoreflect.Message) (list []Change) {
+	fields := before.Descriptor().Fields()
+	for i := range fields.Len() {
+		f := fields.Get(i)
+		name := prefix + strings.TrimSuffix(string(f.Name()), "_ms")
+		old, next := before.Get(f), after.Get(f)
+		switch {
+		case before.Has(f) == after.Has(f) && old.Equal(next): // unchanged
+		case f.IsList() && f.Message() != nil:
+			list = append(list, compareNamed(name, old.List(), next.List())...)
+		case f.IsList():
+			removed := joinDifference(old.List(), next.List())
+			added := joinDifference(next.List(), old.List())
+			list = append(list, Change{name, removed, added})
+		case f.Name() == "pool":
+			// A pool's settings appear without the prefix "pool.".
+			list = append(list, compare(prefix, old.Message(), next.Message())...)
+		case f.Message() != nil:
+			list = append(list, compare(name+".", old.Message(), next.Message())...)
+		default:
+			list = append(list, Change{name, formatField(before, f), formatField(after, f)})
+		}
+	}
+	return list
+}
+
+// compareNamed returns the differences between two lists of products, reservations, quantities or shared resources.
+// path is the name of the list.
+func compareNamed(path string, before, after protoreflect.List) (list []Change) {
+	names, pairs := pairByName(before, after)
+	for _, name := range names {
+		pair := pairs[name]
+		_, isQuantity := pair.before.Interface().(*fsmpb.Quantity)
+		_, isResource := pair.before.Interface().(*fsmpb.OwnSeat)
+		itemPath := path + "." + name
+		keyField := itemPath + ".name" // the field by which the items were paired
+		if isResource {
+			keyField = itemPath + ".number"
+		}
+		for _, change := range compare(itemPath+".", pair.before, pair.after) {
+			addedOrRemoved := change.Field == keyField // otherwise both versions have the same key
+			switch {
+			case addedOrRemoved && (isQuantity || isResource):
+				continue // the item's other fields already show the addition or removal
+			case addedOrRemoved:
+				change.Field = path // "products" instead of "products.editor.name"
+			case isQuantity:
+				change.Field = itemPath // "allocation.staff" instead of "allocation.staff.n"
+			}
+			list = append(list, change)
+		}
+	}
+	return list
+}
+
+// itemPair holds the two versions of one item of a list.
+type itemPair struct{ before, after protoreflect.Message }
+
+// pairByName pairs the items of two lists, and returns their names in the order of first appearance. An item that
+// one list lacks is paired with an empty message.
+func pairByName(before, after protoreflect.List) (names []string, pairs map[string]itemPair) {
+	pairs = map[string]itemPair{}
+	for i := range before.Len() {
+		item := before.Get(i).Message()
+		name := listItemName(item)
+		if _, known := pairs[name]; !known {
+			names = append(names, name)
+		}
+		pairs[name] = itemPair{before: item, after: item.Type().Zero()}
+	}
+	for i := range after.Len() {
+		item := after.Get(i).Message()
+		name := listItemName(item)
+		pair, known := pairs[name]
+		if !known {
+			names = append(names, name)
+			pair.before = item.Type().Zero()
+		}
+		pair.after = item
+		pairs[name] = pair
+	}
+	return names, pairs
+}
+
+// listItemName identifies an item in its list. A shared resource (OwnSeat) may have no name, so it goes by its number.
+func listItemName(item protoreflect.Message) string {
+	if resource, ok := item.Interface().(*fsmpb.OwnSeat); ok {
+		return fmt.Sprint(resource.Number)
+	}
+	return item.Get(item.Descriptor().Fields().ByName("name")).String()
+}
+
+// joinDifference returns the strings that are in a but not in b, separated by commas.
+func joinDifference(a, b protoreflect.List) string {
+	inB := map[string]bool{}
+	for i := range b.Len() {
+		inB[b.Get(i).String()] = true
+	}
+	var texts []string
+	for i := range a.Len() {
+		item := a.Get(i).String()
+		if !inB[item] {
+			texts = append(texts, item)
+		}
+	}
+	return strings.Join(texts, ", ")
+}
+
+// formatField returns the value of a scalar field as text. A field whose name ends in _ms is a time.
+func formatField(m protoreflect.Message, f protoreflect.FieldDescriptor) string {
+	v := m.Get(f)
+	isTime := strings.HasSuffix(string(f.Name()), "_ms")
+	switch {
+	case !m.Has(f) && (f.HasPresence() || isTime):
+		return ""
+	case isTime:
+		return time.UnixMilli(v.Int()).UTC().Format(time.RFC3339)
+	case f.Enum() != nil:
+		// The compared messages have no other enumeration.
+		return formatBlockReason(fsmpb.BlockReason(v.Enum()))
+	}
+	return fmt.Sprint(v.Interface())
+}
+
+// formatBlockReason says why an account is blocked, such as "admin". It returns "no" if the account is not blocked.
+func formatBlockReason(reason fsmpb.BlockReason) string {
+	if reason == 0 {
+		return "no"
+	}
+	return strings.ToLower(strings.TrimPrefix(reason.String(), "BLOCK_REASON_"))
+}
+
+// Decision is a command with its outcome. A row of the audit trail (a trail.Write) holds one decision. If its command
+// is a bulk, which is a batch of commands, the row holds a further decision for each item of the batch.
+type Decision struct {
+	// Body is nil if the row lacks it, or if this build doesn't know its kind.
+	Body    *fsmpb.Body
+	Outcome *fsmpb.Outcome
+}
+
+// Decisions decodes an audit row. The decision for the whole command comes first, followed by those for the items of a
+// bulk.
+func Decisions(w *trail.Write) ([]Decision, error) {
+	o, err := w.DecodeOutcome()
+	if err != nil {
+		return nil, err
+	}
+	var body *fsmpb.Body
+	if len(w.Body()) > 0 {
+		body, _ = fsm.DecodeBody(w.Body()) // the outcome is useful even without the body
+	}
+	list := []Decision{{body, o}}
+	items := body.GetBulk().GetItems()
+	for i, outcome := range o.GetBulk().GetOutcomes() {
+		d := Decision{Outcome: outcome}
+		if i < len(items) {
+			d.Body = items[i]
+		}
+		list = append(list, d)
+	}
+	return list, nil
+}
+
+// Renames returns the accounts that a decision renamed.
+func Renames(d Decision) []*fsmpb.RenameAccount {
+	if r := d.Body.GetRenameAccount(); r != nil && d.Outcome.Refusal == nil {
+		return []*fsmpb.RenameAccount{r}
+	}
+	return d.Outcome.GetSynced().GetRenames()
+}
+
+// Reference is a pool, user, lease or ticket that an audit row is about. Fields that the row doesn't give are
+// zero, and users are spelt as in the row.
+type Reference struct {
+	Pool, User    string
+	Lease, Ticket uint64
+	// Changed is true if the command changed something.
+	Changed bool
+}
+
+// References returns everything by which a search can find a row: its seats, the accounts that it names, renames or
+// blocks, and the person who signed in to send it.
+func References(w *trail.Write) ([]Reference, error) {
+	decisions, err := Decisions(w)
+	if err != nil {
+		return nil, err
+	}
+	refs := SeatReferences(decisions)
+	command := decisions[0] // any further decisions are for the items of a bulk command
+	people := append(accountsOf(command), command.Outcome.ActorName, command.Body.GetBlockPerson().GetUser())
+	for _, name := range people {
+		if name != "" {
+			refs = append(refs, Reference{User: name})
+		}
+	}
+	return refs, nil
+}
+
+// SeatReferences returns the pools, leases and tickets that a row's decisions are about. A decision is a command with
+// its outcome.
+func SeatReferences(decisions []Decision) (refs []Reference) {
+	for _, d := range decisions {
+		changes := seats.SeatChanges(d.Outcome)
+		for _, c := range changes {
+			refs = append(refs, Reference{Pool: c.Pool, User: c.User, Lease: c.Lease, Ticket: c.Ticket, Changed: true})
+		}
+		// A command can also change monitored pools (Watched), and pools that follow their contracts (Followed).
+		for _, changedPool := range slices.Concat(d.Outcome.GetWatched(), d.Outcome.GetFollowed()) {
+			refs = append(refs, Reference{Pool: changedPool.Pool.GetName(), Changed: true})
+		}
+		expired := d.Outcome.GetExpired()
+		switch {
+		case d.Outcome.GetBulk() != nil:
+			// Each item of the bulk is a decision of its own.
+		case expired != nil:
+			if len(changes) == 0 {
+				refs = appendExpiredReferences(refs, expired)
+			}
+		default:
+			// The seat changes, if there are any, already cover the command's lease or ticket.
+			ref := referenceOf(d)
+			hasLeaseOrTicket := ref.Lease != 0 || ref.Ticket != 0
+			if len(changes) == 0 || !hasLeaseOrTicket {
+				refs = append(refs, ref)
+			}
+		}
+	}
+	return refs
+}
+
+// appendExpiredReferences appends the ids of the expired leases and tickets. Rows from before revision 4 of the rules
+// have only these ids, and no seat changes.
+func appendExpiredReferences(refs []Reference, expired *fsmpb.Expired) []Reference {
+	for _, id := range expired.Leases {
+		refs = append(refs, Reference{Lease: id, Changed: true})
+	}
+	for _, id := range slices.Concat(expired.Offers, expired.Tickets) {
+		refs = append(refs, Reference{Ticket: id, Changed: true})
+	}
+	return refs
+}
+
+// referenceOf combines what a command names with what its outcome names. Where both name a pool, a lease or a ticket,
+// the outcome takes precedence.
+func referenceOf(d Decision) Reference {
+	ref := commandReference(d.Body)
+	o := d.Outcome
+	leaseHadAlreadyEnded := o.GetLeaseEnded().GetAlready()
+	ref.Changed = o.GetRefusal() == nil && !leaseHadAlreadyEnded
+	request := seats.AskOf(d.Body, o)
+	ref.User = request.GetUser()
+	ref.Pool = cmp.Or(request.GetPool(), ref.Pool)
+	changedPool := o.GetPool().GetPool()
+	ref.overrideIfPoolNamed(changedPool.GetPool().GetName(), "")
+	if x := o.GetLease().GetLease(); x != nil {
+		ref.Lease = x.Id
+		ref.overrideIfPoolNamed(x.Pool, x.User)
+	}
+	if x := o.GetTicket().GetTicket(); x != nil {
+		ref.Ticket = x.Id
+		ref.overrideIfPoolNamed(x.Ask.GetPool(), x.Ask.GetUser())
+	}
+	if x := o.GetLeaseEnded(); x != nil {
+		ref.Lease = x.Lease
+	}
+	// A refusal names its pool in the fact "pool", or in "definition" if the command defines several pools.
+	for _, f := range o.GetRefusal().GetFacts() {
+		namesPool := f.Name == "pool" || f.Name == "definition"
+		if namesPool && f.GetText() != "" {
+			ref.Pool = f.GetText()
+		}
+	}
+	return ref
+}
+
+// commandReference returns the pool, lease or ticket that a command names.
+func commandReference(body *fsmpb.Body) Reference {
+	return Reference{
+		Pool: cmp.Or(
+			body.GetConvertProject().GetPool(),
+			body.GetPutPool().GetPool().GetName(),
+			body.GetActivatePool().GetPool(),
+			body.GetDeletePool().GetPool(),
+		),
+		Lease: cmp.Or(
+			body.GetRenew().GetLease(),
+			body.GetCheckIn().GetLease(),
+			body.GetRevoke().GetLease(),
+		),
+		Ticket: cmp.Or(
+			body.GetKeepTicket().GetTicket(),
+			body.GetClaimOffer().GetTicket(),
+			body.GetLeaveQueue().GetTicket(),
+		),
+	}
+}
+
+// overrideIfPoolNamed takes the pool and the user from a part of an outcome. It ignores a part that names no pool, such
+// as the lease in the outcome of a renewal.
+func (ref *Reference) overrideIfPoolNamed(pool, user string) {
+	if pool != "" {
+		ref.Pool, ref.User = pool, user
+	}
+}
+
+// accountsOf returns the names of the accounts that a decision names, renames or blocks.
+func accountsOf(d Decision) (names []string) {
+	for _, r := range Renames(d) {
+		names = append(names, r.Name, r.NewName)
+	}
+	// These accounts were blocked because the directory no longer lists them, or because they were dormant.
+	names = append(names, d.Outcome.GetSynced().GetMissing()...)
+	expired := d.Outcome.GetExpired()
+	for _, batch := range append(expired.GetDormant(), d.Outcome.GetDormant()) {
+		names = append(names, batch.GetNames()...)
+	}
+	// These accounts lost their license at the end of a trial, or got one after waiting.
+	for _, batch := range slices.Concat(expired.GetWaiting(), expired.GetActivated()) {
+		names = append(names, batch.Names...)
+	}
+	if name, ok := accountNamedByCommand(d.Body); ok {
+		names = append(names, name)
+	}
+	return names
+}
+
+// accountNamedByCommand returns the field "name" of a command whose kind ends in _account, such as create_account or
+// block_account. body is nil if the audit trail has not kept it.
+func accountNamedByCommand(body *fsmpb.Body) (name string, ok bool) {
+	if body == nil {
+		return "", false
+	}
+	message := body.ProtoReflect()
+	kind := oneofField(message)
+	if !strings.HasSuffix(string(kind.Name()), "_account") {
+		return "", false
+	}
+	command := message.Get(kind).Message().Interface()
+	named, ok := command.(interface{ GetName() string })
+	if !ok {
+		return "", false
+	}
+	return named.GetName(), true
 }

@@ -11,6 +11,5 @@
 // [Tables] holds the rows and answers queries, and [State] applies commands. The commands that create and change a
 // token are in package fsm, because a scope can name pools and instances, which this package doesn't know.
 //
-// Start with token.go, and then read revoked.go. The files person.go, limit.go and customer.go have the rules for
-// people, for client tokens and for hosted customers.
+// Start with token.go, and then read revoked.go.
 package tokens

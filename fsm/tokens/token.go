@@ -4,10 +4,13 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
@@ -281,4 +284,164 @@ func (t *Tables) CopyTokensTo(backup *State, otherCluster bool) bool {
 		backup.SetRevokedToken(store.Edit(token))
 	}
 	return true
+}
+
+// A vendor can host many customers on one cluster. This file keeps such hosted customers from affecting each other.
+
+// CheckTokenQuota refuses a new token if the cluster or the customer has too many. customer is empty for a token of
+// the vendor.
+func (s *State) CheckTokenQuota(customer string) *fsmpb.Refusal {
+	count, limit := s.tokenCountAndLimit(customer)
+	if count >= limit {
+		return refusals.New(refusals.TokenLimitReached, "max", int64(limit))
+	}
+	owned := len(s.tokensOwnedBy(customer))
+	requested := owned + 1
+	return s.contracts().CustomerQuotaRefusal("tokens", owned, requested, contracts.MaxCustomerTokens)
+}
+
+func (t *Tables) tokensOwnedBy(customer string) []*Token {
+	const afterID, noLimit = 0, math.MaxInt
+	return store.RowsOwned(t.TokenTable, t.tokensOf, []string{customer}, afterID, noLimit)
+}
+
+// tokenCountAndLimit returns the cluster-wide limit that applies to a new token, and how many tokens count towards it.
+// The tokens of all customers share a separate limit, so that they can't crowd out the vendor's (rule M6).
+func (s *State) tokenCountAndLimit(customer string) (count, limit int) {
+	all := s.TokenTable.Len()
+	if !s.HasRule(rules.CustomersAreApart) {
+		return all, MaxTokens // until the cluster adopts that rule, all tokens share one limit
+	}
+	ofCustomers := s.tokensOf.Keys.Len() // this index has one key for each token that belongs to a customer
+	if customer == "" {
+		return all - ofCustomers, MaxTokens
+	}
+	return ofCustomers, contracts.MaxCustomers * contracts.MaxCustomerTokens
+}
+
+// SeparatesCustomers reports whether the current command must keep two customers apart, so that no contract
+// or pool passes from one to the other. That is so if either is hosted, or if a customer sent the command.
+func (s *State) SeparatesCustomers(a, b string) bool {
+	if a == b || !s.HasRule(rules.CustomersAreApart) {
+		return false
+	}
+	sentByCustomer := s.Command.GetCustomer() != ""
+	return sentByCustomer || s.isOrWasHosted(a) || s.isOrWasHosted(b)
+}
+
+// isOrWasHosted reports whether the cluster hosts a customer, or has done so in the past.
+func (t *Tables) isOrWasHosted(customer string) bool {
+	if t.HasRule(rules.CustomersHaveRecords) {
+		return t.IsHosted(customer) // the customer's record stays even after their removal
+	}
+	// Earlier rules keep no such record, so a revoked token is the only trace of a former customer.
+	return t.IsHosted(customer) || t.hadToken(customer)
+}
+
+// hadToken reports whether a revoked token was for the customer as a whole, and not just for one site.
+func (t *Tables) hadToken(customer string) bool {
+	const afterID = 0
+	revoked := store.RowsOwned(t.RevokedTokenTable, t.revokedOf, []string{customer}, afterID, MaxTokens)
+	return slices.ContainsFunc(revoked, func(x *Token) bool { return x.Scope.Site == "" })
+}
+
+// A token for a person has no secret. It gives its role to whoever signs in with a company account
+// of that name. It expires, is listed and is revoked like any other token (rule R1).
+
+// CheckPersonRole checks that a person's company account can be given the role.
+func CheckPersonRole(r roles.Role) error {
+	if r != roles.Operator && r != roles.SiteOperator && r != roles.Auditor {
+		return errors.New("person: a sign-in account can only have the role operator, site-operator or auditor")
+	}
+	return nil
+}
+
+// CheckCredential checks that a new token has either the hash of a secret or the name of a person, but not both.
+func CheckCredential(cmd *fsmpb.CreateToken) error {
+	const hashSize = len(Token{}.Hash)
+	if cmd.Person == "" {
+		return plain.ErrorIf(len(cmd.Hash) != hashSize, "hash: it has %d bytes instead of %d", len(cmd.Hash), hashSize)
+	}
+	// The bootstrap token, a cluster's first operator token, always has a secret.
+	if len(cmd.Hash) > 0 || cmd.Bootstrap {
+		return errors.New("person: a token for a person has no secret")
+	}
+	return errors.Join(plain.CheckLine("person", cmd.Person), CheckPersonRole(roles.Role(cmd.Role)))
+}
+
+// CheckPersonHasNoRole refuses a role for a person who already has one, so that no administrator overrides a
+// colleague's choice by accident.
+func (s *State) CheckPersonHasNoRole(person string) *fsmpb.Refusal {
+	if token := s.TokenOfPerson(person); token != nil && !token.Expired(s.Now.WallMs) {
+		return refusals.New(refusals.PersonHasRole, "user", token.Person, "token", token.ID)
+	}
+	return nil
+}
+
+// TokenOfPerson returns the token that gives a person a role, or nil. It may have expired.
+func (t *Tables) TokenOfPerson(name string) *Token {
+	id, _ := t.PersonTokens.Get(plain.Lower(name)) // 0 if the person has no role, and no token has that id
+	token, _ := t.TokenTable.Get(id)
+	return token
+}
+
+// The default limits of a client token, and the highest limit allowed.
+const (
+	DefaultMaxLeases  = 250_000
+	DefaultMaxTickets = 25_000
+	MaxTokenLimit     = 1_000_000_000
+)
+
+// TokenWithLimits returns the actor's API token if it has limits, or else nil. An actor is a caller's name,
+// such as "token-7".
+//
+// A lease or ticket stores its token's id only if the token has limits. For all other tokens, the stored rows thus stay
+// the same as on nodes with an older build, which knows no limits.
+func (t *Tables) TokenWithLimits(actor string) *Token {
+	number, ok := strings.CutPrefix(actor, roles.TokenActorPrefix)
+	if !ok {
+		return nil
+	}
+	id, _ := strconv.ParseUint(number, 10, 64) // a malformed number finds no token
+	if x, ok := t.TokenTable.Get(id); ok && x.hasLimits() {
+		return x
+	}
+	return nil
+}
+
+func (t *Token) hasLimits() bool { return t.MaxLeases != 0 || t.MaxTickets != 0 || t.MaxPriority != 0 }
+
+// IDOrZero returns the token id to record in a lease or ticket, or 0 for a nil token.
+func (t *Token) IDOrZero() uint64 {
+	if t == nil {
+		return 0
+	}
+	return t.ID
+}
+
+// CheckTokenLimits rejects limits that are too high, and any limit for a role other than client.
+func CheckTokenLimits(role roles.Role, leases, tickets uint64, priority uint32) error {
+	check := func(field string, n, limit uint64) error {
+		if n != 0 && role != roles.Client {
+			return fmt.Errorf("%s: the role %s does not support it", field, role)
+		}
+		return plain.ErrorIf(n > limit, "%s: %d is more than %d", field, n, limit)
+	}
+	return errors.Join(
+		check("max_leases", leases, MaxTokenLimit),
+		check("max_tickets", tickets, MaxTokenLimit),
+		check("max_head_start", uint64(priority), base.MaxTTL), // a priority is a head start in the queue, in seconds
+	)
+}
+
+// CheckLimit refuses another lease or queue ticket if the token already holds as many as its limit allows. A limit of
+// 0 means no limit. kind names the counted things for the message. replaces is true if the request gives up an
+// existing lease or ticket in exchange.
+func (t *Token) CheckLimit(kind string, held uint64, replaces bool, limit uint64) *fsmpb.Refusal {
+	staysAtLimit := replaces && held == limit
+	if limit == 0 || held < limit || staysAtLimit {
+		return nil
+	}
+	return refusals.New(refusals.ClientLimitReached,
+		"token", t.ID, "name", t.Name, "what", kind, "held", held, "max", limit)
 }

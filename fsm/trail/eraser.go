@@ -1,10 +1,21 @@
 package trail
 
 import (
+	"crypto/ed25519"
+	"crypto/sha256"
+	"fmt"
 	"math"
+	"slices"
 	"strings"
+	"unicode/utf8"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -149,3 +160,307 @@ func (e *Eraser) isForgottenActor(actor string, at *Location) bool {
 	}
 	return strings.HasPrefix(actor, "cert-") && e.RowThatForgot(actor, at) != 0
 }
+
+// This part erases the names of forgotten people from protobuf messages. A person is forgotten for the whole cluster or
+// for one customer, and only in the audit rows before the request to forget them. So each message comes with a
+// Location, which gives its audit row and shows to which customer it belongs. An actor is the sender of a command.
+
+// EraseMessage erases from m the people who were forgotten at a location. It reports whether m changed.
+func (e *Eraser) EraseMessage(m proto.Message, at *Location) bool {
+	return rewriteFields(m.ProtoReflect(), at, e.eraseText)
+}
+
+// eraseText returns the value that a personal field has after the erasure. kind says what the field holds, and thus
+// which test applies. If Ann was forgotten:
+//
+//	RowThatForgot     matches her name, and returns the number of the audit row that forgot her, or else 0
+//	IsForgottenWord   matches other words that identify her, such as her host or token
+//	isForgottenText   matches both her name and those words
+//	isForgottenActor  matches her sign-in ("oidc-...") or certificate ("cert-...")
+func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string {
+	if kind == actorField {
+		// Ann may be forgotten for one customer only, while another Ann, of the vendor's staff, has sent commands for
+		// that customer. With requiredActor set, such an erasure matches only the customer's own actors. Edit makes a
+		// copy, so that the other fields are not affected.
+		at = store.Edit(at)
+		at.requiredActor = text
+	}
+	switch {
+	case kind == personField && e.RowThatForgot(text, at) != 0:
+		// Use a distinct address for each person, so that reports still count people and address lists stay valid.
+		return fmt.Sprintf("%s-%d@%[1]s.invalid", base.ErasedName, e.RowThatForgot(text, at))
+	case kind == groupNameField && e.IsForgottenWord(text, at),
+		kind == labelField && e.isForgottenText(text, at),
+		kind == actorField && e.isForgottenActor(text, at),
+		kind == directoryIDField && e.RowThatForgot(base.NameInDirectoryID(text), at) != 0:
+		return base.ErasedName
+	case kind == proseField:
+		return e.EraseProse(text, at)
+	}
+	return text
+}
+
+// EraseOutcome erases from o the people who were forgotten after the given row. It reports whether o changed.
+func (e *Eraser) EraseOutcome(o *fsmpb.Outcome, row uint64) bool {
+	return e.EraseMessage(o, e.locationOf(row, nil, o))
+}
+
+// locationOf returns the Location of an audit row. The row's number is normally enough. The plain function of the same
+// name also finds the row's owner, which matters only if somebody was forgotten for one customer, or if the callback
+// OnMatch is to be told where each name was found.
+func (e *Eraser) locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) *Location {
+	if len(e.names.byCustomer) == 0 && e.OnMatch == nil {
+		return &Location{Row: row}
+	}
+	return new(locationOf(row, body, o))
+}
+
+// ForPool returns a function that erases names from a summary of a pool's audit rows after the given row. A summary
+// doesn't say from which row a name came, so only the pool's owner shows to which customer the name belongs.
+//
+// exact is false if the pool has changed owners since that row, or if pool is "" although somebody was forgotten for
+// one customer only. The function then erases the forgotten people of every customer. That may be too many, so if it
+// changes a summary, the caller must rebuild that summary from the audit rows.
+func (e *Eraser) ForPool(pool string, after uint64) (erase func(proto.Message) bool, exact bool) {
+	noPool := pool == "" && len(e.names.byCustomer) > 0
+	changedOwner := e.poolTransfers[pool] > after
+	ownerUnknown := noPool || changedOwner
+	at := &Location{Row: after, Pools: []string{pool}, matchesAnyCustomer: ownerUnknown}
+	erase = func(m proto.Message) bool { return e.EraseMessage(m, at) }
+	return erase, !ownerUnknown
+}
+
+// HideOthers prepares a message for the export of one person's data. It uses the Eraser the other way round: the names
+// that the Eraser matches are that person's and stay, and all other people's names are replaced.
+func (e *Eraser) HideOthers(m proto.Message) {
+	anywhere := &Location{matchesAnyCustomer: true}
+	rewriteFields(m.ProtoReflect(), anywhere, func(kind personalKind, text string, _ *Location) string {
+		if kind == personField && e.RowThatForgot(text, anywhere) == 0 {
+			return "somebody else"
+		}
+		return text
+	})
+}
+
+// This part erases people's names from free text, such as an administrator's note. The Eraser has only hashes of the
+// names, so it can't search for them. Instead, it looks up every run of words in the text.
+
+// EraseProse replaces each forgotten name in free text with an asterisk, where the name is a whole word. A longer
+// placeholder could push the text over its length limit.
+func (e *Eraser) EraseProse(text string, at *Location) string {
+	for from := 0; from < len(text); from++ {
+		if !wordStartsAt(text, from) {
+			continue
+		}
+		// Try the longest candidate first, because a name can have several words.
+		for to := min(len(text), from+plain.MaxLine); to > from; to-- {
+			if wordEndsAt(text, to) && e.isForgottenText(text[from:to], at) {
+				text = text[:from] + "*" + text[to:]
+				break
+			}
+		}
+	}
+	return text
+}
+
+// wordSeparators are the characters that can stand on either side of a name in free text.
+const wordSeparators = " ,;:!?()<>[]{}\"'`/=*#|&«»“”„‘’\u00a0\u202f"
+
+// wordStartsAt reports whether a name can start at byte i. That includes a mention such as @ann.
+func wordStartsAt(text string, i int) bool {
+	before, _ := utf8.DecodeLastRuneInString(text[:i])
+	return i == 0 || before == '@' || strings.ContainsRune(wordSeparators, before)
+}
+
+// wordEndsAt reports whether a name can end before byte i. A full stop ends a name in "ask ann.", but not in "ann.lee".
+func wordEndsAt(text string, i int) bool {
+	after, size := utf8.DecodeRuneInString(strings.TrimLeft(text[i:], "."))
+	atEnd := size == 0
+	return atEnd || strings.ContainsRune(wordSeparators, after)
+}
+
+// A person can ask to be forgotten, and licet then erases their name from the audit trail (rule R4). The trail's rows
+// (type Write) form a hash chain, which a changed row would break. So an erased row keeps its original hash, and the
+// cluster signs the new content.
+
+// erasedRow holds the extra fields of a row from which names were erased.
+type erasedRow struct {
+	// originalHash is the row's hash before the erasure.
+	originalHash []byte
+	// seal is the cluster's signature of the row after the erasure.
+	seal []byte
+}
+
+// Erased reports whether names were erased from the row. The chain then proves only the row's
+// position; its seal proves the content.
+func (w *Write) Erased() bool { return w.erased != nil }
+
+// sealText returns the bytes that the seal signs.
+func (w *Write) sealText() []byte {
+	p := w.Proto()
+	p.Seal = nil
+	return store.AppendSized([]byte("licet-erased-row-v1\n"), p, p.SizeVT())
+}
+
+// Sealed returns a copy of an erased row, signed with key. It returns w itself if the row is not
+// erased or already sealed, or if key is nil.
+func (w *Write) Sealed(key ed25519.PrivateKey) *Write {
+	if w.erased == nil || len(w.erased.seal) > 0 || key == nil {
+		return w
+	}
+	next := store.Edit(w)
+	next.erased = &erasedRow{w.erased.originalHash, ed25519.Sign(key, w.sealText())}
+	return next
+}
+
+// SealedBy reports whether the row is erased and one of the keys signed it.
+func (w *Write) SealedBy(keys []ed25519.PublicKey) bool {
+	return w.erased != nil && slices.ContainsFunc(keys, func(key ed25519.PublicKey) bool {
+		return ed25519.Verify(key, w.sealText(), w.erased.seal)
+	})
+}
+
+// EraseRow returns a copy of w without the names of people who were forgotten after w was written. It returns w
+// itself if there is nothing to erase.
+func (e *Eraser) EraseRow(w *Write) *Write {
+	if w.Seq >= e.LastForgettingRow {
+		return w // nobody was forgotten after this row
+	}
+	record := w.Proto()
+	if changed := e.eraseRowRecord(w, record); !changed {
+		return w
+	}
+	original := w.originalHash(new(store.Encoder))
+	record.Original = original[:]
+	record.Seal = nil                 // the seal of an earlier erasure no longer matches
+	next, _ := WriteFromProto(record) // cannot fail: the hashes have the right lengths
+	return next
+}
+
+// eraseRowRecord erases the forgotten names in record, a copy of w, and reports whether there were any. Names occur in
+// the command (the body), in its outcome, and as the actor. A part that can't be decoded stays as it is.
+func (e *Eraser) eraseRowRecord(w *Write, record *fsmpb.WriteRecord) bool {
+	body := new(fsmpb.Body)
+	outcome := new(fsmpb.Outcome)
+	bodyReadable := body.UnmarshalVT(record.Body) == nil
+	outcomeReadable := outcome.UnmarshalVT(record.Outcome) == nil
+	// A location says to which customer a name belongs, because a customer can erase only its own people.
+	location := e.locationOf(w.Seq, body, outcome)
+	// The actor, who sent the request, may belong elsewhere: the vendor's staff also change a customer's pools.
+	actorLocation := location.actorLocation(w, outcome)
+
+	bodyChanged := bodyReadable && e.EraseMessage(body, location)
+	if bodyChanged {
+		record.Body = store.AppendSized(nil, body, body.SizeVT())
+	}
+
+	// The outcome names the actor too. That name is erased separately, because its location is different.
+	actorNameForgotten := outcome.ActorName != "" && e.RowThatForgot(outcome.ActorName, actorLocation) != 0
+	if actorNameForgotten {
+		outcome.ActorName = e.eraseText(personField, outcome.ActorName, actorLocation)
+	}
+	othersErased := outcomeReadable && e.eraseOutcomeExceptActor(outcome, location)
+	outcomeChanged := outcomeReadable && (actorNameForgotten || othersErased)
+	if outcomeChanged {
+		record.Outcome = store.AppendSized(nil, outcome, outcome.SizeVT())
+	}
+
+	actorChanged := actorNameForgotten || e.isForgottenActor(record.Actor, actorLocation)
+	if actorChanged {
+		record.Actor = base.ErasedName
+		// A retried request finds its row by the actor, who is now gone. Stray marks a row that answers no retries.
+		record.Stray = true
+	}
+	return bodyChanged || outcomeChanged || actorChanged
+}
+
+// eraseOutcomeExceptActor erases the forgotten names in an outcome, apart from the actor's name. It reports whether
+// the outcome has changed.
+func (e *Eraser) eraseOutcomeExceptActor(outcome *fsmpb.Outcome, location *Location) bool {
+	actorName := outcome.ActorName
+	outcome.ActorName = ""
+	changed := e.EraseMessage(outcome, location)
+	outcome.ActorName = actorName
+	return changed
+}
+
+// Forgotten records a person whose name was erased from the audit trail. In place of the name, it holds hashes (see
+// Mark), with which nodes find the name in their files. It is immutable.
+type Forgotten struct {
+	*fsmpb.ForgottenRecord
+	store.Hashed
+}
+
+// Message implements store.Row.
+func (x *Forgotten) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindForgotten, x.ForgottenRecord
+}
+
+// Each forgotten name makes all nodes search their history, and its marks take up space. So the requests of a
+// customer's own administrators have a quota (rules M6, R4).
+const (
+	// MaxCustomerErasures is how many names a customer can have erased within ErasureWindowMs.
+	MaxCustomerErasures = 100
+	// ErasureWindowMs is five weeks, which is how long scheduled backups last.
+	ErasureWindowMs = 35 * base.DayMs
+	// MaxCustomerRecords is how many of a customer's records the state keeps, in addition to fsm.MaxForgotten.
+	MaxCustomerRecords = 1000
+	// bytesPerQuotaUnit makes large records count more: each full multiple of this size counts as a further record. A
+	// record can be large, because it lists every pool that the customer has had.
+	bytesPerQuotaUnit = 16 << 10
+)
+
+// countsAgainstCustomer reports whether the erasure counts against a customer's quota. Only such a record has the time
+// of its request, AskedMs.
+func (x *Forgotten) countsAgainstCustomer() bool { return x.AskedMs != 0 }
+
+// RequestedBy returns the customer against whose quota the record counts, or "".
+func (x *Forgotten) RequestedBy() string {
+	if !x.countsAgainstCustomer() {
+		return ""
+	}
+	return x.Within.GetCustomer()
+}
+
+// QuotaWeight returns how many records this one counts as. Only a customer's large records count as more than one.
+func (x *Forgotten) QuotaWeight() int {
+	if !x.countsAgainstCustomer() {
+		return 1
+	}
+	return 1 + x.SizeVT()/bytesPerQuotaUnit
+}
+
+// Mark identifies a name without storing it. The first byte is the name's length, for searching in
+// text. The rest comes from its hash.
+type Mark [16]byte
+
+// markOf returns the mark of a name, ignoring case.
+func markOf(name string) Mark {
+	sum := sha256.Sum256([]byte("licet person\x00" + plain.Lower(name)))
+	sum[0] = byte(len(name) & math.MaxUint8)
+	return Mark(sum[:]) // keeps the first 16 bytes
+}
+
+// NameMarks returns the marks for a ForgetPerson command. For each spelling of a name, they also cover the actors
+// under which the audit trail records that person's commands. For "ann", those are "cert-ann" with a certificate, and
+// "oidc-ann-HASH" after a sign-in. The mark leaves out "-HASH".
+func NameMarks(spellings []string) (marks [][]byte) {
+	for _, name := range spellings {
+		certActor := "cert-" + name
+		// A sign-in's id is ISSUER#SUBJECT. The issuer affects only HASH, so it can be empty here.
+		signInActor := withoutHash(roles.IssuedActor("#" + name))
+		marks = append(marks, WordMarks([]string{name, certActor, signInActor})...)
+	}
+	return marks
+}
+
+// WordMarks returns one mark for each word to erase, such as the name of a person's host, token or actor.
+func WordMarks(words []string) [][]byte {
+	return lists.Map(words, func(word string) []byte {
+		mark := markOf(word)
+		return mark[:]
+	})
+}
+
+// withoutHash turns "oidc-ann-HASH" into "oidc-ann".
+func withoutHash(actor string) string { return actor[:strings.LastIndexByte(actor, '-')] }

@@ -7,6 +7,9 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
 )
 
 // A vendor can host several customers on one cluster. Each may read and erase only their own people's names in the
@@ -227,4 +230,125 @@ func (loc *Location) partLocation(part proto.Message) *Location {
 		}
 	}
 	return loc
+}
+
+// A vendor can host several customers on one cluster. This file works out to which customer the actor of an audit row
+// (a Write) belongs. The actor is whoever sent the row's command. The result is a Location, which belongsTo later
+// compares with a customer's Belongings: the list of their pools, contracts and known actors.
+
+// seatKinds lists the commands that users send for their seats. These commands don't name the sender's customer.
+var seatKinds = []string{
+	"checkout", "renew", "check_in", "bulk", "keep_ticket", "claim_offer", "leave_queue",
+	"convert_project", "return_borrow", "confirm_borrow",
+}
+
+// actorLocation returns the location of a row's actor. It can differ from the row's location, because the vendor's
+// staff also change a customer's pools, and don't belong to that customer.
+func (loc *Location) actorLocation(w *Write, o *fsmpb.Outcome) *Location {
+	sender := *loc
+	if items := o.GetBulk().GetOutcomes(); len(items) > 0 {
+		sender = *loc.partLocation(items[0]) // a bulk has one sender, so its first item stands for all
+	}
+	endsLease := o.GetLeaseEnded() != nil && len(o.SeatChanges) > 0
+	endsOwnLease := endsLease && o.SeatChanges[0].User == plain.Lower(o.ActorName)
+	switch {
+	case o.ActorCustomer != "":
+		// The outcome names the sender's customer, and the location has it already.
+	case endsOwnLease || slices.Contains(seatKinds, w.KindName()):
+		// A user belongs to the customer whose seat they use.
+		if !sender.IdentifiesOwner() {
+			// The seat's customer is unknown, so accept any customer whose Belongings list the actor.
+			sender.requiredActor = w.Actor()
+			sender.matchesAnyCustomer = true
+		}
+	case rules.CustomersAreApart.In(o.Rules):
+		// The row was written under rules that set ActorCustomer for a customer's staff. It is empty, so the sender
+		// belongs to no customer.
+		return &Location{Row: loc.Row}
+	default:
+		// An older row doesn't say whether the customer's or the vendor's staff sent it, so the customer's Belongings
+		// must list the actor too.
+		sender.requiredActor = w.Actor()
+	}
+	return &sender
+}
+
+// A vendor can host several customers on one cluster, and each may read only their own part of the audit trail. This
+// file removes the other parts from an audit row (a Write), which has a command (its body), the command's outcome, and
+// the actor who sent it.
+//
+// The parameter owned lists what the customer owns. A Location says which pool, contract or instance a part concerns.
+
+// FilterForCustomer returns a copy of the row with only the parts that belong to one customer, or nil if none do. The
+// copy is only for reading, because it doesn't match the hash chain. If owned is nil, the result is the row itself.
+func (w *Write) FilterForCustomer(owned *fsmpb.Belongings) *Write {
+	if owned == nil {
+		return w
+	}
+	record := w.Proto()
+	body := new(fsmpb.Body)
+	o := new(fsmpb.Outcome)
+	if body.UnmarshalVT(record.Body) != nil || o.UnmarshalVT(record.Outcome) != nil {
+		return nil
+	}
+	location := locationOf(w.Seq, body, o)
+	if !location.actorLocation(w, o).belongsTo(owned) {
+		record.Actor, o.ActorName = "", ""
+	}
+	location.dropForeignParts(owned, body, o)
+	hasOwnItems := len(o.GetBulk().GetOutcomes()) > 0 || len(body.GetPutPools().GetPools()) > 0
+	if !location.belongsTo(owned) && !hasOwnItems {
+		// The command is not the customer's, so keep only its effects on the customer's seats and accounts.
+		body = nil
+		o = location.effectsOnCustomer(owned, o)
+		if o == nil {
+			return nil
+		}
+	}
+	record.Body = store.AppendSized(nil, body, body.SizeVT())
+	record.Outcome = store.AppendSized(nil, o, o.SizeVT())
+	next, _ := WriteFromProto(record) // cannot fail: the hashes have the right lengths
+	return next
+}
+
+// dropForeignParts removes the batch items and seat changes of other customers from a command and its outcome.
+func (loc *Location) dropForeignParts(owned *fsmpb.Belongings, body *fsmpb.Body, o *fsmpb.Outcome) {
+	if bulk := body.GetBulk(); bulk != nil {
+		bulk.Items = filterParts(owned, loc, bulk.Items)
+	}
+	if bulk := o.GetBulk(); bulk != nil {
+		bulk.Outcomes = filterParts(owned, loc, bulk.Outcomes)
+	}
+	if puts := body.GetPutPools(); puts != nil {
+		puts.Pools = filterParts(owned, loc, puts.Pools)
+		if o.Refusal != nil {
+			// The facts may be about another customer's pool.
+			o.Refusal.Facts = nil
+		}
+	}
+	o.SeatChanges = filterParts(owned, loc, o.SeatChanges)
+}
+
+// effectsOnCustomer reduces an outcome to its changes of the customer's seats and accounts. It returns nil if there are
+// none. The caller has already filtered o.SeatChanges.
+func (loc *Location) effectsOnCustomer(owned *fsmpb.Belongings, o *fsmpb.Outcome) *fsmpb.Outcome {
+	accounts := &fsmpb.Expired{
+		Dormant:   filterParts(owned, loc, o.GetExpired().GetDormant()),
+		Waiting:   filterParts(owned, loc, o.GetExpired().GetWaiting()),
+		Activated: filterParts(owned, loc, o.GetExpired().GetActivated()),
+	}
+	changesAccounts := accounts.SizeVT() > 0 // an empty message has an encoded size of 0
+	if !changesAccounts && len(o.SeatChanges) == 0 {
+		return nil
+	}
+	effects := &fsmpb.Outcome{SeatChanges: o.SeatChanges}
+	if changesAccounts {
+		effects.Result = &fsmpb.Outcome_Expired{Expired: accounts}
+	}
+	return effects
+}
+
+// filterParts deletes the parts that don't belong to the customer, in place.
+func filterParts[M proto.Message](owned *fsmpb.Belongings, at *Location, parts []M) []M {
+	return slices.DeleteFunc(parts, func(m M) bool { return !at.partLocation(m).belongsTo(owned) })
 }

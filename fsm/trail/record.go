@@ -2,13 +2,21 @@ package trail
 
 import (
 	"crypto/sha256"
+	"errors"
+	"fmt"
 	"slices"
+	"sync"
 
 	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -141,4 +149,256 @@ func (t *Tables) OldestWrite() uint64 {
 // CorrectedWallMs returns the wall time of a row in Unix milliseconds, corrected for later setbacks of the clock.
 func (t *Tables) CorrectedWallMs(w *Write) int64 {
 	return t.Meta.ClockSetbacks.CorrectedMs(w.Seq, w.WallMs)
+}
+
+// Clients send an id with each request, so that they can retry it safely. A retry gets the outcome that is recorded in
+// the first attempt's audit row (a Write). RequestIndex maps each RequestKey to the number of that row.
+
+// MaxRequestID is the maximum length of a request id, in bytes.
+const MaxRequestID = 64
+
+// RequestKey returns a request's key in RequestIndex. It joins actor and request id with a NUL, which names can't
+// contain. A hash would be slower: a client's consecutive ids mostly sort together, so lookups stay in the processor's
+// cache.
+func RequestKey(actor, id string) string { return actor + "\x00" + id }
+
+// CheckCaller validates a command's actor and request id.
+func CheckCaller(c *fsmpb.Command) error {
+	if err := signed.CheckName("actor", c.Actor); err != nil {
+		return err
+	}
+	return CheckRequestID(c.RequestId)
+}
+
+// CheckRequestID validates a request id. It must have 1 to MaxRequestID characters from A-Z a-z 0-9 . _ : -.
+func CheckRequestID(id string) error {
+	if id == "" || len(id) > MaxRequestID {
+		return fmt.Errorf("request id: its length of %d is not between 1 and %d", len(id), MaxRequestID)
+	}
+	for i := range len(id) {
+		switch c := id[i]; {
+		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', '0' <= c && c <= '9':
+		case c == '.', c == '_', c == ':', c == '-':
+		default:
+			return fmt.Errorf("request id: %q may only contain letters, digits and . _ : -", id)
+		}
+	}
+	return nil
+}
+
+// RecordedOutcome returns the first attempt's outcome if the command is a retry, or nil if it is a new request (rule
+// E1). key is the command's RequestKey.
+//
+// If a different request has used the id, or the recorded outcome is unreadable, it returns a refusal and sets stray.
+// The refusal's audit row must then be marked as IgnoredByRetries, so that it doesn't take the first attempt's place.
+func (s *State) RecordedOutcome(c *fsmpb.Command, key string) (o *fsmpb.Outcome, stray bool) {
+	seq, ok := s.RequestIndex.Get(key)
+	if !ok {
+		return nil, false
+	}
+	earlier, _ := s.WriteTable.Get(seq)
+	if earlier.WallMs < s.retentionCutoffMs() {
+		return nil, false // the id has expired, and may be used again
+	}
+	if earlier.Fingerprint != sha256.Sum256(c.Body) {
+		refusal := refusals.New(refusals.IdempotencyMismatch, "request_id", c.RequestId)
+		return s.base().RefusedOutcome(refusal), true
+	}
+	o = new(fsmpb.Outcome)
+	if err := proto.Unmarshal(earlier.Outcome(), o); err != nil {
+		refusal := refusals.BadInput(fmt.Errorf("the recorded outcome: %w", err))
+		return s.base().RefusedOutcome(refusal), true
+	}
+	o.Repeated = true
+	return o, false
+}
+
+// WriteForRequest returns the audit row that answers an actor's request id, or nil if there is none (rule E1).
+func (t *Tables) WriteForRequest(actor, requestID string) *Write {
+	seq, ok := t.RequestIndex.Get(RequestKey(actor, requestID))
+	if !ok {
+		return nil
+	}
+	w, _ := t.WriteTable.Get(seq)
+	return w
+}
+
+// CanAnswerRetry reports whether the row can answer a repeated request.
+func (w *Write) CanAnswerRetry() bool { return w.RequestID() != "" && !w.IgnoredByRetries }
+
+// RequestCount returns the number of remembered request ids (rule E1).
+func (t *Tables) RequestCount() int { return t.RequestIndex.Len() }
+
+// Tables holds the audit trail, on top of the tables of package base. Its methods answer queries.
+type Tables struct {
+	base.Tables
+
+	// WriteTable holds the most recent audit rows, keyed by their number.
+	WriteTable store.Table[uint64, *Write]
+	// BackupTable lists the backups that were taken, and ForgottenTable the erasures of people's names. Both are keyed
+	// by the number of their audit row.
+	BackupTable    store.Table[uint64, *TakenBackup]
+	ForgottenTable store.Table[uint64, *Forgotten]
+
+	// The remaining fields are derived from the rows.
+
+	// RequestIndex maps an actor and request id to the number of the request's audit row, so that a retry gets the
+	// same outcome.
+	RequestIndex store.Ordered[string, uint64]
+	// WriteBytes estimates the memory that the audit rows take.
+	WriteBytes uint64
+}
+
+// Each visits all tables and indexes, beginning with those of the embedded Tables.
+func (t *Tables) Each(visit func(store.Named)) {
+	t.Tables.Each(visit)
+	visit(store.PrimaryTable("writeTable", &t.WriteTable))
+	visit(store.PrimaryTable("backupTable", &t.BackupTable))
+	visit(store.PrimaryTable("forgottenTable", &t.ForgottenTable))
+	visit(store.DerivedMap("requestIndex", &t.RequestIndex))
+	visit(store.DerivedValue("writeBytes", &t.WriteBytes))
+}
+
+// State applies commands to the tables. It is not safe for concurrent use.
+type State struct {
+	*Tables
+	*base.Current
+}
+
+// TrailState returns the State that changes t during the current command.
+func (t *Tables) TrailState(current *base.Current) *State { return &State{t, current} }
+
+func (s *State) base() *base.State { return s.BaseState(s.Current) }
+
+// The kinds of read that leave a row in the audit trail (rule R2).
+const (
+	AccessBackup   = "backup"          // a backup
+	AccessAccounts = "account_export"  // an export of an instance's accounts
+	AccessTrail    = "audit_export"    // an export of the audit trail
+	AccessRows     = "audit_names"     // audit rows with real names, if reports are set to use pseudonyms
+	AccessKey      = "license_key"     // an instance's license key
+	AccessNames    = "report_names"    // a report with real names
+	AccessPerson   = "person"          // all data about one person
+	AccessJoin     = "join_token"      // a token with which a node can join the cluster
+	AccessCustomer = "customer_export" // an export of a hosted customer's data
+)
+
+// MaxBackups is the maximum number of backups that the state remembers.
+const MaxBackups = 10_000
+
+// TakenBackup records that somebody took a backup. It is immutable.
+type TakenBackup struct {
+	*fsmpb.BackupRecord
+	store.Hashed
+}
+
+// Message implements store.Row.
+func (x *TakenBackup) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindBackup, x.BackupRecord
+}
+
+// NoteAccess applies a command that records a read of sensitive data (rule R2). cmd.What is one of the kinds above, and
+// cmd.Of names the object that was read. The state machine writes the audit row afterwards, as for other commands, so
+// NoteAccess has little to do but validate the command.
+func (s *State) NoteAccess(o *fsmpb.Outcome, cmd *fsmpb.NoteAccess) {
+	if err := errors.Join(signed.CheckName("what", cmd.What), plain.CheckNote("of", cmd.Of)); err != nil {
+		o.Refusal = refusals.BadInput(err)
+		return
+	}
+	if cmd.What == AccessBackup {
+		s.rememberBackup(cmd.Of)
+	}
+}
+
+// rememberBackup records that the current command's sender took a backup from a node. Backups have a table of their
+// own, because a backup can outlive its audit row.
+func (s *State) rememberBackup(node string) {
+	auditRow := s.Counters.LastAuditRow + 1 // the number that this command's audit row will get
+	record := &fsmpb.BackupRecord{Row: auditRow, WallMs: s.Now.WallMs, Actor: s.Actor, Node: node}
+	store.DropOldestIfFull(&s.Checksum, s.BackupTable, MaxBackups)
+	s.BackupTable.Set(&s.Checksum, auditRow, &TakenBackup{BackupRecord: record})
+}
+
+// BackupsBefore returns the backups that were taken before an audit row, oldest first. The caller must not change them.
+func (t *Tables) BackupsBefore(row uint64) (list []*fsmpb.BackupRecord) {
+	for _, x := range t.BackupTable.Rows.Values() {
+		if x.Row < row {
+			list = append(list, x.BackupRecord)
+		}
+	}
+	return list
+}
+
+// A command's body is an fsmpb.Body, a protobuf oneof with one field for each kind of command. The kind is the number
+// of that field, and its name is the field's name. A Write is the row that a command leaves in the audit trail.
+
+// KindRestore is the kind of the audit row for a restored backup. A restore takes several commands, but leaves only
+// this one row. fsmpb.Body reserves the number, so no command can use it.
+const KindRestore = 10_000
+
+// KindName returns the name of the command's kind, such as create_instance, or "" if this build does not know it.
+func (w *Write) KindName() string { return KindName(w.Kind) }
+
+// KindName returns the name of a command kind, or "" if this build does not know the number.
+func KindName(kind uint32) string {
+	if kind == KindRestore {
+		return "restore_backup"
+	}
+	if int64(kind) >= int64(len(kindNames())) {
+		return ""
+	}
+	return kindNames()[kind]
+}
+
+// CommandName returns the name of a command's kind, or "kind N" if this build does not know it.
+func CommandName(c *fsmpb.Command) string {
+	// The encoded body begins with the tag of its only field.
+	kind, _, tagSize := protowire.ConsumeTag(c.Body)
+	if tagSize < 0 {
+		return "malformed"
+	}
+	if name := KindName(uint32(kind)); name != "" { //nolint:gosec // G115: a field number is not negative
+		return name
+	}
+	return fmt.Sprintf("kind %d", kind)
+}
+
+// kindNames holds the names of this build's command kinds, indexed by number.
+var kindNames = sync.OnceValue(func() []string { return namesByNumber(bodyFields()) })
+
+func bodyFields() protoreflect.FieldDescriptors {
+	return (&fsmpb.Body{}).ProtoReflect().Descriptor().Fields()
+}
+
+// namesByNumber returns the names of fields, indexed by field number. Unused numbers have empty names.
+func namesByNumber(fields protoreflect.FieldDescriptors) (names []string) {
+	for i := range fields.Len() {
+		f := fields.Get(i)
+		for len(names) <= int(f.Number()) {
+			names = append(names, "")
+		}
+		names[f.Number()] = string(f.Name())
+	}
+	return names
+}
+
+var (
+	// confidentialKinds lists the command kinds whose bodies stay out of the audit trail. Its readers
+	// must not see license keys, borrow tokens, API token hashes or personal data.
+	confidentialKinds = kindsNamed(
+		"put_contract", "activate_instance", "put_profile", "note_login",
+		"return_borrow", "confirm_borrow", "create_token", "forget_person", "observe", "keep_standby", "report_outage",
+	)
+	// webhookURLKinds lists the command kinds that can contain a webhook's secret URL.
+	webhookURLKinds = kindsNamed("put_webhook", "note_delivery")
+)
+
+// kindsNamed returns a function that lists the numbers of the named kinds. It looks them up on its first call.
+func kindsNamed(names ...protoreflect.Name) func() []protowire.Number {
+	return sync.OnceValue(func() (kinds []protowire.Number) {
+		for _, name := range names {
+			kinds = append(kinds, bodyFields().ByName(name).Number())
+		}
+		return kinds
+	})
 }

@@ -3,16 +3,28 @@
 package connection
 
 import (
+	"cmp"
 	"crypto/x509"
+	"encoding/base64"
+	"encoding/binary"
+	"encoding/hex"
 	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"net"
 	"net/url"
+	"os"
+	"path/filepath"
+	"runtime"
 	"slices"
+	"strconv"
+	"strings"
+	"unicode"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/text"
 )
 
@@ -131,3 +143,184 @@ func extractCertificates(saved []byte) string {
 
 // ErrNone means that none of the usual places has a connection file.
 var ErrNone = errors.New("there is no connection file")
+
+// Variable is the environment variable that names a connection file or a directory of them, or holds a
+// connection string.
+const Variable = "LICET_CONNECTION"
+
+// DefaultName is the connection file that a program uses if there is no file named after its vendor.
+const DefaultName = "default.licet"
+
+// Find reads the connection file for a vendor's programs. vendor may be empty. hasEndpoints says that the caller
+// already has endpoints from elsewhere. Find then skips the standard directories, because the token in a file
+// there could belong to another cluster.
+func Find(getenv func(string) string, vendor string, hasEndpoints bool) (File, error) {
+	names := []string{DefaultName}
+	if vendor != "" {
+		if err := signed.CheckName("vendor", vendor); err != nil {
+			return File{}, err
+		}
+		names = []string{vendor + ".licet", DefaultName}
+	}
+	dirs := directories(runtime.GOOS, getenv)
+	location := strings.TrimSpace(getenv(Variable))
+	if location != "" {
+		return readFromVariable(location, names)
+	}
+	if hasEndpoints {
+		return File{}, nil
+	}
+	f, tried, err := readFirst(dirs, names)
+	if errors.Is(err, ErrNone) {
+		return f, fmt.Errorf("%w at %s", ErrNone, strings.Join(tried, " or "))
+	}
+	return f, err
+}
+
+// readFromVariable reads the connection that location, the value of Variable, stands for. If location is a directory,
+// it looks there for a file with one of the names.
+func readFromVariable(location string, names []string) (File, error) {
+	if info, err := os.Stat(location); err == nil && info.IsDir() {
+		f, _, err := readFirst([]string{location}, names)
+		if errors.Is(err, ErrNone) {
+			return f, fmt.Errorf("%s: the directory %s has no %s", Variable, location, strings.Join(names, " and no "))
+		}
+		return f, err
+	}
+	f, err := Read(location)
+	if err != nil {
+		return f, fmt.Errorf("%s: %w", Variable, err)
+	}
+	return f, nil
+}
+
+// The indexes of the user's directory and the machine-wide one in the result of directories.
+const (
+	userDirIndex    = 0
+	machineDirIndex = 1
+)
+
+// errUntrustedOwner comes from readShared. On Windows, any user can create a file in the machine-wide directory, so
+// readShared trusts only the files of administrators.
+var errUntrustedOwner = errors.New("ignored because it is not owned by an administrator")
+
+// readFirst reads the first trusted file with one of the names in one of dirs. If there is none, it returns ErrNone and
+// the paths that it has tried. dirs is either a single directory, or the result of directories.
+func readFirst(dirs, names []string) (_ File, tried []string, _ error) {
+	for _, name := range names {
+		for i, dir := range dirs {
+			if dir == "" {
+				continue
+			}
+			path := filepath.Join(dir, name)
+			// Any error counts as absence: on a node, /etc/licet is closed to most users.
+			if _, err := os.Stat(path); err != nil {
+				tried = append(tried, path)
+				continue
+			}
+			readFile := text.ReadFile
+			if i == machineDirIndex {
+				readFile = readShared
+			}
+			f, err := readWith(path, readFile)
+			if errors.Is(err, errUntrustedOwner) {
+				// Skip the file instead of failing, so that one user can't lock the others out.
+				tried = append(tried, path+" ("+errUntrustedOwner.Error()+")")
+				continue
+			}
+			return f, nil, err
+		}
+	}
+	return File{}, tried, ErrNone
+}
+
+// UserDirectory is where licet keeps a user's files. It is empty if the environment doesn't say.
+func UserDirectory(getenv func(string) string) string {
+	return directories(runtime.GOOS, getenv)[userDirIndex]
+}
+
+// directories returns the user's directory and the machine's.
+func directories(system string, getenv func(string) string) []string {
+	licetDirIn := func(variable string, path ...string) string {
+		if getenv(variable) == "" {
+			return ""
+		}
+		return filepath.Join(getenv(variable), filepath.Join(path...), "licet")
+	}
+	switch system {
+	case "windows":
+		return []string{licetDirIn("APPDATA"), cmp.Or(licetDirIn("ProgramData"), `C:\ProgramData\licet`)}
+	case "darwin":
+		return []string{licetDirIn("HOME", "Library", "Application Support"), "/Library/Application Support/licet"}
+	}
+	return []string{cmp.Or(licetDirIn("XDG_CONFIG_HOME"), licetDirIn("HOME", ".config")), "/etc/licet"}
+}
+
+// linePrefix begins a connection string: the file's JSON in base64url, a dot, and the CRC-32 of that JSON in hex.
+const linePrefix = "licet-connection-v1."
+
+var errDamagedLine = errors.New("the connection string is incomplete or damaged; copy all of it again")
+
+// ConnectionString returns the connection as one line that people can paste.
+func (f File) ConnectionString() string {
+	content, _ := json.Marshal(f) // texts can always be encoded
+	return linePrefix + base64.RawURLEncoding.EncodeToString(content) + "." + checksum(content)
+}
+
+func checksum(content []byte) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE(content)) }
+
+// IsConnectionString reports whether a text is meant as a connection string, even a damaged one.
+func IsConnectionString(text string) bool { return strings.HasPrefix(cleanPasted(text), linePrefix) }
+
+// cleanPasted removes what mail programs add to a long line, and the quotes that people copy with it.
+func cleanPasted(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.In(r, unicode.White_Space, unicode.Cf, unicode.Quotation_Mark) || r == '>' || r == '`' {
+			return -1
+		}
+		return r
+	}, text)
+}
+
+func parseLine(text string) (f File, err error) {
+	encoded, rest, _ := strings.Cut(strings.TrimPrefix(cleanPasted(text), linePrefix), ".")
+	content, err := base64.RawURLEncoding.DecodeString(encoded)
+	// Allow a trailing full stop, in case the string was copied from the end of a sentence.
+	if err != nil || strings.TrimSuffix(rest, ".") != checksum(content) {
+		return f, errDamagedLine
+	}
+	if json.Unmarshal(content, &f) != nil || len(f.Endpoints) == 0 {
+		return File{}, errDamagedLine
+	}
+	return f, nil
+}
+
+// TokenSecretBytes is the length of a token's secret, in bytes. The bytes are random, so a fast hash is
+// enough: nobody can try 2^256 values.
+const TokenSecretBytes = 32
+
+const tokenPrefix = "licet_"
+
+// TokenText formats a token as licet_ID_SECRET. SECRET is the secret in hex, followed by a CRC-32
+// of all the text before it. The prefix and checksum let secret scanners recognise real tokens.
+func TokenText(id uint64, secret []byte) string {
+	const capacity = 112 // enough for the longest token
+	text := append(make([]byte, 0, capacity), tokenPrefix...)
+	text = strconv.AppendUint(text, id, 10)
+	text = hex.AppendEncode(append(text, '_'), secret)
+	sum := binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE(text))
+	return string(hex.AppendEncode(text, sum))
+}
+
+// ParseToken parses a token's text, and returns false if it is malformed. It accepts only the exact
+// form that TokenText returns.
+func ParseToken(text string) (id uint64, secret []byte, ok bool) {
+	number, secretHex, _ := strings.Cut(strings.TrimPrefix(text, tokenPrefix), "_")
+	// Parse errors can be ignored, because a malformed token fails the comparison with TokenText below.
+	id, _ = strconv.ParseUint(number, 10, 64)
+	secret, _ = hex.DecodeString(secretHex)
+	if id == 0 || len(secret) != TokenSecretBytes+crc32.Size || TokenText(id, secret[:TokenSecretBytes]) != text {
+		return 0, nil, false
+	}
+	return id, secret[:TokenSecretBytes], true
+}

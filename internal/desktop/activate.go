@@ -3,9 +3,16 @@ package desktop
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync/atomic"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // Activation gives an application a seat that works offline: it borrows the seat for the longest period that the pool
@@ -69,4 +76,243 @@ func (s Store) Move(ctx context.Context, c *client.Client, r Request) (apiv1.Lea
 		}
 	}
 	return s.Borrow(ctx, c, r)
+}
+
+// An activated application runs on a borrow, which is a seat that works offline for a limited time. This file extends
+// the borrow in the background while the application runs, by borrowing the seat again.
+
+const (
+	// extendInterval is how often a running program extends its borrow. A trial is extended more often, so that the
+	// program soon notices a purchase.
+	extendInterval      = day
+	trialExtendInterval = time.Hour
+	// extendRetryInterval is the pause after an attempt that has failed.
+	extendRetryInterval = 10 * time.Minute
+	// firstResponseTimeout is how long after its start a program that wants to exit still waits for the cluster's first
+	// response. A short-lived program must get to extend its borrow, but must not be slow to exit without a network.
+	firstResponseTimeout = 500 * time.Millisecond
+	// finishTimeout is how much longer the program waits for the extension, if the cluster has responded.
+	finishTimeout = 3 * time.Second
+)
+
+// StartExtending extends a seat's borrow in the background, now and from time to time, until stop is called.
+func (s Store) StartExtending(seat *Seat, r Request, connect Connect) (stop func()) {
+	worker := &extender{
+		store:             s,
+		request:           r.forActivation(),
+		seat:              seat,
+		connect:           connect,
+		activationDecided: seat.justBorrowed,
+	}
+	worker.request.onlyExtend = true
+	// Ask for an explicit number of seats, so that the user's other programs can't enlarge the borrow.
+	worker.request.Checkout.Count = max(r.Checkout.Count, 1)
+	return worker.start()
+}
+
+// extender extends the borrow of a running program. The seat's Tracker then switches to the new borrow.
+type extender struct {
+	store   Store
+	request Request
+	seat    *Seat
+	connect Connect
+	// activationDecided is true once the cluster has granted or denied a borrow since the program started. Until then,
+	// an attempt may bring back a borrow that was revoked or moved away, because starting the program shows that the
+	// user wants the seat here. Later attempts are automatic, and must not do that.
+	activationDecided bool
+	// clusterResponded is true while an attempt is under way to which the cluster has responded.
+	clusterResponded atomic.Bool
+}
+
+// start runs the extender in a goroutine, until stop is called.
+func (x *extender) start() (stop func()) {
+	// The two contexts let stop work in two stages, so that an attempt that is under way can finish.
+	// Ending loopCtx prevents further attempts, and ending attemptCtx aborts the current one.
+	attemptCtx, abortAttempt := context.WithCancel(context.WithoutCancel(x.seat.Context()))
+	loopCtx, stopLoop := context.WithCancel(x.seat.Context())
+	// goroutineCtx only signals that the goroutine has returned.
+	goroutineCtx, markFinished := context.WithCancel(attemptCtx)
+	started := time.Now()
+	go func() {
+		defer markFinished()
+		x.run(attemptCtx, loopCtx)
+	}()
+	return func() {
+		defer abortAttempt()
+		stopLoop()
+		x.awaitLastAttempt(goroutineCtx, started)
+	}
+}
+
+// awaitLastAttempt waits for the goroutine to return, within the limits of firstResponseTimeout and finishTimeout.
+func (x *extender) awaitLastAttempt(goroutineCtx context.Context, started time.Time) {
+	// sleep returns false if its context ends first.
+	stillRunning := sleep(goroutineCtx, firstResponseTimeout-time.Since(started))
+	if stillRunning && x.clusterResponded.Load() {
+		sleep(goroutineCtx, finishTimeout)
+	}
+}
+
+// run makes attempts until loopCtx ends. attemptCtx may last a little longer, so that the last attempt can finish.
+func (x *extender) run(attemptCtx, loopCtx context.Context) {
+	var err error
+	if !x.activationDecided {
+		err = x.attempt(attemptCtx)
+	}
+	// Timers stop while a laptop sleeps, so poll the wall clock. Round(0) strips the monotonic reading, and Abs
+	// allows for a clock that was set back.
+	lastAttempt := time.Now().Round(0)
+	for sleep(loopCtx, time.Second) {
+		failed := err != nil
+		if time.Since(lastAttempt).Abs() >= extensionDelay(x.seat.Lease(), lastAttempt, failed) {
+			err = x.attempt(attemptCtx)
+			lastAttempt = time.Now().Round(0)
+		}
+	}
+}
+
+// extensionDelay returns the pause after an attempt. It shrinks towards the borrow's end, so that a late purchase or
+// a short time online still keeps the program running.
+func extensionDelay(l apiv1.Lease, attempt time.Time, failed bool) time.Duration {
+	interval := extendInterval
+	switch {
+	case failed:
+		interval = extendRetryInterval
+	case l.Validity != nil && l.Validity.Trial:
+		interval = trialExtendInterval
+	}
+	return min(interval, l.Ends.Sub(attempt)/2)
+}
+
+// attempt tries once to extend the borrow.
+func (x *extender) attempt(ctx context.Context) error {
+	if !x.seat.Lease().Borrow {
+		return nil // this program has an ordinary lease, because another one uses the borrow
+	}
+	c, err := x.connect()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	// Borrow holds up the user's other requests, so first test with a cheap read whether the cluster responds.
+	if _, err := c.Keys(ctx); err != nil {
+		return err
+	}
+	x.clusterResponded.Store(true)
+	defer x.clusterResponded.Store(false)
+	r := x.request
+	r.Endpoints = c.Endpoints()
+	if x.activationDecided {
+		if err := x.store.removeRevokedBorrows(ctx, c, r); err != nil {
+			return err
+		}
+	}
+	_, err = x.store.Borrow(ctx, c, r)
+	if !isInconclusive(err) {
+		x.activationDecided = true
+	}
+	return err
+}
+
+// removeRevokedBorrows removes the borrows that were revoked or moved, because an automatic extension would bring them
+// back.
+func (s Store) removeRevokedBorrows(ctx context.Context, c *client.Client, r Request) error {
+	borrowsOfThisMachine := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isTiedToOtherMachine)
+	for _, e := range borrowsOfThisMachine {
+		state := e.ConfirmWithCluster(ctx, c)
+		// stateMissing comes from an older cluster, which lacks the borrow but can't say whether it has ended.
+		isGone := state == apiv1.BorrowStateEnded || state == stateMissing
+		if !isGone {
+			continue
+		}
+		// The cluster may still have a seat for this machine, if a response was lost or the license was restored.
+		// recoverBorrow stores such a seat.
+		afterLease := e.Lease.ID - 1 // consider this borrow's own lease and all newer ones
+		recovered, err := s.recoverBorrow(ctx, c, r.forEntry(e), afterLease)
+		switch {
+		case err != nil:
+			return err
+		case state == stateMissing && !recovered:
+			return errors.New("the cluster is too old to say why it lacks the borrow")
+		}
+		e.Remove()
+	}
+	return nil
+}
+
+// An application activates an offline computer by borrowing a seat through files. It saves a request file, which the
+// user sends to the cluster from a connected computer, and then loads the response file. These functions wrap the steps
+// in file.go. They take file paths, and accept only seats of the application's own product.
+
+// SaveRequest writes the request file that activates this machine.
+func (s Store) SaveRequest(ctx context.Context, r Request, path string) error {
+	// List the vendor keys that the application trusts, because the connected computer doesn't know them.
+	keys, _ := client.ParsePublicKeys(r.VendorKeys) // without keys, a seat of any vendor is accepted
+	for _, key := range keys {
+		r.Checkout.VendorKeys = append(r.Checkout.VendorKeys, signed.KeyID(key))
+	}
+	file, err := s.WriteRequest(ctx, r.forActivation())
+	if err != nil {
+		return err
+	}
+	return saveFile(path, file)
+}
+
+// LoadResponse reads a response file and stores its borrowed seat, unless the application could not use the seat.
+func (s Store) LoadResponse(ctx context.Context, r Request, path string, connect Connect) (apiv1.Lease, error) {
+	file, err := text.ReadFile(path)
+	if err != nil {
+		return apiv1.Lease{}, badFile("Choose the response file again.", "The response file can't be read: %v.", err)
+	}
+	var response responseFile
+	if err := decodeFile(responseFormat, file, &response); err != nil {
+		return apiv1.Lease{}, err
+	}
+	if err := s.checkUsable(r, response.Entry); err != nil {
+		return apiv1.Lease{}, err
+	}
+	// The cluster's endpoints are optional, because an offline computer may have no connection file.
+	var endpoints []string
+	if c, err := connect(); err == nil {
+		endpoints = c.Endpoints()
+		c.Close()
+	}
+	return s.Load(ctx, file, endpoints)
+}
+
+// checkUsable refuses another product's, vendor's or user's borrow. Load checks the machine and the time.
+func (s Store) checkUsable(r Request, e Entry) error {
+	const next = "Load the response to this application's request, or write a new request."
+	e.path = s.pathOf(e.Lease)
+	v := r.verifier(e)
+	v.Mark = noClockMark{}                               // this verification must not record the time in the store
+	e.verifiedBorrow, _ = v.VerifyBorrow(e.borrowText()) // nil unless a trusted key has signed the borrow
+	switch {
+	case e.Lease.Product != r.Checkout.Product:
+		return badFile(next, "The response file is for %.60s, not for %s.", e.Lease.Product, r.Checkout.Product)
+	case e.verifiedBorrow == nil:
+		return badFile(next, "The response file contains no seat from a contract of this application's vendor.")
+	case e.isTiedToThisMachine() && !r.matches(e):
+		// The seat is for this machine, but for another user or pool. Load reports a seat for another machine.
+		return badFile(next, "The response file is for %s in pool %s, which the application has not asked for.",
+			e.verifiedBorrow.User, e.verifiedBorrow.Pool)
+	}
+	return nil
+}
+
+// SaveReturn ends the request's borrows on this machine, and writes their return file.
+func (s Store) SaveReturn(ctx context.Context, r Request, path string) error {
+	_, err := s.WriteReturn(ctx, r, func(file []byte) error { return saveFile(path, file) })
+	return err
+}
+
+// saveFile writes a file that only the user can read, because the token in it is enough to return a seat.
+func saveFile(path string, content []byte) error {
+	if err := os.WriteFile(path, content, 0o600); err != nil {
+		return &client.Error{
+			Code: CodeStorage, Detail: fmt.Sprintf("The file can't be written: %v. Nothing was changed.", err),
+			Next: "Choose a directory that you can write to.",
+		}
+	}
+	return nil
 }

@@ -3,9 +3,11 @@ package desktop
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -162,4 +164,340 @@ func storageError(err error) error {
 		Code: CodeStorage, Detail: fmt.Sprintf("The borrowed seat can't be saved: %v.", err),
 		Next: "Check that your home directory is writable and that the disk isn't full.",
 	}
+}
+
+// Before a user borrows a seat for offline use, this file finds the seats that they already have on this computer. The
+// Store has an Entry for each earlier borrow, and for the lease of each running program.
+
+// findClusterBorrows returns the request's borrows, including those that its cluster granted under other addresses.
+// If the request names no user, it fills one in.
+func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Request) ([]Entry, error) {
+	s.updateBorrowEndpoints(ctx, c, *r)
+	if r.UserOmitted {
+		r.Checkout.User = s.defaultUser(*r)
+	}
+	found, err := r.filterByVendor(ctx, c, s.borrows(*r))
+	if err != nil {
+		return nil, err
+	}
+	if r.onlyExtend && len(found) == 0 {
+		return nil, r.notBorrowedError()
+	}
+	return found, r.checkSingleVendor(ctx, c, found)
+}
+
+// updateBorrowEndpoints finds the stored borrows that c's cluster granted under other addresses, and saves them with
+// the present addresses. It recognises the cluster by its signing keys.
+func (s Store) updateBorrowEndpoints(ctx context.Context, c *client.Client, r Request) {
+	anyCluster := r
+	anyCluster.Endpoints = nil
+	for _, e := range s.productEntries(anyCluster) {
+		if !e.Lease.Borrow || e.IsFromCluster(c.Endpoints()) || time.Now().After(e.Lease.Ends) {
+			continue
+		}
+		briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
+		keys, err := c.Keys(briefCtx)
+		cancel()
+		isKnown := func(k apiv1.PublicKey) bool { return strings.Contains(e.ClusterKeysPEM, k.Pem) }
+		if err == nil && slices.ContainsFunc(keys.Value.SigningKeys, isKnown) {
+			e.Endpoints = c.Endpoints()
+			const withLock = false
+			_ = s.save(&e, withLock) // on failure, the borrow still looks like another cluster's
+		}
+	}
+}
+
+// candidatesForReplacement lists the entries that a new borrow may replace, in order of preference: the given borrows,
+// and then the leases of running programs.
+func (s Store) candidatesForReplacement(
+	ctx context.Context, c *client.Client, r Request, borrows []Entry,
+) ([]Entry, error) {
+	runningLeases, err := r.filterByVendor(ctx, c, s.replaceableLeases(r))
+	if err != nil {
+		return nil, err
+	}
+	candidates := slices.Concat(borrows, runningLeases)
+	return candidates, r.checkSingleVendor(ctx, c, candidates)
+}
+
+// largestRunningCount returns how many seats the largest of the user's running programs has.
+func (s Store) largestRunningCount(r Request) (largest uint64) {
+	for _, e := range s.replaceableLeases(r) {
+		if r.isKnownToMatchVendor(e) && !e.isAbandoned() {
+			largest = max(largest, e.Lease.Count)
+		}
+	}
+	return largest
+}
+
+// isMetBy reports whether a borrow has enough seats and days for the request. A request for the longest period is never
+// met, because only the cluster knows that period.
+func (r Request) isMetBy(e Entry) bool {
+	b, err := r.verifier(e).VerifyBorrow(e.borrowText())
+	if err != nil || r.wantsOtherResource(e) {
+		return false
+	}
+	return b.Count >= r.Checkout.Count && r.Checkout.BorrowDays != client.Longest &&
+		r.IsLongEnough(time.Until(b.Expiry))
+}
+
+// IsLongEnough reports whether a time covers the days that were asked for, give or take an hour.
+func (r Request) IsLongEnough(lasts time.Duration) bool {
+	return lasts > time.Duration(r.Checkout.BorrowDays)*day-time.Hour
+}
+
+// A user who borrows a seat for offline use may already have one: an earlier borrow, or the lease of a running program.
+// Each of these has an Entry on this computer. This file chooses one for the cluster to swap for the new borrow, so
+// that the user needs no second seat.
+
+// borrowReplacing borrows in place of the first entry whose lease the cluster still has. It returns the new lease and
+// the replaced entry, which is empty if nothing was replaced.
+func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries []Entry) (*apiv1.Lease, Entry, error) {
+	for i, old := range entries {
+		oldLease := old.Lease
+		if r.isTooSmallFor(old) || old.isMissingInCluster() {
+			continue
+		}
+		if _, err := c.Lease(ctx, oldLease.ID, client.WithHandle(oldLease.Handle)); isLeaseGone(err) {
+			continue
+		}
+		checkout := r.replacementFor(old)
+		checkout.Pool = r.bestPool(ctx, c, checkout)
+		lease, err := requestBorrow(ctx, c, checkout)
+		switch code := client.CodeOf(err); {
+		case isClusterTooOld(err): // the cluster's version can't replace leases
+			lease, err = borrowSecondSeat(ctx, c, checkout, old)
+			return lease, Entry{}, err
+		case !oldLease.Borrow && r.maySkipLease(code):
+			// This program's lease can't become a borrow, so try the next entry.
+		case oldLease.Borrow && isSeatShortage(err) && hasProgramWithSeats(entries[i:], checkout.Count):
+			// The borrow can't grow, but a running program's lease has enough seats. Go on to replace that
+			// lease, for at least as many days as the borrow had left.
+			r.Checkout.BorrowDays = checkout.BorrowDays
+		default:
+			return lease, old, err
+		}
+	}
+	lease, err := r.borrowAdditionalSeats(ctx, c, entries)
+	return lease, Entry{}, err
+}
+
+// hasProgramWithSeats reports whether an entry belongs to a program that has count seats and can switch to a borrow.
+func hasProgramWithSeats(entries []Entry, count uint64) bool {
+	return slices.ContainsFunc(entries, func(e Entry) bool { return e.CanSwitchToBorrow && e.Lease.Count == count })
+}
+
+// borrowAdditionalSeats borrows free seats, once it is clear that none of the entries can be replaced.
+func (r Request) borrowAdditionalSeats(ctx context.Context, c *client.Client, entries []Entry) (*apiv1.Lease, error) {
+	lease, err := requestBorrow(ctx, c, r.plainCheckout(entries))
+	if at := slices.IndexFunc(entries, r.isTooSmallFor); at >= 0 && isSeatShortage(err) {
+		err = withNextStep(err, fmt.Sprintf("Your program is using %d seats on this computer. "+
+			"Borrow at least that many, or close the program first.", entries[at].Lease.Count))
+	}
+	return lease, err
+}
+
+// plainCheckout returns the request for a borrow that names no lease to replace. That is normally r.Checkout.
+//
+// The exception is if the newest entry, entries[0], is a valid borrow that is locked to a computer. An earlier attempt
+// may have replaced that borrow, without its response arriving here. The request then uses the entry's user and host,
+// because the cluster finds that attempt's borrow only under these names.
+func (r Request) plainCheckout(entries []Entry) apiv1.Checkout {
+	if len(entries) > 0 && entries[0].isTiedToMachine() && !entries[0].hasExpired() {
+		return withNamesOf(r.Checkout, entries[0])
+	}
+	return r.Checkout
+}
+
+// bestPool returns the pool for a request that replaces a lease, which is normally the lease's own pool. Dry runs
+// select another pool in two cases: the lease's pool denies the borrow, or the request is for the longest period and
+// another pool grants more days, as when a trial was followed by a purchase.
+func (r Request) bestPool(ctx context.Context, c *client.Client, checkout apiv1.Checkout) string {
+	best := checkout.Pool
+	if userChosePool := r.Checkout.Pool != ""; userChosePool {
+		return best
+	}
+	pools, _ := poolsFor(ctx, c, r.Checkout, r.Checkout.Vendor) // the checkout itself reports what is wrong
+	others := slices.DeleteFunc(pools, func(pool string) bool { return pool == best })
+	if len(others) == 0 {
+		return best
+	}
+	var bestEnd time.Time
+	for _, pool := range append([]string{best}, others...) {
+		checkout.Pool = pool
+		lease, err := requestBorrow(client.WithDryRun(ctx), c, checkout)
+		if err != nil {
+			continue
+		}
+		// Each dry run starts a little later than the last, so ignore a gain of an hour or less.
+		if lease.Ends.After(bestEnd.Add(time.Hour)) {
+			best = pool
+			bestEnd = lease.Ends
+		}
+		if r.Checkout.BorrowDays != client.Longest {
+			break // for a fixed number of days, the first pool that grants them will do
+		}
+	}
+	return best
+}
+
+// isTooSmallFor reports whether the requested borrow has fewer seats than the entry's running program uses.
+func (r Request) isTooSmallFor(e Entry) bool {
+	return !e.Lease.Borrow && r.Checkout.Count != 0 && r.Checkout.Count < e.Lease.Count
+}
+
+// maySkipLease reports whether to try the next entry after the cluster has denied replacing a lease with this code.
+// That helps if only this lease can't be replaced, or if its pool forbids the borrow and the user has named no pool.
+func (r Request) maySkipLease(code apiv1.Code) bool {
+	poolDenies := code == apiv1.CodeBorrowNotAllowed || code == apiv1.CodeBorrowBarred
+	mayTryOtherPool := poolDenies && r.Checkout.Pool == ""
+	return code == apiv1.CodeLeaseNotReplaced || mayTryOtherPool
+}
+
+// replacementFor returns the checkout that replaces an entry, with at least its seats and its remaining days.
+func (r Request) replacementFor(old Entry) apiv1.Checkout {
+	checkout := withNamesOf(r.Checkout, old)
+	l := old.Lease
+	checkout.Pool = l.Pool
+	checkout.Vendor = ""
+	checkout.Count = max(checkout.Count, l.Count)
+	checkout.Released = cmp.Or(checkout.Released, old.ProgramReleaseDate)
+	if l.Borrow {
+		left := max(time.Until(l.Ends), 0)
+		daysLeft := uint32((left + day - 1) / day) //nolint:gosec // G115: a Duration has fewer days
+		checkout.BorrowDays = max(checkout.BorrowDays, daysLeft)
+	}
+	checkout.Replaces = &apiv1.Replaced{Lease: l.ID, Handle: l.Handle}
+	return checkout
+}
+
+// withNamesOf gives a request the user and machine of an entry, and its cost centre and groups unless it has its own.
+func withNamesOf(checkout apiv1.Checkout, old Entry) apiv1.Checkout {
+	checkout.User = old.Lease.User
+	checkout.Client = old.Lease.Client
+	checkout.CostCentre = cmp.Or(checkout.CostCentre, old.Lease.CostCentre)
+	if old.isTiedToThisMachine() {
+		checkout.Fingerprint = old.verifiedBorrow.Lock.Fingerprint
+	}
+	if checkout.Groups == nil {
+		checkout.Groups = old.Groups
+	}
+	return checkout
+}
+
+// This part sends the checkout for a borrow, which is a lease that works offline. It has fallbacks for clusters whose
+// version can't lock a borrow to a computer, or can't swap an existing lease for the borrow.
+
+// requestBorrow sends the checkout for a borrow. Its fingerprint identifies the computer to lock the borrow to. If the
+// cluster is too old for fingerprints, it tries again without one, and the borrow is then bound to the host name.
+func requestBorrow(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (*apiv1.Lease, error) {
+	lease, err := requestBorrowOnce(ctx, c, checkout)
+	switch {
+	case !isClusterTooOld(err):
+		return lease, err
+	case asksToMove(checkout):
+		// A move from another computer has no such fallback.
+		return nil, explainTooOld(err)
+	}
+	checkout.Fingerprint = ""
+	checkout.Portable = false
+	return requestBorrowOnce(ctx, c, checkout)
+}
+
+func requestBorrowOnce(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (*apiv1.Lease, error) {
+	response, err := c.Checkout(ctx, checkout)
+	switch {
+	case err != nil:
+		return nil, err
+	case response.Value.Lease == nil:
+		return nil, &client.Error{
+			Code: client.CodeBadAnswer, Detail: "The license server's response contains no borrowed seat.",
+		}
+	}
+	return response.Value.Lease, nil
+}
+
+// isClusterTooOld reports whether a cluster may have refused a request because of a field that it doesn't take yet.
+func isClusterTooOld(err error) bool {
+	code := client.CodeOf(err)
+	return code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
+}
+
+// explainTooOld rewords the error of a cluster that doesn't support fingerprints or moves yet. Only the error's text
+// says which field the cluster has rejected.
+func explainTooOld(err error) error {
+	var e *client.Error
+	if !errors.As(err, &e) {
+		return err
+	}
+	if strings.Contains(e.Detail, `"move_from"`) || strings.Contains(e.Detail, "named host") {
+		return &client.Error{
+			Code:   apiv1.CodeUnsupported,
+			Status: e.Status,
+			Detail: "The license server is too old to move a seat from a named computer. Nothing was borrowed.",
+			Next:   "Ask your license administrator to revoke that computer's seat, and then borrow without a move.",
+		}
+	}
+	if e.Code != apiv1.CodeUnsupported && !strings.Contains(e.Detail, `"fingerprint"`) {
+		return err
+	}
+	return &client.Error{
+		Code: apiv1.CodeUnsupported, Status: e.Status,
+		Next: "Ask your license administrator to finish upgrading the license server.",
+		Detail: "The license server is too old to lock a borrowed seat to a computer, or to move one. " +
+			"Nothing was borrowed.",
+	}
+}
+
+// borrowSecondSeat borrows from a cluster that is too old to replace a lease. The user has two seats for a moment, so
+// the old one must be returnable.
+func borrowSecondSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout, old Entry) (*apiv1.Lease, error) {
+	if old.Lease.Borrow {
+		_, err := c.ReturnBorrow(client.WithDryRun(ctx), old.Lease.Token)
+		if client.CodeOf(err) == apiv1.CodeBorrowNotReturnable {
+			return nil, withNextStep(err, "Borrow again after the seat expires. "+
+				"The license server must be upgraded before it can extend a borrowed seat.")
+		}
+	}
+	checkout.Replaces = nil
+	lease, err := requestBorrow(ctx, c, checkout)
+	if isSeatShortage(err) {
+		action := "Close the program"
+		if old.Lease.Borrow {
+			action = "Return your borrowed seat"
+		}
+		err = withNextStep(err, action+" and borrow again. "+
+			"The license server must be upgraded before it can swap one seat for another.")
+	}
+	return lease, err
+}
+
+// isSeatShortage reports whether a request was denied because no seat is available to the user at the moment.
+func isSeatShortage(err error) bool {
+	return slices.Contains([]apiv1.Code{
+		apiv1.CodePoolFull, apiv1.CodeCapReached, apiv1.CodeSeatsReserved, apiv1.CodeQuantityReached,
+		apiv1.CodeQueueAhead, apiv1.CodeLimitReached,
+	}, client.CodeOf(err))
+}
+
+// withNextStep replaces the advice in a client error.
+func withNextStep(err error, next string) error {
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		e.Next = next
+	}
+	return err
+}
+
+func asksToMove(checkout apiv1.Checkout) bool { return checkout.Move || checkout.MoveFrom != "" }
+
+// MoveChoices returns the comma-separated names of the machines from which the user could move a borrowed seat to this
+// machine (rule K13). It gets them from a dry run of the move. It returns "" unless there are several.
+func (s Store) MoveChoices(ctx context.Context, c *client.Client, r Request) string {
+	borrows := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isTiedToOtherMachine)
+	s.addFingerprint(&r)
+	lease, err := requestBorrowOnce(client.WithDryRun(ctx), c, r.plainCheckout(borrows))
+	if err != nil || lease.OtherMachines == "" {
+		return "" // the move itself reports what is wrong
+	}
+	return lease.MovedFrom + ", " + lease.OtherMachines
 }

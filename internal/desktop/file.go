@@ -2,12 +2,22 @@ package desktop
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/atomicfile"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // CodeBadFile means that a request, response or return file is damaged, or is not for this step or this machine.
@@ -80,4 +90,299 @@ func decodeFile(format string, file []byte, content any) error {
 
 func badFile(next, format string, args ...any) error {
 	return &client.Error{Code: CodeBadFile, Detail: fmt.Sprintf(format, args...) + " Nothing was changed.", Next: next}
+}
+
+// A computer without a network borrows in three steps: it writes a request file, a connected machine sends the request
+// and writes a response file, and the computer loads the response. The request needs no signature, because the borrow
+// is locked to the computer's fingerprint.
+//
+// A borrow is a lease that works offline. The computer keeps each borrow as an Entry, which is a file in its Store.
+
+// requestFile is the content of a request file.
+type requestFile struct {
+	Checkout       apiv1.Checkout `json:"checkout"`
+	ForCurrentUser bool           `json:"own,omitempty"`
+	// CurrentBorrow is the borrow that the computer has, in case the cluster has forgotten it.
+	CurrentBorrow *apiv1.BorrowConfirmation `json:"has,omitempty"`
+}
+
+// responseFile is the content of a response file.
+type responseFile struct {
+	Entry Entry `json:"borrow"`
+	// ReplacedLeaseID is the lease that the request asked to replace, or 0.
+	ReplacedLeaseID uint64 `json:"replaces,omitempty"`
+}
+
+// WriteRequest returns the request file for a borrow on this machine. It extends the user's current borrow, if any.
+func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
+	if err := s.makeDirectory(); err != nil {
+		return nil, storageError(err)
+	}
+	unlock := s.lockBorrowing(ctx)
+	defer unlock()
+	if err := s.ensureFingerprint(&r); err != nil {
+		return nil, storageError(err)
+	}
+	// Lock the borrow to this machine, even if the request has another host name.
+	r.Checkout.Portable = false
+	request := requestFile{Checkout: r.Checkout, ForCurrentUser: r.ForApplication || r.UserOmitted}
+	borrowsHere := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isTiedToOtherMachine)
+	if len(borrowsHere) > 0 {
+		current := borrowsHere[0]
+		request.Checkout = r.replacementFor(current)
+		// replacementFor selects the current borrow's pool. Keep the pool and the vendor that the user asked for.
+		request.Checkout.Pool = r.Checkout.Pool
+		request.Checkout.Vendor = r.Checkout.Vendor
+		request.CurrentBorrow = new(current.confirmation())
+	}
+	return encodeFile(requestFormat, request)
+}
+
+// unexpiredBorrows returns the request's borrows that have not expired. If the request names no user, it fills one in.
+func (s Store) unexpiredBorrows(r *Request) []Entry {
+	if r.UserOmitted {
+		r.Checkout.User = s.defaultUser(*r)
+	}
+	return slices.DeleteFunc(s.borrows(*r), Entry.hasExpired)
+}
+
+func (e Entry) hasExpired() bool { return time.Now().After(e.Lease.Ends) }
+
+// RespondToRequestFile borrows what a request file asks for, and returns the response file. Repeating it takes no
+// second seat.
+func RespondToRequestFile(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, []byte, error) {
+	var request requestFile
+	if err := decodeFile(requestFormat, file, &request); err != nil {
+		return apiv1.Lease{}, nil, err
+	}
+	if request.Checkout.Fingerprint == "" || request.Checkout.BorrowDays == 0 {
+		return apiv1.Lease{}, nil, badFile(fileKinds[requestFormat].howToReplace,
+			"The request file doesn't ask to borrow a seat for a specific computer.")
+	}
+	keys, err := c.Keys(ctx)
+	if err != nil {
+		return apiv1.Lease{}, nil, err
+	}
+	if request.CurrentBorrow != nil {
+		// Remind the cluster of the borrow that is to be replaced. If that fails, the checkout below reports why.
+		_, _ = c.ConfirmBorrow(ctx, *request.CurrentBorrow)
+	}
+	// Cancelling the checkout would release the new seats, and with them the replaced ones.
+	lease, err := requestBorrowOnce(context.WithoutCancel(ctx), c, request.Checkout)
+	if err != nil {
+		return apiv1.Lease{}, nil, explainTooOld(err)
+	}
+	r := Request{Checkout: request.Checkout}
+	var noOldEntry Entry // only the offline computer has the replaced entry
+	response := responseFile{Entry: r.newBorrowEntry(*lease, noOldEntry, c.Endpoints(), keys.Value.SigningKeys)}
+	response.Entry.ForCurrentUser = request.ForCurrentUser
+	response.Entry.MachineDigest = "" // the entry is for the offline computer, not for this one
+	if old := request.Checkout.Replaces; old != nil {
+		response.ReplacedLeaseID = old.Lease
+	}
+	encoded, err := encodeFile(responseFormat, response)
+	return *lease, encoded, err
+}
+
+// Load verifies the borrow in a response file, and stores it. endpoints are this machine's addresses for the cluster,
+// if it has any. If Load fails, the store is as it was.
+func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1.Lease, error) {
+	var response responseFile
+	if err := decodeFile(responseFormat, file, &response); err != nil {
+		return apiv1.Lease{}, err
+	}
+	unlock := s.lockBorrowing(ctx)
+	defer unlock()
+	e := response.Entry
+	e.path = s.pathOf(e.Lease)
+	e.Endpoints = slices.Concat(e.Endpoints, endpoints)
+	r := Request{Checkout: apiv1.Checkout{Product: e.Lease.Product, User: e.Lease.User, Client: e.Lease.Client}}
+	if err := r.checkResponse(e); err != nil {
+		return apiv1.Lease{}, err
+	}
+	replaced, err := s.entriesReplacedBy(r, e, response.ReplacedLeaseID)
+	if err != nil {
+		return apiv1.Lease{}, err
+	}
+	e.inheritSlots(replaced)  // programs that run on the replaced borrows now count towards this one
+	const withoutLock = false // the borrow doesn't depend on this process staying alive
+	if err := s.save(&e, withoutLock); err != nil {
+		return apiv1.Lease{}, storageError(err)
+	}
+	removeAll(replaced)
+	return e.Lease, nil
+}
+
+// entriesReplacedBy returns the entries that the loaded borrow e replaces: those of the same pool, and replacedLease,
+// which the request file asked to replace. It fails if e was already returned, or if a newer borrow is stored.
+func (s Store) entriesReplacedBy(r Request, e Entry, replacedLease uint64) (replaced []Entry, err error) {
+	for _, old := range slices.Concat(s.borrows(r), s.returnedBorrows(r)) {
+		if !old.hasSameClusterAs(e) || old.isTiedToOtherMachine() {
+			continue // borrows of other clusters and machines are unaffected
+		}
+		samePool := old.Lease.Pool == e.Lease.Pool
+		if samePool {
+			if err := checkResponseNotOutdated(e, old); err != nil {
+				return nil, err
+			}
+		}
+		if old.path == e.path {
+			continue // saving e overwrites this entry, so it must not be removed afterwards
+		}
+		if samePool || old.Lease.ID == replacedLease {
+			replaced = append(replaced, old)
+		}
+	}
+	return replaced, nil
+}
+
+// checkResponseNotOutdated compares a loaded borrow with a stored one of the same pool. An old response file must
+// neither bring back a seat that was returned, nor replace a newer one.
+func checkResponseNotOutdated(loaded, stored Entry) error {
+	loadedIsNewer := loaded.Lease.Since.After(stored.Lease.Since)
+	if stored.isReturned() && !loadedIsNewer {
+		return badFile(fileKinds[requestFormat].howToReplace, "The borrowed seat in this response file was returned.")
+	}
+	storedIsNewer := stored.Lease.Since.After(loaded.Lease.Since)
+	if storedIsNewer && !stored.hasExpired() {
+		return badFile("Keep using that seat.", "This computer already has a newer borrowed seat.")
+	}
+	return nil
+}
+
+// checkResponse refuses a borrow that would not work here and now.
+func (r Request) checkResponse(e Entry) error {
+	v := r.verifier(e)
+	v.Mark = noClockMark{}
+	// If the token is genuine but can't be used, VerifyBorrow returns its content together with the error.
+	borrow, err := v.VerifyBorrow(e.borrowText())
+	switch {
+	case borrow == nil || borrow.Lock == nil || !e.Lease.Borrow:
+		return badFile(fileKinds[responseFormat].howToReplace, "The response file contains no valid borrowed seat.")
+	case errors.Is(err, client.ErrOtherClient):
+		return badFile(
+			fileKinds[responseFormat].howToUse,
+			"The response file is for a different computer named %s.",
+			borrow.Client,
+		)
+	case err != nil:
+		next := "Check this computer's date and time. If they are correct, send a new request."
+		reason := strings.ReplaceAll(err.Error(), "\n", "; ")
+		return badFile(next, "The borrowed seat in the response file can't be used: %s.", reason)
+	}
+	return nil
+}
+
+// hasSameClusterAs reports whether two borrows come from the same cluster: the keys of e verify the other's token.
+func (e Entry) hasSameClusterAs(other Entry) bool {
+	keys, _ := client.ParsePublicKeys([]byte(e.ClusterKeysPEM)) // without keys, nothing verifies
+	_, err := signed.VerifyBorrow(other.Lease.Token, keys)
+	return err == nil
+}
+
+// noClockMark replaces the clock mark, the file in which a Verifier records the latest time that it has seen. It stores
+// nothing, so that verifying a borrow doesn't change the store.
+type noClockMark struct{}
+
+func (noClockMark) Load() ([]byte, error) { return nil, nil }
+
+func (noClockMark) Store([]byte) error { return nil }
+
+// A borrow is a lease that works offline, and is stored as an Entry: a file in the computer's Store. To return a borrow
+// early, a computer without a network stops using it and writes its token into a return file, which a connected machine
+// sends.
+//
+// The entry is renamed to *.returned, and stays until it expires. A lost return file can thus be written again, and the
+// user can't get the seat back by loading the response file that granted it.
+
+const returnedExtension = ".returned"
+
+// returnFile is the content of a return file.
+type returnFile struct {
+	Leases []apiv1.Lease `json:"borrows"`
+}
+
+func (e Entry) isReturned() bool { return filepath.Ext(e.path) == returnedExtension }
+
+// returnedBorrows returns the request's borrows that were written into a return file.
+func (s Store) returnedBorrows(r Request) []Entry {
+	return slices.DeleteFunc(
+		r.filterByProduct(s.entries(returnedExtension)),
+		func(e Entry) bool { return !r.matches(e) },
+	)
+}
+
+// WriteReturn ends the request's borrows on this machine, once write has saved their return file.
+func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) error) ([]apiv1.Lease, error) {
+	unlock := s.lockBorrowing(ctx)
+	defer unlock()
+	borrows := s.unexpiredBorrows(&r)
+	// The token of a borrow that is locked to a machine says whether the contract forbids an early return (Final).
+	forbidsEarlyReturn := func(e Entry) bool { return e.isTiedToMachine() && e.verifiedBorrow.Lock.Final }
+	if at := slices.IndexFunc(borrows, forbidsEarlyReturn); at >= 0 {
+		l := borrows[at].Lease
+		return nil, &client.Error{
+			Code: apiv1.CodeBorrowNotReturnable, Status: http.StatusConflict,
+			Detail: fmt.Sprintf("The contract allows no early return of %s, "+
+				"so the borrowed seat stays on this computer.", l.Product),
+			Next: "Wait until the seat expires on " + humanize.FormatTime(l.Ends) + ". If the contract has changed, " +
+				"borrow the seat again and then return it.",
+		}
+	}
+	var content returnFile
+	for _, e := range slices.Concat(borrows, s.returnedBorrows(r)) {
+		content.Leases = append(content.Leases, e.Lease)
+	}
+	if content.Leases == nil {
+		return nil, r.notBorrowedError()
+	}
+	file, err := encodeFile(returnFormat, content)
+	if err != nil {
+		return nil, err
+	}
+	if err := write(file); err != nil {
+		return nil, err
+	}
+	for _, e := range borrows {
+		if err := atomicfile.Rename(e.path, e.siblingPath(returnedExtension)); err != nil {
+			return nil, &client.Error{
+				Code:   CodeStorage,
+				Detail: fmt.Sprintf("The borrowed seat can't be removed from this computer: %v.", err),
+				Next:   "Don't send the file. Check that your home directory is writable, and try again.",
+			}
+		}
+		_ = os.Remove(e.clockMarkPath()) // a leftover clock mark is harmless
+	}
+	return content.Leases, nil
+}
+
+// SendReturn gives back the borrows in a return file. It returns those that the cluster still had, and those that had
+// already ended.
+func SendReturn(ctx context.Context, c *client.Client, file []byte) (returned, ended []apiv1.Lease, err error) {
+	var content returnFile
+	if err := decodeFile(returnFormat, file, &content); err != nil {
+		return nil, nil, err
+	}
+	for _, l := range content.Leases {
+		// Ask the cluster what has become of the borrow since the file was written.
+		state := Entry{Lease: l}.ConfirmWithCluster(ctx, c)
+		if state == apiv1.BorrowStateExtended {
+			// A newer borrow has replaced this one, and keeps the seat.
+			ended = append(ended, l)
+			continue
+		}
+		response, returnErr := c.ReturnBorrow(ctx, l.Token)
+		switch {
+		case client.CodeOf(returnErr) == apiv1.CodeBorrowNotReturnable:
+			again := "To use it on that computer again, start over with a new request file."
+			err = errors.Join(err, withNextStep(returnErr, "The seat is still borrowed. "+again))
+		case returnErr != nil:
+			err = errors.Join(err, returnErr)
+		case response.Value.Already:
+			ended = append(ended, l)
+		default:
+			returned = append(returned, l)
+		}
+	}
+	return returned, ended, err
 }

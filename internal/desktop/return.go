@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Return checks the request's borrowed seats in before they expire. The result lists their leases.
@@ -79,4 +82,238 @@ func returnAndRemove(ctx context.Context, c *client.Client, e Entry) error {
 	}
 	e.Remove()
 	return nil
+}
+
+// This part checks the borrows on this machine against the cluster (rule K15). A borrow is a lease for offline use,
+// which the machine proves with a signed token.
+//
+// Ann's laptop has a token for lease 7, valid until Friday, but the cluster has no lease 7. Perhaps Ann has moved the
+// seat to another machine, and the token must be deleted. Or the cluster was restored from an older backup, and Ann may
+// go on working. To find out, the laptop presents the token ("confirms" it), which leads to one of five states:
+//
+//	state      the cluster                                     the token
+//	counted    has the lease, or has just recreated it         is kept
+//	uncounted  has lost the lease, and can't recreate it       is kept, though it occupies no seat in the pool
+//	ended      knows that it was returned, moved or revoked    is deleted
+//	missing    lacks the lease, and is too old to say why      is deleted if there are other signs of its end
+//	unknown    didn't answer, or didn't grant this borrow      is kept
+
+const (
+	// stateUnknown means that the cluster didn't answer, or is not the one that granted the borrow.
+	stateUnknown apiv1.BorrowState = ""
+	// stateMissing means that the cluster lacks the borrow, and is too old to say why.
+	stateMissing apiv1.BorrowState = "missing"
+)
+
+// ConfirmWithCluster returns the state of the entry's borrow. As a side effect, a cluster that has lost the lease
+// recreates it if the seats are free.
+func (e Entry) ConfirmWithCluster(ctx context.Context, c *client.Client) apiv1.BorrowState {
+	briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
+	defer cancel()
+	// A read is enough for nearly all borrows, and leaves no audit entry. The lease must also end when the token does,
+	// because the same number alone doesn't prove that it is the same borrow.
+	lease, readErr := c.Lease(briefCtx, e.Lease.ID, client.WithHandle(e.Lease.Handle))
+	switch {
+	case readErr == nil && lease.Value.Ends.Unix() == e.Lease.Ends.Unix():
+		return apiv1.BorrowStateCounted
+	case isInconclusive(readErr): // no valid response, or the API token was rejected
+		return stateUnknown
+	}
+	status, confirmErr := c.ConfirmBorrow(ctx, e.confirmation())
+	if confirmErr == nil {
+		return status.Value.State
+	}
+	// Without a confirmation, only the read can show that the lease is gone. It must come from the cluster that granted
+	// the borrow, because another cluster of the vendor may have had a lease of the same number.
+	leaseIsGone := client.CodeOf(readErr) == apiv1.CodeLeaseEnded && e.IsFromCluster(c.Endpoints())
+	switch {
+	case !leaseIsGone:
+		return stateUnknown
+	case isTooOldToConfirm(confirmErr):
+		return stateMissing
+	}
+	// The read shows that the borrow occupies no seat, but nothing shows that anybody has ended it.
+	return apiv1.BorrowStateUncounted
+}
+
+// isTooOldToConfirm reports whether an error means that the cluster is too old to confirm borrows.
+func isTooOldToConfirm(err error) bool {
+	e, ok := errors.AsType[*client.Error](err)
+	return ok && (e.Status == http.StatusNotFound || e.Code == apiv1.CodeUnsupported)
+}
+
+func (e Entry) confirmation() apiv1.BorrowConfirmation {
+	l := e.Lease
+	confirmation := apiv1.BorrowConfirmation{
+		Token:      e.borrowText(),
+		Handle:     l.Handle,
+		Groups:     e.Groups,
+		CostCentre: l.CostCentre,
+	}
+	if isStored := e.path != ""; isStored {
+		confirmation.Fingerprint = e.store().fingerprint(l.Product)
+	}
+	confirmation.SeatNumbers = l.SeatNumbers
+	return confirmation
+}
+
+// confirmBorrows asks the cluster about each borrow, and records its state in the entry. It stops at the first borrow
+// that meets the request and returns its lease, or else nil.
+func (r Request) confirmBorrows(ctx context.Context, c *client.Client, borrows []Entry) *apiv1.Lease {
+	usable := []apiv1.BorrowState{apiv1.BorrowStateCounted, stateUnknown}
+	// An uncounted borrow still works, but doesn't satisfy a user who asks to move the pool's seat to this machine.
+	if !asksToMove(r.Checkout) {
+		usable = append(usable, apiv1.BorrowStateUncounted)
+	}
+	for i := range borrows {
+		e := &borrows[i]
+		e.stateInCluster = e.ConfirmWithCluster(ctx, c)
+		if slices.Contains(usable, e.stateInCluster) && r.isMetBy(*e) {
+			return &e.Lease
+		}
+	}
+	return nil
+}
+
+// isMissingInCluster reports whether confirmBorrows has found any of the three states without a lease: uncounted, ended
+// or missing.
+func (e Entry) isMissingInCluster() bool {
+	return e.stateInCluster != apiv1.BorrowStateCounted && e.stateInCluster != stateUnknown
+}
+
+// removeEndedAndExplain is called after a request to borrow has failed, and deletes the entries that confirmBorrows
+// found to have ended. If the cluster doesn't have the newest borrow, borrows[0], removeEndedAndExplain also changes
+// err, to tell the user whether that borrow still works.
+func removeEndedAndExplain(err error, borrows []Entry) {
+	denial, ok := errors.AsType[*client.Error](err)
+	if !ok || isInconclusive(err) {
+		return // after a lost response, the earlier borrows may be the user's only working seats
+	}
+	// Presume that a borrow in stateMissing has ended if the denial shows that the seat has gone to others, or that the
+	// license has ended. CodeBorrowLowWater means that too few seats are left to allow borrowing.
+	seatIsGone := isSeatShortage(err) || slices.Contains([]apiv1.Code{
+		apiv1.CodeBorrowLowWater, apiv1.CodeContractEnded, apiv1.CodePoolEnded,
+	}, denial.Code)
+	for i, e := range borrows {
+		result := "still works until " + humanize.FormatTime(e.Lease.Ends)
+		presumedEnded := e.stateInCluster == stateMissing && seatIsGone
+		if e.stateInCluster == apiv1.BorrowStateEnded || presumedEnded {
+			e.Remove()
+			result = "was moved or ended, and no longer works"
+		}
+		if i == 0 && e.isMissingInCluster() && !e.hasExpired() {
+			denial.Detail += fmt.Sprintf(" The borrowed seat on this computer (lease %d) %s.", e.Lease.ID, result)
+		}
+	}
+}
+
+// supersedes reports whether the new borrow e makes an old entry obsolete. That is normally so if the cluster doesn't
+// have the old lease. But an uncounted borrow still works offline, so e must have at least as many seats and last at
+// least as long.
+func (e Entry) supersedes(old Entry) bool {
+	if old.stateInCluster != apiv1.BorrowStateUncounted {
+		return old.isMissingInCluster()
+	}
+	return e.hasSameClusterAs(old) && e.Lease.Count >= old.Lease.Count && !e.Lease.Ends.Before(old.Lease.Ends)
+}
+
+// A borrow is a seat that works offline, and is usually locked to one machine. The Store keeps an Entry with a signed
+// token for each of the user's borrows.
+//
+// The cluster may have a borrow for this machine that the store lacks, because a response was lost or the user's
+// directory was deleted. Borrowing again gets its token back, and takes no second seat (rule K11).
+
+// recoverBorrow restores a missing borrow, and reports whether there was one. The borrow must be newer than the lease
+// with the id knownLease; 0 accepts any. It fails if the cluster doesn't respond, because there may still be a borrow
+// to recover.
+func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, knownLease uint64) (bool, error) {
+	r.Checkout = apiv1.Checkout{
+		Pool: r.Checkout.Pool, Product: r.Checkout.Product, Vendor: r.Checkout.Vendor,
+		User: r.Checkout.User, Client: r.Checkout.Client, Groups: r.Checkout.Groups, CostCentre: r.Checkout.CostCentre,
+		BorrowDays: 1, // the minimum; the cluster never shortens the existing borrow
+	}
+	if s.fingerprintSource() == "" {
+		return false, nil // a machine without an id has no locked borrow
+	}
+	s.addFingerprint(&r)
+	briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
+	defer cancel()
+	preview, err := requestBorrowOnce(client.WithDryRun(briefCtx), c, r.Checkout)
+	if isInconclusive(err) {
+		return false, err
+	}
+	// The dry run reveals a missing borrow as the lease that it would replace. A denial means that there is none.
+	if preview == nil || preview.Replaced <= knownLease {
+		return false, nil
+	}
+	r.Checkout.Pool = preview.Pool
+	_, err = s.Borrow(ctx, c, r)
+	return err == nil, err
+}
+
+// recoverSuccessor restores the borrow that has replaced an entry's borrow, and reports whether there was one.
+// Extending a borrow replaces it, so the store lacks the successor if the response to the extension was lost.
+func (s Store) recoverSuccessor(ctx context.Context, c *client.Client, r Request, e Entry) (bool, error) {
+	stillHoldsSeat := e.ConfirmWithCluster(ctx, c) == apiv1.BorrowStateCounted
+	if stillHoldsSeat || !e.isTiedToThisMachine() {
+		return false, nil
+	}
+	return s.recoverBorrow(ctx, c, r.forEntry(e), e.Lease.ID)
+}
+
+// forEntry returns the request with an entry's pool and names.
+func (r Request) forEntry(e Entry) Request {
+	r.Checkout = withNamesOf(r.Checkout, e)
+	r.Checkout.Pool = e.Lease.Pool
+	return r
+}
+
+// takeOrRecover is like acquireSeat. If no seat is free, the user's own missing borrow may be occupying one, so it
+// tries to recover and use that borrow.
+func (s Store) takeOrRecover(
+	ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket),
+) (*Seat, error) {
+	queueCtx, leaveQueue := context.WithCancel(ctx)
+	var tried, recovered bool
+	recoverOnce := func() {
+		if !tried {
+			tried = true
+			recovered, _ = s.recoverBorrow(ctx, c, r, 0) // on failure, the request waits or is denied as usual
+		}
+	}
+	// If the request has to wait, look for a missing borrow, and stop waiting if there is one.
+	recoverWhileQueued := func(t apiv1.Ticket) {
+		if t.State == apiv1.TicketStateWaiting {
+			recoverOnce()
+		}
+		if recovered {
+			leaveQueue()
+			return
+		}
+		for _, f := range onTicket {
+			f(t)
+		}
+	}
+	seat, err := s.acquireSeat(queueCtx, c, r, recoverWhileQueued)
+	if err == nil && !recovered {
+		lease := seat.Lease()
+		inPartition := lease.Riding
+		if lease.Seat == string(signed.SeatMachine) && !inPartition {
+			// The product is licensed per machine, and another login may have borrowed this machine's seat.
+			// Recover that borrow, so that the machine doesn't occupy two seats.
+			seat.releaseProductLock() // borrowing needs the lock that the checkout still holds
+			r.Checkout.Pool = lease.Pool
+			recoverOnce() // Store.Track later switches the running program to the borrow
+		}
+		return seat, nil // don't call leaveQueue: ending queueCtx would release the seat
+	}
+	// Either the request has failed, or a borrow was recovered while it waited.
+	leaveQueue()
+	if isSeatShortage(err) {
+		recoverOnce()
+	}
+	if recovered {
+		return s.acquireSeat(ctx, c, r, onTicket...) // this time, it finds the borrow in the store
+	}
+	return nil, err
 }

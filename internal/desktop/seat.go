@@ -1,13 +1,21 @@
 package desktop
 
 import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
 	"os"
+	"path/filepath"
+	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/gofrs/flock"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/desktop/rig"
 )
 
 // A seat comes from the cluster, or from the store: a local directory of borrows, which this machine may use offline. A
@@ -61,4 +69,173 @@ func (s *Seat) Close() error {
 	s.resourceLocks = nil      // a second call must leave the next job's files alone
 	s.slot.Swap(nil).release() // release accepts a nil slot
 	return s.Seat.Close()
+}
+
+// A borrow is a seat that this machine may use offline. It is saved as an Entry in a local directory, the store.
+//
+// A borrow can include shared resources, such as test rigs (apiv1.LentSeat). The cluster can't stop two local jobs from
+// using the same one, so each resource has a lock file in the store. The lock belongs to the resource and not to the
+// entry, because a borrow may be extended while a job runs.
+
+// KillGrace is how long a job may keep running after its `licet run` process was killed.
+const KillGrace = 11 * time.Second
+
+var errBorrowBusy = errors.New("another job is using it")
+
+// acquireResources gives a job exclusive use of a borrow's shared resources. The error says why they are unavailable.
+func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry, seat *Seat) error {
+	count := max(r.Checkout.Count, 1)
+	// Probe the locks first, so that a waiting job doesn't query the cluster on every attempt.
+	if !e.hasUnlockedResources(r.resourcesFor(e), count) {
+		return errBorrowBusy
+	}
+	usable, whyUnusable := e.filterInService(ctx, c, r.resourcesFor(e))
+	if uint64(len(usable)) < count {
+		return whyUnusable
+	}
+	resources, locks := e.lockResources(usable, count)
+	if resources == nil {
+		return errBorrowBusy
+	}
+	if slices.ContainsFunc(locks, hasUsedMarker) {
+		// The last holder was killed, and its job may still be running.
+		if r.OnBorrowBusy != nil {
+			r.OnBorrowBusy()
+		}
+		if !sleep(ctx, KillGrace) {
+			unlockAll(locks)
+			return ctx.Err()
+		}
+	}
+	for _, lock := range locks {
+		_ = os.WriteFile(usedMarkerPath(lock), nil, 0o600) // it matters only after a kill
+	}
+	seat.resources = resources
+	seat.resourceLocks = locks
+	return nil
+}
+
+// resourcesFor returns the shared resources of an entry that a request could use.
+func (r Request) resourcesFor(e Entry) []apiv1.LentSeat {
+	wanted := r.Checkout.Seat // a resource's name or number, or "" for any
+	isUnwanted := func(resource apiv1.LentSeat) bool {
+		return wanted != "" && wanted != resource.Name && wanted != fmt.Sprint(resource.Number)
+	}
+	return slices.DeleteFunc(slices.Clone(rig.ResourcesOf(e.Lease)), isUnwanted)
+}
+
+// wantsOtherResource reports whether the request names a shared resource that the entry doesn't have.
+func (r Request) wantsOtherResource(e Entry) bool {
+	return r.Checkout.Seat != "" && len(r.resourcesFor(e)) == 0
+}
+
+// lockResources locks count of the candidates, or none if too few are free. If the file system has no locks, all count
+// as free.
+func (e Entry) lockResources(
+	candidates []apiv1.LentSeat,
+	count uint64,
+) (resources []apiv1.LentSeat, locks []*flock.Flock) {
+	for _, resource := range candidates {
+		name := fmt.Sprintf("seat-%d-of-%s.lock", resource.Number, e.Lease.Pool)
+		lock := flock.New(filepath.Join(filepath.Dir(e.path), name))
+		locked, err := lock.TryLock()
+		heldByOtherJob := err == nil && !locked
+		if heldByOtherJob {
+			continue
+		}
+		resources = append(resources, resource)
+		locks = append(locks, lock)
+		if uint64(len(resources)) == count {
+			return resources, locks
+		}
+	}
+	unlockAll(locks)
+	return nil, nil
+}
+
+// hasUnlockedResources reports whether count of the candidates could be locked now.
+func (e Entry) hasUnlockedResources(candidates []apiv1.LentSeat, count uint64) bool {
+	_, locks := e.lockResources(candidates, count)
+	unlockAll(locks)
+	return locks != nil
+}
+
+// ReturnBorrow checks the entry's borrow in, unless a job is running on one of its shared resources.
+func (e Entry) ReturnBorrow(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+	all := rig.ResourcesOf(e.Lease)
+	resources, locks := e.lockResources(all, uint64(len(all)))
+	defer unlockAll(locks)
+	if len(resources) < len(all) {
+		return nil, &client.Error{
+			Code: apiv1.CodeSeatInUse, Status: http.StatusConflict,
+			Detail: "A job is using your borrowed seat of " + e.Lease.Product + ".",
+			Next:   "Return the seat when the job has finished.",
+		}
+	}
+	return c.ReturnBorrow(ctx, e.Lease.Token)
+}
+
+// usedMarkerPath names a file that exists while a resource is in use. Unlike the lock, it stays after a kill.
+func usedMarkerPath(lock *flock.Flock) string { return lock.Path() + ".used" }
+
+func hasUsedMarker(lock *flock.Flock) bool {
+	_, err := os.Stat(usedMarkerPath(lock))
+	return err == nil
+}
+
+func unlockAll(locks []*flock.Flock) {
+	for _, lock := range locks {
+		_ = lock.Close()
+	}
+}
+
+// filterInService returns the resources that the cluster still allows the borrow to use. reason says why others were
+// left out, so both results can be set. Without a client or a response from the cluster, all resources are usable. If
+// the borrow has ended, its entry is also removed from the store.
+func (e Entry) filterInService(
+	ctx context.Context,
+	c *client.Client,
+	resources []apiv1.LentSeat,
+) (usable []apiv1.LentSeat, reason error) {
+	if c == nil {
+		return resources, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
+	defer cancel()
+	switch e.ConfirmWithCluster(ctx, c) {
+	case apiv1.BorrowStateEnded, stateMissing:
+		e.Remove()
+		return nil, errors.New("it is no longer valid on the license server")
+	case apiv1.BorrowStateUncounted:
+		return nil, errors.New("the license server has no record of it, and may have granted it to somebody else")
+	default:
+		return e.dropDisabledResources(ctx, c, resources)
+	}
+}
+
+// dropDisabledResources removes the resources that an operator has taken out of service, and gives the reason for the
+// last of them. If the pool can't be read, all resources stay.
+func (e Entry) dropDisabledResources(
+	ctx context.Context, c *client.Client, resources []apiv1.LentSeat,
+) (usable []apiv1.LentSeat, reason error) {
+	if pool, err := c.Pool(ctx, e.Lease.Pool); err == nil {
+		for _, resource := range pool.Value.Definition.Seats {
+			i := slices.IndexFunc(resources, func(other apiv1.LentSeat) bool { return other.Number == resource.Number })
+			if i >= 0 && resource.OutOfService != nil && *resource.OutOfService != "" {
+				resources = slices.Delete(resources, i, i+1)
+				reason = errors.New("it is out of service: " + *resource.OutOfService)
+			}
+		}
+	}
+	return resources, reason
+}
+
+// sleep waits for a duration. It returns false if the context ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }

@@ -1,17 +1,21 @@
 package desktop
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/desktop/resume"
 )
 
-// This file gets a seat for a job (`licet run`) or for an application (through its child process licet-seat). It tries
+// This part gets a seat for a job (`licet run`) or for an application (through its child process licet-seat). It tries
 // three sources in turn:
 //
 //  1. A borrow: a seat that was checked out for use offline, and is kept as an Entry in the Store.
@@ -81,4 +85,328 @@ func isTemporary(err error) bool {
 	var e *client.Error
 	denied := errors.As(err, &e) && e.Status == http.StatusConflict
 	return denied || IsUnanswered(err)
+}
+
+// A process keeps its lease as a locked Entry in the Store. If the process dies, the lease is abandoned, but takes up a
+// seat until it expires. This file lets the user's next checkout take over that seat.
+
+// lockExistingOnly is the flag with which Entry.tryLock doesn't create a missing lock file.
+const lockExistingOnly = 0
+
+// checkout asks the cluster for a seat. If one of the user's processes has died here with such a seat, the new lease
+// replaces the old one. Renewing the old lease would be unsafe, because the user can edit the store.
+func (s Store) checkout(
+	ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket),
+) (*client.Seat, error) {
+	if r.NoConnectionFile {
+		return nil, &client.Error{Code: client.CodeUnreachable, Detail: "This computer has no connection file."}
+	}
+	seat, err := s.replaceAbandonedThroughOutage(ctx, c, r)
+	if seat != nil || err != nil {
+		return seat, err
+	}
+	return c.Hold(ctx, r.Checkout, onTicket...)
+}
+
+// replaceAbandonedThroughOutage calls replaceAbandoned. A request that may queue also waits for an outage to end. The
+// checkouts of replaceAbandoned never queue, so they have to be retried here.
+func (s Store) replaceAbandonedThroughOutage(ctx context.Context, c *client.Client, r Request) (*client.Seat, error) {
+	if !r.Checkout.Queue {
+		return s.replaceAbandoned(ctx, c, r)
+	}
+	var seat *client.Seat
+	err := c.RetryInOutage(ctx, func() (err error) {
+		seat, err = s.replaceAbandoned(ctx, c, r)
+		return err
+	})
+	return seat, err
+}
+
+// replaceAbandoned gets a seat in place of a lease whose process has died. At an isolated site, the client resumes a
+// lease instead, if it may. It returns nil, nil if the caller should go on with an ordinary checkout.
+func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request) (*client.Seat, error) {
+	dead, err := r.filterByVendor(ctx, c, s.abandonedLeases(r), client.Stale())
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range dead {
+		if !e.tryLock(lockExistingOnly) {
+			continue // another program was quicker
+		}
+		checkout := r.Checkout
+		checkout.Queue = false
+		checkout.Replaces = &apiv1.Replaced{Lease: e.Lease.ID, Handle: e.Lease.Handle}
+		seat, err := c.Hold(ctx, checkout)
+		if errors.Is(err, resume.ErrInUse) {
+			e.unlock()
+			continue // another program has resumed the lease
+		}
+		if shouldCheckInFirst(err) {
+			err = checkInAbandoned(ctx, c, e)
+		}
+		if err != nil {
+			e.unlock()
+			return nil, err
+		}
+		e.Remove()
+		if seat != nil { // nil if the old lease was only checked in
+			return seat, nil
+		}
+	}
+	return nil, nil
+}
+
+// checkInAbandoned frees the seat of an abandoned lease. Any definite response counts as success, even a rejection.
+func checkInAbandoned(ctx context.Context, c *client.Client, e Entry) error {
+	if _, err := c.Return(ctx, e.Lease.ID, e.Lease.Handle); isInconclusive(err) {
+		return err
+	}
+	return nil
+}
+
+// shouldCheckInFirst reports whether a failed replacement calls for checking the old lease in and trying an ordinary
+// checkout. That is so if the cluster is too old to replace leases, or if the quorum has denied the replacement. A
+// denial by the quorum has a log index, whereas an isolated node's denial has none.
+func shouldCheckInFirst(err error) bool {
+	e, failed := errors.AsType[*client.Error](err)
+	return failed && !isInconclusive(err) && (isClusterTooOld(err) || e.Meta.Index != 0)
+}
+
+// abandonedLeases returns the request's leases whose process has died.
+func (s Store) abandonedLeases(r Request) []Entry {
+	return slices.DeleteFunc(s.replaceableLeases(r), func(e Entry) bool { return !e.isAbandoned() })
+}
+
+// isAbandoned reports whether the entry's process has died, which leaves its lock file unlocked.
+func (e Entry) isAbandoned() bool {
+	dead := e.tryLock(lockExistingOnly)
+	e.unlock()
+	return dead
+}
+
+// This part gives a program a seat from a borrow: a lease that was checked out for offline use, and is kept as an Entry
+// in the Store. Holding a borrow verifies its signed token and returns a seat. Closing that seat leaves the borrow in
+// place for the next program. Each of these functions leads to the next:
+//
+//	holdBorrowRepairingClock  tries again if the record of the local clock was wrong
+//	holdStoredBorrow          selects the stored borrows of the product
+//	holdFirstUsable           verifies their tokens, one by one
+//	attachToBorrow            takes this program's part of a borrow, which other programs may be using too
+
+// holdBorrowRepairingClock calls holdStoredBorrow, and tries once more if it could repair a clock mark.
+func (s Store) holdBorrowRepairingClock(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
+	seat, err := s.holdStoredBorrow(ctx, c, r)
+	anyReset := s.resetClockMarks(ctx, c, r, err)
+	if anyReset {
+		return s.holdStoredBorrow(ctx, c, r)
+	}
+	return seat, err
+}
+
+// resetClockMarks repairs the clock marks of the request's valid borrows, if borrowErr blames a mark. A clock mark
+// records the latest time seen, to detect a clock that was set back. If the local clock was once ahead by mistake, the
+// mark blocks its borrow until that time, so resetClockMarks sets it to the cluster's time.
+func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request, borrowErr error) (anyReset bool) {
+	if !errors.Is(borrowErr, client.ErrClockTurnedBack) && !errors.Is(borrowErr, client.ErrMarkUnreadable) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
+	defer cancel()
+	for _, e := range s.borrows(r) {
+		state := e.ConfirmWithCluster(ctx, c)
+		// Repair only a borrow that the cluster confirms. Unknown means no answer, and missing means that an older
+		// cluster lacks the borrow and can't say why.
+		if state == stateUnknown || state == stateMissing || state == apiv1.BorrowStateEnded {
+			continue
+		}
+		// The keys are not needed. The response's Date has the cluster's time, and Trust writes it to the mark.
+		response, err := c.Keys(ctx)
+		if err == nil && !response.Date.IsZero() && r.verifier(e).Trust(response.Date) == nil {
+			anyReset = true
+		}
+	}
+	return anyReset
+}
+
+// holdStoredBorrow returns a seat from a stored borrow, with the same results as HoldOffline. For an application that
+// requests its own seat, it contacts no node. For a job, which is a command that `licet run` starts, it asks the
+// cluster up to two questions, and carries on if there is no quick answer:
+//
+//	in filterByVendor    Is a borrow that names no vendor from the requested one? Product names can coincide.
+//	in acquireResources  May the borrow's shared resources, such as test rigs, still be used?
+func (s Store) holdStoredBorrow(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
+	if r.ForApplication {
+		return s.HoldOffline(ctx, r)
+	}
+	briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
+	defer cancel()
+	borrows := slices.DeleteFunc(s.productEntries(r), func(e Entry) bool { return !e.Lease.Borrow })
+	entries, _ := r.filterByVendor(briefCtx, c, borrows) // without a response, all borrows are kept
+	return r.holdFirstUsable(ctx, c, entries)
+}
+
+// HoldOffline returns a seat from a stored borrow, and contacts no node. If no borrow is usable, the seat is nil. The
+// error then gives the reason, or is nil if there is no borrow at all.
+func (s Store) HoldOffline(ctx context.Context, r Request) (*Seat, error) {
+	return r.holdFirstUsable(ctx, nil, s.productEntries(r))
+}
+
+// BorrowedPool returns the pool of a borrow that serves the request, even if it is in use, or "".
+func (s Store) BorrowedPool(ctx context.Context, r Request) string {
+	for _, e := range s.borrows(r) {
+		if r.isCoveredBy(ctx, e) {
+			return e.Lease.Pool
+		}
+	}
+	return ""
+}
+
+// isCoveredBy reports whether a stored borrow is valid for the request. It finds out by holding it for a moment.
+func (r Request) isCoveredBy(ctx context.Context, e Entry) bool {
+	seat, err := r.verifier(e).Hold(ctx, r.Checkout, e.borrowText())
+	if err == nil {
+		_ = seat.Close() // the borrow stays
+	}
+	return err == nil
+}
+
+// holdFirstUsable returns a seat from the first usable borrow, and locks its shared resources. If c is nil, it
+// contacts no node.
+func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries []Entry) (_ *Seat, borrowErr error) {
+	for _, e := range entries {
+		if !e.Lease.Borrow {
+			continue
+		}
+		held, err := r.verifier(e).Hold(ctx, r.Checkout, e.borrowText())
+		if err == nil {
+			seat := &Seat{Seat: held}
+			if err = r.attachToBorrow(ctx, c, e, seat); err == nil {
+				return seat, nil
+			}
+			_ = seat.Close() // the borrow stays
+		}
+		// Report the most useful reason: a busy borrow comes first, and another user's borrow last.
+		if borrowErr == nil || errors.Is(borrowErr, client.ErrOtherUser) || errors.Is(err, errBorrowBusy) {
+			borrowErr = fmt.Errorf("borrowed seat of %s can't be used: %w", r.Checkout.Product, err)
+		}
+	}
+	return nil, borrowErr
+}
+
+// attachToBorrow acquires the shared resources and the program slot that a seat needs from a valid borrow.
+func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, seat *Seat) error {
+	switch {
+	case !r.IsForThisMachine() && !r.matchesOwner(e):
+		// A request can name another host as its client. The borrow must then be for that host and the same user.
+		return fmt.Errorf("%w: %s", client.ErrOtherClient, e.Lease.Client)
+	case r.wantsOtherResource(e):
+		return errors.New("it is not seat " + r.Checkout.Seat)
+	case e.Lease.SeatNumbers != nil: // the seats are shared resources, such as test rigs
+		if err := r.acquireResources(ctx, c, e, seat); err != nil {
+			return err
+		}
+	}
+	// Slots limit how many programs share a borrow. This program is new, so it has no previous entry or slot.
+	slot, err := e.acquireSlot(ctx, r.Checkout.Count, Entry{}, nil)
+	seat.slot.Store(slot)
+	return err
+}
+
+// This part classifies the errors of getting a seat, and explains them to the user. A borrow is a seat that is stored
+// on this machine for offline use.
+
+// AddBorrowProblem adds to the cluster's error why a stored borrow was unusable. If the cluster was unreachable, it
+// reports only the borrow's problem, because a user who has borrowed expects to be offline.
+func AddBorrowProblem(err, borrowErr error) error {
+	var e *client.Error
+	if borrowErr == nil || !errors.As(err, &e) {
+		return err
+	}
+	reason := strings.ReplaceAll(borrowErr.Error(), "\n", "; ") + "."
+	if !IsUnanswered(err) || errors.Is(borrowErr, client.ErrOtherUser) {
+		e.Detail += " Also, the " + reason
+		return err
+	}
+	next := "Borrow again when you are on the company network or its VPN."
+	switch {
+	case errors.Is(borrowErr, client.ErrClockTurnedBack):
+		next = "Check this computer's date and time. If they are correct, connect to the license server once."
+	case errors.Is(borrowErr, client.ErrLicenseEnded):
+		next = LicenseAdvice(borrowErr)
+	case errors.As(borrowErr, new(borrowFullError)):
+		next = "Close another program that uses it, and try again."
+	case errors.Is(borrowErr, errBorrowBusy):
+		next = "Try again when that job has finished."
+	}
+	return &client.Error{
+		Code:   CodeBorrowUnusable,
+		Status: http.StatusServiceUnavailable,
+		Detail: "Your " + reason,
+		Next:   next,
+	}
+}
+
+// BorrowEndedError explains to a user why their program can't go on with its borrow.
+func BorrowEndedError(cause error) error {
+	return &client.Error{
+		Code: apiv1.CodeLeaseEnded, Detail: "The borrowed seat can't be used any more: " + cause.Error() + ".",
+		Next: cmp.Or(LicenseAdvice(cause), "Borrow or activate again while you are connected to the license server."),
+	}
+}
+
+// CodeNoConnection means that the connection file is missing or invalid.
+const CodeNoConnection apiv1.Code = "no_connection"
+
+// NoConnectionError explains to a user why an application has no client.
+func NoConnectionError(cause error) error {
+	return &client.Error{
+		Code: CodeNoConnection,
+		Detail: "The connection to the license server is not set up: " +
+			strings.ReplaceAll(cause.Error(), "\n", "; ") + ".",
+		Next: "Ask your license administrator for a connection file.",
+	}
+}
+
+// LicenseAdvice says what to do if a seat has ended because the license has ended, the customer is suspended or the
+// user is blocked. It returns "" for other errors.
+func LicenseAdvice(err error) string {
+	if errors.Is(err, client.ErrLicenseEnded) {
+		return "Ask your license administrator to renew the license, and then borrow again."
+	}
+	var e *client.Error
+	if !errors.As(err, &e) {
+		return ""
+	}
+	if e.Facts["cause"] == apiv1.Text("license_ended") {
+		return "Ask your license administrator to renew the license."
+	}
+	userBlocked := e.Code == apiv1.CodePersonBlocked || e.Facts["user_blocked"] != apiv1.Fact{}
+	if userBlocked || e.Code == apiv1.CodeCustomerSuspended {
+		return e.Advice()
+	}
+	return ""
+}
+
+// IsUnanswered reports whether a request got no valid response from the cluster. That includes a response from
+// something else, such as a hotel's login page.
+func IsUnanswered(err error) bool {
+	var e *client.Error
+	definite := []apiv1.Code{apiv1.CodeUnsupported, apiv1.CodeBadRequest, client.CodeUnproven}
+	if !errors.As(err, &e) || slices.Contains(definite, e.Code) {
+		return false
+	}
+	unavailable := e.Status == 0 || e.Status >= 500 || e.Status == http.StatusTooManyRequests
+	return unavailable || e.Code == client.CodeBadAnswer || e.Code == apiv1.CodeOutcomeUnknown
+}
+
+// isInconclusive reports whether an error says nothing about the seat: there was no valid response, or the token was
+// rejected. A node of an earlier release rejects all tokens just after it starts.
+func isInconclusive(err error) bool {
+	return IsUnanswered(err) || client.CodeOf(err) == apiv1.CodeUnauthorized
+}
+
+// isLeaseGone reports whether a lease has ended, or its number now belongs to another lease.
+func isLeaseGone(err error) bool {
+	gone := []apiv1.Code{apiv1.CodeLeaseEnded, apiv1.CodeLeaseNotFound, apiv1.CodeNotHolder, apiv1.CodeForbidden}
+	return slices.Contains(gone, client.CodeOf(err))
 }

@@ -1,13 +1,24 @@
+// Package health checks a cluster through its API, and says how to fix each problem. `licet doctor`,
+// `licet status`, and the console's health page and overview all use these checks.
+//
+// [TakeSnapshot] asks the nodes for their status and the list of members. [Snapshot.Diagnose] sums the snapshot up,
+// [Report.CheckCluster] runs every check, and [Report.CheckEssentials] runs the few that the overview shows.
 package health
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"math"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health/topology"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // RecoverAdvice is the next step when the quorum is lost for good. Nodes give the same advice in their errors.
@@ -171,4 +182,195 @@ func NodeReportingLostQuorum(nodes []Node) *apiv1.NodeStatus {
 		return nil
 	}
 	return nodes[i].Status
+}
+
+// CheckCluster runs all checks: of the nodes and members in a snapshot, and of the cluster's data, which it reads
+// through c. It skips the checks of data that the client's token may not read.
+func (r *Report) CheckCluster(ctx context.Context, c *client.Client, s *Snapshot) {
+	r.checkIndirectNodes(s)
+	r.checkReplicas(s)
+	r.checkNodes(s)
+	r.checkAuditCoverage(s)
+	r.checkTime(s)
+	if s.Members == nil {
+		r.checkPartitions(s, nil) // only ongoing partitions, without the exposure to future ones
+		if s.membersForbidden {
+			r.OK("members", "not checked, because this token may not list them; an operator's token checks more")
+			return
+		}
+		r.Warn("members", "Fix the problem above first.",
+			"licet reached no leader, so it could not check the members, their versions and their clocks")
+		return
+	}
+	// checkNodes has covered the certificates of the nodes that responded.
+	notQueried := topology.Cluster(s.Members).Where(func(m apiv1.Member) bool { return !s.hasResponded(m.ID) })
+	r.checkCertificates(notQueried)
+	r.checkMembers(s)
+	r.checkVersions(s.Members)
+	r.checkCounts(s.Members)
+	r.addFindings(noun.CheckSafeguards(s.Members, time.Now()))
+	r.addFindings(noun.MissingSafeguards(s.Members))
+	r.checkContracts(ctx, c)
+	r.checkTokens(ctx, c)
+	r.checkRollback(s)
+	r.checkRevocation(ctx, c)
+	r.checkPartitions(s, s.QueryExposure(ctx, c))
+	r.checkPublicAddress(s)
+	r.checkGossip(s.Members)
+	r.checkInstances(ctx, c)
+	r.checkPools(ctx, c, noun.Sites(s.Members))
+}
+
+// CheckEssentials runs the checks for the console's overview page, which need no further requests. With forOperator,
+// it also warns if nobody has set up the copying of backups.
+func (r *Report) CheckEssentials(s *Snapshot, forOperator bool) {
+	r.checkTime(s)
+	r.checkAuditCoverage(s)
+	r.checkOutage(s.Members)
+	r.addFindings(topology.Cluster(s.Members).BrokenLinks())
+	r.checkCertificates(s.Members)
+	r.addFindings(noun.CheckSafeguards(s.Members, time.Now()))
+	if forOperator {
+		r.addFindings(noun.CheckBackupCopying(s.Members))
+	}
+}
+
+// Result is the outcome of a check.
+type Result string
+
+// The results of a check. Only Failed makes `licet doctor` exit with an error.
+const (
+	Passed  Result = "ok"
+	Warning Result = "warn"
+	Failed  Result = "fail"
+)
+
+// Finding is one line of a report. `licet doctor -o json` prints it as it is.
+type Finding struct {
+	Result Result `json:"result"`
+	// Check is the name of the check, such as "quorum".
+	Check  string `json:"check"`
+	Detail string `json:"detail"`
+	// Next says how to fix the problem.
+	Next string `json:"next,omitempty"`
+}
+
+// partitionCheck is the released name of the check for network partitions.
+const partitionCheck = "cuts"
+
+// Title returns the name of the check for people. JSON and pipes keep the released name, which scripts parse.
+func (f Finding) Title() string {
+	if f.Check == partitionCheck {
+		return "partitions"
+	}
+	return f.Check
+}
+
+// Report collects findings in the order of the checks. The zero value is an empty report.
+type Report struct{ Findings []Finding }
+
+// OK adds a check that has passed.
+func (r *Report) OK(check, format string, args ...any) {
+	r.Findings = append(r.Findings, Finding{Passed, check, fmt.Sprintf(format, args...), ""})
+}
+
+// Warn adds a warning, with its next step.
+func (r *Report) Warn(check, next, format string, args ...any) {
+	r.Findings = append(r.Findings, Finding{Warning, check, fmt.Sprintf(format, args...), next})
+}
+
+// Fail adds a failed check, with its next step.
+func (r *Report) Fail(check, next, format string, args ...any) {
+	r.Findings = append(r.Findings, Finding{Failed, check, fmt.Sprintf(format, args...), next})
+}
+
+// Count returns the number of findings with a result.
+func (r *Report) Count(result Result) (n int) {
+	for _, finding := range r.Findings {
+		if finding.Result == result {
+			n++
+		}
+	}
+	return n
+}
+
+func (r *Report) addProblems(result Result, check string, problems Problems) {
+	for _, problem := range problems {
+		r.Findings = append(r.Findings, Finding{result, check, problem.Detail, problem.Next})
+	}
+}
+
+// warnOrOK adds a warning for each problem. If there is none, the check passes with the formatted text.
+func (r *Report) warnOrOK(check string, problems Problems, format string, args ...any) {
+	r.addProblems(Warning, check, problems)
+	if len(problems) == 0 {
+		r.OK(check, format, args...)
+	}
+}
+
+// addFindings adds the results of checks in other packages. A finding with a next step is a warning.
+func (r *Report) addFindings(findings []noun.Finding) {
+	for _, finding := range findings {
+		if finding.Next == "" {
+			r.OK(finding.Check, "%s", finding.What)
+		} else {
+			r.Warn(finding.Check, finding.Next, "%s", finding.What)
+		}
+	}
+}
+
+// Problem is one thing that is wrong, and the next step to fix it.
+type Problem struct{ Detail, Next string }
+
+// Problems is a list to which each of its check methods appends. `licet status` prints such a list, and a Report
+// turns it into warnings or failures.
+type Problems []Problem
+
+func (p *Problems) add(next, format string, args ...any) {
+	*p = append(*p, Problem{fmt.Sprintf(format, args...), next})
+}
+
+// FormatBytes returns a size such as "1.5 GiB".
+func FormatBytes(bytes uint64) string {
+	units := []struct {
+		size uint64
+		name string
+	}{{1 << 40, "TiB"}, {1 << 30, "GiB"}, {1 << 20, "MiB"}, {1 << 10, "KiB"}}
+	for _, unit := range units {
+		if bytes >= unit.size {
+			return fmt.Sprintf("%.1f %s", float64(bytes)/float64(unit.size), unit.name)
+		}
+	}
+	return fmt.Sprintf("%d B", bytes)
+}
+
+// FormatFreeShare returns the free part of a disk, such as "12 %", or "" if its size is unknown.
+func FormatFreeShare(disk *apiv1.DiskSpace) string {
+	if disk.SizeBytes == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%.0f %%", math.Floor(100*float64(disk.FreeBytes)/float64(disk.SizeBytes)))
+}
+
+// FormatExpiry returns a phrase such as "expires in 3 days" or "expired 2 hours ago".
+func FormatExpiry(expiry time.Time) string {
+	left := time.Until(expiry)
+	if left > 0 {
+		return "expires in " + humanize.FormatDuration(left)
+	}
+	return "expired " + humanize.FormatDuration(-left) + " ago"
+}
+
+// ShortDigest abbreviates the digest of a node's state.
+func ShortDigest(digest string) string {
+	const digits = 12
+	return digest[:min(digits, len(digest))]
+}
+
+// quoteForShell returns a text as one word of a command line.
+func quoteForShell(text string) string {
+	if strings.ContainsAny(text, " '\"\\$`!*?&|;<>()[]{}~#") {
+		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	}
+	return text
 }

@@ -2,11 +2,20 @@ package health
 
 import (
 	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health/topology"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // The thresholds for warnings about a node. The alerts in deploy/prometheus/alerts.yaml have the same ones.
@@ -136,4 +145,207 @@ func (r *Report) checkAuditCoverage(s *Snapshot) {
 	} else {
 		r.OK("history", "%s", detail)
 	}
+}
+
+// QueryExposure asks for the cluster's exposure: how many of the seats in use would be lost in a network partition
+// (rule S6). It returns nil if the cluster has one site, or doesn't respond.
+func (s *Snapshot) QueryExposure(ctx context.Context, c *client.Client) *apiv1.Exposure {
+	if len(noun.Sites(s.Members)) < 2 {
+		return nil
+	}
+	request := func(node *client.Client, ctx context.Context) (*client.Answer[apiv1.Exposure], error) {
+		return node.Exposure(ctx, client.Stale())
+	}
+	return queryAnyNode(ctx, c, s.Nodes, request)
+}
+
+// CheckExposure reports the seats that would be lost in a network partition, by cause. exposure may be nil.
+func (p *Problems) CheckExposure(exposure *apiv1.Exposure) {
+	if exposure == nil {
+		return
+	}
+	causes := []struct {
+		seats        uint64
+		reason, next string
+	}{
+		{
+			exposure.NoRideOut, "the pool has no partition grace period (`ride_out`)",
+			"Set one with `licet pool update NAME --ride-out 4h`.",
+		},
+		{
+			exposure.Away, "the program renews at another site's node",
+			"Check that each site's node is running and is listed in the desktops' connection file. " +
+				"Programs then switch to it within 30 minutes.",
+		},
+		{
+			exposure.Unanchored, "the lease has no home node",
+			"This is normal for a seat that was checked out by hand, with `licet checkout`. " +
+				"If you have just set `ride_out` or restored a backup, wait for the next renewal. " +
+				"For other programs, see docs/high-availability.md.",
+		},
+	}
+	inUse := exposure.Safe + exposure.NoRideOut + exposure.Away + exposure.Unanchored
+	for _, cause := range causes {
+		if cause.seats > 0 {
+			p.add(cause.next, "%d of %s in use would be lost if a network partition isolated the user's site: %s",
+				cause.seats, humanize.Plural(inUse, "seat"), cause.reason)
+		}
+	}
+}
+
+// checkSiteNetworks reports the exposure of a cluster whose members are all present. licet finds a program's site by
+// its IP address, using one group of networks for each site. So this check also compares the sites that have such a
+// group (exposure.Sites) with the sites that have a node (sites).
+func (r *Report) checkSiteNetworks(exposure *apiv1.Exposure, sites []string) {
+	var problems Problems
+	problems.CheckExposure(exposure)
+	for _, site := range subtractSites(exposure.Sites, sites) {
+		problems.add("Correct the group's name, or install a node at that site.",
+			"group %s%s lists networks, but no node responds at site %[2]s; the sites are %s",
+			seats.SiteGroupPrefix, site,
+			strings.Join(sites, ", "))
+	}
+	detail := "no seats are in use"
+	caveat := ". To let licet tell which site a program is at, "
+	if exposure.Safe > 0 {
+		detail = "of " + humanize.Plural(exposure.Safe, "seat") + " in use, none would be lost in a network partition"
+		caveat = ", assuming that each program's fastest node is at its own site. To be sure, "
+	}
+	if unlisted := subtractSites(sites, exposure.Sites); len(unlisted) > 0 {
+		detail += caveat + "list the networks of " + strings.Join(unlisted, ", ") +
+			": `licet group create " + seats.SiteGroupPrefix + unlisted[0] + " --network NETWORK`"
+	}
+	r.warnOrOK(partitionCheck, problems, "%s", detail)
+}
+
+// subtractSites returns the sites that are not among the others, ignoring case.
+func subtractSites(sites, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(sites), func(site string) bool {
+		return slices.ContainsFunc(others, func(other string) bool { return strings.EqualFold(site, other) })
+	})
+}
+
+// checkInstances warns of people whom an instance counts twice, because earlier releases distinguished names by
+// their spelling (rule N1). It reports nothing if the token may not read named users.
+func (r *Report) checkInstances(ctx context.Context, c *client.Client) {
+	instances, err := allInstances(ctx, c)
+	if err != nil {
+		return
+	}
+	for _, instance := range instances {
+		r.checkDuplicateUsers(ctx, c, instance)
+	}
+}
+
+func (r *Report) checkDuplicateUsers(ctx context.Context, c *client.Client, instance apiv1.Instance) {
+	// people describes the accounts of each person, by the normalised name.
+	people := map[string][]string{}
+	var duplicates []string
+	for after := ""; ; {
+		page, err := c.Accounts(ctx, instance.Serial, client.AccountPage{After: after, Limit: pageSize})
+		if err != nil {
+			return // the instance keeps its own accounts, or is gone
+		}
+		for _, a := range page.Value.Accounts {
+			key := names.Key(a.Name)
+			people[key] = append(people[key], fmt.Sprintf("%s (%s, %s)", a.Name, a.Area, noun.AccountState(a).Code))
+			if len(people[key]) == 2 { // list each person once, however many accounts follow
+				duplicates = append(duplicates, key)
+			}
+		}
+		after = page.Value.Next
+		if after == "" {
+			break
+		}
+	}
+	slices.Sort(duplicates)
+	for _, key := range duplicates {
+		r.warnOfDuplicateUser(instance, key, people[key])
+	}
+}
+
+// warnOfDuplicateUser warns that several accounts have the same normalised name, and says how to merge them.
+func (r *Report) warnOfDuplicateUser(instance apiv1.Instance, name string, accounts []string) {
+	// Each run of the command merges two accounts. The normalised name serves as both the old and the new name.
+	repetitions := ""
+	if merges := len(accounts) - 1; merges > 1 {
+		repetitions = fmt.Sprintf(" (%d times)", merges)
+	}
+	quoted := quoteForShell(name)
+	next := fmt.Sprintf("Merge them into one named user with one license: `licet account rename %d %s %s --merge`%s.",
+		instance.Serial, quoted, quoted, repetitions)
+	r.Warn("names", next, "instance %d (%s) has %d named users for the same person: %s",
+		instance.Serial, instance.Name, len(accounts), strings.Join(accounts, ", "))
+}
+
+// checkRestrictions warns of users whom a pool, or one of its products, both includes and excludes.
+func (r *Report) checkRestrictions(pool apiv1.PoolDefinition) {
+	r.checkRestriction("pool "+pool.Name, pool.Restriction)
+	for _, name := range slices.Sorted(maps.Keys(pool.Products)) {
+		r.checkRestriction("product "+name+" of pool "+pool.Name, pool.Products[name].Restriction)
+	}
+}
+
+func (r *Report) checkRestriction(owner string, restriction *apiv1.Restriction) {
+	if restriction == nil {
+		return
+	}
+	excluded := map[string]string{}
+	for _, email := range restriction.ExcludeEmails {
+		excluded[names.Key(email)] = email
+	}
+	for _, email := range restriction.IncludeEmails {
+		key := names.Key(email)
+		if spelling, found := excluded[key]; found {
+			r.Warn("names", "Remove one of them with `licet pool edit POOL`. Until then, "+key+" gets no seat.",
+				"%s both includes and excludes the same user: %s and %s", owner, email, spelling)
+		}
+	}
+}
+
+// PublicURL returns the cluster's public address (http.public_url), such as a load balancer's, or "".
+func (s *Snapshot) PublicURL() (address string) {
+	for _, status := range s.Statuses() {
+		address = cmp.Or(address, status.PublicURL)
+	}
+	return address
+}
+
+// checkIndirectNodes lists the healthy members that the caller can't query, which is expected with a public address.
+func (r *Report) checkIndirectNodes(s *Snapshot) {
+	const detail = "the node at %s is healthy, but this command can't query it to check its disk"
+	for _, endpoint := range s.IndirectEndpoints {
+		if s.PublicURL() != "" {
+			r.OK("node", detail, endpoint)
+			continue
+		}
+		r.Warn("node", "Behind a load balancer, set http.public_url. Otherwise check the firewall and http.advertise.",
+			detail, endpoint)
+	}
+}
+
+// checkPublicAddress warns if nodes disagree about the public address, or if the nodes behind it are at several sites.
+// During a network partition, a lease can be renewed only at one particular node, its home node (rule S2). A client
+// that goes through a load balancer can't choose that node.
+func (r *Report) checkPublicAddress(s *Snapshot) {
+	address := s.PublicURL()
+	if address == "" {
+		return
+	}
+	var problems Problems
+	for _, status := range s.Statuses() {
+		if status.PublicURL != address {
+			problems.add("Set the same http.public_url on all nodes, and restart them one at a time.",
+				"the public address is %s, but node %s has %s", address, status.ID, cmp.Or(status.PublicURL, "none"))
+		}
+	}
+	// The site of a member that is down may be unknown.
+	located := topology.Cluster(s.Members).Where(func(m apiv1.Member) bool { return m.Site != "" })
+	if sites := noun.Sites(located); len(sites) > 1 {
+		problems.add("If the nodes are in one place, give them the same node.site. If each site must keep working "+
+			"by itself, remove http.public_url, and create new connection files.",
+			"clients of the public address %s won't keep working through a network partition between the sites %s",
+			address, humanize.AbbreviateList(sites))
+	}
+	r.warnOrOK("address", problems, "new connection files contain the public address %s", address)
 }

@@ -1,3 +1,6 @@
+// Package notify delivers notifications by mail, and as signed requests to webhooks. The state machine
+// decides who is notified and when, how often to retry, and when to give up. This package makes one
+// attempt at a time and reports the result.
 package notify
 
 import (
@@ -7,6 +10,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -14,10 +18,12 @@ import (
 	"net/http"
 	"net/netip"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // maxResponseBytes is how much of a webhook's response is read and discarded.
@@ -153,4 +159,139 @@ func parseRetryAfter(text string, now time.Time) time.Duration {
 func signWebhook(key ed25519.PrivateKey, id, timestamp string, body []byte) string {
 	content := append([]byte(id+"."+timestamp+"."), body...)
 	return "v1a," + base64.StdEncoding.EncodeToString(ed25519.Sign(key, content))
+}
+
+// workflowPath is in the address of every Workflows webhook of Teams, whichever cloud hosts it.
+const workflowPath = "/triggers/manual/paths/invoke"
+
+// slackPath is in the address of every incoming webhook of Slack.
+const slackPath = "/services/T"
+
+// withChatFields adds a chat message to the JSON object of a notification, so that a webhook can post to a chat.
+// Slack and Mattermost read "text" and ignore the other fields. Teams needs a card, and Mattermost rejects the
+// card's "type" field, so only Teams gets one.
+func withChatFields(notice []byte, delivery *notices.Letter) ([]byte, error) {
+	words := Compose(delivery.Notice)
+	// words.Next stays as it is, because it has no user input, and has commands that people copy.
+	subject := disableTriggers(words.Subject)
+	detail := disableTriggers(words.Detail)
+	text := subject + "\n" + detail
+	// Slack has no way to escape markup, but can be told to read none.
+	if !strings.Contains(delivery.To.URL, slackPath) {
+		text = markdownChars().ReplaceAllString(text, `\$0`)
+	}
+	fields := map[string]any{"text": slackEscaper.Replace(text + "\n" + words.Next), "mrkdwn": false}
+	if strings.Contains(delivery.To.URL, workflowPath) {
+		fields["type"] = "message"
+		fields["attachments"] = []any{teamsCard(subject, detail, words.Next)}
+	}
+	chatFields, err := json.Marshal(fields)
+	if err != nil {
+		return nil, err
+	}
+	// Join the two JSON objects as text, so that the notification's bytes stay as the API shows them.
+	withoutClosingBrace := notice[:len(notice)-1]
+	withoutOpeningBrace := chatFields[1:]
+	return append(append(withoutClosingBrace, ','), withoutOpeningBrace...), nil
+}
+
+// teamsCard builds an Adaptive Card with a bold first line. It uses TextRuns, because Teams would interpret
+// Markdown in a TextBlock.
+func teamsCard(lines ...string) map[string]any {
+	var blocks []any
+	for i, line := range lines {
+		run := map[string]any{"type": "TextRun", "text": line}
+		if i == 0 {
+			run["weight"] = "Bolder"
+		}
+		blocks = append(blocks, map[string]any{"type": "RichTextBlock", "inlines": []any{run}})
+	}
+	return map[string]any{
+		"contentType": "application/vnd.microsoft.card.adaptive",
+		"content":     map[string]any{"type": "AdaptiveCard", "version": "1.2", "body": blocks},
+	}
+}
+
+// slackEscaper escapes the characters that mark links and mentions in Slack.
+var slackEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+
+// markdownChars finds the characters of Mattermost's emphasis, code, links, tables and formulas.
+var markdownChars = lazy.Regexp("[\\\\`*_~\\[\\]|$]")
+
+// chatTriggers matches the text that chat services act on even if it is escaped. Its only capturing group matches
+// similar but harmless text, which must stay intact.
+var chatTriggers = lazy.Regexp(`(?i)www\.` + // the start of a link
+	`|([a-z\d]+(?:[.+-][a-z\d]+)*@[a-z\d-]+(?:\.[a-z\d-]+)+` + // harmless: an e-mail address
+	`|\d[:.]\d` + // harmless: a time or a number
+	`|[:.]"?\.?(?: |$))` + // harmless: the end of a clause
+	`|[@~#{\]:.]`) // a mention, a channel, a tag, a card's function, an emoji or part of a link
+
+// disableTriggers inserts a zero-width space after each trigger. Notifications quote names and notes from users,
+// which must not become links or mentions.
+func disableTriggers(text string) string {
+	var b strings.Builder
+	copiedUpTo := 0
+	for _, match := range chatTriggers().FindAllStringSubmatchIndex(text, -1) {
+		end := match[1]
+		harmless := match[2] >= 0 // the start of the capturing group, or -1
+		if !harmless {
+			b.WriteString(text[copiedUpTo:end] + "\u200b")
+			copiedUpTo = end
+		}
+	}
+	return b.String() + text[copiedUpTo:]
+}
+
+const attemptTimeout = 20 * time.Second
+
+// Options configure how this node sends notifications.
+type Options struct {
+	// Mail is the SMTP server, or nil if none is configured.
+	Mail *Mail
+	// WebhookCAs is nil to trust the system's CAs.
+	WebhookCAs *x509.CertPool
+	// Encode returns the JSON that webhooks receive for a notification.
+	Encode    func(*notices.Notice) ([]byte, error)
+	UserAgent string
+}
+
+// Courier delivers notifications. It is safe for concurrent use.
+type Courier struct {
+	options Options
+	client  *http.Client
+	logins  loginCache
+}
+
+// New returns a Courier. It opens no connections yet.
+func New(o Options) *Courier {
+	return &Courier{options: o, client: newRestrictedHTTPClient(o.WebhookCAs)}
+}
+
+// Deliver makes one attempt, which takes at most 20 s, and returns the result. It signs requests to
+// webhooks with key, the cluster's signing key.
+func (c *Courier) Deliver(ctx context.Context, delivery *notices.Letter, key ed25519.PrivateKey) notices.Attempt {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	if delivery.Webhook != "" {
+		attempt := c.callWebhook(ctx, delivery, key)
+		// A webhook's URL may contain a secret, so reduce any URL in the reason to its host.
+		attempt.Reason = notices.StripURLPaths(attempt.Reason)
+		return attempt
+	}
+	return c.sendMail(ctx, delivery)
+}
+
+// deliveryID lets receivers detect duplicates. It is the same for every retry, and unique across clusters.
+func deliveryID(delivery *notices.Letter) string {
+	return fmt.Sprintf("notice-%s-%d", delivery.Cluster, delivery.ID)
+}
+
+func delivered() notices.Attempt { return notices.Attempt{Delivered: true} }
+
+func temporaryFailure(format string, a ...any) notices.Attempt {
+	return notices.Attempt{Reason: fmt.Sprintf(format, a...)}
+}
+
+func permanentFailure(format string, a ...any) notices.Attempt {
+	return notices.Attempt{FailedPermanently: true, Reason: fmt.Sprintf(format, a...)}
 }

@@ -3,6 +3,8 @@ package report
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -10,11 +12,17 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/dayrecord"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 )
 
-// This file is the entry point for reports. Source.Answer starts a reportRun for a Question, and one of the run's
+// This part is the entry point for reports. Source.Answer starts a reportRun for a Question, and one of the run's
 // answer methods fills in the Answer, which the run embeds.
 
 // Source says where a report's data comes from, and what the user who asked for it may see. Only Path and OnProgress
@@ -117,4 +125,349 @@ func (s Source) withQuestionDefaults(question Question) Question {
 		question.From = core.YearBefore(end)
 	}
 	return question
+}
+
+// This part makes the reports that are based on a pool's demand: its individual requests, which are stored by day. Each
+// method fills in the Answer that the reportRun embeds.
+
+// answerDenials makes the report "denials".
+func (r *reportRun) answerDenials() error {
+	groupings := map[string]func(*events.Event) string{
+		"user":    func(e *events.Event) string { return r.source.DisplayName("person", e.User, e.At) },
+		"pool":    func(e *events.Event) string { return e.Pool },
+		"product": func(e *events.Event) string { return e.Product },
+		"site":    func(e *events.Event) string { return e.Site },
+		"hour":    func(e *events.Event) string { return calc.FormatTime(e.At.Truncate(time.Hour)) },
+		"day":     func(e *events.Event) string { return e.At.Format(time.DateOnly) },
+	}
+	counts := &replay.DenialCounter{GroupOf: groupings[r.question.GroupBy]}
+	const onlyDenied = true
+	err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
+		return reader.eachPool(onlyDenied, func(pool string) error {
+			demand, err := reader.readDemand(pool, r.question.Product, onlyDenied)
+			return cmp.Or(err, counts.Add(demand, r.Until))
+		})
+	})
+	r.Denials = counts.Counts()
+	return err
+}
+
+// answerWhatIf makes the report "what-if", which replays one pool's requests with other numbers of seats.
+func (r *reportRun) answerWhatIf() error {
+	const onlyDenied = false
+	var demand *replay.Demand
+	if err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) (err error) {
+		demand, err = reader.readDemand(r.question.Pool, r.question.Product, onlyDenied)
+		return err
+	}); err != nil {
+		return err
+	}
+	// A change of 0 is always simulated too, because it shows how accurate the simulation is.
+	for _, change := range sortedWithZero(demand.WithWholeSeats(r.question.SeatChanges)) {
+		scenario, err := demand.WhatIf(change, r.Until)
+		switch {
+		case errors.Is(err, replay.ErrNoPool):
+			return core.Faultf(core.NoPool, "the audit trail has no record of pool %s", r.question.Pool)
+		case err != nil:
+			return core.Faultf(core.NoReplay, "licet could not simulate the demand: %v", err)
+		default:
+			r.Scenarios = append(r.Scenarios, scenario)
+		}
+	}
+	recommend.WithAvoidedDenials(r.Scenarios)
+	if demand.Definition.Watch != nil {
+		r.notef("this is only an estimate: the monitored server lets users skip the queue and use its reserved seats, " +
+			"which the simulation does not")
+	}
+	return nil
+}
+
+// answerHolders makes the report "holders", which lists the leases at the end of the period and says which seem idle.
+func (r *reportRun) answerHolders() error {
+	// Read only the last stretch of the audit trail. A seat that was checked out earlier has been held for longer than
+	// question.IdleAfter, and so counts as idle whatever else happened.
+	start := r.endTime(r.source.Now).Add(-r.question.IdleAfter)
+	if err := r.seek(start); err != nil {
+		return err
+	}
+	holders := &HolderList{Span: r.question.Span, IdleAfter: r.question.IdleAfter}
+	read := r.readEvents
+	isAboutPresent := !r.isPastEnd(r.source.Now)
+	if r.source.askedByHostedCustomer() && isAboutPresent {
+		// Read a hosted customer's present seats from the state, because the audit entries cover all customers.
+		read = r.readCustomerSeats
+	}
+	if err := read(r.onlyVisible(holders.Add)); err != nil {
+		return err
+	}
+	// r.ledger now has the leases at the end of the period. Add their last renewals, and which of them are idle.
+	r.updateRenewals()
+	r.markIdleLeases()
+	isHidden := func(h Holder) bool { return !r.isVisible(h.Pool, h.Since) }
+	r.Holders = slices.DeleteFunc(holders.List(r.ledger, r.Until), isHidden)
+	for i := range r.Holders {
+		holder := &r.Holders[i]
+		holder.User = r.source.DisplayName("person", holder.User, r.Until)
+		holder.Client = r.source.DisplayName("machine", holder.Client, r.Until)
+		if holder.OtherHost != "" {
+			holder.OtherHost = r.source.DisplayName("machine", holder.OtherHost, r.Until)
+		}
+	}
+	return nil
+}
+
+// This part makes the reports that are based on the hourly statistics. Each answer method fills in the Answer that the
+// reportRun embeds. A point is one line of a report, such as a pool's usage on one day.
+
+// answerUsage makes the report "usage".
+func (r *reportRun) answerUsage() error {
+	from := r.question.From
+	usage, err := r.collectUsageFrom(from)
+	if err != nil {
+		return err
+	}
+	r.Points, err = usage.Points(r.Until)
+	if !usage.SinglePoint {
+		// Leave out the hours or days for which audit entries are missing.
+		r.Points = slices.DeleteFunc(r.Points, func(point stats.Point) bool {
+			return r.gaps.Overlap(calc.Later(point.From, from), point.From.Add(usage.Step))
+		})
+	}
+	return err
+}
+
+// answerUsageForecast makes the report "forecast", which is based on the usage of whole days.
+func (r *reportRun) answerUsageForecast() error {
+	usage, err := r.collectUsageFrom(r.question.From.Truncate(calc.Day))
+	if err != nil {
+		return err
+	}
+	r.Points, err = usage.WholeDays(r.Until)
+	// A trend needs consecutive days, so only the days after the last gap in the audit trail are kept.
+	for _, gap := range r.gaps {
+		gapEnd := gap[1]
+		r.Points = slices.DeleteFunc(r.Points, func(p stats.Point) bool { return p.From.Before(gapEnd) })
+	}
+	r.From = calc.Later(r.From, r.question.From)
+	r.Forecasts = stats.Forecasts(r.Points)
+	return err
+}
+
+// collectUsageFrom reads the hourly statistics, either for each pool, product or site, or as one total.
+func (r *reportRun) collectUsageFrom(from time.Time) (*stats.Usage, error) {
+	usage := &stats.Usage{
+		Step:        r.question.Step(),
+		SinglePoint: r.question.GroupBy == "all",
+		Until:       r.endTime(r.source.Now),
+	}
+	// Check the size after every step, so that a report with too many rows stops early.
+	onProgress := r.source.OnProgress
+	r.source.OnProgress = func(percent int) error { return cmp.Or(usage.CheckSize(), onProgress(percent)) }
+	if split := cmp.Or(stats.Split(r.question.SplitBy), stats.ByPool); split != stats.Total {
+		return usage, r.visitHours(from, split.Level(), usage.Add)
+	}
+	sums, err := r.sumHours()
+	for _, hour := range sums {
+		usage.Add(hour)
+	}
+	return usage, err
+}
+
+// answerWeek makes the report "week", which shows the usage in each hour of a typical week.
+func (r *reportRun) answerWeek() error {
+	sums, err := r.sumHours()
+	if err != nil {
+		return err
+	}
+	zone := cmp.Or(r.question.Zone, time.UTC)
+	var hours stats.WeekSums
+	for _, hour := range sums {
+		hours.Add(hour, zone)
+	}
+	r.Week = hours.List()
+	if minute := r.Until.Truncate(time.Hour).In(zone).Minute(); minute != 0 {
+		r.notef("licet counts in whole UTC hours, so in %s each hour begins %d minutes later than shown", zone, minute)
+	}
+	if len(sums) == 0 && r.question.Product != "" {
+		r.notef("there was no product %s in this period", r.question.Product)
+	}
+	return nil
+}
+
+// sumHours adds up the chosen pools or products for each hour of UTC, in order of time.
+func (r *reportRun) sumHours() ([]*stats.Hour, error) {
+	sums := map[int64]*stats.Hour{}
+	err := r.visitHours(r.question.From, r.levelToSum(), func(hour *stats.Hour) {
+		start := hour.From.Truncate(time.Hour).Unix()
+		sum := sums[start]
+		if sum == nil {
+			// If the user asked about units, such as "credits", their name is in r.unitsProduct instead.
+			product := cmp.Or(r.question.Product, r.unitsProduct)
+			sum = &stats.Hour{
+				Label:   stats.Label{Level: stats.PerProduct, Product: product},
+				From:    hour.From,
+				StaleMs: hour.StaleMs,
+			}
+			sums[start] = sum
+		}
+		addHourToSum(sum, hour)
+	})
+	return slices.SortedFunc(maps.Values(sums), func(a, b *stats.Hour) int { return a.From.Compare(b.From) }), err
+}
+
+// levelToSum says whether sumHours adds up the stored statistics of pools or those of products.
+func (r *reportRun) levelToSum() stats.Level {
+	// A product's statistics include all of its pools, even those that the user hasn't chosen or may not see.
+	onlySomePools := r.question.Pool != "" || r.source.MaySeePool != nil
+	usageOfAllProducts := r.question.Product == "" && r.question.Kind == "usage"
+	if onlySomePools || usageOfAllProducts {
+		return stats.PerPool
+	}
+	return stats.PerProduct
+}
+
+// addHourToSum adds the statistics of one pool or product to the sum for the same hour.
+func addHourToSum(sum, hour *stats.Hour) {
+	if hour.From.Before(sum.From) {
+		sum.From = hour.From
+	}
+	sum.To = calc.Later(sum.To, hour.To)
+	if !hour.Deleted {
+		sum.Size += hour.Size
+	}
+	// StaleMs is the time without data from a monitored server. The sum lacks data only while all of its parts do.
+	sum.StaleMs = min(sum.StaleMs, hour.StaleMs)
+	sum.SeatMs += hour.SeatMs
+	sum.Peak += hour.Peak
+	sum.Denials += hour.Denials
+}
+
+// reportRun is one report while it is being made: the question, the position in the audit trail, and the answer so
+// far.
+type reportRun struct {
+	Answer
+	source   Source
+	question Question
+	// ledger tracks the pools, leases and queued requests while the audit entries are read.
+	ledger *events.Ledger
+	// snapshots lists the seat snapshots beside the audit trail. A snapshot has all pools, leases and tickets as of
+	// one audit entry, so that reading can start there.
+	snapshots []audit.SeatSnapshot
+	// visiblePools says for each pool whether the user may see it under its current definition.
+	visiblePools      map[string]bool
+	seesOnlySomePools bool
+	// unitsProduct is the product that the user asked about, if it grants units. question.Product is empty in that
+	// case.
+	unitsProduct string
+	// unitPools has the pools that count units, according to the state, the audit entries or the statistics.
+	unitPools map[string]*fsmpb.Stock
+	monitored *monitoredSummary
+	// pendingSnapshot is the snapshot that the ledger loads when it reaches the snapshot's audit entry, or nil.
+	pendingSnapshot *audit.SeatSnapshot
+	startAfterSeq   uint64
+	percentDone     int
+	// remarks describe flaws in the history, such as a restored backup, and become the answer's first notes. gaps are
+	// the periods that the report leaves out because of such flaws.
+	remarks []core.Remark
+	gaps    core.Gaps
+	// poolFound is true if the question's pool existed. lastCompactedAt is the time of the last audit entry that
+	// follows compacted entries.
+	poolFound       bool
+	lastCompactedAt time.Time
+	// stopErr is the first error that source.OnProgress returned.
+	stopErr error
+}
+
+// endTime returns where the report ends, if the history reaches up to now.
+func (r *reportRun) endTime(now time.Time) time.Time {
+	if r.isPastEnd(now) {
+		return r.question.To
+	}
+	return now.UTC()
+}
+
+// isPastEnd reports whether a time is at or after the end of the question's period.
+func (r *reportRun) isPastEnd(at time.Time) bool {
+	return !r.question.To.IsZero() && !at.Before(r.question.To)
+}
+
+// reportProgress reports the progress, and lets other work run. Once it has returned an error, it keeps returning that
+// error.
+func (r *reportRun) reportProgress() error {
+	if r.stopErr == nil {
+		r.stopErr = r.source.OnProgress(r.percentDone)
+	}
+	return r.stopErr
+}
+
+func (r *reportRun) notef(format string, args ...any) {
+	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
+}
+
+// addRemarkf adds a remark about a period. The files of statistics store remarks and recognise them by their text, so
+// callers must never change their format strings. To reword a remark for users, edit remarkWording.
+func (r *reportRun) addRemarkf(from, to time.Time, format string, args ...any) {
+	r.addRemark(core.Remark{From: from, To: to, Text: fmt.Sprintf(format, args...)})
+}
+
+// addGapf adds a remark that makes the report leave out a period.
+func (r *reportRun) addGapf(from, to time.Time, format string, args ...any) {
+	r.addRemark(core.Remark{From: from, To: to, Text: fmt.Sprintf(format, args...), IsGap: true})
+}
+
+// addRemark adds a remark, unless the report already has one with the same text.
+func (r *reportRun) addRemark(added core.Remark) {
+	if slices.ContainsFunc(r.remarks, func(known core.Remark) bool { return added.Text == known.Text }) {
+		return
+	}
+	r.remarks = append(r.remarks, added)
+	if added.IsGap {
+		r.gaps = append(r.gaps, [2]time.Time{added.From, added.To})
+	}
+}
+
+// noteRemarks puts the remarks about the report's time before its other notes. One sentence replaces all
+// remarks beyond core.MaxNotes.
+func (r *reportRun) noteRemarks() {
+	var notes []string
+	var noEnd time.Time
+	for _, remark := range r.remarks {
+		if remark.Overlaps(r.From.Truncate(r.question.Step()), noEnd) {
+			notes = append(notes, r.remarkText(remark))
+		}
+	}
+	notes = slices.Compact(notes)
+	r.Notes = append(notes, r.Notes...)
+	if len(notes) > core.MaxNotes {
+		r.Notes = slices.Replace(r.Notes, core.MaxNotes, len(notes),
+			"the audit trail has more gaps, restored backups or clock corrections than are listed here")
+	}
+}
+
+// runSubreport calls read with a separate reportRun for one span, and adds that run's notes to this report. Meanwhile,
+// the progress moves from its current value to donePercent.
+func (r *reportRun) runSubreport(span core.Span, donePercent int, read func(*reportRun) error) error {
+	part := &reportRun{
+		source:       r.source,
+		question:     r.question,
+		visiblePools: map[string]bool{},
+		unitPools:    r.unitPools,
+		monitored:    r.monitored,
+	}
+	startPercent := r.percentDone
+	part.question.Span = span
+	part.source.OnProgress = func(percent int) error {
+		r.percentDone = max(r.percentDone, startPercent+(donePercent-startPercent)*percent/100)
+		return r.reportProgress()
+	}
+	err := read(part)
+	for _, remark := range part.remarks {
+		if remark.Overlaps(span.From, span.To) {
+			r.addRemark(remark)
+		}
+	}
+	r.Notes = append(r.Notes, part.Notes...)
+	r.Rows += part.Rows
+	r.percentDone = max(r.percentDone, donePercent)
+	return err
 }

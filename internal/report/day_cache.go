@@ -1,21 +1,28 @@
 package report
 
 import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
+	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/stats"
 )
 
 // A day record summarises one day's audit entries for reports, and is normally stored in a file. This file caches the
 // records of past periods that have no such file. Where a vendor hosts many customers on one cluster, each customer's
-// report would otherwise read the same entries again. day_cache_current.go caches the period that ends now.
+// report would otherwise read the same entries again.
 
 const (
 	// maxCachedSpan is the longest period whose records are cached together.
@@ -112,4 +119,362 @@ func (h *HourlyStats) WarmCaches(source Source, view *fsm.View) {
 		q.From = core.YearBefore(source.Now)
 		_, _ = source.Answer(q) // a customer's report will return the same error
 	}
+}
+
+// A day record summarises one day's audit entries for reports. This file caches the newest records. That matters most
+// where a vendor hosts many customers on one cluster, whose reports all read the same audit trail.
+
+// currentDays caches the records of the last day or two, which are not stored yet. Each report continues where the
+// previous one stopped, so that a node reads today's audit entries only once.
+type currentDays struct {
+	from time.Time
+	// setbackCount is how often the cluster's clock had been set back. Another setback changes the times of earlier
+	// entries, and so invalidates the cache.
+	setbackCount int
+	// semaphore guards the fields below. Unlike with a mutex, a wait for it can time out.
+	semaphore chan struct{}
+	// builder has the unfinished day. It is nil before the first update and after a failed one.
+	builder          *dayBuilder
+	finishedDays     []*dayrecord.Record
+	lastUpdateFailed bool
+}
+
+func newCurrentDays(from time.Time, source Source) *currentDays {
+	return &currentDays{from: from, setbackCount: len(source.ClockSetbacks), semaphore: make(chan struct{}, 1)}
+}
+
+// addCurrentDays gives a reader the cached records from a time until now, and reports whether it could. h may be nil.
+func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
+	if h == nil || !reader.canUseCurrentDays(from) {
+		return false
+	}
+	// If the cache is busy, a report normally reads the entries itself. A hosted customer's report waits instead,
+	// because it would have to read the entries of all customers.
+	waits := 0
+	if reader.source.askedByHostedCustomer() {
+		waits = lockAttempts
+	}
+	current := h.currentDaysFrom(from, reader.source)
+	if !current.tryLock(waits, reader.reportProgress) {
+		return false
+	}
+	defer current.unlock()
+	if !current.update(reader.source.unrestricted(reader.reportProgress)) {
+		return false
+	}
+	builder := current.builder
+	reader.records = append(reader.records, current.finishedDays...)
+	reader.records = append(reader.records, builder.buildRecord(builder.Until, reader))
+	reader.Until = builder.Until
+	// Count the newly read entries for this report alone, and keep no reference to the report in the cache.
+	reader.Rows += builder.Rows
+	builder.Rows = 0
+	builder.source = Source{}
+	return true
+}
+
+// canUseCurrentDays reports whether the records from a time until now can be cached. The time must be recent, and be
+// midnight. For a hosted customer, it can also be the time at which the cluster was created.
+func (r *dayReader) canUseCurrentDays(from time.Time) bool {
+	if from.After(r.source.Now) || r.source.Now.Sub(from) > maxCachedSpan {
+		return false
+	}
+	if from.Equal(from.Truncate(calc.Day)) {
+		return true
+	}
+	return r.source.askedByHostedCustomer() && from.Equal(r.clusterCreated)
+}
+
+// currentDaysFrom returns the cached records that start at a time, and replaces the cache if it has others.
+func (h *HourlyStats) currentDaysFrom(from time.Time, source Source) *currentDays {
+	current := h.currentDays.Load()
+	if current == nil || !current.from.Equal(from) || current.setbackCount != len(source.ClockSetbacks) {
+		current = newCurrentDays(from, source)
+		h.currentDays.Store(current)
+	}
+	return current
+}
+
+// UpdateToday adds the new audit entries to today's record. Otherwise a hosted customer's report would first have to
+// read what all customers have done since the last report. The audit files must have all entries up to source.LastSeq,
+// and source.Now must be that entry's time.
+func (h *HourlyStats) UpdateToday(source Source) {
+	h.currentDays.CompareAndSwap(nil, newCurrentDays(source.Now.UTC().Truncate(calc.Day), source))
+	current := h.currentDays.Load()
+	if current == nil {
+		return // ClearCaches has run in between
+	}
+	isOutdated := current.setbackCount != len(source.ClockSetbacks) || source.Now.Sub(current.from) > maxCachedSpan
+	if isOutdated {
+		return // the next report replaces the cache
+	}
+	if !current.tryLockNow() {
+		return
+	}
+	defer current.unlock()
+	isBehind := current.builder == nil || current.lastEntryRead() < source.LastSeq
+	// After a failure, the next report tries again and reports the error.
+	if current.lastUpdateFailed || !isBehind {
+		return
+	}
+	updated := current.update(source)
+	if updated {
+		// Rows tells a report how many entries were read for it, and these were read for no report.
+		current.builder.Rows = 0
+	}
+}
+
+// update reads the new audit entries. It returns false after an error, or if the history has a flaw such as a gap. The
+// report then reads the entries itself, and reports the problem.
+func (c *currentDays) update(source Source) bool {
+	err := c.feedBuilder(source)
+	c.lastUpdateFailed = err != nil || len(c.builder.remarks) > 0 // each remark describes a flaw
+	if c.lastUpdateFailed {
+		c.builder = nil
+		c.finishedDays = nil
+	}
+	return !c.lastUpdateFailed
+}
+
+// feedBuilder passes the new audit entries to the builder, which it first creates if necessary.
+func (c *currentDays) feedBuilder(source Source) (err error) {
+	if c.builder == nil {
+		run := &reportRun{source: source, question: Question{Span: core.Span{From: c.from}}}
+		c.builder, err = run.newDayBuilder(func(record *dayrecord.Record) error {
+			c.finishedDays = append(c.finishedDays, record)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	} else if source.LastSeq <= c.lastEntryRead()+maxEntriesBehind {
+		// Only a few entries are new. Read them all even if this report is cancelled, because an error discards the
+		// builder, and the next report would have to read the whole day.
+		source.OnProgress = func(int) error { return nil }
+	}
+	c.builder.source = source
+	return c.builder.readNewEntries()
+}
+
+func (c *currentDays) lastEntryRead() uint64 { return c.builder.ledger.LastSeq }
+
+// tryLock waits for the lock up to the given number of times, and stops early if pauseOrStop fails. It doesn't wait for
+// ever, because the report that has the lock may be blocked by a slow client.
+func (c *currentDays) tryLock(waits int, pauseOrStop func() error) bool {
+	for ; waits > 0 && pauseOrStop() == nil; waits-- {
+		select {
+		case c.semaphore <- struct{}{}:
+			return true
+		case <-time.After(lockWait):
+		}
+	}
+	return c.tryLockNow()
+}
+
+// tryLockNow takes the lock if it is free.
+func (c *currentDays) tryLockNow() bool {
+	select {
+	case c.semaphore <- struct{}{}:
+		return true
+	default:
+		return false
+	}
+}
+
+func (c *currentDays) unlock() { <-c.semaphore }
+
+// This part maintains the stored day records, which save a report from reading the audit entries of whole days. Day
+// records contain names, so they are kept no longer than the audit entries. A missing or damaged one only costs time.
+const (
+	// dayRecordDir is the subdirectory with the records. An older release wrote files in another format there. Each
+	// version deletes the files that it can't read, so that no names stay behind.
+	dayRecordDir = "seat-hours"
+	// maxDayRecords bounds the files, also when a wrong clock jumps by years.
+	maxDayRecords = 5 * 366
+)
+
+// UpdateDayRecords stores a record for each whole day that has none yet, and deletes the records whose audit entries
+// are gone. The files must have all entries up to source.LastSeq, and source.Now is that entry's time. It must not run
+// at the same time as EraseDayRecords or audit.Erase.
+func UpdateDayRecords(source Source) error {
+	today := source.Now.UTC().Truncate(calc.Day)
+	firstWholeDay, err := source.firstWholeDayOfTrail()
+	if core.IsNoEntries(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	from := calc.Later(firstWholeDay, today.Add(-maxDayRecords*calc.Day))
+	stored, err := source.pruneDayRecords(from, today)
+	if err != nil {
+		return err
+	}
+	return source.writeMissingDayRecords(from, today, stored)
+}
+
+// dayRecordPath returns the file of a day's record. The name includes how often the cluster's clock has been set
+// back. A setback can move audit entries to other days, so the records from before it must no longer be found.
+func (s Source) dayRecordPath(date time.Time) string {
+	return filepath.Join(
+		s.Path,
+		dayRecordDir,
+		fmt.Sprintf("%s.%d.sheet", date.Format(time.DateOnly), len(s.ClockSetbacks)),
+	)
+}
+
+// daysWithRecord lists the days that have a stored record, the oldest first. A report without a running node uses
+// none, because only audit entries can be verified.
+func (s Source) daysWithRecord() (days []time.Time) {
+	if s.isOfflineReport() {
+		return nil
+	}
+	for _, path := range dayRecordFiles(s.Path) {
+		name, _, _ := strings.Cut(filepath.Base(path), ".")
+		if date, err := time.Parse(time.DateOnly, name); err == nil && s.dayRecordPath(date) == path {
+			days = append(days, date)
+		}
+	}
+	return days
+}
+
+func dayRecordFiles(dir string) (paths []string) {
+	entries, _ := os.ReadDir(filepath.Join(dir, dayRecordDir)) // without day records, reports read the audit entries
+	for _, e := range entries {
+		paths = append(paths, filepath.Join(dir, dayRecordDir, e.Name()))
+	}
+	return paths
+}
+
+// firstWholeDayOfTrail returns the first day that the audit trail covers from midnight on.
+func (s Source) firstWholeDayOfTrail() (time.Time, error) {
+	// Seeking to the zero time sets run.From to the earliest time that the audit trail covers.
+	run := &reportRun{source: s}
+	if err := run.seek(time.Time{}); err != nil {
+		return time.Time{}, err
+	}
+	return run.From.Add(calc.Day - time.Nanosecond).Truncate(calc.Day), nil // rounded up to midnight
+}
+
+// pruneDayRecords keeps the records of the days in [from, today), and deletes all other files. stored is true for the
+// paths that remain.
+func (s Source) pruneDayRecords(from, today time.Time) (stored map[string]bool, err error) {
+	stored = map[string]bool{}
+	for _, date := range s.daysWithRecord() {
+		stored[s.dayRecordPath(date)] = !date.Before(from) && date.Before(today)
+	}
+	for _, path := range dayRecordFiles(s.Path) {
+		if stored[path] {
+			continue
+		}
+		if err := os.Remove(path); err != nil {
+			return nil, err
+		}
+	}
+	return stored, nil
+}
+
+// writeMissingDayRecords reads the audit entries, and writes a record for each day in [from, today) that has none.
+func (s Source) writeMissingDayRecords(from, today time.Time, stored map[string]bool) error {
+	firstMissing := from
+	for stored[s.dayRecordPath(firstMissing)] {
+		firstMissing = firstMissing.Add(calc.Day)
+	}
+	if !firstMissing.Before(today) {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Join(s.Path, dayRecordDir), 0o700); err != nil {
+		return err
+	}
+	question := Question{Span: core.Span{From: firstMissing}}
+	run := &reportRun{source: s, question: question, visiblePools: map[string]bool{}}
+	builder, err := run.newDayBuilder(func(record *dayrecord.Record) error {
+		isWholeDay := !record.Date.Before(run.From) && record.Date.Before(today)
+		if !isWholeDay || stored[s.dayRecordPath(record.Date)] {
+			return nil
+		}
+		return record.Write(s.dayRecordPath(record.Date))
+	})
+	if err != nil {
+		return err
+	}
+	return builder.readNewEntries()
+}
+
+// A day record is a file with one day's events, in compressed pages for each pool. It saves reports from reading the
+// audit trail. When licet forgets a user, their name must be erased from these files too. Deleting a record is always
+// safe, because it can be rebuilt from the audit trail.
+
+// EraseDayRecords removes the names of forgotten users from the day records (rule R4), and deletes the records that
+// start before a time (rule R3). dir is the audit directory. pauseOrStop is called between steps; it may pause, and its
+// error ends the work.
+func EraseDayRecords(dir string, eraser *trail.Eraser, beforeMs int64, pauseOrStop func() error) error {
+	for _, path := range dayRecordFiles(dir) {
+		eraseErr := eraseDayRecord(path, eraser, beforeMs, pauseOrStop)
+		stopErr := pauseOrStop()
+		if err := cmp.Or(eraseErr, stopErr); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// eraseDayRecord rewrites one file without the forgotten names. It deletes the file if it is too old, is damaged, or
+// can't be erased with certainty.
+func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, pauseOrStop func() error) error {
+	allPages := func(_, _ []byte, _ int) bool { return true }
+	allPools := dayrecord.GroupMask(nil)
+	scratch := new([]byte)
+	record, err := dayrecord.Open(path, scratch, allPools, allPages)
+	if err != nil {
+		return os.Remove(path)
+	}
+	defer record.Close()
+	if record.Date.UnixMilli() < beforeMs {
+		return os.Remove(path)
+	}
+	// Both are numbers of audit entries: one from before this day, and the last one that forgot a user.
+	forgottenSinceDayBegan := record.StartsAfterSeq < eraser.Last()
+	if !forgottenSinceDayBegan {
+		return nil
+	}
+	changed := false
+	for key, page := range record.Pages {
+		erased, hadName, ok := eraseDayPage(record, key, eraser)
+		if !ok {
+			return os.Remove(path)
+		}
+		page.Compressed = dayrecord.Compress(erased)
+		changed = changed || hadName
+		record.Pages[key] = page
+		if err := pauseOrStop(); err != nil {
+			return err
+		}
+	}
+	if !changed {
+		return nil
+	}
+	return record.Write(path)
+}
+
+// eraseDayPage returns the encoded events of one page of a record without the forgotten names, and whether it had any.
+// ok is false if the page is damaged. It is also false if a name was erased although the pool's customer is unknown,
+// because the name might belong to a namesake at another customer, who has not been forgotten.
+func eraseDayPage(record *dayrecord.Record, key dayrecord.PageKey, eraser *trail.Eraser) (
+	erased []byte, hadName, ok bool,
+) {
+	erase, customerKnown := eraser.ForPool(key.Pool, record.StartsAfterSeq)
+	encoded, err := record.ReadPage(key, nil)
+	if err != nil {
+		return nil, false, false
+	}
+	err = new(dayrecord.Decoder).Decode(encoded, record.Date, func(event *events.Event) {
+		// erase changes the message, and reports whether it had a forgotten name.
+		if erase(event.Checkout) || erase(event.Definition) {
+			hadName = true
+		}
+		erased = dayrecord.AppendEvent(erased, record.Date, event)
+	})
+	uncertain := hadName && !customerKnown
+	return erased, hadName, err == nil && !uncertain
 }

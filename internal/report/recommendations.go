@@ -1,18 +1,31 @@
 package report
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
 	"slices"
+	"strings"
+	"sync"
+	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/dayrecord"
+	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This file gathers the data for recommendations. One of its steps is a replay, which simulates a pool's recorded
+// This part gathers the data for recommendations. One of its steps is a replay, which simulates a pool's recorded
 // requests with other numbers of seats.
 
 // answerRecommendations makes the report "verdict", which says how many seats of each product to buy, move or drop.
@@ -116,4 +129,424 @@ func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
 	if view := r.source.State; view != nil && !endedLongAgo {
 		product.LoadBoughtSeats(view)
 	}
+}
+
+// This part runs the replays on which recommendations are based. A replay simulates a pool's recorded requests (its
+// demand) with other numbers of seats. The target says how many requests may go unserved, and how long jobs may wait.
+
+// simulateDemand replays the demand of each pool, and finds the seats that meet the target.
+func (r *reportRun) simulateDemand(products []*recommend.ProductUsage) error {
+	span := core.Span{Product: r.question.Product, From: r.From, To: r.question.To}
+	const donePercent = 100
+	err := r.runSubreport(span, donePercent, func(part *reportRun) error {
+		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
+			return reader.simulatePools(products)
+		})
+	})
+	if core.IsNoEntries(err) {
+		return nil
+	}
+	return err
+}
+
+// simulatePools replays up to two pools in the background while it reads the next. When OnProgress pauses the report,
+// the replays pause too.
+func (r *dayReader) simulatePools(products []*recommend.ProductUsage) error {
+	var replays errgroup.Group
+	var mu sync.Mutex
+	onProgress := r.source.OnProgress
+	target := r.target()
+	until := r.Until
+	// OnProgress reports progress, and blocks while the report is paused. The reader and the replays share it.
+	lockedProgress := func(percent int) error {
+		mu.Lock()
+		defer mu.Unlock()
+		return onProgress(percent)
+	}
+	r.source.OnProgress = lockedProgress
+	replays.SetLimit(2)
+	for i, product := range products {
+		r.percentDone = max(r.percentDone, 100*i/len(products))
+		for _, pool := range product.PoolUsages {
+			// Polling a monitored server doesn't show who was denied, so there is nothing to replay.
+			if pool.IsOnlyPolled() || product.CoveredTime < stats.MinTrendDays*calc.Day {
+				continue
+			}
+			const onlyDenied = false
+			demand, err := r.readDemand(pool.Pool, pool.Product, onlyDenied)
+			if err != nil {
+				_ = replays.Wait() // the error from reading comes first
+				return err
+			}
+			pool.AdaptDemandIfMonitored(demand)
+			demand.PauseOrStop = func() error { return lockedProgress(0) } // 0 leaves the progress as it is
+			replays.Go(func() error { return simulateWithoutPanic(pool, demand, target, until) })
+		}
+	}
+	return replays.Wait()
+}
+
+// simulateWithoutPanic replays one pool's demand, and turns a panic into an error.
+func simulateWithoutPanic(
+	pool *recommend.PoolUsage, demand *replay.Demand, target replay.Target, until time.Time,
+) (failure error) {
+	defer func() {
+		// The API recovers only from panics in its own goroutine, and a report must not stop the node.
+		if cause := recover(); cause != nil {
+			failure = fmt.Errorf("the simulation of pool %s failed: %v", pool.Pool, cause)
+		}
+	}()
+	pool.Simulate(demand, target, until)
+	return nil
+}
+
+// This part reads the hourly statistics on which recommendations are based, and groups them by product and pool.
+//
+// Most pools count seats, but some count units. For example, a contract grants 30 "credits", and a seat of "solver"
+// costs 3 of them. The customer buys credits, so such a pool's whole usage counts for the product "credits".
+// r.unitPools lists these pools, as far as the report has learnt of them.
+//
+// A pool contributes to its product in up to three ways. One of size 0 has nothing to resize, and counts as deleted.
+//
+//	PoolUsages         lists the existing pools, each of which gets a recommendation
+//	DeletedPoolsPeak   adds up the peaks of the deleted pools, whose users may now need the existing ones
+//	AddPool            adds the pool's daily peaks to the product's history
+
+// statisticsPercent is the progress of a recommendation once it has read the statistics. The replays take the rest.
+const statisticsPercent = 20
+
+// poolProduct identifies one product in one pool.
+type poolProduct struct{ Pool, Product string }
+
+// readProductUsage reads the hourly statistics of the products that pools still have, in order of name.
+func (r *reportRun) readProductUsage() ([]*recommend.ProductUsage, error) {
+	products := map[recommend.ProductKey]*recommend.ProductUsage{}
+	findOrAddProduct := func(pool *recommend.PoolUsage) *recommend.ProductUsage {
+		key := recommend.ProductKey{Name: pool.Product, VendorID: contracts.VendorOf(pool.Contract)}
+		if products[key] == nil {
+			products[key] = &recommend.ProductUsage{ProductKey: key, SeatOrUnit: "seat"}
+		}
+		return products[key]
+	}
+	pools, totals, hasGaps, err := r.readPoolUsage()
+	if err != nil {
+		return nil, err
+	}
+	if len(r.unitPools) > 0 {
+		if err := r.readUnitUsage(findOrAddProduct); err != nil {
+			return nil, err
+		}
+	}
+	for _, pool := range pools {
+		product := findOrAddProduct(pool)
+		product.AddPool(pool.DailyUsage)
+		if !pool.Deleted && pool.Size > 0 {
+			product.PoolUsages = append(product.PoolUsages, pool)
+			product.HasGaps = hasGaps
+		} else {
+			product.DeletedPoolsPeak += pool.Peak
+		}
+	}
+	list := slices.SortedFunc(maps.Values(products), func(a, b *recommend.ProductUsage) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.VendorID, b.VendorID))
+	})
+	completeProductUsage(list, totals)
+	return slices.DeleteFunc(list, func(product *recommend.ProductUsage) bool {
+		otherVendor := r.question.Vendor != "" && product.VendorID != r.vendorID(r.question.Vendor)
+		return len(product.PoolUsages) == 0 || otherVendor
+	}), nil
+}
+
+// readPoolUsage reads the hourly statistics of each product in each pool of seats, and in all pools
+// together. hasGaps is true if audit entries are missing.
+func (r *reportRun) readPoolUsage() (
+	pools map[poolProduct]*recommend.PoolUsage, totals map[string]*recommend.DailyUsage, hasGaps bool, err error,
+) {
+	pools = map[poolProduct]*recommend.PoolUsage{}
+	totals = map[string]*recommend.DailyUsage{}
+	// The stored totals of a product cover all its pools. They are of no use if the user may not see all pools, or
+	// asks about only one monitored server.
+	usesTotals := !r.seesOnlySomePools && r.question.Server == ""
+	levels := stats.PerPoolProduct
+	if usesTotals {
+		levels |= stats.PerProduct
+	}
+	if r.seesOnlySomePools {
+		r.notef("the recommendations cover only your pools, and a product's peak is the sum of those pools' peaks")
+	}
+	span := core.Span{Product: r.question.Product, From: r.question.From, To: r.question.To}
+	err = r.runSubreport(span, statisticsPercent, func(part *reportRun) error {
+		if usesTotals && r.question.Vendor != "" {
+			// This user may see all pools, so MaySeePool hides only those of other vendors. Remove it to get the exact
+			// totals. readProductUsage drops the other vendors' products afterwards.
+			part.source.MaySeePool = nil
+			// Collect no notes about monitored license servers, because they would now cover other vendors' pools too.
+			part.monitored = nil
+		}
+		err := part.visitHours(r.question.From, levels, func(hour *stats.Hour) {
+			if hour.Level == stats.PerProduct {
+				addHourToProductTotal(totals, hour)
+			} else {
+				addHourToPoolProduct(pools, hour)
+			}
+		})
+		// The report's period is the time for which there are statistics.
+		r.From = part.From
+		r.Until = part.Until
+		hasGaps = part.gaps.Overlap(part.From, part.Until)
+		return err
+	})
+	// A product that takes units has no seats of its own. readUnitUsage handles its pool.
+	maps.DeleteFunc(pools, func(at poolProduct, _ *recommend.PoolUsage) bool { return r.unitPools[at.Pool] != nil })
+	return pools, totals, hasGaps, err
+}
+
+func addHourToProductTotal(totals map[string]*recommend.DailyUsage, hour *stats.Hour) {
+	if totals[hour.Product] == nil {
+		totals[hour.Product] = new(recommend.DailyUsage)
+	}
+	totals[hour.Product].AddHour(hour)
+}
+
+func addHourToPoolProduct(pools map[poolProduct]*recommend.PoolUsage, hour *stats.Hour) {
+	key := poolProduct{hour.Pool, hour.Product}
+	pool := pools[key]
+	if pool == nil {
+		pool = recommend.NewPoolUsage(hour.Product)
+		pools[key] = pool
+	}
+	pool.AddHour(hour)
+}
+
+// readUnitUsage reads the hourly statistics of the pools that count units, and adds each pool as a whole to
+// the product that grants them.
+func (r *reportRun) readUnitUsage(findOrAddProduct func(*recommend.PoolUsage) *recommend.ProductUsage) error {
+	pools := map[string]*recommend.PoolUsage{}
+	span := core.Span{From: r.question.From, To: r.question.To}
+	return r.runSubreport(span, statisticsPercent, func(part *reportRun) error {
+		err := part.visitHours(r.question.From, stats.PerPool, func(hour *stats.Hour) {
+			stock := r.unitPools[hour.Pool] // names the product that grants the units, and what each seat costs
+			if stock == nil || !r.asksAboutUnitsOf(stock) {
+				return
+			}
+			if pools[hour.Pool] == nil {
+				pools[hour.Pool] = recommend.NewPoolUsage(stock.Units)
+			}
+			pools[hour.Pool].AddHour(hour)
+		})
+		for _, pool := range pools {
+			product := findOrAddProduct(pool)
+			product.AddPool(pool.DailyUsage)
+			if !pool.Deleted && pool.Size > 0 {
+				product.PoolUsages = append(product.PoolUsages, pool)
+				product.SeatOrUnit = "unit"
+				product.HasGaps = part.gaps.Overlap(part.From, part.Until)
+			} else {
+				product.DeletedPoolsPeak += pool.Peak
+			}
+		}
+		return err
+	})
+}
+
+// asksAboutUnitsOf reports whether the question covers a pool's units: it names no product, the units themselves, or a
+// product that costs some of them.
+func (r *reportRun) asksAboutUnitsOf(stock *fsmpb.Stock) bool {
+	product := r.question.Product
+	return product == "" || product == stock.Units || base.QuantitiesFromProto(stock.Costs).Get(product) != 0
+}
+
+// completeProductUsage runs once all pools have been added to their products. It corrects each product's peaks, and
+// sorts its pools. Each pool also gets the peak of the product's deleted pools, whose demand it may have inherited.
+// totals has the statistics over all pools, by product name.
+func completeProductUsage(list []*recommend.ProductUsage, totals map[string]*recommend.DailyUsage) {
+	for _, product := range list {
+		// Pools peak at different times, so the stored total is more exact than their sum. It can't be used if it
+		// includes another vendor's product of the same name.
+		total := totals[product.Name]
+		if total != nil && product.SeatOrUnit == "seat" && !slices.ContainsFunc(list, product.ClashesWithOtherVendor) {
+			product.DailyUsage = *total
+		}
+		for _, pool := range product.PoolUsages {
+			pool.DeletedPoolsPeak = product.DeletedPoolsPeak
+		}
+		slices.SortFunc(product.PoolUsages, func(a, b *recommend.PoolUsage) int { return cmp.Compare(a.Pool, b.Pool) })
+	}
+}
+
+// A monitored pool mirrors a feature of another license server, and reports count it like any other pool. This file
+// notes what licet can't know about such a pool: its usage while its data is stale, and, without the server's log,
+// the denials and short checkouts (rules O7, O8).
+
+// monitoredSummary collects what a report has seen of monitored pools, for its notes. All parts of a report share
+// one, which may be nil.
+type monitoredSummary struct {
+	// worstOrigin is the least reliable source of any hour so far. From best to worst, the sources are licet itself, a
+	// monitored server, and a monitored server whose data was stale.
+	worstOrigin      stats.Origin
+	seenInAuditTrail bool
+	// lackedLog is true if licet had only a server's status for some time, and not its log.
+	lackedLog bool
+	// staleFrom and staleTo span the hours in which a pool was stale.
+	staleFrom, staleTo time.Time
+}
+
+func (m *monitoredSummary) add(hour *stats.Hour) {
+	if m == nil {
+		return
+	}
+	m.worstOrigin = max(m.worstOrigin, hour.Origin)
+	m.lackedLog = m.lackedLog || hour.OnlyPolled()
+	if hour.Origin == stats.OriginStale {
+		if m.staleFrom.IsZero() || hour.From.Before(m.staleFrom) {
+			m.staleFrom = hour.From
+		}
+		m.staleTo = calc.Later(m.staleTo, hour.To)
+	}
+}
+
+// noteMonitored adds notes on which of the report's pools are monitored, and on what licet therefore doesn't know.
+func (r *reportRun) noteMonitored() {
+	lastUpdates := r.monitoredServers()
+	hasMonitoredPools := len(lastUpdates) > 0 || r.monitored.seenInAuditTrail
+	hasReadTheirHours := r.monitored.worstOrigin != stats.OriginLicet
+	if hasMonitoredPools && !hasReadTheirHours {
+		r.scanMonitoredHours()
+	}
+	for _, server := range slices.Sorted(maps.Keys(lastUpdates)) {
+		r.notef("the pools of server %s are monitored, and were last updated at %s",
+			server, calc.FormatTime(lastUpdates[server]))
+	}
+	if r.monitored.lackedLog {
+		r.notef("without its log (`licet observe --log`), licet can't see a monitored server's denials, " +
+			"or seats that are checked out and in again between two observations")
+	}
+	if r.monitored.worstOrigin == stats.OriginStale {
+		r.notef("a monitored pool was stale at times between %s and %s; its usage then is unknown, and is left out",
+			calc.FormatTime(r.monitored.staleFrom), calc.FormatTime(r.monitored.staleTo))
+	}
+}
+
+// scanMonitoredHours reads the hourly statistics, which say when a pool was stale. The report is valid without them, so
+// a failure only adds a note.
+func (r *reportRun) scanMonitoredHours() {
+	// A separate run leaves the report's period and progress unchanged. visitHours itself adds each hour to the shared
+	// summary, so the visitor has nothing to do.
+	scan := &reportRun{source: r.source, question: r.question, percentDone: r.percentDone, monitored: r.monitored}
+	if err := scan.visitHours(r.From, stats.PerPoolProduct, func(*stats.Hour) {}); err != nil {
+		r.notef("licet could not tell whether a monitored pool was stale in this period%s",
+			r.hideFromCustomer(": "+err.Error()))
+	}
+}
+
+// monitoredServers returns when each monitored server in the report was last updated. Only a running node knows.
+func (r *reportRun) monitoredServers() map[string]time.Time {
+	lastUpdates := map[string]time.Time{}
+	if r.source.State == nil {
+		return lastUpdates
+	}
+	for pool, at := range r.source.State.MonitoredPools {
+		selected := r.question.Matches(pool.Name, pool.Products[0].Name) && !pool.Monitoring.Ignored
+		if selected && (r.source.MaySeePool == nil || r.source.MaySeePool(pool.Pool, at)) {
+			lastUpdates[pool.Monitoring.Server] = calc.Later(lastUpdates[pool.Monitoring.Server], at)
+		}
+	}
+	return lastUpdates
+}
+
+// Some pools count units instead of seats (rule U2). If a seat of cad costs 5 units, a peak of 10 in such a pool means
+// 2 seats. This file collects these pools in r.unitPools, and adds a note below the report that says what their numbers
+// mean. It learns about pools from three places:
+//
+//	r.source.State  a node's present state, or nil if the report has only audit files
+//	a ledger        the pools as the audit entries have defined them
+//	the statistics  the products and contracts of pools that the state no longer has
+
+// noteUnitAndMonitoredPools adds a ledger's pools of units to r.unitPools. In the same pass, it records whether any
+// pool monitors another license server, which gets a note too. It writes neither note itself.
+func (r *reportRun) noteUnitAndMonitoredPools(ledger *events.Ledger) {
+	if r.unitPools == nil {
+		return // this run only reads entries, and writes no notes
+	}
+	for name, pool := range core.OnlyPools(r.source.customerPools, ledger.Pools) {
+		// A hosted customer sees only their own pools, but an earlier pool of the same name may have been another
+		// customer's. A customer's report always has a State.
+		ofOtherCustomer := r.askedByCustomer() &&
+			r.source.State.CustomerOf(pool.Pool.Contract) != r.source.State.Customer()
+		if pool.Stock.GetUnits() != "" && !ofOtherCustomer {
+			r.unitPools[name] = pool.Stock
+		}
+		// Without a node's state, the report has to learn of monitored pools from the audit entries.
+		isMonitored := pool.Watch != nil
+		if isMonitored && r.monitored != nil && r.source.State == nil {
+			r.monitored.seenInAuditTrail = true
+		}
+	}
+}
+
+// noteDeletedUnitPool adds a deleted pool to r.unitPools if its contract prices the hour's product in units. The
+// statistics themselves don't say what they count.
+func (r *hourReader) noteDeletedUnitPool(hour *stats.Hour) {
+	view := r.source.State
+	if view == nil || r.unitPools == nil || hour.Level != stats.PerPoolProduct {
+		return
+	}
+	key := poolProduct{hour.Pool, hour.Product}
+	if r.checkedForUnits[key] {
+		return
+	}
+	r.checkedForUnits[key] = true
+	contract := view.ContractNamed(hour.Contract)
+	if contract == nil || contract.Doc.Terms[hour.Product].Uses == "" {
+		return
+	}
+	if view.PoolDefinition(hour.Pool) != nil {
+		return
+	}
+	terms := contract.Doc.Terms[hour.Product]
+	costs := base.QuantitiesFromProto(r.unitPools[hour.Pool].GetCosts())
+	costs = costs.With(base.Quantities{{Name: hour.Product, N: terms.Cost}})
+	r.unitPools[hour.Pool] = &fsmpb.Stock{Units: terms.Uses, Costs: costs.Proto()}
+}
+
+// unitPoolsOf returns the pools that count units in a node's state, which may be nil.
+func unitPoolsOf(view *fsm.View) map[string]*fsmpb.Stock {
+	pools := map[string]*fsmpb.Stock{}
+	if view != nil {
+		for _, pool := range view.Pools("", "", math.MaxInt) {
+			if pool.Stock.GetUnits() != "" {
+				pools[pool.Name] = pool.Stock
+			}
+		}
+	}
+	return pools
+}
+
+// noteUnits adds a note for each pool in the answer that counts units, except in the reports on denials and holders.
+func (r *reportRun) noteUnits() {
+	if r.question.Kind == "denials" || r.question.Kind == "holders" {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.unitPools)) {
+		costs := base.QuantitiesFromProto(r.unitPools[name].Costs)
+		lacksAskedProduct := r.question.Product != "" && costs.Get(r.question.Product) == 0
+		if !r.answerIncludesPool(name) || lacksAskedProduct {
+			continue
+		}
+		var perProduct []string
+		for _, cost := range costs {
+			perProduct = append(perProduct, fmt.Sprint(cost.Name, " ", cost.N))
+		}
+		r.notef("the numbers for pool %s are units, not seats (units per seat: %s)",
+			name, strings.Join(perProduct, ", "))
+	}
+}
+
+// answerIncludesPool reports whether the answer is about a pool, so that a note may name the pool.
+func (r *reportRun) answerIncludesPool(name string) bool {
+	if r.question.Pool != "" {
+		return r.question.Pool == name
+	}
+	userSeesAllPools := r.source.MaySeePool == nil
+	return userSeesAllPools || slices.ContainsFunc(r.Points, func(p stats.Point) bool { return p.Pool == name })
 }

@@ -2,21 +2,24 @@ package report
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"time"
 
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/audit/auditfile"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This file reads the audit trail into a report's ledger, which tracks who has seats and turns audit entries into
+// This part reads the audit trail into a report's ledger, which tracks who has seats and turns audit entries into
 // events. Entries are numbered by their Seq.
 //
 // A seat snapshot is a file with all pools, leases and tickets as of one entry. A report needs one to start in the
-// middle of the trail (trail_seek.go), or to recover from missing entries (trail_breaks.go). It selects the snapshot as
+// middle of the trail, or to recover from missing entries. It selects the snapshot as
 // r.pendingSnapshot, and loads it when reading reaches that entry. For a report that starts from a snapshot at entry
 // 500, and is half done:
 //
@@ -111,3 +114,179 @@ func (r *reportRun) firstSnapshotFrom(seq uint64) *audit.SeatSnapshot {
 
 // endsBefore reports whether an audit entry is newer than the last one that the report may read.
 func (s Source) endsBefore(seq uint64) bool { return !s.isOfflineReport() && seq > s.LastSeq }
+
+// A report's ledger follows the audit entries to know who has seats. It loses track at a break in the history: missing
+// entries, an entry that doesn't list all its changes, or a restored backup. The report then adds a remark for its
+// reader, and recovers at the next seat snapshot, a file with all seats as of one entry.
+//
+// Entries are numbered by their Seq; messages call them rows. After compaction, an entry also stands for the dropped
+// entries just before it, beginning with its FirstSeq.
+
+// skipBreakBefore checks whether the ledger has lost track of the seats before an entry. If so, the report leaves out
+// the time until the next snapshot.
+func (r *reportRun) skipBreakBefore(entry *trail.Write) {
+	if missing := r.countMissingBefore(entry); missing > 0 {
+		why := fmt.Sprintf("%d rows are missing", missing)
+		lastMissing := entry.FirstSeq() - 1
+		r.skipToSnapshot(lastMissing, calc.TimeFromMs(entry.WallMs), why, ". Another node may have them")
+	} else if r.ledger.LastEntryOmitsChanges {
+		const noAdvice = ""
+		why := fmt.Sprintf("row %d changed more seats than it lists, so seats are unknown", r.ledger.LastSeq)
+		r.skipToSnapshot(r.ledger.LastSeq, r.ledger.Now, why, noAdvice)
+	}
+}
+
+// countMissingBefore returns how many audit entries are missing between the ledger's last entry and this one.
+func (r *reportRun) countMissingBefore(entry *trail.Write) uint64 {
+	expected := r.ledger.LastSeq + 1
+	if r.ledger.LastSeq == 0 || entry.FirstSeq() <= expected {
+		return 0
+	}
+	return entry.FirstSeq() - expected
+}
+
+// neededSnapshotSeq looks for a break in the history at an entry that is about to be applied. It returns the number of
+// the earliest entry whose snapshot would repair the break, or 0 if there is no break.
+func (r *reportRun) neededSnapshotSeq(entry *trail.Write) uint64 {
+	switch {
+	case entry.Kind == events.KindRestore:
+		return entry.Seq
+	case r.ledger.LastEntryOmitsChanges:
+		return r.ledger.LastSeq
+	case r.countMissingBefore(entry) > 0:
+		return entry.FirstSeq() - 1
+	}
+	return 0
+}
+
+// noteRestoreOrSetback adds a remark if the entry that was just applied restored a backup or set the clock back. After
+// a restore, it also selects the snapshot from which the ledger learns the restored seats.
+func (r *reportRun) noteRestoreOrSetback(entry *trail.Write) {
+	now := r.ledger.Now
+	if entry.Kind == events.KindRestore {
+		r.pendingSnapshot = r.firstSnapshotFrom(entry.Seq)
+		until, caveat := r.effectOfBreak(now)
+		r.addRemarkf(now, until, "a backup was restored at %s%s", calc.FormatTime(now), caveat)
+	}
+	if setback := entry.ClockSetback(); setback != nil && !now.Before(r.From) {
+		r.addRemarkf(now, now,
+			"the cluster's time was set back from %s to %s; "+
+				"what happened at a later time before that counts for that moment",
+			calc.FormatTime(calc.TimeFromMs(setback.FromMs)), calc.FormatTime(calc.TimeFromMs(setback.ToMs)))
+	}
+}
+
+// skipToSnapshot selects the first snapshot at or after the entry seq, and marks the time until then as a gap in the
+// report. If there is no such snapshot, the gap ends at defaultEnd. why begins the remark about the gap, and advice
+// ends it.
+func (r *reportRun) skipToSnapshot(seq uint64, defaultEnd time.Time, why, advice string) {
+	gapStart := r.ledger.Now
+	gapEnd := defaultEnd
+	r.pendingSnapshot = r.firstSnapshotFrom(seq)
+	if r.pendingSnapshot != nil {
+		gapEnd = calc.TimeFromMs(r.pendingSnapshot.WallMs)
+	}
+	until, caveat := r.effectOfBreak(gapEnd)
+	r.addRemark(core.Remark{
+		From: gapStart, To: gapEnd, IsGap: true, AppliesUntil: until,
+		Text: fmt.Sprintf("%s from %s to %s; the report leaves that time out%s%s",
+			why, calc.FormatTime(gapStart), calc.FormatTime(gapEnd), caveat, advice),
+	})
+}
+
+// effectOfBreak returns until when a break in the history affects the numbers, which is normally until the pending
+// snapshot. Without a snapshot, the effect never ends, and caveat has a clause for the remark that says so.
+func (r *reportRun) effectOfBreak(at time.Time) (until time.Time, caveat string) {
+	if r.pendingSnapshot != nil {
+		return calc.Later(at, calc.TimeFromMs(r.pendingSnapshot.WallMs)), ""
+	}
+	return calc.TimeFromMs(calc.EndOfTimeMs), ", and seats that were out then may not be counted"
+}
+
+// This part finds where a report starts to read the audit trail. A seat snapshot, which has all pools, leases and
+// tickets as of one entry, lets it skip the earlier entries. Entries are numbered by their Seq; messages call them
+// rows.
+
+// seek prepares to read the events since neededFrom. It sets r.startAfterSeq so that reading starts at the last
+// snapshot before that time, or else at the first audit entry.
+//
+// It also sets r.From, the start of the reported period. That is the time that the user asked for, or later if the
+// audit trail doesn't reach back that far.
+func (r *reportRun) seek(neededFrom time.Time) error {
+	first, err := r.source.firstEntry()
+	if err != nil {
+		return err
+	}
+	if r.source.isOfflineReport() {
+		// No node can say when the cluster's clock was set back, so search the files.
+		if r.source.ClockSetbacks, err = auditdir.FindSetbacks(r.source.Path); err != nil {
+			return err
+		}
+	}
+	if first == nil {
+		return core.Faultf(core.NoEntries, "the audit trail is empty")
+	}
+	first = auditdir.WithCorrectedTime(first, r.source.ClockSetbacks)
+	trailStart := calc.TimeFromMs(first.WallMs)
+	if r.isPastEnd(trailStart) {
+		return core.Faultf(core.NoEntries, "the audit trail has no entries for this period; it begins at %s",
+			calc.FormatTime(trailStart))
+	}
+	r.From = calc.Later(r.question.From, trailStart)
+	r.startAfterSeq = first.FirstSeq() - 1
+	r.listSnapshots()
+	if isTrimmed := r.startAfterSeq > 0; isTrimmed {
+		r.seekInTrimmedTrail(first, neededFrom)
+	}
+	if snapshot := r.lastSnapshotBefore(neededFrom); snapshot != nil {
+		r.pendingSnapshot = snapshot
+	}
+	if r.pendingSnapshot != nil {
+		r.startAfterSeq = r.pendingSnapshot.Seq
+	}
+	return nil
+}
+
+// lastSnapshotBefore returns the last snapshot before a time that lies between r.startAfterSeq and Source.LastSeq, or
+// nil. For an offline report, Source.LastSeq is 0, so no snapshot lets it skip any entries. This is intended: entries
+// can be verified, but snapshots can't.
+func (r *reportRun) lastSnapshotBefore(at time.Time) (last *audit.SeatSnapshot) {
+	for i, snapshot := range r.snapshots {
+		inRange := r.startAfterSeq <= snapshot.Seq && snapshot.Seq <= r.source.LastSeq
+		if inRange && calc.TimeFromMs(snapshot.WallMs).Before(at) {
+			last = &r.snapshots[i]
+		}
+	}
+	return last
+}
+
+// seekInTrimmedTrail handles an audit trail whose first entries were deleted. Only a snapshot can say who had seats
+// then.
+func (r *reportRun) seekInTrimmedTrail(first *trail.Write, neededFrom time.Time) {
+	r.pendingSnapshot = r.firstSnapshotFrom(r.startAfterSeq)
+	var beginningOfTime time.Time // a remark applies to the period between the two times that addRemarkf gets
+	if r.pendingSnapshot == nil {
+		r.addRemarkf(beginningOfTime, calc.TimeFromMs(calc.EndOfTimeMs),
+			"the trail begins with row %d, at %s; seats that were taken before are not counted, "+
+				"so more may have been in use",
+			first.Seq, calc.FormatTime(calc.TimeFromMs(first.WallMs)))
+		return
+	}
+	if at := calc.TimeFromMs(r.pendingSnapshot.WallMs); at.After(neededFrom) {
+		// Nothing is known before the snapshot, so go on as if the user had asked for a period that starts there.
+		r.From = calc.Later(r.question.From, at)
+		r.question.From = r.From
+		r.addRemarkf(beginningOfTime, at,
+			"the report knows nothing before %s: older history was deleted, or this node never had it",
+			calc.FormatTime(at))
+	}
+}
+
+// firstEntry returns the oldest audit entry, or nil if there is none.
+func (s Source) firstEntry() (*trail.Write, error) {
+	if s.Stats == nil {
+		// The hourly statistics own the shared cache. Without them, read through an empty one.
+		return new(auditdir.FirstEntryCache).Entry(s.Path)
+	}
+	return s.Stats.firstEntryCache.Entry(s.Path)
+}

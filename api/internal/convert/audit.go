@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/hex"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,14 +13,16 @@ import (
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/notify"
 )
 
-// This file converts audit entries. An entry has one or more decisions, each of which is a command with its
+// This part converts audit entries. An entry has one or more decisions, each of which is a command with its
 // outcome. The first is the entry's own command, and any others are its items, as in a bulk request.
 // The state stores an entry as a trail.Write, and the API calls it a row.
 
@@ -202,4 +205,143 @@ func AuditSeats(decision subject.Decision) (list []apiv1.AuditSeat) {
 		})
 	}
 	return list
+}
+
+// Event names that differ from the kind of their command. Clients rely on them, so they must not
+// change.
+const (
+	eventGranted          = "checkout_granted"
+	eventQueued           = "checkout_queued"
+	eventDenied           = "checkout_denied"
+	eventReturned         = "seat_returned"
+	eventRevoked          = "seat_revoked"
+	eventExpired          = "expired"
+	eventLimitReached     = "limit_reached"
+	eventRefused          = "refused"
+	eventContractReplaced = "contract_replaced"
+)
+
+// eventNames maps the kind of a successful command to its event name.
+var eventNames = map[string]string{
+	"checkout":      eventGranted,
+	"claim_offer":   eventGranted,
+	"check_in":      eventReturned,
+	"return_borrow": eventReturned,
+	"revoke":        eventRevoked,
+	"expire":        eventExpired,
+	"put_contract":  eventContractReplaced,
+}
+
+// limitCodes are the refusal codes that mean a limit was reached.
+var limitCodes = []apiv1.Code{apiv1.CodeSeatLimitReached, apiv1.CodeAreaOverAllocation, apiv1.CodeContractExhausted}
+
+// eventName returns the event name for an audit entry with the given command kind and outcome.
+func eventName(kind string, outcome *fsmpb.Outcome) string {
+	denied := outcome.GetRefusal() != nil
+	switch name := eventNames[kind]; {
+	case denied && name == eventGranted:
+		return eventDenied
+	case denied && slices.Contains(limitCodes, apiv1.Code(outcome.Refusal.Code)):
+		return eventLimitReached
+	case denied:
+		return eventRefused
+	case name == eventGranted && outcome.GetTicket() != nil:
+		return eventQueued
+	case name != "":
+		return name
+	}
+	return kind
+}
+
+// Event converts an audit entry to an event, which adds a name and the result.
+func Event(entry *trail.Write, v *fsm.View) (row apiv1.AuditRow, err error) {
+	if row, err = AuditEntry(entry, v); err != nil {
+		return row, err
+	}
+	outcome, err := entry.DecodeOutcome()
+	if err != nil {
+		return row, err
+	}
+	row.Event = eventName(row.Kind, outcome)
+	row.Result, err = subject.ResultJSON(entry)
+	return row, err
+}
+
+// Notification converts a notification, and adds the text that its recipients get.
+func Notification(notice *notices.Notice) apiv1.Notice {
+	text := notify.Compose(notice)
+	return apiv1.Notice{
+		ID:         notice.ID,
+		Time:       time.UnixMilli(notice.WallMs).UTC(),
+		Kind:       string(notice.Kind),
+		Subject:    text.Subject,
+		Detail:     text.Detail,
+		Next:       text.Next,
+		Contract:   notice.Contract,
+		Address:    notice.Address,
+		Webhook:    notice.Webhook,
+		Serial:     notice.Serial,
+		Instance:   notice.Instance,
+		Area:       notice.Area,
+		Allocation: notice.Allocation,
+		Active:     notice.Active,
+		Blocked:    notice.Blocked,
+		Pool:       notice.Pool,
+		Product:    notice.Product,
+		Used:       notice.Used,
+		Size:       notice.Size,
+		Percent:    notice.Percent,
+		Ends:       OptionalTime(notice.EndMs),
+		Days:       notice.Days,
+		Request:    notice.Request,
+		State:      notice.StateName(),
+		Answer:     notice.Answer,
+		Node:       notice.Node,
+		Since:      OptionalTime(notice.SinceMs),
+		Ticket:     notice.Ticket,
+		Token:      notice.Token,
+		Server:     notice.Server,
+		Customer:   notice.Customer,
+		People:     notice.People,
+		Reason:     notice.Code,
+	}
+}
+
+// Delivery converts the state of sending one notification to one recipient.
+func Delivery(delivery *notices.Delivery, v *fsm.View) apiv1.Delivery {
+	out := apiv1.Delivery{
+		ID:       delivery.ID,
+		Notice:   delivery.Notice,
+		Address:  delivery.Address,
+		Webhook:  delivery.Webhook,
+		State:    delivery.StateName(),
+		Attempts: delivery.Attempts,
+		Since:    time.UnixMilli(delivery.SinceMs).UTC(),
+		Done:     OptionalTime(delivery.DoneMs),
+		Reason:   notices.StripURLPaths(delivery.Reason),
+	}
+	// Look up the notification: it is the first one after the preceding id.
+	if found := v.Notices(delivery.Notice-1, 1); len(found) == 1 {
+		out.Kind = string(found[0].Kind)
+		out.Subject = notify.Compose(found[0]).Subject
+	}
+	if delivery.State == notices.DeliveryWaiting {
+		out.Next = OptionalTime(delivery.NextAttemptMs)
+	}
+	return out
+}
+
+// Webhook converts a webhook. It shortens the URL to its host, because the path may be a secret.
+func Webhook(w *notices.Webhook) apiv1.Webhook {
+	out := apiv1.Webhook{
+		Name:     w.Name,
+		URL:      notices.StripURLPaths(w.URL),
+		Changed:  time.UnixMilli(w.ChangedMs).UTC(),
+		Revision: w.Revision(),
+		Ended:    OptionalTime(w.DisabledMs),
+	}
+	for _, kind := range w.Kinds {
+		out.Kinds = append(out.Kinds, string(kind))
+	}
+	return out
 }

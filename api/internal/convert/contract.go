@@ -2,11 +2,18 @@ package convert
 
 import (
 	"cmp"
+	"crypto/ed25519"
+	"maps"
+	"slices"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
@@ -168,5 +175,288 @@ func Price(v *fsm.View, key string, cents uint64) apiv1.Price {
 		Vendor:   cmp.Or(v.VendorName(contracts.VendorOf(key)), contracts.FirstVendor),
 		Cents:    cents,
 		Currency: v.Settings().Currency,
+	}
+}
+
+// Vendor converts a vendor whose contracts the cluster accepts, or once accepted.
+func Vendor(status *fsmpb.VendorStatus) apiv1.Vendor {
+	return apiv1.Vendor{
+		Name:      status.GetName(),
+		Keys:      append([]string{}, status.GetKeys()...),
+		Admitted:  OptionalTime(status.GetAdmittedMs()),
+		Removed:   OptionalTime(status.GetRemovedMs()),
+		Contracts: status.GetContracts(),
+		Tokens:    status.GetTokens(),
+		Revision:  fsm.VendorRevision(status.GetName()),
+	}
+}
+
+// VendorName returns a vendor's name, or "" in a cluster that has only its unnamed first vendor.
+func VendorName(v *fsm.View, id string) string {
+	if !v.HasVendorRecords() {
+		return ""
+	}
+	return v.VendorName(id)
+}
+
+// VendorNameOfRole is like VendorName, for the vendor that a role acts for.
+func VendorNameOfRole(v *fsm.View, role roles.Role, scope roles.Scope) string {
+	if role != roles.Vendor {
+		return ""
+	}
+	return cmp.Or(scope.Vendor, VendorName(v, ""))
+}
+
+// VendorKeys returns the keys of the vendors that a principal may know of, unless they are
+// removed.
+func VendorKeys(v *fsm.View, p roles.Principal) ([]apiv1.VendorKey, error) {
+	list := []apiv1.VendorKey{}
+	for _, vendor := range v.Vendors(p) {
+		if vendor.RemovedMs != 0 {
+			continue
+		}
+		for _, k := range vendor.AllKeys {
+			key, err := VendorKey(k)
+			if err != nil {
+				return nil, err
+			}
+			key.Vendor = VendorName(v, vendor.ID)
+			list = append(list, *key)
+		}
+	}
+	return list, nil
+}
+
+// VendorKey converts a vendor's public key, with its limits and who added or revoked it.
+func VendorKey(key base.VendorKey) (*apiv1.VendorKey, error) {
+	text, err := signed.EncodePublicKey(key.Key)
+	out := &apiv1.VendorKey{
+		ID:          key.ID(),
+		Pem:         string(text),
+		State:       apiv1.VendorKeyStateInForce,
+		Name:        key.Name,
+		AddedBy:     key.AddedBy,
+		AddedWith:   key.AddedWithKeyID,
+		RevokedBy:   key.RevokedBy,
+		RevokedWith: key.RevokedWithKeyID,
+	}
+	if limits := key.SigningLimits(); limits != nil {
+		out.Limits = &apiv1.VendorKeyLimits{
+			Customers: limits.Customers,
+			Users:     limits.Users,
+			Products:  limits.Products,
+			Until:     limits.Until,
+		}
+	}
+	if key.AddedWithKeyID != "" {
+		at := time.UnixMilli(key.AddedMs).UTC()
+		out.Added = &at
+	}
+	if key.Revoked() {
+		at := time.UnixMilli(key.RevokedMs).UTC()
+		out.Revoked = &at
+		out.State = apiv1.VendorKeyStateRevoked
+	}
+	return out, err
+}
+
+// PublicKeys encodes keys as PEM, each with its id.
+func PublicKeys(keys []ed25519.PublicKey) ([]apiv1.PublicKey, error) {
+	list := make([]apiv1.PublicKey, len(keys))
+	for i, key := range keys {
+		text, err := signed.EncodePublicKey(key)
+		if err != nil {
+			return nil, err
+		}
+		list[i] = apiv1.PublicKey{ID: signed.KeyID(key), Pem: string(text)}
+	}
+	return list, nil
+}
+
+// UsageReport builds the usage document for a contract and a month.
+func UsageReport(v *fsm.View, contract *contracts.Contract, from, until time.Time) *signed.Usage {
+	report := &signed.Usage{
+		Cluster:  v.ClusterID(),
+		Contract: contract.Doc.ID,
+		From:     from,
+		Until:    until,
+		Products: map[string]signed.ProductUsage{},
+		Areas:    map[string]signed.AreaUsage{},
+	}
+	addMeteredLines(report, v, contract)
+	// Lines are ranked by their overdraft, and then by their peak.
+	productUse := func(x signed.ProductUsage) []uint64 { return []uint64{x.Overdraft, x.Peak} }
+	areaUse := func(x signed.AreaUsage) []uint64 { return []uint64{x.Overdraft, x.Peak} }
+	keepMostUsed(report.Products, signed.MaxProducts, productUse)
+	keepMostUsed(report.Areas, signed.MaxAreas, areaUse)
+	// The report has details only for the part of the month in which the cluster recorded them.
+	since, ok := v.DetailedSince()
+	switch {
+	case !ok || !since.Before(until):
+		report = report.Plain() // drops the details
+	case since.After(from):
+		report.DetailedFrom = new(since.Truncate(time.Second))
+	default:
+		report.DetailedFrom = &from
+	}
+	markUsageSetback(report, v, from, until)
+	return report
+}
+
+// addMeteredLines adds a line for each product, and for each area of named users, that was metered in the month.
+func addMeteredLines(report *signed.Usage, v *fsm.View, contract *contracts.Contract) {
+	for _, metered := range v.Metered(contract, base.MonthOf(report.From), report.Until) {
+		if product, ok := metered.UnitsOf(); ok {
+			// A product's units are metered separately, and listed after its seats. Add them to the same line.
+			usage := report.Products[product]
+			usage.PeakUnits = metered.Peak
+			usage.UnitSeconds = metered.SeatMs / 1000
+			report.Products[product] = usage
+		} else if metered.Area {
+			report.Areas[metered.Product] = signed.AreaUsage{Peak: metered.Peak, Overdraft: metered.Overdraft}
+		} else {
+			report.Products[metered.Product] = signed.ProductUsage{
+				Peak:            metered.Peak,
+				Overdraft:       metered.Overdraft,
+				SeatSeconds:     metered.SeatMs / 1000,
+				EarlyReturns:    metered.EarlyReturns,
+				ReturnedSeconds: metered.ReturnedSeconds,
+				FreedDark:       metered.FreedSiteDown,
+			}
+		}
+	}
+}
+
+// markUsageSetback sets report.SetBack if the month's numbers may be wrong, because the cluster's clock was set back or
+// the cluster went back to an older state. The two cases share a field, because released verifiers reject unknown
+// fields. The last clock setback is reported, unless the state went back too.
+func markUsageSetback(report *signed.Usage, v *fsm.View, from, until time.Time) {
+	for _, setback := range v.ClockSetbacks().InMonth(base.MonthOf(from)) {
+		report.SetBack = new(time.UnixMilli(setback.ToMs).UTC().Truncate(time.Second))
+	}
+	if stateSetback := v.DataRollback(); stateSetback != nil {
+		at := time.UnixMilli(stateSetback.WallMs).UTC().Truncate(time.Second)
+		if !at.Before(from) && at.Before(until) {
+			report.SetBack = &at
+		}
+	}
+}
+
+// keepMostUsed drops the least used lines of a usage report until verifiers accept their number.
+// Several revisions together can have more lines than one contract may have.
+func keepMostUsed[T any](lines map[string]T, maximum int, use func(T) []uint64) {
+	names := slices.Sorted(maps.Keys(lines))
+	slices.SortStableFunc(names, func(a, b string) int { return slices.Compare(use(lines[b]), use(lines[a])) })
+	for _, name := range names[min(maximum, len(names)):] {
+		delete(lines, name)
+	}
+}
+
+// Instance converts an instance for the API, without its license key. An instance is one installation of an
+// application with named users, whose licenses are counted by area.
+func Instance(instance accounts.InstanceStatus) apiv1.Instance {
+	excess := instance.Excess()
+	out := apiv1.Instance{
+		Serial:          instance.Serial,
+		Contract:        instance.Contract,
+		Name:            instance.Name,
+		Site:            instance.Site,
+		Note:            instance.Note,
+		DormantDays:     instance.DormantDays,
+		SendersDisagree: instance.Disputed,
+		State:           apiv1.InstanceStateActive,
+		Areas:           instanceAreas(instance, excess),
+		KeyRevision:     instance.KeyRevision,
+		Revision:        instance.Revision(),
+		Expiry:          instance.Expiry,
+		GraceDays:       instance.GraceDays,
+		Ends:            instance.LicenseKey("").Ends(),
+		Created:         time.UnixMilli(instance.CreatedMs).UTC(),
+	}
+	for _, report := range instance.Senders {
+		out.Senders = append(out.Senders, apiv1.SenderReport{
+			Sender:   report.Sender,
+			Active:   base.QuantitiesFromProto(report.Active).Map(),
+			Reported: time.UnixMilli(report.ReportedMs).UTC(),
+		})
+	}
+	if instance.ActivatedMs != 0 {
+		at := time.UnixMilli(instance.ActivatedMs).UTC()
+		out.Activated = &at
+		out.ActivatedRevision = &instance.ActivatedRevision
+	}
+	switch {
+	case instance.Ended:
+		out.State = apiv1.InstanceStateEnded
+	case len(excess) > 0:
+		out.State = apiv1.InstanceStateOverAllocation
+	case instance.ActivatedMs == 0:
+		out.State = apiv1.InstanceStateNotActivated
+	}
+	return out
+}
+
+// instanceAreas combines an instance's lists of quantities into one entry for each area. excess has the number of users
+// that each area must remove.
+func instanceAreas(instance accounts.InstanceStatus, excess base.Quantities) map[string]apiv1.InstanceArea {
+	areas := make(map[string]apiv1.InstanceArea, len(instance.Allocation))
+	for _, quantity := range instance.Allocation {
+		areas[quantity.Name] = apiv1.InstanceArea{Allocation: quantity.N}
+	}
+	for _, quantity := range instance.Active {
+		areas[quantity.Name] = apiv1.InstanceArea{
+			Allocation: instance.Allocation.Get(quantity.Name),
+			Active:     &quantity.N,
+			MustRemove: excess.Get(quantity.Name),
+		}
+	}
+	for _, quantity := range instance.Blocked {
+		area := areas[quantity.Name]
+		if area.Active == nil {
+			area.Active = new(uint64) // an area with only blocked users shows 0 active ones
+		}
+		area.Blocked = quantity.N
+		areas[quantity.Name] = area
+	}
+	// Adjusted has the areas whose effective limit is below or above their allocation.
+	for _, quantity := range instance.AdjustedLimits {
+		area := areas[quantity.Name]
+		if quantity.N < area.Allocation {
+			area.Limit = &quantity.N
+		} else {
+			area.Overdraft = quantity.N - area.Allocation
+		}
+		areas[quantity.Name] = area
+	}
+	return areas
+}
+
+// InstanceWithShortages is like Instance, and adds how many users wait for a license in each area.
+func InstanceWithShortages(v *fsm.View, instance accounts.InstanceStatus) apiv1.Instance {
+	out := Instance(instance)
+	for name, area := range out.Areas {
+		shortage := v.Shortage(instance.Serial, name)
+		area.Waiting = shortage.Waiting
+		area.ShortSince = OptionalTime(shortage.SinceMs)
+		out.Areas[name] = area
+	}
+	return out
+}
+
+// LicenseRequest converts a customer's request for more seats or named users.
+func LicenseRequest(r *accounts.LicenseRequest) apiv1.LicenseRequest {
+	return apiv1.LicenseRequest{
+		ID:       r.ID,
+		Contract: r.Contract,
+		Area:     cmp.Or(r.Area, r.Product), // the API requires an area, so a request for seats repeats its product
+		Seats:    r.Seats,
+		From:     r.From,
+		Note:     r.Note,
+		State:    r.StateName(),
+		Opened:   time.UnixMilli(r.OpenedMs).UTC(),
+		Closed:   OptionalTime(r.ClosedMs),
+		Revision: r.Revision,
+		Answer:   r.Answer,
+		Product:  r.Product,
 	}
 }

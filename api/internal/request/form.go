@@ -10,9 +10,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/input/text"
 )
 
@@ -262,4 +267,240 @@ func (f *Form) Bool(name string) bool {
 		f.Rejectf(name, "%s: it is %s instead of a boolean", name, TypeName(value))
 	}
 	return result
+}
+
+// This part copies a request body into a protobuf command, following the generated field lists of package noun. A
+// noun is a kind of object, such as a pool. For a list or a map, Field.Of describes the items.
+
+// ProtoFieldName returns the name of the protobuf field that stores a noun's field.
+func ProtoFieldName(field *noun.Field) string {
+	if field.Kind == noun.KindTime {
+		return field.Name + "_ms"
+	}
+	return field.Name
+}
+
+// FillMessage reads a noun's fields from the body into a command. Absent fields stay unset.
+func (f *Form) FillMessage(fields noun.Fields, into proto.Message) {
+	for i := range fields {
+		field := &fields[i]
+		switch {
+		case field.Name == "size" && f.leavesSizeToContracts():
+			// The size stays unset, although it is normally required.
+		case f.Has(field.Name):
+			f.fillField(field, into.ProtoReflect())
+		case field.Required:
+			f.Rejectf(field.Name, "%s: the value is missing", field.Name)
+		}
+	}
+}
+
+// leavesSizeToContracts reports whether a pool's definition asks to follow its contracts, and has no size (rule P11).
+// Generated clients can't leave the size out, so they send 0.
+func (f *Form) leavesSizeToContracts() bool {
+	if follow, _ := f.Fields["follow"].(bool); !follow {
+		return false
+	}
+	size, given := f.Value("size")
+	return !given || fmt.Sprint(size) == "0"
+}
+
+// fillField reads one field into the message's field of the same name.
+func (f *Form) fillField(field *noun.Field, message protoreflect.Message) {
+	descriptor := message.Descriptor().Fields().ByName(protoreflect.Name(ProtoFieldName(field)))
+	switch field.Kind {
+	case noun.KindBool:
+		message.Set(descriptor, protoreflect.ValueOfBool(f.Bool(field.Name)))
+	case noun.KindNumber:
+		n := f.Number(field.Name, field.Min, field.Max)
+		if descriptor.Kind() == protoreflect.Uint32Kind {
+			message.Set(descriptor, protoreflect.ValueOfUint32(uint32(n))) //nolint:gosec // G115: at most x.Max, which fits the field
+			return
+		}
+		message.Set(descriptor, protoreflect.ValueOfUint64(n))
+	case noun.KindTime:
+		message.Set(descriptor, protoreflect.ValueOfInt64(f.OptionalEndMillis(field.Name)))
+	case noun.KindObject:
+		f.Object(field.Name, func(inner *Form) {
+			inner.FillMessage(field.Fields, message.Mutable(descriptor).Message().Interface())
+		})
+	case noun.KindList, noun.KindMap:
+		f.fillList(field, message.Mutable(descriptor).List())
+	default:
+		text := ""
+		read := f.Text
+		if field.Kind == noun.KindNote {
+			read = f.Note
+		}
+		// If the schema allows an empty string, it clears the field.
+		if field.Min > 0 || f.Fields[field.Name] != "" {
+			text = read(field.Name, field.Check)
+		}
+		message.Set(descriptor, protoreflect.ValueOfString(text))
+	}
+}
+
+// fillList reads a list or a map. The state stores a map as a list of named items.
+func (f *Form) fillList(field *noun.Field, list protoreflect.List) {
+	maximum := int(field.Max) //nolint:gosec // G115: the limits in the API's schema are small
+	switch {
+	case field.Kind == noun.KindMap && field.Of.Kind == noun.KindNumber:
+		for _, q := range f.Quantities(field.Name, int(field.Min)) { //nolint:gosec // G115: as above
+			if q.N > field.Of.Max {
+				f.Rejectf(field.Name, "%s.%s: %d exceeds the limit of %d", field.Name, q.Name, q.N, field.Of.Max)
+			}
+			list.Append(protoreflect.ValueOfMessage(q.ProtoReflect()))
+		}
+	case field.Kind == noun.KindMap && field.Of.Kind == noun.KindNote:
+		f.Object(field.Name, func(inner *Form) {
+			if len(inner.Fields) > maximum {
+				inner.Rejectf(field.Name, "%d entries exceed the limit of %d", len(inner.Fields), maximum)
+			}
+			for _, name := range slices.Sorted(maps.Keys(inner.Fields)) {
+				value := &fsmpb.SeatValue{Name: name, Value: inner.Text(name, field.Of.Check)}
+				list.Append(protoreflect.ValueOfMessage(value.ProtoReflect()))
+			}
+		})
+	case field.Kind == noun.KindMap:
+		f.readObjectMap(field.Name, maximum, func(name string, inner *Form) {
+			item := list.AppendMutable().Message()
+			item.Set(item.Descriptor().Fields().ByName("name"), protoreflect.ValueOfString(name))
+			inner.FillMessage(field.Of.Fields, item.Interface())
+		})
+	case field.Of.Kind == noun.KindObject:
+		f.Array(field.Name, maximum, func(path string, value any) {
+			f.ParseObject(field.Name, path, value, func(inner *Form) {
+				item := list.AppendMutable().Message()
+				inner.FillMessage(field.Of.Fields, item.Interface())
+			})
+		})
+	default:
+		for _, text := range f.Texts(field.Name, maximum, field.Of.Check) {
+			list.Append(protoreflect.ValueOfString(text))
+		}
+	}
+}
+
+// This part reads the objects and arrays within a request body.
+
+// ParseObject reads a nested object with a form of its own, and adds that form's faults to f.
+// field is the field of f that contains the object, such as "products". path names the object in messages, such as
+// "products.cad".
+func (f *Form) ParseObject(field, path string, value any, read func(*Form)) {
+	object, isObject := value.(Object)
+	if !isObject {
+		f.Rejectf(field, "%s: it is %s instead of an object", path, TypeName(value))
+		return
+	}
+	inner := NewForm(object)
+	read(inner)
+	inner.rejectUnknown()
+	for _, fault := range inner.Faults {
+		f.Rejectf(field, "%s: %s", path, fault.Message)
+	}
+}
+
+// Object reads an optional object.
+func (f *Form) Object(name string, read func(*Form)) {
+	if value, ok := f.Value(name); ok {
+		f.ParseObject(name, name, value, read)
+	}
+}
+
+// readObjectMap reads a required map from names to objects. It visits them in sorted order, so that equal
+// requests have equal fingerprints.
+func (f *Form) readObjectMap(name string, maximum int, read func(key string, inner *Form)) {
+	value, ok := f.Value(name)
+	entries, isObject := value.(Object)
+	switch {
+	case !ok:
+		f.Rejectf(name, "%s: the value is missing", name)
+		return
+	case !isObject:
+		f.Rejectf(name, "%s: it is %s instead of an object", name, TypeName(value))
+		return
+	case len(entries) == 0:
+		f.Rejectf(name, "%s: it is empty", name)
+	case len(entries) > maximum:
+		f.Rejectf(name, "%s: %d entries exceed the limit of %d", name, len(entries), maximum)
+		return
+	}
+	for _, key := range slices.Sorted(maps.Keys(entries)) {
+		if err := signed.CheckName(name, key); err != nil {
+			f.Rejectf(name, "%.200s", err.Error())
+			continue
+		}
+		f.ParseObject(name, name+"."+key, entries[key], func(inner *Form) { read(key, inner) })
+	}
+}
+
+// Array reads an optional array with up to maximum elements, and calls read for each.
+func (f *Form) Array(name string, maximum int, read func(path string, value any)) {
+	value, ok := f.Value(name)
+	list, isArray := value.([]any)
+	switch {
+	case !ok: // the array is optional
+	case !isArray:
+		f.Rejectf(name, "%s: it is %s instead of an array", name, TypeName(value))
+	case len(list) > maximum:
+		f.Rejectf(name, "%s: %d entries exceed the limit of %d", name, len(list), maximum)
+	default:
+		for i, item := range list {
+			read(name+"["+strconv.Itoa(i)+"]", item)
+		}
+	}
+}
+
+// Texts reads an optional array of strings.
+func (f *Form) Texts(name string, maximum int, check func(field, text string) error) (list []string) {
+	f.Array(name, maximum, func(path string, value any) {
+		text, isText := value.(string)
+		if !isText {
+			f.Rejectf(name, "%s: it is %s instead of a string", path, TypeName(value))
+			return
+		}
+		if err := check(path, text); err != nil {
+			f.Rejectf(name, "%.200s", err.Error())
+		}
+		list = append(list, text)
+	})
+	return list
+}
+
+// OptionalMillis reads an optional RFC 3339 time and returns it in Unix milliseconds, or 0 if it is absent.
+func (f *Form) OptionalMillis(name string) int64 {
+	if !f.Has(name) {
+		return 0
+	}
+	return f.Time(name).UnixMilli()
+}
+
+// Time reads a required RFC 3339 time.
+func (f *Form) Time(name string) (at time.Time) {
+	f.Text(name, func(field, text string) (err error) {
+		at, err = parseTime(field, text)
+		return err
+	})
+	return at
+}
+
+// neverText is the expiry of a contract without an end. The command line sends it for 9999-12-31.
+var neverText = signed.Never.Format(time.RFC3339)
+
+// OptionalEndMillis is like OptionalMillis for an end time. It treats neverText like an absent field.
+func (f *Form) OptionalEndMillis(name string) int64 {
+	if f.Has(name) && f.Fields[name] == neverText {
+		return 0
+	}
+	return f.OptionalMillis(name)
+}
+
+// parseTime parses an RFC 3339 time. The year must be in the range that the state can store.
+func parseTime(field, text string) (time.Time, error) {
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil || at.Year() < 1970 || at.UTC().Year() > 9000 || at.UnixMilli() <= 0 {
+		return time.Time{}, fmt.Errorf("%s: %.40q is not a time such as 2026-12-31T18:00:00Z, "+
+			"with a year from 1970 to 9000", field, text)
+	}
+	return at.UTC(), nil
 }

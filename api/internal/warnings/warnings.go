@@ -3,10 +3,24 @@
 package warnings
 
 import (
+	"cmp"
 	"fmt"
+	"math"
+	"slices"
 	"strings"
+	"time"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/spelling"
+	"github.com/licet/licet/api/internal/traces"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Sentences collects warnings.
@@ -21,4 +35,282 @@ func (s *Sentences) addIf(applies bool, format string, args ...any) {
 // addIfAny adds a sentence about the items of a list, if there are any.
 func (s *Sentences) addIfAny(items []string, format string) {
 	s.addIf(len(items) > 0, format, strings.Join(convert.SortedSet(items), ", "))
+}
+
+// This part has the warnings about blocking, unblocking and erasing a person. A person's spellings are the forms in
+// which their name may be stored. In the sentences of addIfAny, %s stands for the items.
+
+// poolsWhere returns the names of the view's pools that pass a test.
+func poolsWhere(v *fsm.View, passes func(*seats.Pool) bool) (list []string) {
+	for _, p := range v.PoolDefinitions() {
+		if passes(p) {
+			list = append(list, p.Name)
+		}
+	}
+	return list
+}
+
+// OfflineAccess says what keeps working in spite of a block. change is the block's outcome in the state machine, and
+// out is the API's response so far.
+func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChange, now time.Time) (list Sentences) {
+	const timeLayout = "2006-01-02 15:04 MST"
+	// A block can't end two kinds of lease: borrowed seats, and the seats of a monitored license server.
+	for _, l := range out.KeptLeases {
+		list.addIf(l.Borrow, "The borrowed seat of %s on %s keeps working offline until %s, and stays counted (lease %d).",
+			l.Product, l.Client, l.Ends.UTC().Format(timeLayout), l.ID)
+		list.addIf(!l.Borrow, "Only the monitored server can end their seat of %s on %s.", l.Product, l.Client)
+	}
+	list.addIf(change.GetWithdrawn() > 0, "The seats of %s stay in use until the program has stopped. At an isolated site, "+
+		"that can take until the end of the partition grace period.", humanize.Plural(change.GetWithdrawn(), "lease"))
+	offline := time.Duration(v.Settings().OfflineHours) * time.Hour //nolint:gosec // G115: the setting is bounded
+	// Round up, because the console asks for a new confirmation whenever the text changes.
+	permitsEnd := now.Add(offline + time.Hour).Truncate(time.Hour)
+	list.addIf(len(out.Instances) > 0, "An application accepts their login until it renews its offline permit: "+
+		"normally within five minutes, and by %s if it can't reach licet.", permitsEnd.UTC().Format(timeLayout))
+	list.addIfAny(unmanagedSystems(v), "licet doesn't decide who can use %s. Block the person there too.")
+	return list
+}
+
+// unmanagedSystems names the monitored servers and the instances that decide for themselves who may use them.
+func unmanagedSystems(v *fsm.View) (unmanaged []string) {
+	for _, p := range v.PoolDefinitions() {
+		if p.Monitoring != nil {
+			unmanaged = append(unmanaged, "monitored server "+p.Monitoring.Server)
+		}
+	}
+	for _, instance := range v.ListedInstances() {
+		if instance.KeepsOwnAccounts { // the instance manages its own users
+			unmanaged = append(unmanaged, "instance "+instance.Name)
+		}
+	}
+	return unmanaged
+}
+
+// AfterBlock says what an administrator should check after a block.
+func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list Sentences) {
+	spellings := names.Spellings(name)
+	list.addIf(change.GetAlready(), "%s is already blocked.", name)
+	related := relatedTokens(v, change.GetTokens(), name)
+	changedNothing := change.SizeVT() == 0 // an empty message has an encoded size of 0
+	list.addIf(changedNothing && len(related) == 0,
+		"Nobody with this name has a seat, a named-user license, a token or a "+
+			"reservation at present. If you expected one, check the spelling.")
+	coversAllCustomers := v.Customer() == ""
+	list.addIf(coversAllCustomers && !v.IsOnePerson(name),
+		"This login may be a different person's at each hosted customer. Use --customer to block it for only one.")
+	isAlsoBlocked := func(other string) bool {
+		// A block of ann@example.com also covers the login ann, and the other way round.
+		coveredByThisBlock := other == seats.LoginOf(name) || seats.LoginOf(other) == name
+		return coveredByThisBlock || v.IsBlockedAtCustomer(v.Customer(), other)
+	}
+	list.addIfAny(slices.DeleteFunc(v.OtherNames(spellings), isAlsoBlocked),
+		"Their user records also have these names, which you may want to block too: %s.")
+	list.addIfAny(related, "These tokens keep working, but are named after the person or "+
+		"were created by them: %s. Revoke any whose secret they know.")
+	return append(list, groupWarnings(v, spellings)...)
+}
+
+// Namesakes warns if a login such as "ann" matches several e-mail addresses, which may belong to different people.
+func Namesakes(v *fsm.View, login string) (list Sentences) {
+	if strings.Contains(login, "@") {
+		return nil
+	}
+	var found []string
+	isAddress := func(user string) bool { return strings.HasPrefix(user, login+"@") }
+	for _, x := range v.Leases(seats.LeaseFilter{MatchesUserOrHost: isAddress, Limit: math.MaxInt}) {
+		found = append(found, x.Lease.User)
+	}
+	for _, i := range v.ListedInstances() {
+		for a := range v.AddressesOfLogin(i.Serial, login) {
+			found = append(found, names.Key(a.Name))
+		}
+	}
+	found = convert.SortedSet(found)
+	list.addIf(len(found) > 1, "The login %s can stand for each of %s. If these are different people, block only the "+
+		"leaver's address instead.", login, humanize.AbbreviateList(found))
+	return list
+}
+
+// relatedTokens returns the names of the tokens that a block doesn't revoke, although the person may know their
+// secrets.
+func relatedTokens(v *fsm.View, revoked []uint64, name string) (list []string) {
+	search := &traces.Search{View: v, Spellings: []string{seats.LoginOf(name)}}
+	namedAfterPerson := search.TokenNames()
+	for _, token := range v.Tokens(0, math.MaxInt) {
+		// The block has revoked the person's own tokens, so whatever one of those created is the person's work.
+		creator := v.TokenOfActor(token.CreatedBy)
+		createdByPerson := creator != nil && slices.Contains(revoked, creator.ID)
+		related := slices.Contains(namedAfterPerson, names.LowerASCII(token.Name)) || createdByPerson
+		if related && !slices.Contains(revoked, token.ID) {
+			list = append(list, token.Name)
+		}
+	}
+	return list
+}
+
+// AfterUnblock says what lifting a block doesn't restore.
+func AfterUnblock(change *fsmpb.BlockChanged, out apiv1.BlockChange) (list Sentences) {
+	list.addIf(change.GetStillBlocked(), "Another block still applies to %s: an operator's, or that of their login or address.",
+		out.Name)
+	list.addIfAny(out.Instances, "They stay blocked as a named user on %s until you unblock them there. "+
+		"Use `licet account unblock`.")
+	return append(list, "Any tokens and reservations that the block has ended don't come back.")
+}
+
+// BlockedReservations names the blocked people in the reservations of a definition, which may be nil.
+func BlockedReservations(v *fsm.View, pool *fsmpb.Pool) (list Sentences) {
+	isNotBlocked := func(user string) bool { return !v.IsBlockedInPool(pool, user) }
+	blocked := slices.DeleteFunc(seats.Reserved(pool).Users, isNotBlocked)
+	list.addIfAny(blocked, "No seats are reserved for blocked people, so licet leaves out the reservation for %s.")
+	return list
+}
+
+// usersIncludePerson reports whether one of a person's spellings is among the users.
+func usersIncludePerson(users, spellings []string) bool {
+	return slices.ContainsFunc(users, func(user string) bool { return slices.Contains(spellings, user) })
+}
+
+// groupsIncludePerson reports whether a person is a member of one of the named groups of a pool.
+func groupsIncludePerson(v *fsm.View, p *seats.Pool, groups, spellings []string) bool {
+	return slices.ContainsFunc(groups, func(name string) bool {
+		group := v.GroupIn(p, name)
+		return group != nil && usersIncludePerson(group.Who().Users, spellings)
+	})
+}
+
+// poolExcludesPerson reports whether one of a pool's access rules excludes a person, by name or through a group.
+func poolExcludesPerson(v *fsm.View, p *seats.Pool, spellings []string) bool {
+	return slices.ContainsFunc(seats.RestrictionsOf(p.Pool), func(r *fsmpb.Restriction) bool {
+		users := slices.Concat(r.GetExcludeUsers(), r.GetExcludeEmails())
+		return usersIncludePerson(users, spellings) || groupsIncludePerson(v, p, r.GetExcludeGroups(), spellings)
+	})
+}
+
+// groupWarnings names the pools that reserve seats for a group of somebody who leaves.
+func groupWarnings(v *fsm.View, spellings []string) (list Sentences) {
+	reserves := func(p *seats.Pool) bool { return groupsIncludePerson(v, p, seats.Reserved(p.Pool).Groups, spellings) }
+	list.addIfAny(poolsWhere(v, reserves),
+		"Seats stay reserved for their group in pool %s. Check that it still needs them.")
+	return list
+}
+
+// AfterErasure says how erasing a name changes who gets a seat or a license (rule R4).
+func AfterErasure(v *fsm.View, spellings []string) (list Sentences) {
+	name := names.Key(spellings[0])
+	list.addIf(
+		v.IsBlockedAtCustomer(v.Customer(), name),
+		"The person stays blocked, because licet keeps a hash of the name.",
+	)
+	const blockFirst = " To keep them out, block them before you erase it. Use `licet person block`."
+	endsExclusion := func(p *seats.Pool) bool {
+		return !v.IsBlockedInPool(p.Pool, name) && poolExcludesPerson(v, p, spellings)
+	}
+	list.addIfAny(poolsWhere(v, endsExclusion), "Erasing the name ends their exclusion from pool %s."+blockFirst)
+	instances := instancesUnblockedByErasure(v, name)
+	list.addIfAny(instances, "Erasing the name ends their block on %s, so a sync can add them again."+blockFirst)
+	reserves := func(p *seats.Pool) bool { return usersIncludePerson(seats.Reserved(p.Pool).Users, spellings) }
+	effect := "Erasing the name ends their reservation in pool %s."
+	if !v.HasRule(rules.LeaversLoseReservations) {
+		effect = "The upgrade is not finalised yet, so their seats stay reserved in pool %s. Remove the reservation there."
+	}
+	list.addIfAny(poolsWhere(v, reserves), effect)
+	return append(list, groupWarnings(v, spellings)...)
+}
+
+// instancesUnblockedByErasure names the instances on which only a blocked account keeps the person out. An erasure
+// deletes that account, whereas a block of the person as a whole would remain.
+func instancesUnblockedByErasure(v *fsm.View, name string) (instances []string) {
+	for _, instance := range v.ListedInstances() {
+		for _, account := range spelling.AccountsOf(v, instance.Serial, name) {
+			if account.Blocked == accounts.BlockedByAdmin &&
+				!v.IsBlockedAtCustomer(v.CustomerOf(instance.Contract), name) {
+				instances = append(instances, instance.Name)
+			}
+		}
+	}
+	return instances
+}
+
+// FollowingEnded warns that a pool no longer grows with its contracts, unless the given definition asked for that
+// (rule P11).
+func FollowingEnded(given *fsmpb.Pool, outcome *fsmpb.Outcome) []string {
+	askedToStop := given != nil && given.Follow != nil && !given.GetFollow()
+	p := poolDefinitionAfter(outcome)
+	followedBefore := poolDefinitionBefore(outcome).GetFollow()
+	if askedToStop || p.GetFollow() || !followedBefore {
+		return nil
+	}
+	return []string{fmt.Sprintf("With this change of its size, contracts or products, pool %[1]s no longer follows "+
+		"its contracts, so purchases won't enlarge it. To undo that, run `licet pool update %[1]s --follow`.", p.Name)}
+}
+
+// poolDefinitionAfter returns the definition of the pool that a command has changed, or nil.
+func poolDefinitionAfter(outcome *fsmpb.Outcome) *fsmpb.Pool {
+	record := outcome.GetPool().GetPool()
+	return record.GetPool()
+}
+
+// poolDefinitionBefore returns what an outcome records of the pool's previous definition, or nil.
+func poolDefinitionBefore(outcome *fsmpb.Outcome) *fsmpb.Pool {
+	record := outcome.GetBefore().GetPool()
+	return record.GetPool()
+}
+
+// DomainAsUser names the first user in a pool's rules who looks like a domain, and so would match nobody.
+func DomainAsUser(p *fsmpb.Pool) []string {
+	users := restrictedUsers(p.GetRestriction())
+	for _, product := range p.GetProducts() {
+		users = append(users, restrictedUsers(product.Restriction)...)
+		users = append(users, restrictedUsers(product.BorrowRestriction)...)
+		for _, r := range product.Reservations {
+			users = append(users, r.Users...)
+		}
+	}
+	for _, user := range users {
+		if domain, _ := names.Domain(user); domain != "" {
+			return []string{fmt.Sprintf("A rule lists %s as a user, so it applies only to a login of exactly that "+
+				"name. If you mean everybody with an address at %s, list it as a domain. Use `--allow-domain`, "+
+				"`--deny-domain` or `licet pool edit %s`.", user, domain, p.Name)}
+		}
+	}
+	return nil
+}
+
+func restrictedUsers(r *fsmpb.Restriction) []string {
+	return slices.Concat(r.GetIncludeUsers(), r.GetIncludeEmails(), r.GetExcludeUsers(), r.GetExcludeEmails())
+}
+
+// CapsBelowSize says that the caps keep a pool from reaching its size, as when only the size is raised after a
+// purchase.
+func CapsBelowSize(outcome *fsmpb.Outcome) []string {
+	p := poolDefinitionAfter(outcome)
+	before := poolDefinitionBefore(outcome)
+	var caps uint64
+	for _, product := range p.GetProducts() {
+		caps += cmp.Or(product.Cap, p.Size) // a product without a cap can fill the pool
+	}
+	// The outcome records the pool's previous size only if the command has changed the size.
+	hasGrown := before.GetSize() != 0 && p.GetSize() > before.Size
+	if !hasGrown || caps >= p.Size {
+		return nil
+	}
+	return []string{fmt.Sprintf("The caps of pool %[1]s add up to %[2]d, so it can't reach its size of %[3]d. "+
+		"Raise a cap with `licet pool update %[1]s --product PRODUCT=CAP`.", p.Name, caps, p.Size)}
+}
+
+// StandbyShortfall warns if the standby seats and the reservations of some products exceed their common limit.
+func StandbyShortfall(limitName string, limit uint64, products ...*fsmpb.PoolProduct) (list Sentences) {
+	var standby, reserved uint64
+	for _, product := range products {
+		for _, site := range product.Standby {
+			standby += site.N
+		}
+		for _, r := range product.Reservations {
+			reserved += r.Seats
+		}
+	}
+	list.addIf(standby > 0 && standby+reserved > limit,
+		"A site will lack standby seats: the pool asks for %d in total, but %s is %d, with %d reserved. "+
+			"Ask for fewer standby seats, or make room for them.", standby, limitName, limit, reserved)
+	return list
 }

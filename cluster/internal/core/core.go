@@ -5,16 +5,24 @@ package core
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/clock"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/leaderwatch"
@@ -188,3 +196,189 @@ func CommandKind(body *fsmpb.Body) string {
 	}
 	return ""
 }
+
+// AwaitFuture returns a future's error, or raft.ErrRaftShutdown if the node stops first. When Raft shuts down, it never
+// answers the futures that are still in its queues, and the stop would wait for their callers in vain.
+func (c *Core) AwaitFuture(future raft.Future) error {
+	done := make(chan error, 1)
+	go func() { done <- future.Error() }()
+	select {
+	case err := <-done:
+		return err
+	case <-c.Stopped:
+		return raft.ErrRaftShutdown
+	}
+}
+
+// ChanMutex is a mutex for code that waits for Raft, the disk or other nodes while it holds the
+// lock. The simulation needs it: testing/synctest advances virtual time while a goroutine waits for
+// a channel, but not while it waits for a sync.Mutex. Use sync.Mutex for all other locks. The zero
+// value is unlocked.
+type ChanMutex struct {
+	create sync.Once
+	held   chan struct{}
+}
+
+// Lock implements sync.Locker.
+func (m *ChanMutex) Lock() {
+	m.create.Do(func() { m.held = make(chan struct{}, 1) })
+	m.held <- struct{}{}
+}
+
+// Unlock implements sync.Locker.
+func (m *ChanMutex) Unlock() { <-m.held }
+
+// MemberChangeTimeout limits how long a change of members or leadership may take.
+const MemberChangeTimeout = 10 * time.Second
+
+// RunOnLeader runs an operation on the leader. It calls runLocally if this node leads, and callLeader otherwise. It
+// retries if the leader changes.
+func (c *Core) RunOnLeader(ctx context.Context, runLocally func() *failure.Error,
+	callLeader func(context.Context, clusterpb.NodeClient) (*clusterpb.Fault, error),
+) error {
+	ctx, cancel := context.WithTimeout(ctx, MemberChangeTimeout)
+	defer cancel()
+	for {
+		changed := c.Leader.NextChange()
+		fault := failure.Errorf(failure.NotLeader, "No leader is known.")
+		if c.Raft.State() == raft.Leader {
+			fault = runLocally()
+		} else if address := c.Leader.Address(); address != "" {
+			fault = peers.CallLeader(ctx, c.Peers, c.ResolvePeer(address), callLeader)
+		}
+		if fault == nil {
+			return nil
+		}
+		if fault.Kind != failure.NotLeader {
+			return fault
+		}
+		if err := c.Leader.WaitBeforeRetry(ctx, changed); err != nil {
+			return err
+		}
+	}
+}
+
+// CheckIsLeader returns a LeaderOnly error unless this node is the leader.
+func (c *Core) CheckIsLeader() *failure.Error {
+	if c.IsServingLeader() {
+		return nil
+	}
+	return failure.Errorf(failure.LeaderOnly, "Node %s is not the leader; the leader is %q.",
+		c.Options.ID, c.Leader.ID())
+}
+
+// OpenStore opens the database for Raft's log and votes. It calls fail when the disk fails later.
+func OpenStore(o Options, fail func(error)) (raftstore.Store, error) {
+	if o.OpenStore == nil {
+		return raftstore.Open(o.DataDir, fail)
+	}
+	db, err := o.OpenStore()
+	if err != nil {
+		return raftstore.Store{}, fmt.Errorf("open Raft's store: %w; %s", err, raftstore.AdviceFor(err))
+	}
+	return raftstore.New(db, fail), nil
+}
+
+// The keys under which Raft stores its terms.
+const (
+	CurrentTermKey  = "CurrentTerm"
+	LastVoteTermKey = "LastVoteTerm"
+)
+
+// StoredTerm reads a term from Raft's store. It returns 0 if there is none.
+func (c *Core) StoredTerm(key string) (uint64, error) {
+	term, err := c.Store.GetUint64([]byte(key))
+	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
+		return 0, nil
+	}
+	return term, err
+}
+
+// SnapshotOnDisk describes the newest snapshot. It is the zero value if there is none.
+type SnapshotOnDisk struct {
+	Index uint64
+	Taken time.Time
+	Bytes int64
+}
+
+// NewestSnapshot describes the newest snapshot, or is zero if there is none that can be listed.
+func (c *Core) NewestSnapshot() SnapshotOnDisk {
+	list, err := c.Snapshots.List()
+	if err != nil || len(list) == 0 {
+		return SnapshotOnDisk{}
+	}
+	newest := SnapshotOnDisk{Index: list[0].Index, Bytes: list[0].Size}
+	// Raft names a snapshot TERM-INDEX-MILLISECONDS, with the time at which it was started.
+	if i := strings.LastIndexByte(list[0].ID, '-'); i >= 0 {
+		if ms, err := strconv.ParseInt(list[0].ID[i+1:], 10, 64); err == nil {
+			newest.Taken = time.UnixMilli(ms)
+		}
+	}
+	return newest
+}
+
+// Disk is the size and free space of a file system, in bytes. Free is the space available to an
+// unprivileged process.
+type Disk struct{ Free, Size uint64 }
+
+// DiskOf returns the space on the file system that holds dir. The directory need not exist yet.
+func DiskOf(dir string) (Disk, error) {
+	for {
+		disk, err := statfs(dir)
+		parent := filepath.Dir(dir)
+		if !errors.Is(err, fs.ErrNotExist) || parent == dir {
+			return disk, err
+		}
+		dir = parent
+	}
+}
+
+// A probe is the RPC with which nodes exchange their status. They use it to find each other, and to compare their
+// clocks, versions and states.
+
+// NewProbeRequest returns a probe request that also reports this node's own progress.
+func (c *Core) NewProbeRequest() *clusterpb.ProbeRequest {
+	request := &clusterpb.ProbeRequest{
+		Node:         c.Options.ID,
+		AppliedIndex: c.View().Index(),
+		Admission:    c.Identity.Admission(),
+		Term:         c.Raft.CurrentTerm(),
+	}
+	if c.HasClusterData() {
+		request.Cluster, _ = c.Identity.Cluster()
+		request.Address = c.Options.Advertise
+		request.RecoveredMs = c.Identity.Recovery().AtMs
+	}
+	return request
+}
+
+// ProbeMembers probes all other members, and returns the replies by address.
+func (c *Core) ProbeMembers(ctx context.Context) map[string]peers.ProbeResult {
+	return c.ProbeMembersForTerm(ctx, 0)
+}
+
+// ProbeMembersForTerm is like ProbeMembers. If beforeTerm is not 0, the members report their last contact with a leader
+// of an earlier term.
+func (c *Core) ProbeMembersForTerm(ctx context.Context, beforeTerm uint64) map[string]peers.ProbeResult {
+	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
+	defer cancel()
+	var addresses []string
+	for _, m := range c.Members() {
+		if string(m.ID) != c.Options.ID {
+			addresses = append(addresses, string(m.Address))
+		}
+	}
+	request := c.NewProbeRequest()
+	request.BeforeTerm = beforeTerm
+	return c.Peers.Probe(ctx, addresses, request)
+}
+
+// ProbeAddress probes one address. It returns nil if there is no answer in time.
+func (c *Core) ProbeAddress(address string) *clusterpb.ProbeReply {
+	ctx, cancel := context.WithTimeout(c.Ctx, peers.ProbeTimeout)
+	defer cancel()
+	return c.Peers.Probe(ctx, []string{address}, c.NewProbeRequest())[address].Reply
+}
+
+// IsNodeAt reports whether the node with this id answers at the address.
+func (c *Core) IsNodeAt(address, id string) bool { return c.ProbeAddress(address).GetNode() == id }

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/raftstore"
@@ -107,4 +108,81 @@ type SecretFiles interface {
 	// Describe returns the CA certificates that the node trusts, in PEM, and any reason why Replace would not take
 	// effect.
 	Describe() (authorities []byte, obstacle error)
+}
+
+// Policy controls how members join, lead and are removed. It can change while the node runs. The
+// leader's policy applies, so all nodes should have the same.
+type Policy struct {
+	// PreferredSites lists the sites that should host the leader, best first. Unlisted sites share
+	// the last rank. If it is empty, leadership stays where it is.
+	PreferredSites []string
+	// Stabilisation is how long a non-voter must have been healthy before it is promoted.
+	Stabilisation time.Duration
+	// PreferredAfter delays a move of leadership to a better site. The voter there must have been
+	// healthy this long, and the current leader must have led this long.
+	PreferredAfter time.Duration
+	// RemoveDeadAfter is how long a member must be silent before the leader removes it. 0 means
+	// never.
+	RemoveDeadAfter time.Duration
+	// MinVoters is the minimum number of voters that automatic removal leaves.
+	MinVoters uint
+	// RequireJoinToken makes joining nodes present a token as well as their certificate.
+	RequireJoinToken bool
+	// Rejoin makes this node rejoin as a new member if its directory is a copy or belonged to a former member. As
+	// leader, it adds such nodes without an operator.
+	Rejoin bool
+}
+
+// SetPolicy replaces the policy. It is safe for concurrent use.
+func (c *Core) SetPolicy(p Policy) { c.Policy.Store(&p) }
+
+// Safeguards describes how well a node is prepared for disaster recovery: its backups and its recovery file. A zero
+// time means never.
+type Safeguards struct {
+	// BackupFault and CopyFault say why the last attempt failed.
+	LastBackupAt time.Time
+	BackupEvery  time.Duration
+	BackupFault  string
+	// CopiesEnabled is set if the node is configured to copy its backups off the machine.
+	CopiesEnabled         bool
+	LastCopyAt            time.Time
+	CopyFault             string
+	RecoveryFileWrittenAt time.Time
+	RecoveryFileOutdated  bool
+	HasCAKey              bool
+}
+
+// Safeguards returns the status of the node's backups and recovery file, for a probe reply. It may be nil.
+func (c *Core) Safeguards() *clusterpb.Safeguards {
+	if c.Options.Safeguards == nil {
+		return nil
+	}
+	s := c.Options.Safeguards()
+	return &clusterpb.Safeguards{
+		BackupMs:             unixMilliOrZero(s.LastBackupAt),
+		BackupEveryMs:        s.BackupEvery.Milliseconds(),
+		BackupFault:          s.BackupFault,
+		Copies:               s.CopiesEnabled,
+		CopyMs:               unixMilliOrZero(s.LastCopyAt),
+		CopyFault:            s.CopyFault,
+		RecoveryFileMs:       unixMilliOrZero(s.RecoveryFileWrittenAt),
+		RecoveryFileOutdated: s.RecoveryFileOutdated,
+		HasAuthority:         s.HasCAKey,
+	}
+}
+
+// CertificateExpiryMs returns when the first of the node's certificates expires, in Unix milliseconds, or 0 if that
+// is unknown.
+func (c *Core) CertificateExpiryMs() int64 {
+	if c.Options.CertificateEnds == nil {
+		return 0
+	}
+	return unixMilliOrZero(c.Options.CertificateEnds())
+}
+
+func unixMilliOrZero(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return t.UnixMilli()
 }

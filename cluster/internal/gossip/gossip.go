@@ -1,17 +1,32 @@
+// Package gossip lets nodes find each other's addresses, with hashicorp/memberlist.
+//
+// Gossip is only a hint: Raft's configuration alone says who is a member. A node asks NodeAddresses where to look for a
+// cluster, and calls JoinSeeds from time to time to reach its seeds. Members need no seeds: they tell each other their
+// gossip addresses over the node port (AddMember).
+//
+// A Keyring holds the keys that encrypt gossip. The first key comes from the configuration, and
+// later ones are kept in the data directory. A rotation has three steps (NextRotationStep): every node
+// accepts the new key, then uses it, then drops the old one. The leader sends the steps over the
+// node port; see package rotation.
 package gossip
 
 import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	stdlog "log"
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/memberlist"
+
+	"github.com/licet/licet/cluster/internal/logfilter"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // Options say how nodes learn each other's addresses. Gossip is only a hint: it never adds,
@@ -212,3 +227,102 @@ func (gossipDelegate) NotifyMsg([]byte)                {}
 func (gossipDelegate) GetBroadcasts(int, int) [][]byte { return nil }
 func (gossipDelegate) LocalState(bool) []byte          { return nil }
 func (gossipDelegate) MergeRemoteState([]byte, bool)   {}
+
+// conflictGracePeriod is how long an address conflict may last. It is longer than gossip needs to
+// notice that a node is down.
+const conflictGracePeriod = time.Minute
+
+// gossipConflicts tracks nodes that gossip sees at two addresses. Usually the node has restarted at
+// a new address before gossip noticed that it was down, and the conflict resolves itself. If it
+// persists, two nodes have the same id. It is safe for concurrent use.
+type gossipConflicts struct {
+	ownID string
+	log   hclog.Logger
+	now   func() time.Time
+
+	mu     sync.Mutex
+	byNode map[string]conflict
+}
+
+// conflict records when a conflict was first and last seen, and whether it has been logged.
+type conflict struct {
+	firstSeen, lastSeen time.Time
+	logged              bool
+}
+
+func newGossipConflicts(own string, log hclog.Logger) *gossipConflicts {
+	return &gossipConflicts{ownID: own, log: log, now: time.Now, byNode: map[string]conflict{}}
+}
+
+var _ memberlist.ConflictDelegate = (*gossipConflicts)(nil)
+
+// NotifyConflict implements memberlist.ConflictDelegate.
+func (c *gossipConflicts) NotifyConflict(existing, other *memberlist.Node) {
+	shouldLog := c.recordConflict(existing.Name)
+	if shouldLog {
+		c.log.Error("two nodes use the same node id; stop one of them",
+			"node", existing.Name, "address", existing.Address(), "other", other.Address())
+	}
+}
+
+// ownAddressDisputed reports whether other nodes recently had this node at another address. They
+// send no signal when they have corrected that.
+func (c *gossipConflicts) ownAddressDisputed() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.now().Sub(c.byNode[c.ownID].lastSeen) <= conflictGracePeriod
+}
+
+// recordConflict records a conflict. It returns true once, when the conflict has persisted for
+// conflictGracePeriod.
+func (c *gossipConflicts) recordConflict(node string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	state := c.byNode[node]
+	now := c.now()
+	if now.Sub(state.lastSeen) > conflictGracePeriod {
+		state = conflict{firstSeen: now}
+	}
+	state.lastSeen = now
+	due := !state.logged && now.Sub(state.firstSeen) >= conflictGracePeriod
+	state.logged = state.logged || due
+	c.byNode[node] = state
+	return due
+}
+
+// gossipLog adapts memberlist's log. Memberlist logs an error for every message that it can't send
+// or read, although the other end is just as likely to be at fault. gossipLog turns the first one
+// into a warning, and repeats into debug lines. It is safe for concurrent use.
+type gossipLog struct {
+	log    hclog.Logger
+	filter *logfilter.Filter
+}
+
+func newGossipLog(log hclog.Logger) *stdlog.Logger {
+	return stdlog.New(gossipLog{log, logfilter.NewFilter(time.Now)}, "", 0)
+}
+
+var (
+	// gossipLine splits a line into its level, written as "[WARN] " or as "Err: ", and its text.
+	gossipLine = lazy.Regexp(`^(?:\[(\w+)\] |(Err): )?(?:memberlist: )?(.*)`)
+	// gossipPort matches port numbers, which differ between otherwise equal messages.
+	gossipPort = lazy.Regexp(`:\d+`)
+)
+
+// Write implements io.Writer. Each call is one log line.
+func (l gossipLog) Write(line []byte) (int, error) {
+	parts := gossipLine().FindStringSubmatch(strings.TrimSpace(string(line)))
+	kind := parts[1] + parts[2] // at most one of the two forms has matched
+	text := parts[3]
+	level := hclog.Info
+	switch {
+	case kind == "DEBUG":
+		level = hclog.Debug
+	case strings.HasPrefix(text, "Conflicting address for "):
+		level = hclog.Debug // most conflicts resolve themselves, and gossipConflicts reports the others
+	case slices.Contains([]string{"ERR", "ERROR", "Err", "WARN"}, kind):
+		level = l.filter.RecordAndChooseLevel("", gossipPort().ReplaceAllString(text, ""))
+	}
+	l.log.Log(level, text)
+	return len(line), nil
+}

@@ -3,10 +3,14 @@ package gossip
 import (
 	"io"
 	"net"
+	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/licet/licet/cluster/clusterpb"
 )
 
 // Memberlist accepts any number of connections, and reads up to 20 MiB from each before it checks the key. These
@@ -88,4 +92,107 @@ func (s *limitedStream) Read(p []byte) (int, error) { return s.limited.Read(p) }
 func (s *limitedStream) Close() error {
 	s.release()
 	return s.Conn.Close()
+}
+
+const (
+	// routeCheckInterval is how often a route that works is checked.
+	routeCheckInterval = 5 * time.Second
+	// failuresUntilBlocked is how many checks in a row must fail. A single one can coincide with a restart or a
+	// partition.
+	failuresUntilBlocked = 2
+	// routeLifetime is how long a route is kept after its member last responded on the node port.
+	routeLifetime = time.Minute
+	// maxPings is how many UDP packets a check sends before it gives up.
+	maxPings = 3
+)
+
+// route tracks whether this node can reach another member's gossip port. Memberlist's own list can't tell, because
+// nodes also hear of each other through third nodes.
+type route struct {
+	address netip.AddrPort
+	// checkedAt is when the last check began.
+	checkedAt time.Time
+	checking  bool
+	// tcpFailures and udpFailures count the failed checks since the last one that succeeded.
+	tcpFailures, udpFailures int
+}
+
+// AddMember is called whenever a member has responded on the node port. It starts gossiping with that member, and
+// checks now and then that this still works. It doesn't wait.
+func (g *Gossip) AddMember(id, address string) {
+	to, err := netip.ParseAddrPort(address)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	// Older versions send no address, and a loopback address is only of use among nodes on one machine.
+	if err != nil || to == g.address || to.Addr().IsLoopback() != g.address.Addr().IsLoopback() {
+		delete(g.routes, id)
+		return
+	}
+	r := g.routes[id]
+	if r == nil || r.address != to {
+		r = &route{address: to}
+		g.routes[id] = r
+	}
+	// After a first failure, check again at once to confirm it.
+	failedOnce := r.tcpFailures == 1 || r.udpFailures == 1
+	isDue := failedOnce || time.Since(r.checkedAt) >= routeCheckInterval
+	if r.checking || !isDue {
+		return
+	}
+	r.checkedAt = time.Now()
+	r.checking = true
+	go g.probeRoute(id, r)
+}
+
+// probeRoute tests UDP with a ping and TCP by joining the member, and records both results in r.
+func (g *Gossip) probeRoute(id string, r *route) {
+	udpWorks := g.ping(id, r.address)
+	_, err := g.memberlist.Join([]string{r.address.String()})
+	if err != nil {
+		g.log.Debug("a member's gossip port is unreachable", "member", id, "reason", err)
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	r.tcpFailures = countFailure(r.tcpFailures, err == nil)
+	r.udpFailures = countFailure(r.udpFailures, udpWorks)
+	r.checking = false
+}
+
+func (g *Gossip) ping(id string, to netip.AddrPort) bool {
+	for range maxPings {
+		if _, err := g.memberlist.Ping(id, net.UDPAddrFromAddrPort(to)); err == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// countFailure returns the number of consecutive failures after one more check, up to failuresUntilBlocked.
+func countFailure(failures int, works bool) int {
+	if works {
+		return 0
+	}
+	return min(failures+1, failuresUntilBlocked)
+}
+
+// State returns this node's gossip address, and the members that it can't reach. It also deletes outdated routes.
+func (g *Gossip) State() *clusterpb.GossipState {
+	state := &clusterpb.GossipState{Address: g.address.String()}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for id, r := range g.routes {
+		if time.Since(r.checkedAt) > routeLifetime {
+			delete(g.routes, id)
+			continue
+		}
+		if r.tcpFailures == failuresUntilBlocked {
+			state.NoTcp = append(state.NoTcp, id)
+		}
+		if r.udpFailures == failuresUntilBlocked {
+			state.NoUdp = append(state.NoUdp, id)
+		}
+	}
+	slices.Sort(state.NoTcp)
+	slices.Sort(state.NoUdp)
+	return state
 }

@@ -6,14 +6,27 @@ package guard
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
+	"fmt"
+	"maps"
+	"net"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 
+	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/transport"
 )
@@ -36,7 +49,7 @@ type Guard struct {
 	Outsiders        Outsiders
 	comparisons      comparisons
 	// resumption is set only if this process runs on a copied data directory that has taken the original's place (see
-	// resume.go).
+	// progress.go).
 	resumption atomic.Pointer[Resumption]
 }
 
@@ -85,4 +98,251 @@ func (g *Guard) CheckCallerIsMember(ctx context.Context) *failure.Error {
 			caller, g.core.Options.ID)
 	}
 	return nil
+}
+
+// guardedStream is a Raft stream layer that drops connections from unwanted nodes. For example, two
+// members removed by a recovery could restart and elect a leader, and Raft would follow it.
+type guardedStream struct {
+	*transport.RaftLayer[raft.ServerAddress]
+	accepts func(net.Conn) bool
+	// isForeign reports whether a node of another cluster answers at a member's address.
+	isForeign func(node string) bool
+}
+
+// Dial implements raft.StreamLayer.
+func (s guardedStream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	node, _, _ := strings.Cut(string(address), "@") // the address has the form ID@HOST:PORT
+	if s.isForeign(node) {
+		return nil, fmt.Errorf("node %s belongs to another cluster", node)
+	}
+	return s.RaftLayer.Dial(address, timeout)
+}
+
+// Accept implements raft.StreamLayer.
+func (s guardedStream) Accept() (net.Conn, error) {
+	for {
+		conn, err := s.RaftLayer.Accept()
+		if err != nil || s.accepts(conn) {
+			return conn, err
+		}
+		_ = conn.Close() // nothing was sent on it
+	}
+}
+
+// FilteredRaftLayer returns the node's Raft connections, without the unwanted ones.
+func (g *Guard) FilteredRaftLayer() raft.StreamLayer {
+	return guardedStream{g.core.RaftLayer, g.acceptsRaftFrom, g.Outsiders.isForeign}
+}
+
+// identifyPeer returns the node id from the peer's verified certificate, and the greeting that it sent as
+// the TLS server name.
+func identifyPeer(conn net.Conn) (id, greeting string) {
+	secure, ok := conn.(interface{ ConnectionState() tls.ConnectionState })
+	if !ok {
+		return "", ""
+	}
+	state := secure.ConnectionState()
+	if len(state.PeerCertificates) == 0 {
+		return "", ""
+	}
+	holder, err := transport.IdentityOf(state.PeerCertificates[0])
+	if err != nil {
+		return "", ""
+	}
+	return holder.Name, state.ServerName
+}
+
+// RecordMembers saves a committed configuration, and disconnects the members that it removes. A removed node still
+// has a valid certificate, so it must be excluded by id. Unknown ids are not excluded, because a lagging node may
+// not know its leader yet. A node that skips the removal by installing a snapshot doesn't learn of it.
+func (g *Guard) RecordMembers(index uint64, servers []raft.Server) {
+	g.committedServers.Store(&servers)
+	members := make([]string, len(servers))
+	for i, m := range servers {
+		members[i] = string(m.ID)
+	}
+	removed, err := g.core.Identity.SaveMembers(index, members)
+	if err != nil {
+		g.core.FailAfterWriteError(err)
+	}
+	if len(removed) > 0 {
+		g.core.RaftLayer.Disconnect(g.core.Identity.IsFormerMember)
+	}
+}
+
+// logRejection logs why an excluded node is refused, once per node.
+func (g *Guard) logRejection(node string) {
+	if _, logged := g.loggedRejections.LoadOrStore(node, true); logged {
+		return
+	}
+	if g.core.Identity.WasDroppedByRecovery(node) {
+		g.core.Log.Error("a member that was dropped by a recovery is running again; "+
+			"wipe its data directory, start it and run `licet cluster replace`", "node", node)
+		return
+	}
+	g.core.Log.Warn("ignoring a node that was removed from the cluster or replaced; "+
+		"if it does not stop by itself, its certificate may have been stolen", "node", node)
+}
+
+// AuthoriseCall is a gRPC interceptor that refuses excluded nodes. They may still call Probe and Join, so that they
+// learn that they were removed, and HandOverSeats, so that their seats are freed. It also refuses most calls from
+// nodes of other clusters.
+func (g *Guard) AuthoriseCall(
+	ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler,
+) (any, error) {
+	caller, _ := transport.CallerNodeID(ctx)
+	method := info.FullMethod
+	openToAll := method == clusterpb.Node_Probe_FullMethodName || method == clusterpb.Node_Join_FullMethodName
+	openToExcluded := openToAll || method == clusterpb.Node_HandOverSeats_FullMethodName
+	if !openToExcluded && g.core.Identity.IsFormerMember(caller) {
+		g.logRejection(caller)
+		return nil, status.Errorf(codes.PermissionDenied,
+			"node %s is no longer a member, according to node %s; to rejoin, wipe its data directory, start it and "+
+				"run `licet cluster replace %s`", caller, g.core.Options.ID, caller)
+	}
+	ownCluster, _ := g.core.Identity.Cluster()
+	callerCluster := metadata.ValueFromIncomingContext(ctx, peers.ClusterHeader)
+	// Promise is called while a cluster is being created, before the nodes are its members.
+	membersOnly := !openToAll && method != clusterpb.Node_Promise_FullMethodName
+	if membersOnly && len(callerCluster) > 0 && identity.IsOtherCluster(ownCluster, callerCluster[0]) {
+		return nil, status.Errorf(codes.PermissionDenied,
+			"node %s belongs to cluster %s, but node %s belongs to cluster %s",
+			caller, callerCluster[0], g.core.Options.ID, ownCluster)
+	}
+	return handle(ctx, request)
+}
+
+// A node with an empty disk knows only the peers in its configuration, and those may be empty too.
+// A node that a recovery left behind knows only the former members. Neither can find the cluster,
+// so the cluster probes them every second. They probe back, and decide from the reply what to do. A "caller" is a
+// node that has probed this one, and waits to be probed in return.
+
+// maxCallers limits how many nodes can wait to be called back.
+const maxCallers = 32
+
+// Outsiders tracks the nodes from outside this node's cluster. It is safe for concurrent use.
+type Outsiders struct {
+	mu sync.Mutex
+	// callers maps the id of each node to call back to its address. Older versions send no address.
+	callers map[string]string
+	// foreign holds the ids of members whose address is now used by a node of another cluster.
+	foreign sync.Map
+}
+
+// Add remembers a node to call back, unless too many are waiting.
+func (o *Outsiders) Add(node, address string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.callers == nil {
+		o.callers = map[string]string{}
+	}
+	oldAddress, isKnown := o.callers[node]
+	hasRoom := isKnown || len(o.callers) < maxCallers
+	wouldLoseAddress := address == "" && oldAddress != ""
+	if hasRoom && !wouldLoseAddress {
+		o.callers[node] = address
+	}
+}
+
+// ForgetCaller removes a caller that needs no more calls.
+func (o *Outsiders) ForgetCaller(node string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	delete(o.callers, node)
+}
+
+// CallerIDs returns the ids of the callers, sorted.
+func (o *Outsiders) CallerIDs() []string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.Sorted(maps.Keys(o.callers))
+}
+
+// CallerAddresses returns the addresses that the callers sent.
+func (o *Outsiders) CallerAddresses() []string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.DeleteFunc(slices.Collect(maps.Values(o.callers)), func(a string) bool { return a == "" })
+}
+
+func (o *Outsiders) isForeign(node string) bool {
+	_, found := o.foreign.Load(node)
+	return found
+}
+
+// recordCaller remembers the sender of a probe if this node may belong to the sender's cluster: this node has no
+// cluster yet, or has a different one, or has missed a recovery.
+func (g *Guard) recordCaller(caller string, request *clusterpb.ProbeRequest) {
+	ownCluster, _ := g.core.Identity.Cluster()
+	callerIsEmpty := request.Cluster == "" && request.AppliedIndex == 0
+	if callerIsEmpty {
+		return
+	}
+	outsideCallersCluster := ownCluster == "" || identity.IsOtherCluster(ownCluster, request.Cluster)
+	if outsideCallersCluster || request.RecoveredMs > g.core.Identity.Recovery().AtMs {
+		g.Outsiders.Add(caller, request.Address)
+	}
+}
+
+// ProbeOutsiders probes the known addresses that belong to no member, and returns the replies. Each reply is also
+// passed to HandleProbeReply.
+func (g *Guard) ProbeOutsiders() map[string]peers.ProbeResult {
+	members := g.core.MemberPeers()
+	addresses := slices.DeleteFunc(g.KnownAddresses(), func(a string) bool { return members[g.core.ResolvePeer(a)] })
+	ctx, cancel := context.WithTimeout(g.core.Ctx, peers.ProbeTimeout)
+	defer cancel()
+	// A caller may use a member's address, so always call it back.
+	addresses = append(addresses, g.TakeCallerAddresses()...)
+	return g.core.Peers.ProbeWithResolver(ctx, peers.AnyNodeAt, addresses, g.core.NewProbeRequest())
+}
+
+// TakeCallerAddresses returns the callers' addresses and forgets them. That is safe, because a cluster
+// keeps calling as long as it needs to.
+func (g *Guard) TakeCallerAddresses() []string {
+	addresses := g.Outsiders.CallerAddresses()
+	for _, node := range g.Outsiders.CallerIDs() {
+		g.Outsiders.ForgetCaller(node)
+	}
+	return addresses
+}
+
+// KnownAddresses returns all known node addresses: from the configuration, from gossip, from callers, and of
+// members that a recovery left behind.
+func (g *Guard) KnownAddresses() []string {
+	list := slices.Concat(g.core.Options.Peers, g.Outsiders.CallerAddresses(), g.core.Identity.DroppedAddresses())
+	if g.core.Gossip != nil {
+		list = append(list, g.core.Gossip.NodeAddresses()...)
+	}
+	return g.core.WithoutOwnAddress(list)
+}
+
+// reconcileRecoveries compares this node's last recovery with the one in a probe reply. It returns an error if the
+// cluster was recovered without this node. `licet cluster recover` makes one node the only member after the quorum is
+// lost. If the other members came back and carried on, there would be two clusters with the same seats, so they must
+// stop. The data directory is then marked, so that the node can't start again.
+func (g *Guard) reconcileRecoveries(reply *clusterpb.ProbeReply) error {
+	ownRecovery := g.core.Identity.Recovery()
+	theirRecovery := identity.RecoveryFromProto(reply.Recovery)
+	switch {
+	case theirRecovery.AtMs < ownRecovery.AtMs && reply.CallerWasRemoved() && reply.IsLeader():
+		// This node was recovered although the cluster had removed it and still has a leader.
+		reason := fmt.Errorf("node %s was recovered after it had been removed from the cluster, "+
+			"according to leader %s; to rejoin, %s: %w",
+			g.core.Options.ID, reply.Node, g.core.RejoinAdvice(), identity.ErrNotMember)
+		return g.core.Identity.MarkSuperseded(reason)
+	case theirRecovery.AtMs <= ownRecovery.AtMs:
+		// This node has missed no recovery.
+		return nil
+	case g.core.Identity.WasRemoved(reply.Node):
+		// A removed member's certificate must not be enough to stop the cluster.
+		return nil
+	case reply.CallerIsMember() && reply.CallerAdmission == g.core.Identity.Admission():
+		// An older version added this node, and couldn't tell it about the recovery.
+		return g.core.Identity.AdoptRecovery(theirRecovery)
+	}
+	reason := fmt.Errorf("node %s was left behind: the cluster was recovered without it, "+
+		"according to node %s, so seats could be granted twice. Keep a copy of its data, which may contain writes "+
+		"that the cluster lacks. Then %s: %w",
+		g.core.Options.ID, reply.Node, g.core.RejoinAdvice(), identity.ErrNotMember)
+	return g.core.Identity.MarkSuperseded(reason)
 }

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,11 +17,13 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/transport"
 )
 
-// This file detects at startup that a node's Raft data is older than it once was. It has two sources for how far the
+// This part detects at startup that a node's Raft data is older than it once was. It has two sources for how far the
 // node had got: what the other nodes remember (Progress), and a file that the node writes itself (ProgressFile).
 
 // errRolledBack means that a data directory lacks entries that the node is known to have had.
@@ -197,4 +201,203 @@ func (g *Guard) checkNotRolledBack(reply *clusterpb.ProbeReply, lastIndex, term 
 		"The directory was replaced by an older copy, or the disk lost synced writes; %s",
 		errRolledBack, g.core.Options.DataDir, lastIndex, term,
 		reply.Node, reply.SeenIndex, reply.SeenTerm, g.core.RejoinAdvice())
+}
+
+// A moved or copied data directory normally rejoins as a new member, after the leader has removed the original. If
+// most directories were moved, there is no leader left to do that. The copies then compare their logs (see package
+// joining). Once every voter has answered, the copies "resume": they take their originals' places with all their
+// data, and elect the node with the longest log.
+
+// longestLogTimeout limits how long resumed copies wait for the node with the longest log to be elected.
+const longestLogTimeout = 30 * time.Second
+
+// Resumption is the decision that some copies continue as originals.
+type Resumption struct {
+	// CopyIDs holds the random numbers that identify the copies' processes.
+	CopyIDs []uint64
+	// LongestLogNode is the voter with the longest log.
+	LongestLogNode string
+	// waitUntil is the steady time at which the others stop waiting for LongestLogNode.
+	waitUntil time.Time
+}
+
+// StartWaitingForLongestLog makes this node wait for the one with the longest log, for up to longestLogTimeout.
+func (g *Guard) StartWaitingForLongestLog(r *Resumption) {
+	r.waitUntil = g.core.Clock.Steady().Add(longestLogTimeout)
+	g.resumption.Store(r)
+}
+
+// awaitedLeader returns the only node that a resumed copy accepts Raft messages from, or "". If a copy
+// is older than its original, Raft alone could elect a shorter log and truncate the longer one.
+func (g *Guard) awaitedLeader() string {
+	if r := g.resumption.Load(); r != nil && g.core.Clock.Steady().Before(r.waitUntil) {
+		return r.LongestLogNode
+	}
+	return ""
+}
+
+// StopWaitingForLongestLog lets a resumed copy accept all members again, once there is a leader.
+func (g *Guard) StopWaitingForLongestLog() {
+	if g.awaitedLeader() != "" {
+		// Clear only waitUntil. ServeCompareLogs still reports the other fields to copies that ask later.
+		r := g.resumption.Load()
+		g.resumption.Store(&Resumption{CopyIDs: r.CopyIDs, LongestLogNode: r.LongestLogNode})
+	}
+}
+
+// DescribeLog builds the CompareLogs reply for a node with this configuration and log end.
+func DescribeLog(
+	ctx context.Context,
+	own *identity.Identity,
+	servers []raft.Server,
+	end identity.LogPosition,
+	request *clusterpb.CompareLogsRequest,
+) *clusterpb.CompareLogsReply {
+	caller, _ := transport.CallerNodeID(ctx)
+	cluster, _ := own.Cluster()
+	// The admission number tells a member from earlier nodes with the same id. It is part of the Raft address.
+	isCaller := func(m raft.Server) bool {
+		_, admission := core.SplitAdmission(m.Address)
+		return string(m.ID) == caller && admission == request.Admission
+	}
+	return &clusterpb.CompareLogsReply{
+		Node:        own.Node(),
+		Cluster:     cluster,
+		RecoveredMs: own.Recovery().AtMs,
+		Admission:   own.Admission(),
+		Term:        end.Term,
+		Index:       end.Index,
+		Member:      slices.ContainsFunc(servers, isCaller),
+	}
+}
+
+// ServeCompareLogs tells a node with a copied data directory where this node's log ends, and whether the copies
+// have already resumed.
+func (g *Guard) ServeCompareLogs(
+	ctx context.Context, request *clusterpb.CompareLogsRequest,
+) (*clusterpb.CompareLogsReply, error) {
+	snapshots, err := g.core.Snapshots.List()
+	if err != nil {
+		return nil, err
+	}
+	// The log ends at the newest snapshot, unless it has a later entry.
+	var end identity.LogPosition
+	if len(snapshots) > 0 {
+		end = identity.LogPosition{Term: snapshots[0].Term, Index: snapshots[0].Index}
+	}
+	last := new(raft.Log)
+	if err := g.core.Logs.GetLog(g.core.Raft.LastIndex(), last); err == nil && last.Index > end.Index {
+		end = identity.LogPosition{Term: last.Term, Index: last.Index}
+	}
+	reply := DescribeLog(ctx, g.core.Identity, g.core.RaftServers(), end, request)
+	reply.Led = g.core.Leader.Address() != "" // this node knows a leader
+	if r := g.resumption.Load(); r != nil {
+		reply.Resumed = r.CopyIDs
+		reply.First = r.LongestLogNode
+	}
+	return reply, nil
+}
+
+// A node id can be reused after a node is replaced, so each member also has an admission number, which rises each
+// time its id joins (see package core). This file checks those numbers, so that Raft never mistakes a new node for
+// the old one.
+
+// isCommitted reports whether servers equals the last configuration known to be committed. Raft can't
+// say: in v1.7.3, GetConfiguration always reports index 0.
+func (g *Guard) isCommitted(servers []raft.Server) bool {
+	if known := g.committedServers.Load(); known != nil && slices.Equal(*known, servers) {
+		return true
+	}
+	// A configuration from a snapshot never passes through StoreConfiguration, so check the newest
+	// snapshot too.
+	list, err := g.core.Snapshots.List()
+	if err != nil || len(list) == 0 || !slices.Equal(list[0].Configuration.Servers, servers) {
+		return false
+	}
+	g.committedServers.Store(&servers)
+	return true
+}
+
+// LastMembershipChangeIndex returns the log index of the last committed membership change that this node knows.
+func (g *Guard) LastMembershipChangeIndex() uint64 {
+	index := g.core.Identity.MembersIndex()
+	if list, err := g.core.Snapshots.List(); err == nil && len(list) > 0 {
+		index = max(index, list[0].ConfigurationIndex)
+	}
+	return index
+}
+
+// AddressAndGreeting converts an address from Raft's configuration to the address to dial and a greeting. The
+// greeting holds the expected admission number, this node's own, and its cluster id. Older versions
+// read only the two numbers.
+func (g *Guard) AddressAndGreeting(address string) (dialled, greeting string) {
+	dialled, expectedAdmission := core.SplitAdmission(raft.ServerAddress(address))
+	cluster, _ := g.core.Identity.Cluster()
+	greeting = fmt.Sprintf("%d.%d.%s", expectedAdmission, g.core.Identity.Admission(), cluster)
+	return dialled, strings.TrimSuffix(greeting, ".")
+}
+
+// acceptsRaftFrom reports whether this node accepts Raft messages on a connection.
+func (g *Guard) acceptsRaftFrom(conn net.Conn) bool {
+	node, greeting := identifyPeer(conn)
+	var expectedAdmission, senderAdmission uint64
+	var senderCluster string
+	// Versions without admission numbers send no greeting. Both numbers then stay 0, as for the nodes that created
+	// the cluster.
+	_, _ = fmt.Sscanf(greeting, "%d.%d.%s", &expectedAdmission, &senderAdmission, &senderCluster)
+	cluster, _ := g.core.Identity.Cluster()
+	// awaitedLeader is empty unless this node has just been resumed from a copy of its data directory.
+	awaitedLeader := g.awaitedLeader()
+	switch ownAdmission := g.core.Identity.Admission(); {
+	case g.core.IsBlank():
+		g.core.Log.Debug("ignoring Raft messages until this node belongs to a cluster", "from", node)
+		g.Outsiders.Add(node, "") // call the sender back later; its address is not known here
+	case identity.IsOtherCluster(cluster, senderCluster), senderCluster == "" && g.Outsiders.isForeign(node):
+		g.core.Log.Debug("ignoring Raft messages from another cluster", "from", node, "its_cluster", senderCluster)
+	case awaitedLeader != "" && node != awaitedLeader:
+		g.core.Log.Debug("ignoring Raft messages until the node with the longest log is the leader",
+			"from", node, "longest_log", awaitedLeader)
+	case g.core.Identity.IsFormerMember(node), senderAdmission < g.core.AdmissionOf(node):
+		// The sender was removed from the cluster, or a newer node has taken over its id.
+		g.logRejection(node)
+	case expectedAdmission != ownAdmission:
+		g.core.Log.Debug("ignoring Raft messages meant for another node with this node's id",
+			"from", node, "means", expectedAdmission, "own", ownAdmission)
+	default:
+		return true
+	}
+	return false
+}
+
+// checkNotReplaced returns an error if a probe reply shows that another node has since been admitted
+// with this node's id.
+func (g *Guard) checkNotReplaced(reply *clusterpb.ProbeReply) error {
+	cluster, _ := g.core.Identity.Cluster()
+	ownAdmission := g.core.Identity.Admission()
+	sameCluster := cluster != "" && reply.Cluster == cluster
+	if !sameCluster || reply.CallerAdmission <= ownAdmission {
+		return nil
+	}
+	return fmt.Errorf("node %s was replaced, according to node %s: a node with another data directory now has its "+
+		"id. To use this machine again, %s: %w",
+		g.core.Options.ID, reply.Node, g.core.RejoinAdvice(), identity.ErrNotMember)
+}
+
+// reconcileMembership stops this node if a probe reply shows that it was replaced or rolled back. It also accepts
+// former members that have been added again. Otherwise, if such a member became the leader, this node would refuse
+// the very log entries that announce its return.
+func (g *Guard) reconcileMembership(reply *clusterpb.ProbeReply) {
+	if err := g.checkNotReplaced(reply); err != nil {
+		g.core.Fail(errors.Join(err, g.core.Identity.MarkLeft()))
+		return
+	}
+	// Check that this node's data was not rolled back. It checked that at start-up, but may have reached nobody then.
+	lastIndex := max(g.core.Raft.LastIndex(), g.core.View().Index())
+	if err := g.checkNotRolledBack(reply, lastIndex, g.core.Raft.CurrentTerm()); err != nil {
+		g.core.Fail(err)
+		return
+	}
+	if err := g.core.Identity.ReinstateMembers(reply.MembersIndex, reply.Members); err != nil {
+		g.core.FailAfterWriteError(err)
+	}
 }

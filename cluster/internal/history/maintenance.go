@@ -1,14 +1,21 @@
 package history
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
+	"os"
+	"path/filepath"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/audit/auditindex"
 	"github.com/licet/licet/internal/audit/fold"
@@ -193,4 +200,164 @@ func (k *Keeper) snapshotSeatsIfDue(v *fsm.View, yield func() error) error {
 		state.seatSnapshotMs = snapshot.WallMs
 	}
 	return err
+}
+
+const erasedFile = "erased.json"
+
+// erasureProgress records which erasures have been carried out on this node's disk. An erasure removes expired
+// history or a person's name, first from the replicated state and then from each node's files.
+type erasureProgress struct {
+	// Index is the Raft log index of the last completed erasure.
+	Index uint64 `json:"index"`
+	// LastPersonEntry is the number of the last "forget person" audit entry that has been applied to the files.
+	LastPersonEntry uint64 `json:"row"`
+}
+
+// readErasureProgress reads erasedFile. It treats a damaged file as missing, because erasing twice does no harm.
+func (k *Keeper) readErasureProgress() (done erasureProgress) {
+	text, err := os.ReadFile(filepath.Join(k.dir, erasedFile))
+	if err != nil || json.Unmarshal(text, &done) != nil {
+		return erasureProgress{}
+	}
+	return done
+}
+
+func (k *Keeper) writeErasureProgress(done erasureProgress) error {
+	text, err := json.Marshal(done)
+	if err != nil {
+		return err
+	}
+	return atomicfile.Write(filepath.Join(k.dir, erasedFile), text)
+}
+
+// eraseFromDisk removes the data that the state has erased from the audit files, the snapshots and Raft's
+// log (rules R3, R4). The changed files must be signed, so it does nothing while this node lacks the signing key.
+func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, yield func() error) error {
+	index := view.LastErasureIndex() // the Raft log index of the state's last erasure, or 0
+	signingKey := k.signingKey(view)
+	upToDate := index == 0 || index == k.LastErasureIndex()
+	if upToDate || signingKey == nil {
+		return nil
+	}
+	lastEntry := lastAuditEntryOf(view)
+	if err := k.rotateAfter(ctx, lastEntry); err != nil {
+		return err
+	}
+	k.maintenance.index.ForgetRequesters()
+	progress := k.readErasureProgress()
+	nameEraser := view.Eraser(progress.LastPersonEntry)
+	// Each of the next four steps runs, even if an earlier one has failed.
+	lastDeleted, auditErr := audit.Erase(k.dir, audit.Erasure{
+		DeleteBeforeMs: view.RetainedFromMs(),
+		Setbacks:       view.ClockSetbacks(),
+		NameEraser:     nameEraser,
+		SigningKey:     signingKey,
+		TrustedKeys:    view.SigningKeys(),
+		Yield:          yield,
+		SignDeletion: func(w *trail.Write) (string, error) {
+			return k.sign(Checkpoint{Entry: w.Seq, Index: w.Index, Chain: w.Chain, DeletedUpToHere: true})
+		},
+	})
+	dayRecordsErr := report.EraseDayRecords(k.dir, nameEraser, view.RetainedFromMs(), yield)
+	indexErr := k.maintenance.index.Trim(k.dir)
+	logErr := node.EraseRaftDataBefore(index)
+	if err := cmp.Or(auditErr, dayRecordsErr, indexErr, logErr); err != nil {
+		return err
+	}
+	k.maintenance.stats.ClearCaches()
+	if lastDeleted > 0 {
+		// Reports start from a snapshot of the seats in use. The snapshots may have been deleted with the entries, so
+		// ask for a new one.
+		k.maintenance.seatSnapshotNeededAt.Store(lastEntry)
+	}
+	done := erasureProgress{Index: index, LastPersonEntry: max(progress.LastPersonEntry, nameEraser.Last())}
+	if err := k.writeErasureProgress(done); err != nil {
+		return err
+	}
+	k.maintenance.lastErasureIndex.Store(index)
+	node.Log.Info("erased expired history and the data of erased people from this node",
+		"index", index, "deleted_up_to_row", lastDeleted)
+	return nil
+}
+
+// dailyInputs holds the values on which the daily records depend. The records need work only when these change.
+type dailyInputs struct {
+	hour              int64 // hours since the Unix epoch
+	lastErasureIndex  uint64
+	clockSetbackCount int
+	hasCustomers      bool // whether the cluster hosts several customers
+}
+
+const secondsPerHour = 3600
+
+func (d dailyInputs) day() int64 { return d.hour / 24 }
+
+// errErasurePending interrupts the work on the records, so that an erasure doesn't have to wait for it.
+var errErasurePending = errors.New("an erasure waits")
+
+// saveDailyRecords stores a record of the seat hours of each day that has ended, so that reports needn't read that
+// day's audit entries. Earlier releases would not erase the names in the records, so it does nothing until the
+// upgrade is finalised.
+func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error) error {
+	lastEntry := lastAuditEntryOf(view)
+	now := time.UnixMilli(view.Clock().WallMs)
+	inputs := dailyInputs{
+		hour:              now.Unix() / secondsPerHour,
+		lastErasureIndex:  view.LastErasureIndex(),
+		clockSetbackCount: len(view.ClockSetbacks()),
+		hasCustomers:      view.HostsSeveralCustomers(),
+	}
+	if !view.HasRule(rules.HistoryIsPacked) {
+		return nil // the upgrade is not finalised
+	}
+	filesAreBehind := k.LastWrittenEntry() < lastEntry || k.LastErasureIndex() != view.LastErasureIndex()
+	if filesAreBehind {
+		return nil
+	}
+	yieldOrStop := func(int) error {
+		// Processing a year of entries takes a while. The days that are done stay, and a later round does the rest.
+		if node.View().LastErasureIndex() != inputs.lastErasureIndex {
+			return errErasurePending
+		}
+		return yield()
+	}
+	source := report.Source{
+		Path:          k.dir,
+		LastSeq:       lastEntry,
+		Now:           now,
+		ClockSetbacks: view.ClockSetbacks(),
+		OnProgress:    yieldOrStop,
+	}
+	if inputs == k.maintenance.lastDailyInputs {
+		// The stored records are up to date. Only today's record, which is in memory, can be behind.
+		if inputs.hasCustomers {
+			k.maintenance.stats.UpdateToday(source)
+		}
+		return nil
+	}
+	return k.updateRecordsAndCaches(source, view, inputs)
+}
+
+// updateRecordsAndCaches brings the daily records up to date after their inputs have changed. It clears the caches of
+// reports on each new day, and fills them again if the cluster hosts customers.
+func (k *Keeper) updateRecordsAndCaches(source report.Source, view *fsm.View, inputs dailyInputs) error {
+	err := report.UpdateDayRecords(source)
+	if errors.Is(err, errErasurePending) {
+		return nil
+	}
+	// The caches contain people's names, so clear them even if the update has failed.
+	if inputs.day() != k.maintenance.lastDailyInputs.day() {
+		k.maintenance.stats.ClearCaches()
+	}
+	if err != nil {
+		return err
+	}
+	before := k.maintenance.lastDailyInputs
+	k.maintenance.lastDailyInputs = inputs
+	hasNewErasure := inputs.lastErasureIndex != before.lastErasureIndex
+	cachesAreCold := !before.hasCustomers || inputs.day() != before.day() || hasNewErasure
+	if inputs.hasCustomers && cachesAreCold {
+		k.maintenance.stats.WarmCaches(source, view)
+	}
+	return nil
 }

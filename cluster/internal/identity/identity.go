@@ -8,19 +8,25 @@
 package identity
 
 import (
+	"cmp"
+	"crypto/ed25519"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
 	"github.com/gofrs/flock"
 
+	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/signingkey"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/atomicfile"
 )
 
@@ -283,3 +289,313 @@ func RejoinAdvice(node, dir string) string {
 
 // IsOtherCluster reports whether two cluster ids are both known, and differ.
 func IsOtherCluster(own, other string) bool { return own != "" && other != "" && own != other }
+
+// Directory says which node and cluster a data directory belongs to.
+type Directory struct {
+	Node, Cluster string
+	// Left is true once the node left its cluster or was removed from it.
+	Left bool
+	// IsCopy is true if the directory was copied from where the node last ran.
+	IsCopy bool
+	// JoinIncomplete is true if a leader has added the node, but no list of members has reached it since.
+	JoinIncomplete bool
+	// FormerMembers lists the former members that the node knows of.
+	FormerMembers []string
+}
+
+// DirectoryOf reads a data directory's identity without locking it. It returns the zero value if
+// the directory has no identity yet.
+func DirectoryOf(dir string) (Directory, error) {
+	text, err := os.ReadFile(filepath.Join(dir, File))
+	if errors.Is(err, fs.ErrNotExist) {
+		return Directory{}, nil
+	}
+	var doc Document
+	if err == nil {
+		err = json.Unmarshal(text, &doc)
+	}
+	inode, _ := inodeOf(filepath.Join(dir, LockFile)) // a copy may lack the file
+	addedByLeader := doc.Cluster != "" && doc.Admission != 0
+	knowsMembers := doc.MembersIndex != 0
+	return Directory{
+		Node:           doc.Node,
+		Cluster:        doc.Cluster,
+		Left:           doc.Left,
+		IsCopy:         inode != doc.LockInode,
+		JoinIncomplete: addedByLeader && !knowsMembers,
+		FormerMembers:  append(doc.Removed, doc.DroppedByRecovery...),
+	}, err
+}
+
+// SigningKeyFile returns the path of the cluster's private signing keys in a data directory.
+func SigningKeyFile(dir string) string { return filepath.Join(dir, signingFile) }
+
+// Member is a member in a configuration.
+type Member struct {
+	ID, Address string
+	Voter       bool
+}
+
+// maxRemoved limits how many removed members a node remembers. The oldest are forgotten first.
+const maxRemoved = 1000
+
+// SaveMembers saves the configuration committed at index, unless a newer one is known. It returns the
+// members that this removes.
+func (i *Identity) SaveMembers(index uint64, members []string) (newlyRemoved []string, err error) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if index <= i.doc.MembersIndex {
+		return nil, nil
+	}
+	for _, node := range i.doc.Members {
+		if !slices.Contains(members, node) {
+			newlyRemoved = append(newlyRemoved, node)
+		}
+	}
+	isMember := func(node string) bool { return slices.Contains(members, node) }
+	// Removed is ordered by age, so the newly removed nodes go to its end.
+	removed := slices.DeleteFunc(slices.Clone(i.doc.Removed), func(node string) bool {
+		return isMember(node) || slices.Contains(newlyRemoved, node)
+	})
+	removed = append(removed, newlyRemoved...)
+	excess := max(0, len(removed)-maxRemoved)
+	i.doc.Removed = removed[excess:]
+
+	// Some of the members that a recovery dropped may have rejoined.
+	i.doc.DroppedByRecovery = slices.DeleteFunc(i.doc.DroppedByRecovery, isMember)
+	hasRejoined := func(node, _ string) bool { return !slices.Contains(i.doc.DroppedByRecovery, node) }
+	maps.DeleteFunc(i.doc.DroppedAddresses, hasRejoined)
+	i.doc.Members = members
+	i.doc.MembersIndex = index
+	return newlyRemoved, i.save()
+}
+
+// IsFormerMember reports whether a node must be refused, because it was removed or was dropped by a
+// recovery.
+func (i *Identity) IsFormerMember(node string) bool {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return slices.Contains(i.doc.Removed, node) || slices.Contains(i.doc.DroppedByRecovery, node)
+}
+
+// ReinstateMembers stops excluding the former members that appear in a newer configuration than this node's.
+func (i *Identity) ReinstateMembers(index uint64, members []string) error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	isMember := func(node string) bool { return slices.Contains(members, node) }
+	if index <= i.doc.MembersIndex ||
+		!slices.ContainsFunc(slices.Concat(i.doc.Removed, i.doc.DroppedByRecovery), isMember) {
+		return nil
+	}
+	i.doc.Removed = slices.DeleteFunc(i.doc.Removed, isMember)
+	i.doc.DroppedByRecovery = slices.DeleteFunc(i.doc.DroppedByRecovery, isMember)
+	return i.save()
+}
+
+// Admission returns the number that tells this node from earlier ones with the same id. It is 0 for the nodes that
+// created the cluster, and for a node without a cluster.
+func (i *Identity) Admission() uint64 {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if i.doc.Cluster == "" {
+		return 0
+	}
+	return i.doc.Admission
+}
+
+// OfferedAdmission returns the admission number that a leader has offered, or 0.
+func (i *Identity) OfferedAdmission() uint64 {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.doc.Admission
+}
+
+// SaveOfferedAdmission saves an offered admission number before it is used.
+func (i *Identity) SaveOfferedAdmission(admission uint64) error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.doc.Admission = admission
+	return i.save()
+}
+
+// LogPosition is the end of a log.
+type LogPosition struct {
+	Term  uint64 `json:"term"`
+	Index uint64 `json:"index"`
+}
+
+// Compare orders logs as Raft's elections do.
+func (p LogPosition) Compare(other LogPosition) int {
+	return cmp.Or(cmp.Compare(p.Term, other.Term), cmp.Compare(p.Index, other.Index))
+}
+
+func (p LogPosition) String() string { return fmt.Sprintf("entry %d of term %d", p.Index, p.Term) }
+
+// Recovery describes the last `licet cluster recover` in a node's history, or is zero. A recovery
+// keeps the cluster's id but forks its history. When two forks meet, the later recovery wins.
+type Recovery struct {
+	// AtMs is the time of the recovery, in Unix milliseconds. PreviousAtMs is the time of the previous
+	// one.
+	AtMs         int64 `json:"at_ms"`
+	PreviousAtMs int64 `json:"after_ms,omitempty"`
+	// End is where the recovered log ended, or zero if that is unknown.
+	End LogPosition `json:"end"`
+}
+
+// legacyRecovery stands for a recovery by an older version, which only recorded the dropped members.
+// Its time is unknown, so it gets the earliest one that doesn't mean "no recovery".
+var legacyRecovery = Recovery{AtMs: 1}
+
+// Proto converts the recovery to its form between nodes. That is nil if there was none.
+func (r Recovery) Proto() *clusterpb.Recovery {
+	if r.AtMs == 0 {
+		return nil
+	}
+	return &clusterpb.Recovery{AtMs: r.AtMs, AfterMs: r.PreviousAtMs, Term: r.End.Term, Index: r.End.Index}
+}
+
+// RecoveryFromProto is the reverse of Recovery.Proto.
+func RecoveryFromProto(r *clusterpb.Recovery) Recovery {
+	return Recovery{AtMs: r.GetAtMs(), PreviousAtMs: r.GetAfterMs(), End: LogPosition{r.GetTerm(), r.GetIndex()}}
+}
+
+// Recovery returns the last recovery that the node's data went through.
+func (i *Identity) Recovery() Recovery {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.doc.Recovery
+}
+
+// AdoptRecovery saves a recovery that another node made.
+func (i *Identity) AdoptRecovery(r Recovery) error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if r == i.doc.Recovery {
+		return nil
+	}
+	i.doc.Recovery = r
+	return i.save()
+}
+
+// MarkSuperseded records that a later recovery has won over this node's history, so that the node can't start again.
+// It returns reason, joined with any error from saving. Unlike a removed member's data directory, this one can still
+// be recovered, in case the operator chose the wrong survivor.
+func (i *Identity) MarkSuperseded(reason error) error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.doc.Left = true
+	i.doc.SupersededReason = reason.Error()
+	return errors.Join(reason, i.save())
+}
+
+// WasDroppedByRecovery reports whether a recovery removed the node.
+func (i *Identity) WasDroppedByRecovery(node string) bool {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return slices.Contains(i.doc.DroppedByRecovery, node)
+}
+
+// WasRemoved reports whether a node was removed normally, and not by a recovery.
+func (i *Identity) WasRemoved(node string) bool {
+	return i.IsFormerMember(node) && !i.WasDroppedByRecovery(node)
+}
+
+// DroppedAddresses returns the last addresses of the members that a recovery left behind.
+func (i *Identity) DroppedAddresses() (list []string) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	for _, node := range i.doc.DroppedByRecovery {
+		if address := i.doc.DroppedAddresses[node]; address != "" {
+			list = append(list, address)
+		}
+	}
+	return list
+}
+
+// SaveRecovery saves a recovery and the members that it leaves behind.
+func (i *Identity) SaveRecovery(r Recovery, dropped []Member) error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if i.doc.DroppedAddresses == nil {
+		i.doc.DroppedAddresses = map[string]string{}
+	}
+	for _, m := range dropped {
+		if !slices.Contains(i.doc.DroppedByRecovery, m.ID) {
+			i.doc.DroppedByRecovery = append(i.doc.DroppedByRecovery, m.ID)
+		}
+		i.doc.DroppedAddresses[m.ID] = m.Address
+	}
+	i.doc.Recovery = r
+	return i.save()
+}
+
+func (i *Identity) loadSigningKeys() error {
+	path := filepath.Join(i.dir, signingFile)
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if i.signingKeys, err = signingkey.Decode(text); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
+}
+
+// writeSigningKeys saves the keys and then switches to them. The caller holds i.mu.
+func (i *Identity) writeSigningKeys(keys signingkey.Set) error {
+	text, err := keys.Encode()
+	if err != nil {
+		return err
+	}
+	if err := atomicfile.Write(filepath.Join(i.dir, signingFile), text); err != nil {
+		return err
+	}
+	i.signingKeys = keys
+	return nil
+}
+
+// SigningKeys returns the node's keys. There are none until it belongs to a cluster.
+func (i *Identity) SigningKeys() signingkey.Set {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.signingKeys
+}
+
+// SaveSigningKey saves a new private key, and drops all others except the one that is current in v.
+// It ignores a key that v lists as a former one.
+func (i *Identity) SaveSigningKey(key ed25519.PrivateKey, v *fsm.View) error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	keys, changed, err := i.signingKeys.WithNextKey(key, v)
+	if err != nil || !changed {
+		return err
+	}
+	return i.writeSigningKeys(keys)
+}
+
+// DeleteObsoleteKeys deletes obsolete private keys, once the node has the current one. Every key
+// received before the current one is obsolete, even if its rotation never finished and the state
+// doesn't list it.
+func (i *Identity) DeleteObsoleteKeys(v *fsm.View) (forgotten []string, err error) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	keys, forgotten := i.signingKeys.WithoutObsolete(v)
+	if len(forgotten) == 0 {
+		return nil, nil
+	}
+	return forgotten, i.writeSigningKeys(keys)
+}
+
+// SaveDerivationKeys replaces the keys for deriving handles and token secrets.
+func (i *Identity) SaveDerivationKeys(handles, tokens []byte) error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	keys, err := i.signingKeys.WithDerivationKeys(handles, tokens)
+	if err != nil {
+		return err
+	}
+	return i.writeSigningKeys(keys)
+}

@@ -3,10 +3,15 @@
 package keys
 
 import (
+	"context"
 	"crypto"
 	"crypto/ed25519"
+	"errors"
+	"maps"
+	"slices"
 	"sync"
 
+	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/gossip"
@@ -16,6 +21,7 @@ import (
 	"github.com/licet/licet/cluster/internal/writer"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/transport"
 )
 
 // Keys is the part of a node that uses and changes the cluster's keys. It is safe for concurrent
@@ -115,4 +121,42 @@ func (ks *Keys) SigningKeyOrNil(v *fsm.View) ed25519.PrivateKey {
 	}
 	current := publicKeys[0] // the others are former keys
 	return ks.core.Identity.SigningKeys().PrivateKeyFor(current)
+}
+
+// ServePutSecrets replaces this node's secret files and derivation keys with those that a member sends, as `licet
+// cluster revoke-node` does after a node was stolen. The reply lists the CAs that this node trusts, and any
+// obstacle to replacing its secrets. An empty request changes nothing.
+func (ks *Keys) ServePutSecrets(
+	ctx context.Context, request *clusterpb.PutSecretsRequest,
+) (*clusterpb.PutSecretsReply, error) {
+	if fault := ks.guard.CheckCallerIsMember(ctx); fault != nil {
+		return nil, fault
+	}
+	files := ks.core.Options.SecretFiles
+	if files == nil {
+		return nil, errors.New("the node has no secret files")
+	}
+	caller, _ := transport.CallerNodeID(ctx)
+	if len(request.Files) > 0 {
+		if err := files.Replace(request.Files); err != nil {
+			return nil, err
+		}
+		ks.core.Log.Warn("secrets replaced", "settings", slices.Sorted(maps.Keys(request.Files)), "from", caller)
+	}
+	if len(request.HandleKey)+len(request.TokenKey) > 0 {
+		if err := ks.core.Identity.SaveDerivationKeys(request.HandleKey, request.TokenKey); err != nil {
+			return nil, err
+		}
+		ks.core.Log.Warn("derivation keys replaced",
+			"for_handles", len(request.HandleKey) > 0, "for_tokens", len(request.TokenKey) > 0, "from", caller)
+	}
+	authorities, obstacle := files.Describe()
+	reply := &clusterpb.PutSecretsReply{
+		Authorities:  authorities,
+		HasAuthority: ks.core.Options.Certificates.AuthorityKey() != nil,
+	}
+	if obstacle != nil {
+		reply.Obstacle = obstacle.Error()
+	}
+	return reply, nil
 }

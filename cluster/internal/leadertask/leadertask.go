@@ -7,11 +7,19 @@ package leadertask
 
 import (
 	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/internal/system/lazy"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // Leader gives a task access to the leading node.
@@ -56,4 +64,296 @@ func startTerm(ctx context.Context, lead func(context.Context)) (stop func()) {
 		cancel()
 		<-done
 	}
+}
+
+// RetryDelay is the pause before a failed task is tried again.
+const RetryDelay = 200 * time.Millisecond
+
+// maxExpiryCheckInterval is the longest pause between two checks for expiry, in case a command has brought a
+// deadline forward.
+const maxExpiryCheckInterval = 200 * time.Millisecond
+
+// ExpireWhenDue proposes an Expire command whenever a deadline in the state, such as a lease's end, has passed, and
+// nothing otherwise (rule D4).
+func ExpireWhenDue(ctx context.Context, leader Leader) {
+	lastLoggedError := ""
+	for pace.Sleep(ctx, timeUntilNextCheck(leader)) {
+		view := leader.View()
+		if due, ok := view.NextDue(); !ok || due > leader.NowMs(view) {
+			continue
+		}
+		err := leader.Propose(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}})
+		if err == nil {
+			lastLoggedError = ""
+			continue
+		}
+		if err.Error() != lastLoggedError {
+			lastLoggedError = err.Error()
+			leader.Log.Warn("failed to commit expirations; will retry", "reason", err)
+		}
+		if !pace.Sleep(ctx, RetryDelay) {
+			return
+		}
+	}
+}
+
+func timeUntilNextCheck(leader Leader) time.Duration {
+	view := leader.View()
+	due, ok := view.NextDue()
+	if !ok {
+		return pace.UntilBeat(maxExpiryCheckInterval)
+	}
+	left := time.Duration(due-leader.NowMs(view)) * time.Millisecond
+	return max(0, min(pace.UntilBeat(maxExpiryCheckInterval), left))
+}
+
+const (
+	// confirmInterval is how often the leader looks for ended leases that need a confirmation.
+	confirmInterval = 100 * time.Millisecond
+	// confirmTimeout is how long a home node may take to reply. After a failure, the leader waits half as long.
+	confirmTimeout = time.Second
+)
+
+// HomeNodes holds the callbacks that ConfirmWhenDue needs besides the leader.
+type HomeNodes struct {
+	// LeaseClockMs returns the lease clock (the cluster's clock for lease expiry) as it would be after an entry
+	// proposed now.
+	LeaseClockMs func() int64
+	// RequestConfirmation asks a home node to confirm that its leases have ended. It may confirm less than
+	// requested.
+	RequestConfirmation func(context.Context, *fsmpb.Confirmation) (*fsmpb.Confirmation, error)
+}
+
+// ConfirmWhenDue asks the home nodes of leases that have ended to confirm the end, and proposes an Expire command
+// with each answer (rule S3). A lease's home node may have extended it during a network partition, so the seat
+// stays taken until then. An isolated home node doesn't delay the others.
+func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
+	var inProgress sync.Map
+	var running sync.WaitGroup
+	defer running.Wait()
+	for pace.SleepUntilBeat(ctx, confirmInterval) {
+		// Read the time before the view. If a restore sets the clock back in between, the view holds the restored
+		// leases, which have no home nodes, so the outdated time is not used.
+		now := homeNodes.LeaseClockMs()
+		view := leader.View()
+		for _, node := range view.DueHomeNodes(now) {
+			if _, busy := inProgress.LoadOrStore(node, true); busy {
+				continue
+			}
+			running.Go(func() {
+				defer inProgress.Delete(node)
+				request := &fsmpb.Confirmation{Node: node, EndedMs: now, Index: view.Index()}
+				committed := confirmEndedLeases(ctx, leader, homeNodes, request)
+				if !committed {
+					pace.Sleep(ctx, confirmTimeout/2)
+				}
+			})
+		}
+	}
+}
+
+// confirmEndedLeases asks one home node, and reports whether a confirmation with any effect was committed.
+func confirmEndedLeases(ctx context.Context, leader Leader, homeNodes HomeNodes, request *fsmpb.Confirmation) bool {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	confirmed, err := homeNodes.RequestConfirmation(ctx, request)
+	if err != nil {
+		leader.Log.Debug("a home node has not confirmed that its leases have expired",
+			"anchor", request.Node, "reason", err)
+	}
+	usable := err == nil && confirmed.GetNode() == request.Node && leader.View().ConfirmationHasEffect(confirmed)
+	if !usable {
+		confirmed = nil
+	}
+	// An Expire command without a confirmation only advances the lease clock. That is still worthwhile if one of the
+	// node's leases passes its end as a result, because readers then see that it is in the partition grace period.
+	if confirmed == nil && !leader.View().HomeNodeLeaseExpires(request.Node, request.EndedMs) {
+		return false
+	}
+	err = leader.Propose(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{Confirmed: confirmed}}})
+	return err == nil && confirmed != nil
+}
+
+const (
+	// deliveryInterval is how often the leader checks for new notifications and due deliveries.
+	deliveryInterval = 200 * time.Millisecond
+	// scanInterval is how often the leader scans the next part of the state for conditions that need a
+	// notification.
+	scanInterval = time.Second
+	// notificationRetryDelay is the pause after notifications couldn't be proposed, for example because a voter
+	// doesn't support them yet.
+	notificationRetryDelay = 5 * time.Second
+	// maxDeliveries limits concurrent deliveries. Each goes to a different receiver.
+	maxDeliveries = 16
+)
+
+// Notifier holds the callbacks that DeliverNotifications needs besides the leader.
+type Notifier struct {
+	// Deliver makes one attempt to deliver a letter, which is a notification addressed to one receiver.
+	Deliver func(context.Context, *fsm.View, *notices.Letter) notices.Attempt
+	// MemberChanges lists the members that went silent or came back, unless the view already records
+	// that.
+	MemberChanges func(*fsm.View) []*fsmpb.NodeSubject
+	// ExpiringCertificates lists the members whose certificates need a reminder.
+	ExpiringCertificates func(*fsm.View) []*fsmpb.CertificateSubject
+}
+
+// dispatcher delivers notifications during one term. The state records which deliveries are due, so the next leader
+// continues where this one stopped. It repeats only the attempts that were not recorded. Package fsm calls a
+// notification a "notice".
+type dispatcher struct {
+	Notifier
+	leader Leader
+	// scan remembers which part of the state to scan next.
+	scan     fsm.NoticeScan
+	lastScan time.Time
+
+	running sync.WaitGroup
+	// receiverIdle is signalled when a receiver is ready for its next notification.
+	receiverIdle chan struct{}
+	mu           sync.Mutex
+	// inProgress holds the receivers with a delivery in progress. Each gets one attempt at a time, which keeps its
+	// notifications in order.
+	inProgress map[string]*notices.Letter
+}
+
+// DeliverNotifications creates and delivers notifications until ctx ends. It proposes nothing while there is
+// nothing to report (rule D4).
+func DeliverNotifications(ctx context.Context, leader Leader, callbacks Notifier) {
+	d := &dispatcher{
+		Notifier:     callbacks,
+		leader:       leader,
+		inProgress:   make(map[string]*notices.Letter),
+		receiverIdle: make(chan struct{}, 1),
+	}
+	defer d.running.Wait()
+	failing := false
+	for d.waitForWork(ctx) {
+		err := d.createNotifications()
+		if err != nil && !failing {
+			leader.Log.Warn("can't deliver notifications yet; will retry", "reason", err)
+		}
+		failing = err != nil
+		if failing {
+			pace.Sleep(ctx, notificationRetryDelay)
+			continue
+		}
+		d.startDeliveries(ctx)
+	}
+}
+
+// waitForWork waits until there may be work to do. It returns false if ctx ends first.
+func (d *dispatcher) waitForWork(ctx context.Context) bool {
+	timer := time.NewTimer(pace.UntilBeat(deliveryInterval))
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-d.receiverIdle:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// createNotifications proposes a command that creates any new notifications and queues their deliveries.
+func (d *dispatcher) createNotifications() error {
+	view := d.leader.View()
+	var command *fsmpb.PostNotices
+	if now := time.Now(); now.Sub(d.lastScan) >= scanInterval {
+		d.lastScan = now
+		command = d.scanForSubjects(view)
+	}
+	if command == nil {
+		if !view.HasUnpostedNotices() {
+			return nil
+		}
+		// The state already has notifications whose deliveries aren't queued yet. An empty command queues them.
+		command = new(fsmpb.PostNotices)
+	}
+	return d.leader.Propose(&fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: command}})
+}
+
+// scanForSubjects checks the state and the members for anything that needs a notification. It returns nil if there
+// is nothing.
+func (d *dispatcher) scanForSubjects(view *fsm.View) *fsmpb.PostNotices {
+	command := d.scan.Next(view, d.leader.NowMs(view))
+	nodes := d.MemberChanges(view)
+	certificates := d.ExpiringCertificates(view)
+	if len(nodes) == 0 && len(certificates) == 0 {
+		return command
+	}
+	if command == nil {
+		command = new(fsmpb.PostNotices)
+	}
+	command.Nodes = nodes
+	command.Certificates = certificates
+	return command
+}
+
+// startDeliveries starts the due deliveries, each in its own goroutine.
+func (d *dispatcher) startDeliveries(ctx context.Context) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	// Take the view while holding the lock. Otherwise a delivery could finish and leave inProgress in between. The
+	// view would still show that delivery as due, and it would be sent twice.
+	view := d.leader.View()
+	inProgress := slices.Collect(maps.Values(d.inProgress))
+	for _, letter := range view.DueLetters(d.leader.NowMs(view), maxDeliveries, inProgress...) {
+		receiver := letter.Receiver()
+		d.inProgress[receiver] = letter
+		d.running.Go(func() {
+			d.attemptDelivery(ctx, view, letter)
+			d.releaseReceiver(receiver)
+		})
+	}
+}
+
+// releaseReceiver lets the next delivery to a receiver start, and wakes the dispatcher.
+func (d *dispatcher) releaseReceiver(receiver string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.inProgress, receiver)
+	select {
+	case d.receiverIdle <- struct{}{}:
+	default: // A signal is already pending.
+	}
+}
+
+// attemptDelivery tries one delivery and records the result in the state. If recording fails, the delivery is
+// repeated, so a notification arrives at least once.
+func (d *dispatcher) attemptDelivery(ctx context.Context, view *fsm.View, letter *notices.Letter) {
+	result := d.Deliver(ctx, view, letter)
+	if ctx.Err() != nil {
+		// The term ended, which is not the receiver's fault. The next leader repeats the attempt.
+		return
+	}
+	// gofail: var beforeDeliveryIsNoted struct{}
+	if !result.Delivered {
+		d.leader.Log.Warn("failed to deliver a notification",
+			"delivery", letter.ID, "to", loggedReceiver(letter), "attempt", letter.Attempts+1,
+			"hopeless", result.FailedPermanently, "reason", mailAddresses().ReplaceAllString(result.Reason, "*@"))
+	}
+	// A test notification gets one attempt, so that the next test needn't wait for its retries.
+	if letter.IsTest && !result.Delivered {
+		result.FailedPermanently = true
+	}
+	err := d.leader.Propose(result.Command(letter.ID))
+	if errors.Is(err, errors.ErrUnsupported) {
+		// A node with an older version can't record that a receiver wants a pause (PauseMs) or no more notifications
+		// (Gone). Record the attempt without these fields, so that it isn't repeated at once.
+		result.PauseMs = 0
+		result.UnsubscribedURL = ""
+		err = d.leader.Propose(result.Command(letter.ID))
+	}
+	if err != nil {
+		d.leader.Log.Warn("failed to record a delivery; the notification will be sent again",
+			"delivery", letter.ID, "to", loggedReceiver(letter), "reason", err)
+	}
+}
+
+// mailAddresses matches the local part of e-mail addresses. They are masked in the log, because erasing a person
+// can't remove them from there.
+var mailAddresses = lazy.Regexp(`[^\s<]+@`)
+
+func loggedReceiver(letter *notices.Letter) string {
+	return mailAddresses().ReplaceAllString(letter.Receiver(), "*@")
 }

@@ -6,6 +6,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
+	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -173,3 +176,263 @@ func (mgr *Manager) countVotersExcept(id string) (voters, healthy int) {
 	}
 	return voters, healthy
 }
+
+// ChangeAddress changes a member's address, on the leader. The caller has the member's certificate and data. Two nodes
+// must never run with one id, so the leader refuses if another process still answers under that id at the old address.
+func (mgr *Manager) ChangeAddress(request *clusterpb.JoinRequest) *failure.Error {
+	if mgr.core.Raft.State() != raft.Leader {
+		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID)
+	}
+	if mgr.core.Identity.IsFormerMember(request.Node) {
+		return failure.Errorf(failure.MemberRefused, "Node %s was removed from the cluster.", request.Node)
+	}
+	if own, _ := mgr.core.Identity.Cluster(); own != request.Cluster {
+		return failure.Errorf(failure.MemberRefused, "Node %s has data of cluster %s, but this is cluster %s.",
+			request.Node, request.Cluster, own)
+	}
+	old, _ := mgr.core.FindMember(request.Node)
+	if string(old.Address) == request.Address {
+		return nil
+	}
+	if request.Node != mgr.core.Options.ID && mgr.hasDuplicateAt(string(old.Address), request) {
+		return failure.Errorf(failure.MemberRefused, "Node %s is still running at %s; stop it there first.",
+			request.Node, old.Address)
+	}
+	mgr.changing.Lock()
+	defer mgr.changing.Unlock()
+	// Look the member up again, because the members may have changed before the lock was taken.
+	m, isMember := mgr.core.FindMember(request.Node)
+	if !isMember {
+		return failure.Errorf(failure.MemberNotFound, "No member has the id %q.", request.Node)
+	}
+	if mgr.core.AdmissionOf(request.Node) != request.Admission {
+		return failure.Errorf(failure.MemberRefused, "Another node has since joined as %s.", request.Node)
+	}
+	if err := mgr.freeAddress(request); err != nil {
+		return err
+	}
+	if err := mgr.setAddress(m, request.Address); err != nil {
+		return err
+	}
+	mgr.core.Log.Info("member moved",
+		"node", m.ID, "address", request.Address, "old", m.Address, "by", NodeActor(request.Node))
+	return nil
+}
+
+func (mgr *Manager) checkAddressIsFree(request *clusterpb.JoinRequest) *failure.Error {
+	for _, m := range mgr.core.Members() {
+		if string(m.Address) == request.Address && string(m.ID) != request.Node {
+			return failure.Errorf(failure.MemberRefused, "The address %s belongs to member %s.", request.Address, m.ID)
+		}
+	}
+	return nil
+}
+
+// setAddress changes a member's address in Raft's configuration. The caller holds mgr.changing.
+func (mgr *Manager) setAddress(m raft.Server, address string) *failure.Error {
+	change := mgr.core.Raft.AddVoter
+	if m.Suffrage != raft.Voter {
+		change = mgr.core.Raft.AddNonvoter
+	}
+	id, raftAddress := core.RaftIDAndAddress(string(m.ID), address, mgr.core.AdmissionOf(string(m.ID)))
+	if err := change(id, raftAddress, 0, core.MemberChangeTimeout).Error(); err != nil {
+		return failure.FromRaft(err)
+	}
+	return nil
+}
+
+// freeAddress frees an address for the node that now answers there. Containers swap addresses, and Raft
+// allows no duplicates. The previous owner gets a placeholder until it announces its new one. The
+// caller holds mgr.changing.
+func (mgr *Manager) freeAddress(request *clusterpb.JoinRequest) *failure.Error {
+	previousOwner := mgr.core.ResolvePeer(request.Address)
+	m, taken := mgr.core.FindMember(previousOwner.ID)
+	if !taken || previousOwner.ID == request.Node {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(mgr.core.Ctx, peers.ProbeTimeout)
+	defer cancel()
+	moved := peers.Peer{Address: request.Address, ID: request.Node}
+	probe := mgr.core.Peers.ProbeOne(ctx, moved, mgr.core.NewProbeRequest())
+	if probe.Err != nil {
+		// The node doesn't answer at the address that it claims, so refuse to take the address from its owner.
+		return mgr.checkAddressIsFree(request)
+	}
+	placeholder := previousOwner.ID + ":moved"
+	// If this node already dials the previous owner at another address than Raft lists, keep doing so.
+	mgr.core.ChangeAddressOverride(previousOwner.ID, placeholder, previousOwner.Address)
+	return mgr.setAddress(m, placeholder)
+}
+
+// replaceTimeout is how long the leader waits for a replacement node to join. After that, the operator
+// must ask again.
+const replaceTimeout = 30 * time.Second
+
+// rejoinPermits holds the node ids that operators have allowed to rejoin after data loss or removal.
+// The leader keeps them only for its term. It is safe for concurrent use.
+type rejoinPermits struct {
+	mu    sync.Mutex
+	nodes map[string]rejoinPermit
+}
+
+type rejoinPermit struct {
+	actor string
+	until time.Time
+}
+
+func (r *rejoinPermits) allow(node string, permission rejoinPermit) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.nodes == nil {
+		r.nodes = map[string]rejoinPermit{}
+	}
+	r.nodes[node] = permission
+}
+
+// allowedBy returns who allowed the node to rejoin, or "" if there is no permission at that time.
+func (r *rejoinPermits) allowedBy(node string, at time.Time) (actor string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if permission := r.nodes[node]; at.Before(permission.until) {
+		return permission.actor
+	}
+	return ""
+}
+
+func (r *rejoinPermits) forget(node string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.nodes, node)
+}
+
+func (r *rejoinPermits) reset() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	clear(r.nodes)
+}
+
+// ClearRejoinPermits drops the permissions to rejoin from earlier terms.
+func (mgr *Manager) ClearRejoinPermits() { mgr.rejoinPermits.reset() }
+
+// AllowReplacement lets an empty node join with the id of a current or former member, within the next 30
+// seconds. The leader checks the caller's rights. Errors are *Error. It is safe for concurrent use.
+func (mgr *Manager) AllowReplacement(ctx context.Context, id string, principal roles.Principal) error {
+	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeReplace(principal, id) },
+		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
+			request := &clusterpb.ReplaceRequest{Node: id, Principal: rights.PrincipalProto(principal)}
+			reply, err := leader.Replace(ctx, request)
+			return reply.GetFault(), err
+		})
+}
+
+// ServeReplace is the leader's side of AllowReplacement.
+func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.Error {
+	if err := mgr.rights.CheckMayAdminister(principal); err != nil {
+		return err
+	}
+	if !mgr.core.IsServingLeader() {
+		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID)
+	}
+	m, isMember := mgr.core.FindMember(id)
+	switch {
+	case id == mgr.core.Options.ID:
+		return failure.Errorf(failure.MemberRefused,
+			"Node %s is the leader, so it still has its data and doesn't need replacing.", id)
+	case !isMember && !mgr.core.Identity.IsFormerMember(id):
+		return failure.Errorf(failure.MemberNotFound,
+			"No member has the id %q, and node %s knows of no former member with that id.", id, mgr.core.Options.ID)
+	}
+	if err := mgr.checkVotersSupportAdmissions(id); err != nil {
+		return err
+	}
+	if isMember && mgr.guard.MemberHasDiverged(mgr.core.ProbeAddress(string(m.Address))) {
+		return failure.Errorf(failure.MemberRefused,
+			"Node %s is running with data that differs from the cluster's. "+
+				"Stop it, keep a copy of its data directory, wipe the directory, start the node and try again.", id)
+	}
+	if !isMember || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
+		mgr.rejoinPermits.allow(id, rejoinPermit{
+			actor: principal.Actor(),
+			until: mgr.core.Clock.Steady().Add(replaceTimeout),
+		})
+	}
+	return nil
+}
+
+// checkVotersSupportAdmissions refuses to reuse a node id while some voter can't tell the new node from the old
+// one.
+func (mgr *Manager) checkVotersSupportAdmissions(id string) *failure.Error {
+	if outdated := mgr.upgrade.VotersWithoutAdmissions(id); len(outdated) > 0 {
+		return failure.Errorf(failure.MemberRefused,
+			"Node %s can't rejoin under the same id until all voting nodes can distinguish it from the old node. "+
+				"Nodes to upgrade: %s.", id, strings.Join(outdated, ", "))
+	}
+	return nil
+}
+
+// mayReuseID reports whether a node may rejoin with its old id, and who allowed it. It may if an operator allowed
+// it, if the policy allows rejoining without a token, or if it has a valid join token.
+func (mgr *Manager) mayReuseID(request *clusterpb.JoinRequest) (actor string, ok bool) {
+	if actor := mgr.rejoinPermits.allowedBy(request.Node, mgr.core.Clock.Steady()); actor != "" {
+		return actor, true
+	}
+	if p := mgr.core.Policy.Load(); p.Rejoin && !p.RequireJoinToken {
+		return NodeActor(request.Node), true
+	}
+	return NodeActor(request.Node), request.Token != "" && mgr.verifyJoinToken(request) == nil
+}
+
+// CreatePilot creates the pilot, which promotes and removes members and moves leadership automatically while this
+// node leads. Call it once Raft runs.
+func (mgr *Manager) CreatePilot() {
+	mgr.probeRounds = make(chan map[string]peers.ProbeResult, 1)
+	mgr.Pilot = pilot.New(pilot.Node{
+		ID:               mgr.core.Options.ID,
+		Site:             mgr.core.Options.Site,
+		HeartbeatTimeout: mgr.core.Options.HeartbeatTimeout,
+		Raft:             mgr.core.Raft,
+		Log:              mgr.core.Log,
+		MembershipLock:   &mgr.changing,
+		Members:          mgr.core.Members,
+		Steady:           mgr.core.Clock.Steady,
+		ClockAgrees:      mgr.core.Clock.AgreesWith,
+		Probe:            mgr.probeRound,
+		IsNodeAt:         mgr.core.IsNodeAt,
+		Policy: func() pilot.Policy {
+			p := mgr.core.Policy.Load()
+			return pilot.Policy{
+				PreferredSites:  p.PreferredSites,
+				PreferredAfter:  p.PreferredAfter,
+				Stabilisation:   p.Stabilisation,
+				RemoveDeadAfter: p.RemoveDeadAfter,
+				MinVoters:       p.MinVoters,
+			}
+		},
+		Remove: func(id string) error {
+			return failure.AsError(mgr.removeAsLeader(id, pilot.Actor))
+		},
+		TransferLeadership: func(id raft.ServerID, address raft.ServerAddress) error {
+			err := mgr.AwaitTransfer(mgr.core.Raft.LeadershipTransferToServer(id, address))
+			if err == nil {
+				mgr.logHandover(string(id), Handover{pilot.Actor, "its site is preferred"})
+			}
+			return err
+		},
+	})
+}
+
+// probeRound probes the members for the pilot, and passes the answers to ProbeRounds too.
+func (mgr *Manager) probeRound(ctx context.Context) (list []pilot.TimedReply) {
+	answers := mgr.core.ProbeMembers(ctx)
+	select {
+	case mgr.probeRounds <- answers:
+	default: // the reader of ProbeRounds is still busy with the previous round
+	}
+	for _, probe := range answers {
+		list = append(list, pilot.TimedReply{Reply: probe.Reply, ReceivedAt: probe.RepliedAt})
+	}
+	return list
+}
+
+// ProbeRounds returns the channel that gets the replies of each round.
+func (mgr *Manager) ProbeRounds() <-chan map[string]peers.ProbeResult { return mgr.probeRounds }

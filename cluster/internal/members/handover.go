@@ -3,13 +3,17 @@ package members
 import (
 	"context"
 	"errors"
+	"path/filepath"
+	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // TransferLeadership hands leadership to a voter. If id is empty, it picks the most up-to-date voter at the
@@ -110,4 +114,99 @@ func (mgr *Manager) startTransfer(node raft.ServerID) raft.Future {
 		}
 	}
 	return resolvedFuture{errors.New("it is no longer a member")}
+}
+
+// A leader steps down if its clock or its state disagrees with the other nodes'.
+
+// VerifyClockOrStepDown compares this node's clock with the probe replies, and reports whether it is trusted.
+// A leader hands over leadership if most nodes disagree with it.
+func (mgr *Manager) VerifyClockOrStepDown(answers map[string]peers.ProbeResult) bool {
+	differences := make(map[string]time.Duration, len(answers))
+	for _, probe := range answers {
+		// Skip slow replies, because it is unclear when their clock was read.
+		if probe.RepliedAt.Sub(probe.SentAt) <= peers.ProbeTimeout {
+			differences[probe.Reply.Node] = probe.ClockOffset(mgr.core.Clock)
+		}
+	}
+	if len(differences) == 0 && len(mgr.core.Members()) > 1 {
+		return mgr.core.Clock.Fault() == nil // nobody answered, so the last result stands
+	}
+	previousFault := mgr.core.Clock.Fault()
+	disagreeCount, fault := mgr.core.Clock.RecordComparison(differences)
+	switch {
+	case fault == nil && previousFault != nil:
+		mgr.core.Log.Info("this node's clock is trusted again")
+		return true
+	case fault == nil:
+		return true
+	case previousFault == nil:
+		mgr.core.Log.Error("this node's clock is not trusted, so it accepts no writes as leader", "reason", fault)
+	}
+	agreeCount := 1 + len(differences) - disagreeCount // includes this node
+	if mgr.core.Raft.State() == raft.Leader && disagreeCount > agreeCount {
+		if err := mgr.AwaitTransfer(mgr.core.Raft.LeadershipTransfer()); err != nil {
+			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
+		} else {
+			mgr.logHandover("", Handover{NodeActor(mgr.core.Options.ID), "its clock is not trusted"})
+		}
+	}
+	return false
+}
+
+// ResolveDivergence acts if the members' replicated states differ. If this node is the leader and its own state is
+// wrong, it hands over to a voter that still serves. It also probes all members again, to find out which is wrong.
+func (mgr *Manager) ResolveDivergence() {
+	anyDiffers, successor := mgr.guard.FindDivergence()
+	ownStateIsWrong := mgr.guard.HasDiverged()
+	if ownStateIsWrong && successor != "" && mgr.core.Raft.State() == raft.Leader {
+		handover := Handover{NodeActor(mgr.core.Options.ID), "its state has diverged"}
+		if err := mgr.TransferAsLeader(successor, handover); err != nil {
+			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
+		}
+	}
+	if anyDiffers {
+		// The guard compares the states in the replies as they arrive.
+		mgr.core.ProbeMembers(mgr.core.Ctx)
+	}
+}
+
+const (
+	diskCheckInterval = time.Second
+	// minFreeBytes is the free space below which a disk counts as almost full. It covers a few minutes
+	// of writes and a snapshot of a medium-sized state.
+	minFreeBytes = 64 << 20
+)
+
+// WatchDiskSpace transfers leadership when the disk is almost full, before it fills up and stops the
+// node. It does so once per shortage, so that nodes with full disks don't pass leadership round for
+// ever.
+func (mgr *Manager) WatchDiskSpace() {
+	almostFull := false
+	transferred := false
+	for pace.SleepUntilBeat(mgr.core.Ctx, diskCheckInterval) {
+		free, err := mgr.core.Options.FreeSpace(mgr.core.Options.DataDir)
+		switch {
+		case err != nil:
+			mgr.core.Log.Debug("can't measure the free disk space", "reason", err)
+			continue
+		case free < minFreeBytes && !almostFull:
+			mgr.core.Log.Error("the disk is almost full; free up space, or the node will stop",
+				"free_bytes", free, "directory", filepath.Clean(mgr.core.Options.DataDir))
+		case free >= minFreeBytes && almostFull:
+			mgr.core.Log.Info("the disk has enough free space again", "free_bytes", free)
+		}
+		almostFull = free < minFreeBytes
+		if !almostFull {
+			transferred = false
+			continue
+		}
+		if transferred || mgr.core.Raft.State() != raft.Leader {
+			continue
+		}
+		transferred = true
+		handover := Handover{NodeActor(mgr.core.Options.ID), "its disk is almost full"}
+		if err := mgr.TransferAsLeader("", handover); err != nil {
+			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
+		}
+	}
 }

@@ -7,6 +7,9 @@ package partitiongrace
 import (
 	"context"
 	"fmt"
+	"math"
+	"slices"
+	"strconv"
 	"time"
 
 	"github.com/licet/licet/cluster/clusterpb"
@@ -16,9 +19,11 @@ import (
 	"github.com/licet/licet/cluster/internal/leaderwatch"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/timekeeper"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/transport"
 )
 
 // Extender is the part of a node that acts as the home node of leases. It is safe for concurrent use.
@@ -182,4 +187,201 @@ func (e *Extender) IsolatedFor() time.Duration {
 		return outage
 	}
 	return 0
+}
+
+// handOverTimeout limits the call to each member.
+const handOverTimeout = 2 * time.Second
+
+// HandOverSeats runs when a node stops after leaving its cluster, and does nothing on a member. The leader frees a
+// lease's seat only after its home node confirms that it no longer extends the lease (rule S3). Nobody can ask this
+// node later, so it confirms all its leases now.
+func (e *Extender) HandOverSeats(ctx context.Context) {
+	// A superseded node has not left in the ordinary way: it gave way to a recovered or older cluster.
+	if left, superseded := e.core.Identity.HasLeft(); !left || superseded {
+		return
+	}
+	// With the maximum time, DueHomeNodes lists the names of all home nodes. A name includes the site, so
+	// this node has several if its site was renamed.
+	for _, name := range e.core.View().DueHomeNodes(math.MaxInt64) {
+		if !e.isThisNode(name) {
+			continue
+		}
+		confirmation := e.HomeNode.Leave(name)
+		if err := e.sendToAnyMember(ctx, confirmation); err != nil {
+			e.core.Log.Warn("failed to hand over the leases that have this node as their home node; "+
+				"to free their seats, run `licet cluster mark-down` with this node's id", "reason", err)
+		}
+	}
+}
+
+// sendToAnyMember tries the other members in turn until one accepts the confirmation. If none does, it returns the
+// last error.
+func (e *Extender) sendToAnyMember(ctx context.Context, confirmation *fsmpb.Confirmation) (err error) {
+	for _, m := range e.core.Members() {
+		if string(m.ID) == e.core.Options.ID {
+			continue
+		}
+		var client clusterpb.NodeClient
+		if client, err = e.core.Peers.ClientAt(string(m.Address)); err != nil {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
+		_, err = client.HandOverSeats(ctx, &clusterpb.HandOverSeatsRequest{Confirmed: confirmation})
+		cancel()
+		if err == nil {
+			break
+		}
+	}
+	return err
+}
+
+// TakeOverSeats is the receiving side of HandOverSeats. It commits the caller's final confirmation, repeatedly if
+// one command doesn't cover all the leases.
+func TakeOverSeats(
+	ctx context.Context,
+	confirmation *fsmpb.Confirmation,
+	readState func() (*fsm.View, error),
+	propose func(context.Context, *fsmpb.Body) error,
+) error {
+	caller, _ := transport.CallerNodeID(ctx)
+	if _, node, _ := seats.SplitHomeNodeName(confirmation.GetNode()); node != caller || !confirmation.GetLeft() {
+		return fmt.Errorf("node %s can't hand over the seats of %.80q", caller, confirmation.GetNode())
+	}
+	for {
+		v, err := readState()
+		if err != nil {
+			return err
+		}
+		if !v.ConfirmationHasEffect(confirmation) {
+			return nil // all leases are handed over
+		}
+		expire := &fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{Confirmed: confirmation}}}
+		if err := propose(ctx, expire); err != nil {
+			return err
+		}
+	}
+}
+
+// During a network partition, an isolated site keeps its seats for the partition grace period, because the leases'
+// home nodes extend them. This file works out which sites are in that state, for the status and the metrics.
+//
+// A home node's name consists of its site, its id and its admission number. The number distinguishes the node from a
+// replacement with the same id.
+
+// Site counts the seats that are kept for a site during its partition grace period.
+type Site struct {
+	seats.IsolatedSite
+	// HomeNodesGone is set if the seats wait only for nodes that were removed or replaced, so no partition is to blame.
+	HomeNodesGone bool
+	// HasRunningHomeNode is set if some member still reaches one of those home nodes.
+	HasRunningHomeNode bool
+	// FirstLossMs is the wall time at which the first program at the site loses its seat, or 0 if none will.
+	FirstLossMs int64
+}
+
+// SitesInGracePeriod returns the sites whose seats are in the partition grace period, as far as this node knows.
+// selfIsolated is true if this node is isolated itself, and then it knows only the leases whose home node it is. It
+// is safe for concurrent use.
+func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
+	var leaseClockMs int64 // the present time on the clock by which leases expire
+	var isNodeIsolated func(name string, overdue bool) bool
+	selfIsolated = e.isSelfIsolated()
+	switch {
+	case selfIsolated:
+		leaseClockMs = e.HomeNode.MaxLeaseClockMs()
+		isNodeIsolated = func(name string, _ bool) bool { return e.isThisNode(name) }
+	case e.core.Leader.Address() == "":
+		// Other nodes are judged by their link with the leader, and there is no leader just now.
+		return nil, false
+	default:
+		leaseClockMs = e.timekeeper.LeaseNowMs()
+		isNodeIsolated = e.isIsolated
+	}
+	view := e.core.View()
+	// IsolatedSites asks about each home node, but returns only totals. The callback therefore also collects the names
+	// of the isolated home nodes that are still members.
+	homeNodesBySite := map[string][]string{}
+	checkAndCollect := func(name string, overdue bool) bool {
+		if !isNodeIsolated(name, overdue) {
+			return false
+		}
+		if selfIsolated || e.isMember(name) {
+			site, _, _ := seats.SplitHomeNodeName(name)
+			homeNodesBySite[site] = append(homeNodesBySite[site], name)
+		}
+		return true
+	}
+	for _, counts := range view.IsolatedSites(leaseClockMs, checkAndCollect) {
+		homeNodes := homeNodesBySite[counts.Site]
+		running := slices.ContainsFunc(homeNodes, e.isRunning)
+		sites = append(sites, Site{
+			IsolatedSite:       counts,
+			HomeNodesGone:      len(homeNodes) == 0,
+			HasRunningHomeNode: running,
+			FirstLossMs:        firstLossMs(view, homeNodes, leaseClockMs),
+		})
+	}
+	return sites, selfIsolated
+}
+
+// isSelfIsolated reports whether this node has been without a leader for a while, or is already extending leases and
+// has no working link to the leader.
+func (e *Extender) isSelfIsolated() bool {
+	if e.IsolatedFor() > 0 {
+		return true
+	}
+	return e.HomeNode.IsExtending() && !e.core.Links.Rows().Reaches(e.core.Options.ID, e.core.Leader.ID())
+}
+
+// firstLossMs returns the earliest time at which a lease of these home nodes loses its seat, or 0 if none will.
+func firstLossMs(view *fsm.View, homeNodes []string, leaseClockMs int64) (first int64) {
+	for _, name := range homeNodes {
+		ms := view.FirstLossMs(name, leaseClockMs)
+		if ms == 0 {
+			continue
+		}
+		if first == 0 || ms < first {
+			first = ms
+		}
+	}
+	return first
+}
+
+// isIsolated reports whether a home node is gone, or has lost its link with the leader. overdue means that the node
+// is late in confirming the end of a lease. That alone doesn't prove isolation, because a node that is back still
+// waits for its extensions to expire.
+func (e *Extender) isIsolated(name string, overdue bool) bool {
+	_, id, _ := seats.SplitHomeNodeName(name)
+	if !e.isMember(name) {
+		if _, idIsReused := e.core.FindMember(id); idIsReused {
+			// The node was replaced. It counts once a seat is waiting for its confirmation, which the replacement
+			// can't give (rule S3).
+			return overdue
+		}
+		return true // the node was removed
+	}
+	linkReports := e.core.Links.Rows()
+	observer := e.core.Leader.ID()
+	if !linkReports.HasReported(observer) {
+		// A leader that runs an older release doesn't report its links, so use this node's links instead.
+		observer = e.core.Options.ID
+	}
+	if linkReports.IsBroken(observer, id) || linkReports.IsBroken(id, observer) {
+		return true
+	}
+	return overdue && !linkReports.Reaches(observer, id)
+}
+
+// isRunning reports whether the table of links has recent news from a home node.
+func (e *Extender) isRunning(name string) bool {
+	_, id, _ := seats.SplitHomeNodeName(name)
+	return e.isMember(name) && e.core.Links.Rows().HasReported(id)
+}
+
+// isMember reports whether a home node's name stands for a current member, and not for an earlier node with the same
+// id.
+func (e *Extender) isMember(name string) bool {
+	_, id, admission := seats.SplitHomeNodeName(name)
+	_, member := e.core.FindMember(id)
+	return member && admission == strconv.FormatUint(e.core.AdmissionOf(id), 10)
 }

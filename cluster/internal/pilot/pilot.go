@@ -1,7 +1,19 @@
+// Package pilot manages the members while a node leads, with hashicorp/raft-autopilot.
+//
+// Once a second the pilot probes all members. It promotes a new member that has stayed healthy,
+// moves leadership to a preferred site, and removes a silent member if the policy allows that.
+//
+// The pilot also remembers each member's last answer. The node uses that to choose a successor,
+// and to report members that are lost.
 package pilot
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -208,4 +220,173 @@ func (p *Pilot) RemoveFailedServer(s *autopilot.Server) {
 	if err := p.node.Remove(string(s.ID)); err != nil {
 		p.node.Log.Warn("failed to remove the unreachable member", "node", s.ID, "reason", err)
 	}
+}
+
+// guardedRaft lets autopilot promote a node only if it is still a non-voter. Autopilot's member
+// list can be a second old, so it could otherwise add a node that has just left back as a dead
+// voter.
+type guardedRaft struct {
+	*raft.Raft
+	node Node
+}
+
+var errNotNonvoter = errors.New("it is no longer a non-voter of this cluster")
+
+// AddVoter implements autopilot.Raft. It uses the member's current address, and returns when the
+// change is committed.
+func (g guardedRaft) AddVoter(
+	id raft.ServerID, _ raft.ServerAddress, previous uint64, timeout time.Duration,
+) raft.IndexFuture {
+	g.node.MembershipLock.Lock()
+	defer g.node.MembershipLock.Unlock()
+	current := g.GetConfiguration()
+	if err := current.Error(); err != nil {
+		return resolvedFuture{err}
+	}
+	for _, m := range current.Configuration().Servers {
+		if m.ID == id && m.Suffrage == raft.Nonvoter {
+			change := g.Raft.AddVoter(id, m.Address, previous, timeout)
+			// Wait under the lock, so that nobody removes the node meanwhile. The caller gets any
+			// error from the future.
+			if err := change.Error(); err == nil {
+				g.node.Log.Info("member promoted to voter", "node", id, "by", Actor)
+			}
+			return change
+		}
+	}
+	return resolvedFuture{errNotNonvoter}
+}
+
+// LeadershipTransferToServer implements autopilot.Raft.
+func (g guardedRaft) LeadershipTransferToServer(id raft.ServerID, address raft.ServerAddress) raft.Future {
+	return resolvedFuture{g.node.TransferLeadership(id, address)}
+}
+
+// resolvedFuture is a Raft future whose result is already known.
+type resolvedFuture struct{ err error }
+
+func (f resolvedFuture) Error() error { return f.err }
+func (resolvedFuture) Index() uint64  { return 0 }
+
+// pilotLog lowers autopilot's announcements to debug level, because the node logs the results
+// itself.
+type pilotLog struct{ hclog.Logger }
+
+// Named implements hclog.Logger.
+func (l pilotLog) Named(name string) hclog.Logger { return pilotLog{l.Logger.Named(name)} }
+
+// Info implements hclog.Logger.
+func (l pilotLog) Info(message string, args ...any) { l.Debug(message, args...) }
+
+// Error implements hclog.Logger. It logs two harmless errors at debug level: the loss of
+// leadership, and a member that was promoted or removed since autopilot last looked.
+func (l pilotLog) Error(message string, args ...any) {
+	level := hclog.Error
+	if slices.ContainsFunc(args, isHarmlessError) {
+		level = hclog.Debug
+	}
+	l.Log(level, message, args...)
+}
+
+func isHarmlessError(value any) bool {
+	err, ok := value.(error)
+	if !ok {
+		return false
+	}
+	// Autopilot doesn't wrap errNotNonvoter, so match its text.
+	return errors.Is(err, context.Canceled) || strings.Contains(err.Error(), errNotNonvoter.Error())
+}
+
+// promoter decides which members become voters, and which should lead.
+type promoter struct {
+	autopilot.StablePromoter
+	pilot *Pilot
+}
+
+// GetNodeTypes implements autopilot.Promoter.
+func (*promoter) GetNodeTypes(_ *autopilot.Config, s *autopilot.State) map[raft.ServerID]autopilot.NodeType {
+	types := map[raft.ServerID]autopilot.NodeType{}
+	for id, server := range s.Servers {
+		types[id] = server.Server.NodeType
+	}
+	return types
+}
+
+// CalculatePromotionsAndDemotions implements autopilot.Promoter. It promotes only members that have
+// replied, because a silent one may be a replica. It also skips a node that hasn't received its
+// join reply yet. That node has no signing key, and as a voter it could no longer ask for one.
+func (p *promoter) CalculatePromotionsAndDemotions(c *autopilot.Config, s *autopilot.State) autopilot.RaftChanges {
+	changes := p.StablePromoter.CalculatePromotionsAndDemotions(c, s)
+	changes.Promotions = slices.DeleteFunc(changes.Promotions, func(id raft.ServerID) bool {
+		reply, _ := p.pilot.LastReply(id)
+		return reply == nil || reply.Nonvoter || reply.Cluster == ""
+	})
+	changes.Leader = p.preferredLeader(s)
+	return changes
+}
+
+// preferredLeader returns the voter that should lead instead of this node, or "". The voter must have been
+// healthy for PreferredAfter, have a correct clock (D3), and prefer the same sites. This keeps
+// leadership from bouncing, even between nodes with different configurations.
+func (p *promoter) preferredLeader(s *autopilot.State) raft.ServerID {
+	n := p.pilot.node
+	policy := p.pilot.node.Policy()
+	order := policy.PreferredSites
+	if len(order) == 0 || p.pilot.timeAsLeader() < policy.PreferredAfter {
+		return ""
+	}
+	bestRank := siteRank(order, n.Site)
+	bestID := raft.ServerID("")
+	now := time.Now()
+	for _, id := range slices.SortedFunc(maps.Keys(s.Servers), cmp.Compare[raft.ServerID]) {
+		server := s.Servers[id]
+		reply, _ := p.pilot.LastReply(id)
+		if server.State != autopilot.RaftVoter || !server.Health.IsStable(now, policy.PreferredAfter) || reply == nil {
+			continue
+		}
+		rank := siteRank(order, reply.Site)
+		if rank < bestRank && slices.Equal(reply.PreferredSites, order) && n.ClockAgrees(string(id)) {
+			bestRank = rank
+			bestID = id
+		}
+	}
+	return bestID
+}
+
+// maxSuccessorSilence is how long a voter counts as reachable after its last reply: three rounds of probes.
+const maxSuccessorSilence = 3 * autopilotEvery
+
+// Successor picks the next leader from the reachable voters with a correct clock. It prefers the
+// best site, and then the longest log.
+func (p *Pilot) Successor() (best raft.Server, found bool) {
+	n := p.node
+	order := n.Policy().PreferredSites
+	var bestRank int
+	var bestIndex uint64
+	for _, m := range n.Members() {
+		reply, silence := p.LastReply(m.ID)
+		reachable := reply != nil && silence <= maxSuccessorSilence
+		if m.Suffrage != raft.Voter || string(m.ID) == n.ID || !reachable || !n.ClockAgrees(string(m.ID)) {
+			continue
+		}
+		rank := siteRank(order, reply.Site)
+		winsTie := rank == bestRank && reply.LastIndex > bestIndex
+		if !found || rank < bestRank || winsTie {
+			best = m
+			bestRank = rank
+			bestIndex = reply.LastIndex
+			found = true
+		}
+	}
+	return best, found
+}
+
+// siteRank returns a site's rank in order. Lower is better, and unlisted sites come last.
+func siteRank(order []string, site string) int {
+	for i, s := range order {
+		if s == site {
+			return i
+		}
+	}
+	return len(order)
 }

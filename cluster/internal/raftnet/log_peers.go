@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -82,4 +83,130 @@ func peerAndReason(args []any) (peer, reason string) {
 		}
 	}
 	return peer, reason
+}
+
+// electionMessages lists the messages that Raft logs for each election round and each check of a peer. A node
+// without a quorum logs them about twice a second.
+var electionMessages = []string{
+	"Election timeout reached, restarting election",
+	"entering candidate state",
+	"pre-vote campaign failed, waiting for election timeout",
+	"pre-vote received from unknown sender",
+	"failed to contact",
+}
+
+// pipelineMessages lists the messages that Raft logs for each connection to a follower.
+var pipelineMessages = []string{"pipelining replication", "aborting pipeline replication"}
+
+// electionLog logs the first of each message in electionMessages normally, and repeats at debug level. The node itself
+// reports a missing leader or an unreachable member. It is safe for concurrent use.
+type electionLog struct {
+	hclog.Logger
+	now func() time.Time
+
+	mu       sync.Mutex
+	lastSeen map[string]time.Time
+}
+
+func newElectionLog(log hclog.Logger) *electionLog {
+	return &electionLog{Logger: log, now: time.Now, lastSeen: make(map[string]time.Time, len(electionMessages))}
+}
+
+// Warn implements hclog.Logger.
+func (l *electionLog) Warn(message string, args ...any) {
+	l.Log(l.level(hclog.Warn, message), message, args...)
+}
+
+// Info implements hclog.Logger.
+func (l *electionLog) Info(message string, args ...any) {
+	l.Log(l.level(hclog.Info, message), message, args...)
+}
+
+// level lowers a message to debug level if it is in pipelineMessages, or is in electionMessages and was seen within
+// logfilter.Window.
+func (l *electionLog) level(level hclog.Level, message string) hclog.Level {
+	if slices.Contains(pipelineMessages, message) {
+		return hclog.Debug
+	}
+	if !slices.Contains(electionMessages, message) {
+		return level
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	last := l.lastSeen[message]
+	now := l.now()
+	l.lastSeen[message] = now
+	if now.Sub(last) <= logfilter.RepeatWindow {
+		return hclog.Debug
+	}
+	return level
+}
+
+// absenceCheckInterval is how often a call that waits for an absent follower checks whether this node still
+// replicates to that follower.
+const absenceCheckInterval = time.Second
+
+// errFollowerAbsent is returned for a message that was held for an absent follower and not sent.
+var errFollowerAbsent = errors.New("the follower was unreachable")
+
+// absences tracks unreachable followers, from a failed message until the next successful heartbeat.
+// It is safe for concurrent use.
+//
+// Raft backs off after each failed message, for up to ten seconds, and doesn't notice when the follower returns.
+// The follower then gets heartbeats but no entries. To avoid that, only heartbeats are sent to an absent follower,
+// at most half a heartbeat timeout apart. The next message waits until one of them gets through.
+type absences struct {
+	mu         sync.Mutex
+	byFollower map[raft.ServerAddress]absence
+}
+
+// absence is one follower's absence during a term. The channel is closed when the absence ends.
+type absence struct {
+	term     uint64
+	returned chan struct{}
+}
+
+func (a *absences) markAbsent(follower raft.ServerAddress, term uint64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.byFollower == nil {
+		a.byFollower = map[raft.ServerAddress]absence{}
+	}
+	if a.byFollower[follower].term != term {
+		a.markReturnedLocked(follower)
+		a.byFollower[follower] = absence{term, make(chan struct{})}
+	}
+}
+
+func (a *absences) markReturned(follower raft.ServerAddress) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.markReturnedLocked(follower)
+}
+
+func (a *absences) markReturnedLocked(follower raft.ServerAddress) {
+	if absent, found := a.byFollower[follower]; found {
+		close(absent.returned)
+		delete(a.byFollower, follower)
+	}
+}
+
+// returnSignal returns a channel that is closed when the follower is back, or nil if it is not absent in
+// this term.
+func (a *absences) returnSignal(follower raft.ServerAddress, term uint64) <-chan struct{} {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if absent, found := a.byFollower[follower]; found && absent.term == term {
+		return absent.returned
+	}
+	return nil
+}
+
+// isReplicatingTo reports whether this node still leads the term, and still has the follower at that
+// address.
+func (t Transport) isReplicatingTo(id raft.ServerID, address raft.ServerAddress, term uint64) bool {
+	if r := t.attachedRaft.Load(); r == nil || r.State() != raft.Leader || r.CurrentTerm() != term {
+		return false
+	}
+	return slices.ContainsFunc(t.servers(), func(m raft.Server) bool { return m.ID == id && m.Address == address })
 }

@@ -1,9 +1,29 @@
+// Package raftstore keeps Raft's log, votes and snapshots on disk.
+//
+// Store holds the log and the votes in a bbolt file, and adds a checksum to each entry. Snapshots
+// wraps Raft's file snapshot store. hashicorp/raft carries on after an error of the disk, so both
+// report every error, and every operation that hangs, to a function that stops the node. AdviceFor tells the operator
+// what to do then.
+//
+// A node opens both, calls Prepare, and starts Raft with Storage.NewRaft. Prepare also removes log
+// entries that conflict with a snapshot, which Raft fails to do.
+//
+// OpenReadOnly and SnapshotFiles read the directory of a stopped node without changing it.
 package raftstore
 
 import (
+	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
 	"path/filepath"
+	"runtime"
+	"strings"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -224,4 +244,291 @@ func (s Store) GetUint64(key []byte) (value uint64, err error) {
 		return err
 	})
 	return value, err
+}
+
+// This part detects two kinds of damage to Raft's database that bbolt itself misses: a truncated file, and an altered
+// log entry.
+
+// checkNotTruncated rejects a truncated database. bbolt maps the file into memory, and reading beyond its
+// end would kill the process without a useful message.
+func checkNotTruncated(path string) error {
+	f, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }() // the file was only read
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	wantedSize := sizeInMetaPages(f)
+	size := uint64(info.Size()) //nolint:gosec // G115: sizes of files and disks are below 2^63
+	if size < wantedSize {
+		return fmt.Errorf("it is truncated to %d of %d bytes", size, wantedSize)
+	}
+	return nil
+}
+
+// sizeInMetaPages returns the size that a bbolt file should have, or 0 if it has no readable meta page.
+//
+// A bbolt file starts with two meta pages, and the newer one counts. Each has a 16-byte page
+// header, followed by the magic number, version and page size as uint32. After the header, the
+// number of pages in use is at offset 40 and the transaction id at offset 48, both as uint64.
+func sizeInMetaPages(f *os.File) uint64 {
+	const (
+		magic           = 0xED0CDAED
+		metaPages       = 2
+		headerSize      = 16
+		metaSize        = 64
+		pageSizeOffset  = 8
+		pageCountOffset = 40
+		txOffset        = 48
+	)
+	var newestTx, wantedSize uint64
+	// Assume the system's page size, until a meta page gives the real one.
+	pageSize := uint64(os.Getpagesize()) //nolint:gosec // G115: sizes of files and disks are below 2^63
+	for page := range uint64(metaPages) {
+		meta := make([]byte, headerSize+metaSize)
+		offset := int64(page * pageSize) //nolint:gosec // G115: sizes of files and disks are below 2^63
+		if _, err := f.ReadAt(meta, offset); err != nil {
+			continue
+		}
+		meta = meta[headerSize:]
+		if binary.NativeEndian.Uint32(meta) != magic {
+			continue
+		}
+		pageSize = uint64(binary.NativeEndian.Uint32(meta[pageSizeOffset:]))
+		if tx := binary.NativeEndian.Uint64(meta[txOffset:]); tx >= newestTx {
+			newestTx = tx
+			wantedSize = binary.NativeEndian.Uint64(meta[pageCountOffset:]) * pageSize
+		}
+	}
+	return wantedSize
+}
+
+// checksumVersion is the first byte of an entry's checksum, and identifies its format.
+const checksumVersion = 1
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// withChecksum returns a copy of an entry with a checksum in Extensions, which Raft stores and sends
+// with the entry. bbolt only checksums its meta pages, and a flipped bit could turn an entry into a
+// different command.
+func withChecksum(l *raft.Log) *raft.Log {
+	c := *l
+	c.Extensions = entryChecksum(l)
+	return &c
+}
+
+// entryChecksum returns the checksum of an entry's index, term, type and data.
+func entryChecksum(l *raft.Log) []byte {
+	const (
+		termOffset = 8
+		typeOffset = 16
+	)
+	var head [typeOffset + 1]byte
+	binary.BigEndian.PutUint64(head[:], l.Index)
+	binary.BigEndian.PutUint64(head[termOffset:], l.Term)
+	head[typeOffset] = byte(l.Type)
+	sum := crc32.Update(crc32.Checksum(head[:], castagnoli), castagnoli, l.Data)
+	return binary.BigEndian.AppendUint32([]byte{checksumVersion}, sum)
+}
+
+// checkEntry verifies an entry's index and checksum. Entries from older versions have no checksum.
+func checkEntry(index uint64, l *raft.Log) error {
+	badChecksum := len(l.Extensions) > 0 && !bytes.Equal(l.Extensions, entryChecksum(l))
+	if l.Index != index || badChecksum {
+		return fmt.Errorf("%w: entry %d differs from what was written", errDamaged, index)
+	}
+	return nil
+}
+
+// errDamaged means that the data on disk differs from what was written.
+var errDamaged = errors.New("it is damaged")
+
+const (
+	adviceDiskFull    = "the disk is full: free up space, then start the node again"
+	adviceNotWritable = "the data directory is not writable: check the disk, its mount and the permissions, " +
+		"then start the node again"
+	adviceRaiseLimits = "the node has run out of open files or memory: raise its limits, then start the node again"
+	adviceReplaceNode = "wipe the data directory (and replace the disk if it is faulty), start the node and run " +
+		"`licet cluster replace` with its id"
+)
+
+// adviceByErrno has the advice for each error of the system. A failed write comes first, because the data
+// can't be trusted after it, whatever else went wrong.
+var adviceByErrno = []struct {
+	cause  syscall.Errno
+	advice string
+}{
+	{syscall.EIO, adviceReplaceNode},
+	{syscall.ENOSPC, adviceDiskFull},
+	{syscall.EDQUOT, adviceDiskFull},
+	{syscall.EROFS, adviceNotWritable},
+	{syscall.EACCES, adviceNotWritable},
+	{syscall.EPERM, adviceNotWritable},
+	{syscall.EMFILE, adviceRaiseLimits},
+	{syscall.ENFILE, adviceRaiseLimits},
+	{syscall.ENOMEM, adviceRaiseLimits},
+}
+
+// adviceForErrno returns the advice for the system's error in err, or "". It compares texts, because Raft
+// and bbolt pass on only the text of some errors.
+func adviceForErrno(err error) string {
+	text := err.Error()
+	for _, r := range adviceByErrno {
+		if strings.Contains(text, r.cause.Error()) {
+			return r.advice
+		}
+	}
+	return ""
+}
+
+// AdviceFor returns advice for the operator after a disk error.
+func AdviceFor(err error) string {
+	if advice := adviceForErrno(err); advice != "" {
+		return advice
+	}
+	return adviceReplaceNode
+}
+
+// WithAdvice appends the advice for a disk error, unless the error's text already contains it. It returns other
+// errors as they are.
+func WithAdvice(err error) error {
+	if err == nil {
+		return nil
+	}
+	if advice := adviceForErrno(err); advice != "" && !strings.Contains(err.Error(), advice) {
+		return fmt.Errorf("%w; %s", err, advice)
+	}
+	return err
+}
+
+// errLogConflict explains why a node must restart before it can use the leader's snapshot.
+var errLogConflict = errors.New("the log had uncommitted entries that conflict with the leader's snapshot; " +
+	"they have been removed, so start the node again")
+
+// truncateAtSnapshots removes the log entries that conflict with the newest snapshot, now and after
+// each new one.
+func (s *Snapshots) truncateAtSnapshots(logs raft.LogStore) error {
+	s.onPersisted = func(index, term uint64) error {
+		needsRestart, err := truncateConflicts(logs, index, term)
+		if err == nil && needsRestart {
+			err = errLogConflict
+		}
+		if err != nil {
+			s.stopNode(err)
+		}
+		return err
+	}
+	list, err := s.List()
+	if err != nil || len(list) == 0 {
+		return err
+	}
+	_, err = truncateConflicts(logs, list[0].Index, list[0].Term)
+	return err
+}
+
+// truncateConflicts removes the log entries that conflict with a snapshot ending at index and term.
+// The Raft paper requires this when a snapshot is installed (figure 13, InstallSnapshot, steps 6
+// and 7), but hashicorp/raft v1.7.3 keeps them. The node then rejects the entries after the
+// snapshot, so the leader resends the snapshot for ever (#697). If the node led later, it would
+// also send the stale entries to others.
+//
+// needsRestart reports whether the removed entries reached the snapshot's end. A running Raft remembers the old end
+// of its log, so it must be restarted in that case.
+func truncateConflicts(logs raft.LogStore, index, term uint64) (needsRestart bool, err error) {
+	first, firstErr := logs.FirstIndex()
+	last, lastErr := logs.LastIndex()
+	if err := errors.Join(firstErr, lastErr); err != nil {
+		return false, err
+	}
+	if last == 0 || first > index {
+		return false, nil // the log is empty, or starts after the snapshot
+	}
+	var entry raft.Log
+	deleteUpTo := min(last, index)
+	switch err := logs.GetLog(index, &entry); {
+	case errors.Is(err, raft.ErrLogNotFound):
+		// The log ends before index, or an earlier snapshot left a gap here. Entries after the gap
+		// follow the snapshot, and stay. They may have arrived since first was read.
+	case err != nil:
+		return false, err
+	case entry.Term == term:
+		return false, nil
+	default:
+		// The terms differ at the snapshot's end, so the whole log must go.
+		deleteUpTo = last
+		needsRestart = true
+	}
+	if err := logs.DeleteRange(first, deleteUpTo); err != nil {
+		return false, fmt.Errorf("drop entries %d to %d: %w", first, deleteUpTo, err)
+	}
+	return needsRestart, nil
+}
+
+// Storage is a Store and its Snapshots, prepared for a running Raft.
+type Storage struct {
+	// Logs is the log behind a cache of recent entries. While Raft runs, use it and not the Store.
+	Logs raft.LogStore
+
+	disk      exitingStore
+	snapshots *Snapshots
+}
+
+// Prepare puts a cache in front of the log, and keeps the log consistent with the snapshots.
+func Prepare(store Store, snapshots *Snapshots) (*Storage, error) {
+	disk := exitingStore{store, new(atomic.Bool)}
+	logs, err := raft.NewLogCache(logCacheSize, disk)
+	if err != nil {
+		return nil, err
+	}
+	return &Storage{Logs: logs, disk: disk, snapshots: snapshots}, snapshots.truncateAtSnapshots(logs)
+}
+
+// NewRaft calls raft.NewRaft and turns a panic into an error. Raft panics on a gap in the log,
+// which appears if the newest snapshot is damaged and it falls back to an older one.
+func (s *Storage) NewRaft(c *raft.Config, machine raft.FSM, trans raft.Transport) (r *raft.Raft, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			r = nil
+			err = fmt.Errorf("%w: %v", errDamaged, p)
+		}
+	}()
+	r, err = raft.NewRaft(c, machine, s.Logs, s.disk, s.snapshots, trans)
+	s.disk.running.Store(err == nil)
+	return r, err
+}
+
+// logCacheSize is how many recent entries are cached for followers that lag a little. It equals the
+// number that Raft sends at once. An entry can be as large as cluster.Options.BatchBytes, so a
+// larger cache could take hundreds of megabytes.
+const logCacheSize = 64
+
+// exitingStore is the Store as Raft sees it. Raft panics after certain disk errors, while the node is
+// already stopping for the same reason. exitingStore ends the calling goroutine instead, so that the
+// real reason is the last thing logged.
+type exitingStore struct {
+	Store
+	// running is set once Raft has started. Before that, the caller is the goroutine that starts
+	// Raft, which must not be ended.
+	running *atomic.Bool
+}
+
+func (s exitingStore) exitOnError(err error) error {
+	if err != nil && !errors.Is(err, raft.ErrLogNotFound) && s.running.Load() {
+		runtime.Goexit()
+	}
+	return err
+}
+
+func (s exitingStore) GetLog(index uint64, l *raft.Log) error {
+	return s.exitOnError(s.Store.GetLog(index, l))
+}
+
+func (s exitingStore) SetUint64(key []byte, value uint64) error {
+	return s.exitOnError(s.Store.SetUint64(key, value))
 }

@@ -4,7 +4,10 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,9 +17,11 @@ import (
 
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/history"
+	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/recount"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/internal/metrics"
 	"github.com/licet/licet/internal/system/pace"
 )
@@ -214,3 +219,241 @@ func AppliedOf(f raft.ApplyFuture) (*Applied, error) {
 		return nil, fmt.Errorf("the state machine returned an unexpected %T", response)
 	}
 }
+
+// ApplyAhead applies the log up to an entry that is known to be committed, if the log has that entry. Raft only
+// applies what a leader tells it to, but an isolated node needs its latest leases to extend them (rule S2). Apply
+// later skips these entries.
+func (r *Replica) ApplyAhead(logs raft.LogStore, term, index uint64) {
+	if r.view.Load().Index() >= index {
+		return
+	}
+	r.applyMu.Lock()
+	defer r.applyMu.Unlock()
+	// If the local log has this entry with the same term, Raft guarantees that all earlier entries match the leader's
+	// too.
+	last := new(raft.Log)
+	if err := logs.GetLog(index, last); err != nil || last.Term != term {
+		return
+	}
+	for next := r.view.Load().Index() + 1; next <= index && r.fatalErr == nil; next++ {
+		entry := new(raft.Log)
+		switch err := logs.GetLog(next, entry); {
+		case err != nil && next <= r.StartSnapshotIndex:
+			// The snapshot that the node started from covers this entry. The state's index is lower only because it
+			// doesn't count Raft's internal entries.
+		case err != nil:
+			return
+		case entry.Type == raft.LogCommand:
+			r.apply(entry)
+			r.appliedAheadIndex = next
+		}
+	}
+}
+
+// Stop makes ApplyAhead do nothing from now on, so that the audit trail can be closed.
+func (r *Replica) Stop() {
+	r.applyMu.Lock()
+	defer r.applyMu.Unlock()
+	r.fatalErr = raft.ErrRaftShutdown
+}
+
+// BlockApply keeps the replica from finishing an entry until release is called. Tests of whole nodes use it.
+func (r *Replica) BlockApply() (release func()) {
+	r.mu.Lock()
+	return r.mu.Unlock
+}
+
+// Diverge changes an idle replica's state, as a bug or faulty memory would. Tests of whole nodes use it.
+func (r *Replica) Diverge() { r.state.PrepareRecovery(0) }
+
+// BrokenEntryError is the error for a panic in the state machine. That is a bug, and every node of the
+// same version hits it at the same entry, also after a restart.
+type BrokenEntryError struct {
+	index uint64
+	cause any
+	stack []byte
+}
+
+func (e *BrokenEntryError) Error() string {
+	return fmt.Sprintf("entry %d of the log hits a bug in this version: %v; if the other nodes stop too, "+
+		"`licet cluster recover` skips the entry (docs/troubleshooting.md); please report this:\n%s",
+		e.index, e.cause, e.stack)
+}
+
+// ApplyEntry applies an entry and turns a panic into a *BrokenEntryError. The state is then partly
+// changed and must be discarded.
+//
+// A running node must not skip the entry and continue. A fixed version would apply it, and the
+// replicas would differ.
+func ApplyEntry(state *fsm.State, l *raft.Log) (outcomes []*fsmpb.Outcome, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = &BrokenEntryError{l.Index, p, debug.Stack()}
+		}
+	}()
+	return state.Apply(l.Index, l.Term, l.Data)
+}
+
+// keptDigests is the number of recent entries whose digest a node remembers. Under load, two nodes
+// are rarely at the same index.
+const keptDigests = 1024
+
+// Digests holds a replica's digests (checksums of the whole state) after its most recent entries, so that nodes can
+// compare their states. It is safe for concurrent use.
+type Digests struct {
+	mu   sync.Mutex
+	ring [keptDigests]indexedDigest
+}
+
+func (d *Digests) record(v *fsm.View) {
+	latest := indexedDigest{v.Index(), v.Digest()}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.ring[latest.index%keptDigests] = latest
+}
+
+// At returns the digest after an entry in hex, or "" if it is no longer known.
+func (d *Digests) At(index uint64) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if kept := d.ring[index%keptDigests]; index != 0 && kept.index == index {
+		return kept.digest.String()
+	}
+	return ""
+}
+
+type indexedDigest struct {
+	index  uint64
+	digest store.Digest
+}
+
+// recoveryReplica replays the log for `licet cluster recover`, after the other members are lost. Before its snapshot,
+// it advances the id counters past any ids that the lost nodes may have issued.
+type recoveryReplica struct {
+	*Replica
+	wall     func() time.Time
+	isBroken func(index uint64) bool
+}
+
+// Apply implements raft.FSM. It skips broken entries, on which the state machine panics. That is safe because no node
+// of this version has acknowledged their commands.
+func (r recoveryReplica) Apply(l *raft.Log) any {
+	if r.isBroken(l.Index) {
+		return nil
+	}
+	return r.Replica.Apply(l)
+}
+
+// Snapshot implements raft.FSM.
+func (r recoveryReplica) Snapshot() (raft.FSMSnapshot, error) {
+	if r.fatalErr != nil {
+		return nil, r.fatalErr
+	}
+	if r.state.View().ClusterID() == "" {
+		return nil, errors.New("the state has no identity: the cluster was never initialised")
+	}
+	r.state.PrepareRecovery(r.wall().UnixMilli())
+	if err := r.publish(nil); err != nil {
+		return nil, err
+	}
+	return r.Replica.Snapshot()
+}
+
+// ForRecovery returns the replica as a recovery needs it. broken says which entries to leave out.
+func (r *Replica) ForRecovery(wall func() time.Time, broken func(index uint64) bool) raft.FSM {
+	return recoveryReplica{r, wall, broken}
+}
+
+// Snapshot implements raft.FSM. It only captures the current view, so it is cheap.
+func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
+	r.applyMu.Lock()
+	defer r.applyMu.Unlock()
+	if r.fatalErr != nil {
+		return nil, r.fatalErr
+	}
+	if r.appliedAheadIndex != 0 {
+		// The state includes entries that Raft has yet to deliver, so Raft would give the snapshot too low an index.
+		return nil, raft.ErrNothingNewToSnapshot
+	}
+	// gofail: var snapshotBegun struct{}
+	if r.CheckSnapshotFormat != nil {
+		if err := r.CheckSnapshotFormat(); err != nil {
+			return nil, err
+		}
+	}
+	return snapshot{r.view.Load(), r.Trail, r.SnapshotDir, r.Metrics, &r.Pacer, r.CountChecker}, nil
+}
+
+// Restore implements raft.FSM. It builds the new state separately, and switches to it only when it
+// is complete.
+func (r *Replica) Restore(source io.ReadCloser) error {
+	// gofail: var beforeRestore struct{}
+	state, err := fsm.Restore(source)
+	if err != nil {
+		return fmt.Errorf("rejected the snapshot and kept the current state: %w", err)
+	}
+	// gofail: var restoreFails string
+	// return errors.New(restoreFails)
+	r.applyMu.Lock()
+	defer r.applyMu.Unlock()
+	r.state = state
+	r.appliedAheadIndex = 0
+	// gofail: var afterRestore struct{}
+	return r.publish(nil)
+}
+
+// snapshot is an immutable view that Raft writes to disk in the background.
+type snapshot struct {
+	view    *fsm.View
+	trail   *history.Keeper
+	dir     string
+	metrics *metrics.Metrics
+	pacer   *pace.Pacer
+	counts  *recount.Checker
+}
+
+// Persist implements raft.FSMSnapshot.
+func (s snapshot) Persist(sink raft.SnapshotSink) error {
+	// Postpone the snapshot while the state's derived counts are wrong. A node that started from it would recompute
+	// them, and then decide differently from its peers.
+	if s.counts != nil {
+		if err := s.counts.CheckBeforeSnapshot(s.view); err != nil {
+			return errors.Join(err, sink.Cancel())
+		}
+	}
+	began := time.Now()
+	err := s.write(sink)
+	if s.metrics == nil {
+		return err
+	}
+	if err != nil {
+		s.metrics.SnapshotFaults.Inc()
+		return err
+	}
+	s.metrics.Snapshot.Observe(time.Since(began).Seconds())
+	return nil
+}
+
+// write stores the view, and closes or cancels the sink. It syncs the audit entries first, because a replay starts
+// at the snapshot and can't recreate earlier ones.
+func (s snapshot) write(sink raft.SnapshotSink) error {
+	if s.trail != nil {
+		if err := s.trail.AwaitSync(s.view); err != nil {
+			return errors.Join(err, sink.Cancel())
+		}
+	}
+	// gofail: var snapshotFails string
+	// return errors.Join(errors.New(snapshotFails), sink.Cancel())
+	syncing, err := raftstore.NewSyncingSink(sink, s.dir)
+	if err == nil {
+		err = errors.Join(s.view.Snapshot(s.pacer.Writer(syncing)), syncing.Release())
+	}
+	if err != nil {
+		return errors.Join(err, sink.Cancel())
+	}
+	// gofail: var snapshotWritten struct{}
+	return sink.Close()
+}
+
+// Release implements raft.FSMSnapshot.
+func (s snapshot) Release() {}

@@ -4,8 +4,11 @@ package term
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -15,11 +18,14 @@ import (
 	"github.com/licet/licet/cluster/internal/leadertask"
 	"github.com/licet/licet/cluster/internal/members"
 	"github.com/licet/licet/cluster/internal/partitiongrace"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/cluster/internal/writer"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -201,4 +207,186 @@ func (ld *Leader) taskLeader(term uint64) leadertask.Leader {
 		return failure.AsError(fault)
 	}
 	return leadertask.Leader{Log: ld.core.Log, View: ld.core.View, NowMs: ld.timekeeper.NowMs, Propose: propose}
+}
+
+// lostAfter is how long a member must be silent before a notification reports it.
+const lostAfter = 5 * time.Minute
+
+// deliverNotifications delivers notifications until ctx ends. It returns at once if Options.Deliver is nil.
+func (ld *Leader) deliverNotifications(ctx context.Context, term uint64) {
+	if ld.core.Options.DeliverNotification == nil {
+		return
+	}
+	leadertask.DeliverNotifications(ctx, ld.taskLeader(term), leadertask.Notifier{
+		MemberChanges:        ld.memberChanges,
+		ExpiringCertificates: ld.expiringCertificates,
+		Deliver: func(ctx context.Context, v *fsm.View, l *notices.Letter) notices.Attempt {
+			return ld.core.Options.DeliverNotification(ctx, l, ld.keys.SigningKeyOrNil(v))
+		},
+	})
+}
+
+// memberChanges lists the members that have newly gone silent, and the lost ones that are back or were
+// removed. It probes a silent member once more first, because all members look silent to a leader
+// whose machine was suspended.
+func (ld *Leader) memberChanges(view *fsm.View) (list []*fsmpb.NodeSubject) {
+	// Begin with all nodes that were reported as lost. The loop over the members takes out those that are still lost.
+	noLongerLost := make(map[string]bool)
+	for _, id := range view.NotifiedNodes(notices.NodeLost) {
+		noLongerLost[id] = true
+	}
+	for _, m := range ld.core.Members() {
+		id := string(m.ID)
+		if id == ld.core.Options.ID {
+			continue
+		}
+		reply, silence := ld.members.Pilot.LastReply(m.ID)
+		if wasReported := noLongerLost[id]; wasReported {
+			if stillLost := silence >= lostAfter || reply == nil; stillLost {
+				delete(noLongerLost, id)
+			}
+			continue
+		}
+		if silence >= lostAfter && !ld.core.IsNodeAt(string(m.Address), id) {
+			lostMs := ld.timekeeper.NowMs(view) - silence.Milliseconds()
+			list = append(list, &fsmpb.NodeSubject{Node: id, LostMs: lostMs})
+		}
+	}
+	// A subject without LostMs announces that the node is back or was removed.
+	for _, id := range slices.Sorted(maps.Keys(noLongerLost)) {
+		list = append(list, &fsmpb.NodeSubject{Node: id})
+	}
+	return list
+}
+
+// expiringCertificates lists the members whose certificates need a reminder, or no longer do.
+func (ld *Leader) expiringCertificates(view *fsm.View) (list []*fsmpb.CertificateSubject) {
+	if !view.HasRule(rules.NoticesSayMore) {
+		// Older versions can't read the reminder. It would hold up all other notifications during an upgrade, and
+		// prevent a rollback after it.
+		return nil
+	}
+	expiries := map[string]int64{}
+	for _, id := range view.NotifiedNodes(notices.CertificateExpires) {
+		expiries[id] = 0 // stays 0 for a former member
+	}
+	for _, m := range ld.core.Members() {
+		reply, _ := ld.members.Pilot.LastReply(m.ID)
+		switch id := string(m.ID); {
+		case id == ld.core.Options.ID:
+			expiries[id] = ld.core.CertificateExpiryMs()
+		case reply != nil && ld.core.Clock.Wall().Sub(time.UnixMilli(reply.WallMs)) < lostAfter:
+			// Use only a recent reply, because a node may renew its certificate when it starts.
+			expiries[id] = reply.CertificateEndsMs
+		default:
+			delete(expiries, id) // the expiry is unknown, so neither send nor withdraw a reminder
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(expiries)) {
+		if view.CertificateNeedsNotice(id, expiries[id], ld.timekeeper.NowMs(view)) {
+			list = append(list, &fsmpb.CertificateSubject{Node: id, EndMs: expiries[id]})
+		}
+	}
+	return list
+}
+
+// Peer is a member's status at the leader's last probe.
+type Peer struct {
+	ID        string
+	Reachable bool
+	Voter     bool
+	// Lag is how many entries the member's log is behind, and Offset how far its clock is ahead.
+	// Both are zero if it is unreachable.
+	Lag    uint64
+	Offset time.Duration
+}
+
+// PeerStatus returns the other members' status from the leader's last probe, or nil on a follower.
+func (ld *Leader) PeerStatus() []Peer {
+	if statuses := ld.peerStatus.Load(); statuses != nil {
+		return *statuses
+	}
+	return nil
+}
+
+func (ld *Leader) recordPeerStatus(answers map[string]peers.ProbeResult) {
+	lastIndex := ld.core.Raft.LastIndex()
+	var statuses []Peer
+	for _, m := range ld.core.Members() {
+		if string(m.ID) == ld.core.Options.ID {
+			continue
+		}
+		p := Peer{ID: string(m.ID), Voter: m.Suffrage == raft.Voter}
+		if probe, ok := answers[string(m.Address)]; ok {
+			p.Reachable = true
+			p.Offset = probe.ClockOffset(ld.core.Clock)
+			p.Lag = lastIndex - min(lastIndex, probe.Reply.LastIndex)
+		}
+		statuses = append(statuses, p)
+	}
+	before := ld.peerStatus.Swap(&statuses)
+	if before != nil {
+		ld.logPeerChanges(*before, statuses)
+	} else {
+		ld.logPeerChanges(nil, statuses)
+	}
+}
+
+// logPeerChanges logs the members that have become unreachable, and those that are back.
+func (ld *Leader) logPeerChanges(before, now []Peer) {
+	wasUnreachable := map[string]bool{}
+	for _, p := range before {
+		wasUnreachable[p.ID] = !p.Reachable
+	}
+	for _, p := range now {
+		switch {
+		case !p.Reachable && !wasUnreachable[p.ID]:
+			ld.core.Log.Warn("a member is unreachable", "member", p.ID)
+		case p.Reachable && wasUnreachable[p.ID]:
+			ld.core.Log.Info("a member is reachable again", "member", p.ID)
+		}
+	}
+}
+
+// fixCounts proposes a Recount if this leader or a member has found counts in its state that don't match the stored
+// rows (rule D6). An older version would stop at that command, so fixCounts does nothing until all members are
+// upgraded.
+func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
+	view := ld.core.View()
+	recount := ld.firstMiscount(view, answers)
+	if len(recount.Wrong) == 0 {
+		return
+	}
+	// Recount came with revision 5 of the state machine's rules.
+	allSupportRecount := view.Rules() >= rules.Revision5 || ld.upgrade.IsReadyToFinalise(view)
+	if !allSupportRecount {
+		return
+	}
+	outcome, err := ld.writer.CommitLeaderCommand(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: recount}})
+	switch {
+	case err != nil:
+		ld.core.Log.Warn("the recount failed; will retry", "reason", err)
+	case outcome.Refusal != nil:
+		ld.core.Log.Error("the recount was rejected; this is a bug, please report it",
+			"reason", refusals.Detail(outcome.Refusal))
+	default:
+		ld.core.Log.Info("recount completed", "found_by", recount.Node, "index", outcome.Index)
+	}
+}
+
+// firstMiscount returns a Recount for the first node that reports wrong counts, beginning with this leader. Its field
+// Wrong is empty if no node does.
+func (ld *Leader) firstMiscount(view *fsm.View, answers map[string]peers.ProbeResult) *fsmpb.Recount {
+	recount := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.CountChecker.WrongCounts(view)}
+	for _, probe := range answers {
+		if len(recount.Wrong) > 0 {
+			break
+		}
+		// A member's report is outdated unless the member has applied the last Recount.
+		if r := probe.Reply; r.AppliedIndex >= view.CountedAt() {
+			recount.Node = r.Node
+			recount.Wrong = r.Miscounted
+		}
+	}
+	return recount
 }

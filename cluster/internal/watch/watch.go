@@ -4,8 +4,12 @@ package watch
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"slices"
+	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -13,9 +17,11 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/guard"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/joining"
+	"github.com/licet/licet/cluster/internal/links"
 	"github.com/licet/licet/cluster/internal/members"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/internal/system/pace"
@@ -195,4 +201,239 @@ func (w *Watcher) probeAndCollect(addresses []string, search *clusterProbes) (un
 		}
 	}
 	return unprobedLeaders
+}
+
+// probeAnyNode probes each address twice: once for the expected member, and once for any node.
+// Members may have swapped addresses.
+func (w *Watcher) probeAnyNode(ctx context.Context, addresses []string) []peers.ProbeResult {
+	var fromAnyNode map[string]peers.ProbeResult
+	var probing sync.WaitGroup
+	probing.Go(func() {
+		fromAnyNode = w.core.Peers.ProbeWithResolver(ctx, peers.AnyNodeAt, addresses, w.core.NewProbeRequest())
+	})
+	fromMembers := w.core.Peers.Probe(ctx, addresses, w.core.NewProbeRequest())
+	probing.Wait()
+	var list []peers.ProbeResult
+	for _, answers := range []map[string]peers.ProbeResult{fromMembers, fromAnyNode} {
+		for _, address := range addresses {
+			probe, ok := answers[address]
+			isDuplicate := func(other peers.ProbeResult) bool { return other.DialledAddress == probe.DialledAddress }
+			if ok && !slices.ContainsFunc(list, isDuplicate) {
+				list = append(list, probe)
+			}
+		}
+	}
+	return list
+}
+
+// hasMoved reports whether Raft's configuration lists this node at another address than its current
+// one.
+func (w *Watcher) hasMoved() bool {
+	own, member := w.core.FindMember(w.core.Options.ID)
+	return member && string(own.Address) != w.core.Options.Advertise
+}
+
+// reportNewAddress tells the leader this node's new address if the node has moved.
+func (w *Watcher) reportNewAddress() {
+	if !w.hasMoved() {
+		return
+	}
+	var fault *failure.Error
+	if w.core.IsServingLeader() {
+		fault = w.members.ChangeAddress(w.moveRequest())
+	} else {
+		replies, _ := w.probeCluster()
+		fault = w.announceAddress(replies)
+	}
+	if fault != nil && fault.Kind != failure.NotLeader {
+		w.core.Log.Warn("the cluster did not accept this node's new address",
+			"address", w.core.Options.Advertise, "reason", fault)
+	}
+}
+
+// moveRequest returns the request that changes this node's address. A member moves by joining again.
+func (w *Watcher) moveRequest() *clusterpb.JoinRequest {
+	cluster, _ := w.core.Identity.Cluster()
+	return &clusterpb.JoinRequest{
+		Node:      w.core.Options.ID,
+		Address:   w.core.Options.Advertise,
+		Cluster:   cluster,
+		Admission: w.core.Identity.Admission(),
+	}
+}
+
+// announceAddress sends this node's address to the leader, if the leader is among the replies.
+func (w *Watcher) announceAddress(replies []*clusterpb.ProbeReply) *failure.Error {
+	i := slices.IndexFunc(replies, (*clusterpb.ProbeReply).IsLeader)
+	if i < 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(w.core.Ctx, core.MemberChangeTimeout)
+	defer cancel()
+	move := func(ctx context.Context, c clusterpb.NodeClient) (*clusterpb.Fault, error) {
+		reply, err := c.Join(ctx, w.moveRequest())
+		return reply.GetFault(), err
+	}
+	return peers.CallLeader(ctx, w.core.Peers, peers.Peer{Address: replies[i].Address, ID: replies[i].Node}, move)
+}
+
+// Endpoints tracks the URLs at which the members serve the API. Raft's configuration doesn't have
+// them, so they come from the members' probe replies, which core.Links stores. It is safe for concurrent use.
+type Endpoints struct {
+	core *core.Core
+	list atomic.Pointer[endpointList]
+}
+
+type endpointList struct {
+	urls   []string
+	digest string
+}
+
+// NewEndpoints returns an Endpoints that knows no member yet. Watch runs it.
+func NewEndpoints(core *core.Core) *Endpoints { return &Endpoints{core: core} }
+
+// URL returns the URL of a member's API, or "" if it is not known.
+func (e *Endpoints) URL(id string) string { return e.core.Links.Rows()[id].GetHttpAddress() }
+
+// List returns the members' sorted URLs, and a digest that changes with them. The list has "" if a
+// member's URL is not known. It is nil while this node may have missed a change of members.
+func (e *Endpoints) List() (urls []string, digest string) {
+	list := e.list.Load()
+	if list == nil {
+		return nil, ""
+	}
+	return list.urls, list.digest
+}
+
+// Watch updates the list every second, until the node stops.
+func (e *Endpoints) Watch() {
+	for pace.SleepUntilBeat(e.core.Ctx, time.Second) {
+		_, member := e.core.FindMember(e.core.Options.ID)
+		if !member || e.core.Leader.ID() == "" {
+			e.list.Store(nil)
+			continue
+		}
+		e.publish()
+	}
+}
+
+func (e *Endpoints) publish() {
+	var urls []string
+	for _, m := range e.core.Members() {
+		urls = append(urls, e.URL(string(m.ID)))
+	}
+	slices.Sort(urls)
+	urls = slices.Compact(urls)
+	const digestBytes = 8
+	sum := sha256.Sum256([]byte(strings.Join(urls, " ")))
+	e.list.Store(&endpointList{urls, hex.EncodeToString(sum[:digestBytes])})
+}
+
+// HandleProbe receives the result of every probe of another node. It passes the result to the guard, which checks that
+// this node may stay in the cluster, and to Links, the table of which members reach which. id is the member that was
+// expected to reply, or "".
+func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
+	if result.Err == nil {
+		w.guard.HandleProbeReply(result.Reply)
+	}
+	ownCluster, _ := w.core.Identity.Cluster()
+	sameCluster := result.Err == nil && !identity.IsOtherCluster(ownCluster, result.Reply.Cluster)
+	if sameCluster {
+		w.core.Links.Merge(result.Reply, result.SentAt)
+	}
+	if id != "" && id != w.core.Options.ID {
+		// A node without this cluster's data doesn't count as the expected member.
+		reachedMember := sameCluster && result.Reply.HasClusterData()
+		w.core.Links.RecordProbe(id, reachedMember)
+	}
+}
+
+// WatchLinks probes the members while one of them is new or has missed a probe. It waits longer than other probes
+// do, so that a slow link doesn't count as broken.
+func (w *Watcher) WatchLinks() {
+	for pace.SleepUntilBeat(w.core.Ctx, time.Second) {
+		var ids, addresses []string
+		for _, m := range w.core.Members() {
+			if string(m.ID) != w.core.Options.ID {
+				ids = append(ids, string(m.ID))
+				addresses = append(addresses, string(m.Address))
+			}
+		}
+		hasLeader := w.core.Leader.ID() != ""
+		if hasLeader {
+			w.core.Links.KeepOnly(ids) // forget former members
+		}
+		reached := w.core.Links.Rows()[w.core.Options.ID].Reaches
+		if len(reached) < len(ids) {
+			ctx, cancel := context.WithTimeout(w.core.Ctx, links.BrokenAfter/2)
+			w.core.Peers.Probe(ctx, addresses, w.core.NewProbeRequest()) // the results go to HandleProbe
+			cancel()
+		}
+	}
+}
+
+// voterCount counts all voters, and those that a leaderless node can reach, including itself.
+type voterCount struct {
+	voters, reachable int
+	withoutData       []string
+}
+
+func (c *voterCount) quorum() int { return c.voters/2 + 1 }
+
+// updateVoterCount records which voters have replied, and which have lost their data. emptyNodes maps the address of
+// each node without data to its id.
+func (w *Watcher) updateVoterCount(replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
+	count := new(voterCount)
+	for _, m := range w.core.Members() {
+		if m.Suffrage != raft.Voter {
+			continue
+		}
+		count.voters++
+		isFromMember := func(r *clusterpb.ProbeReply) bool { return r.Node == string(m.ID) }
+		if string(m.ID) == w.core.Options.ID || slices.ContainsFunc(replies, isFromMember) {
+			count.reachable++
+		} else if emptyNodes[string(m.Address)] == string(m.ID) {
+			count.withoutData = append(count.withoutData, string(m.ID))
+		}
+	}
+	w.voterCount.Store(count)
+}
+
+// QuorumLossMessage explains why the cluster can never elect a leader again, or returns "". Silent voters don't count
+// as lost, because a network partition looks the same.
+func (w *Watcher) QuorumLossMessage() string {
+	count := w.voterCount.Load()
+	if count == nil || len(count.withoutData) == 0 {
+		return ""
+	}
+	votersWithData := count.voters - len(count.withoutData)
+	if votersWithData >= count.quorum() || w.core.Leader.Address() != "" {
+		return ""
+	}
+	return fmt.Sprintf("The cluster has lost its quorum for good. It needs %d of its %d voting nodes to elect a "+
+		"leader, but the data of %s is gone.", count.quorum(), count.voters, strings.Join(count.withoutData, " and "))
+}
+
+// NoLeaderError returns a NoLeader error that says why the node reaches no leader.
+func (w *Watcher) NoLeaderError() *failure.Error {
+	if lost := w.QuorumLossMessage(); lost != "" {
+		return failure.LostQuorum(failure.NoLeader, lost)
+	}
+	id := w.core.Options.ID
+	links := w.core.Links.Rows() // for each member, the members that it can and can't reach
+	if leader := w.core.Leader.ID(); links.IsBroken(id, leader) {
+		return failure.Errorf(failure.NoLeader,
+			"Node %s hears from leader %s, but can't connect to it to forward writes.", id, leader)
+	}
+	var missing string
+	if list := links[id].Unreachable; list != nil {
+		missing = " It can't reach " + strings.Join(list, ", ") + "."
+	}
+	count := w.voterCount.Load()
+	if count == nil {
+		return failure.Errorf(failure.NoLeader, "Node %s has no leader.", w.core.Options.ID)
+	}
+	return failure.Errorf(failure.NoLeader,
+		"Node %s has no leader. It can reach %d of %d voting nodes, and a quorum of %d is needed to elect one.%s",
+		id, count.reachable, count.voters, count.quorum(), missing)
 }

@@ -3,6 +3,8 @@
 package writer
 
 import (
+	"context"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -20,6 +22,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Writer is the part of a node that gets commands into the log. It is safe for concurrent use.
@@ -301,4 +304,123 @@ func (w *Writer) submitToRaft(entry *fsmpb.Entry) (raft.ApplyFuture, *failure.Er
 	w.core.Metrics.EntryBytes.Observe(float64(len(data)))
 	// gofail: var beforePropose struct{}
 	return w.core.Raft.Apply(data, w.core.Options.RequestTimeout), nil
+}
+
+// This part has the caller's side of a write on the leader: the checks before a command (a proposal) is queued for the
+// Raft log, and the wait for its outcome. A principal is the authenticated caller.
+
+// enqueue hands a command to one of the leader's batchers. It never forwards.
+func (w *Writer) enqueue(p *proposal) *failure.Error {
+	if p.mayWait && w.core.IsServingLeader() {
+		if accepted := w.renewalCommitQueue.TryEnqueue(p); accepted {
+			return nil // proposeRenewals makes the checks of checkMayCommit later
+		}
+		// The queue for renewals is full, so treat this one like any other command.
+	}
+	if fault := w.checkMayCommit(p); fault != nil {
+		return fault
+	}
+	if !w.commitQueue.TryEnqueue(p) {
+		return failure.Errorf(
+			failure.Overloaded,
+			"%d writes are waiting, which is the maximum.",
+			w.core.Options.QueueLimit,
+		)
+	}
+	return nil
+}
+
+// checkMayCommit checks that this node can commit a command, and that its principal has the right.
+func (w *Writer) checkMayCommit(p *proposal) *failure.Error {
+	if fault := w.core.Clock.Fault(); fault != nil && w.core.Raft.State() == raft.Leader {
+		return fault
+	}
+	if !w.core.IsServingLeader() || w.core.Stopping.Load() {
+		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", w.core.Options.ID)
+	}
+	return w.Authorise(p.principal, p.command, p.body)
+}
+
+// Authorise checks on the leader that a principal may run a command. A follower passes on a command about an object
+// that it doesn't know, because it may be lagging. The leader has the last word, and allows only what its state grants.
+// body is the command's decoded body.
+func (w *Writer) Authorise(principal roles.Principal, command *fsmpb.Command, body *fsmpb.Body) *failure.Error {
+	if principal.Kind == roles.ByProcess { // the command comes from a node itself
+		return nil
+	}
+	if command.GetActor() != principal.Actor() {
+		return rights.ForbiddenError(principal, "the command names another caller")
+	}
+	principal, fault := w.rights.VerifiedPrincipal(principal)
+	if fault != nil {
+		return fault
+	}
+	if principal.Role == roles.Root {
+		return nil
+	}
+	if principal.Scope.User != "" {
+		principal.Users = names.Spellings(principal.Scope.User)
+	}
+	if verdict, reason := w.core.View().Authorise(principal, body); verdict != fsm.Granted {
+		return rights.ForbiddenError(principal, reason)
+	}
+	return nil
+}
+
+// awaitAnswer waits for a proposal's answer. It returns OutcomeUnknown if ctx ends or the node stops
+// first.
+func (w *Writer) awaitAnswer(ctx context.Context, p *proposal) answer {
+	select {
+	case a := <-p.done:
+		return a
+	case <-ctx.Done():
+		return answer{err: failure.Errorf(failure.OutcomeUnknown,
+			"The request timed out before its outcome was known.")}
+	case <-w.core.Stopped:
+		return answer{err: failure.Errorf(failure.OutcomeUnknown, "Node %s stopped before the outcome was known.",
+			w.core.Options.ID)}
+	}
+}
+
+// Renewals are nearly all of a cluster's writes, and each Raft log entry costs every disk two syncs. So renewals
+// that may wait are gathered for up to a second (rule K2). The leader does most of the waiting, because only there
+// can the renewals of all nodes share one entry.
+const (
+	renewalDelayAtFollower = 250 * time.Millisecond
+	renewalDelayAtLeader   = 750 * time.Millisecond
+	// maxRenewalsPerBatch keeps the entry small, so that a checkout behind it is not held up.
+	maxRenewalsPerBatch = 256
+	// A renewal waits only if its request and its lease have this much time left.
+	minRequestTimeLeft = 2 * time.Second
+	minLeaseTimeLeft   = 5 * time.Second
+)
+
+// ProposePatiently is like ProposeFor, but a renewal may wait up to a second to share its entry with
+// others. Any other command goes at once, and so does a renewal whose time is short.
+func (w *Writer) ProposePatiently(ctx context.Context, p roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
+	const mayWait = true
+	return w.proposeFor(ctx, p, c, mayWait)
+}
+
+// isDelayableRenewal reports whether a command is a renewal with time to spare.
+func (w *Writer) isDelayableRenewal(body *fsmpb.Body, deadline time.Time) bool {
+	renewal := body.GetRenew()
+	if renewal == nil || time.Until(deadline) < minRequestTimeLeft {
+		return false
+	}
+	minEndMs := w.timekeeper.LeaseNowMs() + minLeaseTimeLeft.Milliseconds()
+	return w.core.View().LeaseLastsUntil(renewal.Lease, minEndMs)
+}
+
+// proposeRenewals commits the renewals that have waited at the leader. Rights are checked after the
+// wait, so that a token that was revoked meanwhile renews nothing.
+func (w *Writer) proposeRenewals(batch []*proposal) {
+	authorised := slices.DeleteFunc(batch, func(p *proposal) bool {
+		fault := w.checkMayCommit(p)
+		if fault != nil {
+			p.done <- answer{err: fault}
+		}
+		return fault != nil
+	})
+	w.proposeBatch(authorised)
 }

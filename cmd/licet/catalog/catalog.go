@@ -1,6 +1,9 @@
+// Package catalog lists the commands of licet. It is separate from main so that tests can run a command without
+// starting a process.
 package catalog
 
 import (
+	_ "embed" // the examples
 	"runtime"
 	"slices"
 
@@ -63,4 +66,129 @@ func commands() []func() *cli.Command {
 			install.Init, install.Join, server.Command, health.Doctor, cluster, admin.Token, settings),
 		command.HelpSection("Other", login.Logout, command.Completion, command.Version),
 	)
+}
+
+// aliases keep the command names of earlier releases working (.ci/promised lists the releases). Never remove an
+// entry.
+var aliases = []command.Alias{
+	{Old: "account move", New: "account update"},
+	{Old: "alive", New: "cluster alive"},
+	{Old: "backup", New: "cluster backup"},
+	{Old: "borrow return", New: "checkin"},
+	{Old: "cluster declare-dark", New: "cluster mark-down"},
+	{Old: "config", New: "cluster config"},
+	{Old: "contract responsible", New: "contract contact"},
+	{Old: "convert", New: "cluster convert"},
+	{Old: "debug", New: "cluster debug"},
+	{Old: "events", New: "audit events"},
+	{Old: "gossip key", New: "cluster gossip-key"},
+	{Old: "gossip key make", New: "cluster gossip-key create"},
+	{Old: "group set", New: "group create", Flag: "replace"},
+	{Old: "import flexnet-options", New: "pool from-flexnet"},
+	{Old: "instance remove", New: "instance delete"},
+	{Old: "instance resize", New: "instance update"},
+	{Old: "invite", New: "cluster invite"},
+	{Old: "keys", New: "cluster keys"},
+	{Old: "lease return", New: "checkin"},
+	{Old: "mine", New: "lease mine"},
+	{Old: "notice", New: "settings notification"},
+	{Old: "pool add-seat", New: "pool seat create"},
+	{Old: "pool change", New: "pool update", Flag: "replace-products"},
+	{Old: "pool change-seat", New: "pool seat update"},
+	{Old: "pool disable-seat", New: "pool seat disable"},
+	{Old: "pool enable-seat", New: "pool seat enable"},
+	{Old: "pool own", New: "pool create", SecondArg: "resources"},
+	{Old: "pool remove-seat", New: "pool seat delete"},
+	{Old: "pool seats", New: "pool seat list"},
+	{Old: "price", New: "settings price"},
+	{Old: "project", New: "lease project"},
+	{Old: "ready", New: "cluster ready"},
+	{Old: "recovery-file", New: "cluster recovery-file"},
+	{Old: "report verdict", New: "report recommend"},
+	{Old: "request", New: "contract request"},
+	{Old: "request open", New: "contract request create"},
+	{Old: "restore", New: "cluster restore"},
+	{Old: "share", New: "contract quota"},
+	{Old: "share remove", New: "contract quota delete"},
+	{Old: "share set", New: "contract quota set", Flag: "replace"},
+	{Old: "shut-out", New: "cluster revoke-node"},
+	{Old: "tls", New: "cluster tls"},
+	{Old: "token limit", New: "token update"},
+	{Old: "vendor-key", New: "vendors key"},
+	{Old: "vendors admit", New: "vendors add"},
+	{Old: "webhook", New: "settings webhook"},
+	{Old: "webhook add", New: "settings webhook create", Flag: "replace"},
+	{Old: "webhook remove", New: "settings webhook delete"},
+}
+
+// examples are shown in the help of the command that each of them calls. A test parses them all.
+//
+//go:embed examples.txt
+var examples string
+
+const (
+	adviceUseLinux = "Run it on a Linux machine. Then manage the cluster from here, after `licet login URL`."
+	adviceUseNode  = "Run it as root on one of the cluster's nodes."
+)
+
+// nodeCommands are the commands that run a node or use a node's files, each with advice for a user of Windows.
+var nodeCommands = map[string]string{
+	"dev":                   adviceUseLinux,
+	"init":                  adviceUseLinux,
+	"join":                  adviceUseLinux,
+	"server":                adviceUseLinux,
+	"cluster config check":  adviceUseNode,
+	"cluster convert":       adviceUseNode,
+	"cluster debug data":    adviceUseNode,
+	"cluster invite":        adviceUseNode,
+	"cluster recover":       adviceUseNode,
+	"cluster recovery-file": adviceUseNode,
+	"cluster revoke-node":   adviceUseNode,
+}
+
+// commandsFor returns the commands for an operating system. Windows has the same ones as the other systems, so that
+// help and aliases work alike, but its nodeCommands only explain why they can't run.
+func commandsFor(system string) []func() *cli.Command {
+	all := commands()
+	if system != "windows" {
+		return all
+	}
+	for i, build := range all {
+		all[i] = func() *cli.Command {
+			top := build()
+			command.Walk([]*cli.Command{top}, disableIfNodeCommand)
+			return top
+		}
+	}
+	return all
+}
+
+// disableIfNodeCommand makes a command fail with an explanation if it is one of nodeCommands.
+func disableIfNodeCommand(path string, c *cli.Command) {
+	if path == "doctor" {
+		c.Before = rejectNodeChecks
+	}
+	advice, needsNode := nodeCommands[path]
+	if !needsNode {
+		return
+	}
+	c.Usage += " (not on Windows)"
+	for _, flag := range c.Flags {
+		if text, ok := flag.(*cli.StringFlag); ok {
+			text.Required = false // or the user would be asked for the flag first
+		}
+	}
+	c.Action = func(*cli.Context) error { return noNodeError(path, advice) }
+}
+
+// rejectNodeChecks lets the doctor check a cluster, but not a local node.
+func rejectNodeChecks(c *cli.Context) error {
+	if c.IsSet("config") {
+		return noNodeError("doctor --config", adviceUseNode)
+	}
+	return nil
+}
+
+func noNodeError(path, advice string) error {
+	return command.Usagef(advice, "`licet %s` needs a node on this machine, and nodes don't run on Windows", path)
 }

@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
@@ -212,4 +215,64 @@ func (s *Session) tokenAndFile() (token, file string, err error) {
 		return "", "", s.Usagef("%s: the file %s is empty", source, name)
 	}
 	return token, name, nil
+}
+
+// Login is a cluster with credentials, as `licet login` has saved them.
+type Login struct {
+	connection.File
+	// ClientCert and ClientKey name files, if the nodes want a client certificate.
+	ClientCert string `json:"client_cert,omitempty"`
+	ClientKey  string `json:"client_key,omitempty"`
+	// Attach is set for a token that expires. It makes a client use the token, and keep it fresh.
+	Attach func(*client.Options) `json:"-"`
+}
+
+// effectiveLogin returns the saved login if it applies. Otherwise it returns a Login with only the connection file.
+func (s *Session) effectiveLogin() (*Login, error) {
+	file, err := s.ConnectionFile()
+	// A login overrides the default file, but not one that the caller has chosen.
+	isNamedFile := file.Path != "" && filepath.Base(file.Path) != connection.DefaultName
+	chosen := s.Getenv(connection.Variable) != "" || isNamedFile
+	if err != nil || chosen || s.Program.Login == nil {
+		return &Login{File: file}, err
+	}
+	saved, err := s.Program.Login(s)
+	if err != nil {
+		return nil, err
+	}
+	// The saved token must not be sent to another cluster.
+	isForeign := func(endpoint string) bool { return !slices.Contains(saved.Endpoints, endpoint) }
+	if saved == nil || slices.ContainsFunc(s.explicitEndpoints(), isForeign) {
+		return &Login{File: file}, nil
+	}
+	return saved, nil
+}
+
+// IgnoreLogin disables the saved login. Commands about this machine's own node call it, because the login may be for
+// another cluster.
+func (s *Session) IgnoreLogin() { s.Program.Login = nil }
+
+// ProofFlag returns --proof. A proof is the chain of signed documents that links the cluster's signing key to the
+// vendor's key, so that an application can verify a license key or a borrow token with the vendor's key alone.
+func ProofFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "proof", Usage: "also write the proof for programs that trust only their vendor's key"}
+}
+
+// WithProof puts the proof on the lines before a license key or a borrow token, if --proof is set.
+func (s *Session) WithProof(proof, document string) string {
+	if !s.Bool("proof") {
+		return Sanitise(document)
+	}
+	lines := append(strings.Fields(proof), document)
+	for i, line := range lines {
+		lines[i] = Sanitise(line)
+	}
+	return strings.Join(lines, "\n")
+}
+
+// NoProofError is the error for --proof if there is no proof.
+func NoProofError(what string) error {
+	return Failf(ExitRefused,
+		"Ask the vendor to issue the contract for this cluster's key, which `licet cluster keys` shows.",
+		"there is no proof for %s, because the vendor did not sign the contract for this cluster", what)
 }

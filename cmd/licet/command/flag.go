@@ -1,6 +1,8 @@
 package command
 
 import (
+	"context"
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -8,11 +10,13 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This file has helpers that define and parse the flags which several commands share.
+// This part has helpers that define and parse the flags which several commands share.
 
 // FieldFlags returns the flags that set the fields of an API object, and appends the flags in more.
 func FieldFlags(fields noun.Fields, more ...cli.Flag) (flags []cli.Flag) {
@@ -182,4 +186,111 @@ func (s *Session) ListFlag(flag string) ([]string, error) {
 		items = append(items, item)
 	}
 	return items, nil
+}
+
+// Confirm confirms a change in one line, such as "Created pool cad.", or says what a dry run would do.
+// verb is in the present tense.
+func (p *Page) Confirm(verb, format string, args ...any) {
+	p.Line("%s %s.", p.conjugate(verb), Sanitise(fmt.Sprintf(format, args...)))
+}
+
+// conjugate turns "create" into "Created", or into "Would create" for a dry run.
+func (p *Page) conjugate(verb string) string {
+	if p.DryRun {
+		return "Would " + verb
+	}
+	if verb == "withdraw" {
+		return "Withdrew"
+	}
+	return strings.ToUpper(verb[:1]) + strings.TrimSuffix(verb[1:], "e") + "ed"
+}
+
+// ConfirmUpdate confirms an update with the old and the new values.
+func (p *Page) ConfirmUpdate(subject string, changes []noun.Change) {
+	subject = Sanitise(subject)
+	switch len(changes) {
+	case 0:
+		p.Line("%s is unchanged.", strings.ToUpper(subject[:1])+subject[1:])
+	case 1:
+		p.Line("%s %s: %s", p.conjugate("update"), subject, Sanitise(changes[0].String()))
+	default:
+		p.Line("%s %s:", p.conjugate("update"), subject)
+		for _, c := range changes {
+			p.Line("  %s", Sanitise(c.String()))
+		}
+	}
+}
+
+// NoteChanges lists an update's changes on standard error, because scripts parse the detailed form on standard output.
+// It does nothing if the output is brief (a confirmation for people), which already lists the changes.
+func (s *Session) NoteChanges(changes []noun.Change) {
+	if s.Brief() {
+		return
+	}
+	for _, c := range changes {
+		s.Note("%s", c)
+	}
+}
+
+// ReadBeforeUpdate reads an object before an update, so that brief output can show what changed. For other forms of
+// output it sends no request, and returns the zero value.
+func ReadBeforeUpdate[T any](s *Session, read func(*client.Client) (*client.Answer[T], error)) (before T, err error) {
+	if !s.Brief() {
+		return before, nil
+	}
+	a, err := Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[T], error) { return read(c) })
+	if err != nil {
+		return before, err
+	}
+	return a.Value, nil
+}
+
+// BriefOrDetailed returns a print function that calls confirm on a brief page, and details on any other.
+func BriefOrDetailed[T any](confirm, details func(*Page, T)) func(*Page, T) {
+	return func(p *Page, x T) {
+		if p.Brief {
+			confirm(p, x)
+		} else {
+			details(p, x)
+		}
+	}
+}
+
+// ReplaceFlags adds WriteFlags and --if-revision, for commands that replace an object. The revision keeps two users
+// from overwriting each other's changes (rule E4).
+func ReplaceFlags(more ...cli.Flag) []cli.Flag {
+	return WriteFlags(append(more, &cli.StringFlag{
+		Name:     "if-revision",
+		Category: SharedFlags,
+		Usage: "change the object only if it still has revision `N`, " +
+			"which its show or list command prints with -o json",
+	})...)
+}
+
+// Revision reads --if-revision. It returns 0 if the flag is not set.
+func (s *Session) Revision() (uint64, error) {
+	if !s.IsSet("if-revision") {
+		return 0, nil
+	}
+	revision, err := humanize.ParseUint(s.String("if-revision"), 1, humanize.MaxSafeInteger)
+	if err != nil {
+		return 0, s.Usagef("--if-revision: %v", err)
+	}
+	return revision, nil
+}
+
+// SendIfUnchanged sends a write that fails if its object no longer has the revision that the command has
+// read. --if-revision overrides that revision.
+func SendIfUnchanged[T any](
+	ctx context.Context, s *Session, revision uint64, send func(context.Context) (T, error),
+) (T, error) {
+	if s.IsSet("if-revision") {
+		return send(ctx) // the context of a write already carries the flag's revision
+	}
+	answer, err := send(client.WithRevision(ctx, revision))
+	if client.CodeOf(err) == apiv1.CodeOutcomeUnknown && revision != 0 {
+		// A repeated request must be the same, although the object may have a new revision by then.
+		err = RetryFlagsError{Err: err, Flags: "--if-revision " + humanize.FormatUint(revision)}
+	}
+	return answer, err
 }

@@ -2,18 +2,29 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"io"
+	"math"
+	"os"
 	"slices"
 	"strings"
+	"text/tabwriter"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/term"
 
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/input/text"
 )
 
-// This file prints a command's results in the form that --output selects. Commands collect their text and tables in a
-// Page (output_page.go).
+// This part prints a command's results in the form that --output selects. Commands collect their text and tables in a
+// Page.
 
 // Forms of output.
 const (
@@ -172,3 +183,396 @@ func (s *Session) PrintFiles(key string, files []string) error {
 		}
 	})
 }
+
+// Page buffers a command's output, so that it is written completely or not at all.
+type Page struct {
+	bytes.Buffer
+	// Spreadsheet is true if the output is CSV or a workbook. The page then keeps only its tables.
+	Spreadsheet bool
+	// Short tables have only the columns that most people need, and Wide tables have all. With neither, tables have the
+	// columns that scripts expect.
+	Short, Wide bool
+	// Brief is true if a change is confirmed in one sentence, instead of by printing the whole object.
+	Brief bool
+	// DryRun is true if the page shows what would happen.
+	DryRun bool
+	// tables collects the tables of a spreadsheet. Each is a list of rows, beginning with the header.
+	tables [][][]string
+	// coloured is true if cells that need attention are highlighted.
+	coloured bool
+}
+
+func (s *Session) newPage() Page {
+	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
+	return Page{
+		Spreadsheet: s.OutputFormat() == outputCSV,
+		Short:       s.Short(),
+		Brief:       s.Brief(),
+		Wide:        form == outputWide,
+		coloured:    s.Coloured,
+	}
+}
+
+// PrintList adds a table with one row per item. A short page leaves out the wide columns, and those that are empty.
+func PrintList[T any](p *Page, columns noun.Table[T], items []T) {
+	switch {
+	case p.Short:
+		columns = columns.Short(items)
+	case p.Wide:
+		columns = columns.Wide()
+	}
+	p.Table(columns.List(items))
+}
+
+// ChooseWording picks one side of a heading, key or value with two spellings, such as "CLIENT|HOST". Scripts get the
+// first, as in earlier releases. The short and wide forms, which are for people, get the second; see [noun.NameFor].
+func (p *Page) ChooseWording(declared string) string {
+	return noun.NameFor(declared, p.Short || p.Wide)
+}
+
+// visibleColumns returns the header and then the rows. It chooses each heading's wording, and drops a column whose
+// wording is empty. For example, "|HOST" is a column that scripts don't get.
+func (p *Page) visibleColumns(header []string, rows [][]string) [][]string {
+	table := make([][]string, 1+len(rows))
+	for column, declared := range header {
+		name := p.ChooseWording(declared)
+		if name == "" {
+			continue
+		}
+		table[0] = append(table[0], name)
+		for i, row := range rows {
+			if column < len(row) {
+				table[1+i] = append(table[1+i], row[column])
+			}
+		}
+	}
+	return table
+}
+
+// Table adds a table, its columns aligned. A heading may have two names; see [noun.NameFor].
+func (p *Page) Table(header []string, rows [][]string) {
+	table := p.visibleColumns(header, rows)
+	if p.Spreadsheet {
+		p.tables = append(p.tables, table)
+		return
+	}
+	w := p.newColumnWriter()
+	for _, row := range table {
+		cells := make([]string, len(row))
+		for i, cell := range row {
+			cell = Sanitise(cell)
+			if cell == "" {
+				cell = "-"
+			}
+			heading := table[0][i]
+			if colours := cellColours[heading]; p.coloured && colours != nil {
+				// Every cell of the column gets a colour, if only the default, so that the column stays aligned.
+				cell = colourise(cell, colours[cell])
+			}
+			cells[i] = cell
+		}
+		fmt.Fprintln(w, strings.Join(cells, "\t"))
+	}
+	_ = w.Flush() // writing to a Buffer can't fail
+}
+
+// newColumnWriter returns a writer that aligns tab-separated cells, and adds them to the page when it is flushed.
+func (p *Page) newColumnWriter() *tabwriter.Writer {
+	const minWidth, tabWidth, padding = 0, 8, 2
+	return tabwriter.NewWriter(&p.Buffer, minWidth, tabWidth, padding, ' ', 0)
+}
+
+// Fields adds keys and values, one pair a line. A key may have two names; see [noun.NameFor].
+func (p *Page) Fields(pairs ...string) {
+	if p.Spreadsheet {
+		return
+	}
+	w := p.newColumnWriter()
+	for i := 0; i+1 < len(pairs); i += 2 {
+		key := p.ChooseWording(pairs[i])
+		value := pairs[i+1]
+		if key != "" && value != "" {
+			fmt.Fprintf(w, "%s\t%s\n", Sanitise(key), Sanitise(value))
+		}
+	}
+	_ = w.Flush()
+}
+
+// Line adds a line, unless the page is for a spreadsheet. It replaces control characters, except tabs and newlines.
+func (p *Page) Line(format string, args ...any) {
+	if !p.Spreadsheet {
+		fmt.Fprintln(p, sanitiseExcept(fmt.Sprintf(format, args...), "\n\t"))
+	}
+}
+
+// Paragraph is Line, after an empty line unless the page is brief.
+func (p *Page) Paragraph(format string, args ...any) {
+	if !p.Brief {
+		p.Line("")
+	}
+	p.Line(format, args...)
+}
+
+// ANSI colour sequences. They must have the same length, because tabwriter counts them when it aligns columns.
+const (
+	defaultColour = "\x1b[39m"
+	red           = "\x1b[31m"
+	yellow        = "\x1b[33m"
+)
+
+// cellColours maps a column heading and a cell's text to a colour. Red marks a problem, and yellow marks an unusual
+// state that may be intended.
+var cellColours = map[string]map[string]string{
+	"READY":   {"no": red},
+	"HEALTHY": {"no": red},
+	"CLOCK":   {"not believed": red, "not in sync": red},
+	"STATE":   {"ended": red, "inactive": yellow, "deleting": yellow},
+}
+
+func colourise(text, colour string) string {
+	return cmp.Or(colour, defaultColour) + text + defaultColour
+}
+
+// usesColour reports whether w is a terminal and the user has not turned colours off (no-color.org).
+func (s Streams) usesColour(w io.Writer) bool {
+	return s.Terminal(w) != nil && s.Getenv("NO_COLOR") == ""
+}
+
+// Terminal returns the terminal that w writes to. It returns nil if w is not a terminal, or if the terminal can't
+// move its cursor.
+func (s Streams) Terminal(w io.Writer) *os.File {
+	file, ok := w.(*os.File)
+	if !ok || s.Getenv("TERM") == "dumb" || !term.IsTerminal(int(file.Fd())) || !s.acceptsEscapes(file) {
+		return nil
+	}
+	return file
+}
+
+// TerminalHeight returns the number of rows of the terminal, or math.MaxInt without a terminal.
+func (s Streams) TerminalHeight() int {
+	if file := s.Terminal(s.Out); file != nil {
+		if _, rows, err := term.GetSize(int(file.Fd())); err == nil && rows > 0 {
+			return rows
+		}
+	}
+	return math.MaxInt
+}
+
+// isControl reports whether a character can control a terminal, or reorder the text that it shows.
+func isControl(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
+
+// Sanitise replaces control characters with '?', so that untrusted text can't control the terminal.
+func Sanitise(text string) string { return sanitiseExcept(text, "") }
+
+// sanitiseExcept is like Sanitise, but leaves the characters in kept unchanged.
+func sanitiseExcept(text, kept string) string {
+	return strings.Map(func(r rune) rune {
+		forbidden := isControl(r) && !strings.ContainsRune(kept, r)
+		if forbidden || r == unicode.ReplacementChar {
+			return '?'
+		}
+		return r
+	}, text)
+}
+
+// Escaped returns a writer that replaces control characters, except tabs and line ends, with escapes such as \u009b.
+// JSON has the same escapes, so it keeps its meaning. A character may be split between two writes.
+func Escaped(w io.Writer) io.Writer { return &escaper{w: w} }
+
+// EscapeIfTerminal wraps w to escape control characters if w is a terminal. Files and pipes get the exact bytes.
+func EscapeIfTerminal(w io.Writer) io.Writer {
+	if isTerminal(w) {
+		return Escaped(w)
+	}
+	return w
+}
+
+func isTerminal(w io.Writer) bool {
+	file, ok := w.(*os.File)
+	return ok && term.IsTerminal(int(file.Fd()))
+}
+
+// escaper is a writer that escapes control characters and invalid UTF-8.
+type escaper struct {
+	w io.Writer
+	// coloured lets licet's own colours pass.
+	coloured bool
+	// partialRune is the start of a character whose rest comes with the next write.
+	partialRune []byte
+}
+
+func (e *escaper) Write(p []byte) (int, error) {
+	rest := append(e.partialRune, p...) //nolint:gocritic // partialRune is replaced below
+	out := make([]byte, 0, len(rest))
+	for len(rest) > 0 && utf8.FullRune(rest) {
+		r, size := utf8.DecodeRune(rest)
+		invalidUTF8 := r == utf8.RuneError && size == 1
+		if e.mustEscape(r, rest) || invalidUTF8 {
+			out = fmt.Appendf(out, `\u%04x`, r)
+		} else {
+			out = append(out, rest[:size]...)
+		}
+		rest = rest[size:]
+	}
+	e.partialRune = bytes.Clone(rest)
+	if _, err := e.w.Write(out); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
+
+// mustEscape reports whether r, the first character of text, has to be escaped.
+func (e *escaper) mustEscape(r rune, text []byte) bool {
+	if r == '\n' || r == '\t' || !isControl(r) || bytes.HasPrefix(text, []byte("\r\n")) {
+		return false
+	}
+	if e.coloured && startsWithOwnColour(text) {
+		return false
+	}
+	return true
+}
+
+// startsWithOwnColour reports whether text begins with one of licet's colour sequences, which all have the same length.
+func startsWithOwnColour(text []byte) bool {
+	sequence := string(text[:min(len(text), len(defaultColour))])
+	return sequence == defaultColour || sequence == red || sequence == yellow
+}
+
+// OmittedArg is the value of an optional first argument that the user left out, such as the pool in `licet checkout
+// cad`. It is a NUL byte rather than "", so that an empty shell variable is still an error.
+const OmittedArg = "\x00"
+
+// markOmitted inserts OmittedArg if the command's first argument is optional, and only one argument has been parsed.
+func (a *argParser) markOmitted() {
+	if a.command != nil && len(a.positional) == 1 && hasOptionalFirstArg(strings.Fields(a.command.ArgsUsage)) {
+		a.positional = []string{OmittedArg, a.positional[0]}
+	}
+}
+
+// hasOptionalFirstArg reports whether the first argument is optional although the second is not.
+func hasOptionalFirstArg(args []string) bool {
+	return len(args) > 1 && args[0][0] == '[' && args[1][0] != '['
+}
+
+// FetchAllPages fetches every page of a paginated list, and merges them into one response. nextCursor returns the
+// cursor of the following page, or the zero value after the last page.
+func FetchAllPages[T any, K comparable](
+	fetch func(after K) (*client.Answer[T], error), nextCursor func(*T) K,
+) (*client.Answer[T], error) {
+	var noCursor, after K
+	var first *client.Answer[T]
+	var parts []json.RawMessage
+	for {
+		page, err := fetch(after)
+		if err != nil {
+			return nil, err
+		}
+		if first == nil {
+			first = page
+		}
+		parts = append(parts, page.Raw)
+		previous := after
+		after = nextCursor(&page.Value)
+		if after == noCursor {
+			return joinPages(first, parts)
+		}
+		if after == previous {
+			return nil, Failf(ExitInternal, "Check that the endpoint is a licet node.",
+				"%s: the next page of the list is one that was already read", page.Endpoint)
+		}
+	}
+}
+
+// joinPages concatenates the array fields of the pages' JSON objects. It drops other fields, such as the cursor.
+func joinPages[T any](first *client.Answer[T], parts []json.RawMessage) (*client.Answer[T], error) {
+	if len(parts) == 1 {
+		return first, nil
+	}
+	joined := map[string][]json.RawMessage{}
+	for _, part := range parts {
+		var fields map[string]json.RawMessage
+		if err := json.Unmarshal(part, &fields); err != nil {
+			return nil, err
+		}
+		for name, field := range fields {
+			var list []json.RawMessage
+			if json.Unmarshal(field, &list) == nil {
+				joined[name] = append(joined[name], list...)
+			}
+		}
+	}
+	text, err := json.Marshal(joined)
+	if err != nil {
+		return nil, err
+	}
+	all := &client.Answer[T]{Meta: first.Meta, Raw: text}
+	return all, json.Unmarshal(text, &all.Value)
+}
+
+const redrawInterval = 200 * time.Millisecond
+
+// Progress shows a running count on one line of the terminal. A nil Progress is valid, and shows nothing.
+type Progress struct {
+	w     io.Writer
+	label string
+	total int64
+	// format formats the count and the total.
+	format func(int64) string
+
+	count     int64
+	lastShown time.Time
+}
+
+// NewByteProgress makes a Progress that counts bytes. It returns nil if there is no terminal.
+func (s *Session) NewByteProgress(label string, total int64) *Progress {
+	return s.NewProgress(label, total, FormatMebibytes)
+}
+
+// NewProgress returns a Progress that prints its numbers with format. It returns nil if there is no terminal.
+func (s *Session) NewProgress(label string, total int64, format func(int64) string) *Progress {
+	file, ok := s.Err.(*os.File)
+	if !ok || s.JSON() {
+		return nil
+	}
+	if info, err := file.Stat(); err != nil || info.Mode()&os.ModeCharDevice == 0 {
+		return nil
+	}
+	return &Progress{w: file, label: label, total: total, format: format}
+}
+
+// Write counts the bytes and discards them, so that a Progress can follow a copy through io.MultiWriter.
+func (p *Progress) Write(b []byte) (int, error) {
+	p.Add(int64(len(b)))
+	return len(b), nil
+}
+
+// Add increases the count, and redraws the line at most five times a second.
+func (p *Progress) Add(n int64) {
+	if p == nil {
+		return
+	}
+	p.count += n
+	if now := time.Now(); now.Sub(p.lastShown) >= redrawInterval {
+		p.lastShown = now
+		p.draw()
+	}
+}
+
+func (p *Progress) draw() {
+	suffix := ""
+	if p.total > 0 {
+		suffix = fmt.Sprintf(" of %s", p.format(p.total))
+	}
+	fmt.Fprintf(p.w, "\r%s: %s%s ", p.label, p.format(p.count), suffix)
+}
+
+// Done ends the line.
+func (p *Progress) Done() {
+	if p != nil {
+		p.draw()
+		fmt.Fprintln(p.w)
+	}
+}
+
+// FormatMebibytes formats a number of bytes, such as "1.5 MiB".
+func FormatMebibytes(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }

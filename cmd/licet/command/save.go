@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -8,8 +9,10 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/atomicfile"
 )
 
@@ -243,3 +246,41 @@ func MakePrivateDirectory(name string) error {
 	}
 	return nil
 }
+
+// Download writes what a node sends to w.
+type Download func(c *client.Client, w io.Writer, o []client.ReadOption) (*client.Answer[struct{}], error)
+
+// ExportPersonalData downloads personal data to the file named by --out, or to standard output. description names the
+// data in the confirmation.
+func ExportPersonalData(s *Session, description string, download Download) error {
+	name := cmp.Or(s.String("out"), "-")
+	out, err := s.OpenOutput(name, SecretMode)
+	if err != nil {
+		return SaveError(name, err)
+	}
+	defer out.Discard()
+	// The recorder tells a failure to write the file from a failure of the node.
+	sink := &ErrorRecorder{Writer: Escaped(out)}
+	_, err = Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
+		return download(c, sink, o)
+	})
+	if err != nil {
+		if sink.Err != nil {
+			return SaveError(name, sink.Err)
+		}
+		return err
+	}
+	if err := out.Commit(); err != nil {
+		return SaveError(name, err)
+	}
+	return s.PrintValue(map[string]string{"file": name}, func(p *Page) {
+		p.Line("Saved %s to %s.", Sanitise(description), Sanitise(name))
+	})
+}
+
+// workbookExtension marks output files that are written as Excel workbooks. CSV is not enough, because the separator
+// that Excel expects depends on the user's locale.
+const workbookExtension = ".xlsx"
+
+// IsWorkbook reports whether a file name ends in .xlsx.
+func IsWorkbook(file string) bool { return strings.HasSuffix(strings.ToLower(file), workbookExtension) }

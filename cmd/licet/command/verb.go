@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 
@@ -178,4 +179,126 @@ func (s *Session) ForRefresh(ctx context.Context, c *client.Client, out, errs io
 	session.ScreenRows = s.TerminalHeight()
 	session.Out, session.Err = out, errs
 	return &session
+}
+
+// Group returns a command that only holds subcommands, such as `licet pool`.
+func Group(name, usage string, subcommands ...*cli.Command) *cli.Command {
+	return &cli.Command{Name: name, Usage: usage, Subcommands: subcommands}
+}
+
+// WithSubcommands adds subcommands, usually from other packages, to a group.
+func WithSubcommands(group func() *cli.Command, more ...func() *cli.Command) func() *cli.Command {
+	return func() *cli.Command {
+		c := group()
+		for _, sub := range more {
+			c.Subcommands = append(c.Subcommands, sub())
+		}
+		return c
+	}
+}
+
+// HelpSection puts commands under a heading of the first page of help.
+func HelpSection(heading string, commands ...func() *cli.Command) (section []func() *cli.Command) {
+	for _, command := range commands {
+		section = append(section, func() *cli.Command {
+			c := command()
+			c.Category = heading
+			return c
+		})
+	}
+	return section
+}
+
+// Find returns the command that has these words as its current name, or nil.
+func Find(app *cli.App, words ...string) (c *cli.Command) {
+	commands := app.Commands
+	for _, word := range words {
+		c = commandNamed(commands, word)
+		if c == nil {
+			return nil
+		}
+		commands = c.Subcommands
+	}
+	return c
+}
+
+// Walk visits commands and all those below them. path is relative to the given commands.
+func Walk(commands []*cli.Command, visit func(path string, c *cli.Command)) {
+	for _, c := range commands {
+		visit(c.Name, c)
+		Walk(c.Subcommands, func(path string, sub *cli.Command) { visit(c.Name+" "+path, sub) })
+	}
+}
+
+func commandNamed(commands []*cli.Command, name string) *cli.Command {
+	i := slices.IndexFunc(commands, func(c *cli.Command) bool { return c.HasName(name) })
+	if i < 0 {
+		return nil
+	}
+	return commands[i]
+}
+
+func visibleNames(commands []*cli.Command) []string {
+	var names []string
+	for _, c := range commands {
+		if !c.Hidden {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// Alias maps a command's name in an earlier release to its current name. The old spelling keeps working, but help and
+// completion don't list it.
+type Alias struct {
+	// Old and New are full command names, such as "cluster backup". The alias of a group covers its subcommands.
+	Old, New string
+	// Flag is a boolean flag of the new command that the old spelling implies.
+	Flag string
+	// SecondArg is the flag of the new command that the old spelling took as its second argument.
+	SecondArg string
+}
+
+// followAlias checks whether the words typed so far, including word, are an old spelling or the start of one. If so,
+// it points the parser at the new command and returns true.
+func (a *argParser) followAlias(word string) bool {
+	typed := strings.Join(append(slices.Clone(a.typedPath), word), " ")
+	aliases := programOf(a.app).Aliases
+	i := slices.IndexFunc(aliases, func(alias Alias) bool { return alias.Old == typed })
+	complete := i >= 0
+	if !complete && commandNamed(a.nextCommands(), word) == nil {
+		// The word names no current command, but may begin an old spelling, as "gossip" begins "gossip key".
+		i = slices.IndexFunc(aliases, func(alias Alias) bool { return strings.HasPrefix(alias.Old, typed+" ") })
+	}
+	if i < 0 {
+		return false
+	}
+	a.typedPath = append(a.typedPath, word)
+	a.alias = &aliases[i]
+	a.aliasIncomplete = !complete
+	a.path = strings.Fields(a.alias.New)
+	a.command = Find(a.app, a.path...)
+	return true
+}
+
+// incompleteAliasError is the error for a command line that has only the first words of an old spelling.
+func (a *argParser) incompleteAliasError() error {
+	return Usagef(a.helpHint(), "`licet %s` is now `licet %s`", a.alias.Old, a.alias.New)
+}
+
+// applyAlias adds the flags that an old spelling stands for.
+func (a *argParser) applyAlias() error {
+	switch {
+	case a.alias == nil:
+	case a.aliasIncomplete:
+		return a.incompleteAliasError()
+	case a.alias.Flag != "":
+		a.commandFlags = append(a.commandFlags, "--"+a.alias.Flag+"=true")
+	case a.alias.SecondArg != "" && len(a.positional) != 2:
+		return Usagef(a.helpHint(), "%s: it takes 2 arguments, not %d", a.alias.Old, len(a.positional))
+	case a.alias.SecondArg != "":
+		a.commandFlags = append(a.commandFlags, "--"+a.alias.SecondArg+"="+a.positional[1])
+		a.positional = a.positional[:1]
+	}
+	return nil
 }

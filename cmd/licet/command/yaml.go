@@ -4,12 +4,18 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/input/yamlfile"
 )
 
@@ -133,4 +139,416 @@ func (d *yamlDecoder) joinProblems() error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// forEachField calls visit for each field of a YAML mapping, and records a problem for each invalid key. path is the
+// mapping's path with a trailing dot, or "" at the top level.
+func (d *yamlDecoder) forEachField(
+	pairs []yamlfile.Pair, path string, visit func(path, name string, value *yamlfile.Node),
+) {
+	for i, pair := range pairs {
+		line := pair.Key.Line
+		name := pair.Key.Text
+		switch {
+		case pair.Key.Kind == yamlfile.Merge:
+			d.addProblem(line, "merging (<<) is not supported")
+		case i > 0 && isSplitNumber(pairs[i-1].Value, name, pair.Value):
+			d.addProblem(line, "%.80s: the number %s,%s has a comma; leave it out",
+				strings.TrimSuffix(path, "."), pairs[i-1].Value.Text, name)
+		case pair.FirstLine != 0:
+			d.addProblem(line, "%.80s: the field is set twice, first in line %d", path+name, pair.FirstLine)
+		default:
+			d.lines[path+name] = line
+			visit(path+name, name, pair.Value)
+		}
+	}
+}
+
+// isSplitNumber reports whether a field is really the end of the previous field's number. Inside braces, YAML reads
+// "size: 1,000" as a size of 1 followed by an empty field named 000.
+func isSplitNumber(previous *yamlfile.Node, name string, value *yamlfile.Node) bool {
+	return previous.Kind == yamlfile.Integer && value.Kind == yamlfile.Nothing && isDigitGroup(name)
+}
+
+// expectKind reports whether a value has one of the kinds, and records a problem if not.
+func (d *yamlDecoder) expectKind(path string, value *yamlfile.Node, wanted string, kinds ...yamlfile.Kind) bool {
+	for _, kind := range kinds {
+		if value.Kind == kind {
+			return true
+		}
+	}
+	hint := invisibleCharacterHint(value.Text)
+	needsQuotes := value.Kind == yamlfile.Bool || value.Kind == yamlfile.Reference
+	wantsText := kinds[0] == yamlfile.Text
+	if wantsText && needsQuotes {
+		hint = "; put the text in quotes"
+	}
+	d.addProblem(value.Line, "%.80s: expected %s, but found %s%s", path, wanted, value.Kind, hint)
+	return false
+}
+
+// invisibleCharacterHint returns a suffix for an error message if the input contains an invisible character or an
+// unusual space, as pasted text often does. Otherwise it returns "".
+func invisibleCharacterHint(input string) string {
+	for _, r := range input {
+		if r != '\t' && text.NormaliseSpaces(string(r)) != string(r) {
+			return fmt.Sprintf("; it contains the character %U, which is invisible or looks like a space", r)
+		}
+	}
+	return ""
+}
+
+// forEachItem calls visit for each item of a YAML list.
+func (d *yamlDecoder) forEachItem(path string, value *yamlfile.Node, visit func(path string, value *yamlfile.Node)) {
+	if !d.expectKind(path, value, "a list", yamlfile.List) {
+		return
+	}
+	for i, item := range value.Items {
+		itemPath := fmt.Sprintf("%s[%d]", path, i)
+		d.lines[itemPath] = item.Line
+		visit(itemPath, item)
+	}
+}
+
+func (d *yamlDecoder) decodeString(path string, value *yamlfile.Node) string {
+	if !d.expectKind(path, value, "text", yamlfile.Text, yamlfile.Integer, yamlfile.Fraction) {
+		return ""
+	}
+	// A block scalar (| or >) ends with a newline.
+	return strings.TrimSuffix(value.Text, "\n")
+}
+
+// decodeNumber reads a whole number. field may be nil. It supplies the unit for values such as 5m, and the range that
+// error messages name.
+func (d *yamlDecoder) decodeNumber(path string, value *yamlfile.Node, field *noun.Field) uint64 {
+	input := value.Text
+	fieldName := ""
+	if field != nil {
+		fieldName = field.Name
+	}
+	if scale, hasUnit := noun.Scales[fieldName]; hasUnit && value.Kind == yamlfile.Text {
+		n, err := scale.Parse(input, field.Min, field.Max)
+		if err != nil {
+			d.addProblem(value.Line, "%.80s: %v%s", path, err, invisibleCharacterHint(input))
+		}
+		return n
+	}
+	n, err := humanize.ParseUint(input, 0, humanize.MaxSafeInteger)
+	// ParseUint accepts thousands separators, so such a number is valid although YAML reads it as text.
+	hasSeparators := humanize.StripSeparators(input) != input
+	switch {
+	// YAML reads 1.000 as the fraction 1.0, although the user may mean a thousand.
+	case value.Kind == yamlfile.Fraction, hasSeparators && err != nil:
+		d.addProblem(value.Line, "%.80s: %.40s is not a whole number; write only digits, such as 1000", path, input)
+	case !hasSeparators && value.Kind != yamlfile.Integer:
+		d.expectKind(path, value, "a whole number", yamlfile.Integer) // records the problem
+	case err != nil:
+		field = cmp.Or(field, &noun.Field{Max: humanize.MaxSafeInteger})
+		d.addProblem(value.Line, "%.80s: %.40s is not a whole number from %d to %d", path, input, field.Min, field.Max)
+	default:
+		return n
+	}
+	return 0
+}
+
+// This part decodes YAML nodes into Go values by reflection, and collects all problems instead of stopping at the
+// first. Its functions share these parameters:
+//   - path names the value in messages, such as products.cad.cap. d.lines has the line of each path that was read.
+//   - into is the Go value to fill, and tagOptions are the options in its struct tag, such as omitempty.
+//   - schema describes the valid values, such as a number's range. It is nil if there are no such limits.
+
+// structField is a field of a Go struct, with the name and the options from its yaml or json tag.
+type structField struct {
+	name    string
+	options []string
+	index   []int
+}
+
+func (f structField) isOptional() bool { return slices.Contains(f.options, "omitempty") }
+
+// taggedFields returns the fields of a struct that have a name in a yaml or json tag.
+func taggedFields(t reflect.Type) (list []structField) {
+	for _, field := range reflect.VisibleFields(t) {
+		tag := cmp.Or(field.Tag.Get("yaml"), field.Tag.Get("json"))
+		if tag == "" {
+			continue
+		}
+		parts := strings.Split(tag, ",")
+		if name := parts[0]; name != "-" {
+			list = append(list, structField{name: name, options: parts[1:], index: field.Index})
+		}
+	}
+	return list
+}
+
+// decodeObject reads the YAML mapping at path into a struct, and records unknown and missing fields.
+func (d *yamlDecoder) decodeObject(pairs []yamlfile.Pair, path string, into reflect.Value, schemas noun.Fields) {
+	fields := taggedFields(into.Type())
+	prefix := strings.TrimPrefix(path+".", ".") // empty at the top level
+	d.forEachField(pairs, prefix, func(fieldPath, name string, value *yamlfile.Node) {
+		i := slices.IndexFunc(fields, func(field structField) bool { return field.name == name })
+		switch {
+		case i < 0:
+			d.addProblem(d.lines[fieldPath], "%.80s: there is no such field%s",
+				fieldPath, cmp.Or(invisibleCharacterHint(name), validFieldsHint(path, fields)))
+		case value.Kind == yamlfile.Nothing && !d.noBlanks && fields[i].isOptional():
+			// An optional field without a value counts as omitted, unless this decoder forbids blank values.
+		default:
+			d.decodeValue(fieldPath, value, into.FieldByIndex(fields[i].index), fields[i].options, schemas.Named(name))
+		}
+	})
+	for _, field := range fields {
+		_, present := d.lines[prefix+field.name]
+		if !present && !field.isOptional() && !d.mayOmit(prefix+field.name) {
+			d.missing[prefix+field.name] = true
+			d.addProblem(d.lines[path], "%.80s: the value is missing", prefix+field.name)
+		}
+	}
+}
+
+// validFieldsHint lists the fields of a nested mapping for an error message. The top level has too many to list.
+func validFieldsHint(path string, fields []structField) string {
+	if path == "" {
+		return ""
+	}
+	var names []string
+	for _, x := range fields {
+		names = append(names, x.name)
+	}
+	return "; the valid fields are " + strings.Join(names, ", ")
+}
+
+// decodeValue reads a YAML node into a Go value of any supported type.
+func (d *yamlDecoder) decodeValue(
+	path string, node *yamlfile.Node, into reflect.Value, tagOptions []string, schema *noun.Field,
+) {
+	schemaOrEmpty := cmp.Or(schema, new(noun.Field))
+	itemSchema := schemaOrEmpty.Of
+	switch into.Kind() {
+	case reflect.Pointer:
+		into.Set(reflect.New(into.Type().Elem()))
+		d.decodeValue(path, node, into.Elem(), tagOptions, schema)
+		if schemaOrEmpty.Kind == noun.KindTime && node.Text == "" {
+			into.SetZero() // an empty time becomes nil instead of a pointer to the zero time
+		}
+	case reflect.Struct:
+		d.decodeStruct(path, node, into, tagOptions, schemaOrEmpty.Fields)
+	case reflect.Slice:
+		d.decodeSliceItems(path, node, into, tagOptions, itemSchema)
+	case reflect.Map:
+		d.decodeMapItems(path, node, into, tagOptions, itemSchema)
+	default:
+		d.decodeScalar(path, node, into, schema)
+	}
+	isCollection := schemaOrEmpty.Kind == noun.KindList || schemaOrEmpty.Kind == noun.KindMap
+	if isCollection && uint64(into.Len()) > schema.Max { //nolint:gosec // G115: a length
+		d.addProblem(d.lines[path], "%.80s: %d entries exceed the limit of %d", path, into.Len(), schema.Max)
+	}
+}
+
+func (d *yamlDecoder) decodeSliceItems(
+	path string, node *yamlfile.Node, into reflect.Value, tagOptions []string, itemSchema *noun.Field,
+) {
+	d.forEachItem(path, node, func(itemPath string, itemNode *yamlfile.Node) {
+		into.Set(reflect.Append(into, reflect.Zero(into.Type().Elem())))
+		item := into.Index(into.Len() - 1)
+		d.decodeValue(itemPath, itemNode, item, tagOptions, itemSchema)
+	})
+}
+
+func (d *yamlDecoder) decodeMapItems(
+	path string, node *yamlfile.Node, into reflect.Value, tagOptions []string, itemSchema *noun.Field,
+) {
+	into.Set(reflect.MakeMap(into.Type()))
+	if !d.expectKind(path, node, "names with values", yamlfile.Mapping) {
+		return
+	}
+	d.forEachField(node.Pairs, path+".", func(itemPath, name string, itemNode *yamlfile.Node) {
+		item := reflect.New(into.Type().Elem()).Elem()
+		isObject := item.Kind() == reflect.Struct && item.Type() != timeType
+		if isObject && itemNode.Kind == yamlfile.Nothing {
+			// Read a key without a value as an empty mapping, which is valid if all fields are optional.
+			d.decodeObject(nil, itemPath, item, nil)
+		} else {
+			d.decodeValue(itemPath, itemNode, item, tagOptions, itemSchema)
+		}
+		into.SetMapIndex(reflect.ValueOf(name), item)
+	})
+}
+
+var timeType = reflect.TypeFor[time.Time]()
+
+func (d *yamlDecoder) decodeStruct(
+	path string, node *yamlfile.Node, into reflect.Value, tagOptions []string, schemas noun.Fields,
+) {
+	if into.Type() == timeType {
+		into.Set(reflect.ValueOf(d.decodeTime(path, node, tagOptions)))
+	} else if d.expectKind(path, node, "names with values", yamlfile.Mapping) {
+		d.decodeObject(node.Pairs, path, into, schemas)
+	}
+}
+
+// decodeTime reads a time or a date. The tag option "never" also allows that word. With the option "begins", a date
+// means the start of the day instead of its end.
+func (d *yamlDecoder) decodeTime(path string, node *yamlfile.Node, tagOptions []string) time.Time {
+	text := d.decodeString(path, node)
+	switch {
+	case text == "":
+		return time.Time{}
+	case text == humanize.Never && slices.Contains(tagOptions, "never"):
+		return signed.Never
+	}
+	endOfDay := !slices.Contains(tagOptions, "begins")
+	at, err := humanize.ParseTime(text, endOfDay)
+	if err != nil {
+		d.addProblem(node.Line, "%.80s: %v", path, err)
+	}
+	return at
+}
+
+// decodeScalar reads a boolean, a string or an unsigned number.
+func (d *yamlDecoder) decodeScalar(path string, node *yamlfile.Node, into reflect.Value, schema *noun.Field) {
+	problemsBefore := len(d.problems)
+	switch into.Kind() {
+	case reflect.Bool:
+		isBool := d.expectKind(path, node, "true or false", yamlfile.Bool)
+		into.SetBool(isBool && strings.EqualFold(node.Text, "true"))
+		return
+	case reflect.String:
+		into.SetString(d.decodeString(path, node))
+	default:
+		n := d.decodeNumber(path, node, schema)
+		if into.OverflowUint(n) {
+			d.addProblem(node.Line, "%.80s: %d is too large", path, n)
+		}
+		into.SetUint(n)
+	}
+	decoded := len(d.problems) == problemsBefore
+	if decoded && schema != nil {
+		d.checkAndNormaliseScalar(path, node, into, schema)
+	}
+}
+
+// checkAndNormaliseScalar checks a decoded string or number against its schema, and stores a string's normalised form.
+func (d *yamlDecoder) checkAndNormaliseScalar(
+	path string, node *yamlfile.Node, into reflect.Value, schema *noun.Field,
+) {
+	if into.IsZero() && !schema.Required {
+		return // 0 and "" select the default
+	}
+	nameInErrors := fmt.Sprintf("%.80s", path)
+	valueAsText := fmt.Sprint(into)
+	parsed, err := schema.Parse(nameInErrors, valueAsText)
+	if err != nil {
+		d.addProblem(node.Line, "%v%s", err, invisibleCharacterHint(node.Text))
+		return
+	}
+	if normalised, ok := parsed.(string); ok {
+		into.SetString(normalised)
+	}
+}
+
+// Write encodes a value as YAML that Read can decode again. Fields appear in the order of format.Fields. Empty fields
+// are omitted, unless they are named in always.
+func (format YAMLFormat[T]) Write(value *T, always ...string) []byte {
+	lines := objectLines(reflect.ValueOf(value), format.Fields, always)
+	return []byte(strings.Join(lines, "\n") + "\n")
+}
+
+// objectLines writes the fields of the struct to which a value points.
+func objectLines(pointer reflect.Value, fields noun.Fields, always []string) (lines []string) {
+	for _, f := range fields {
+		value := reflect.Indirect(f.ValueIn(pointer.Interface()))
+		isCollection := f.Kind == noun.KindList || f.Kind == noun.KindMap
+		empty := !value.IsValid() || value.IsZero()
+		if isCollection && !empty {
+			empty = value.Len() == 0
+		}
+		if !empty || slices.Contains(always, f.Name) {
+			lines = append(lines, pairLines(f.Name, value, &f)...)
+		}
+	}
+	return lines
+}
+
+// pairLines writes a key with its value, on the same line or indented below it. For a map or a list, field.Of
+// describes the elements.
+func pairLines(key string, value reflect.Value, field *noun.Field) []string {
+	const maxLineWidth = 80
+	var nested []string
+	switch field.Kind {
+	case noun.KindObject:
+		nested = objectLines(pointerTo(value), field.Fields, nil)
+	case noun.KindMap:
+		entries := map[string]reflect.Value{}
+		for name, entry := range value.Seq2() {
+			entries[name.String()] = entry
+		}
+		for _, name := range slices.Sorted(maps.Keys(entries)) {
+			nested = append(nested, pairLines(quoteIfNeeded(name), entries[name], field.Of)...)
+		}
+	case noun.KindList:
+		var items []string
+		for _, item := range value.Seq2() {
+			if field.Of.Kind == noun.KindObject {
+				nested = append(nested, indentLines("- ", objectLines(pointerTo(item), field.Of.Fields, nil))...)
+				continue
+			}
+			items = append(items, scalarText(item, field.Of))
+			nested = append(nested, "- "+scalarText(item, field.Of))
+		}
+		// A short list of scalars fits on the key's line.
+		if line := key + ": [" + strings.Join(items, ", ") + "]"; items != nil && len(line) <= maxLineWidth {
+			return []string{line}
+		}
+	default:
+		return []string{key + ": " + scalarText(value, field)}
+	}
+	if nested == nil {
+		return []string{key + ": {}"}
+	}
+	return append([]string{key + ":"}, indentLines("  ", nested)...)
+}
+
+// pointerTo points to a copy, because the entries of a map have no address.
+func pointerTo(value reflect.Value) reflect.Value {
+	pointer := reflect.New(value.Type())
+	pointer.Elem().Set(value)
+	return pointer
+}
+
+// indentLines puts prefix before the first line, and two spaces before the others.
+func indentLines(prefix string, lines []string) []string {
+	for i := range lines {
+		lines[i] = prefix + lines[i]
+		prefix = "  "
+	}
+	return lines
+}
+
+// scalarText formats a time, a string, a number or a boolean. A duration gets its unit, as in 5m.
+func scalarText(value reflect.Value, f *noun.Field) string {
+	scale, hasUnit := noun.Scales[f.Name]
+	switch {
+	case f.Kind == noun.KindTime:
+		return value.Interface().(time.Time).UTC().Format(time.RFC3339Nano)
+	case value.Kind() == reflect.String:
+		return quoteIfNeeded(value.String())
+	case hasUnit && !value.IsZero():
+		return scale.Format(value.Uint(), f.Max)
+	}
+	return fmt.Sprint(value)
+}
+
+// quoteIfNeeded quotes a string unless every YAML parser would read it as a string without quotes.
+func quoteIfNeeded(text string) string {
+	const letters = "abcdefghijklmnopqrstuvwxyz"
+	lower := strings.ToLower(text)
+	startsWithLetter := strings.IndexAny(lower, letters) == 0
+	onlySafeCharacters := strings.Trim(lower, letters+"0123456789._@/-") == ""
+	keywords := []string{"true", "false", "null", "yes", "no", "on", "off", "y", "n"}
+	if startsWithLetter && onlySafeCharacters && !slices.Contains(keywords, lower) {
+		return text
+	}
+	return strconv.Quote(text)
 }

@@ -19,6 +19,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"text/template"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -30,6 +31,7 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/certs"
 	"github.com/licet/licet/cmd/licet/offline/signing"
 	"github.com/licet/licet/config"
+	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/input/text"
 )
 
@@ -366,4 +368,197 @@ func readOrEmpty(file string) []byte {
 // trustedCertificates returns the certificates with which a client can verify a node.
 func trustedCertificates(node config.Config) []byte {
 	return slices.Concat(readOrEmpty(node.TLS.CA), readOrEmpty(node.HTTP.Cert))
+}
+
+// writeConfigs writes a configuration for each node that has none. Existing files keep the user's changes, and are
+// adjusted to the current directory and ports.
+func (d *localCluster) writeConfigs(ctx context.Context, dir string) error {
+	var peers, seeds []config.HostPort
+	for i := range devSites {
+		peers = append(peers, d.nodeAddress(i))
+		seeds = append(seeds, d.gossipAddress(i))
+	}
+	for i, site := range devSites {
+		defaults := d.defaultNodeConfig(dir, i, peers, seeds)
+		effective, err := d.writeConfig(ctx, filepath.Join(dir, site+".yaml"), defaults)
+		if err != nil {
+			return command.AsUsageError(
+				fmt.Errorf("%w\nCorrect %s, or remove it to get a new one", err, d.path(site+".yaml")))
+		}
+		d.configs = append(d.configs, effective)
+	}
+	return nil
+}
+
+// defaultNodeConfig returns the initial configuration of the node at devSites[i].
+func (d *localCluster) defaultNodeConfig(dir string, i int, peers, seeds []config.HostPort) config.Config {
+	site := devSites[i]
+	c := config.Defaults()
+	c.Node = config.Node{
+		Voter:     true,
+		ID:        site,
+		Site:      site,
+		DataDir:   filepath.Join(dir, site),
+		Listen:    d.nodeAddress(i),
+		Advertise: d.nodeAddress(i),
+	}
+	c.HTTP.Listen = d.httpAddress(i)
+	c.HTTP.Advertise = "http://" + d.httpAddress(i).String()
+	c.Gossip = config.Gossip{
+		Listen:    d.gossipAddress(i),
+		Advertise: d.gossipAddress(i),
+		KeyFile:   filepath.Join(dir, "gossip.key"),
+	}
+	c.TLS = config.TLS{
+		CA:   filepath.Join(dir, "ca.pem"),
+		Cert: filepath.Join(dir, site+".pem"),
+		Key:  filepath.Join(dir, site+"-key.pem"),
+	}
+	c.Cluster = config.Cluster{
+		Expect:      len(devSites),
+		Peers:       peers,
+		GossipSeeds: seeds,
+		VendorKeys:  []string{filepath.Join(dir, "vendor.pub")},
+	}
+	c.Auth.OperatorTokenFile = filepath.Join(dir, "token")
+	// A directory from an earlier version has no metrics token.
+	if file := filepath.Join(dir, "metrics.token"); exists(file) {
+		c.Auth.MetricsTokenFile = file
+	}
+	return c
+}
+
+// writeConfig creates one node's file from defaults, or adjusts the existing file. It returns the resulting
+// configuration.
+func (d *localCluster) writeConfig(ctx context.Context, file string, defaults config.Config) (config.Config, error) {
+	saved, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return defaults, command.Save(ctx, file, []byte(defaults.YAML()), command.SecretMode)
+	}
+	if err != nil {
+		return defaults, err
+	}
+	old, err := config.Load(file, nil, nil)
+	if err != nil {
+		return defaults, err
+	}
+	moved := d.relocationReplacer(old, filepath.Dir(file)).Replace(string(saved))
+	if moved == string(saved) {
+		return old, nil
+	}
+	if err := command.Save(ctx, file, []byte(moved), command.SecretMode); err != nil {
+		return defaults, err
+	}
+	return config.Load(file, nil, nil)
+}
+
+// relocationReplacer replaces the directory and the ports in the text of an old configuration with the current ones.
+func (d *localCluster) relocationReplacer(old config.Config, dir string) *strings.Replacer {
+	var pairs []string
+	// The CA file and the data show the old directory, unless the user has moved one of them elsewhere.
+	if oldDir := filepath.Dir(old.TLS.CA); oldDir == filepath.Dir(old.Node.DataDir) {
+		pairs = append(pairs, oldDir+"/", dir+"/")
+	}
+	// All ports are at fixed distances from the base port, so the first peer's port reveals the old base port.
+	if peers := old.Cluster.Peers; len(peers) > 0 {
+		portShift := peers[0].Port() - d.nodeAddress(0).Port()
+		oldCluster := &localCluster{basePort: d.basePort + portShift}
+		for i := range devSites {
+			pairs = append(pairs,
+				oldCluster.httpAddress(i).String(), d.httpAddress(i).String(),
+				oldCluster.nodeAddress(i).String(), d.nodeAddress(i).String(),
+				oldCluster.gossipAddress(i).String(), d.gossipAddress(i).String())
+		}
+	}
+	return strings.NewReplacer(pairs...)
+}
+
+//go:embed dev.txt
+var instructionsTemplate string
+
+// printInstructions writes a connection file for `licet login`, and says how to use the cluster.
+func (d *localCluster) printInstructions(ctx context.Context) error {
+	token, err := os.ReadFile(d.path("token"))
+	if err != nil {
+		return err
+	}
+	type node struct{ ID, URL, Log string }
+	var nodes []node
+	var urls []string
+	console := ""
+	for i, site := range devSites {
+		url := d.configs[i].HTTP.Advertise
+		nodes = append(nodes, node{site, url, d.path(site + ".log")})
+		urls = append(urls, url)
+		if console == "" && d.configs[i].HTTP.Console {
+			console = url
+		}
+	}
+	// The user may have turned on TLS, with the cluster's CA or a certificate of their own.
+	var ca []byte
+	if first := d.configs[0]; strings.HasPrefix(first.HTTP.Advertise, "https://") {
+		ca = trustedCertificates(first)
+	}
+	file := connection.New(urls, nil, ca, strings.TrimSpace(string(token)))
+	if err := command.Save(ctx, d.path("admin.licet"), file.Text(), command.SecretMode); err != nil {
+		return err
+	}
+	text, err := template.New("dev").Parse(instructionsTemplate)
+	if err != nil {
+		return err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return text.Execute(d.out, map[string]any{
+		"Console": console, "Nodes": nodes, "Token": file.Token, "Dir": d.dir, "Licet": d.programPath(),
+		"Endpoints": strings.Join(file.Endpoints, ","),
+	})
+}
+
+// programPath returns the path of this program for printed commands. It is relative if the program is below the
+// working directory.
+func (d *localCluster) programPath() string {
+	wd, err := os.Getwd()
+	if err != nil {
+		return d.program
+	}
+	relative, err := filepath.Rel(wd, d.program)
+	if err != nil || strings.HasPrefix(relative, "..") {
+		return d.program
+	}
+	return "./" + relative
+}
+
+// setLinkState isolates or reconnects a site, by writing the control file that its node watches.
+func (d *localCluster) setLinkState(ctx context.Context, site, state string) error {
+	return command.Save(ctx, line.File(d.path(site)), []byte(state+"\n"), command.PublicMode)
+}
+
+// runIsolateOrHeal is `licet dev` with --isolate or --heal.
+func runIsolateOrHeal(s *command.Session) error {
+	flag := "heal"
+	state := line.Up
+	message := "Site SITE is connected to the other sites."
+	if s.IsSet("isolate") {
+		flag = "isolate"
+		state = line.Cut
+		message = "Site SITE is isolated. Run `licet dev --heal SITE` to reconnect it."
+	}
+	d := &localCluster{dir: s.String("dir")}
+	site := strings.ToLower(s.String(flag))
+	switch {
+	case s.IsSet("isolate") && s.IsSet("heal"):
+		return s.Usagef("--isolate and --heal can't be combined")
+	case !slices.Contains(devSites, site):
+		return s.Usagef("--%s: %.40q is not one of %s", flag, s.String(flag), strings.Join(devSites, ", "))
+	case !exists(line.File(d.path(site))):
+		return command.Usagef("Start `licet dev` first, or specify its directory with --dir.",
+			"dev: there is no cluster in %s", d.dir)
+	}
+	if err := d.setLinkState(s.Ctx(), site, state); err != nil {
+		return err
+	}
+	return s.PrintValue(map[string]string{"site": site, "line": state}, func(p *command.Page) {
+		p.Line("%s", strings.ReplaceAll(message, "SITE", site))
+	})
 }

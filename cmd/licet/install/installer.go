@@ -3,14 +3,18 @@
 package install
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
+	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -18,6 +22,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
+	"github.com/licet/licet/transport"
 )
 
 // The paths that the Linux package and the container image use.
@@ -237,3 +242,196 @@ func (inst *installer) explainFileError(err error) error {
 	}
 	return command.Failf(command.ExitInternal, next, "%s: %v", inst.Name(), command.ShortenPathError(err))
 }
+
+// This part chooses the addresses on which a new node listens, and those that it advertises to other nodes and clients.
+
+// chooseAddresses sets the listen and advertise addresses of the node port and of the API.
+func (inst *installer) chooseAddresses() error {
+	host, err := inst.chooseAdvertisedHost()
+	if err != nil {
+		return err
+	}
+	if net.ParseIP(host) == nil && strings.ContainsAny(host, ":/ ") {
+		return inst.Usagef("--host: %.80q is not a host name or an IP address; "+
+			"to change a port, use --set node.listen=:PORT or http.listen=:PORT", host)
+	}
+	scheme := "https://"
+	if inst.settings.Get("http.insecure") == "true" {
+		scheme = "http://"
+	}
+	const noScheme = ""
+	inst.setAddresses("node", noScheme, host, defaultNodeListenPort)
+	inst.setAddresses("http", scheme, host, defaultHTTPListenPort)
+	return nil
+}
+
+// chooseAdvertisedHost returns the name or address at which others reach this machine: the one from --host, from the
+// settings, or from the machine itself.
+func (inst *installer) chooseAdvertisedHost() (string, error) {
+	if host := strings.Trim(inst.String("host"), "[]"); host != "" { // an IPv6 address may come in brackets
+		return host, nil
+	}
+	if advertised := inst.settings.Get("node.advertise"); advertised != "" {
+		if host := config.HostPort(advertised).Host(); host != "" {
+			return host, nil
+		}
+	}
+	return inst.detectHost()
+}
+
+// setAddresses completes the listen and advertise settings in one section of the configuration. For example, the listen
+// address ":7001" becomes "0.0.0.0:7001", and is advertised as "https://HOST:7001". An existing advertise address
+// stays, unless --host overrides an earlier configuration.
+func (inst *installer) setAddresses(section, scheme, host, defaultPort string) {
+	listenKey := section + ".listen"
+	listenHost, port, err := net.SplitHostPort(inst.settings.Get(listenKey))
+	if err == nil {
+		inst.settings[listenKey] = []string{net.JoinHostPort(cmp.Or(listenHost, "0.0.0.0"), port)}
+	} else {
+		port = defaultPort
+	}
+	advertiseKey := section + ".advertise"
+	hostOverridden := inst.hasConfig && inst.IsSet("host")
+	if inst.settings.Get(advertiseKey) == "" || hostOverridden {
+		inst.settings[advertiseKey] = []string{scheme + net.JoinHostPort(host, port)}
+	}
+}
+
+// detectHost returns the machine's fully qualified name if that resolves to one of its addresses, because names
+// change less often. Otherwise it returns an address, preferably IPv4.
+func (inst *installer) detectHost() (string, error) {
+	addresses := localAddresses()
+	if len(addresses) == 0 {
+		return "", inst.Usagef("this machine has no address that other machines could reach; specify one with --host")
+	}
+	if name, err := os.Hostname(); err == nil && strings.Contains(name, ".") {
+		found, _ := net.DefaultResolver.LookupHost(inst.Ctx(), name) // after an error, an IP address is used
+		if slices.ContainsFunc(found, func(ip string) bool { return slices.Contains(addresses, ip) }) {
+			return strings.ToLower(name), nil
+		}
+	}
+	return preferIPv4(addresses), nil
+}
+
+// localAddresses returns the addresses at which other machines could reach this one.
+func localAddresses() (addresses []string) {
+	all, _ := net.InterfaceAddrs() // callers handle a machine without any
+	for _, a := range all {
+		if network, ok := a.(*net.IPNet); ok && network.IP.IsGlobalUnicast() {
+			addresses = append(addresses, network.IP.String())
+		}
+	}
+	return addresses
+}
+
+// preferIPv4 returns the first IPv4 address, or else the first address, or "".
+func preferIPv4(addresses []string) string {
+	if len(addresses) == 0 {
+		return ""
+	}
+	for _, ip := range addresses {
+		if !strings.Contains(ip, ":") {
+			return ip
+		}
+	}
+	return addresses[0]
+}
+
+// install writes the node's configuration and secrets, either all or none. It writes and checks them in a staging
+// directory, calls prepare, and moves them into place only if prepare succeeds.
+func (inst *installer) install(shared config.Shared, prepare func(config.Config) error) (c config.Config, err error) {
+	files, err := inst.renderFiles(shared)
+	if err != nil {
+		return c, err
+	}
+	if err := errors.Join(os.MkdirAll(inst.configDir, 0o700), os.MkdirAll(inst.dataDir(), 0o700)); err != nil {
+		return c, inst.explainFileError(err)
+	}
+	stagingDir, err := os.MkdirTemp(inst.configDir, ".new-")
+	if err != nil {
+		return c, inst.explainFileError(err)
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(stagingDir)) }()
+	for name, contents := range files {
+		if err := transport.WriteSecret(filepath.Join(stagingDir, name), contents); err != nil {
+			return c, inst.explainFileError(err)
+		}
+	}
+	if c, err = loadAndCheckConfig(filepath.Join(stagingDir, configFile)); err != nil {
+		return c, inst.Usagef("%s", strings.ReplaceAll(err.Error(), stagingDir, inst.configDir))
+	}
+	if _, err := server.LoadCertificates(c, nil); err != nil {
+		return c, err
+	}
+	if err := prepare(c); err != nil {
+		return c, err
+	}
+	moveErr := inst.moveIntoPlace(stagingDir, files)
+	chownErr := inst.chownToServiceUser(inst.configDir)
+	if err := errors.Join(moveErr, chownErr); err != nil {
+		return c, inst.explainFileError(err)
+	}
+	// An existing member already has its data directory, and may be using it.
+	if !inst.isConverting {
+		if err := inst.chownToServiceUser(inst.dataDir()); err != nil {
+			return c, inst.explainFileError(err)
+		}
+	}
+	return config.Load(inst.configPath(), nil, nil)
+}
+
+func loadAndCheckConfig(path string) (config.Config, error) {
+	c, err := config.Load(path, nil, nil)
+	if err == nil {
+		err = c.CheckFiles()
+	}
+	if err == nil {
+		_, err = server.ConsoleURL(c)
+	}
+	return c, err
+}
+
+// withDataDirRollback runs prepare. If that fails, it removes what was added to the data directory.
+func (inst *installer) withDataDirRollback(prepare func() error) error {
+	before, err := os.ReadDir(inst.dataDir())
+	if err != nil {
+		return inst.explainFileError(err)
+	}
+	if err = prepare(); err == nil {
+		return nil
+	}
+	after, _ := os.ReadDir(inst.dataDir()) // it could be read a moment ago
+	for _, e := range after {
+		if !slices.ContainsFunc(before, func(old fs.DirEntry) bool { return old.Name() == e.Name() }) {
+			_ = os.RemoveAll(filepath.Join(inst.dataDir(), e.Name())) // the first error is the one to report
+		}
+	}
+	return err
+}
+
+// moveIntoPlace moves the files from the staging directory to the node's directory. The configuration comes last,
+// because the service starts as soon as that file exists. An existing file with different contents is kept under
+// another name, because it may be the only copy of a key. Only an old join token is overwritten.
+func (inst *installer) moveIntoPlace(stagingDir string, files map[string][]byte) error {
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(files)), func(name string) bool { return name == configFile })
+	for _, name := range append(names, configFile) {
+		path := filepath.Join(inst.configDir, name)
+		old, err := os.ReadFile(path)
+		differs := err == nil && !bytes.Equal(old, files[name])
+		if differs && name != joinTokenFile {
+			backup := path + time.Now().UTC().Format(".before-20060102T150405Z")
+			if err := os.Rename(path, backup); err != nil {
+				return err
+			}
+			inst.Note("the previous %s was saved as %s", name, command.Sanitise(backup))
+		}
+		if err := os.Rename(filepath.Join(stagingDir, name), path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// chownToServiceUser gives files that root has written to the user who runs the node. That user owns the
+// configuration's directory.
+func (inst *installer) chownToServiceUser(path string) error { return chownLike(inst.configDir, path) }

@@ -1,16 +1,22 @@
 package install
 
 import (
+	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/humanize"
@@ -265,4 +271,155 @@ func (r *revocation) revokeTokens(matches func(apiv1.Token) bool) error {
 // over time.
 func (r *revocation) isCompromised(t apiv1.Token) bool {
 	return t.ID < r.lastMarker.ID && t.Person == "" && !health.IsRevocationMarker(t)
+}
+
+// This part is `licet cluster revoke-node --finish`, which the operator runs a few days after revoking a stolen node. A
+// revocation stores its progress in markers, which are API tokens that exist only for their names.
+
+// finish is the second phase of a revocation. It invalidates the old tokens, signing keys and CA that begin has kept
+// for running programs.
+func (r *revocation) finish() error {
+	switch last := r.lastMarker; last.Name {
+	case health.RevocationBegun:
+		return command.Failf(command.ExitRefused, "Run it again, without --finish.",
+			"`licet cluster revoke-node` was interrupted at %s. Nothing was changed.",
+			humanize.FormatTime(last.Created))
+	case "": // there is no marker
+		return command.Failf(command.ExitRefused, "Begin with `licet cluster revoke-node NODE --dry-run`.",
+			"no node was revoked, so there is nothing to finish")
+	case health.RevocationFinished:
+		return r.PrintValue(revocationPlan{}, func(p *command.Page) {
+			p.Line("The revocation was already finished at %s. Nothing is left to do.",
+				humanize.FormatTime(last.Created))
+		})
+	}
+	p := r.planToFinish(filter(r.tokens, r.isCompromised))
+	if len(p.Risks) > 0 && !r.Bool("force") && !r.Bool("dry-run") {
+		return command.Failf(command.ExitRefused,
+			"Distribute the new tokens, restart the programs that use old ones, and load the new contracts. "+
+				"Then add --force, which ends any program that still has an old token.",
+			"programs may stop, so nothing was changed. %s", strings.Join(p.Risks, " "))
+	}
+	revokeOldTokens := func() error { return r.revokeTokens(r.isCompromised) }
+	// The last marker replaces all earlier ones.
+	markFinished := func() error { return r.markAndRevokeTokens(health.RevocationFinished, health.IsRevocationMarker) }
+	return r.runSteps(p, revokeOldTokens, r.retireKeys, r.dropOldCAs, markFinished)
+}
+
+func (r *revocation) retireKeys() error {
+	for _, key := range r.oldSigningKeys() {
+		if _, err := r.api.RetireSigningKey(r.Ctx(), key); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// dropOldCAs stops serving clients of the old CA, and replaces the key for lease handles.
+//
+// That key is not replaced in the first phase, because nodes drop their connections then, so clients retry their
+// checkouts. A retry fails if the key has changed since the first attempt. The delay adds no risk, because the
+// programs' stolen tokens have worked until now anyway.
+func (r *revocation) dropOldCAs() error {
+	certificates, err := server.LoadCertificates(r.config, nil)
+	if err != nil {
+		return err
+	}
+	secrets := &clusterpb.PutSecretsRequest{HandleKey: newKey()}
+	if r.replacesCA() {
+		// The key file also holds the former CAs. Overwrite it with only the current CA's key.
+		secrets.Files = map[string][]byte{server.CAKeySetting: certificates.AuthorityKey()}
+	}
+	return r.broadcastSecrets(secrets)
+}
+
+// This part has the steps of `licet cluster revoke-node` that replace the secrets which a stolen node knew, on all
+// remaining members.
+
+// switchToNewCA switches to a new CA in three steps: trust both CAs, use the new key, and trust only the new CA.
+// Each step completes on all members before the next, so they can still connect after an interruption. Another run
+// starts over with another CA.
+func (r *revocation) switchToNewCA() error {
+	if !r.replacesCA() {
+		return nil
+	}
+	certificates, err := server.LoadCertificates(r.config, nil)
+	if err != nil {
+		return err
+	}
+	// Clients look up a CA by its name, so the name must be unique.
+	name := "licet " + humanize.FormatTime(time.Now()) + " " + rand.Text()[:6]
+	newCA, err := certificates.NewSuccessorCA(name, caValidity())
+	if err != nil {
+		return err
+	}
+	for _, m := range r.remainingMembers {
+		trusted := slices.Concat(r.trustedCAsByNode[m.ID], []byte("\n"), newCA.Certificate)
+		if _, err := r.sendSecrets(m, fileRequest(server.CASetting, trusted)); err != nil {
+			return err
+		}
+	}
+	if err := r.broadcastSecrets(fileRequest(server.CAKeySetting, newCA.Key)); err != nil {
+		return err
+	}
+	return r.broadcastSecrets(fileRequest(server.CASetting, newCA.Certificate))
+}
+
+func fileRequest(setting string, content []byte) *clusterpb.PutSecretsRequest {
+	return &clusterpb.PutSecretsRequest{Files: map[string][]byte{setting: content}}
+}
+
+// replaceTokenFiles replaces the operator and metrics tokens, and the key from which a node can derive every API
+// token and session.
+func (r *revocation) replaceTokenFiles() error {
+	secrets := &clusterpb.PutSecretsRequest{TokenKey: newKey()}
+	if !r.Bool("keep-files") {
+		secrets.Files = map[string][]byte{
+			server.OperatorTokenSetting: newToken(), server.MetricsTokenSetting: newToken(),
+		}
+	}
+	if err := r.broadcastSecrets(secrets); err != nil {
+		return err
+	}
+	return r.connect() // with the new operator token
+}
+
+// rotateKeys replaces the gossip key, unless gossip is unencrypted, and then the signing key.
+func (r *revocation) rotateKeys() error {
+	return r.retryChange(func() error {
+		_, err := r.api.RotateGossipKey(r.Ctx())
+		if err != nil && client.CodeOf(err) != apiv1.CodeGossipPlain {
+			return err
+		}
+		_, err = r.api.RotateSigningKey(r.Ctx())
+		return err
+	})
+}
+
+func (r *revocation) broadcastSecrets(secrets *clusterpb.PutSecretsRequest) error {
+	for _, m := range r.remainingMembers {
+		if _, err := r.sendSecrets(m, secrets); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sendSecrets sends secrets to one member, authenticated as this machine's node. It loads the certificates each time,
+// because an earlier step may have replaced them.
+func (r *revocation) sendSecrets(
+	m apiv1.Member,
+	secrets *clusterpb.PutSecretsRequest,
+) (*clusterpb.PutSecretsReply, error) {
+	certificates, err := server.LoadCertificates(r.config, nil)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(r.Ctx(), nodeRequestTimeout)
+	defer cancel()
+	reply, err := cluster.PutSecrets(ctx, certificates, m.ID, m.Address, secrets)
+	if err != nil {
+		return nil, fmt.Errorf("member %s at %s can't accept new secrets: %w", m.ID, m.Address, err)
+	}
+	return reply, nil
 }

@@ -9,6 +9,8 @@ import (
 	"errors"
 	"io"
 	"os"
+	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 )
@@ -106,4 +108,115 @@ func Exit(code int) {
 		raiseSignal(exitSignal)
 	}
 	os.Exit(code)
+}
+
+const (
+	// retryInterval is the wait before a retry, which catches processes that started while others were paused or
+	// killed.
+	retryInterval = 50 * time.Millisecond
+	// pollInterval is the longest wait. Timers stop while the machine sleeps, so the clock must be polled.
+	pollInterval = 500 * time.Millisecond
+)
+
+// processSet controls all processes of a job. Unix and Windows each implement it.
+type processSet interface {
+	signal(syscall.Signal)
+	// pause and resume report whether they should be called again soon.
+	pause() bool
+	resume() bool
+}
+
+// enforcer pauses a job whose time is up, and kills one that doesn't end when it is asked to.
+type enforcer struct {
+	Terms
+	processSet processSet
+	// killAt is zero until the job is asked to end.
+	killAt time.Time
+}
+
+func (e *enforcer) isPastDeadline(now time.Time) bool {
+	return !e.Until.IsZero() && !now.Before(e.Until)
+}
+
+func (e *enforcer) isTerminating() bool { return !e.killAt.IsZero() }
+
+// mustKill reports whether a job that was asked to end has run out of time. A job with exclusive use of a resource must
+// not run past its deadline, when another job may get the resource.
+func (e *enforcer) mustKill(now time.Time) bool {
+	if !e.isTerminating() {
+		return false
+	}
+	graceIsOver := !now.Before(e.killAt)
+	resourceIsGone := e.Exclusive && e.isPastDeadline(now)
+	return graceIsOver || resourceIsGone
+}
+
+// terminate asks the job to end.
+func (e *enforcer) terminate(now time.Time) {
+	if e.isTerminating() {
+		return
+	}
+	e.killAt = now.Add(TerminationGrace)
+	if !e.mustKill(now) {
+		e.processSet.signal(syscall.SIGTERM)
+	}
+}
+
+// enforce kills, pauses or resumes the job as needed, and returns the time until it should be called again.
+func (e *enforcer) enforce(now time.Time) time.Duration {
+	var retry bool
+	switch {
+	case e.mustKill(now):
+		e.processSet.signal(syscall.SIGKILL)
+		// A process that survives SIGKILL for a second belongs to another user, or hangs in the kernel.
+		retry = now.Sub(e.killAt) < time.Second
+	case e.isPastDeadline(now) && !e.isTerminating():
+		retry = e.processSet.pause()
+	default:
+		retry = e.processSet.resume()
+	}
+	wait := pollInterval
+	if retry {
+		wait = retryInterval
+	}
+	if e.Until.After(now) {
+		wait = min(wait, e.Until.Sub(now))
+	}
+	return wait
+}
+
+// Signals receives the signals that licet catches on behalf of the job.
+type Signals struct {
+	// C delivers the signals. Until the job starts, it delivers only those that would terminate a program.
+	C chan os.Signal
+	// pipe catches SIGPIPE, so that writing to a closed pipe doesn't terminate licet and the job.
+	pipe chan os.Signal
+}
+
+// Listen catches the signals that would terminate licet. Signals that were ignored when licet started stay ignored.
+func Listen() Signals {
+	s := Signals{C: make(chan os.Signal, 16), pipe: make(chan os.Signal, 1)}
+	signal.Notify(s.C, fatalSignals...)
+	signal.Notify(s.pipe, syscall.SIGPIPE)
+	restoreIgnoredSignals()
+	return s
+}
+
+// Stop undoes Listen.
+func (s Signals) Stop() {
+	signal.Stop(s.C)
+	signal.Stop(s.pipe)
+}
+
+// restoreIgnoredSignals ignores the signals that were ignored when this process started, so that its children do too.
+func restoreIgnoredSignals() {
+	for _, sig := range ignoredSignals {
+		signal.Ignore(sig)
+	}
+}
+
+// IsCancelSignal reports whether a signal is one with which people tell a job to end.
+func IsCancelSignal(sig os.Signal) bool {
+	cancelSignals := []os.Signal{syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM}
+	return slices.Contains(cancelSignals, sig) && !slices.Contains(ignoredSignals, sig)
 }

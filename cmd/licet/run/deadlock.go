@@ -2,15 +2,20 @@ package run
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"os"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/display/noun"
 )
 
-// This file detects a job that would wait forever, because the seats that it needs are held by the job itself or by
+// This part detects a job that would wait forever, because the seats that it needs are held by the job itself or by
 // an enclosing `licet run`. For example, a script runs with a pool's only seat, and calls `licet run` for that pool.
 //
 // "Own" seats are those that this job has already got, and "outer" seats are those of the enclosing jobs. A weight is
@@ -168,4 +173,154 @@ func (check deadlockCheck) errorFor(pool string) error {
 			"add --count or --also to the outer licet run.",
 		"this command would wait forever: it runs inside a job that already holds the seats it needs from pool %s",
 		pool)
+}
+
+// A job that `licet run` has started can call `licet run` again. The inner job must not wait for seats that the outer
+// jobs hold, so it learns of them through an environment variable.
+
+const (
+	// heldVariable tells a nested `licet run` which seats the enclosing jobs hold. It is a comma-separated list of
+	// outerSeat values in heldFormat.
+	heldVariable = "LICET_HELD"
+	heldFormat   = "%d %d %s %s %d %s"
+	// maxOuterSeats is how many entries licet reads.
+	maxOuterSeats = 64
+)
+
+// outerSeat is a lease of an enclosing job. It can't be released while this job waits.
+type outerSeat struct {
+	// pid is the process of the `licet run` that holds the lease.
+	pid           int
+	leaseID       uint64
+	pool, product string
+	weight        uint64
+	// resourceNames is for a pool of shared resources, such as test rigs. It lists the numbers and the names of the
+	// lease's resources between slashes, as in "/2/rig-b/".
+	resourceNames string
+}
+
+func newOuterSeat(l apiv1.Lease) outerSeat {
+	names := strings.ReplaceAll(noun.SeatNumbers(l)+","+noun.SeatNames(l), ",", "/")
+	return outerSeat{
+		pid:           os.Getpid(),
+		leaseID:       l.ID,
+		pool:          l.Pool,
+		product:       l.Product,
+		weight:        weightOfLease(l),
+		resourceNames: "/" + names + "/",
+	}
+}
+
+// weightOfLease returns how much of its pool a lease takes: its units if the pool counts units, and otherwise its
+// seats.
+func weightOfLease(l apiv1.Lease) uint64 { return max(l.Count, l.Units, 1) }
+
+func (o outerSeat) String() string {
+	return fmt.Sprintf(heldFormat, o.pid, o.leaseID, o.pool, o.product, o.weight, o.resourceNames)
+}
+
+// outerSeats returns the seats of the jobs around this one.
+func outerSeats(ctx context.Context, s *command.Session, c *client.Client) []outerSeat {
+	return slices.DeleteFunc(parseOuterSeats(s), func(o outerSeat) bool { return !o.isHeld(ctx, c) })
+}
+
+// parseOuterSeats returns the seats that the environment names.
+func parseOuterSeats(s *command.Session) (list []outerSeat) {
+	entries := strings.Split(s.Getenv(heldVariable), ",")
+	if len(entries) > maxOuterSeats {
+		entries = entries[len(entries)-maxOuterSeats:]
+	}
+	for _, entry := range entries {
+		var o outerSeat
+		_, err := fmt.Sscanf(entry, heldFormat, &o.pid, &o.leaseID, &o.pool, &o.product, &o.weight, &o.resourceNames)
+		if err == nil {
+			list = append(list, o)
+		}
+	}
+	return list
+}
+
+// isHeld reports whether the enclosing job still holds the seat in this cluster. The environment can also name a seat
+// of another cluster, or of a job that has ended and left a background process behind.
+func (o outerSeat) isHeld(ctx context.Context, c *client.Client) bool {
+	lease, err := c.Lease(ctx, o.leaseID)
+	switch client.CodeOf(err) {
+	case "": // success, or an error that has no code
+		return err == nil && lease.Value.Pool == o.pool && lease.Value.Product == o.product
+	case apiv1.CodeLeaseEnded:
+		// A job that was suspended gets a new lease, so it holds the seat as long as its process exists.
+		return processExists(o.pid)
+	}
+	// The cluster responds with "forbidden" only for a lease that exists, so that error shows that the seat is held.
+	return client.CodeOf(err) == apiv1.CodeForbidden
+}
+
+func processExists(pid int) bool {
+	p, err := os.FindProcess(pid)
+	if err != nil || pid <= 0 {
+		return false
+	}
+	defer func() { _ = p.Release() }() // it was only looked at
+	return !errors.Is(p.Signal(syscall.Signal(0)), os.ErrProcessDone)
+}
+
+// A job that needs several products keeps the seats that it already has while it waits for the next product. This file
+// detects when those seats are what keeps it waiting. A condition is the check that the request has failed. A weight is
+// an amount of seats, or of units if the pool's products are paid for in units. check.ownWeight is what the job already
+// holds in the request's pool.
+
+// blockedByOwnSeats reports whether a limit, a reservation or a contract's units leave no room for the request beside
+// the job's other seats.
+func (check deadlockCheck) blockedByOwnSeats(
+	ctx context.Context, c *client.Client, pool string, condition apiv1.Condition,
+) bool {
+	if len(check.ownLeases) == 0 {
+		return false
+	}
+	current, err := c.Pool(ctx, pool)
+	if err != nil {
+		return false // the check runs again with the ticket's next update
+	}
+	switch condition.Code {
+	case apiv1.CodeLimitReached:
+		// The job's own seats are of other products, so they count only against a limit on all products.
+		limitsAllProducts := slices.ContainsFunc(current.Value.Definition.Limits, func(l apiv1.SeatLimit) bool {
+			return l.Name == condition.Facts["name"].String() && l.Product == ""
+		})
+		return limitsAllProducts && check.ownWeight > 0 &&
+			check.ownWeight+check.requestedWeight(condition) > numericFact(condition, "max")
+	case apiv1.CodeSeatsReserved:
+		// The free seats are reserved for others. If only this job uses the pool, no further seat will become free.
+		return check.ownWeight > 0 && current.Value.Use.Used <= check.ownWeight
+	case apiv1.CodeQuantityReached:
+		units := check.ownUnitsInSupplyOf(ctx, c, current.Value)
+		return units > 0 && units+check.requestedWeight(condition) > numericFact(condition, "limit")
+	}
+	return false
+}
+
+// ownUnitsInSupplyOf adds up the units that the job holds from the supply that the given pool uses. A pool has a supply
+// of its own, except that the Shared pools of a contract use a common one. Pool.Units names the kind of units, and is
+// empty for a pool of seats. If several contracts are involved, the source of a lease's units is uncertain, and the
+// lease doesn't count.
+func (check deadlockCheck) ownUnitsInSupplyOf(ctx context.Context, c *client.Client, pool apiv1.Pool) (sum uint64) {
+	definition := pool.Definition
+	if pool.Units == "" || len(definition.MoreContracts) > 0 {
+		return 0
+	}
+	for _, l := range check.ownLeases {
+		if l.Contracts != definition.Contract {
+			continue
+		}
+		other, err := c.Pool(ctx, l.Pool)
+		if err != nil {
+			continue // the job then keeps waiting, and asks again later
+		}
+		bothShared := definition.Shared && other.Value.Definition.Shared
+		sameSupply := l.Pool == definition.Name || bothShared
+		if other.Value.Units == pool.Units && sameSupply {
+			sum += l.Units
+		}
+	}
+	return sum
 }

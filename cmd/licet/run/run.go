@@ -3,8 +3,11 @@ package run
 
 import (
 	"cmp"
+	"context"
 	"errors"
+	"os/exec"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -13,8 +16,10 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/desktop"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Command is `licet run`.
@@ -130,4 +135,219 @@ func isOffline(s *command.Session) bool {
 	const noEndpoints = false
 	_, err := connection.Find(s.Getenv, s.Vendor, noEndpoints)
 	return errors.Is(err, connection.ErrNone)
+}
+
+// rewriteLegacyArgs keeps `licet run POOL -- PRODUCT PROGRAM` working, which an earlier release accepted. That
+// form looks like `licet run PRODUCT -- PROGRAM ARGUMENT`. If both could be meant, the function asks the cluster
+// whether such a pool has such a product, and if so removes the placeholder for the omitted pool from s.Args.
+func rewriteLegacyArgs(s *command.Session) error {
+	// licet-seat never had that form, and must start a borrowed seat without the network.
+	if s.Program.Desktop {
+		return nil
+	}
+	// The old form arrives in s.Args as the placeholder, POOL, PRODUCT and PROGRAM.
+	const oldFormArgs = 4
+	if s.Args[0] != command.OmittedArg || len(s.Args) < oldFormArgs {
+		return nil
+	}
+	pool, product, program := s.Args[1], s.Args[2], s.Args[3]
+	if signed.CheckName("POOL", pool) != nil || signed.CheckName("PRODUCT", product) != nil || !isExecutable(program) {
+		return nil
+	}
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	answer, err := readPoolLocallyFirst(s, c, pool)
+	if code := client.CodeOf(err); code == client.CodeUnreachable || code == client.CodeUntrusted {
+		return seatrequest.ForEndUser(err)
+	}
+	// After any other error, such as an unknown pool, the arguments are taken to have the current form.
+	if err == nil && fitsOnlyOldForm(answer.Value.Definition, pool, product) {
+		s.Args = s.Args[1:]
+	}
+	return nil
+}
+
+// readPoolLocallyFirst reads a pool from one node's local state, so that a job at an isolated site doesn't wait for
+// the other nodes. The local state may lack a new pool, so "not found" is confirmed with an up-to-date read.
+func readPoolLocallyFirst(s *command.Session, c *client.Client, pool string) (*client.Answer[apiv1.Pool], error) {
+	answer, err := c.Pool(s.Ctx(), pool, client.Stale())
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodePoolNotFound {
+		node, _ := c.At(e.Meta.Endpoint) // the endpoint is valid, because it has just responded
+		return node.Pool(s.Ctx(), pool, client.FailIfIsolated())
+	}
+	return answer, err
+}
+
+// fitsOnlyOldForm reports whether the words on both sides of the dashes mean POOL -- PRODUCT, and can't also mean
+// PRODUCT -- PROGRAM. Both forms fit `licet run cad -- cad test` if a pool, its product and a program are named cad.
+func fitsOnlyOldForm(pool apiv1.PoolDefinition, beforeDashes, afterDashes string) bool {
+	if _, fitsOldForm := pool.Products[afterDashes]; !fitsOldForm {
+		return false
+	}
+	_, startsWithProduct := pool.Products[beforeDashes]
+	fitsCurrentForm := startsWithProduct && isExecutable(afterDashes)
+	return !fitsCurrentForm
+}
+
+func isExecutable(name string) bool {
+	_, err := exec.LookPath(name)
+	return err == nil
+}
+
+// variablePrefix returns the prefix of the environment variables for one of a job's products.
+func variablePrefix(product string) string {
+	return "LICET_OF_" + strings.NewReplacer("-", "_", ".", "_").Replace(strings.ToUpper(product)) + "_"
+}
+
+// environ returns the program's environment: the inherited one, plus the variables that describe the job's seats.
+// Each product gets LICET_OF_PRODUCT_*, and the main product also gets LICET_*. LICET_HELD is for nested jobs.
+func (set *seatSet) environ(inherited []string) []string {
+	environ := slices.Clone(inherited)
+	held := set.session.Getenv(heldVariable)
+	for _, req := range set.requests {
+		lease := req.initialLease
+		prefix := variablePrefix(req.checkout.Product)
+		environ = seatrequest.WithLease(environ, prefix, lease)
+		environ = seatrequest.WithoutVariables(environ, prefix+"POOL=")
+		environ = append(environ, prefix+"POOL="+lease.Pool)
+		if req.checkout.Product == set.mainProduct {
+			environ = seatrequest.WithLease(environ, "LICET_", lease)
+		}
+		// Of the borrowed seats, only shared resources (which have seat numbers) can block a nested job.
+		if !lease.Borrow || lease.SeatNumbers != nil {
+			held = humanize.JoinNonEmpty(",", held, newOuterSeat(lease).String())
+		}
+	}
+	return append(seatrequest.WithoutVariables(environ, heldVariable+"="), heldVariable+"="+held)
+}
+
+// maxProducts is how many products one job can check out.
+const maxProducts = 16
+
+func alsoFlag() cli.Flag {
+	return &cli.StringSliceFlag{
+		Name: "also",
+		Usage: "also check out `SEATS` of another product: PRODUCT or POOL/PRODUCT, " +
+			"optionally followed by =COUNT or @SEAT; you can repeat the flag",
+	}
+}
+
+// addAlsoCheckouts returns the first request, and those of --also.
+func addAlsoCheckouts(s *command.Session, first apiv1.Checkout) ([]apiv1.Checkout, error) {
+	checkouts := []apiv1.Checkout{first}
+	if n := len(s.StringSlice("also")) + 1; n > maxProducts {
+		return nil, s.Usagef("--also: the job asks for %d products, but the maximum is %d", n, maxProducts)
+	}
+	for _, text := range s.StringSlice("also") {
+		checkout, err := parseAlso(text, first)
+		if err != nil {
+			return nil, s.Usagef("--also %.80q: %v", text, err)
+		}
+		// Two names count as one product if the job would get the same environment variables for them.
+		sameProduct := func(other apiv1.Checkout) bool {
+			return variablePrefix(other.Product) == variablePrefix(checkout.Product)
+		}
+		if slices.ContainsFunc(checkouts, sameProduct) {
+			return nil, s.Usagef("--also: %s is named twice. "+
+				"For several seats of one product, use --count, or --also %s=2",
+				checkout.Product, checkout.Product)
+		}
+		checkouts = append(checkouts, checkout)
+	}
+	return checkouts, nil
+}
+
+// parseAlso parses [POOL/]PRODUCT[=COUNT|@SEAT]. The user, the host and the other terms are copied from checkout.
+func parseAlso(text string, checkout apiv1.Checkout) (_ apiv1.Checkout, err error) {
+	checkout.Pool = ""
+	checkout.Vendor = ""
+	checkout.Project = ""
+	checkout.Count = 0
+	checkout.Seat = ""
+	var suffixErr, poolErr error
+	if rest, seat, named := strings.Cut(text, "@"); named {
+		text = rest
+		checkout.Seat = seat
+		suffixErr = signed.CheckName("SEAT", seat)
+	} else if rest, count, counted := strings.Cut(text, "="); counted {
+		text = rest
+		checkout.Count, suffixErr = humanize.ParseUint(count, 1, signed.MaxQuantity)
+	}
+	if pool, rest, named := strings.Cut(text, "/"); named {
+		text = rest
+		checkout.Pool = pool
+		poolErr = signed.CheckName("POOL", pool)
+	}
+	checkout.Product = text
+	return checkout, cmp.Or(suffixErr, poolErr, signed.CheckName("PRODUCT", text))
+}
+
+// sharedPoolsGroup names the group of all shared pools. A group is a set of requests that can compete for the same
+// seats, and shared pools compete for the seats of their contracts. The ~ sorts the group after the name of any pool.
+const sharedPoolsGroup = "~shared"
+
+// orderRequests sorts requests into the order in which all jobs check out seats, which prevents deadlocks. Each pool
+// that has seats of its own is a group, and the shared pools together are the last group. A dry run finds each
+// request's pool, and also reports a denial before the job has waited for anything.
+func orderRequests(
+	ctx context.Context, s *command.Session, c *client.Client, checkouts []apiv1.Checkout,
+) ([]*productRequest, error) {
+	if len(checkouts) == 1 {
+		return []*productRequest{{checkout: checkouts[0]}}, nil
+	}
+	var requests []*productRequest
+	for _, checkout := range checkouts {
+		req, err := resolveRequest(ctx, s, c, checkout)
+		if err != nil {
+			return nil, explainDenial(s, c, checkout, err)
+		}
+		requests = append(requests, req)
+	}
+	slices.SortFunc(requests, func(a, b *productRequest) int {
+		return cmp.Or(strings.Compare(a.group, b.group), strings.Compare(a.checkout.Product, b.checkout.Product))
+	})
+	return requests, nil
+}
+
+// resolveRequest finds the pool and the group of a request.
+func resolveRequest(
+	ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout,
+) (*productRequest, error) {
+	if pool := borrowedPool(s, c, checkout); pool != "" {
+		// Another job may be using the borrowed seat, so this request needs a group too. A request that names a vendor
+		// stays unchanged, because only the cluster knows whether the pool is that vendor's.
+		if checkout.Vendor == "" {
+			checkout.Pool = pool
+		}
+		return &productRequest{checkout: checkout, group: pool}, nil
+	}
+	// Let the cluster choose the pool in a dry run, and then name that pool in place of the vendor.
+	dryRun := checkout
+	dryRun.Job = "" // older nodes reject a job's name
+	answer, err := c.Checkout(client.WithDryRun(ctx), dryRun)
+	switch {
+	case err != nil:
+		return nil, err
+	case answer.Value.Lease != nil:
+		checkout.Pool = answer.Value.Lease.Pool
+		checkout.Vendor = ""
+	case answer.Value.Ticket != nil:
+		checkout.Pool = answer.Value.Ticket.Pool
+		checkout.Vendor = ""
+	}
+	req := &productRequest{checkout: checkout, group: checkout.Pool}
+	if !checkout.Queue {
+		return req, nil // a job that doesn't wait can't deadlock
+	}
+	err = c.RetryInOutage(ctx, func() error {
+		pool, err := c.Pool(ctx, checkout.Pool)
+		if err == nil && pool.Value.Definition.Shared {
+			req.group = sharedPoolsGroup
+		}
+		return err
+	})
+	return req, err
 }

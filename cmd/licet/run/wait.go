@@ -7,16 +7,21 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/internal/desktop"
+	"github.com/licet/licet/internal/desktop/resume"
 	"github.com/licet/licet/internal/desktop/rig"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
-// This file gets and holds the seats of the job that `licet run` starts. A seatSet has one productRequest for each
+// This part gets and holds the seats of the job that `licet run` starts. A seatSet has one productRequest for each
 // product. Each request has a goroutine, which reports to the set's event loop by sending seatUpdates.
 //
 // A borrowed seat is stored on a desktop for use offline. A shared resource is a numbered seat that stands for a thing,
@@ -202,3 +207,423 @@ func (set *seatSet) watchSeat(
 }
 
 func isSharedResourceLease(lease apiv1.Lease) bool { return lease.SeatNumbers != nil }
+
+// This part releases the seats of the job that `licet run` has started.
+
+// checkIn releases a seat. If that fails, it prints a note and returns the error.
+func (set *seatSet) checkIn(seat *desktop.Seat) error {
+	err := seat.Close()
+	if err != nil {
+		set.noteFailedCheckIn(seat, err)
+	}
+	return err
+}
+
+// noteFailedCheckIn tells the user when a seat that could not be released becomes free.
+func (set *seatSet) noteFailedCheckIn(seat *desktop.Seat, err error) {
+	lease := seat.Lease()
+	homeNode := lease.Anchor // the node that may extend the lease during a network partition
+	partitionGraceEnd := seat.CutUntil()
+	if homeNode == "" && partitionGraceEnd.IsZero() {
+		set.session.Note(
+			"the seat could not be released (%s); it becomes free when the cluster lets its lease expire, "+
+				"at the earliest one lease time (TTL) after the last renewal",
+			trimFullStop(err.Error()),
+		)
+		return
+	}
+	next := ""
+	if isSharedResourceLease(lease) {
+		next = fmt.Sprintf(". Your next job on this host may get it meanwhile. If no job will run here, "+
+			"`licet lease revoke %d --force` at a site that has a quorum frees it now", lease.ID)
+	} else if client.CodeOf(err) == apiv1.CodeNoLeader && lease.Project == "" && !lease.Watched {
+		// An isolated node lets the next program on this host resume the lease, unless the lease belongs to a project
+		// or to a monitored (Watched) pool (rule S7).
+		next = ". Until then, you can start a program with it again on this host"
+	}
+	set.session.Note(
+		"the seat could not be released (%s); it stays taken until its lease has expired and its home "+
+			"node can reach the cluster, or until the partition grace period is over%s",
+		trimFullStop(err.Error()),
+		next,
+	)
+}
+
+// This part checks out one seat for the job that `licet run` starts. If no seat is free, the request gets a ticket,
+// which is a place in the queue. On a desktop, a seat that the user has borrowed for offline use can serve instead.
+
+// acquireSeat checks out a seat for log.request, and waits in the queue if necessary. It fails if the job would wait
+// for its own seats. log tells the user about the wait, and send tells the seatSet's event loop.
+func (set *seatSet) acquireSeat(
+	ctx context.Context, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
+) (*desktop.Seat, error) {
+	ctx, abort := context.WithCancelCause(client.WithOutageHandler(ctx, set.onOutage))
+	// If licet is killed, a later job on this host may take over the lease. That job must wait for KillGrace, by when
+	// this job's program has been stopped. With --on-loss warn, the program keeps running, so no job may take over.
+	ctx = resume.WithDelay(ctx, desktop.KillGrace)
+	if set.session.String("on-loss") == lossWarn {
+		ctx = resume.WithDelay(ctx, resume.Never)
+	}
+	var deadlock error
+	onTicket := func(t apiv1.Ticket) {
+		log.request.queuedPool.Store(&t.Pool)
+		if t.State != apiv1.TicketStateWaiting || deadlock != nil {
+			return
+		}
+		// Check this before sending the update, which may make the job release the seats that block it.
+		deadlock = set.checkDeadlock(ctx, checkout)
+		if deadlock != nil {
+			abort(deadlock)
+			return
+		}
+		send(seatUpdate{request: log.request, ticket: &t})
+		if ctx.Err() == nil {
+			log.noteTicket(ctx, t)
+		}
+	}
+	// onBorrowBusy is called if the job has to wait for a borrowed seat that another program is using.
+	onBorrowBusy := func() {
+		log.noteBorrowBusy()
+		send(seatUpdate{request: log.request, ticket: new(apiv1.Ticket)}) // an empty ticket just means "waiting"
+	}
+	seat, err := holdSeat(ctx, set.session, set.client, checkout, onTicket, onBorrowBusy)
+	if compatible, retry := set.checkoutForOlderNode(checkout, log.request, err); retry {
+		seat, err = holdSeat(ctx, set.session, set.client, compatible, onTicket, onBorrowBusy)
+	}
+	if deadlock != nil {
+		if seat != nil {
+			_ = set.checkIn(seat) // checkIn has reported the error
+		}
+		return nil, deadlock
+	}
+	return seat, err
+}
+
+// checkoutForOlderNode removes the fields Job and Seat from a checkout, because older nodes reject them. It keeps the
+// values that the user has given explicitly. retry is true if the removed fields may have caused err.
+func (set *seatSet) checkoutForOlderNode(
+	checkout apiv1.Checkout, req *productRequest, err error,
+) (compatible apiv1.Checkout, retry bool) {
+	compatible = checkout
+	compatible.Seat = req.checkout.Seat // as the user gave it
+	if !set.session.IsSet("job") {
+		compatible.Job = ""
+	}
+	code := client.CodeOf(err)
+	rejected := code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
+	differs := compatible.Job != checkout.Job || compatible.Seat != checkout.Seat
+	return compatible, rejected && differs
+}
+
+// checkDeadlock returns an error if a request could only be served with seats that this job holds, or an
+// enclosing `licet run` that has started this one.
+func (set *seatSet) checkDeadlock(ctx context.Context, checkout apiv1.Checkout) error {
+	own := set.leases()
+	err := checkSelfDeadlock(ctx, set.session, set.client, checkout, own)
+	if len(set.leases()) < len(own) {
+		// The job has released seats during the check, so the check may have mistaken another job's seats for its own.
+		return nil
+	}
+	return err
+}
+
+// holdSeat checks out a seat. On a desktop, it prefers a seat that is already borrowed.
+func holdSeat(
+	ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout,
+	onTicket func(apiv1.Ticket), onBorrowBusy func(),
+) (*desktop.Seat, error) {
+	if !s.Program.Desktop {
+		seat, err := c.Hold(ctx, checkout, onTicket)
+		if err != nil {
+			return nil, err
+		}
+		return &desktop.Seat{Seat: seat}, nil
+	}
+	request := desktop.Request{Checkout: checkout, Endpoints: c.Endpoints(), NoConnectionFile: isOffline(s)}
+	// An enclosing job would never free the borrowed seat, so don't wait for it.
+	holdsProduct := func(o outerSeat) bool { return o.product == checkout.Product && processExists(o.pid) }
+	if !slices.ContainsFunc(parseOuterSeats(s), holdsProduct) {
+		request.OnBorrowBusy = onBorrowBusy
+	}
+	return desktop.Open(s.Getenv).Take(ctx, c, request, onTicket)
+}
+
+// borrowedPool returns the pool from which this desktop has borrowed the seat, or "". It needs no cluster for that.
+func borrowedPool(s *command.Session, c *client.Client, checkout apiv1.Checkout) string {
+	if !s.Program.Desktop {
+		return ""
+	}
+	return desktop.Open(s.Getenv).BorrowedPool(s.Ctx(), desktop.Request{Checkout: checkout, Endpoints: c.Endpoints()})
+}
+
+// leases returns the job's current leases.
+func (set *seatSet) leases() (list []apiv1.Lease) {
+	for _, req := range set.requests {
+		if seat := req.seat.Load(); seat != nil {
+			list = append(list, seat.Lease())
+		}
+	}
+	return list
+}
+
+// This part prints the notes of `licet run` while a job waits for seats. A ticket is the job's place in a pool's queue.
+// Most seats are interchangeable, but a seat can also be a shared resource with a number or a name, such as a phone.
+
+const (
+	// queryTimeout limits the queries for a note. They must be short, because nothing renews the ticket while they run.
+	queryTimeout = 5 * time.Second
+	// holdersInterval is the minimum time between two queries for who holds the seats.
+	holdersInterval = 30 * time.Second
+	maxHoldersRead  = 100
+	maxHoldersShown = 5
+)
+
+// waitLog tells the user about the wait for one product: the queue position, the cause, and who holds the seats.
+type waitLog struct {
+	set             *seatSet
+	request         *productRequest
+	printedPosition uint64
+	printedCause    string
+	printedLeaseIDs []uint64
+	lastQueryAt     time.Time
+	// outOfServiceReason is why the resource was out of service at lastQueryAt, or "".
+	outOfServiceReason string
+	// positionOnly is true if another product's log already reports on the same pool.
+	positionOnly bool
+}
+
+// describeWanted names what the job waits for. seat is a specific shared resource, or "" if any seat will do. It is the
+// one that the user named, or the one that the job had before it was suspended.
+func (w *waitLog) describeWanted(seat string) string {
+	switch checkout := w.request.checkout; {
+	case seat != "":
+		return "seat " + seat + " of " + checkout.Product
+	case len(w.set.requests) > 1:
+		return "a seat of " + checkout.Product
+	}
+	return "a seat"
+}
+
+// noteTicket reports only what has changed, because the client also passes on unchanged tickets.
+func (w *waitLog) noteTicket(ctx context.Context, t apiv1.Ticket) {
+	if t.Position != w.printedPosition {
+		w.printedPosition = t.Position
+		estimate := seatrequest.CommaClause(noun.FormatEstimatedWait(t))
+		w.set.session.Note("waiting for %s: position %d in the queue%s", w.describeWanted(t.Seat), t.Position, estimate)
+	}
+	upToDate := time.Since(w.lastQueryAt) < holdersInterval && t.OutOfService == w.outOfServiceReason
+	if upToDate || w.positionOnly || w.set.session.JSON() {
+		return
+	}
+	w.lastQueryAt = time.Now()
+	w.outOfServiceReason = t.OutOfService
+	w.noteCauseAndHolders(ctx, t)
+}
+
+// noteCauseAndHolders asks the cluster why a ticket has to wait and who holds the seats, and prints what has changed.
+func (w *waitLog) noteCauseAndHolders(ctx context.Context, t apiv1.Ticket) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	// Ask about the pool and the seat that the ticket waits for, which the original request may have left open.
+	checkout := w.request.checkout
+	checkout.Pool = t.Pool
+	checkout.Vendor = ""
+	checkout.Seat = t.Seat
+	if cause, _ := whyNoSeat(ctx, w.set.client, checkout); cause != "" && cause != w.printedCause {
+		w.printedCause = cause
+		w.set.session.Note("%s", cause)
+	}
+	w.noteHolders(blockingLeases(ctx, w.set.client, checkout))
+}
+
+// noteBorrowBusy says once that the job waits for a seat that the user has borrowed for offline use. Such a seat has no
+// queue, so the job counts as first in line.
+func (w *waitLog) noteBorrowBusy() {
+	const notWaitingYet, firstInLine = 0, 1
+	if w.printedPosition == notWaitingYet {
+		w.printedPosition = firstInLine
+		w.set.session.Note("waiting for your borrowed seat of %s, which another job is using",
+			w.request.checkout.Product)
+	}
+}
+
+// noteHolders prints who holds the first few leases, unless the same leases were printed last time.
+func (w *waitLog) noteHolders(leases []apiv1.Lease) {
+	shown := leases[:min(len(leases), maxHoldersShown)]
+	var ids []uint64
+	for _, l := range shown {
+		ids = append(ids, l.ID)
+	}
+	if len(ids) == 0 || slices.Equal(ids, w.printedLeaseIDs) {
+		return
+	}
+	w.printedLeaseIDs = ids
+	for _, l := range shown {
+		heldFor := humanize.FormatElapsed(time.Since(l.Since))
+		w.set.session.Note("%s on %s has had %s for %s%s",
+			l.User, l.Client, describeSeats(l), heldFor, seatrequest.CommaClause(l.Job))
+	}
+	if len(leases) > len(shown) {
+		w.set.session.Note("more seats are in use than are listed here")
+	}
+}
+
+// blockingLeases returns the leases that a request waits for, as far as the token may read them. Leases of the
+// requested product come first.
+func blockingLeases(ctx context.Context, c *client.Client, checkout apiv1.Checkout) []apiv1.Lease {
+	leases := readableLeases(ctx, c, checkout.Pool)
+	sameProduct := leases[:0] // filters in place
+	var otherProducts []apiv1.Lease
+	for _, l := range leases {
+		switch {
+		case l.Pool != checkout.Pool:
+			continue
+		case l.Product != checkout.Product:
+			otherProducts = append(otherProducts, l)
+		case checkout.Seat == "" || leaseHasResource(l, checkout.Seat):
+			sameProduct = append(sameProduct, l)
+		}
+	}
+	return append(sameProduct, otherProducts...)
+}
+
+// readableLeases returns the leases that the caller may read. Most roles get those of the pool. With the role client, a
+// person gets their own leases in all pools, and a program gets none. Errors are ignored, because the leases are only
+// needed for a note.
+func readableLeases(ctx context.Context, c *client.Client, pool string) (leases []apiv1.Lease) {
+	// Check the role first. Otherwise every waiting job would put a forbidden request into the node's log.
+	principal, err := c.Principal(ctx)
+	switch {
+	case err != nil:
+		return nil
+	case principal.Value.Role != "client":
+		if a, err := c.Leases(ctx, client.LeasePage{Pool: pool, Limit: maxHoldersRead}); err == nil {
+			leases = a.Value.Leases
+		}
+	case seatrequest.IsPerson(principal.Value):
+		if a, err := c.MySeats(ctx); err == nil {
+			leases = a.Value.Leases
+		}
+	}
+	return leases
+}
+
+// leaseHasResource reports whether a lease has a shared resource, given its name or number.
+func leaseHasResource(l apiv1.Lease, seat string) bool {
+	numbersAndNames := noun.SeatNumbers(l) + "," + noun.SeatNames(l) // both are comma-separated lists
+	return slices.Contains(strings.Split(numbersAndNames, ","), seat)
+}
+
+// describeSeats names the seats of a lease.
+func describeSeats(l apiv1.Lease) string {
+	switch {
+	case l.SeatNumbers == nil:
+		return humanize.Plural(max(l.Count, 1), "seat") + " of " + l.Product
+	case len(*l.SeatNumbers) == 1:
+		return fmt.Sprintf("seat %s of %s", noun.SeatNames(l), l.Product)
+	}
+	return fmt.Sprintf("the seats %s of %s", humanize.AbbreviateList(strings.Split(noun.SeatNames(l), ",")), l.Product)
+}
+
+// noteGranted says which seat the job starts with, unless the job didn't wait and the seat has no name.
+func (set *seatSet) noteGranted(l apiv1.Lease) {
+	switch {
+	case !set.waitingSince.IsZero():
+		set.session.Note("got %s after %s (lease %d)",
+			describeSeats(l), humanize.FormatElapsed(time.Since(set.requestedAt)), l.ID)
+	case hasNamedResource(l):
+		set.session.Note("got %s immediately (lease %d)", describeSeats(l), l.ID)
+	}
+}
+
+// hasNamedResource reports whether any seat of a lease has a name. For a seat without one, SeatNames gives the number.
+func hasNamedResource(l apiv1.Lease) bool { return noun.SeatNames(l) != noun.SeatNumbers(l) }
+
+// handleEvent reports on the wait of a job that has already started, but has lost or released its seat.
+func (w *waitLog) handleEvent(ctx context.Context, e client.SeatEvent) {
+	switch {
+	case e.Kind == client.SeatLapsed, e.Kind == client.SeatReleased:
+		// A new wait begins, so forget what was printed during the last one.
+		*w = waitLog{set: w.set, request: w.request}
+	case e.Kind != client.SeatWaiting:
+		// The event is not about a wait.
+	case e.Ticket != nil:
+		w.request.queuedPool.Store(&e.Ticket.Pool)
+		w.noteTicket(ctx, *e.Ticket)
+	case client.CodeOf(e.Err) == apiv1.CodeUnauthorized:
+		w.set.session.Note("waiting until you run `licet login` in another terminal: %v", e.Err)
+	default:
+		w.set.session.Note("waiting for %s: %v", w.describeWanted(w.request.checkout.Seat), e.Err)
+	}
+}
+
+const (
+	// pollInterval is how often licet checks how much time the seat has left.
+	pollInterval = 500 * time.Millisecond
+	// regainTimeout is how long a paused job that was told to end waits for its seat, so that it can clean up.
+	regainTimeout = 3 * time.Second
+	// overtimeDivisor sets how long a job may run past the end of its seat, in order to exit. With a lease time (TTL)
+	// of 100 s, the client gives up the seat after 90 s, and the cluster may grant it again after 100 s (rule K2). The
+	// job gets 90 s / 18 = 5 s, which is half of that margin.
+	overtimeDivisor = 18
+	// endTolerance is how far two readings of a seat's end may differ and still count as the same.
+	endTolerance = 100 * time.Millisecond
+)
+
+// wallClock returns a time that keeps advancing while the machine sleeps, unlike the monotonic clock.
+func wallClock() time.Time { return time.Now().Round(0) }
+
+// allowance computes the deadline at which a job is paused. A job with a shared resource, such as a test rig, may run
+// only while no other job can have that resource. A job with an ordinary license is paused only once it is known that
+// no seat is free, so that people can work while their laptop reconnects.
+type allowance struct {
+	// enforced is false if the job may keep running without a seat (--on-loss warn).
+	enforced          bool
+	hasSharedResource bool
+	releasedAsIdle    bool
+	waitingForSeat    bool
+	// cleanupUntil is the end of the time in which a job with an ordinary license may handle a signal without a seat.
+	cleanupUntil time.Time
+	// seatEnd is when the seat ends, as last seen, and deadline is when the job must stop. Zero means never.
+	seatEnd, deadline time.Time
+	// paused is whether the job's time was over at the last check.
+	paused bool
+}
+
+// longAgo is a deadline that has always passed.
+var longAgo = time.Unix(1, 0)
+
+func (a *allowance) isPastDeadline(now time.Time) bool {
+	return !a.deadline.IsZero() && !now.Before(a.deadline)
+}
+
+// update recomputes the deadline from the time that the seat has left, and reports whether the deadline changed. The
+// caller reads now before left, so that the deadline errs on the early side.
+func (a *allowance) update(now time.Time, left time.Duration) bool {
+	before := a.deadline
+	switch end := now.Add(left); {
+	case !a.enforced:
+		// The job never gets a deadline.
+	case a.hasSharedResource && left > 0:
+		// The job has its shared resource. Each renewal of the lease moves the deadline.
+		if end.Sub(a.seatEnd).Abs() > endTolerance {
+			a.seatEnd = end
+			a.deadline = end.Add(left / overtimeDivisor)
+		}
+	case left == 0 && a.waitingForSeat && now.Before(a.cleanupUntil):
+		// No seat is free, but the job may still handle a signal.
+		a.deadline = a.cleanupUntil
+	case left == 0 && a.waitingForSeat:
+		// No seat is free: pause the job.
+		a.seatEnd = longAgo
+		a.deadline = longAgo
+	case !a.hasSharedResource || a.releasedAsIdle:
+		// An ordinary license or an idle program needs no deadline.
+		a.seatEnd = longAgo
+		a.deadline = time.Time{}
+	case a.deadline.IsZero():
+		// The job needs a shared resource, and doesn't have it.
+		a.deadline = longAgo
+	}
+	return !a.deadline.Equal(before)
+}

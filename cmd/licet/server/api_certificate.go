@@ -2,13 +2,17 @@ package server
 
 import (
 	"cmp"
+	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/licet/licet/config"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // APICertificateExpiry returns the earliest expiry of the certificates in http.cert. It returns zero if the setting is
@@ -72,4 +76,86 @@ func APIHosts(c config.HTTP) (hosts []string) {
 func HostRemedy(node string) string {
 	return "Move the certificate's files elsewhere and create a new one " +
 		"with `licet cluster tls node " + node + " --hosts LIST`, or correct that setting."
+}
+
+// apiCAPEM returns the CA certificates, as PEM, that a client must trust to reach this node's API. They go into
+// connection files. If the result is nil, clients use their system's trust store.
+func apiCAPEM(c config.Config) []byte {
+	if c.APIUsesOwnCertificate() {
+		// The API uses the node's certificate, which the cluster's CA has issued.
+		bundle, _ := text.ReadPEM(c.TLS.CA) // the node has already read this file when it started
+		return bundle
+	}
+	pair, err := readKeyPair(c.HTTP)
+	if err != nil || pair.Leaf == nil {
+		return nil
+	}
+	topmost := pair.Leaf
+	intermediates := x509.NewCertPool()
+	for _, der := range pair.Certificate[1:] {
+		if issuer, err := x509.ParseCertificate(der); err == nil {
+			topmost = issuer
+			intermediates.AddCert(issuer)
+		}
+	}
+	chainsTo := func(roots *x509.CertPool) bool {
+		_, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates})
+		return err == nil
+	}
+	// Prefer a configured CA that has issued the API's certificate. Otherwise clients pin the top of its chain.
+	for _, name := range []string{c.TLS.CA, c.HTTP.ClientCA} {
+		roots := x509.NewCertPool()
+		if bundle, err := text.ReadPEM(name); err == nil && roots.AppendCertsFromPEM(bundle) && chainsTo(roots) {
+			return bundle
+		}
+	}
+	// Don't pin a public CA's chain, which can change. With nil roots, Verify uses the system's trust store.
+	if trustedBySystem := chainsTo(nil); trustedBySystem {
+		return nil
+	}
+	// Don't pin a leaf that an unknown CA has issued, because it is valid for this node only.
+	if topmost == pair.Leaf && !isSelfSigned(topmost) {
+		return nil
+	}
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: topmost.Raw})
+}
+
+func isSelfSigned(c *x509.Certificate) bool {
+	return c.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil
+}
+
+// readConsoleCertificate reads the company's certificate for browsers. It returns nil if there is none.
+func readConsoleCertificate(c config.HTTP) (*tls.Certificate, error) {
+	if c.ConsoleCert == "" {
+		return nil, nil //nolint:nilnil // the setting is optional
+	}
+	pair, err := readKeyPair(config.HTTP{Cert: c.ConsoleCert, Key: c.ConsoleKey})
+	if err != nil {
+		return nil, fmt.Errorf("http.console_cert, http.console_key: %w", err)
+	}
+	return &pair, nil
+}
+
+// usesConsoleCertificate reports whether connections to a host name get the console's certificate instead of the
+// node's own. The node's own names never do, because desktops trust only the cluster's CA.
+func usesConsoleCertificate(host string, console, own *tls.Certificate) bool {
+	return console != nil && console.Leaf.VerifyHostname(host) == nil && own.Leaf.VerifyHostname(host) != nil
+}
+
+// ConsoleURL returns where people open the console. It fails if the console's certificate would never be shown.
+func ConsoleURL(c config.Config) (string, error) {
+	console, err := readConsoleCertificate(c.HTTP)
+	if err != nil || console == nil {
+		return c.HTTP.Advertise + "/", err
+	}
+	nodeHosts := CertificateHosts(c)
+	for _, name := range console.Leaf.DNSNames {
+		if !slices.Contains(nodeHosts, name) {
+			host := strings.Replace(name, "*", "NAME", 1) // show a wildcard as a placeholder
+			return fmt.Sprintf("https://%s:%d/", host, c.HTTP.Listen.Port()), nil
+		}
+	}
+	return "", fmt.Errorf("http.console_cert: the certificate needs a separate host name, such as "+
+		"licenses.example.com, because desktops expect a certificate from the cluster's CA at %s",
+		strings.Join(nodeHosts, ", "))
 }

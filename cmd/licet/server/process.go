@@ -1,18 +1,26 @@
+// Package server runs a node: it reads the configuration, and wires the cluster, the API and the console together.
 package server
 
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/urfave/cli/v2"
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/licet/licet/api"
@@ -21,7 +29,13 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/dev/line"
 	"github.com/licet/licet/config"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/metrics"
+	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/transport"
 )
 
@@ -325,4 +339,229 @@ func apiOptions(
 		Profiling:         c.HTTP.Profiling,
 		TrustedProxies:    c.HTTP.TrustedProxies,
 	}
+}
+
+// LastFailure says why a node last stopped. It stays in the data directory until the node runs again, so that
+// `licet doctor` can name the cause without access to the log.
+type LastFailure struct {
+	At     time.Time `json:"at"`
+	Reason string    `json:"reason"`
+}
+
+func lastFailureFile(c config.Config) string {
+	return filepath.Join(c.Node.DataDir, "last-failure.json")
+}
+
+// ReadLastFailure returns nil if the node didn't fail, or couldn't record it.
+func ReadLastFailure(c config.Config) *LastFailure {
+	text, err := os.ReadFile(lastFailureFile(c))
+	var last LastFailure
+	if err != nil || json.Unmarshal(text, &last) != nil {
+		return nil
+	}
+	return &last
+}
+
+// recordExit records the error with which a node has stopped, or removes the record if the error is nil. It leaves
+// alone a directory that doesn't have this node's data.
+func recordExit(c config.Config, reason error) {
+	if reason == nil {
+		_ = os.Remove(lastFailureFile(c)) // usually there is none
+		return
+	}
+	identity, err := cluster.DirectoryOf(c.Node.DataDir)
+	if err != nil || identity.Node != c.Node.ID || identity.Cluster == "" {
+		return
+	}
+	text, _ := json.Marshal(LastFailure{time.Now().UTC(), reason.Error()}) // a time and a text can be encoded
+	_ = atomicfile.WriteDurably(lastFailureFile(c), text)                  // the disk may be why the node has stopped
+}
+
+// joinTokenTTL is how long a machine has to start its node after `licet join`.
+const joinTokenTTL = 24 * time.Hour
+
+// Welcome is a node's response to `licet join`. It has the settings and secrets that the new node needs.
+type Welcome struct {
+	Cluster string `json:"cluster"`
+	config.Shared
+	// Peers are the members' node addresses.
+	Peers     []string `json:"peers"`
+	JoinToken string   `json:"join_token"`
+}
+
+// newJoinHandler returns the handler for machines that present an invitation at the node port. started is nil until
+// this node runs.
+func newJoinHandler(c config.Config, started *atomic.Pointer[cluster.Node]) transport.Welcome {
+	var mu sync.Mutex
+	return func(ctx context.Context, invitation, name string) (json.RawMessage, error) {
+		node := started.Load()
+		switch {
+		case !command.IsNodeID(name):
+			return nil, fmt.Errorf("%.80q is not a valid node id", name)
+		case node == nil:
+			return nil, errors.New("it is starting")
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		var w Welcome
+		fill := func() error { return w.fill(ctx, c, node, name) }
+		if err := InvitationDirOf(c).redeem(invitation, name, fill); err != nil {
+			return nil, err
+		}
+		return json.Marshal(w)
+	}
+}
+
+// fill builds the response for a new node with the given name, and records that in the audit trail.
+func (w *Welcome) fill(ctx context.Context, c config.Config, node *cluster.Node, name string) error {
+	if err := awaitReady(ctx, node); err != nil {
+		return err
+	}
+	w.Cluster = node.View().ClusterID()
+	members, err := node.Members(ctx)
+	if err != nil {
+		return err
+	}
+	for _, m := range members {
+		runsWithData := m.LastIndex > 0
+		if m.ID == name && runsWithData {
+			return fmt.Errorf("the cluster has a running member %s at %s; choose another name with --name",
+				name, m.Address)
+		}
+		if m.ID != name {
+			w.Peers = append(w.Peers, m.Address)
+		}
+	}
+	if w.JoinToken, _, err = node.SignJoinToken(name, joinTokenTTL); err != nil {
+		return err
+	}
+	if w.Shared, err = c.Shared(); err != nil {
+		return err
+	}
+	return auditJoin(ctx, node, name)
+}
+
+// awaitReady waits for a leader election to finish. It uses at most half of the handshake's timeout, which leaves
+// time to respond.
+func awaitReady(ctx context.Context, node *cluster.Node) error {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	for {
+		if err := node.Ready(); err == nil || !pace.Sleep(ctx, 50*time.Millisecond) {
+			return err
+		}
+	}
+}
+
+// auditJoin records that a machine fetches the cluster's secrets. They must not be sent without this audit entry
+// (rule R2).
+func auditJoin(ctx context.Context, node *cluster.Node, name string) error {
+	cmd, err := fsm.NewCommand("invitation", rand.Text(), &fsmpb.Body{
+		Kind: &fsmpb.Body_NoteAccess{NoteAccess: &fsmpb.NoteAccess{What: trail.AccessJoin, Of: name}},
+	})
+	if err != nil {
+		return err
+	}
+	outcome, err := node.Propose(ctx, cmd)
+	if err == nil && outcome.Refusal != nil {
+		return errors.New(refusals.Detail(outcome.Refusal))
+	}
+	return err
+}
+
+const (
+	// These are the names of the callers who use the operator token and the metrics token.
+	operatorActor = "operator"
+	metricsActor  = "metrics"
+	// MinTokenBytes is the shortest token that is accepted, in bytes.
+	MinTokenBytes = 16
+	// drainTimeout limits how long a shutdown waits for requests in progress.
+	drainTimeout = 5 * time.Second
+)
+
+// Command is `licet server`.
+func Command() *cli.Command {
+	return command.Verb{
+		Name: "server", Usage: "run a node",
+		About: "The node runs until it receives SIGINT or SIGTERM. On SIGHUP it reloads its certificates and\n" +
+			"configuration, and logs any changes that need a restart. The log goes to standard error.\n" +
+			"Exit codes:\n" +
+			"  0  the node was stopped, or left its cluster\n" +
+			"  1  the node failed\n" +
+			"  2  the configuration is invalid\n" +
+			"  8  the node is not a member of its cluster. Do not start it again with this data",
+		Flags: []cli.Flag{
+			&cli.StringFlag{
+				Name:     "config",
+				Usage:    "`FILE` with the node's configuration (see `licet cluster config example`)",
+				Required: true,
+			},
+			&cli.StringSliceFlag{
+				Name: "set", Usage: "override a setting: `KEY=VALUE`, such as log.level=debug; you can repeat the flag",
+			},
+			&cli.BoolFlag{
+				Name: "stay-down",
+				Usage: "if a restart would not help, wait for a signal instead of exiting; " +
+					"for Docker, which ignores exit codes",
+			},
+		},
+		Run: func(s *command.Session) error {
+			err := loadConfigAndRun(s)
+			if s.Bool("stay-down") && s.Ctx().Err() == nil {
+				return stayDown(s, err)
+			}
+			return err
+		},
+	}.Command()
+}
+
+// loadConfigAndRun runs the node until it stops.
+func loadConfigAndRun(s *command.Session) error {
+	readConfig := func() (config.Config, error) { return LoadConfig(s, s.String("config")) }
+	c, err := readConfig()
+	if err != nil {
+		return err
+	}
+	process := Process{ReadConfig: readConfig, Logs: s.Err, Version: s.Program.Version}
+	err = process.Run(s.Ctx(), c)
+	return explainNotMember(ExplainPortInUse(err))
+}
+
+// stayDown says why the node has stopped. Unless a restart may fix the failure, the process waits to be stopped.
+func stayDown(s *command.Session, err error) error {
+	code := command.ExitOK
+	if err != nil {
+		const noColour = false
+		code = command.PrintError(err, s.OutputFormat() == command.OutputJSON, noColour, s.Err)
+	}
+	restartMayHelp := code == command.ExitInternal
+	if !restartMayHelp {
+		s.Note("the node stays down (exit code %d); fix the cause, then restart it", code)
+		<-s.Ctx().Done()
+	}
+	return command.ProgramExit{Code: code}
+}
+
+// explainNotMember adds an exit code and a next step to the error of a node that was removed or has left.
+func explainNotMember(err error) error {
+	if !errors.Is(err, cluster.ErrNotMember) {
+		return err
+	}
+	return &command.Failure{
+		Exit: command.ExitNotMember, Code: "not_member", Detail: err.Error(), Cause: err,
+		Next: "Don't restart the node with this data. " +
+			"To bring the machine back, empty the data directory, start the node and " +
+			"run `licet cluster replace` with its id.",
+	}
+}
+
+// ExplainPortInUse adds a next step to an "address already in use" error, and returns other errors unchanged.
+func ExplainPortInUse(err error) error {
+	// errors.Is would not work, because memberlist doesn't wrap the error.
+	if err == nil || !strings.Contains(err.Error(), syscall.EADDRINUSE.Error()) {
+		return err
+	}
+	return command.Failf(command.ExitInternal,
+		"Another process is using that port, possibly this same node: `ss -ltnup` shows which. "+
+			"Stop it, or choose another port.", "%v", err)
 }

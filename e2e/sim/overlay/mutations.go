@@ -20,16 +20,16 @@ var mutations = []mutation{
 	// Reads.
 	{name: "a leader that is cut off answers reads", edits: []edit{
 		{
-			"cluster/internal/reader/confirm_leadership.go", "if missing <= 0 {\n\t\treturn nil",
+			"cluster/internal/reader/reader.go", "if missing <= 0 {\n\t\treturn nil",
 			"if missing <= 0 || ctx != nil {\n\t\treturn nil",
 		},
 	}},
 	{name: "a read waits for no index", edits: []edit{
-		{"cluster/internal/reader/read.go", "index := rd.lastCommittedCommand()", "index := uint64(0)"},
+		{"cluster/internal/reader/reader.go", "index := rd.lastCommittedCommand()", "index := uint64(0)"},
 	}},
 	{name: "a follower asks no leader for a read", edits: []edit{
 		{
-			"cluster/internal/reader/read.go", "address := rd.core.Leader.Address()\n",
+			"cluster/internal/reader/reader.go", "address := rd.core.Leader.Address()\n",
 			"if view := rd.core.View(); view != nil {\n\t\treturn view.Index(), nil\n\t}\n\taddress := rd.core.Leader.Address()\n",
 		},
 	}},
@@ -84,7 +84,7 @@ var mutations = []mutation{
 		{"cluster/internal/clock/clock.go", "jumpMs += c.unreportedJumpMs", "jumpMs = 0"},
 	}},
 	{name: "a jump of most clocks that ends contracts is believed at once", edits: []edit{
-		{"cluster/internal/timekeeper/cluster_time.go", "JumpHeld < acceptJumpAfter", "JumpHeld < 0"},
+		{"cluster/internal/timekeeper/timekeeper.go", "JumpHeld < acceptJumpAfter", "JumpHeld < 0"},
 	}},
 	{name: "after a jump of most clocks, leases stand still", edits: []edit{
 		{
@@ -107,7 +107,7 @@ var mutations = []mutation{
 		{"fsm/trail/record.go", "until != 0 && t.Now.LeaseMs() < until", "until < 0"},
 	}},
 	{name: "the leader's next stamp undoes a setback", edits: []edit{
-		{"cluster/internal/writer/set_clock.go", "\tw.core.Clock.ContinueFrom(applied.View.Clock().WallMs)\n", ""},
+		{"cluster/internal/writer/leader_commands.go", "\tw.core.Clock.ContinueFrom(applied.View.Clock().WallMs)\n", ""},
 	}},
 	{name: "a setback takes the lease clock along", edits: []edit{
 		{"fsm/clock_set.go", "PauseMs: toMs - wrongClock.LeaseMs()", "PauseMs: wrongClock.PauseMs"},
@@ -188,7 +188,7 @@ var mutations = []mutation{
 		{"cluster/internal/homenode/homenode.go", "LeaseMs:        leaseMs,", "LeaseMs: leaseMs - 3000,"},
 	}, test: "load cuts"},
 	{name: "an anchor extends beyond its pool's end", edits: []edit{
-		{"fsm/seats/home_node_extension.go", "poolEndMs-home.WallMs", "poolEndMs"},
+		{"fsm/seats/home_node.go", "poolEndMs-home.WallMs", "poolEndMs"},
 	}, test: "load cuts"},
 	{name: "an anchor extends what it has confirmed", edits: []edit{
 		{
@@ -215,7 +215,7 @@ var mutations = []mutation{
 	}, test: "load cuts"},
 	{name: "an anchor counts the bound from its restart", edits: []edit{
 		{
-			"cluster/internal/homenode/clock.go",
+			"cluster/internal/homenode/homenode.go",
 			"return max(ms, c.extrapolate(wall, steady)), !c.downtimeUnknown",
 			"return ms, !c.downtimeUnknown",
 		},
@@ -229,7 +229,7 @@ var mutations = []mutation{
 	}, test: "load cuts"},
 	{name: "an anchor extends after its site was dark", edits: []edit{
 		{
-			"cluster/internal/homenode/clock.go",
+			"cluster/internal/homenode/homenode.go",
 			"minDowntime > saved.LongestExtension {",
 			"minDowntime < 0 && saved.LongestExtension < 0 {",
 		},
@@ -242,7 +242,7 @@ var mutations = []mutation{
 		},
 	}, test: "load cuts"},
 	{name: "an anchored seat is freed without a confirmation", edits: []edit{
-		{"cluster/internal/leadertask/home_nodes.go", "\t\tconfirmed = nil\n", "\t\tconfirmed = request\n"},
+		{"cluster/internal/leadertask/leadertask.go", "\t\tconfirmed = nil\n", "\t\tconfirmed = request\n"},
 	}, test: "load cuts"},
 	{name: "an anchored seat is freed before the bound", edits: []edit{
 		{"fsm/seats/home_node.go", "ms = max(ms, anchor.UntilMs)", "ms = max(ms, anchor.UntilMs-3000)"},
@@ -268,7 +268,7 @@ var mutations = []mutation{
 	}, test: "load cuts"},
 	{name: "an anchored seat comes back late on ordinary days", edits: []edit{
 		{
-			"cluster/internal/leadertask/home_nodes.go",
+			"cluster/internal/leadertask/leadertask.go",
 			"confirmInterval = 100 * time.Millisecond",
 			"confirmInterval = 2 * time.Second",
 		},
@@ -276,7 +276,7 @@ var mutations = []mutation{
 	// Restorations.
 	{name: "a leader shows a restored backup before it is decided", edits: []edit{
 		{
-			"cluster/internal/archive/backup.go",
+			"cluster/internal/archive/archive.go",
 			"\tcommitted, fault := a.writer.Commit(term, []*fsmpb.Command{command}, nil)\n",
 			"\tearly := a.core.View().Fork()\n" +
 				"\tif body, err := fsm.DecodeBody(command.Body); err == nil {\n" +
@@ -328,7 +328,7 @@ var mutations = []mutation{
 	}, test: "./cluster TestNodeJoinsAgainWhoseAdmissionWasLost"},
 	{name: "a voter that lost its data votes", edits: []edit{
 		{
-			"cluster/internal/guard/server_id.go",
+			"cluster/internal/guard/progress.go",
 			"\tcase g.core.IsBlank():\n",
 			"\tcase g.core.IsBlank() && ownAdmission == 1<<62:\n",
 		},
@@ -352,7 +352,7 @@ var mutations = []mutation{
 	}, test: "./cluster TestRemovalIsNotOvertakenByAJoin"},
 	{name: "the former disk of a replaced node votes for the present one", edits: []edit{
 		{
-			"cluster/internal/guard/server_id.go",
+			"cluster/internal/guard/progress.go",
 			"\tcase expectedAdmission != ownAdmission:\n",
 			"\tcase expectedAdmission != ownAdmission && ownAdmission == 1<<62:\n",
 		},
@@ -379,7 +379,7 @@ var mutations = []mutation{
 	}, test: "./e2e/sim TestFarLeaderKeepsLeading"},
 	{name: "a renewal waits in its lease's last second", edits: []edit{
 		{
-			"cluster/internal/writer/renewals.go",
+			"cluster/internal/writer/proposer.go",
 			"w.timekeeper.LeaseNowMs() + minLeaseTimeLeft.Milliseconds()",
 			"int64(0)",
 		},
@@ -390,7 +390,7 @@ var mutations = []mutation{
 	// Moves and recoveries.
 	{name: "nodes that a recovery left behind go on", edits: []edit{
 		{
-			"cluster/internal/guard/missed_recovery.go",
+			"cluster/internal/guard/guard.go",
 			"case theirRecovery.AtMs <= ownRecovery.AtMs:",
 			"case theirRecovery.AtMs < 1<<62:",
 		},
@@ -406,17 +406,17 @@ var mutations = []mutation{
 	}},
 	{name: "moved directories elect a shorter log", edits: []edit{
 		{
-			"cluster/internal/guard/server_id.go",
+			"cluster/internal/guard/progress.go",
 			`case awaitedLeader != "" && node != awaitedLeader:`,
 			`case awaitedLeader == "?":`,
 		},
 	}, test: "./cluster TestOlderCopiesDoNotCutTheLongestLog"},
 	{name: "wiped founders ignore the cluster that calls them", edits: []edit{
-		{"cluster/internal/guard/outsiders.go", "g.Outsiders.Add(caller, request.Address)", "_ = caller"},
+		{"cluster/internal/guard/guard.go", "g.Outsiders.Add(caller, request.Address)", "_ = caller"},
 	}, test: "./cluster TestFoundersDoNotFoundAgain"},
 	{name: "nodes of different clusters speak Raft", edits: []edit{
 		{
-			"cluster/internal/guard/server_id.go",
+			"cluster/internal/guard/progress.go",
 			"case identity.IsOtherCluster(cluster, senderCluster),",
 			`case cluster == "?",`,
 		},
@@ -426,7 +426,7 @@ var mutations = []mutation{
 	}, test: "./cluster TestNodeThatDiffersDoesNotServe"},
 	// Counts.
 	{name: "a new limit overlooks the seats of a pool with two contracts", edits: []edit{
-		{"fsm/seats/pool_index.go", "if !CountsAlike(old, next) &&", "if old == nil &&"},
+		{"fsm/seats/pool.go", "if !CountsAlike(old, next) &&", "if old == nil &&"},
 	}, test: "./fsm TestMixedSettings"},
 	{name: "a returned lease stays in the counts of limits", edits: []edit{
 		{
@@ -435,10 +435,10 @@ var mutations = []mutation{
 		},
 	}, test: "./fsm TestMixedSettings"},
 	{name: "wrong counts get into a snapshot", edits: []edit{
-		{"cluster/internal/replica/snapshot.go", "if s.counts != nil {", "if s.view == nil {"},
+		{"cluster/internal/replica/replica.go", "if s.counts != nil {", "if s.view == nil {"},
 	}, test: "./cluster TestWrongCountsAreMendedByTheUpgrade"},
 	{name: "the leader mends only its own counts", edits: []edit{
-		{"cluster/internal/term/recount.go", "r.AppliedIndex >= view.CountedAt()", "r == nil"},
+		{"cluster/internal/term/term.go", "r.AppliedIndex >= view.CountedAt()", "r == nil"},
 	}, test: "./cluster TestFollowerAloneHasWrongCounts"},
 	// Rules of seats that meet.
 	{
@@ -492,7 +492,7 @@ var mutations = []mutation{
 		{"fsm/seats/resource_number.go", "if len(p.Products[0].Reservations) == 0 ||", "if true ||"},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "a ticket keeps no room in its limits", edits: []edit{
-		{"fsm/seats/queue_limit.go", "if len(l.pool.Limits) == 0 ||", "if true ||"},
+		{"fsm/seats/queue_claim.go", "if len(l.pool.Limits) == 0 ||", "if true ||"},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "an offer outlives its rig", edits: []edit{
 		{"fsm/seats/pool.go", "\ts.WithdrawOffersWithoutSeat(p)\n", ""},
@@ -501,7 +501,7 @@ var mutations = []mutation{
 		{"fsm/seats/free.go", "return !held\n", "return !held || count > 1\n"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "one key proves what another has signed", edits: []edit{
-		{"fsm/seats/proof.go", "return c.Signer == key ||", "return c != nil ||"},
+		{"fsm/seats/checkout.go", "return c.Signer == key ||", "return c != nil ||"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a seat moves at its old cost", edits: []edit{
 		{
@@ -554,11 +554,11 @@ var mutations = []mutation{
 	}, test: "./fsm/seats TestTogether.*"},
 	// Starting programs at an isolated site.
 	{name: "isolated: a lease is resumed although its check-in is in doubt", edits: []edit{
-		{"client/lease.go", "r.endingLeases.Finish(err == nil || r.inDoubt)", "r.endingLeases.Finish(err == nil)"},
+		{"client/checkout.go", "r.endingLeases.Finish(err == nil || r.inDoubt)", "r.endingLeases.Finish(err == nil)"},
 	}, test: "./e2e/sim TestLostCheckInIsNotResumed"},
 	{name: "isolated: a lease to replace is taken for one to resume", edits: []edit{
 		{
-			"api/resume.go", "\tif c.resumes == nil {\n",
+			"api/home_node.go", "\tif c.resumes == nil {\n",
 			"\tif x := checkout.Replaces; x != nil && c.resumes == nil {\n" +
 				"start := s.localStart(c, checkout)\n" +
 				"start.Lease, start.Holder = x.Lease, x.Holder\n" +
@@ -567,7 +567,7 @@ var mutations = []mutation{
 		},
 	}, test: "./e2e/sim TestLostCheckInIsNotResumed"},
 	{name: "isolated: a session is resumed although a borrow has ended it", edits: []edit{
-		{"internal/desktop/resume/ending.go", "if checkout.BorrowDays == 0 {", "if e != nil {"},
+		{"internal/desktop/resume/store.go", "if checkout.BorrowDays == 0 {", "if e != nil {"},
 	}, test: "./e2e/sim TestSessionEndedByBorrowIsNotResumed"},
 	{name: "isolated: standby leases share a seat", edits: []edit{
 		{
@@ -579,7 +579,7 @@ var mutations = []mutation{
 	// Raft and its store.
 	{name: "heartbeats overtake votes", edits: []edit{
 		{
-			"cluster/internal/raftnet/heartbeat.go",
+			"cluster/internal/raftnet/transport.go",
 			"(func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(t.handleHeartbeat)",
 			"(own func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(own)",
 		},

@@ -26,7 +26,7 @@ func TestSmallBoundsFitTheCode(t *testing.T) {
 	if err := shrinkBounds("../../../fsm", texts); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(texts["../../../fsm/base/deadline.go"], "ExpireLimit = 1\n") {
+	if !strings.Contains(texts["../../../fsm/base/clock.go"], "ExpireLimit = 1\n") {
 		t.Error("ExpireLimit is not small")
 	}
 }

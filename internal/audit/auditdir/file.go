@@ -3,6 +3,8 @@
 package auditdir
 
 import (
+	"bufio"
+	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"io"
@@ -12,7 +14,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/audit/auditfile"
 	"github.com/licet/licet/internal/input/text"
 )
@@ -200,4 +209,291 @@ func ListExcess(options Options) (list, damaged []File, excess int, err error) {
 		excess++
 	}
 	return list, damaged, excess, err
+}
+
+// FirstEntryCache remembers the first entry of an audit directory. Every report needs that entry, and reading it means
+// decompressing a block of a file. The zero value is ready. It is safe for concurrent use.
+type FirstEntryCache struct{ cached atomic.Pointer[cachedEntry] }
+
+// cachedEntry is valid as long as its file is unchanged.
+type cachedEntry struct {
+	file  fs.FileInfo
+	entry *trail.Write
+}
+
+// Entry returns the directory's first entry, or nil if there is none. Only its fields Seq, WallMs and Fold are set. The
+// caller must not change it.
+func (c *FirstEntryCache) Entry(dir string) (*trail.Write, error) {
+	current := cachedEntry{file: statFirstFile(dir)}
+	if cached := c.cached.Load(); cached != nil && cached.isValidFor(current.file) {
+		return cached.entry, nil
+	}
+	entries, err := ReadEntries(dir, 0, 1)
+	if err != nil || len(entries) == 0 {
+		return nil, err
+	}
+	current.entry = &trail.Write{Seq: entries[0].Seq, WallMs: entries[0].WallMs, Fold: entries[0].Fold}
+	if current.file != nil {
+		c.cached.Store(&current)
+	}
+	return current.entry, nil
+}
+
+// isValidFor reports whether the entry was read from this file, and the file is unchanged. file may be nil.
+func (e *cachedEntry) isValidFor(file fs.FileInfo) bool {
+	return os.SameFile(e.file, file) && e.file.ModTime().Equal(file.ModTime())
+}
+
+// statFirstFile describes the first file of an audit directory, or returns nil. It ignores errors, because they only
+// bypass the cache, and ReadEntries then reports them.
+func statFirstFile(dir string) fs.FileInfo {
+	files, _, _ := ListFiles(dir)
+	if len(files) == 0 {
+		return nil
+	}
+	info, _ := os.Stat(files[0].Path)
+	return info
+}
+
+// SignPackFunc signs a packed (compacted) audit file, and returns the signed checkpoint. seq, index and chain are the
+// number, the Raft index and the hash chain of the file's last entry. kept is the hash of the entries that packing did
+// not drop. The document is empty while the node has no key.
+type SignPackFunc func(seq, index uint64, chain, kept auditfile.Hash) (document string, err error)
+
+// Options configure a node's audit directory. All fields except the functions are required.
+type Options struct {
+	Dir string
+	// Node is the node that owns the files.
+	Node string
+	// MaxFileBytes is the size at which a file is followed by the next one; MaxTotalBytes bounds all files together.
+	MaxFileBytes, MaxTotalBytes int64
+	// ErasureKey returns the key that signs entries whose names were erased before they were written.
+	ErasureKey func(*fsm.View) ed25519.PrivateKey
+	// SignPack signs packed files. If it is nil, nothing is packed.
+	SignPack SignPackFunc
+	// OnDeleted is called with the last entry of the files that were deleted to stay within MaxTotalBytes.
+	OnDeleted func(upTo uint64)
+	// OnDiscontinuity is called when earlier entries no longer show who holds seats: with the last entry of a gap in
+	// the trail, and with the entry that records the restore of a backup.
+	OnDiscontinuity func(seq uint64)
+}
+
+// MaxUnpackedBytes returns how much space closed files may take before they are packed early.
+func (o Options) MaxUnpackedBytes() int64 { return o.MaxTotalBytes / 8 }
+
+// LastEntryBefore returns the last entry before the time ms, among the entries numbered up to upTo, or nil if there is
+// none. It corrects the entries' times for the occasions on which the cluster's clock was set back. The corrected times
+// never decrease, which allows a binary search.
+func LastEntryBefore(
+	ms int64, upTo uint64, setbacks base.ClockSetbacks, read func(after uint64, limit int) ([]*trail.Write, error),
+) (last *trail.Write, err error) {
+	// The entries that remain to be searched have numbers above low, up to and including high.
+	for low, high := uint64(0), upTo; low < high; {
+		middle := low + (high-low)/2
+		entries, err := read(middle, 1)
+		if err != nil {
+			return nil, err
+		}
+		// Numbers can be missing from the trail, so the next entry after middle may lie beyond high.
+		inRange := len(entries) > 0 && entries[0].Seq <= high
+		if inRange && WithCorrectedTime(entries[0], setbacks).WallMs < ms {
+			last = entries[0]
+			low = last.Seq
+		} else {
+			high = middle
+		}
+	}
+	return last, nil
+}
+
+// FindSetbacks finds where the cluster's clock was set back, in a directory or an exported file. It reads all entries,
+// so callers that have a view of the state should ask the view instead.
+func FindSetbacks(path string) (list base.ClockSetbacks, err error) {
+	err = Walk(path, 0, func(entry *trail.Write, _ *auditfile.Hash) bool {
+		if setback := entry.ClockSetback(); setback != nil {
+			list = append(list, setback)
+		}
+		return true
+	})
+	return list, err
+}
+
+// WithCorrectedTime returns an entry with its corrected time, which never goes back (rule D5). An entry whose time
+// was corrected does not fit the trail's hash chain, so it must not be written anywhere.
+func WithCorrectedTime(entry *trail.Write, setbacks base.ClockSetbacks) *trail.Write {
+	ms := setbacks.CorrectedMs(entry.Seq, entry.WallMs)
+	if ms == entry.WallMs {
+		return entry
+	}
+	corrected := *entry
+	corrected.WallMs = ms
+	return &corrected
+}
+
+// A checkpoint is a document in which a node signs the hash chain up to an entry.
+const (
+	// checkpointFile has a directory's checkpoints, one signed document per line. When it is full, it is renamed to
+	// olderCheckpointFile.
+	checkpointFile      = "checkpoints"
+	olderCheckpointFile = "checkpoints.1"
+	// maxCheckpointBytes bounds each of the two files. It is enough for about 2,500 checkpoints.
+	maxCheckpointBytes = 1 << 20
+	// MaxExternalCheckpointBytes bounds a file of checkpoints that was kept elsewhere, in bytes.
+	MaxExternalCheckpointBytes = 16 << 20
+)
+
+// AppendCheckpoint adds a signed checkpoint to a directory, and syncs it to disk.
+func AppendCheckpoint(dir, document string) error {
+	replaceMu.Lock()
+	defer replaceMu.Unlock()
+	path := filepath.Join(dir, checkpointFile)
+	if info, err := os.Stat(path); err == nil && info.Size() >= maxCheckpointBytes {
+		if err := os.Rename(path, filepath.Join(dir, olderCheckpointFile)); err != nil {
+			return err
+		}
+	}
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	err = writeCheckpointLine(f, document)
+	return errors.Join(err, f.Sync(), f.Close(), atomicfile.SyncDir(dir))
+}
+
+// writeCheckpointLine writes a document after the file's last complete line. It overwrites a line that a crash left
+// unfinished.
+func writeCheckpointLine(f *os.File, document string) error {
+	text, err := io.ReadAll(io.LimitReader(f, maxCheckpointBytes))
+	if err != nil {
+		return err
+	}
+	end := int64(len(auditfile.CompleteLines(text)))
+	if err := f.Truncate(end); err != nil {
+		return err
+	}
+	_, err = f.WriteAt([]byte(document+"\n"), end)
+	return err
+}
+
+// ReadCheckpoints reads a directory's own checkpoints.
+func ReadCheckpoints(dir string) (list []string, err error) {
+	for _, name := range []string{DeletionCheckpointFile, olderCheckpointFile, checkpointFile} {
+		text, err := os.ReadFile(filepath.Join(dir, name))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		list = append(list, SplitCheckpoints(string(auditfile.CompleteLines(text)))...)
+	}
+	return list, nil
+}
+
+// SplitCheckpoints splits the text of a checkpoint file into its documents, one for each line.
+func SplitCheckpoints(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
+}
+
+// DeletionCheckpointFile holds the signed checkpoint of the last entry that was deleted at the end of its retention
+// period.
+const DeletionCheckpointFile = "cut"
+
+// ReadDeletionCheckpoint returns the checkpoint in DeletionCheckpointFile. If it can't be read, the result is empty,
+// and verification reports the deleted entries as missing.
+func ReadDeletionCheckpoint(dir string) signed.Checkpoint {
+	text, _ := os.ReadFile(filepath.Join(dir, DeletionCheckpointFile))
+	if c, err := signed.ReadCheckpoint(strings.TrimSpace(string(text))); err == nil {
+		return *c
+	}
+	return signed.Checkpoint{}
+}
+
+// An audit file is replaced by writing a temporary file and renaming it. A temporary file that a crash leaves behind
+// may hold personal data that must be erased. Its name is therefore fixed, so that it is overwritten or removed later.
+const (
+	// TempName is used by background maintenance, which packs (compacts) files, erases people's names from them, and
+	// saves snapshots of the seats in use.
+	TempName = "unfinished"
+	// WriterTempName is used by audit.Writer, which appends new entries, and may pack a file at the same time.
+	WriterTempName = "unfinished-by-writer"
+)
+
+// replaceMu is held while a closed file is replaced or deleted, because the writer and background maintenance both do
+// so.
+var replaceMu sync.Mutex
+
+// Replace creates or replaces a file atomically and durably.
+func Replace(path string, write func(io.Writer) error) error {
+	tempPath := filepath.Join(filepath.Dir(path), TempName)
+	if err := writeAndSync(tempPath, write); err != nil {
+		return err
+	}
+	return atomicfile.RenameDurably(tempPath, path)
+}
+
+// Supersede puts a new file in the place of an open one, under the same path or another. If the
+// old one was replaced or deleted meanwhile, it changes nothing and returns fs.ErrNotExist.
+func Supersede(old *os.File, path, tempName string, write func(io.Writer) error) error {
+	dir := filepath.Dir(path)
+	tempPath := filepath.Join(dir, tempName)
+	if err := writeAndSync(tempPath, write); err != nil {
+		return err
+	}
+	replaceMu.Lock()
+	defer replaceMu.Unlock()
+	if err := CheckNotReplaced(old); err != nil {
+		return errors.Join(err, RemoveIfExists(tempPath))
+	}
+	if err := atomicfile.RenameDurably(tempPath, path); err != nil {
+		return err
+	}
+	if old.Name() == path {
+		return nil // the new file has overwritten the old one
+	}
+	return RemoveIfExists(old.Name())
+}
+
+// CheckNotReplaced returns fs.ErrNotExist if an open file has been replaced or deleted.
+func CheckNotReplaced(f *os.File) error {
+	opened, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	named, err := os.Stat(f.Name())
+	if err == nil && !os.SameFile(opened, named) {
+		return fs.ErrNotExist
+	}
+	return err
+}
+
+// writeAndSync writes a file to disk, and removes it if that fails.
+func writeAndSync(path string, write func(io.Writer) error) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	w := bufio.NewWriterSize(f, auditfile.BufferBytes)
+	if err = write(w); err == nil {
+		err = errors.Join(w.Flush(), f.Sync())
+	}
+	if err = errors.Join(err, f.Close()); err != nil {
+		return errors.Join(err, RemoveIfExists(path))
+	}
+	return nil
+}
+
+// Delete removes the file, even if it has been packed since it was listed.
+func (f File) Delete() error {
+	replaceMu.Lock()
+	defer replaceMu.Unlock()
+	if filepath.Ext(f.Path) == plainSuffix {
+		return errors.Join(RemoveIfExists(f.Path), RemoveIfExists(f.PackedPath()))
+	}
+	return RemoveIfExists(f.Path)
+}
+
+// RemoveIfExists is like os.Remove, but a missing file is not an error.
+func RemoveIfExists(path string) error {
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }

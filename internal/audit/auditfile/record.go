@@ -6,12 +6,23 @@
 package auditfile
 
 import (
+	"bufio"
+	"bytes"
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"strconv"
+	"sync"
+	"time"
 
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
 )
 
@@ -129,3 +140,397 @@ func (r Record) LastSeq() uint64 {
 
 // ErrNewerVersion means that a newer version of licet wrote the data.
 var ErrNewerVersion = errors.New("it was written by a newer version of licet; use that version")
+
+// ChainChecker verifies the hash chain of the audit trail, one line at a time. Each entry stores a hash of its own
+// content and of the previous entry's hash.
+type ChainChecker struct {
+	NextSeq uint64
+	// LastHash is the hash of the entry before NextSeq. It is valid only if LastHashKnown is set.
+	LastHash      Hash
+	LastHashKnown bool
+}
+
+// Advance moves past the expected entry, and reports whether the entry matches the chain.
+func (c *ChainChecker) Advance(entry *trail.Write) bool {
+	if entry.FirstSeq() < entry.Seq {
+		// Compaction dropped the preceding entries, and recorded in Fold the hash that they ended with.
+		c.LastHash = entry.Fold.PreviousChain
+		c.LastHashKnown = true
+	}
+	matches := !c.LastHashKnown || trail.NextChain(c.LastHash, entry.Proto()) == entry.Chain
+	c.NextSeq = entry.Seq + 1
+	c.LastHash = entry.Chain
+	c.LastHashKnown = true
+	return matches
+}
+
+// SkipGap advances past a range of entries that the trail records as missing.
+func (c *ChainChecker) SkipGap(gap *Gap) {
+	c.NextSeq = gap.To + 1
+	c.LastHashKnown = gap.HashAfter != nil
+	if c.LastHashKnown {
+		c.LastHash = *gap.HashAfter
+	}
+}
+
+// AdvanceLine checks the scanner's current line, and advances past it. The first line of a file must be its header.
+// record and err are the results of decoding the line.
+func (c *ChainChecker) AdvanceLine(scanner *LineScanner, record Record, err error) error {
+	isHeader := record.Header != nil
+	isFirstLine := scanner.LineNumber == 1
+	switch {
+	case !scanner.HasNewline:
+		return errors.New("the line is incomplete")
+	case err != nil:
+		return err
+	case isHeader != isFirstLine:
+		return errors.New("the header is missing, or is not on the first line")
+	case isHeader:
+		if record.Header.FirstSeq != c.NextSeq {
+			return fmt.Errorf("the header belongs to a file that starts with entry %d", record.Header.FirstSeq)
+		}
+		c.LastHash = Hash(record.Header.HashBefore)
+		c.LastHashKnown = true
+	case record.Gap != nil:
+		if record.Gap.From != c.NextSeq {
+			return fmt.Errorf(
+				"found a gap starting at entry %d where entry %d was expected",
+				record.Gap.From,
+				c.NextSeq,
+			)
+		}
+		c.SkipGap(record.Gap)
+	default:
+		return c.advancePlainEntry(record.Entry)
+	}
+	return nil
+}
+
+// advancePlainEntry checks an entry of a file that has not been compacted, and advances past it.
+func (c *ChainChecker) advancePlainEntry(entry *trail.Write) error {
+	if entry.Seq != c.NextSeq {
+		return fmt.Errorf("found entry %d where entry %d was expected", entry.Seq, c.NextSeq)
+	}
+	claimsCompaction := entry.Fold != nil
+	if claimsCompaction || !c.Advance(entry) {
+		return fmt.Errorf("entry %d does not match the hash chain", entry.Seq)
+	}
+	return nil
+}
+
+// Each line of an audit file is a JSON object: the file's header, a gap (a range of missing entries), or an entry.
+// An entry's line has the whole entry as base64 protobuf in the field "row". Its other fields, such as "seq", repeat
+// parts of the entry in readable form. Compaction drops routine entries, and notes that in the next line that it keeps.
+
+// DecodeLine decodes a line without its newline. It detects edits by encoding the result again and comparing the two.
+func DecodeLine(text []byte) (Record, error) {
+	switch {
+	case bytes.HasPrefix(text, []byte(`{"seq":`)):
+		entry, err := decodeEntryLine(text)
+		return Record{Entry: entry}, err
+	case bytes.HasPrefix(text, []byte(`{"gap":`)):
+		g, err := decodeGap(text)
+		return Record{Gap: g}, err
+	case bytes.HasPrefix(text, []byte(`{"licet_audit":`)):
+		h, err := decodeHeader(text)
+		return Record{Header: h}, err
+	}
+	return Record{}, errors.New("it is neither an entry nor a gap record")
+}
+
+func decodeHeader(text []byte) (*Header, error) {
+	h := new(Header)
+	if err := json.Unmarshal(text, h); err != nil {
+		return nil, err
+	}
+	if h.Version > Version {
+		return nil, ErrNewerVersion
+	}
+	valid := h.Version >= FirstVersion && h.OldestRetainedSeq != 0 && h.OldestRetainedSeq <= h.FirstSeq
+	if !valid || !bytes.Equal(AppendHeader(nil, *h), WithNewline(text)) {
+		return nil, errors.New("the header is altered or damaged")
+	}
+	return h, nil
+}
+
+func decodeGap(text []byte) (*Gap, error) {
+	var l gapLine
+	if err := json.Unmarshal(text, &l); err != nil {
+		return nil, err
+	}
+	g := &Gap{From: l.Gap.From, To: l.Gap.To, HashAfter: (*Hash)(l.Gap.After)}
+	if g.From == 0 || g.To < g.From || !bytes.Equal(AppendGap(nil, *g), WithNewline(text)) {
+		return nil, errors.New("the gap record is altered or damaged")
+	}
+	return g, nil
+}
+
+// decodeEntryLine reads an entry, and checks that the line's readable fields match it.
+func decodeEntryLine(text []byte) (*trail.Write, error) {
+	var fields entryLine
+	if err := json.Unmarshal(text, &fields); err != nil {
+		return nil, err
+	}
+	entry, err := DecodeEntry(fields.EncodedEntry)
+	if err != nil {
+		return nil, err
+	}
+	if err := copyFoldFields(entry, &fields); err != nil {
+		return nil, err
+	}
+	encoded, err := reencodeEntryLine(entry, &fields, text)
+	if err != nil {
+		return nil, err
+	}
+	// If this build doesn't know the entry's kind, it can't reproduce the line, and so can't compare it.
+	isKnownKind := entry.KindName() != ""
+	isAltered := isKnownKind && !bytes.Equal(encoded, WithNewline(text))
+	if entry.Seq == 0 || isAltered {
+		return nil, fmt.Errorf("the readable fields of entry %d don't match its encoded content", fields.Seq)
+	}
+	return entry, nil
+}
+
+// copyFoldFields checks what a line says about the entries that compaction dropped, and copies it to entry.Fold.
+func copyFoldFields(entry *trail.Write, fields *entryLine) error {
+	hasHash := fields.LastFoldedHash != nil
+	valid := !hasHash
+	if fields.FoldedEntries > 0 {
+		valid = hasHash && fields.FoldedEntries < entry.Seq
+	}
+	if !valid {
+		return fmt.Errorf("the record of compacted entries in entry %d is altered or damaged", fields.Seq)
+	}
+	if fields.FoldedEntries == 0 && fields.FoldedRepeats == 0 {
+		return nil
+	}
+	entry.Fold = &trail.Fold{OmittedRows: fields.FoldedEntries, Repeats: fields.FoldedRepeats}
+	if hasHash {
+		entry.Fold.PreviousChain = *fields.LastFoldedHash
+	}
+	return nil
+}
+
+// reencodeEntryLine encodes an entry in the format of the line from which it was decoded. That is the format of a
+// node's own files, or else one of two formats of `licet audit export`, which differ in the field "subject".
+func reencodeEntryLine(entry *trail.Write, fields *entryLine, original []byte) ([]byte, error) {
+	stored := new(LineEncoder).Append(nil, entry)
+	if fields.Chain == "" { // only exported lines have this field
+		return stored, nil
+	}
+	exported, err := appendExportLine(nil, entry, subject.Of, fields.Subject)
+	if err != nil || bytes.Equal(exported, WithNewline(original)) {
+		return exported, err
+	}
+	// Older builds exported the command as the subject of every entry.
+	return appendExportLine(nil, entry, subject.CommandJSON, fields.Subject)
+}
+
+// SkimLine is like DecodeLine, for callers that verify nothing. It decodes only the field "row", which holds the whole
+// entry in base64, and so takes a tenth of the time. For any unusual line, it falls back to DecodeLine.
+func SkimLine(text []byte) (Record, error) {
+	readable, rest, _ := bytes.Cut(text, []byte(`,"row":"`))
+	hasFold := bytes.Contains(readable, []byte(`,"folded":`)) || bytes.Contains(readable, []byte(`,"repeats":`))
+	if hasFold {
+		return DecodeLine(text)
+	}
+	decoder := entryDecoders.Get().(*entryDecoder)
+	defer entryDecoders.Put(decoder)
+	var err error
+	encoded := bytes.TrimSuffix(rest, []byte(`"}`))
+	decoder.raw, err = base64.StdEncoding.AppendDecode(decoder.raw[:0], encoded)
+	if err != nil {
+		return DecodeLine(text)
+	}
+	entry, err := decoder.decode(decoder.raw)
+	if err != nil || entry.Seq == 0 || entry.Seq != PeekSeq(text) {
+		return DecodeLine(text)
+	}
+	return Record{Entry: entry}, nil
+}
+
+// DecodeEntry decodes the field "row" of a line. It does not check the chain.
+func DecodeEntry(encoded []byte) (*trail.Write, error) {
+	decoder := entryDecoders.Get().(*entryDecoder)
+	defer entryDecoders.Put(decoder)
+	return decoder.decode(encoded)
+}
+
+// entryDecoder holds reusable buffers, because a report decodes millions of entries.
+type entryDecoder struct {
+	raw    []byte
+	record fsmpb.WriteRecord
+}
+
+var entryDecoders = sync.Pool{New: func() any { return new(entryDecoder) }}
+
+func (d *entryDecoder) decode(encoded []byte) (*trail.Write, error) {
+	p := &d.record
+	// Reset the record, but keep four of its buffers. WriteFromProto copies those, so no earlier entry refers to them.
+	*p = fsmpb.WriteRecord{Fingerprint: p.Fingerprint[:0], Body: p.Body[:0], Outcome: p.Outcome[:0], Chain: p.Chain[:0]}
+	if err := p.UnmarshalVT(encoded); err != nil {
+		return nil, err
+	}
+	if len(p.ProtoReflect().GetUnknown()) > 0 {
+		return nil, ErrNewerVersion
+	}
+	return trail.WriteFromProto(p)
+}
+
+// WithNewline returns a copy of a line with a newline at its end.
+func WithNewline(text []byte) []byte { return append(text[:len(text):len(text)], '\n') }
+
+// PeekSeq returns the entry number at the start of a line, or 0 if there is none. It ignores the rest of the line.
+func PeekSeq(text []byte) uint64 {
+	for _, prefix := range []string{`{"seq":`, `{"gap":{"from":`} {
+		rest, ok := bytes.CutPrefix(text, []byte(prefix))
+		if !ok {
+			continue
+		}
+		digits, _, _ := bytes.Cut(rest, []byte(","))
+		n, err := strconv.ParseUint(string(digits), 10, 64)
+		if err == nil {
+			return n
+		}
+	}
+	return 0
+}
+
+// AppendHeader appends the first line of a file to b.
+func AppendHeader(b []byte, h Header) []byte { return appendJSON(b, h) }
+
+// AppendGap appends the line of a gap to b.
+func AppendGap(b []byte, g Gap) []byte {
+	var l gapLine
+	l.Gap.From = g.From
+	l.Gap.To = g.To
+	l.Gap.After = (*HexHash)(g.HashAfter)
+	return appendJSON(b, l)
+}
+
+func appendJSON(b []byte, v any) []byte {
+	text, err := json.Marshal(v)
+	if err != nil {
+		// Numbers, hashes and strings can always be encoded.
+		panic("trail: " + err.Error())
+	}
+	return append(append(b, text...), '\n')
+}
+
+// LineEncoder formats entries as the JSON lines of a node's audit files, reusing its buffers. The zero value is ready.
+type LineEncoder struct {
+	encoder trail.RowEncoder
+	// formattedTime caches the formatted wallMs, which is the same for all audit entries of one Raft log entry.
+	wallMs        int64
+	formattedTime []byte
+}
+
+// Append appends the line of an entry to b. It avoids encoding/json, because every node calls it for every write.
+func (e *LineEncoder) Append(b []byte, entry *trail.Write) []byte {
+	if entry.WallMs != e.wallMs || e.formattedTime == nil {
+		e.wallMs = entry.WallMs
+		e.formattedTime = time.UnixMilli(entry.WallMs).UTC().AppendFormat(e.formattedTime[:0], timeLayout)
+	}
+	b = strconv.AppendUint(append(b, `{"seq":`...), entry.Seq, 10)
+	b = append(append(b, `,"time":"`...), e.formattedTime...)
+	b = strconv.AppendUint(append(b, `","index":`...), entry.Index, 10)
+	b = appendString(append(b, `,"actor":`...), entry.Actor())
+	b = appendString(append(b, `,"request_id":`...), entry.RequestID())
+	b = appendString(append(b, `,"kind":`...), kindName(entry))
+	b = appendString(append(b, `,"outcome":`...), OutcomeCode(entry))
+	b = base64.StdEncoding.AppendEncode(append(b, `,"row":"`...), e.encoder.Encode(entry))
+	return append(b, "\"}\n"...)
+}
+
+// appendString appends a JSON string. It allocates only if the text needs escaping.
+func appendString(b []byte, text string) []byte {
+	for i := range len(text) {
+		if c := text[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
+			quoted, err := json.Marshal(text)
+			if err != nil {
+				panic("trail: " + err.Error()) // a string can always be encoded
+			}
+			return append(b, quoted...)
+		}
+	}
+	b = append(b, '"')
+	b = append(b, text...)
+	return append(b, '"')
+}
+
+func kindName(entry *trail.Write) string {
+	if name := entry.KindName(); name != "" {
+		return name
+	}
+	return "kind " + strconv.FormatUint(uint64(entry.Kind), 10)
+}
+
+// OutcomeCode returns "ok", or the error code if the entry's request was denied.
+func OutcomeCode(entry *trail.Write) string {
+	// A denial comes first in an encoded outcome. Decoding every outcome would double the cost of a line.
+	const denialField = 1 // the field number of fsmpb.Outcome.Refusal
+	if firstField, _, _ := protowire.ConsumeTag(entry.Outcome()); firstField != denialField {
+		return "ok"
+	}
+	outcome, err := entry.DecodeOutcome()
+	switch {
+	case err != nil:
+		return "unreadable"
+	case outcome.Refusal != nil:
+		return outcome.Refusal.Code
+	}
+	return "ok"
+}
+
+const (
+	// MaxLineBytes is more than any line takes, because a Raft entry has at most 4 MiB.
+	MaxLineBytes = 16 << 20
+	// BufferBytes is how much is read or written at once. A binary search for an entry stops at this size.
+	BufferBytes = 64 << 10
+)
+
+// LineScanner reads a file line by line. Unlike bufio.Scanner, it reports offsets and an unfinished last line.
+type LineScanner struct {
+	source *bufio.Reader
+	// Text is the current line without its newline.
+	Text []byte
+	// LineNumber counts the lines from 1.
+	LineNumber int
+	// HasNewline is false for a last line that was truncated or is still being written.
+	HasNewline bool
+	// NextOffset is where the next line begins.
+	NextOffset int64
+}
+
+// NewLineScanner returns a scanner that is positioned before the first line.
+func NewLineScanner(source io.Reader) *LineScanner {
+	return &LineScanner{source: bufio.NewReaderSize(source, BufferBytes)}
+}
+
+// Scan advances to the next line. It returns io.EOF if there is none.
+func (s *LineScanner) Scan() error {
+	s.Text = s.Text[:0]
+	s.LineNumber++
+	for {
+		part, err := s.source.ReadSlice('\n')
+		s.Text = append(s.Text, part...)
+		s.NextOffset += int64(len(part))
+		switch {
+		case err == nil:
+			s.Text = s.Text[:len(s.Text)-1]
+			s.HasNewline = true
+			return nil
+		case errors.Is(err, io.EOF) && len(s.Text) > 0:
+			s.HasNewline = false
+			return nil
+		case !errors.Is(err, bufio.ErrBufferFull):
+			return err
+		case len(s.Text) > MaxLineBytes:
+			return fmt.Errorf("line %d has more than %d bytes", s.LineNumber, MaxLineBytes)
+		}
+		// The line is longer than the buffer, so read its next part.
+	}
+}
+
+// CompleteLines returns a text without its unfinished last line.
+func CompleteLines(text []byte) []byte { return text[:bytes.LastIndexByte(text, '\n')+1] }

@@ -2,6 +2,7 @@ package auditindex
 
 import (
 	"errors"
+	"hash/maphash"
 	"maps"
 	"slices"
 	"strings"
@@ -9,13 +10,14 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/audit/auditfile"
 	"github.com/licet/licet/internal/audit/fold"
 )
 
-// This file keeps a list of who has requested seats recently, and in which audit entries. Index.Update adds the new
+// This part keeps a list of who has requested seats recently, and in which audit entries. Index.Update adds the new
 // entries as they are written, and Index.BackfillRequesters fills in older ones. Entries are identified by their
 // number, Seq.
 
@@ -239,3 +241,109 @@ func (x *Index) BackfillRequesters(dir string, nowMs int64, yield func() error) 
 	}
 	return err
 }
+
+// Requester is a user who requested seats from a pool. User is spelt as in the request, and Pool is empty if no pool
+// matched the request.
+type Requester struct{ User, Host, Pool string }
+
+// VisitRequesters visits the people whose seats or requests appear in an audit entry and its outcome. The outcome
+// of a bulk command has one item for each of its commands, and any other outcome is a single item.
+func VisitRequesters(entry *trail.Write, outcome *fsmpb.Outcome, visit func(Requester)) {
+	var bodies []*fsmpb.Body // decoded only when they are needed
+	for i, item := range fold.OutcomeItems(outcome) {
+		for _, change := range item.GetSeatChanges() {
+			holder := seats.NamesOf(change, item)
+			visit(Requester{holder.GetUser(), holder.GetClient(), holder.GetPool()})
+		}
+		kind := entry.KindName()
+		mayRequestSeats := kind == "checkout" || kind == "bulk"
+		if len(item.GetSeatChanges()) > 0 || !mayRequestSeats {
+			continue
+		}
+		// The outcome lists no changed seats if the checkout was denied, or if an old version wrote the entry. The
+		// names are then only in the command.
+		if bodies == nil {
+			bodies = decodeCommands(entry)
+		}
+		var body *fsmpb.Body
+		if i < len(bodies) {
+			body = bodies[i]
+		}
+		if request := seats.AskOf(body, item); request != nil {
+			visit(Requester{request.User, request.Client, request.Pool})
+		}
+	}
+}
+
+// decodeCommands returns the command of an entry, or the items of a bulk command. If the entry has no readable
+// command, the result is one empty or incomplete body.
+func decodeCommands(entry *trail.Write) []*fsmpb.Body {
+	body := new(fsmpb.Body)
+	if body.UnmarshalVT(entry.Body()) != nil || body.GetBulk() == nil {
+		return []*fsmpb.Body{body}
+	}
+	return body.GetBulk().Items
+}
+
+// A requester is a user on a host who has asked a pool for seats. This file stores the numbers (Seq) of the latest
+// audit entries in which each requester appears.
+
+// poolRequesters holds the requesters of one pool. The map has only indexes, so that it stays in the processor's cache.
+type poolRequesters struct {
+	records    []requesterRecord
+	indexByKey map[uint64]int32
+}
+
+func (p *poolRequesters) add(record requesterRecord) (index int32) {
+	index = int32(len(p.records)) //nolint:gosec // G115: it is below maxRequesters
+	p.records = append(p.records, record)
+	p.indexByKey[record.key] = index
+	return index
+}
+
+// requesterRecord lists the audit entries in which one requester appears.
+type requesterRecord struct {
+	key        uint64
+	user, host string
+	// lastSeq and lastMs are the number and the time of the newest entry.
+	lastSeq uint64
+	lastMs  int64
+	// earlierSeqs has the numbers of older entries, in ascending order.
+	earlierSeqs []uint64
+}
+
+// addEntry records an entry's number, and drops the oldest number if the list is full. Entries may arrive out of order,
+// because BackfillRequesters reads older ones than Update.
+func (r *requesterRecord) addEntry(entry *trail.Write) {
+	r.lastMs = max(r.lastMs, entry.WallMs)
+	switch {
+	case entry.Seq > r.lastSeq:
+		if r.lastSeq != 0 { // a new record has no previous entry
+			r.insertEarlier(len(r.earlierSeqs), r.lastSeq)
+		}
+		r.lastSeq = entry.Seq
+	case entry.Seq < r.lastSeq:
+		if position, known := slices.BinarySearch(r.earlierSeqs, entry.Seq); !known {
+			r.insertEarlier(position, entry.Seq)
+		}
+	}
+}
+
+// insertEarlier inserts an entry number into r.earlierSeqs. If the list is full, the oldest number is dropped.
+func (r *requesterRecord) insertEarlier(position int, seq uint64) {
+	const maxEarlier = maxEntriesPerRequester - 1 // r.lastSeq counts too
+	if len(r.earlierSeqs) < maxEarlier {
+		r.earlierSeqs = slices.Insert(r.earlierSeqs, position, seq)
+		return
+	}
+	if position == 0 {
+		return // seq itself is the oldest
+	}
+	// Shift the older numbers to the left, which overwrites the oldest and frees a place for seq.
+	copy(r.earlierSeqs, r.earlierSeqs[1:position])
+	r.earlierSeqs[position-1] = seq
+}
+
+// key identifies a requester within a pool. It is a hash, because a map with the names as keys would have to hash
+// them all again whenever it grows. The seed is secret, so in practice the 64 bits never collide.
+func (r Requester) key() uint64 { return maphash.Comparable(termSeed, [2]string{r.User, r.Host}) }

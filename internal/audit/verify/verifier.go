@@ -9,8 +9,10 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
@@ -310,4 +312,270 @@ func rangeWithVerb(g auditfile.Gap) string {
 		return g.String() + " is"
 	}
 	return g.String() + " are"
+}
+
+// TrustAnchors are the trusted keys and checkpoints that prove that an audit trail is the cluster's own. A checkpoint
+// is a document in which a node signs the hash chain up to an entry. The chain alone is no proof, because a trail that
+// was forged as a whole has a consistent chain too.
+type TrustAnchors struct {
+	// Keys are the cluster's public signing keys, including replaced ones.
+	Keys []ed25519.PublicKey
+	// ExternalCheckpoints has checkpoints that were stored outside the audit directories.
+	ExternalCheckpoints []string
+}
+
+// Certification says up to which entry signed checkpoints certify a directory.
+type Certification struct {
+	// LastSeq is the last entry that a checkpoint certifies. Node signed that checkpoint at Issued.
+	LastSeq uint64    `json:"row"`
+	Issued  time.Time `json:"issued"`
+	Node    string    `json:"node"`
+	// Checkpoints counts the checkpoints that match the entries.
+	Checkpoints int `json:"checkpoints"`
+}
+
+// checkCheckpoints compares a directory's entries with its own checkpoints, which were read before the entries, and
+// with those that were kept elsewhere. Without keys, the checkpoints certify nothing, but a mismatch still shows that
+// entries were altered or removed.
+func (r *Report) checkCheckpoints(own []string, anchors *TrustAnchors) error {
+	for i, document := range slices.Concat(own, anchors.ExternalCheckpoints) {
+		isOwn := i < len(own)
+		if err := r.checkCheckpoint(document, isOwn, anchors.Keys); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// parseCheckpoint decodes a checkpoint, and verifies its signature if there are keys.
+func parseCheckpoint(document string, keys []ed25519.PublicKey) (*signed.Checkpoint, error) {
+	if keys == nil {
+		return signed.ReadCheckpoint(document)
+	}
+	return signed.VerifyCheckpoint(document, keys)
+}
+
+// checkCheckpoint records a fault if a checkpoint is invalid or contradicts the entries. own is set for a checkpoint
+// from the directory itself.
+func (r *Report) checkCheckpoint(document string, own bool, keys []ed25519.PublicKey) error {
+	checkpoint, err := parseCheckpoint(document, keys)
+	if err != nil {
+		r.addFault(Fault{Text: fmt.Sprintf("a checkpoint is invalid: %v", err)})
+		return nil
+	}
+	signedByThisNode := own || checkpoint.Node == r.Node
+	switch {
+	// The node signed entries that its files lack. An exported file may simply be older than the checkpoint.
+	case checkpoint.Row > r.LastSeq && signedByThisNode && !r.exported:
+		missing := auditfile.Gap{From: r.LastSeq + 1, To: checkpoint.Row}
+		r.addFault(Fault{Seq: checkpoint.Row, Text: fmt.Sprintf(
+			"%s missing at the end: the checkpoint of %s covers entries up to %d",
+			rangeWithVerb(missing), checkpoint.Issued.Format(time.RFC3339), checkpoint.Row)})
+		return nil
+	case checkpoint.Row > r.LastSeq || checkpoint.Row < r.FirstSeq:
+		return nil // there is no entry to compare with
+	}
+	return r.compareWithEntry(checkpoint, keys != nil)
+}
+
+// compareWithEntry compares a checkpoint with the entry that it names. It records a mismatch as a fault, and a match in
+// r.Certification if the signature was verified.
+func (r *Report) compareWithEntry(checkpoint *signed.Checkpoint, signatureVerified bool) error {
+	if r.contradictsPackedFile(checkpoint) {
+		r.addFault(Fault{Seq: checkpoint.Row, Text: fmt.Sprintf(
+			"the compacted entries up to entry %d differ from those that the node signed at %s",
+			checkpoint.Row, checkpoint.Issued.Format(time.RFC3339))})
+		return nil
+	}
+	chain, known, err := ChainHashAt(r.Dir, checkpoint.Row)
+	if err != nil || !known {
+		return err
+	}
+	if hex.EncodeToString(chain[:]) != checkpoint.Chain {
+		r.addFault(Fault{Seq: checkpoint.Row, Text: fmt.Sprintf(
+			"the entries up to entry %d don't match the checkpoint of %s: "+
+				"an entry was altered, and the hash chain after it was recomputed",
+			checkpoint.Row, checkpoint.Issued.Format(time.RFC3339))})
+		return nil
+	}
+	if !signatureVerified {
+		return nil
+	}
+	if r.Certification == nil {
+		r.Certification = new(Certification)
+	}
+	r.Certification.Checkpoints++
+	if checkpoint.Row >= r.Certification.LastSeq {
+		r.Certification.LastSeq = checkpoint.Row
+		r.Certification.Issued = checkpoint.Issued
+		r.Certification.Node = checkpoint.Node
+	}
+	return nil
+}
+
+// A packed file ("compacted" in messages) is a compressed audit file from which heartbeats and repeated denials were
+// dropped. Its signed checkpoint has two hashes, both of which continue from file to file. The chain hash covers all
+// entries that were ever written. The kept hash covers only the entries that packing has kept, so nobody can remove
+// another entry and pretend that packing dropped it.
+
+// packSummary describes a packed file that has been checked: its first and last entry, and the kept hash that the
+// verifier has computed at its end.
+type packSummary struct {
+	firstSeq, lastSeq uint64
+	keptHash          auditfile.HexHash
+}
+
+// checkPacked checks each entry of a packed file against the hash chain, and all entries against the file's signed
+// checkpoint.
+func (v *verifier) checkPacked(source *os.File, f auditdir.File) error {
+	v.line = 0
+	reader, err := auditfile.NewPackReader(source, nil)
+	if errors.Is(err, auditfile.ErrDamaged) {
+		v.addFaultf(f.FirstSeq, "the file can't be read; it should start with entry %d", f.FirstSeq)
+		return nil
+	} else if err != nil {
+		return err
+	}
+	v.checkHeader(&reader.Header, f)
+	if len(v.packs) > 0 && reader.KeptHashBefore != (auditfile.HexHash{}) {
+		previous := v.packs[len(v.packs)-1]
+		if previous.lastSeq+1 == reader.FirstSeq && previous.keptHash != reader.KeptHashBefore {
+			v.addFaultf(reader.FirstSeq, "the file does not continue from the entries in the previous compacted file")
+		}
+	}
+	kept, complete, err := v.checkBlocks(reader)
+	if err != nil {
+		return err
+	}
+	if _, err := reader.ReadFilters(); errors.Is(err, auditfile.ErrDamaged) {
+		v.addFaultf(reader.FirstSeq, "the file's index is damaged")
+	} else if err != nil {
+		return err
+	}
+	if complete {
+		v.packs = append(v.packs, packSummary{reader.FirstSeq, v.NextSeq - 1, kept})
+		v.checkPackCheckpoint(reader, kept)
+	}
+	return nil
+}
+
+// checkBlocks checks all records, and returns the hash of kept entries. complete is false if a block is damaged.
+func (v *verifier) checkBlocks(reader *auditfile.PackReader) (kept auditfile.HexHash, complete bool, err error) {
+	kept = reader.KeptHashBefore
+	complete = true
+	for i := range reader.Blocks {
+		records, err := reader.ReadBlock(i)
+		if errors.Is(err, auditfile.ErrDamaged) {
+			v.addFaultf(reader.BlockRange(i).From, "%s altered or damaged", rangeWithVerb(reader.BlockRange(i)))
+			v.NextSeq = max(v.NextSeq, reader.BlockRange(i).To+1)
+			v.LastHashKnown = false
+			complete = false
+		} else if err != nil {
+			return kept, false, err
+		}
+		for _, record := range records {
+			kept = auditfile.NextKeptHash(kept, record)
+			if record.Gap != nil {
+				v.checkGap(record.Gap)
+			} else {
+				v.checkEntry(record.Entry)
+			}
+		}
+	}
+	return kept, complete, nil
+}
+
+// checkPackCheckpoint checks that a file's checkpoint is valid, and signs the last entry and the two hashes that were
+// just computed.
+func (v *verifier) checkPackCheckpoint(reader *auditfile.PackReader, kept auditfile.HexHash) {
+	checkpoint, err := parseCheckpoint(reader.SignedCheckpoint, v.keys)
+	if err != nil {
+		v.addFaultf(reader.FirstSeq, "the file's signature is invalid: %v", err)
+		return
+	}
+	lastEntryMatches := checkpoint.Row == v.NextSeq-1 && checkpoint.Chain == hex.EncodeToString(v.LastHash[:])
+	if !lastEntryMatches || checkpoint.Kept != hex.EncodeToString(kept[:]) {
+		v.addFaultf(reader.FirstSeq,
+			"the file's entries don't match its signature: an entry was altered, added or removed")
+	}
+}
+
+// contradictsPackedFile reports whether a checkpoint signs one of this node's packed files, and that file now has
+// different entries. A copy of the original checkpoint thus exposes a file that somebody altered and signed again.
+func (r *Report) contradictsPackedFile(checkpoint *signed.Checkpoint) bool {
+	signsOwnPack := checkpoint.Kept != "" && checkpoint.Node == r.Node
+	return signsOwnPack && slices.ContainsFunc(r.packs, func(pack packSummary) bool {
+		isInFile := pack.firstSeq <= checkpoint.Row && checkpoint.Row <= pack.lastSeq
+		return isInFile && checkpoint.Kept != hex.EncodeToString(pack.keptHash[:])
+	})
+}
+
+// maxFaults is how many faults are reported for a directory. An altered file could have one on each line.
+const maxFaults = 100
+
+// Fault is a sign that audit files were altered or damaged.
+type Fault struct {
+	// Seq is the number of the affected entry, or 0 if it is unknown.
+	Seq uint64 `json:"row,omitempty"`
+	// File and Line locate the fault, if it has a single location.
+	File string `json:"file,omitempty"`
+	Line int    `json:"line,omitempty"`
+	Text string `json:"text"`
+}
+
+func (f Fault) String() string {
+	if f.File == "" {
+		return f.Text
+	}
+	if f.Line == 0 {
+		return f.File + ": " + f.Text
+	}
+	return fmt.Sprintf("%s, line %d: %s", f.File, f.Line, f.Text)
+}
+
+// Report is the result of verifying one audit directory or exported file.
+type Report struct {
+	Dir  string `json:"dir"`
+	Node string `json:"node,omitempty"`
+	// FirstSeq and LastSeq are 0 if there are no entries.
+	FirstSeq      uint64 `json:"first"`
+	LastSeq       uint64 `json:"last"`
+	StoredEntries uint64 `json:"rows"`
+	LastHashHex   string `json:"chain,omitempty"`
+	// Gaps are the entries that the node never had, according to its own records.
+	Gaps []auditfile.Gap `json:"gaps,omitempty"`
+	// UnfinishedSeq is the number of a partly written entry at the end of the last file, or 0. Either the node is still
+	// writing the entry, or the node was killed and will complete the entry at its next start.
+	UnfinishedSeq uint64 `json:"unfinished,omitempty"`
+	// DamagedCopies lists the copies of files that the node found damaged when it started.
+	DamagedCopies []string `json:"aside,omitempty"`
+	// Certification says how far checkpoints certify the entries. It is nil if no checkpoint's signature was verified.
+	Certification *Certification `json:"signed,omitempty"`
+	// FoldedEntries counts the heartbeats and repeated denials that packing dropped. In a node's files, signatures
+	// prove that nothing else was dropped. For an exported file, only a comparison with a node's files proves it.
+	FoldedEntries uint64 `json:"folded,omitempty"`
+	// ErasedEntries is how many entries had names taken out. Only the cluster's keys prove what these entries say.
+	ErasedEntries uint64 `json:"erased,omitempty"`
+	// LastExpiredSeq is the last entry that was deleted at the end of its retention period, according to a checkpoint.
+	LastExpiredSeq uint64 `json:"cut,omitempty"`
+	// Faults is empty if every entry follows from the one before.
+	Faults []Fault `json:"damage,omitempty"`
+	// OmittedFaults counts the faults beyond maxFaults.
+	OmittedFaults int `json:"more_damage,omitempty"`
+
+	// verifiedRanges are the ranges of entries whose hash chain is intact.
+	verifiedRanges []auditfile.Gap
+	exported       bool
+	packs          []packSummary
+}
+
+// IsExported reports whether an exported file was verified, rather than a directory.
+func (r *Report) IsExported() bool { return r.exported }
+
+func (r *Report) addFault(f Fault) {
+	if len(r.Faults) == maxFaults {
+		r.OmittedFaults++
+		return
+	}
+	r.Faults = append(r.Faults, f)
 }

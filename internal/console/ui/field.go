@@ -2,17 +2,26 @@ package ui
 
 import (
 	"cmp"
+	"encoding/base64"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"golang.org/x/text/unicode/norm"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/accountlist"
+	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // Field is an input of a form. It has the same name as the API's field, so that the API's errors can be shown beside
@@ -227,6 +236,224 @@ func (f *Field) ValidateAs(spec *noun.Field) *Field {
 			return Sentence(strings.TrimPrefix(err.Error(), ": "))
 		}
 		return parse(input)
+	}
+	return f
+}
+
+// AddAmount adds an input for a numeric field. A duration or a size is entered with its unit, such as "2 h".
+func AddAmount[N uint32 | uint64](form *Form, spec *noun.Field, into *N) (field *Field) {
+	scale, ok := noun.Scales[spec.Name]
+	if !ok {
+		return AddNumber(form, spec.Name, spec.Label, into).LimitRange(spec.Min, spec.Max)
+	}
+	shown := ""
+	if *into != 0 || scale.Never {
+		shown = scale.Format(uint64(*into), spec.Max)
+	}
+	field = form.AddField("text", spec.Name, spec.Label, shown, func(input string) string {
+		n, ok := scale.ParseWithUnit(input, spec.Max)
+		// Zero needs no unit. An empty input means zero too, except in a field that accepts "never".
+		emptyMeansZero := input == "" && !scale.Never
+		wellFormed := ok || input == "0" || emptyMeansZero
+		optionalZero := n == 0 && !field.Required
+		inRange := n >= spec.Min && n <= spec.Max
+		if wellFormed && (inRange || optionalZero) {
+			*into = N(n)
+			return ""
+		}
+		return describeRange(scale, spec)
+	})
+	field.Short = true
+	return field
+}
+
+// describeRange returns the error message for an amount that is invalid or out of range.
+func describeRange(scale noun.Scale, spec *noun.Field) string {
+	maximum := scale.Format(spec.Max, spec.Max)
+	if scale.Never {
+		// spec.Max stands for "never", so the message gives a year less as the longest duration.
+		const daysPerYear = 365
+		maximum = scale.Format(spec.Max-daysPerYear, spec.Max) + ", or never"
+	}
+	return fmt.Sprintf("Enter a number and a unit, from %s to %s.", scale.Format(spec.Min, spec.Max), maximum)
+}
+
+// AddUpload adds a file input.
+func (f *Form) AddUpload(label string, into *[]byte) *Field {
+	field := f.AddField("file", "file", label, "", nil)
+	f.Upload = true
+	field.FileContent = into
+	return field
+}
+
+// ReceiveFile reads the uploaded file, or else the copy in the form's hidden fields. The copy is needed because
+// browsers clear a file input when the form is shown again.
+func (f *Field) ReceiveFile(r *http.Request, limit int64) {
+	name := r.PostForm.Get(FileNameField)
+	content, err := base64.RawURLEncoding.DecodeString(r.PostForm.Get(FileContentField))
+	if file, header, fileErr := r.FormFile(f.Name); fileErr == nil {
+		name = header.Filename
+		content, err = io.ReadAll(file)
+	}
+	switch {
+	case err != nil, len(content) == 0 && f.Required:
+		f.Error = "Choose a file that is not empty."
+	case int64(len(content)) > limit:
+		f.Error = fmt.Sprintf("This file is larger than the limit of %d MB.", limit>>20)
+	case len(content) <= MaxFileSize:
+		// The file is small enough for a copy in the hidden fields.
+		f.FileName = fmt.Sprintf("%.255s", name)
+		f.Value = base64.RawURLEncoding.EncodeToString(content)
+	}
+	*f.FileContent = content
+}
+
+// AddDocument adds inputs for a signed document of one of the kinds, as a file or as pasted text. It returns a
+// function that reads the document. If a contract comes with a binding to a cluster, the result includes both.
+func (f *Form) AddDocument(kinds []string, codes ...apiv1.Code) func() (string, error) {
+	var (
+		file   []byte
+		pasted string
+	)
+	fileField := f.AddUpload("File", &file)
+	textField := f.AddText("document", "Or paste its text", &pasted)
+	textField.Kind = "lines"
+	return func() (string, error) {
+		source := fileField
+		if pasted != "" {
+			source = textField
+			file = []byte(pasted)
+			fileField.Value = "" // drop the hidden copy of an earlier upload
+		}
+		source.ShowErrors(append(codes, apiv1.CodeDocumentInvalid)...)
+		return extractSubmittedDocument(string(text.Decode(file)), kinds, source)
+	}
+}
+
+// extractSubmittedDocument finds a signed document in content, which may be a whole e-mail. A contract's binding, if
+// there is one, follows on a second line. Errors are shown at the field source.
+func extractSubmittedDocument(content string, kinds []string, source *Field) (string, error) {
+	document, err := signed.Received(content, kinds...)
+	binding := ""
+	if err == nil && signed.IsContract(document) {
+		binding, err = signed.ReceivedBeside(content, signed.BindingKind)
+	}
+	if err != nil {
+		return "", FieldError(source.Name, "%s", Sentence(err.Error()))
+	}
+	// If signed.Received finds no document, it returns the text itself.
+	if !strings.HasPrefix(document, "licet-") {
+		return "", FieldError(source.Name,
+			"Choose the signed document that the vendor sent, or paste its text. "+
+				"It has a line that begins with %s.", kinds[0])
+	}
+	return strings.TrimSpace(document + "\n" + binding), nil
+}
+
+// ImportOptionLabels are the labels of the fields that control how a file of people is read.
+var ImportOptionLabels = map[accountlist.Option]string{
+	accountlist.OptionArea: "Area", accountlist.OptionName: "Name column", accountlist.OptionID: "Permanent ID column",
+	accountlist.OptionState: "State column", accountlist.OptionSheet: "Sheet",
+}
+
+// DescribeImportOption names an option's field in an error message.
+func DescribeImportOption(option accountlist.Option) string {
+	return "the field “" + ImportOptionLabels[option] + "”"
+}
+
+func (f *Form) addImportOption(option accountlist.Option, into *string) *Field {
+	return f.AddText(string(option), ImportOptionLabels[option], into)
+}
+
+// AddColumnFields adds the fields that override which sheet and columns of a file are read.
+func (f *Form) AddColumnFields(options *accountlist.Options) {
+	f.BeginCollapsedGroup("Columns, if licet doesn't detect them correctly")
+	f.addImportOption(accountlist.OptionName, &options.NameColumn).
+		SetHint("The column's heading, or its number (the first column is 1).")
+	f.addImportOption(accountlist.OptionID, &options.IDColumn).
+		SetHint("The column's heading, or “none”. The ID lets users keep their license when their name changes.")
+	f.addImportOption(accountlist.OptionState, &options.StateColumn).SetHint("The column's heading, or “none”. " +
+		"You can add the values that mean active, for example: Status=active,on leave")
+	f.addImportOption(accountlist.OptionSheet, &options.Sheet).
+		SetHint("The sheet's name, if the workbook has several lists.")
+}
+
+// AddPeopleUploads adds a file input for each list of people among the fields, and inputs that select the file's
+// column and sheet.
+func (f *Form) AddPeopleUploads(fields []*Field) {
+	lists := slices.DeleteFunc(slices.Clone(fields), func(x *Field) bool { return x.PeopleUpload == nil })
+	if len(lists) == 0 {
+		return
+	}
+	f.BeginCollapsedGroup("Add people from a file, such as a directory export or a spreadsheet")
+	for _, field := range lists {
+		f.Fields = append(f.Fields, field.PeopleUpload)
+		f.Upload = true
+	}
+	// These two fields need no variable, because the code that reads the files takes their values from the request.
+	f.addImportOption(accountlist.OptionName, new("")).
+		SetHint("Only needed if licet asks for it. Enter the column's heading, or its number (the first column is 1).")
+	f.addImportOption(accountlist.OptionSheet, new("")).SetHint("The sheet's name, if the workbook has several lists.")
+	f.EndCollapsedGroup()
+}
+
+var (
+	// asciiSpellings spells the Latin letters that are more than a letter with an accent.
+	asciiSpellings = strings.NewReplacer("ß", "ss", "æ", "ae", "œ", "oe", "ø", "o",
+		"ł", "l", "đ", "d", "ð", "d", "þ", "th", "ı", "i")
+	accents          = lazy.Regexp(`\pM`)
+	invalidNameChars = lazy.Regexp(`[^a-z0-9._]+`)
+	// otherLetters matches letters that have no ASCII spelling.
+	otherLetters = lazy.Regexp(`[^\PLa-z]`)
+)
+
+// suggestName returns the valid name that is closest to the input, or "" if there is none. For example, "Café Rigs"
+// becomes "cafe-rigs".
+func suggestName(input string) string {
+	// NFKD separates accents from their letters, so that the accents can be removed.
+	unaccented := accents().ReplaceAllString(norm.NFKD.String(input), "")
+	name := asciiSpellings.Replace(strings.ToLower(unaccented))
+	if otherLetters().MatchString(name) {
+		return ""
+	}
+	name = strings.TrimLeft(invalidNameChars().ReplaceAllString(name, "-"), "._-")
+	return strings.TrimRight(name[:min(len(name), signed.MaxName)], "._-")
+}
+
+// AddName adds a required input for the name of an object, such as a pool.
+func (f *Form) AddName(name, label string, into *string) *Field {
+	field := f.AddText(name, label, into).Require().SuggestNames()
+	field.SetHint("The name is also used in commands. If it contains spaces or accents, licet suggests a valid name.")
+	return field
+}
+
+// SuggestNames makes the field replace invalid names with valid ones, and ask the user to submit the form again.
+func (f *Field) SuggestNames() *Field {
+	// A Parse function returns the error message for an input, or "" if it accepts the input.
+	parse := f.Parse
+	f.Parse = func(input string) string {
+		entries := []string{input}
+		if f.Kind == "lines" {
+			entries = strings.FieldsFunc(input, func(r rune) bool { return strings.ContainsRune("\r\n,;", r) })
+		}
+		suggestion := "" // stays empty if all names are valid
+		for i, entry := range entries {
+			entry = strings.TrimSpace(entry)
+			if entry == "" || signed.CheckName("", entry) == nil {
+				continue
+			}
+			entries[i] = suggestName(entry)
+			if entries[i] == "" {
+				return "Enter a name with letters from A to Z, digits, dots and dashes, such as test-rigs."
+			}
+			suggestion = fmt.Sprintf("“%.80s” isn't a valid name. "+
+				"Submit the form again to use %s instead, or enter another name.", entry, entries[i])
+		}
+		if suggestion == "" {
+			return parse(input)
+		}
+		f.Value = strings.Join(entries, "\n")
+		return suggestion
 	}
 	return f
 }

@@ -14,8 +14,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/oidc"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 const (
@@ -66,7 +70,7 @@ type Form struct {
 	ResultPage *Page
 	// MaxRequestBytes overrides the default size limit of the request.
 	MaxRequestBytes int64
-	// Revision is the revision of the object that the form replaces, if any. See form_merge.go.
+	// Revision is the revision of the object that the form replaces, if any.
 	Revision uint64
 
 	// The console fills in the following fields while it handles the form.
@@ -246,3 +250,294 @@ func (f *Form) showErrorAbove(text string) {
 		f.Error = humanize.JoinNonEmpty(" ", f.Error, text)
 	}
 }
+
+// Edit is a change that the user is asked to confirm. For a list, Before has the removed entries and After the added
+// ones.
+type Edit struct{ Label, Before, After string }
+
+// ChangedFields compares the submitted values with the form's initial values.
+func (f *Form) ChangedFields() (edits []Edit) {
+	for _, field := range f.Fields {
+		if field.Parse == nil || field.Kind == "hidden" {
+			continue
+		}
+		before := field.DisplayValue(field.initialValue)
+		after := field.DisplayValue(field.Value)
+		if field.Kind == "lines" {
+			removed := subtractLines(field.initialValue, field.Value)
+			added := subtractLines(field.Value, field.initialValue)
+			initialLines := subtractLines(field.initialValue, "") // all lines that aren't blank
+			kept := len(initialLines) - len(removed)
+			before = field.displayLines(removed, kept)
+			after = field.displayLines(added, kept)
+		}
+		if before != after {
+			edits = append(edits, Edit{field.Label, before, after})
+		}
+	}
+	return edits
+}
+
+// DisplayValue formats a value of the field for a table.
+func (f *Field) DisplayValue(value string) string {
+	if f.Kind == "checkbox" {
+		return humanize.YesNo(value != "")
+	}
+	return cmp.Or(f.Labels[value], value, "not set")
+}
+
+// displayLines lists every changed line, so that the user confirms the whole change, and counts the others.
+func (f *Field) displayLines(changed []string, kept int) string {
+	if kept > 0 {
+		changed = append(changed, noun.FormatValue(kept)+" unchanged")
+	}
+	return f.DisplayValue(humanize.JoinNonEmpty(", ", changed...))
+}
+
+// A form that edits an object has hidden fields with its revision and initial values (rule E4). If a colleague
+// has changed the object in the meantime, nothing is saved. The form is shown again with both sets of changes
+// merged, and lists the colleague's changes.
+const (
+	RevisionField      = "revision"
+	initialValuesField = "_shown"
+)
+
+// AddRevisionFields adds hidden fields with the form's revision and initial values. Like other input, they survive an
+// expired session.
+func (f *Form) AddRevisionFields() {
+	if f.Revision == 0 {
+		return
+	}
+	initialValues := url.Values{}
+	for _, field := range f.Fields {
+		if field.Parse != nil && field.Kind != "hidden" && field.Value != "" {
+			initialValues.Set(field.Name, field.Value)
+		}
+	}
+	f.AddText(initialValuesField, "", new(initialValues.Encode())).Kind = "hidden"
+	f.AddText(RevisionField, "", new(fmt.Sprint(f.Revision))).Kind = "hidden"
+}
+
+// UpdateRevision replaces the submitted revision and initial values with the current ones.
+func (f *Form) UpdateRevision(values url.Values) {
+	for _, field := range f.Fields {
+		if field.Name == RevisionField || field.Name == initialValuesField {
+			values.Set(field.Name, field.Value)
+		}
+	}
+}
+
+// MergeConcurrentChanges applies the user's changes to the current values, and describes the colleague's changes in
+// ConcurrentChanges. saved is true if the user made changes and all of them are already stored.
+func (f *Form) MergeConcurrentChanges(values url.Values) (merged url.Values, saved bool) {
+	initialValues, _ := url.ParseQuery(values.Get(initialValuesField)) // a malformed value counts as empty
+	merged = maps.Clone(values)
+	userEdited := false
+	needsSaving := false
+	for _, field := range f.Fields {
+		if field.Parse == nil || field.Kind == "hidden" {
+			continue
+		}
+		initial := initialValues.Get(field.Name)
+		input := strings.ReplaceAll(strings.TrimSpace(values.Get(field.Name)), "\r", "")
+		value := input
+		switch {
+		case initial == field.Value:
+			// field.Value is the stored value, so the colleague hasn't changed this field.
+		case field.Kind == "lines":
+			value = mergeLines(initial, field.Value, input)
+			f.ConcurrentChanges = append(f.ConcurrentChanges, field.describeListChange(initial))
+		case input == initial || input == field.Value:
+			value = field.Value
+			f.ConcurrentChanges = append(f.ConcurrentChanges, field.describeChange(initial))
+		default:
+			f.ConcurrentChanges = append(f.ConcurrentChanges,
+				field.describeChange(initial)+" You chose "+field.quoteValue(input)+", which would replace that.")
+		}
+		merged.Set(field.Name, value)
+		userEdited = userEdited || input != initial
+		needsSaving = needsSaving || value != field.Value
+	}
+	return merged, userEdited && !needsSaving
+}
+
+// quoteValue formats a value of the field for use in a sentence.
+func (f *Field) quoteValue(value string) string {
+	switch {
+	case value == "" && f.Labels[value] == "":
+		return "nothing"
+	case f.Kind == "number":
+		return fmt.Sprintf("%.20s", value)
+	}
+	return fmt.Sprintf("“%.300s”", cmp.Or(f.Labels[value], value))
+}
+
+func (f *Field) describeChange(initial string) string {
+	switch {
+	case f.Kind == "checkbox" && initial == "":
+		return f.Label + ": they ticked it."
+	case f.Kind == "checkbox":
+		return f.Label + ": they unticked it."
+	case initial == "" && f.Labels[initial] == "":
+		return fmt.Sprintf("%s: they entered %s.", f.Label, f.quoteValue(f.Value))
+	case f.Value == "" && f.Labels[f.Value] == "":
+		return fmt.Sprintf("%s: they removed %s.", f.Label, f.quoteValue(initial))
+	}
+	return fmt.Sprintf("%s: they changed %s to %s.", f.Label, f.quoteValue(initial), f.quoteValue(f.Value))
+}
+
+func (f *Field) describeListChange(initial string) string {
+	describe := func(verb string, lines []string) string {
+		if len(lines) == 0 {
+			return ""
+		}
+		return verb + humanize.AbbreviateList(lines)
+	}
+	added := describe("added ", subtractLines(f.Value, initial))
+	removed := describe("removed ", subtractLines(initial, f.Value))
+	changes := humanize.JoinNonEmpty(", and ", added, removed)
+	return fmt.Sprintf("%s: they %s.", f.Label, cmp.Or(changes, "changed the order"))
+}
+
+// mergeLines adds to the present lines those that the user added, and drops those they removed.
+func mergeLines(initial, current, input string) string {
+	removed := subtractLines(initial, input)
+	kept := subtractLines(current, strings.Join(removed, "\n"))
+	added := subtractLines(input, initial+"\n"+current)
+	return strings.Join(slices.Concat(kept, added), "\n")
+}
+
+// subtractLines returns the lines of a text that another does not have.
+func subtractLines(text, other string) (lines []string) {
+	excluded := map[string]bool{"": true}
+	for line := range strings.Lines(other) {
+		excluded[strings.TrimSpace(line)] = true
+	}
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
+		if !excluded[line] {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// ErrNoPage is the error for an unknown URL.
+var ErrNoPage = Errorf(http.StatusNotFound, "There is no such page.")
+
+// Errorf returns an error of the console's own, in the same form as the API's errors.
+func Errorf(status int, format string, args ...any) *client.Error {
+	return &client.Error{Status: status, Detail: fmt.Sprintf(format, args...)}
+}
+
+// FieldError returns an error that a form shows beside the named field.
+func FieldError(name, format string, args ...any) error {
+	apiErr := Errorf(http.StatusBadRequest, format, args...)
+	apiErr.Facts = map[string]apiv1.Fact{"field": apiv1.Text(name)}
+	return apiErr
+}
+
+// NoQuorumMessage explains that the node can't reach a quorum.
+const NoQuorumMessage = "This license server can't reach enough of the other sites, so nothing was changed. " +
+	"Try again in a moment, or use another site's server."
+
+// ErrorMessages replaces the API's messages that are written for operators and programs.
+var ErrorMessages = map[apiv1.Code]string{
+	apiv1.CodeNoLeader:     NoQuorumMessage,
+	apiv1.CodeSuperseded:   NoQuorumMessage,
+	apiv1.CodeTimeout:      NoQuorumMessage,
+	client.CodeUnreachable: NoQuorumMessage,
+	apiv1.CodeOutcomeUnknown: "The other sites didn't respond in time, so the change may or may not have been made. " +
+		"Submit the form again: the change won't be applied twice.",
+	apiv1.CodeIdempotencyMismatch: "This form was already submitted with different values. " +
+		"Submit it again to apply these values as well.",
+	apiv1.CodeShuttingDown:     "This license server is shutting down. The other sites keep working.",
+	apiv1.CodePoolChanged:      concurrentChangeMessage,
+	apiv1.CodeChangedMeanwhile: concurrentChangeMessage,
+	apiv1.CodeUnsupported: "This needs the new version on all nodes, so nothing was changed. " +
+		"Try again when the upgrade is finished.",
+	apiv1.CodeLeaseEnded: "This seat has already been released.",
+	apiv1.CodeBorrowTokenNeeded: "This seat is borrowed and works without the server. " +
+		"Return it on the machine that has it, or ask your license administrator to revoke it.",
+}
+
+// AsAPIError converts any error to one with an HTTP status and a message.
+func AsAPIError(err error) *client.Error {
+	var (
+		apiErr    *client.Error
+		signInErr *oidc.Error
+	)
+	switch {
+	case errors.As(err, &apiErr):
+		return apiErr
+	case errors.As(err, &signInErr):
+		status := http.StatusUnauthorized
+		if signInErr.Code() == string(apiv1.CodeForbidden) {
+			status = http.StatusForbidden
+		}
+		return Errorf(status, "%v %s", signInErr, signInErr.Next())
+	}
+	return Errorf(http.StatusInternalServerError, "%s", Sentence(err.Error()))
+}
+
+// ErrorMessage returns the text that the console shows for an error.
+func ErrorMessage(err error) string {
+	apiErr := AsAPIError(err)
+	if apiErr.Code == apiv1.CodeBadRequest || apiErr.Code == apiv1.CodeInvalid {
+		return Sentence(strings.TrimPrefix(apiErr.Detail, "The request is malformed: "))
+	}
+	return cmp.Or(ErrorMessages[apiErr.Code],
+		AppendNextStep(formatContractDays(apiErr.Code, apiErr.Detail), apiErr.Next))
+}
+
+// AppendNextStep appends an error's next step, unless it names a command or an API route.
+func AppendNextStep(detail, next string) string {
+	if next == "" || strings.ContainsAny(next, "`/") {
+		return detail
+	}
+	return detail + " " + next
+}
+
+// ErrorStatus returns the HTTP status for a page that shows an error.
+func ErrorStatus(err error) int {
+	apiErr := AsAPIError(err)
+	if apiErr.Code == apiv1.CodeBadRequest {
+		return http.StatusBadRequest
+	}
+	return cmp.Or(apiErr.Status, http.StatusServiceUnavailable)
+}
+
+// formatContractDays replaces the timestamps in an error about a contract's term with the contract's first or last
+// day.
+func formatContractDays(code apiv1.Code, detail string) string {
+	if code != apiv1.CodeContractEnded && code != apiv1.CodeContractNotStarted {
+		return detail
+	}
+	return TimestampPattern().ReplaceAllStringFunc(detail, func(stamp string) string {
+		t, err := time.Parse(time.RFC3339, stamp)
+		if err != nil {
+			return stamp
+		}
+		if code == apiv1.CodeContractEnded {
+			return humanize.LastDay(t)
+		}
+		return humanize.FirstDay(t)
+	})
+}
+
+// TimestampPattern matches the timestamps in the API's messages.
+var TimestampPattern = lazy.Regexp(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
+
+// NameTakenError turns the error that a new object already exists into an error beside a field. It returns other
+// errors unchanged.
+func NameTakenError(err error, field, text string) error {
+	apiErr, ok := errors.AsType[*client.Error](err)
+	if ok && apiErr.Code == apiv1.CodeChangedMeanwhile && apiErr.Facts["how"].String() == "created" {
+		return FieldError(field, "%s", text)
+	}
+	return err
+}
+
+// concurrentChangeMessage is shown if an object changed between the console's own read and write.
+const concurrentChangeMessage = "Somebody else changed this a moment ago, so nothing was saved. " +
+	"Submit the form again to see their changes."

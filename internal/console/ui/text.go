@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -71,3 +72,89 @@ func FormatDatesIn(text string) string {
 		return date
 	})
 }
+
+// Phrase is a text in parts, of which some are links. Text from users is kept in separate parts, so that it
+// is never mistaken for a placeholder or capitalised.
+type Phrase []Link
+
+// PlainPhrase returns a phrase without links, or nil for an empty text.
+func PlainPhrase(text string) Phrase {
+	if text == "" {
+		return nil
+	}
+	return Phrase{{Text: text}}
+}
+
+// Cell returns the phrase as a table cell.
+func (p Phrase) Cell() Cell { return Cell{Parts: p} }
+
+func (p Phrase) String() string { return p.Cell().PlainText() }
+
+// Append returns the phrase followed by plain text.
+func (p Phrase) Append(text string) Phrase { return append(p, PlainPhrase(text)...) }
+
+var (
+	// clausePattern matches a [clause], or the text between clauses.
+	clausePattern = lazy.Regexp(`\[[^\]]*\]|[^\[]+`)
+	// placeholderPattern matches a {placeholder}, or the text between placeholders.
+	placeholderPattern = lazy.Regexp(`\{[^}]*\}|[^{]+`)
+)
+
+// ExpandTemplate fills the {placeholders} of a template. A [clause] is omitted if one of its placeholders is empty.
+func ExpandTemplate(template string, fill func(placeholder string) Phrase) (out Phrase) {
+	for _, clause := range clausePattern().FindAllString(template, -1) {
+		var parts Phrase
+		complete := true
+		for _, piece := range placeholderPattern().FindAllString(strings.Trim(clause, "[]"), -1) {
+			filled := PlainPhrase(piece)
+			if piece[0] == '{' {
+				filled = fill(strings.Trim(piece, "{}"))
+			}
+			parts = append(parts, filled...)
+			complete = complete && len(filled) > 0
+		}
+		optional := clause[0] == '['
+		if complete || !optional {
+			out = append(out, parts...)
+		}
+	}
+	return out
+}
+
+// Badge is a state in a word or two. Its level is ok, warn or fail, or empty for a state that is neither good nor bad.
+type Badge struct{ Text, Level string }
+
+// StateHeading is the heading of a column whose cells are shown as badges.
+const StateHeading = "State"
+
+// stateLevels gives the colour of each state.
+var stateLevels = map[string]string{
+	"active": "ok", "answered": "ok", "free": "ok", "healthy": "ok", "got a seat": "ok",
+
+	"expires soon": "warn", "idle": "warn", "open": "warn", "out of service": "warn", "stopped": "warn",
+	"blocked": "warn", "suspended": "warn",
+
+	"ended": "fail", "expired": "fail", "grace period": "fail", "over its limit": "fail", "over-allocated": "fail",
+	"revoked": "fail", "unhealthy": "fail", "no seat": "fail",
+}
+
+// AsBadge turns a text such as "blocked as dormant" or "out of service: no fan" into a badge and the rest.
+func (c Cell) AsBadge() Cell {
+	if c.Badges != nil || c.Text == "" {
+		return c
+	}
+	// The state is the first word if that is a known state, or else the text before a colon or a comma.
+	state := c.Text
+	rest := ""
+	if first, more, _ := strings.Cut(state, " "); stateLevels[first] != "" {
+		state = first
+		rest = more
+	} else if i := strings.IndexAny(state, ":,"); i > 0 {
+		state = c.Text[:i]
+		rest = strings.TrimSpace(c.Text[i+1:])
+	}
+	return Cell{Badges: []Badge{{capitalise(state), cmp.Or(c.Level, stateLevels[state])}}, Text: rest}
+}
+
+// BadgeCell returns a cell with one badge.
+func BadgeCell(text, level string) Cell { return Cell{Badges: []Badge{{text, level}}} }

@@ -2,10 +2,12 @@ package web
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/accountlist"
 )
 
@@ -64,4 +66,78 @@ func (req *Request) AddInputs(form *ui.Form, fields noun.Fields, into any) (show
 	}
 	form.AddPeopleUploads(form.Fields[first:])
 	return shown
+}
+
+// addPeopleList adds a list of people, which accepts pasted text or a file in any format of package accountlist. The
+// field is shown again with one name per line, so the form needn't keep the file.
+func (req *Request) addPeopleList(form *ui.Form, name, label string, into *[]string) *ui.Field {
+	existing := map[string]bool{}
+	for _, person := range *into {
+		existing[person] = true
+	}
+	field := form.AddField("lines", name, label, strings.Join(*into, "\n"), nil)
+	field.PeopleUpload = &ui.Field{
+		Kind:        "file",
+		Name:        name + "_file",
+		Label:       "Add a file to “" + label + "”",
+		FileContent: new([]byte),
+	}
+	field.Parse = func(input string) (errorMessage string) {
+		// Keep the existing names unchanged, and parse only what was added, which may be a pasted table.
+		var people []string
+		lines := strings.Split(input, "\n")
+		for i, line := range lines {
+			line = strings.TrimSpace(line)
+			if existing[line] {
+				people = append(people, line)
+				lines[i] = ""
+			}
+		}
+		pasted, notes, err := accountlist.PeopleFromText(strings.Join(lines, "\n"), req.peopleOptions())
+		if err != nil {
+			return ui.Sentence(err.Error())
+		}
+		imported, fileNotes, err := req.readPeopleFile(field.PeopleUpload)
+		if err != nil {
+			field.PeopleUpload.Error = humanize.JoinNonEmpty(" ", ui.ErrorMessage(err), "Then choose the file again.")
+			return "" // the error appears beside the file field instead
+		}
+		*into = slices.Concat(people, pasted, imported)
+		field.Notes = slices.Concat(notes, fileNotes)
+		field.Value = strings.Join(*into, "\n")
+		return ""
+	}
+	return field
+}
+
+// readPeopleFile returns the names in an uploaded file, with notes on how it was read. It also clears the upload
+// field, so that the file isn't imported again when the user confirms.
+func (req *Request) readPeopleFile(field *ui.Field) (people, notes []string, err error) {
+	file := *field.FileContent
+	*field.FileContent = nil
+	field.Value = ""
+	if len(file) == 0 || field.Error != "" {
+		return nil, nil, nil
+	}
+	// Limit how many files are parsed at once, because a workbook takes far more memory than its file.
+	release, err := req.AcquireWorkSlot()
+	if err != nil {
+		return nil, nil, err
+	}
+	defer release()
+	if people, notes, err = accountlist.People(file, req.peopleOptions()); err != nil {
+		return nil, nil, ui.FieldError(field.Name, "%s", ui.Sentence(err.Error()))
+	}
+	return people, append([]string{"the file adds " + humanize.Plural(len(people), "name")}, notes...), nil
+}
+
+func (req *Request) peopleOptions() accountlist.Options {
+	submittedValue := func(option accountlist.Option) string {
+		return strings.TrimSpace(req.HTTP.PostForm.Get(string(option)))
+	}
+	return accountlist.Options{
+		NameColumn:  submittedValue(accountlist.OptionName),
+		Sheet:       submittedValue(accountlist.OptionSheet),
+		DisplayName: ui.DescribeImportOption,
+	}
 }

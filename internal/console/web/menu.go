@@ -1,11 +1,15 @@
 package web
 
 import (
+	"errors"
+	"io/fs"
+	"path"
 	"slices"
 	"strings"
 
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/guide"
 	"github.com/licet/licet/internal/console/ui"
 )
 
@@ -125,4 +129,196 @@ func (req *Request) Menu() (entries, tabs []ui.Link) {
 // isUnusedCustomersTab reports whether a tab is the customers' tab in a cluster that hosts no customers.
 func (req *Request) isUnusedCustomersTab(tab ui.Link) bool {
 	return tab.URL == CustomersPath && !tab.Current && !req.HostsCustomers()
+}
+
+const (
+	// ManualPath is the path below which the console serves the manual.
+	ManualPath = "/manual"
+	// customersGuide is the only guide that is written for hosted customers. The others explain the cluster.
+	customersGuide = "hosted-licenses"
+)
+
+// Guides maps a route to the part of the manual that explains it. A route without an entry uses its parent's.
+var Guides = map[string]string{ //nolint:gosec // G101: these are the names of pages
+	"/":          "console",
+	"/{$}":       "console#the-overview",
+	"/search":    "troubleshooting#a-user-is-denied-a-seat",
+	"/mine":      "console#the-page-for-users",
+	"/free":      "console#the-page-for-users",
+	"/audit":     "pools#find-out-who-changed-something",
+	"/customers": "hosting",
+
+	"/contracts":                   "pools#load-the-contract",
+	"/contracts/{contract}":        "pools#renew-a-contract-or-buy-more-seats",
+	"/contracts/{contract}/shares": "sign-in#delegate-a-site",
+	"/contracts/{contract}/usage":  "issue-licenses#bill-for-usage",
+	"/vendors":                     "pools#add-a-vendor",
+	"/requests":                    "pools#renew-a-contract-or-buy-more-seats",
+
+	"/contracts/{contract}/responsible": "notifications#choose-who-gets-them",
+
+	"/instances":              "named-users",
+	"/instances/{id}/import":  "named-users#import-a-list",
+	"/instances/{id}/dormant": "named-users#free-the-licenses-of-dormant-users",
+
+	"/pools":                        "pools#create-a-pool",
+	"/choice":                       "pools#create-a-pool",
+	"/pools/{pool}":                 "pools#see-who-has-the-seats",
+	"/pools/{pool}/usage":           "reports#how-many-seats-are-in-use",
+	"/pools/{pool}/settings":        "reference/pool-file",
+	"/pools/{pool}/change":          "reference/pool-file",
+	"/pools/{pool}/access":          "access-rules",
+	"/pools/{pool}/reserve":         "access-rules#reserve-seats",
+	"/pools/{pool}/limit":           "access-rules#limit-each-user",
+	"/pools/{pool}/trust":           "access-rules#how-licet-knows-who-is-asking",
+	"/pools/{pool}/add-contract":    "pools#renew-a-contract-or-buy-more-seats",
+	"/pools/{pool}/remove-contract": "pools#renew-a-contract-or-buy-more-seats",
+	"/pools/{pool}/disable-seat":    "jobs#take-a-broken-rig-out-of-service",
+	"/pools/{pool}/enable-seat":     "jobs#take-a-broken-rig-out-of-service",
+	"/pools/{pool}/start":           "pools#close-a-pool",
+	"/pools/{pool}/stop":            "pools#close-a-pool",
+	"/pools/{pool}/delete":          "pools#close-a-pool",
+	"/groups":                       "access-rules#create-groups",
+	"/people":                       "troubleshooting#a-user-is-denied-a-seat",
+	"/people/{name}/block":          "sign-in#block-somebody-who-leaves",
+	"/people/{name}/forget":         "privacy#erase-a-person",
+	"/seats":                        "pools#take-back-a-seat",
+	"/products":                     "reports#how-many-seats-should-we-renew",
+	"/reports":                      "reports",
+
+	"/cluster":            "high-availability",
+	"/cluster/sites":      "high-availability#if-a-site-has-lost-power",
+	"/cluster/checks":     "monitoring#check-the-cluster",
+	"/cluster/settings":   "reference/settings",
+	"/cluster/tokens":     "sign-in#give-colleagues-access",
+	"/cluster/roles":      "sign-in#give-colleagues-access",
+	"/cluster/keys":       "security#rotate-the-clusters-keys",
+	"/cluster/webhooks":   "notifications#send-them-to-a-chat-or-a-webhook",
+	"/cluster/deliveries": "notifications#if-a-notification-doesnt-arrive",
+	"/cluster/restore":    "backup#restore-a-backup",
+
+	"/new/own-pool": "jobs",
+}
+
+// GuideURL is the address of the guide to the page that the user has opened. It is empty within the manual.
+func (req *Request) GuideURL() string {
+	switch {
+	case req.Route == "" || strings.HasPrefix(req.Route, ManualPath):
+		return ""
+	case req.IsHostedCustomer():
+		return ManualPath + "/" + customersGuide
+	}
+	route := req.Route
+	if Guides[req.Route] == "" {
+		// A form such as /new/pool uses the guide of the list that it adds to, /pools. Other routes stay unchanged.
+		route = req.listPathFor(req.Route)
+	}
+	for Guides[route] == "" {
+		route = path.Dir(route)
+	}
+	return ManualPath + "/" + Guides[route]
+}
+
+// GuidePage shows one page of the manual.
+func GuidePage(req *Request) (*ui.Page, error) {
+	article, err := guide.Read(req.HTTP.PathValue("guide"), ManualPath)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, ui.ErrNoPage
+	}
+	page := &ui.Page{Title: article.Title, Article: article.Body}
+	if !req.IsHostedCustomer() {
+		page.Actions = []ui.Link{{Text: "All guides", URL: ManualPath}}
+	}
+	return page, err
+}
+
+// ManualPage shows the manual's table of contents.
+func ManualPage(req *Request) (*ui.Page, error) {
+	if req.IsHostedCustomer() {
+		return req.Redirect(ManualPath + "/" + customersGuide)
+	}
+	page := &ui.Page{
+		Title: "Manual",
+		Lead:  "This manual is part of the program, so it describes the version that you run.",
+	}
+	for _, part := range guide.Contents() {
+		table := page.AddTable(part.Title, "")
+		table.HalfWidth = true
+		for _, article := range part.Pages {
+			table.AddRow(ui.Cell{Text: article.Title, URL: ManualPath + "/" + article.Name})
+		}
+	}
+	return page, nil
+}
+
+// LinksIf returns the links if the user has the right, and otherwise nil.
+func (req *Request) LinksIf(right roles.Right, links ...ui.Link) []ui.Link {
+	if req.HasRight(right) {
+		return links
+	}
+	return nil
+}
+
+// LinkCellIf returns a cell with a name, which is a link if the user has the right.
+func (req *Request) LinkCellIf(right roles.Right, name, target string) ui.Cell {
+	if req.HasRight(right) {
+		return ui.Cell{Text: name, URL: target}
+	}
+	return ui.Cell{Text: name}
+}
+
+// PersonLink returns a person's name, linked to their page if the user may open it.
+func (req *Request) PersonLink(name string) ui.Link {
+	mayOpen := req.HasRight(roles.MayListSeats) || req.IsSelf(name)
+	if name == "" || !mayOpen {
+		return ui.Link{Text: name}
+	}
+	return ui.Link{Text: name, URL: ui.PersonPath(name)}
+}
+
+// PersonCell is PersonLink as a cell.
+func (req *Request) PersonCell(name string) ui.Cell {
+	link := req.PersonLink(name)
+	return ui.Cell{Text: link.Text, URL: link.URL}
+}
+
+// ProductLink returns a product's name, linked to its page if the user may see products.
+func (req *Request) ProductLink(name string) ui.Link {
+	target := ""
+	if req.CanSeeProducts() {
+		target = ui.Path("products", name)
+	}
+	return ui.Link{Text: name, URL: target}
+}
+
+// PoolPath is the most detailed page about a pool that the user's scope allows.
+func (req *Request) PoolPath(name string) string {
+	switch {
+	case req.HasRight(roles.MayReadPool):
+		return ui.Path("pools", name)
+	case req.HasRight(roles.MayListSeats):
+		return "/seats" + ui.QueryString("pool", name)
+	case req.HasRight(roles.MayReport):
+		return "/reports/usage" + ui.QueryString("pool", name)
+	}
+	return "/free"
+}
+
+// LoadContractLink returns the button that loads a contract, if the user may do so.
+func (req *Request) LoadContractLink() []ui.Link {
+	return req.LinksIf(roles.MayLoadContracts, ui.Link{Text: "Load a contract", URL: "/new/contract"})
+}
+
+// RenewalLink leads to the renewal report.
+var RenewalLink = ui.Link{Text: "Prepare the renewal", URL: "/reports/renewal"}
+
+// CustomersPath is the path of the list of hosted customers.
+const CustomersPath = "/customers"
+
+// LinkProduct links the product in a table's newest row to the product's page.
+func (req *Request) LinkProduct(table *ui.Section, product string) {
+	namesProduct := func(head string) bool { return head == "Product" || head == "Program" || head == "Token" }
+	if i := slices.IndexFunc(table.Head, namesProduct); i >= 0 {
+		table.Rows[len(table.Rows)-1][i].URL = req.ProductLink(product).URL
+	}
 }

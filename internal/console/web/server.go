@@ -1,7 +1,21 @@
+// Package web handles a browser's request to the console. It signs users in, keeps their sessions in encrypted
+// cookies, submits forms and renders pages. Page functions use it through [Request].
 package web
 
 import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"html/template"
+	"io"
+	"maps"
+	"mime"
 	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -14,6 +28,8 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/display/sheet"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/oidc"
 	"github.com/licet/licet/internal/system/intake"
 )
@@ -133,4 +149,354 @@ func (req *Request) errorPage(err error) *ui.Page {
 		}
 	}
 	return page
+}
+
+const (
+	// RowsPerPage is how many rows a table has on one page.
+	RowsPerPage = 50
+	// CatchUpTimeout is how long a page waits for the cluster before it shows what this node has.
+	CatchUpTimeout = 2 * time.Second
+	// workSlotWait is how long a request waits for the node's slot for heavy work.
+	workSlotWait = 10 * time.Second
+)
+
+// LocalRead reads this node's state without asking the leader. The state is current enough, because the node caught
+// up with the cluster when it identified the user.
+var LocalRead = client.Stale()
+
+// Request is the context of one browser request: who has signed in, and an API client that acts as them. Every page
+// function receives one.
+type Request struct {
+	*Server
+	Writer http.ResponseWriter
+	HTTP   *http.Request
+	Ctx    context.Context
+	Query  url.Values
+	Zone   *time.Location
+	Now    time.Time
+	// Client calls the API with the user's token.
+	Client *client.Client
+	User   apiv1.Principal
+	// Meta describes the state that the page shows: its node, index and age.
+	Meta client.Meta
+	// NodeIsolated is true if the node couldn't reach a quorum, so its state may be stale.
+	NodeIsolated bool
+	// Route is the path pattern of the route that serves the request, if any.
+	Route string
+	// pagingParams are the query parameters that select a page of one of the lists.
+	pagingParams []string
+}
+
+// PathID returns the {id} in the path, or 0 if it isn't a number.
+func (req *Request) PathID() uint64 {
+	n, _ := strconv.ParseUint(req.HTTP.PathValue("id"), 10, 64)
+	return n
+}
+
+// QueryNumber returns a numeric query parameter, or 0 if it is missing or invalid.
+func (req *Request) QueryNumber(name string) uint64 {
+	n, _ := strconv.ParseUint(req.Query.Get(name), 10, 64) // 0 is the first page
+	return n
+}
+
+// URLWith returns the URL of this page with one query parameter changed. An empty value removes it.
+func (req *Request) URLWith(name, value string) string {
+	query := maps.Clone(req.Query)
+	query.Set(name, value)
+	if value == "" {
+		query.Del(name)
+	}
+	return req.HTTP.URL.EscapedPath() + "?" + query.Encode()
+}
+
+// Redirect sends the browser to another page. A page function can return its results directly.
+func (req *Request) Redirect(target string) (*ui.Page, error) {
+	http.Redirect(req.Writer, req.HTTP, target, http.StatusSeeOther)
+	return nil, nil
+}
+
+// ExtendDeadline gives the request d from now, instead of the server's usual timeout.
+func (req *Request) ExtendDeadline(d time.Duration) {
+	c := http.NewResponseController(req.Writer)
+	until := time.Now().Add(d)
+	// If the connection is gone, its next use reports the error.
+	_ = errors.Join(c.SetReadDeadline(until), c.SetWriteDeadline(until))
+}
+
+// AcquireWorkSlot waits a few seconds for the node's only slot for heavy work. Each hosted customer can have only one
+// request waiting, so that others get their turn (rule M6).
+func (req *Request) AcquireWorkSlot() (release func(), err error) {
+	if customer := req.User.Customer; customer != "" {
+		if _, alreadyWaiting := req.waitingCustomers.LoadOrStore(customer, true); alreadyWaiting {
+			return nil, ui.Errorf(http.StatusServiceUnavailable,
+				"Another file from your company is waiting to be processed. Try again in a minute.")
+		}
+		defer req.waitingCustomers.Delete(customer)
+	}
+	select {
+	case req.workSlot <- struct{}{}:
+		return func() { <-req.workSlot }, nil
+	case <-req.Ctx.Done():
+	case <-time.After(workSlotWait):
+	}
+	return nil, ui.Errorf(http.StatusServiceUnavailable,
+		"This server is busy with a report, an import or a restore. Try again in a minute.")
+}
+
+// prepareLayout orders a page's buttons and sorts its tables.
+func (req *Request) prepareLayout(page *ui.Page) {
+	page.OrderActions()
+	for i, table := range page.Sections {
+		table.Anchor = fmt.Sprint("part-", i+1)
+		req.prepareTable(table)
+	}
+	if req.IsHostedCustomer() {
+		hideClusterDetails(page)
+	}
+}
+
+// RenderFile renders a page as a self-contained HTML file. Its tables must not be sortable.
+func (req *Request) RenderFile(page *ui.Page) ([]byte, error) {
+	req.prepareLayout(page)
+	style, err := ui.Files.ReadFile("console.css")
+	if err != nil {
+		return nil, err
+	}
+	charts, err := ui.Files.ReadFile("chart.css")
+	if err != nil {
+		return nil, err
+	}
+	frame := ui.Frame{
+		Page:  page,
+		Style: template.CSS(append(style, charts...)), //nolint:gosec // G203: they are our own files
+	}
+	var out bytes.Buffer
+	err = ui.Templates().ExecuteTemplate(&out, "page.html", frame)
+	return out.Bytes(), err
+}
+
+// Render writes a page as the response, with the menu and the banners for this user.
+func (req *Request) Render(page *ui.Page) {
+	frame := ui.Frame{
+		Page:     page,
+		UserName: req.describeUser(),
+		Zone:     req.Zone.String(),
+		At:       req.Now.In(req.Zone).Format(time.TimeOnly),
+	}
+	frame.Index = req.Meta.Index
+	if !req.IsHostedCustomer() {
+		frame.Node = req.Meta.Node
+	}
+	if signedIn := frame.UserName != ""; signedIn {
+		frame.Guide = req.GuideURL()
+	}
+	frame.Menu, frame.Tabs = req.Menu()
+	frame.Search = req.CanOpen("/search")
+	if req.HTTP.URL.Path == "/search" {
+		frame.SearchTerm = req.Query.Get("q")
+	}
+	req.prepareLayout(page)
+	// A page that refreshes itself must not consume the flash message that is meant for another page.
+	var flash string
+	if req.HTTP.Header.Get("Licet-Refresh") == "" && req.readSealedCookie(flashCookie, &flash) {
+		frame.Flash = flash
+		req.deleteCookie(flashCookie)
+	}
+	frame.Warning = req.User.Suspension
+	if req.NodeIsolated {
+		frame.Warning = req.isolationBanner()
+	}
+	var out bytes.Buffer
+	if err := ui.Templates().ExecuteTemplate(&out, "page.html", frame); err != nil {
+		req.Log.Error("failed to render a console page", "path", req.HTTP.URL.Path, "error", err)
+		http.Error(req.Writer, "This page couldn't be rendered. See the server's log for the cause.",
+			http.StatusInternalServerError)
+		return
+	}
+	req.Writer.Header().Set("Content-Type", "text/html; charset=utf-8")
+	req.Writer.WriteHeader(cmp.Or(page.HTTPStatus, http.StatusOK))
+	_, _ = out.WriteTo(req.Writer) // fails only if the browser has disconnected
+}
+
+// describeUser returns the name, role and site for the page header, or "" if nobody has signed in.
+func (req *Request) describeUser() string {
+	fallbackName := req.User.Actor
+	if req.User.Token != nil {
+		fallbackName = req.User.Token.Name
+	}
+	name := cmp.Or(req.User.Person, req.User.Subject, fallbackName)
+	// If the role is limited to one task, such as the help desk, show the task instead.
+	role := cmp.Or(strings.ReplaceAll(req.User.Only, "-", " "), req.RoleName(req.User.Role))
+	label := role
+	if role == name && req.IsHostedCustomer() {
+		label = req.User.Customer // the role would only repeat the name
+	}
+	return humanize.JoinNonEmpty(" · ", name, label, req.User.Site)
+}
+
+// inProcessTransport passes the client's requests to the API's handler without a network. The requests carry the
+// browser's address, so the limits for that address apply.
+type inProcessTransport struct {
+	api        http.Handler
+	remoteAddr string
+	// identity stands in for the token of somebody who signed in at the issuer.
+	identity *oidc.Identity
+}
+
+var errInterrupted = errors.New("the response was interrupted")
+
+// RoundTrip returns as soon as the headers are written, because events and backups are streams.
+func (t inProcessTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	request := r.Clone(oidc.WithIdentity(r.Context(), t.identity))
+	request.RemoteAddr = t.remoteAddr
+	if request.Body == nil {
+		request.Body = http.NoBody
+	}
+	body, bodyWriter := io.Pipe()
+	w := &pipeResponseWriter{header: http.Header{}, body: bodyWriter, responseReady: make(chan *http.Response, 1)}
+	go func() {
+		stop := context.AfterFunc(request.Context(), func() { bodyWriter.CloseWithError(request.Context().Err()) })
+		defer stop()
+		defer func() {
+			// The API panics to abort an answer that it can't finish.
+			var err error
+			if recover() != nil {
+				err = errInterrupted
+			}
+			w.WriteHeader(http.StatusInternalServerError) // has no effect if the handler has sent its headers
+			bodyWriter.CloseWithError(err)
+		}()
+		t.api.ServeHTTP(w, request)
+	}()
+	response := <-w.responseReady
+	response.Body = body
+	response.Request = r
+	return response, nil
+}
+
+// pipeResponseWriter streams a handler's response to RoundTrip's caller.
+type pipeResponseWriter struct {
+	header        http.Header
+	body          io.Writer
+	once          sync.Once
+	responseReady chan *http.Response
+}
+
+func (w *pipeResponseWriter) Header() http.Header { return w.header }
+
+func (w *pipeResponseWriter) WriteHeader(status int) {
+	w.once.Do(func() {
+		w.responseReady <- &http.Response{StatusCode: status, Header: w.header.Clone(), ContentLength: -1}
+	})
+}
+
+func (w *pipeResponseWriter) Write(p []byte) (int, error) {
+	w.WriteHeader(http.StatusOK)
+	return w.body.Write(p)
+}
+
+// Flush does nothing, because the pipe is unbuffered.
+func (w *pipeResponseWriter) Flush() {}
+
+func (req *Request) setDownloadHeaders(name string) {
+	req.Writer.Header().Set("Content-Type", "application/octet-stream")
+	req.Writer.Header().Set("Content-Disposition",
+		mime.FormatMediaType("attachment", map[string]string{"filename": name}))
+}
+
+// SendFile responds with a file to download. A page function can return its results directly.
+func (req *Request) SendFile(name string, content []byte) (*ui.Page, error) {
+	req.setDownloadHeaders(name)
+	_, _ = req.Writer.Write(content) // fails only if the browser has disconnected
+	return nil, nil
+}
+
+// SendSpreadsheet responds with an Excel workbook of the rows.
+func (req *Request) SendSpreadsheet(name string, rows [][]string) (*ui.Page, error) {
+	content, err := sheet.Workbook(rows)
+	if err != nil {
+		return nil, err
+	}
+	return req.SendFile(name+".xlsx", content)
+}
+
+// Attachment streams a download. It sets the headers at the first write, so that an earlier error can still be shown
+// as a page.
+type Attachment struct {
+	*Request
+	Name        string
+	HeadersSent bool
+}
+
+func (a *Attachment) Write(p []byte) (int, error) {
+	if !a.HeadersSent {
+		a.HeadersSent = true
+		a.setDownloadHeaders(a.Name)
+	}
+	a.ExtendDeadline(time.Minute)
+	return a.Writer.Write(p)
+}
+
+const (
+	// refreshInterval is how often a live page refreshes without an event. Some changes cause no event,
+	// such as the passing of time or the loss of a site.
+	refreshInterval = 15 * time.Second
+	// pollInterval is the refresh interval for users who may not read the event stream.
+	pollInterval = 5 * time.Second
+)
+
+// AwaitChange tells an open page when to refresh itself, with one server-sent event. The parameter "index" is the log
+// index of the state that the page shows. The request ends at the first later change, so an open page costs little on
+// a busy cluster.
+func AwaitChange(req *Request) (*ui.Page, error) {
+	req.ExtendDeadline(2 * refreshInterval)
+	ctx, cancel := req.WithTimeoutOrStop(req.Ctx, refreshInterval)
+	defer cancel()
+	changed := false
+	if req.HasRight(roles.MayRead) && !req.NodeIsolated {
+		changed = req.awaitEvent(ctx)
+	}
+	if !changed {
+		// Without an event, the page refreshes anyway: after pollInterval, or at once if refreshInterval is over.
+		select {
+		case <-ctx.Done():
+		case <-time.After(pollInterval):
+		}
+	}
+	req.Writer.Header().Set("Content-Type", "text/event-stream")
+	fmt.Fprint(req.Writer, "data: changed\n\n")
+	return nil, nil
+}
+
+// awaitEvent waits until the state is newer than the page's index. It returns false after an error or a timeout.
+func (req *Request) awaitEvent(ctx context.Context) bool {
+	// The newest audit entry shows whether the state has already changed.
+	resp, err := req.Client.Audit(ctx, client.AuditPage{Limit: 1}, LocalRead)
+	if err != nil {
+		return false
+	}
+	if rows := resp.Value.Rows; len(rows) > 0 && rows[0].Index > req.QueryNumber("index") {
+		return true
+	}
+	// Wait for the first event after that entry.
+	for _, err := range req.Client.Events(ctx, client.EventFilter{After: &resp.Value.Last}) {
+		return err == nil
+	}
+	return false
+}
+
+// WithTimeoutOrStop returns a context that also ends when the node is about to stop.
+func (req *Request) WithTimeoutOrStop(
+	parent context.Context,
+	timeout time.Duration,
+) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithTimeout(parent, timeout)
+	go func() {
+		select {
+		case <-req.Stopping:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, cancel
 }

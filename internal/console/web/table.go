@@ -1,18 +1,23 @@
 package web
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This file sorts tables and divides them into pages. In the URL's query, "table" and "sort" name the sorted table and
+// This part sorts tables and divides them into pages. In the URL's query, "table" and "sort" name the sorted table and
 // column, "down" reverses the order, and "row-TABLE" is the first row to show.
 
 // maxSortedRows is the most rows that a page reads in order to sort them.
@@ -209,3 +214,130 @@ func pagingLinks[K comparable](req *Request, name string, next K) (links []ui.Li
 	}
 	return links
 }
+
+// This part has the helpers for the content of the console's lists: formatting a row, the search field, and shortening
+// a list of notes.
+
+// AddRow adds a row, with times in the user's time zone and people as links. It returns the first cell, so that the
+// caller can make it a link.
+func (req *Request) AddRow(table *ui.Section, values []any) *ui.Cell {
+	for i, value := range values {
+		switch x := value.(type) {
+		case noun.Person:
+			values[i] = req.PersonCell(string(x))
+		case time.Time:
+			values[i] = req.FormatTime(x)
+		case noun.Since:
+			values[i] = req.formatSince(time.Time(x))
+		case noun.Day:
+			values[i] = time.Time(x).In(req.Zone).Format("2 Jan 2006")
+		case noun.AtTheLatest:
+			values[i] = x.Words + req.FormatTime(x.At) + " at the latest"
+		case noun.Until:
+			values[i] = x.Words + req.FormatTime(x.At)
+		}
+	}
+	table.AddRow(values...)
+	return &table.Rows[len(table.Rows)-1][0]
+}
+
+// SearchFilter returns a filter with one search field, which SearchOption reads.
+func (req *Request) SearchFilter(label string) *ui.Form {
+	form := &ui.Form{Button: "Find", SearchAsYouType: true}
+	form.AddText("find", label, new(req.Query.Get("find"))).Kind = "search"
+	return form
+}
+
+// SearchOption passes the text of the page's search filter to the API.
+func (req *Request) SearchOption() client.ReadOption {
+	return client.Search(strings.TrimSpace(req.Query.Get("find")))
+}
+
+// MaxNotes is how many things of one kind a summary names.
+const MaxNotes = 5
+
+// AddFirstNotes copies up to MaxNotes notes, such as warnings, from another page into a summary page. It links to the
+// full list if there are more notes, or if the caller checked only a part of the list (truncated). kind names what the
+// list has, such as "pools", and target is its URL.
+func AddFirstNotes(page *ui.Page, other *ui.Page, truncated bool, kind, target string) {
+	page.Notes = append(page.Notes, other.Notes[:min(len(other.Notes), MaxNotes)]...)
+	viewAll := []ui.Link{{Text: "View all " + kind, URL: target}}
+	switch {
+	case len(other.Notes) > MaxNotes:
+		firstOmitted := other.Notes[MaxNotes]
+		page.AddNote(firstOmitted.Level, viewAll,
+			"And %d more like this. See the list of %s.", len(other.Notes)-MaxNotes, kind)
+	case truncated:
+		page.AddNote("warn", viewAll, "This page checks only the first %d %s.", MaxListLimit, kind)
+	}
+}
+
+const (
+	// zoneCookie holds the user's time zone. console.js sets it, unless the user has chosen one.
+	zoneCookie = "licet-zone"
+	// Day is 24 hours.
+	Day = 24 * time.Hour
+)
+
+func readTimeZone(r *http.Request) *time.Location {
+	if cookie, err := r.Cookie(zoneCookie); err == nil {
+		if zone, err := time.LoadLocation(cookie.Value); err == nil {
+			return zone
+		}
+	}
+	return time.UTC
+}
+
+// TimeZoneForm lets the user choose the time zone of all pages.
+func TimeZoneForm(req *Request) (*ui.Form, error) {
+	name := req.Zone.String()
+	form := &ui.Form{Title: "Choose your time zone", Button: "Use this time zone", Back: "/"}
+	form.AddText("zone", "Time zone", &name).Require().SetHint("For example Europe/Paris, America/New_York or UTC.")
+	form.Apply = func(context.Context) (string, error) {
+		if _, err := time.LoadLocation(name); err != nil {
+			return "", ui.FieldError("zone", "There is no such time zone. "+
+				"Enter a continent and a major city, such as Europe/Paris.")
+		}
+		//nolint:gosec // G124: it is no secret, and the script reads it
+		http.SetCookie(req.Writer, &http.Cookie{
+			Name:     zoneCookie,
+			Value:    name,
+			Path:     "/",
+			Expires:  req.Now.AddDate(1, 0, 0),
+			Secure:   req.usesTLS(),
+			SameSite: http.SameSiteLaxMode,
+		})
+		return "Times are now shown in " + name + ".", nil
+	}
+	return form, nil
+}
+
+// FormatTime formats a time in the user's time zone.
+func (req *Request) FormatTime(t time.Time) string {
+	if !t.Before(signed.Never) {
+		return "further notice"
+	}
+	return t.In(req.Zone).Format("2 Jan 2006, 15:04")
+}
+
+// FormatTimeOr is FormatTime with a fallback for nil.
+func (req *Request) FormatTimeOr(t *time.Time, fallback string) string {
+	if t == nil {
+		return fallback
+	}
+	return req.FormatTime(*t)
+}
+
+func (req *Request) formatSince(t time.Time) string {
+	return req.FormatTime(t) + " (" + humanize.FormatElapsed(req.Now.Sub(t)) + ")"
+}
+
+const (
+	// ExpiryWarningPeriod is how long before its expiry a contract needs attention.
+	ExpiryWarningPeriod = 90 * Day
+	// RecentExpiryPeriod is how long an expired contract or pool is still reported.
+	RecentExpiryPeriod = 30 * Day
+)
+
+// ReportTimeout limits how long one report may take.
+const ReportTimeout = 2 * time.Minute

@@ -1,13 +1,18 @@
+// Package wording turns audit entries, seat events and denials into sentences, with links to the people and objects
+// that they name.
 package wording
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -105,3 +110,424 @@ func (e *Entry) isOnlyAboutSeats() bool {
 
 // isSeatKind reports whether a kind of entry is one of SeatKinds.
 func isSeatKind(kind string) bool { return slices.Contains(strings.Split(SeatKinds, ","), kind) }
+
+// This part writes the main sentence about an audit entry, which says who did what. Each kind of entry has a template
+// with a verb in two forms, such as "created/create", and an object, such as "{pool:pool.name}". The placeholders in
+// braces are filled with values from the entry's JSON.
+
+// describeAction says who did what, or tried to. It names at most limit changes.
+func (e *Entry) describeAction(limit int) ui.Phrase {
+	template := e.findTemplate()
+	past, infinitive, _ := strings.Cut(template.verb, "/")
+	object := ui.ExpandTemplate(template.object, e.fillPlaceholder)
+	if e.row.Outcome != "ok" {
+		rejection := e.rejectionClause()
+		return append(e.Actor().Append(" tried to "+infinitive+" "), object...).Append(rejection)
+	}
+	changed := e.describeFirstChanges(limit)
+	details := ""
+	if len(changed) != 0 && !template.omitChanges {
+		details = ": " + strings.Join(changed, "; ")
+	}
+	return append(e.Actor().Append(" "+past+" "), object...).Append(details + ".")
+}
+
+// findTemplate returns the first template that fits the entry, or a general one for an unknown kind of entry.
+func (e *Entry) findTemplate() entryTemplate {
+	for _, template := range entryTemplates {
+		if template.kind == e.row.Kind && e.meetsCondition(template.condition) {
+			return template
+		}
+	}
+	return entryTemplate{verb: "made/make", object: "a change that this version of licet doesn't know"}
+}
+
+// meetsCondition reports whether a template's condition holds. An empty condition always holds, "changes" requires that
+// the entry lists changes, PATH requires a non-empty value, and PATH=VALUE requires that value.
+func (e *Entry) meetsCondition(condition string) bool {
+	path, want, hasValue := strings.Cut(condition, "=")
+	switch {
+	case hasValue:
+		return e.firstText(path) == want
+	case condition == "changes":
+		return len(e.row.Changes) > 0
+	}
+	return condition == "" || e.firstValue(path) != nil
+}
+
+// fillPlaceholder returns the text for a placeholder: PATHS for plain text, or KIND:PATHS for a link or a formatted
+// value.
+func (e *Entry) fillPlaceholder(placeholder string) ui.Phrase {
+	kind, paths, hasKind := strings.Cut(placeholder, ":")
+	if !hasKind {
+		return ui.PlainPhrase(e.firstText(placeholder))
+	}
+	text := e.firstText(paths)
+	switch kind {
+	case "pool", "instance", "group", "contract":
+		return e.describeObject(kind, text)
+	case "person":
+		if text == "" {
+			return ui.PlainPhrase("somebody")
+		}
+		return ui.Phrase{e.PersonLink(text)}
+	case "seat":
+		if text == "" {
+			return ui.PlainPhrase("a lease")
+		}
+		return ui.Phrase{{Text: "lease " + text, URL: "/audit" + ui.QueryString("lease", text)}}
+	}
+	if text == "" {
+		return nil
+	}
+	if kind == "count" {
+		list, _ := e.firstValue(paths).([]any)
+		return ui.PlainPhrase(fmt.Sprint(len(list)))
+	}
+	return ui.PlainPhrase(e.formatValue(kind, text))
+}
+
+// rejectionClause ends the sentence about a rejected request. It says how often the request was rejected, and why.
+func (e *Entry) rejectionClause() string {
+	const pastTense = true
+	reason := ExplainDenial(e.Request, Denial{apiv1.Code(e.row.Outcome), e.row.Detail, e.row.Facts}, pastTense)
+	times := ""
+	if e.row.Repeats > 0 {
+		times = " " + humanize.Plural(e.row.Repeats+1, "time")
+	}
+	return ", but the request was rejected" + times + ". " + reason
+}
+
+// describeFirstChanges describes up to limit of the entry's changes, and says how many more there are.
+func (e *Entry) describeFirstChanges(limit int) []string {
+	var changed []string
+	for _, change := range e.row.Changes[:min(len(e.row.Changes), limit)] {
+		changed = append(changed, e.describeChange(change).String())
+	}
+	if more := len(e.row.Changes) - limit; more > 0 {
+		changed = append(changed, "and "+humanize.Plural(more, "more change"))
+	}
+	return changed
+}
+
+// EntryHeadings are the column headings of the audit trail.
+var EntryHeadings = []string{"When", "Event", "User", "Pool", "Product", "Host", "Details", ""}
+
+// simpleEventBadges are the seat events that the columns describe completely, by event or by event and cause. Any
+// other entry has its sentence under Details.
+var simpleEventBadges = map[string]ui.Badge{
+	"lease_began":           {Text: "Checked out", Level: "ok"},
+	"lease_ended returned":  {Text: "Checked in"},
+	"lease_lingers":         {Text: "Checked in"},
+	"lease_ended lingered":  {Text: "Released"},
+	"lease_seen":            {Text: "Seen in use"},
+	"refused":               {Text: "Denied", Level: "fail"},
+	"standby_granted":       {Text: "Standby seat", Level: "ok"},
+	"outage_denial":         {Text: "Denied", Level: "fail"},
+	"denial_seen":           {Text: "Denied", Level: "fail"},
+	"ticket_began":          {Text: "Queued", Level: "warn"},
+	"queueing_seen":         {Text: "Queued", Level: "warn"},
+	"offer_made":            {Text: "Offered"},
+	"ticket_ended returned": {Text: "Left the queue"},
+	"dequeueing_seen":       {Text: "Left the queue"},
+}
+
+// TableRow returns the entry's values for the columns in EntryHeadings.
+func (e *Entry) TableRow() []any {
+	seat := e.singleSeatEvent()
+	event := e.kindBadge()
+	details := e.Summary()
+	user := e.Actor()
+	pool := e.firstText("pool.name|result.pool.pool.name|pool")
+	var product ui.Phrase
+	var host string
+	if seat != nil {
+		user = ui.Phrase{e.PersonLink(seat.User)}
+		pool = seat.Pool
+		const asProduct = false // "cad" instead of "seat of cad"
+		product = e.describeSeats(*seat, asProduct)
+		host = seat.Client
+	}
+	if badge, ok := e.simpleEventBadge(seat); ok {
+		event = badge
+		details = e.simpleEventDetails(*seat)
+	}
+	label := "Why?"
+	if e.row.Outcome == "ok" {
+		label = "Details"
+	}
+	detailsLink := ui.Link{
+		Text:    label,
+		URL:     ui.Path("audit", e.row.Seq),
+		Subject: fmt.Sprint("entry ", e.row.Seq),
+	}
+	var poolCell ui.Cell
+	if pool != "" {
+		poolCell = ui.Phrase{e.ObjectLink("pool", pool)}.Cell()
+	}
+	eventCell := ui.Cell{Badges: []ui.Badge{event}}
+	return []any{
+		e.FormatTime(e.row.Time), eventCell, user.Cell(), poolCell, product.Cell(),
+		host, details.Cell(),
+		[]ui.Link{detailsLink},
+	}
+}
+
+// singleSeatEvent returns the entry's seat event if the entry consists of just that one, or else nil.
+func (e *Entry) singleSeatEvent() *apiv1.AuditSeat {
+	aboutSeats := e.isOnlyAboutSeats() || e.row.Kind == "observe"
+	if !aboutSeats || len(e.row.Seats) != 1 || e.row.SeatsOmitted > 0 {
+		return nil
+	}
+	return &e.row.Seats[0]
+}
+
+func (e *Entry) simpleEventBadge(seat *apiv1.AuditSeat) (event ui.Badge, ok bool) {
+	if seat == nil || e.row.Kind == "revoke" {
+		return event, false
+	}
+	event, ok = simpleEventBadges[seat.Event+" "+seat.Cause]
+	if !ok {
+		event, ok = simpleEventBadges[seat.Event]
+	}
+	return event, ok
+}
+
+// simpleEventDetails says why a seat was denied, and how often.
+func (e *Entry) simpleEventDetails(seat apiv1.AuditSeat) (out ui.Phrase) {
+	if seat.Event == "refused" {
+		denial := Denial{apiv1.Code(seat.Cause), e.row.Detail, e.row.Facts}
+		const pastTense = true
+		out = e.LinkPoolIn(ExplainDenial(e.Request, denial, pastTense), seat.Pool)
+	}
+	if e.row.Repeats > 0 {
+		out = out.Append(" This happened " + humanize.Plural(e.row.Repeats+1, "time") + ".")
+	}
+	return out
+}
+
+// kindBadge returns the badge for an entry that isn't in simpleEventBadges.
+func (e *Entry) kindBadge() ui.Badge {
+	switch kind := e.row.Kind; {
+	case e.row.Outcome != "ok":
+		return ui.Badge{Text: "Rejected", Level: "fail"}
+	case kind == "revoke":
+		return ui.Badge{Text: "Revoked", Level: "warn"}
+	case kind == "note_access":
+		return ui.Badge{Text: "Access"}
+	case kind == "expire":
+		return ui.Badge{Text: "Expiry"}
+	case kind == "observe":
+		return ui.Badge{Text: "Monitoring"}
+	case slices.Contains(strings.Split(InternalKinds, ","), kind):
+		return ui.Badge{Text: "Internal"}
+	case slices.Contains(strings.Split(SeatKinds, ","), kind):
+		return ui.Badge{Text: "Seats"}
+	}
+	return ui.Badge{Text: "Change"}
+}
+
+// Narrator builds sentences about past events. The objects that they name may have been deleted, so it links only to
+// those that still exist.
+type Narrator struct {
+	*web.Request
+	// currentNames caches the name of the object at each path, or "" if there is none.
+	currentNames map[string]string
+}
+
+// NewNarrator returns a narrator for one request.
+func NewNarrator(req *web.Request) *Narrator { return &Narrator{req, map[string]string{}} }
+
+// ObjectLink returns the name of a pool, instance, group or contract, as a link if the user can open it.
+func (n *Narrator) ObjectLink(kind, key string) ui.Link {
+	target := ui.Path(kind+"s", key)
+	name, cached := n.currentNames[target]
+	if !cached {
+		name = n.lookUpName(kind, key)
+		n.currentNames[target] = name
+	}
+	if name == "" {
+		return ui.Link{Text: key}
+	}
+	return ui.Link{Text: name, URL: target}
+}
+
+// lookUpName returns an object's current name, or "" if the user can't read the object.
+func (n *Narrator) lookUpName(kind, key string) string {
+	var err error
+	switch kind {
+	case "pool":
+		_, err = n.Client.Pool(n.Ctx, key, web.LocalRead)
+	case "group":
+		_, err = n.Client.Group(n.Ctx, key, web.LocalRead)
+	case "contract":
+		_, err = n.Client.Contract(n.Ctx, key, web.LocalRead)
+	case "instance":
+		serial, _ := strconv.ParseUint(key, 10, 64) // there is no instance 0
+		if resp, err := n.Client.Instance(n.Ctx, serial, web.LocalRead); err == nil {
+			return resp.Value.Name
+		}
+		return ""
+	}
+	if err == nil {
+		return key
+	}
+	return ""
+}
+
+// describeObject returns a phrase such as "pool lab", or "a pool" if the key is empty.
+func (n *Narrator) describeObject(kind, key string) ui.Phrase {
+	if key == "" {
+		article := "a "
+		if kind == "instance" {
+			article = "an "
+		}
+		return ui.PlainPhrase(article + kind)
+	}
+	return ui.Phrase{{Text: kind + " "}, n.ObjectLink(kind, key)}
+}
+
+// LinkPoolIn links the name after "pool" or "Pool" in a sentence to the pool's page.
+func (n *Narrator) LinkPoolIn(text, pool string) ui.Phrase {
+	// Leave out the first letter, to match both "pool" and "Pool".
+	before, after, found := strings.Cut(text, "ool "+pool)
+	if !found || pool == "" {
+		return ui.PlainPhrase(text)
+	}
+	return ui.Phrase{{Text: before + "ool "}, n.ObjectLink("pool", pool)}.Append(after)
+}
+
+// seatEventTemplates has a sentence for each seat event, keyed by "event" or "event cause". [ui.ExpandTemplate]
+// explains the syntax.
+var seatEventTemplates = map[string]string{
+	"refused":                 "{user} was denied {what}[ on {machine}]{times}",
+	"lease_began":             "{user} checked out {what} from {pool} on {machine}{times}",
+	"lease_seen":              "{user} was seen using {what} in {pool} on {machine}{times}",
+	"denial_seen":             "{user} was denied {what} on {machine} by the server of {pool}{times}",
+	"standby_granted":         "{user} got a standby seat of {what} on {machine} during a network outage",
+	"outage_denial":           "{user} was denied {what} on {machine} during a network outage{times}",
+	"queueing_seen":           "{user} joined the server's queue for {what} in {pool}{times}",
+	"dequeueing_seen":         "{user} left the server's queue for {what} in {pool}{times}",
+	"lease_lingers":           "{user} checked in {what} on {machine}{times}; {pool} held it for the linger time",
+	"lease_ended":             "{whose} {seat} on {machine} ended{times}",
+	"lease_ended returned":    "{user} checked in {what} on {machine}{times}",
+	"lease_ended revoked":     "{by} revoked {whose} {seat} on {machine}[, with the note “{note}”]",
+	"lease_withdrawn revoked": "{by} revoked {whose} {seat} on {machine}[, with the note “{note}”]",
+	"lease_ended idle":        "{whose} {seat} on {machine} was reclaimed{times} because the program was idle",
+	"lease_ended ran_out":     "{whose} {seat} on {machine} expired{times}[; the program was last seen on {heard}]",
+	"lease_ended lingered":    "{whose} {seat} was released to {pool} after the linger time",
+	"lease_ended replaced":    "{whose} {seat} on {machine} was replaced by a new lease, such as a borrowed seat",
+	"lease_ended pool_ended": "{whose} {seat} on {machine} ended because {pool} was no longer available[, " +
+		"after a change by {by}]",
+	"cost_changed": "{whose} {seat} in {pool} moved to a contract with a different cost in units",
+	"ticket_began": "{user} joined the queue for {what} in {pool}{times}",
+	"lease_withdrawn": "{whose} {seat} on {machine} was withdrawn[ by {by}]; " +
+		"{pool} held it until the program was certain to have stopped",
+	"ticket_moved":          "{whose} place in the queue for {what} moved to {pool}",
+	"offer_made":            "{user} was offered {what} in {pool}{times}",
+	"offer_withdrawn":       "{whose} offer of {what} in {pool} was withdrawn",
+	"ticket_ended":          "{whose} queued request for {what} ended",
+	"ticket_ended returned": "{user} left the queue for {what}{times}",
+	"ticket_ended claimed":  "{user} claimed the offer of {what}",
+	"ticket_ended ran_out":  "{whose} place in the queue for {what} expired because the program stopped polling",
+	"ticket_ended pool_ended": "{whose} queued request for {what} ended because {pool} " +
+		"was no longer available[, after a change by {by}]",
+	"ticket_ended impossible": "{whose} queued request for {what} ended because {pool} " +
+		"could no longer serve it[ after a change by {by}]",
+	"project_converted": "{user} {swapped} a token of {what}",
+}
+
+// DescribeSeatEvent returns the sentence for an event. actor is who caused it, if known. withName is false on the
+// page about the person, where their name is left out.
+func (n *Narrator) DescribeSeatEvent(event apiv1.PersonEvent, actor ui.Phrase, withName bool) ui.Phrase {
+	seat := event.Seat
+	template := cmp.Or(seatEventTemplates[seat.Event+" "+seat.Cause],
+		seatEventTemplates[seat.Event], "{whose} {seat} changed")
+	if strings.HasPrefix(template, "{by}") && actor == nil {
+		template = "{whose} {seat} on {machine} was revoked"
+	}
+	if !withName {
+		template = seatTemplateWithoutName(template, n.IsSelf(seat.User))
+	}
+	sentence := ui.ExpandTemplate(template, func(placeholder string) ui.Phrase {
+		return n.fillSeatPlaceholder(placeholder, event, actor)
+	}).Append(".")
+	if seat.Event == "refused" {
+		denial := Denial{apiv1.Code(seat.Cause), event.Detail, event.Facts}
+		const pastTense = true
+		reason := ExplainDenial(n.Request, denial, pastTense)
+		sentence = append(sentence.Append(" "), n.LinkPoolIn(reason, seat.Pool)...)
+	}
+	return sentence
+}
+
+// seatTemplateWithoutName rewrites a template for the page about its user. "{user} was denied" becomes "You were
+// denied" on the viewer's own page, and "Was denied" on another person's.
+func seatTemplateWithoutName(template string, isSelf bool) string {
+	rest, startsWithUser := strings.CutPrefix(template, "{user} ")
+	switch {
+	case startsWithUser && isSelf:
+		template = "You " + strings.Replace(rest, "was ", "were ", 1)
+	case startsWithUser && strings.HasPrefix(rest, "{"):
+	// Keep the name, because the placeholder after it can't be capitalised.
+	case startsWithUser:
+		template = rest
+	}
+	possessive := "the"
+	if isSelf {
+		possessive = "your"
+	}
+	capitalised := ui.Sentence(strings.ReplaceAll(template, "{whose}", possessive))
+	return strings.TrimSuffix(capitalised, ".")
+}
+
+// fillSeatPlaceholder returns the text for a placeholder of seatEventTemplates.
+func (n *Narrator) fillSeatPlaceholder(placeholder string, event apiv1.PersonEvent, actor ui.Phrase) ui.Phrase {
+	seat := event.Seat
+	switch placeholder {
+	case "user":
+		return ui.Phrase{n.PersonLink(seat.User)}
+	case "whose":
+		return ui.Phrase{n.PersonLink(seat.User), {Text: "'s"}}
+	case "by":
+		return actor
+	case "pool":
+		return n.describeObject("pool", seat.Pool)
+	case "what", "seat":
+		return n.describeSeats(seat, placeholder == "seat")
+	case "heard":
+		return ui.PlainPhrase(n.FormatTimeOr(seat.LastHeard, ""))
+	}
+	// Converting a project releases one token (a negative number of seats) and checks out another.
+	conversionVerb := "checked out"
+	if seat.Seats < 0 {
+		conversionVerb = "released"
+	}
+	times := ""
+	if event.Times > 1 {
+		times = " " + humanize.Plural(event.Times, "time")
+	}
+	texts := map[string]string{"machine": seat.Client, "note": event.Note, "swapped": conversionVerb, "times": times}
+	return ui.PlainPhrase(texts[placeholder])
+}
+
+// describeSeats returns a phrase such as "cad", "seat of cad" or "4 seats of cad".
+func (n *Narrator) describeSeats(seat apiv1.AuditSeat, asSeat bool) (out ui.Phrase) {
+	// Seats is negative if the event has released them.
+	if seats := max(seat.Seats, -seat.Seats); seats > 1 {
+		out = ui.PlainPhrase(humanize.Plural(int(seats), "seat") + " of ")
+	} else if asSeat {
+		out = ui.PlainPhrase("seat of ")
+	}
+	product := n.ProductLink(seat.Product)
+	// A program may ask for a product that doesn't exist.
+	code := apiv1.Code(seat.Cause)
+	if code == apiv1.CodeNoPool || code == apiv1.CodeProductNotInPool || code == apiv1.CodePoolNotFound {
+		product.URL = ""
+	}
+	project := ""
+	if seat.Project != "" {
+		project = " for project " + seat.Project
+	}
+	return append(out, product).Append(project)
+}

@@ -1,5 +1,18 @@
 package wording
 
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/humanize"
+)
+
 // entryTemplate is the sentence with which the console describes one kind of audit entry. An entry records a request
 // and its result. The first template whose kind and condition match is used.
 //
@@ -255,4 +268,188 @@ var entryTemplates = []entryTemplate{
 	{kind: "post_notices", verb: "queued/queue", object: "notifications"},
 	{kind: "note_delivery", condition: "delivered", verb: "delivered/deliver", object: "notification {delivery}"},
 	{kind: "note_delivery", verb: "failed/fail", object: "to deliver notification {delivery}[: {reason}]"},
+}
+
+// AddChangeTable lists the old and the new value of each changed field.
+func (e *Entry) AddChangeTable(page *ui.Page) {
+	if len(e.row.Changes) == 0 {
+		return
+	}
+	table := page.AddTable("Changes", "", "Field", "Before", "After")
+	for _, change := range e.row.Changes {
+		described := e.describeChange(change)
+		before, after := described.before, described.after
+		// For a list, before has only the removed names and after only the added ones, so they read "with ann".
+		if described.isList && before != "" {
+			before = "with " + before
+		}
+		if described.isList && after != "" {
+			after = "with " + after
+		}
+		table.AddRow(strings.TrimSuffix(ui.Sentence(described.label), "."), before, after)
+	}
+	e.Paginate(table)
+}
+
+// AddSeatTable lists the seats that the entry affected.
+func (e *Entry) AddSeatTable(page *ui.Page) {
+	if len(e.row.Seats) == 0 || e.row.Outcome != "ok" {
+		return
+	}
+	table := page.AddTable("Affected seats", "", "What", "Cost centre", "")
+	for _, seat := range e.row.Seats {
+		history := ui.Link{
+			Text:    "Lease history",
+			URL:     "/audit" + ui.QueryString("lease", humanize.FormatUint(seat.Lease)),
+			Subject: fmt.Sprint("lease ", seat.Lease),
+		}
+		var actions []ui.Link
+		if seat.Lease != 0 {
+			actions = []ui.Link{history}
+		}
+		table.AddRow(e.describeSeat(seat).Cell(), seat.CostCentre, actions)
+	}
+	table.FixedOrder = true
+	e.Paginate(table)
+	if e.row.SeatsOmitted > 0 {
+		page.AddNote("warn", nil, "%s didn't fit into this audit entry.",
+			humanize.Plural(e.row.SeatsOmitted, "more change"))
+	}
+}
+
+// AddRequestTable lists the request's fields that have a label. The others are hashes, keys and the like.
+func (e *Entry) AddRequestTable(page *ui.Page) {
+	table := page.AddTable("Request details", "The audit trail has no further details.")
+	request := decodeObject(e.row.Subject)
+	if settings, ok := request["settings"]; ok {
+		e.addRequestField(table, "", settings)
+	} else {
+		e.addRequestField(table, "", request)
+	}
+}
+
+// addRequestField adds the rows for a decoded JSON value, whose path is such as "pool.products.cad.cap".
+func (e *Entry) addRequestField(table *ui.Section, path string, value any) {
+	if object, ok := value.(map[string]any); ok {
+		for _, name := range ui.SortedKeys(object) {
+			e.addRequestField(table, humanize.JoinNonEmpty(".", path, name), object[name])
+		}
+		return
+	}
+	// Each named object in a list, such as a product, gets its own rows, and the list then gets none.
+	// A list of quantities (objects with "n") stays in one row.
+	itemsHaveRows := false
+	items, _ := value.([]any)
+	for _, item := range items {
+		if object, ok := item.(map[string]any); ok && object["name"] != nil && object["n"] == nil {
+			e.addRequestField(table, path+"."+formatJSON(object["name"]), object)
+			itemsHaveRows = true
+		}
+	}
+	if value != nil && !itemsHaveRows {
+		e.addRequestRow(table, path, value)
+	}
+}
+
+// addRequestRow adds one row for a value, if its field has a label.
+func (e *Entry) addRequestRow(table *ui.Section, path string, value any) {
+	const productsAreNotQuantities = false
+	path = strings.TrimSuffix(path, "_ms")
+	label, field := describeField(strings.TrimPrefix(path, "pool."), productsAreNotQuantities)
+	// A nested object's name is already part of the labels of its other fields.
+	isNestedName := field == "name" && strings.Count(path, ".") >= 2
+	if fieldLabels[field] != "" && !isNestedName {
+		table.AddFact(strings.TrimSuffix(ui.Sentence(label), "."), e.formatValue(field, formatJSON(value)))
+	}
+}
+
+// SpreadsheetRows describes the whole entry, as rows for a spreadsheet.
+func (e *Entry) SpreadsheetRows() (lines [][]string) {
+	add := func(text ui.Phrase, seat apiv1.AuditSeat, refused bool) {
+		// Truncate the text, because a cell in Excel holds at most 32,767 UTF-16 units.
+		lines = append(lines, []string{
+			e.row.Time.In(e.Zone).Format(time.DateTime), e.Actor().String(), fmt.Sprintf("%.16000s", text), seat.User,
+			seat.Pool, seat.Product, humanize.YesNo(refused), humanize.FormatUint(e.row.Seq),
+		})
+	}
+	if !e.isOnlyAboutSeats() {
+		action := e.describeAction(len(e.row.Changes)) // with all of its changes
+		pool := e.firstText("pool.name|result.pool.pool.name")
+		add(action, apiv1.AuditSeat{Pool: pool}, e.row.Outcome != "ok")
+	}
+	for _, seat := range e.row.Seats {
+		add(e.describeSeat(seat), seat, seat.Event == "refused")
+	}
+	return lines
+}
+
+// This part looks up values in the JSON of an audit entry, and formats them for the sentences that describe the entry.
+
+// decodeValues returns the fields of an entry's request (its Subject), with those of its result below "result".
+func decodeValues(row apiv1.AuditRow) map[string]any {
+	values := decodeObject(row.Subject)
+	values["result"] = decodeObject(row.Result)
+	return values
+}
+
+func decodeObject(text json.RawMessage) map[string]any {
+	object := map[string]any{}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	_ = decoder.Decode(&object) // an entry may have no subject or result
+	return object
+}
+
+// firstValue returns the first non-empty value among alternative paths, such as "pool.name|result.pool".
+func (e *Entry) firstValue(paths string) any {
+	for path := range strings.SplitSeq(paths, "|") {
+		var value any = e.values
+		for step := range strings.SplitSeq(path, ".") {
+			inner, _ := value.(map[string]any)
+			value = inner[step]
+		}
+		isEmpty := value == nil || value == "" || value == any(false)
+		if !isEmpty {
+			return value
+		}
+	}
+	return nil
+}
+
+func (e *Entry) firstText(paths string) string { return formatJSON(e.firstValue(paths)) }
+
+// formatJSON formats a decoded JSON value. A list of quantities reads "5 in primary, 2 in extranet".
+func formatJSON(value any) string {
+	switch x := value.(type) {
+	case nil:
+		return ""
+	case []any:
+		list := make([]string, len(x))
+		for i, item := range x {
+			list[i] = formatJSON(item)
+		}
+		return humanize.AbbreviateList(list)
+	case map[string]any:
+		return formatJSONObject(x)
+	}
+	return fmt.Sprint(value)
+}
+
+// formatJSONObject formats a move of seats, a quantity, or the members of a group. It tells them apart by their fields.
+func formatJSONObject(object map[string]any) string {
+	field := func(name string) string { return formatJSON(object[name]) }
+	_, hasSeats := object["seats"]
+	isMove := hasSeats && object["to"] != nil
+	isQuantity := object["name"] != nil
+	switch {
+	case isMove: // "3 from pool a to pool b", or "3 unused to pool b"
+		source := "unused"
+		if object["from"] != nil {
+			source = "from pool " + field("from")
+		}
+		return humanize.JoinNonEmpty(" ", field("seats"), source, "to pool "+field("to"))
+	case isQuantity: // "5 in primary"
+		return cmp.Or(field("n"), "0") + " in " + field("name")
+	}
+	return humanize.JoinNonEmpty(", ", field("users"), field("machines"), field("networks"))
 }

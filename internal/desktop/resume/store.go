@@ -15,14 +15,25 @@
 package resume
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"math"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/gofrs/flock"
+
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/atomicfile"
+	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // maxMarks is the number of leases that a store remembers. Each checkout reads them all.
@@ -119,5 +130,311 @@ func (s Store) removeStaleBoots() {
 		if info, err := boot.Info(); err == nil && time.Since(info.ModTime()) > staleAfter {
 			_ = os.RemoveAll(filepath.Join(parent, boot.Name())) // the next start tries again
 		}
+	}
+}
+
+// Never is the delay for a program that keeps running when the process that holds its seat dies.
+const Never time.Duration = math.MaxInt64
+
+type delayKey struct{}
+
+// WithDelay returns a context for checkouts whose program may keep running for delay after this process has died.
+// Another program may resume such a lease only after the delay, so that the two never use one seat together.
+func WithDelay(ctx context.Context, delay time.Duration) context.Context {
+	return context.WithValue(ctx, delayKey{}, delay)
+}
+
+// DelayOf returns what WithDelay has set, or 0.
+func DelayOf(ctx context.Context) time.Duration {
+	delay, _ := ctx.Value(delayKey{}).(time.Duration)
+	return delay
+}
+
+// endingPrefix begins the name of a file that suspends a Mark, the local record that allows a lease to be resumed. Each
+// request creates its own file, because two requests may overlap.
+const endingPrefix = "ending-"
+
+// Ending prevents leases from being resumed while a request that ends them is under way. It suspends each lease's Mark
+// by creating a file in the mark's directory, and maps those files to their marks. If the process dies during the
+// request, the marks stay suspended.
+type Ending map[string]*Mark
+
+// SuspendForCheckIn must be called before a lease is checked in.
+func (s Store) SuspendForCheckIn(handle string) Ending {
+	e := Ending{}
+	if !s.isDisabled() {
+		e.suspend(s.markOf(handle))
+	}
+	return e
+}
+
+// SuspendForCheckout must be called before a checkout is sent, because it may replace leases (rule K9).
+func (s Store) SuspendForCheckout(checkout apiv1.Checkout) Ending {
+	if checkout.Replaces == nil {
+		return nil
+	}
+	e := s.SuspendForCheckIn(checkout.Replaces.Handle)
+	if checkout.BorrowDays == 0 {
+		return e
+	}
+	// Several leases can share one seat, and a borrow that replaces one of them ends them all. The request has only one
+	// handle, so suspend every lease of the product that may share a seat. Suspend unreadable marks too, because their
+	// owners may just be writing them.
+	for _, m := range s.listMarks() {
+		readable := m.read()
+		mayShareSeat := m.Seat != "" && m.Product == checkout.Product
+		if !readable || mayShareSeat {
+			e.suspend(m)
+		}
+	}
+	return e
+}
+
+// suspend creates the file that suspends a mark. If it can't, it removes the mark to be safe.
+func (e Ending) suspend(m *Mark) {
+	file, err := os.CreateTemp(m.dir, endingPrefix)
+	switch {
+	case err == nil:
+		_ = file.Close() // it is empty
+		e[file.Name()] = m
+	case !errors.Is(err, os.ErrNotExist):
+		m.Remove()
+	}
+}
+
+// Finish records the result of the request. mayHaveEnded must be true unless every attempt has certainly failed.
+func (e Ending) Finish(mayHaveEnded bool) {
+	for file, m := range e {
+		if mayHaveEnded {
+			m.Remove()
+		} else {
+			_ = atomicfile.Remove(file)
+		}
+	}
+}
+
+// ErrInUse means that another program owns a lease's handle.
+var ErrInUse = errors.New("another program is using the lease")
+
+// mustExist is the flag for tryLock and write that, unlike os.O_CREATE, doesn't create a missing file.
+const mustExist = 0
+
+// Mark is the local record of a lease that may be resumed: a directory with a lock file and lease.json. Only the
+// process that holds the lock, the mark's owner, may start a program with the lease. To resume the lease is to start
+// another program with it, once the previous program has stopped.
+//
+// Its methods are not safe for concurrent use. RecordProgramStopped, Unlock and Remove do nothing on a nil Mark.
+type Mark struct {
+	record
+	store Store
+	dir   string
+	lock  *flock.Flock
+}
+
+// record is the content of lease.json.
+type record struct {
+	apiv1.Lease `json:"lease"`
+	Nodes       []string `json:"nodes"`
+	// BootID identifies the machine's current boot, and LockID the lock file. They distinguish the mark from its
+	// copies.
+	BootID string `json:"boot"`
+	LockID string `json:"lock_id"`
+	// ProgramStopped is true if the program is known to have stopped. Otherwise it may outlive the mark's owner by
+	// ResumeDelay. AbandonedAt is when a process first found that the owner had died, as a reading of the clock
+	// Store.Now.
+	ProgramStopped bool           `json:"stopped,omitempty"`
+	ResumeDelay    time.Duration  `json:"delay_ns,omitempty"`
+	AbandonedAt    *time.Duration `json:"abandoned_ns,omitempty"`
+}
+
+func (m *Mark) lockPath() string   { return filepath.Join(m.dir, "lock") }
+func (m *Mark) recordPath() string { return filepath.Join(m.dir, "lease.json") }
+
+func (m *Mark) tryLock(flag int) error {
+	m.lock = flock.New(m.lockPath(), flock.SetFlag(os.O_RDWR|flag))
+	locked, err := m.lock.TryLock()
+	if err == nil && !locked {
+		return ErrInUse
+	}
+	return err
+}
+
+// read loads lease.json into the mark, and reports whether it succeeded.
+func (m *Mark) read() bool {
+	m.record = record{}
+	saved, err := text.ReadFile(m.recordPath())
+	return err == nil && json.Unmarshal(saved, &m.record) == nil
+}
+
+// write changes the file in place, because a rename could bring back a mark that another process has removed.
+func (m *Mark) write(flag int) bool {
+	file, err := os.OpenFile(m.recordPath(), os.O_WRONLY|os.O_TRUNC|flag, 0o600)
+	if err != nil {
+		return false
+	}
+	err = json.NewEncoder(file).Encode(m.record)
+	return errors.Join(err, file.Close()) == nil
+}
+
+// reloadAndValidate reloads the mark. It reports whether the mark is the original and not a copy of the directory, and
+// no request can have ended its lease. A request that may end the lease first suspends the mark, by creating an
+// ending-* file.
+func (m *Mark) reloadAndValidate() bool {
+	files, err := os.ReadDir(m.dir)
+	suspends := func(file os.DirEntry) bool { return strings.HasPrefix(file.Name(), endingPrefix) }
+	if err != nil || slices.ContainsFunc(files, suspends) || !m.read() {
+		return false
+	}
+	return m.BootID == m.store.BootID && m.LockID != "" && m.LockID == fileID(m.lockPath())
+}
+
+// pollProgramStopped reports whether the last program can't be running any more. The caller has the lock. If the mark's
+// owner has died, the first call records the time, and the program counts as stopped ResumeDelay later.
+func (m *Mark) pollProgramStopped() bool {
+	if m.ProgramStopped {
+		return true
+	}
+	if isSharedResource := m.SeatNumbers != nil; isSharedResource {
+		// Work that a job has started on a shared resource, such as a test rig, may continue after the job has died.
+		return false
+	}
+	if m.AbandonedAt == nil {
+		m.AbandonedAt = new(m.store.Now())
+		m.write(mustExist)
+	}
+	return m.store.Now()-*m.AbandonedAt >= m.ResumeDelay
+}
+
+// RecordProgramStopped records that the program has stopped, and lets the next one have the lease.
+func (m *Mark) RecordProgramStopped() {
+	if m != nil {
+		m.ProgramStopped = true
+		m.write(mustExist)
+		m.Unlock()
+	}
+}
+
+// Unlock releases the mark without recording that the program has stopped, as if its owner had died.
+func (m *Mark) Unlock() {
+	if m != nil && m.lock != nil {
+		_ = m.lock.Close()
+	}
+}
+
+// Remove removes the mark, so that nobody resumes its lease.
+func (m *Mark) Remove() {
+	if m == nil {
+		return
+	}
+	// Remove lease.json first. If the lock or an ending-* file went first, another program could resume the lease.
+	err := atomicfile.Remove(m.recordPath())
+	m.Unlock()
+	if err == nil || errors.Is(err, os.ErrNotExist) {
+		_ = os.RemoveAll(m.dir)
+	}
+}
+
+// Search finds the stored leases that a checkout may resume at a site that a network partition has isolated. A Mark is
+// this machine's record of one such lease. The caller gets a mark from Next, asks a node to extend its lease, and then
+// calls ClaimMark. The search owns (keeps locked) the unclaimed marks until it is closed, so that no other program
+// resumes them.
+type Search struct {
+	store       Store
+	checkout    apiv1.Checkout
+	nodes       []string
+	lockedMarks []*Mark
+	// replacedMark is the mark of the lease that the checkout replaces, until Next has considered it.
+	replacedMark *Mark
+}
+
+// Search begins a search among the leases from the cluster that has these nodes. It fails with ErrInUse if the
+// checkout would replace a lease that another program has resumed.
+func (s Store) Search(checkout apiv1.Checkout, nodes []string) (*Search, error) {
+	search := &Search{store: s, checkout: checkout, nodes: nodes}
+	if checkout.Replaces == nil || s.isDisabled() {
+		return search, nil
+	}
+	m := s.markOf(checkout.Replaces.Handle)
+	err := m.tryLock(mustExist)
+	switch {
+	case errors.Is(err, ErrInUse):
+		return nil, err
+	case err == nil:
+		search.replacedMark = m
+		search.lockedMarks = append(search.lockedMarks, m)
+	}
+	return search, nil
+}
+
+// HasResumableLease reports whether a search would find a mark now.
+func (s Store) HasResumableLease(checkout apiv1.Checkout, nodes []string) bool {
+	search := &Search{store: s, checkout: checkout, nodes: nodes}
+	defer search.Close()
+	return search.Next() != nil
+}
+
+// Next returns a further mark whose program has stopped, or nil if there is none at the moment.
+func (search *Search) Next() *Mark {
+	replaced := search.replacedMark
+	search.replacedMark = nil
+	if replaced != nil && replaced.reloadAndValidate() && replaced.pollProgramStopped() {
+		return replaced
+	}
+	for _, m := range search.store.listMarks() {
+		if !m.read() || !search.matches(m) {
+			continue
+		}
+		// Locking also fails for the marks that this search already owns, so none is returned twice.
+		if err := m.tryLock(mustExist); err != nil {
+			continue
+		}
+		if m.reloadAndValidate() && m.pollProgramStopped() {
+			search.lockedMarks = append(search.lockedMarks, m)
+			return m
+		}
+		m.Unlock()
+	}
+	return nil
+}
+
+// matches reports whether a lease fits the checkout well enough to offer it to the node, which decides.
+func (search *Search) matches(m *Mark) bool {
+	checkout := search.checkout
+	known := func(node string) bool { return slices.Contains(search.nodes, node) }
+	return m.Product == checkout.Product && m.Count == max(checkout.Count, 1) &&
+		(checkout.Pool == "" || m.Pool == checkout.Pool) &&
+		names.Key(m.User) == names.Key(checkout.User) &&
+		names.Machine(m.Client) == names.Machine(checkout.Client) &&
+		slices.ContainsFunc(m.Nodes, known)
+}
+
+// ClaimMark records that a program is starting with a mark from Next, after a node has extended the lease. If it
+// returns true, the caller owns the mark; otherwise the program must not start. delay is how long the program may
+// outlive this process.
+func (search *Search) ClaimMark(m *Mark, delay time.Duration) bool {
+	if !m.reloadAndValidate() {
+		return false
+	}
+	m.ProgramStopped = false
+	m.AbandonedAt = nil
+	m.ResumeDelay = delay
+	if !m.write(mustExist) {
+		return false
+	}
+	search.lockedMarks = slices.DeleteFunc(search.lockedMarks, func(other *Mark) bool { return other == m })
+	return true
+}
+
+// RemoveLockedMarks removes the marks that the search owns.
+func (search *Search) RemoveLockedMarks() {
+	for _, m := range search.lockedMarks {
+		m.Remove()
+	}
+}
+
+// Close leaves the marks that the search owns to other programs.
+func (search *Search) Close() {
+	for _, m := range search.lockedMarks {
+		m.Unlock()
 	}
 }

@@ -1,10 +1,22 @@
+// Package chart turns reports into charts: figures, which the console draws into its pages, and pictures for files.
 package chart
 
 import (
+	"cmp"
 	"fmt"
+	"io"
 	"math"
 	"strconv"
+	"time"
 	"unicode/utf8"
+
+	"github.com/go-analyze/charts/chartdraw"
+	"github.com/go-analyze/charts/chartdraw/drawing"
+
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // The layout that the figures share, in pixels.
@@ -143,4 +155,257 @@ func formatTick(n uint64) string {
 		return formatDecimal(float64(n)/1e3, 1) + "k"
 	}
 	return fmt.Sprint(n)
+}
+
+// timeAxis returns a chart's horizontal axis, with up to a dozen ticks at whole hours, days or weeks.
+func timeAxis(points []stats.Point, step time.Duration) chartdraw.XAxis {
+	begin := points[0].From
+	end := points[0].From.Add(step)
+	for _, point := range points {
+		begin = minTime(begin, point.From)
+		end = maxTime(end, point.From.Add(step))
+	}
+	interval := timeTickInterval(end.Sub(begin))
+	// A tick without a label at each end makes the axis span the whole period.
+	ticks := []chartdraw.Tick{{Value: float64(begin.Unix())}}
+	// Truncating to weeks gives Mondays, because Go's zero time is a Monday.
+	for at := begin.Truncate(interval); !at.After(end); at = at.Add(interval) {
+		if at.Before(begin) {
+			continue
+		}
+		label := at.Format("Jan 2")
+		if interval < day {
+			label = at.Format("Jan 2, 15:04")
+		}
+		ticks = append(ticks, chartdraw.Tick{Value: float64(at.Unix()), Label: label})
+	}
+	return chartdraw.XAxis{Name: "UTC", Ticks: append(ticks, chartdraw.Tick{Value: float64(end.Unix())})}
+}
+
+// timeTickInterval returns the shortest round interval that divides a period into a dozen parts or fewer. The longest
+// interval is a year.
+func timeTickInterval(period time.Duration) time.Duration {
+	const maxParts = 12
+	intervals := []time.Duration{
+		time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, day, 2 * day, 7 * day, 14 * day, 28 * day, 91 * day,
+	}
+	for _, interval := range intervals {
+		if period <= maxParts*interval {
+			return interval
+		}
+	}
+	return 365 * day
+}
+
+func minTime(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return a
+	}
+	return b
+}
+
+func maxTime(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+// countAxis returns a chart's vertical axis, with up to ten ticks at whole numbers and room above the highest
+// value.
+func countAxis(name string, highest uint64) chartdraw.YAxis {
+	interval, _ := axisScale(highest+1, 10)
+	axis := chartdraw.YAxis{
+		Name:           name,
+		GridMajorStyle: chartdraw.Style{StrokeColor: grey.WithAlpha(50), StrokeWidth: 1},
+	}
+	for n := uint64(0); n <= highest+interval; n += interval {
+		axis.Ticks = append(axis.Ticks, chartdraw.Tick{Value: float64(n), Label: humanize.FormatUint(n)})
+	}
+	return axis
+}
+
+// People who confuse red and green can tell these colours apart.
+var (
+	blue        = drawing.ColorFromHex("0072b2")
+	vermilion   = drawing.ColorFromHex("d55e00")
+	grey        = drawing.ColorFromHex("555555")
+	dashes      = []float64{6, 4}
+	lineColours = []drawing.Color{
+		blue, drawing.ColorFromHex("009e73"), drawing.ColorFromHex("cc79a7"), drawing.ColorFromHex("e69f00"),
+		drawing.ColorFromHex("56b4e9"), grey,
+	}
+)
+
+// Format is a picture's file extension.
+type Format string
+
+// The formats of pictures.
+const (
+	SVG Format = ".svg"
+	PNG Format = ".png"
+)
+
+// Picture is a chart that can be drawn into a file, once.
+type Picture struct{ chart *chartdraw.Chart }
+
+// Empty reports that there is nothing to draw.
+func (p Picture) Empty() bool { return len(p.chart.Series) == 0 }
+
+// Draw writes the picture, with the report's notes below it.
+func (p Picture) Draw(w io.Writer, format Format, notes []string) error {
+	chart := p.chart
+	chart.Width = 1200
+	chart.Height = 480 + noteHeight*len(notes)
+	chart.TitleStyle.FontSize = 14
+	chart.TitleStyle.FontColor = drawing.ColorBlack
+	chart.Background.Padding = chartdraw.Box{
+		Top:    70,
+		Left:   25,
+		Right:  30,
+		Bottom: 15 + noteHeight*len(notes),
+		IsSet:  true,
+	}
+	if chart.XAxis.TickStyle.TextRotationDegrees != 0 {
+		chart.Background.Padding.Right = 100 // room for the last slanted label
+	}
+	chart.XAxis.Style.FontSize = 10
+	chart.YAxis.Style.FontSize = 10
+	chart.XAxis.NameStyle.FontSize = 10
+	// The library draws only a secondary axis on the left. Give the axis that type, and hide the real secondary one.
+	chart.YAxis.AxisType = chartdraw.YAxisSecondary
+	chart.YAxisSecondary.Style.Hidden = true
+	// The library would write the axis's name across its numbers, so the legend shows the name instead.
+	unit := chart.YAxis.Name
+	chart.YAxis.Name = ""
+	chart.Elements = []chartdraw.Renderable{legend(unit, chart.Series), footnotes(notes, chart.Height)}
+	if format == PNG {
+		return chart.Render(chartdraw.PNG, w)
+	}
+	return chart.Render(chartdraw.SVG, w)
+}
+
+// legend draws the key to the lines and dots below the title, and the unit above the vertical axis.
+func legend(unit string, all []chartdraw.Series) chartdraw.Renderable {
+	return func(r chartdraw.Renderer, canvas chartdraw.Box, style chartdraw.Style) {
+		write := func(text string, x, y int) int {
+			r.SetFont(style.GetFont())
+			r.SetFontColor(drawing.ColorBlack)
+			r.SetFontSize(10)
+			r.Text(text, x, y)
+			return r.MeasureText(text).Width()
+		}
+		const indent, abovePlot = 50, 20
+		x := canvas.Left + indent
+		y := canvas.Top - abovePlot
+		write(unit, textMargin, y)
+		for _, series := range all {
+			if series.GetName() == "" {
+				continue
+			}
+			drawLegendSample(r, series.GetStyle(), x, y)
+			const nameOffset, spacing = 32, 25
+			nameWidth := write(series.GetName(), x+nameOffset, y)
+			x += nameOffset + nameWidth + spacing
+		}
+	}
+}
+
+// drawLegendSample draws a dot or a short line in the style of a series, level with text on the given baseline.
+func drawLegendSample(r chartdraw.Renderer, style chartdraw.Style, left, baseline int) {
+	const width, aboveBaseline = 25, 4
+	y := baseline - aboveBaseline
+	r.ResetStyle()
+	if style.DotWidth > 0 {
+		r.SetFillColor(style.DotColor)
+		r.Circle(style.DotWidth, left+width/2, y)
+		r.Fill()
+		return
+	}
+	r.SetStrokeColor(style.StrokeColor)
+	r.SetStrokeWidth(style.StrokeWidth)
+	r.SetStrokeDashArray(style.StrokeDashArray)
+	r.MoveTo(left, y)
+	r.LineTo(left+width, y)
+	r.Stroke()
+}
+
+// The height of a note's line, and the distance of text from the picture's left edge, in pixels.
+const noteHeight, textMargin = 18, 8
+
+// footnotes draws the report's notes, because a picture is often passed on without the terminal's output.
+func footnotes(notes []string, bottom int) chartdraw.Renderable {
+	return func(r chartdraw.Renderer, _ chartdraw.Box, style chartdraw.Style) {
+		r.ResetStyle()
+		r.SetFont(style.GetFont())
+		r.SetFontColor(drawing.ColorBlack)
+		r.SetFontSize(9)
+		const baselineOffset = 10
+		top := bottom - noteHeight*len(notes)
+		for i, note := range notes {
+			r.Text("Note: "+note, textMargin, top+i*noteHeight+baselineOffset)
+		}
+	}
+}
+
+const noCapacity = 0
+
+// Denials charts the requests that got no seat at once, with a bar for each group. counts must be sorted by group.
+func Denials(counts []*replay.DenialCount, by string) *Bars {
+	bars := &Bars{
+		Label:         "Requests that were denied or had to wait, by " + by,
+		Unit:          "requests",
+		chronological: by == "hour" || by == "day",
+	}
+	name := func(c *replay.DenialCount) string { return cmp.Or(c.Group, humanize.CodeToWords(c.Reason)) }
+	var requests uint64
+	for i, count := range counts {
+		requests += count.Attempts
+		isLastOfGroup := i+1 == len(counts) || name(counts[i+1]) != name(count)
+		if isLastOfGroup {
+			bars.Add(name(count), requests, noCapacity)
+			requests = 0
+		}
+	}
+	if !bars.chronological {
+		bars.sortByValue()
+	}
+	return bars
+}
+
+// DenialsBySeats compares how many checkouts each number of seats would have denied.
+func DenialsBySeats(pool string, list []replay.Scenario) *Bars {
+	bars := &Bars{Label: pool + ": checkouts that would have been denied", Unit: "denials"}
+	for _, scenario := range list {
+		bars.Add(fmt.Sprintf("%d seats (%+d)", scenario.Size, scenario.SeatChange), scenario.Denials, noCapacity)
+	}
+	return bars
+}
+
+// UnservedBySeats compares the unserved requests for each number of seats. Unlike DenialsBySeats, it counts a user who
+// retries only once.
+func UnservedBySeats(list []replay.Scenario) *Bars {
+	bars := &Bars{Label: "Unserved requests", Unit: "requests"}
+	for _, scenario := range list {
+		bars.Add(humanize.Plural(scenario.Size, "seat"), scenario.Unserved, noCapacity)
+	}
+	return bars
+}
+
+// HoursHeld compares for how long each holder has had their seat at a given time.
+func HoursHeld(list []report.Holder, at time.Time) *Bars {
+	bars := &Bars{Label: "Hours since checkout", Unit: "hours"}
+	for _, holder := range list {
+		bars.Add(holder.User, uint64(max(0, at.Sub(holder.Since).Hours())), noCapacity)
+	}
+	return bars
+}
+
+// PoolPeaks compares the peaks of pools with their sizes.
+func PoolPeaks(pools []stats.Point) *Bars {
+	bars := &Bars{Label: "Peak usage", Unit: "peak"}
+	for _, point := range pools {
+		bars.Add(point.Pool, point.Peak, point.Size)
+	}
+	return bars
 }

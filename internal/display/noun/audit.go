@@ -124,3 +124,88 @@ func RepeatedDenials(entry apiv1.AuditRow) string {
 	}
 	return "also denied " + humanize.Plural(entry.Repeats, "time") + " before"
 }
+
+// tenYearsInDays is the coverage above which the exact number of days is of no interest.
+const tenYearsInDays = 3653
+
+// AuditCoverage says how many days of history will fit into a node's audit trail. If they are too few, next says
+// what to do.
+func AuditCoverage(node string, coverage *apiv1.HistoryReach) (summary, next string) {
+	days := humanize.Plural(coverage.ReachDays, "day")
+	switch {
+	case coverage.ReachDays == 0:
+		days = "less than a day"
+	case coverage.ReachDays > max(tenYearsInDays, coverage.WantedDays):
+		days = "more than ten years"
+	}
+	summary = fmt.Sprintf("at the current rate, the audit trail on %s will cover %s", node, days)
+	if coverage.ReachDays >= coverage.WantedDays {
+		return summary, ""
+	}
+	next = "Raise audit.total_bytes and restart the node, or set retention_days to what you need."
+	if coverage.KeepsRenewals {
+		next = "Lease renewals use extra space until the upgrade is finalised, a day after the last node's upgrade. " +
+			"Check again then."
+	}
+	target := humanize.Plural(coverage.WantedDays, "day")
+	return fmt.Sprintf("%s, which is less than the target of %s", summary, target), next
+}
+
+// This part has the messages that follow the erasure of a person's name from the cluster.
+
+// ScheduledBackupsNote says where an erased name remains, besides the backups that the cluster lists. The current
+// settings can't rule these out, because a node may have had different settings earlier.
+const ScheduledBackupsNote = "Scheduled backups still contain the name, on each node and in the directory that " +
+	"the node copies them to. They are deleted after five weeks, as long as the node keeps writing new ones. " +
+	"Copies made by a node's copy command remain until you delete them."
+
+// HostedBackupsNote explains the remaining backups to a hosted customer's administrator, who has no access to
+// the nodes.
+const HostedBackupsNote = "The license servers erase the name from their disks automatically. " +
+	"Backups and exports still contain it until the operator of this cluster deletes them."
+
+// SameNameWarning warns an operator that several hosted customers have a user with the name to be erased.
+func SameNameWarning(customers []string) string {
+	return fmt.Sprintf("This erases the name for %d hosted customers, "+
+		"and it may belong to a different person at each: %s.",
+		len(customers), strings.Join(customers, ", "))
+}
+
+// KeptHostNote says where the host of an erased person is still listed.
+func KeptHostNote(x apiv1.KeptMachine) string {
+	return fmt.Sprintf("Their host %s stays in %s %s, because it may affect who gets a seat. "+
+		"Remove it there if you no longer need it. The audit trail keeps it in the history of that %[2]s.",
+		x.Machine, x.Kind, x.Name)
+}
+
+// BlockColumns defines how blocked users are displayed. Each [Column] has a name for the command line, its
+// visibility there, a title for the console, and a value.
+var BlockColumns = Table[apiv1.Block]{
+	{"user", inBoth, "User", func(x apiv1.Block) any { return x.Name }},
+	{"since", inBoth, "Since", func(x apiv1.Block) any { return x.Since }},
+	{"customer", inBoth, "Customer", func(x apiv1.Block) any { return x.Customer }},
+	{"by", inBoth, "Blocked by", func(x apiv1.Block) any {
+		if x.ByOperator {
+			return "operator"
+		}
+		return "customer"
+	}},
+}
+
+// BlockEffects calls report for each effect of blocking a user, such as ("remove", "2 queued requests").
+// The verb is separate, so that the caller can choose its tense.
+func BlockEffects(change apiv1.BlockChange, report func(verb, object string)) {
+	reportIf := func(applies bool, verb, object string) {
+		if applies {
+			report(verb, object)
+		}
+	}
+	report("block", humanize.JoinNonEmpty(" of customer ", change.Name+" in all pools and instances", change.Customer))
+	leases := humanize.Plural(change.Leases, "lease")
+	reportIf(change.Leases > 0, "revoke", leases+"; a running program stops at its next renewal")
+	reportIf(change.Tickets > 0, "remove", humanize.Plural(change.Tickets, "queued request"))
+	reportIf(len(change.Instances) > 0, "block", "their named-user license on "+strings.Join(change.Instances, ", "))
+	tokens := humanize.Plural(len(change.Tokens), "token")
+	reportIf(len(change.Tokens) > 0, "revoke", tokens+": "+strings.Join(change.Tokens, ", "))
+	reportIf(len(change.Pools) > 0, "remove", "them from the reservations of pool "+strings.Join(change.Pools, ", "))
+}

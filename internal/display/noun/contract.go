@@ -3,9 +3,11 @@ package noun
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -237,3 +239,196 @@ func UsersToRemove(c apiv1.Contract) (lines []string) {
 	}
 	return lines
 }
+
+// TermsOf converts a product's terms for the API. It returns nil if there are none.
+func TermsOf(t signed.Terms) *apiv1.Terms {
+	if t.IsZero() {
+		return nil
+	}
+	out := &apiv1.Terms{
+		Seat:        string(t.Seat),
+		Sessions:    t.Sessions,
+		Uses:        t.Uses,
+		Cost:        t.Cost,
+		IdleMinutes: t.IdleMinutes,
+		Values:      t.Values,
+	}
+	if b := t.Borrow; b != nil {
+		out.BorrowDays = new(b.Days)
+		out.EarlyReturn = b.EarlyReturn
+		out.Moves = b.Moves
+	}
+	return out
+}
+
+var seatKinds = map[signed.SeatKind]string{
+	signed.SeatPersonMachine: "user on a host", signed.SeatPerson: "user", signed.SeatMachine: "host",
+}
+
+// DescribeTerms describes the license terms of a product, with one line for each. t may be nil.
+func DescribeTerms(product string, terms *apiv1.Terms) (lines []string) {
+	if terms == nil {
+		return nil
+	}
+	addLine := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	if terms.Seat != "" {
+		sessions := "any number of sessions"
+		if terms.Sessions > 0 {
+			sessions = "at most " + humanize.Plural(terms.Sessions, "session")
+		}
+		addLine("each %s takes one seat of %s, with %s", seatKinds[signed.SeatKind(terms.Seat)], product, sessions)
+	}
+	if terms.Uses != "" {
+		addLine("a seat of %s costs %s of product %s", product, humanize.Plural(terms.Cost, "unit"), terms.Uses)
+	}
+	if terms.IdleMinutes > 0 {
+		addLine("an idle seat of %s can be released after %s at the earliest",
+			product, humanize.Plural(terms.IdleMinutes, "minute"))
+	}
+	switch {
+	case terms.BorrowDays == nil:
+	case *terms.BorrowDays == 0:
+		addLine("%s can't be borrowed", product)
+	case terms.Moves != nil:
+		addLine("%s can be borrowed for at most %s, locked to a host, with up to %s in 12 months",
+			product, humanize.Plural(*terms.BorrowDays, "day"), humanize.Plural(*terms.Moves, "move"))
+	case terms.EarlyReturn:
+		addLine("%s can be borrowed for at most %s, and can be returned early",
+			product, humanize.Plural(*terms.BorrowDays, "day"))
+	default:
+		addLine("%s can be borrowed for at most %s, and can't be returned early",
+			product, humanize.Plural(*terms.BorrowDays, "day"))
+	}
+	if len(terms.Values) > 0 {
+		addLine("%s has the custom values %s", product, FormatCustomValues(terms.Values))
+	}
+	return lines
+}
+
+// FormatCustomValues formats a vendor's custom values as name="value" pairs, sorted by name.
+func FormatCustomValues(values map[string]string) string {
+	var pairs []string
+	for _, name := range sortedKeys(values) {
+		pairs = append(pairs, fmt.Sprintf("%s=%q", name, values[name]))
+	}
+	return strings.Join(pairs, ", ")
+}
+
+// ContractTerms describes the extra seats, update periods and license terms of a contract's products.
+func ContractTerms(c apiv1.Contract) (lines []string) {
+	for _, x := range ContractProductsOf(c) {
+		if x.Extra != nil {
+			for _, extra := range *x.Extra {
+				lines = append(lines, DescribeExtraSeats(x.Name, extra.Quantity, extra.Start, extra.Expiry))
+			}
+		}
+		if x.UpdatesUntil != nil {
+			lines = append(lines, DescribeUpdates(x.Name, *x.UpdatesUntil))
+		}
+		lines = append(lines, DescribeTerms(x.Name, x.Terms)...)
+	}
+	return lines
+}
+
+// ReplacedRevisionNotes warns about each future revision that a newly loaded revision replaces (rule C3).
+func ReplacedRevisionNotes(c apiv1.Contract) (lines []string) {
+	reason := "had not started yet"
+	if c.Ended {
+		reason = "was for a later period"
+	}
+	for _, revision := range c.Dropped {
+		lines = append(lines, fmt.Sprintf("Revision %d replaces revision %d, which %s. "+
+			"If you bought both, ask the vendor to sign the replaced one again with a higher revision number.",
+			c.Revision, revision, reason))
+	}
+	return lines
+}
+
+// RevokedRevisionNotes says which future revisions were dropped because their key was revoked.
+func RevokedRevisionNotes(x apiv1.VendorKeyChange) (lines []string) {
+	if x.Dropped == nil {
+		return nil
+	}
+	for _, d := range *x.Dropped {
+		lines = append(lines, fmt.Sprintf("Contract %s loses revision %d, which was signed with that key and "+
+			"had not started yet. If the revision is genuine, ask the vendor to sign it again with a higher number.",
+			d.Contract, d.Revision))
+	}
+	return lines
+}
+
+type vendor = apiv1.Vendor
+
+// VendorColumns defines how the software vendors whose contracts a cluster accepts are displayed. Each [Column] has a
+// name for the command line, its visibility there, a title for the console, and a value. If a name has a "|", scripts
+// see its left side and people its right.
+var VendorColumns = Table[vendor]{
+	{"name", inList, "Vendor", func(x vendor) any { return x.Name }},
+	{"admitted|added", inList, "Added", func(x vendor) any { return valueOr(x.Admitted, "with the cluster") }},
+	{"removed", inList, "Removed", func(x vendor) any { return valueOr(x.Removed, "") }},
+	{"keys in force|active keys", inList, "Active keys", func(x vendor) any { return x.Keys }},
+}
+
+// SignedUsageFile returns a signed usage report as a file with one document on each line. The vendor checks
+// it with `licet verify`.
+func SignedUsageFile(u apiv1.ContractUsage) []byte {
+	documents := strings.Fields(u.Document + " " + u.Proof + " " + u.FullDocument)
+	return []byte(strings.Join(documents, "\n") + "\n")
+}
+
+// DescribeVendorChange returns the confirmation after a vendor was added, restored or removed.
+func DescribeVendorChange(x apiv1.Vendor) string {
+	if x.Removed != nil {
+		return fmt.Sprintf("Vendor %s is removed, along with %s and %s.",
+			x.Name, humanize.Plural(x.Contracts, "contract"), humanize.Plural(x.Tokens, "token"))
+	}
+	text := fmt.Sprintf("The cluster accepts contracts from vendor %s that are signed with key %s.",
+		x.Name, strings.Join(x.Keys, " or "))
+	if x.Contracts > 0 {
+		text += " The vendor is restored with " + humanize.Plural(x.Contracts, "contract") + "."
+	}
+	return text
+}
+
+// FollowsContracts reports whether a pool takes its size and products from its contracts automatically (rule P11).
+func FollowsContracts(d apiv1.PoolDefinition) bool { return d.Follow != nil && *d.Follow }
+
+// ShortfallWarning warns about purchased seats that no pool can grant, and names the command that fixes this.
+func ShortfallWarning(c apiv1.Contract, shortfall apiv1.Shortfall) Warning {
+	var why, next string
+	update := "licet pool update " + shortfall.Pool
+	switch shortfall.Cause {
+	case "no_pool":
+		why = "no pool takes " + shortfall.Product + " from contract " + c.ID
+		next = "Add the contract and the product to a pool with `licet pool edit POOL`, or run " +
+			"`licet pool create NAME --contract " + c.ID + " --product " + shortfall.Product + " --follow`."
+	case "inactive":
+		why = "pool " + shortfall.Pool + " is inactive"
+		next = "Run `licet pool activate " + shortfall.Pool + "`."
+	case "expired":
+		why = "pool " + shortfall.Pool + " has expired"
+		next = "Extend it with `" + update + " --valid-until DATE`."
+	case "cap":
+		why = "pool " + shortfall.Pool + " has a cap for " + shortfall.Product
+		next = fmt.Sprintf("Unless that is deliberate, raise the cap by %d, or give the pool all that you buy with "+
+			"`%s --follow --product %s=0`.", shortfall.Bought-shortfall.Usable, update, shortfall.Product)
+	case "size":
+		why = "pool " + shortfall.Pool + " is too small"
+		next = "Unless its size is deliberate, run `" + update + " --follow`."
+	default:
+		why = "a quota or another pool limits pool " + shortfall.Pool
+		next = "Raise the quota of the pool's site, or reduce the other pools of contract " + c.ID + ". " +
+			"Then run `" + update + " --follow`."
+	}
+	bought := humanize.Plural(shortfall.Bought, "purchased "+seatOrUnit(shortfall.Units))
+	usable := "0"
+	if shortfall.Usable > 0 {
+		usable = "only " + humanize.FormatUint(shortfall.Usable)
+	}
+	problem := fmt.Sprintf("pools can grant %s of %s of %s, because %s", usable, bought, shortfall.Product, why)
+	return Warning{problem, next}
+}
+
+// IsDeliberateShortfall reports whether a shortfall is deliberate, because the vendor has fixed a pool's size or
+// expiry (rule M5).
+func IsDeliberateShortfall(x apiv1.Shortfall) bool { return x.Cause == "fixed" }

@@ -2,8 +2,13 @@ package noun
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -94,4 +99,160 @@ func DescribeRemoval(removal apiv1.CustomerRemoval) string {
 	tokens := countIfAny(removal.Tokens, "token")
 	deleted := humanize.JoinNonEmpty(", ", pools, tokens, countIfAny(removal.Groups, "group"), instances)
 	return withRemark("customer "+removal.Name, deleted)
+}
+
+// A vendor can host its customers' licenses on its own cluster. To do so, it adds an order: a signed contract, with
+// optional limits for the pool. The cluster then sets up the customer's pools and credentials. This file describes the
+// result, for the command line and the console.
+
+// DescribeSetup describes the contract, pools and credentials that a customer has after an order. It shows no
+// secrets.
+func DescribeSetup(setup apiv1.CustomerSetup, order apiv1.CustomerOrder, now time.Time) []string {
+	name := cmp.Or(setup.Name, setup.Customer)
+	if setup.State == apiv1.CustomerRemoved {
+		return []string{fmt.Sprintf("%s was removed after this order, so nothing changes. "+
+			"To bring the customer back, add a new revision or contract.", name)}
+	}
+	lines := []string{fmt.Sprintf("%s has contract %s.", name, setup.Contract)}
+	if setup.Repeated {
+		lines[0] += " This order was already added, so nothing changes." + ignoredLimitsHint(setup, order)
+	}
+	if setup.State == apiv1.CustomerSuspended {
+		lines = append(lines, "The customer is suspended, and gets no seats until you run `licet customer resume`.")
+	}
+	ordered := orderedContract(order)
+	startsLater := ordered != nil && ordered.Start.After(now)
+	for _, p := range setup.Pools {
+		lines = append(lines, describeOrderedPool(p, setup.State, startsLater)...)
+	}
+	if startsLater {
+		lines = append(lines, describeFutureOrder(ordered))
+	}
+	lines = append(lines, setup.Warnings...)
+	orderHasEnded := ordered != nil && !ordered.Ends().After(now)
+	return appendCredentialLines(lines, setup, orderHasEnded)
+}
+
+// appendCredentialLines says which credentials an order has created, or why it has created none.
+func appendCredentialLines(lines []string, setup apiv1.CustomerSetup, orderHasEnded bool) []string {
+	switch admin := setup.Administrator; {
+	case admin == nil && orderHasEnded:
+		lines = append(lines, "No sign-in credentials are created for an order that has ended.")
+	case admin == nil:
+		lines = append(lines, "The customer already has sign-in credentials, so no new ones are created.")
+	case admin.Person == "":
+		lines = append(lines, "The customer's administrator signs in with a token"+tokenExpiryClause(admin))
+	default:
+		lines = append(lines, "The customer's administrator signs in as "+admin.Person+tokenExpiryClause(admin))
+	}
+	if setup.Desktops != nil {
+		expiry := tokenExpiryClause(setup.Desktops)
+		lines = append(lines, "The customer's desktops get a connection file for all its pools"+expiry)
+	}
+	return lines
+}
+
+// orderedContract returns the contract of an order, or nil if this version can't read it. The order's text may have
+// several signed documents, separated by white space.
+func orderedContract(order apiv1.CustomerOrder) *signed.Contract {
+	for document := range strings.FieldsSeq(order.Document) {
+		if doc, err := signed.ReadContract(document); err == nil {
+			return doc
+		}
+	}
+	return nil
+}
+
+// ignoredLimitsHint returns a hint for somebody who repeats an order with other limits, which has no effect. The limits
+// are the pool's size, its expiry, and whether it is fixed, so that only operators may change those two. The hint is
+// empty if a pool already has the ordered limits.
+func ignoredLimitsHint(setup apiv1.CustomerSetup, order apiv1.CustomerOrder) string {
+	asOrdered := func(p apiv1.Pool) bool {
+		d := p.Definition
+		if order.ValidUntil != nil {
+			if d.ValidUntil == nil || !d.ValidUntil.Equal(*order.ValidUntil) {
+				return false
+			}
+		}
+		sizeMatches := order.Size == 0 || order.Size == d.Size
+		fixedMatches := !order.Fixed || IsFixed(d)
+		return sizeMatches && fixedMatches
+	}
+	if len(setup.Pools) == 0 || slices.ContainsFunc(setup.Pools, asOrdered) {
+		return ""
+	}
+	name := "POOL"
+	if len(setup.Pools) == 1 {
+		name = setup.Pools[0].Definition.Name
+	}
+	return " To change the pool, run `licet pool update " + name + "` with --size, --valid-until or --fixed."
+}
+
+// describeFutureOrder describes an order that hasn't started yet.
+func describeFutureOrder(doc *signed.Contract) string {
+	// Convert the quantities to the API's form of a contract, which DescribeGrants takes.
+	c := contract{Products: map[string]apiv1.Product{}, Areas: map[string]apiv1.ContractArea{}}
+	for name, x := range doc.Products {
+		// A product needs no quantity of its own if its seats are paid for with units of another product.
+		usesUnits := doc.Terms[name].Uses != ""
+		if x.Quantity > 0 || usesUnits {
+			c.Products[name] = apiv1.Product{Quantity: x.Quantity}
+		}
+	}
+	for name, users := range doc.Users {
+		c.Areas[name] = apiv1.ContractArea{Max: users}
+	}
+	return fmt.Sprintf("This order starts on %s, and is for %s.",
+		humanize.FirstDay(doc.Start), cmp.Or(humanize.AbbreviateList(DescribeGrants(c)), "no seats"))
+}
+
+// describeOrderedPool describes a pool as it is today. If the order starts later, it may change the pool then.
+func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bool) []string {
+	definition := p.Definition
+	until := orderedPoolEndClause(p, startsLater)
+	fixed := ""
+	if IsFixed(definition) {
+		fixed = ", fixed"
+	}
+	seats := humanize.Plural(definition.Size, UnitName(p))
+	// A dropped product is still in the definition, but no contract grants it any more.
+	isDropped := func(name string) bool { return p.Use.Products[name].Dropped }
+	current := slices.DeleteFunc(sortedKeys(definition.Products), isDropped)
+	if len(current) == 0 {
+		return []string{fmt.Sprintf("Pool %s (%s%s) has no seats.", definition.Name, p.State, fixed)}
+	}
+	products := humanize.AbbreviateList(current)
+	summary := fmt.Sprintf("Pool %s (%s%s) has %s of %s%s.", definition.Name, p.State, fixed, seats, products, until)
+	lines := []string{summary}
+	if len(definition.MoreContracts) > 0 {
+		contracts := append([]string{definition.Contract}, definition.MoreContracts...)
+		list := humanize.AbbreviateList(contracts)
+		lines = append(lines, "It draws on the contracts "+list+", each until it expires.")
+	}
+	// A suspension also lowers the capacity, but DescribeSetup has already mentioned it.
+	if capacity := PoolCapacity(p); capacity < definition.Size && state != apiv1.CustomerSuspended {
+		reason := CapacityReason(p.Use.LimitedBy)
+		lines = append(lines, fmt.Sprintf("Today, the pool can grant %d of them: %s.", capacity, reason))
+	}
+	return lines
+}
+
+// orderedPoolEndClause continues a sentence such as "Pool acme has 5 seats of cad" with the pool's last day, if any.
+func orderedPoolEndClause(p apiv1.Pool, orderStartsLater bool) string {
+	switch {
+	case p.Ends == nil:
+		return ""
+	case orderStartsLater && PoolCapacity(p) > 0:
+		// The number of seats may change before the pool ends.
+		return " today, and is valid until " + humanize.LastDay(*p.Ends)
+	}
+	return " until " + humanize.LastDay(*p.Ends)
+}
+
+// tokenExpiryClause ends a sentence about a new token, with its expiry if it has one.
+func tokenExpiryClause(x *apiv1.Token) string {
+	if x.Expires == nil {
+		return "."
+	}
+	return ", but only until " + humanize.LastDay(*x.Expires) + ", when your own token expires."
 }

@@ -1,11 +1,23 @@
+// Package noun defines how each type of object (a "noun", such as a pool or a lease) is displayed and
+// edited, so that the command line, the web console and the API agree.
+//
+// Each noun has a file with its [Table] of columns, and with the messages about it. Its editable [Fields]
+// and their limits are generated from api/spec.
 package noun
 
 import (
+	"bytes"
+	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/plain"
@@ -160,4 +172,382 @@ func (f *Field) Set(object, value any) {
 		target = target.Elem()
 	}
 	target.Set(reflect.ValueOf(value).Convert(target.Type()))
+}
+
+// visibility is a set of flags that say where the command line shows a column. A list has three forms: the plain one
+// that scripts parse, a short one with the main columns, and a wide one with all of them.
+type visibility uint8
+
+const (
+	// inConsole marks columns that only the console shows.
+	inConsole visibility = 0
+	// inList marks columns for lists of objects, and inDetails those for the view of a single object.
+	inList    visibility = 1
+	inDetails visibility = 2
+	inBoth               = inList | inDetails
+	// ifUsed marks columns that few lists need. A list has all of them, or none if all would be empty.
+	ifUsed visibility = 4
+	// wideOnly marks columns that a short list leaves out.
+	wideOnly visibility = 8
+	// notInPlainList marks newer columns that only short and wide lists have. Scripts parse the plain list, so its
+	// columns must not change.
+	notInPlainList visibility = 16
+)
+
+// The visibilities for columns that other packages define.
+const (
+	InConsole = inConsole
+	IfUsed    = ifUsed
+	InList    = inList
+)
+
+// Column is one displayed property of an object of type T.
+type Column[T any] struct {
+	// Name is the label on the command line, which lists print in capitals. A column that was renamed
+	// after a release has both names, as in "client|host"; see NameFor.
+	Name string
+	In   visibility
+	// Title is the heading in the console. If it is empty, the console omits the column.
+	Title string
+	// Value returns the cell's content, as a plain value or one of the value types below.
+	Value func(T) any
+}
+
+func (c Column[T]) has(flag visibility) bool { return c.In&flag != 0 }
+
+// hasValues reports whether any of the objects has a value in the column.
+func (c Column[T]) hasValues(objects []T) bool {
+	return slices.ContainsFunc(objects, func(x T) bool { return FormatValue(c.Value(x)) != "" })
+}
+
+// NameFor picks one side of a name such as "client|host". Scripts parse the released name on the left, so pipes and
+// CSV files keep it, and people see the name on the right. An empty side hides the column from those readers, which
+// lets a pair of columns, "state|" and "|state", word the same value differently.
+func NameFor(name string, people bool) string {
+	released, current, renamed := strings.Cut(name, "|")
+	if renamed && people {
+		return current
+	}
+	return released
+}
+
+// Table has the columns of a noun in their order.
+type Table[T any] []Column[T]
+
+// List returns a header and one row for each object, for a terminal, a CSV file or a workbook.
+func (t Table[T]) List(objects []T) (header []string, rows [][]string) {
+	rows = make([][]string, len(objects))
+	showOptional := slices.ContainsFunc(t, func(c Column[T]) bool { return c.has(ifUsed) && c.hasValues(objects) })
+	for _, c := range t {
+		unused := c.has(ifUsed) && !showOptional
+		if !c.has(inList) || unused {
+			continue
+		}
+		header = append(header, strings.ToUpper(c.Name))
+		for i, x := range objects {
+			rows[i] = append(rows[i], FormatValue(c.Value(x)))
+		}
+	}
+	return header, rows
+}
+
+// Wide returns a table whose list includes the columns that the plain list omits.
+func (t Table[T]) Wide() Table[T] {
+	t = slices.Clone(t)
+	for i := range t {
+		if t[i].has(notInPlainList) {
+			t[i].In |= inList
+		}
+	}
+	return t
+}
+
+// Short returns a table without the wideOnly columns, and without those that would be empty.
+func (t Table[T]) Short(objects []T) Table[T] {
+	return slices.DeleteFunc(t.Wide(), func(c Column[T]) bool {
+		if c.has(wideOnly) {
+			return true
+		}
+		return len(objects) > 0 && !c.hasValues(objects)
+	})
+}
+
+// Details returns alternating labels and values for the view of a single object.
+func (t Table[T]) Details(x T) (pairs []string) {
+	for _, c := range t {
+		if c.has(inDetails) {
+			pairs = append(pairs, c.Name, FormatValue(c.Value(x)))
+		}
+	}
+	return pairs
+}
+
+// Titles returns the headings of the console's table, followed by extra.
+func (t Table[T]) Titles(extra ...string) (titles []string) {
+	for _, c := range t {
+		if c.Title != "" {
+			titles = append(titles, c.Title)
+		}
+	}
+	return append(titles, extra...)
+}
+
+// Values returns the cells of an object's row in the console's table, followed by extra.
+func (t Table[T]) Values(x T, extra ...any) (values []any) {
+	for _, c := range t {
+		if c.Title != "" {
+			values = append(values, c.Value(x))
+		}
+	}
+	return append(values, extra...)
+}
+
+// The types in this file are values of table cells, which the command line and the web console render differently.
+
+// Usage is the used part of a capacity. A terminal shows the number, and the console shows a bar.
+type Usage struct{ Used, Size uint64 }
+
+// Code is a value with two wordings. A terminal shows Code, as the API has it, and the console shows
+// Words.
+type Code struct{ Code, Words string }
+
+// Person is a name that the console links to the person's history.
+type Person string
+
+// Since is a time in the past, to which the console adds how long ago it was.
+type Since time.Time
+
+// Day is a time of which only the date matters.
+type Day time.Time
+
+// Until is a phrase followed by a time, which the console shows in the reader's time zone.
+type Until struct {
+	Words string
+	At    time.Time
+}
+
+// AtTheLatest is a phrase followed by a time and the words "at the latest".
+type AtTheLatest Until
+
+// FormatValue formats a cell for a terminal or a CSV file. It accepts the types above, strings, string slices,
+// numbers, booleans, times and nil.
+func FormatValue(value any) string {
+	switch x := value.(type) {
+	case nil:
+		return ""
+	case []string:
+		return strings.Join(x, ", ")
+	case bool:
+		return humanize.YesNo(x)
+	case float64:
+		return strconv.FormatFloat(x, 'f', 1, 64)
+	case time.Time:
+		return humanize.FormatTime(x)
+	case Since:
+		return humanize.FormatTime(time.Time(x))
+	case Day:
+		return time.Time(x).Format(time.DateOnly)
+	case Until:
+		return x.Words + humanize.FormatTime(x.At)
+	case AtTheLatest:
+		return x.Words + humanize.FormatTime(x.At) + " at the latest"
+	case Usage:
+		return humanize.FormatUint(x.Used)
+	case Code:
+		return x.Code
+	}
+	return fmt.Sprint(value)
+}
+
+// valueOr returns *value, or fallback if value is nil.
+func valueOr[T any](value *T, fallback any) any {
+	if value == nil {
+		return fallback
+	}
+	return *value
+}
+
+// showIf returns value if the condition holds, and otherwise nil, which is an empty cell.
+func showIf(condition bool, value any) any {
+	if !condition {
+		return nil
+	}
+	return value
+}
+
+// countIfAny returns a text such as "2 seats", or "" if n is 0.
+func countIfAny[N int | uint32 | uint64](n N, singular string) string {
+	if n == 0 {
+		return ""
+	}
+	return humanize.Plural(n, singular)
+}
+
+// labelled returns "label value", or "" if the value is empty.
+func labelled(label, value string) string {
+	if value == "" {
+		return ""
+	}
+	return label + " " + value
+}
+
+// withRemark returns "text (remark)", or only the text if the remark is empty.
+func withRemark(text, remark string) string {
+	if remark == "" {
+		return text
+	}
+	return text + " (" + remark + ")"
+}
+
+func sortedKeys[M ~map[string]V, V any](m M) []string { return slices.Sorted(maps.Keys(m)) }
+
+// Change is a field whose value differs between two versions of an object. Old or New is empty if
+// the field is missing there.
+type Change struct {
+	Field string `json:"field"`
+	Old   string `json:"old,omitempty"`
+	New   string `json:"new,omitempty"`
+}
+
+func (c Change) String() string {
+	return c.Field + ": " + cmp.Or(c.Old, "(none)") + " -> " + cmp.Or(c.New, "(none)")
+}
+
+// Changes compares two values of package apiv1 by their JSON. Fields are named by their path, as in
+// products.cad.cap. The entries of a list are matched by name, if they have one.
+func Changes(before, after any) []Change {
+	return compareJSON("", toJSONTree(before), toJSONTree(after))
+}
+
+func toJSONTree(value any) (tree any) {
+	text, _ := json.Marshal(value) // the API's types can always be encoded
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	_ = d.Decode(&tree) // Marshal has just written the text, so it is valid JSON
+	return tree
+}
+
+// compareJSON returns the differences between two decoded JSON values, which are at the given path.
+func compareJSON(path string, before, after any) []Change {
+	oldFields, wasObject := before.(map[string]any)
+	newFields, isObject := after.(map[string]any)
+	if wasObject && isObject {
+		return compareFields(path, oldFields, newFields)
+	}
+	// A list that is missing on one side counts as empty there.
+	oldList, _ := before.([]any)
+	newList, _ := after.([]any)
+	if len(oldList) > 0 || len(newList) > 0 {
+		return compareJSONLists(path, oldList, newList)
+	}
+	return compareTexts(path, formatJSONValue(path, before), formatJSONValue(path, after))
+}
+
+// compareJSONLists compares two lists, at least one of which has entries. It compares objects one by one, and a list
+// of plain values as a whole.
+func compareJSONLists(path string, before, after []any) []Change {
+	sample := slices.Concat(before, after)[0] // all entries have the same type
+	if _, isObject := sample.(map[string]any); isObject {
+		return compareEntries(path, before, after)
+	}
+	oldText := formatList(before, after)
+	newText := formatList(after, before)
+	return compareTexts(path, oldText, newText)
+}
+
+func compareTexts(path, before, after string) []Change {
+	if before == after {
+		return nil
+	}
+	return []Change{{path, before, after}}
+}
+
+func compareFields(path string, before, after map[string]any) (changes []Change) {
+	both := maps.Clone(before)
+	maps.Copy(both, after)
+	for _, name := range sortedKeys(both) {
+		changes = append(changes, compareJSON(humanize.JoinNonEmpty(".", path, name), before[name], after[name])...)
+	}
+	return changes
+}
+
+// compareEntries compares two lists of objects. It also reports a new order, because the order of a pool's limits
+// decides which one applies.
+func compareEntries(path string, before, after []any) []Change {
+	oldNames, oldEntries := indexByName(before)
+	newNames, newEntries := indexByName(after)
+	// Compare the order of only the entries that both lists have.
+	oldNames = slices.DeleteFunc(oldNames, func(name string) bool { return newEntries[name] == nil })
+	newNames = slices.DeleteFunc(newNames, func(name string) bool { return oldEntries[name] == nil })
+	order := compareTexts("order of "+path, strings.Join(oldNames, ", "), strings.Join(newNames, ", "))
+	return append(compareFields(path, oldEntries, newEntries), order...)
+}
+
+// indexByName indexes the objects of a list by their field "name", or else "number". names keeps the list's order.
+// The indexed objects lack that field, because it becomes part of their path.
+func indexByName(list []any) (names []string, entries map[string]any) {
+	entries = map[string]any{}
+	for _, entry := range list {
+		fields, _ := entry.(map[string]any)
+		key := "name"
+		if fields[key] == nil {
+			key = "number"
+		}
+		name := FormatValue(fields[key])
+		fields = maps.Clone(fields)
+		delete(fields, key)
+		names = append(names, name)
+		entries[name] = fields
+	}
+	return names, entries
+}
+
+// formatList formats one version of a list. other is the version with which it is compared. A long list shows only the
+// entries that other lacks, as in "[ann, 20 unchanged]".
+func formatList(list, other []any) string {
+	const maxShortList = 8
+	if len(list) == 0 {
+		return ""
+	}
+	inOther := map[string]bool{}
+	for _, entry := range other {
+		inOther[FormatValue(entry)] = true
+	}
+	var shown []string
+	for _, entry := range list {
+		if len(list) <= maxShortList || !inOther[FormatValue(entry)] {
+			shown = append(shown, formatJSONValue("", entry))
+		}
+	}
+	if kept := len(list) - len(shown); kept > 0 {
+		shown = append(shown, strconv.Itoa(kept)+" unchanged")
+	}
+	return "[" + strings.Join(shown, ", ") + "]"
+}
+
+// formatJSONValue writes a value on one line, as YAML would. If path ends in a field that has a unit, such as a number
+// of seconds, the number is shown with that unit. Other plain values are left to the general FormatValue.
+func formatJSONValue(path string, value any) string {
+	switch x := value.(type) {
+	case map[string]any:
+		if len(x) == 0 {
+			return "(defaults)"
+		}
+		var fields []string
+		for _, name := range sortedKeys(x) {
+			fields = append(fields, name+": "+formatJSONValue(name, x[name]))
+		}
+		return "{" + strings.Join(fields, ", ") + "}"
+	case []any:
+		return formatList(x, nil)
+	case bool:
+		return strconv.FormatBool(x)
+	case json.Number:
+		n, err := strconv.ParseUint(x.String(), 10, 64)
+		field := path[strings.LastIndexByte(path, '.')+1:]
+		if scale, hasUnit := Scales[field]; hasUnit && err == nil {
+			return scale.Format(n, neverDays) // neverDays is the number of days that stands for "never"
+		}
+	}
+	return FormatValue(value)
 }

@@ -1,10 +1,14 @@
 package noun
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -143,4 +147,337 @@ func stricterSeats(definition apiv1.PoolDefinition) string {
 		}
 	}
 	return strings.Join(list, "; ")
+}
+
+// PoolProduct is a product of a pool with its use.
+type PoolProduct struct {
+	apiv1.PoolProduct
+	apiv1.ProductUse
+	Name     string
+	PoolSize uint64
+}
+
+// Title is the product's name, with the units that a seat takes.
+func (x PoolProduct) Title() string { return withCost(x.Name, x.Cost) }
+
+// costsUnits reports whether each seat takes units, so that the pool counts units instead of seats.
+func (x PoolProduct) costsUnits() bool { return x.Cost != 0 }
+
+// CurrentCapacity returns the product's cap or the pool's size, or less if the pool can grant less at present.
+func (x PoolProduct) CurrentCapacity() uint64 {
+	if x.Capacity != nil {
+		return *x.Capacity
+	}
+	return cmp.Or(x.Cap, x.PoolSize)
+}
+
+// ProductsOf lists the products of a pool.
+func ProductsOf(x apiv1.Pool) (list []PoolProduct) {
+	for _, name := range sortedKeys(x.Definition.Products) {
+		list = append(list, PoolProduct{x.Definition.Products[name], x.Use.Products[name], name, x.Definition.Size})
+	}
+	return list
+}
+
+// PoolProductColumns defines how the products of a pool are displayed. Each [Column] has a name for the command line,
+// its visibility there, a title for the console, and a value. If a name has a "|", scripts see its left side and
+// people its right.
+var PoolProductColumns = Table[PoolProduct]{
+	{"product", inList, "Product", func(x PoolProduct) any { return x.Title() }},
+	{"cap", inList, "", func(x PoolProduct) any { return showIf(x.Cap != 0, x.Cap) }},
+	{"used|in use", inList, "In use", func(x PoolProduct) any { return Usage{x.Used, x.CurrentCapacity()} }},
+	{"", inConsole, "Free", func(x PoolProduct) any {
+		if reason := NoneFreeReason(x.ProductUse); reason != "" {
+			return "none: " + reason
+		}
+		return formatFreeCount(x.Free, x.costsUnits())
+	}},
+	{"offered", inList, "", func(x PoolProduct) any { return x.Offered }},
+	{"waiting", inList, "Requests waiting", func(x PoolProduct) any { return x.Waiting }},
+	{"borrowed", inList, "Borrowed", func(x PoolProduct) any { return x.Borrowed }},
+	{"borrow days", inList, "May be borrowed", func(x PoolProduct) any {
+		days := fmt.Sprint(x.MaxCheckoutDays)
+		switch x.MaxCheckoutDays {
+		case 0:
+			return Code{days, "no"}
+		case signed.MaxBorrowDays:
+			return Code{days, "as long as the contract allows"}
+		}
+		return Code{days, "for " + humanize.Plural(x.MaxCheckoutDays, "day")}
+	}},
+	{"low water|not borrowable", inList, "", func(x PoolProduct) any { return x.LowWater }},
+	{"restriction", inList, "", func(x PoolProduct) any {
+		borrowers := formatRestriction(x.BorrowRestriction)
+		return humanize.JoinNonEmpty("; ", formatRestriction(x.Restriction), labelled("to borrow:", borrowers))
+	}},
+	{"free", inList, "", func(x PoolProduct) any { return formatFreeCount(x.Free, x.costsUnits()) }},
+	{"reserved", inList, "Reserved, unused", func(x PoolProduct) any { return showIf(x.Free != nil, x.Reserved) }},
+	{"why none|why none free", inList, "", func(x PoolProduct) any { return NoneFreeReason(x.ProductUse) }},
+}
+
+// Reservation is a reservation with its product.
+type Reservation struct {
+	apiv1.Reservation
+	Product     string
+	countsUnits bool
+}
+
+// ReservationsOf lists the reservations of all products of a pool.
+func ReservationsOf(x apiv1.Pool) (list []Reservation) {
+	for _, product := range ProductsOf(x) {
+		for _, r := range product.Reservations {
+			list = append(list, Reservation{r, product.Name, x.Units != ""})
+		}
+	}
+	return list
+}
+
+// ReservationColumns are the columns of a reservation.
+var ReservationColumns = Table[Reservation]{
+	{"product", inList, "Product", func(x Reservation) any { return x.Product }},
+	{"reservation", inList, "Reservation", func(x Reservation) any { return x.Name }},
+	{"seats", inList, "Seats", func(x Reservation) any { return seatsOrUnits(x.Seats, x.countsUnits) }},
+	{"for", inList, "For", func(x Reservation) any {
+		return labelMembers(slices.Concat(x.Users, x.Domains, x.Groups), nil, x.Machines, x.Networks)
+	}},
+}
+
+// formatRestriction marks allowed entries with a plus and excluded ones with a minus, as in "+acme.example
+// -x@acme.example".
+func formatRestriction(r *apiv1.Restriction) string {
+	if r == nil {
+		return ""
+	}
+	var entries []string
+	for _, entry := range Included(r) {
+		entries = append(entries, "+"+entry)
+	}
+	for _, entry := range Excluded(r) {
+		entries = append(entries, "-"+entry)
+	}
+	return strings.Join(entries, " ")
+}
+
+// ProductUsage returns how much of a product is in use in a pool, and how much the pool's definition allows.
+func ProductUsage(x apiv1.Pool, product string) (used, size uint64) {
+	size = x.Definition.Size
+	if x.Units == product {
+		// The pool counts units of this product, which all of its other products consume.
+		return x.Use.Used, size
+	}
+	productCap := cmp.Or(x.Definition.Products[product].Cap, size)
+	return x.Use.Products[product].Used, min(size, productCap)
+}
+
+// settingLine describes how `licet pool show` prints a simple setting of a pool, such as a number of seconds. The
+// list settingLines is generated from the `show` keys in api/spec/pools.yaml.
+type settingLine struct {
+	// field is the setting's name in the API, and name is its label in the output.
+	field, name string
+	// text has %d in place of a number.
+	text string
+	// always shows the line even if the setting is 0.
+	always bool
+}
+
+func (line settingLine) column() Column[pool] {
+	return Column[pool]{Name: line.name, In: inDetails, Value: func(x pool) any {
+		value := PoolDefinitionFields.Named(line.field).ValueIn(&x.Definition)
+		text := strings.ReplaceAll(line.text, "%d", fmt.Sprint(value.Interface()))
+		return showIf(line.always || !value.IsZero(), text)
+	}}
+}
+
+// settingColumn returns the generated column for a setting.
+func settingColumn(field string) Column[pool] {
+	i := slices.IndexFunc(settingLines, func(line settingLine) bool { return line.field == field })
+	return settingLines[i].column()
+}
+
+// withSettingColumns inserts all generated columns that a table lacks, in front of the column called nextColumn.
+func withSettingColumns(table Table[pool], nextColumn string) Table[pool] {
+	index := func(name string) int {
+		return slices.IndexFunc(table, func(c Column[pool]) bool { return c.Name == name })
+	}
+	var missing Table[pool]
+	for _, line := range settingLines {
+		if index(line.name) < 0 {
+			missing = append(missing, line.column())
+		}
+	}
+	at := index(nextColumn)
+	return slices.Concat(table[:at], missing, table[at:])
+}
+
+// A monitored pool mirrors one feature of a FlexNet or RLM license server, and has the field Watch. A
+// server can have hundreds of such pools, so each warning covers all of them at once.
+
+// warnAfterExpiry is for how long licenses that have expired get a warning.
+const warnAfterExpiry = 30 * 24 * time.Hour
+
+// IsMonitored reports whether a pool is active and mirrors a feature that the operator hasn't chosen to
+// ignore.
+func IsMonitored(x apiv1.Pool) bool {
+	return x.Watch != nil && !x.Watch.Ignored && x.State == apiv1.PoolStateActive
+}
+
+// StaleServerWarnings has one warning for each monitored server that has stale pools (rule O5).
+func StaleServerWarnings(pools []apiv1.Pool) (list []Warning) {
+	stale := map[string][]string{}
+	for _, x := range pools {
+		if IsMonitored(x) && x.Watch.Stale {
+			stale[x.Watch.Server] = append(stale[x.Watch.Server], x.Definition.Name)
+		}
+	}
+	for _, server := range sortedKeys(stale) {
+		list = append(list, Warning{
+			fmt.Sprintf("monitored server %s has %s, where jobs get no seats: %s",
+				server, humanize.Plural(len(stale[server]), "stale pool"), humanize.AbbreviateList(stale[server])),
+			"Check the monitored server and the job that reports its status. " +
+				"If the server no longer has a feature, delete that feature's pool.",
+		})
+	}
+	return list
+}
+
+// LicenseExpiryWarnings has one warning for each date on which licenses of a monitored server expire soon, or have just
+// expired (rule O9).
+func LicenseExpiryWarnings(pools []apiv1.Pool, now time.Time) (list []Warning) {
+	type expiry struct {
+		server string
+		ends   time.Time
+	}
+	var expiries []expiry
+	poolsByExpiry := map[expiry][]string{}
+	for _, x := range pools {
+		if !IsMonitored(x) {
+			continue
+		}
+		for _, date := range expiriesOf(x.Watch) {
+			key := expiry{x.Watch.Server, date.Ends.UTC()}
+			if left := date.Ends.Sub(now); left > WarnAhead || left < -warnAfterExpiry {
+				continue
+			}
+			if poolsByExpiry[key] == nil {
+				expiries = append(expiries, key)
+			}
+			poolsByExpiry[key] = append(poolsByExpiry[key], x.Definition.Name)
+		}
+	}
+	slices.SortStableFunc(expiries, func(a, b expiry) int { return a.ends.Compare(b.ends) })
+	for _, x := range expiries {
+		verb := "were"
+		if x.ends.After(now) {
+			verb = "are"
+		}
+		list = append(list, Warning{
+			fmt.Sprintf("licenses of monitored server %s %s valid only until %s: %s",
+				x.server, verb, humanize.LastDay(x.ends), humanize.AbbreviateList(poolsByExpiry[x])),
+			"Ask the vendor for a new license file, and install it on that server.",
+		})
+	}
+	return list
+}
+
+// LicenseExpiries says until when a monitored pool's licenses are valid, such as "4 seats until 31 Dec 2026".
+func LicenseExpiries(x *apiv1.Watch) (list []string) {
+	for _, date := range expiriesOf(x) {
+		seats := countIfAny(date.Seats, "seat")
+		list = append(list, humanize.JoinNonEmpty(" ", seats, "until", humanize.LastDay(date.Ends)))
+	}
+	return list
+}
+
+func expiriesOf(x *apiv1.Watch) []apiv1.Expiry {
+	if x == nil || x.Expiries == nil {
+		return nil
+	}
+	return *x.Expiries
+}
+
+func monitoredServer(x pool) any {
+	if x.Watch == nil {
+		return nil
+	}
+	if x.Watch.Stale {
+		return "server " + x.Watch.Server + " (stale)"
+	}
+	return "server " + x.Watch.Server
+}
+
+// ifMonitored wraps a column's value function, so that the column is empty for pools that aren't monitored.
+func ifMonitored(value func(*apiv1.Watch) any) func(pool) any {
+	return func(x pool) any {
+		if x.Watch == nil {
+			return nil
+		}
+		return value(x.Watch)
+	}
+}
+
+// poolEnds is when a pool ends. For a monitored pool without an end of its own, that is its first expiry.
+func poolEnds(x pool) any {
+	if dates := expiriesOf(x.Watch); len(dates) > 0 && x.Definition.ValidUntil == nil {
+		return dates[0].Ends
+	}
+	return valueOr(x.Ends, nil)
+}
+
+// Standby seats are set aside for a site, so that its node can grant them during a network partition.
+
+// ParseStandby applies a text such as "lyon=3, paris=0" to a product's standby seats.
+func ParseStandby(input string, product *apiv1.PoolProduct) error {
+	for item := range strings.SplitSeq(input, ",") {
+		site, number, found := strings.Cut(item, "=")
+		site = strings.TrimSpace(site)
+		if !found || signed.CheckName("site", site) != nil {
+			return fmt.Errorf("%.80q is not a site with a number of seats, such as lyon=3", strings.TrimSpace(item))
+		}
+		maxSeats := PoolProductFields.Named("standby").Of.Max
+		n, err := humanize.ParseUint(strings.TrimSpace(number), 0, maxSeats)
+		if err != nil {
+			return fmt.Errorf("site %s: %w", site, err)
+		}
+		if product.Standby == nil {
+			product.Standby = map[string]uint64{}
+		}
+		product.Standby[site] = n
+		if n == 0 {
+			delete(product.Standby, site)
+		}
+	}
+	return nil
+}
+
+// FormatStandby formats a product's standby seats, as in "lyon=3, paris=1".
+func FormatStandby(x apiv1.PoolProduct) string {
+	var items []string
+	for _, site := range sortedKeys(x.Standby) {
+		items = append(items, fmt.Sprintf("%s=%d", site, x.Standby[site]))
+	}
+	return strings.Join(items, ", ")
+}
+
+// StandbyState says how many of a pool's standby seats are ready, or returns "" if it has none.
+func StandbyState(x apiv1.Pool) string {
+	var items []string
+	for _, s := range x.Use.Standby {
+		wanted := x.Definition.Products[s.Product].Standby[s.Site]
+		text := fmt.Sprintf("%s at %s: %d of %d ready", s.Product, s.Site, s.Ready, wanted)
+		if s.Unconfirmed > 0 {
+			text += fmt.Sprintf(", %d held until the site confirms whether they are in use", s.Unconfirmed)
+		}
+		items = append(items, text)
+	}
+	return strings.Join(items, "; ")
+}
+
+// StandbyNotes returns a note for each pool that denies checkouts because only standby seats remain.
+func StandbyNotes(pools []apiv1.Pool) (notes []string) {
+	for _, x := range pools {
+		if slices.ContainsFunc(ProductsOf(x), func(p PoolProduct) bool { return p.NoneFree == "standby" }) {
+			notes = append(notes, "pool "+x.Definition.Name+": "+noneFreeReasons["standby"])
+		}
+	}
+	return notes
 }

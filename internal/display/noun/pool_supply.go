@@ -1,6 +1,13 @@
 package noun
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -83,6 +90,223 @@ func withCost(text string, units uint64) string {
 func productsAndCosts(x apiv1.Pool) (list []string) {
 	for _, name := range sortedKeys(x.Definition.Products) {
 		list = append(list, withCost(name, x.Use.Products[name].Cost))
+	}
+	return list
+}
+
+// This part works out a pool's new definition when a contract is added or removed.
+//
+// A pool's size limits all its products together. A product's cap limits that product alone, and 0 means no cap.
+// Supply.Now is the number of seats that the pool's contracts give it today.
+
+// WithContract returns a pool's definition with one more contract. The size and the caps grow by the
+// contract's unallocated seats, unless the contract only starts when the pool's other contracts have
+// ended.
+func WithContract(x apiv1.Pool, c apiv1.Contract) apiv1.PoolDefinition {
+	definition := x.Definition
+	definition.MoreContracts = append(slices.Clone(definition.MoreContracts), c.ID)
+	definition.Products = maps.Clone(definition.Products)
+	if FollowsContracts(definition) {
+		// The pool takes its size from its contracts, and an explicit size would turn that off (rule
+		// P11).
+		definition.Size = 0
+		return definition
+	}
+	startsBeforePoolEnds := x.Ends == nil || c.Start.Before(*x.Ends)
+	if startsBeforePoolEnds {
+		growByContract(&definition, x, c)
+	}
+	return definition
+}
+
+// growByContract raises the size and the caps in a pool's new definition by the unallocated seats of an added contract.
+//
+// For example, a pool of size 10 serves cad and mesh, without caps. A contract with 5 more seats of cad raises the size
+// to 15. There are still only 10 seats of mesh, so mesh gets a cap of 10.
+func growByContract(definition *apiv1.PoolDefinition, pool apiv1.Pool, added apiv1.Contract) {
+	baseSize := sizeBeforeAdding(pool, added)
+	unallocated := func(product string) uint64 {
+		if pool.Units != "" {
+			product = pool.Units // the product that provides the units
+		}
+		purchased := added.Products[product]
+		allocatedToPools := min(purchased.Quantity, purchased.Promised)
+		return purchased.Quantity - allocatedToPools
+	}
+	for name := range definition.Products {
+		definition.Size = max(definition.Size, baseSize+unallocated(name))
+	}
+	if pool.Units != "" {
+		return // all products share the new units, and keep their caps
+	}
+	hasGrown := definition.Size > pool.Definition.Size
+	for name, product := range definition.Products {
+		seatsBefore := cmp.Or(product.Cap, baseSize)
+		seats := seatsBefore + unallocated(name)
+		// If another product has enlarged the pool beyond this product's seats, this product needs a cap too.
+		outgrown := hasGrown && seats < definition.Size
+		if product.Cap != 0 || outgrown {
+			product.Cap = seats
+			definition.Products[name] = product
+		}
+	}
+}
+
+// sizeBeforeAdding returns the size to which the seats of a new contract are added. The defined size may still include
+// the seats of contracts that have ended. So the result is what the contracts supply now, unless a contract that starts
+// later will fill the gap.
+func sizeBeforeAdding(pool apiv1.Pool, added apiv1.Contract) uint64 {
+	suppliesLater := func(c apiv1.PoolContract) bool { return c.Start.After(added.Start) && len(c.Allotted) > 0 }
+	if pool.Supply == nil || slices.ContainsFunc(pool.Supply.Contracts, suppliesLater) {
+		return pool.Definition.Size
+	}
+	return pool.Supply.Now
+}
+
+// WithoutContract returns a pool's definition without one of its contracts. If the pool has shrunk and no
+// future contract will refill it, its size is reduced to the remaining seats.
+func WithoutContract(x apiv1.Pool, contract string, now time.Time) (apiv1.PoolDefinition, error) {
+	definition := x.Definition
+	contracts := ContractsOf(definition)
+	// A contract's key may be "vendor:id". A pool has one vendor, so the id alone is enough.
+	rest := slices.DeleteFunc(slices.Clone(contracts), func(key string) bool {
+		return key == contract || strings.HasSuffix(key, ":"+contract)
+	})
+	if len(rest) == len(contracts) {
+		return definition, fmt.Errorf("pool %s has no contract %.80q; it has %s",
+			definition.Name, contract, strings.Join(contracts, ", "))
+	}
+	if len(rest) == 0 {
+		return definition, fmt.Errorf("%s is the only contract of pool %s; add another first, or delete the pool",
+			contract, definition.Name)
+	}
+	definition.Contract = rest[0]
+	definition.MoreContracts = rest[1:]
+	startsLater := func(c apiv1.PoolContract) bool { return now.Before(c.Start) }
+	if x.Supply != nil && x.Supply.Now > 0 && !slices.ContainsFunc(x.Supply.Contracts, startsLater) {
+		definition.Size = x.Supply.Now
+	}
+	return definition, nil
+}
+
+// QualifyContract gives a contract id that the user entered the same vendor as another contract's key, unless the input
+// names a vendor itself. For the key "acme:c1", the input "c2" becomes "acme:c2".
+func QualifyContract(key, input string) string {
+	if vendor, _, named := strings.Cut(key, ":"); named && !strings.Contains(input, ":") {
+		return vendor + ":" + input
+	}
+	return input
+}
+
+// This part warns of problems with the contracts that supply a pool with seats, and with pools that count units. In
+// such a pool, a seat of each product costs a certain number of units.
+
+// WarnAhead is how long in advance licet warns that a pool will shrink. The first notification is sent at
+// the same time.
+const WarnAhead = 60 * 24 * time.Hour
+
+// Warning is something that needs attention, and what to do about it.
+type Warning struct{ What, Next string }
+
+// PoolWarnings returns the current and upcoming problems with a pool's units and contracts (rules U1,
+// U2).
+func PoolWarnings(x apiv1.Pool, now time.Time) []Warning {
+	if x.State == apiv1.PoolStateEnded {
+		return nil
+	}
+	return append(unitWarnings(x), supplyWarnings(x, now)...)
+}
+
+// unitWarnings reports the first size, cap, reservation or limit that has too few units for one seat. The
+// administrator probably meant seats.
+func unitWarnings(x apiv1.Pool) []Warning {
+	if x.Units == "" {
+		return nil
+	}
+	tooSmall := func(what string, n uint64, product PoolProduct) []Warning {
+		return []Warning{{
+			fmt.Sprintf("pool %s counts units: %s is %s, but a seat of %s takes %d",
+				x.Definition.Name, what, humanize.Plural(n, "unit"), product.Name, product.Cost),
+			"Set the pool's size, caps, reservations and limits in units, not in seats.",
+		}}
+	}
+	products := ProductsOf(x)
+	for _, p := range products {
+		if p.Cap == 0 && p.PoolSize < p.Cost {
+			return tooSmall("its size", p.PoolSize, p)
+		}
+		if p.Cap != 0 && p.Cap < p.Cost {
+			return tooSmall("the cap", p.Cap, p)
+		}
+		for _, r := range p.Reservations {
+			if r.Seats < p.Cost {
+				return tooSmall("reservation "+r.Name, r.Seats, p)
+			}
+		}
+	}
+	// A limit is too small if even the cheapest product that it applies to doesn't fit.
+	slices.SortStableFunc(products, func(a, b PoolProduct) int { return cmp.Compare(a.Cost, b.Cost) })
+	for _, limit := range x.Definition.Limits {
+		cheapest := slices.IndexFunc(products, func(p PoolProduct) bool {
+			return limit.Product == "" || limit.Product == p.Name
+		})
+		if cheapest >= 0 && limit.Seats < products[cheapest].Cost {
+			return tooSmall("limit "+limit.Name, limit.Seats, products[cheapest])
+		}
+	}
+	return nil
+}
+
+// supplyWarnings reports contracts that end soon, or that don't match the pool's other contracts.
+func supplyWarnings(x apiv1.Pool, now time.Time) []Warning {
+	if x.Supply == nil {
+		return nil
+	}
+	return append(poolShrinkWarnings(x, now), contractMismatchWarnings(x, now)...)
+}
+
+// poolShrinkWarnings has a warning if the pool will soon lose seats because a contract ends.
+func poolShrinkWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
+	name := x.Definition.Name
+	if shrink := x.Supply.Shrinks; shrink != nil && shrink.At.Sub(now) <= WarnAhead {
+		until := humanize.LastDay(shrink.At)
+		isEnding := func(c apiv1.PoolContract) bool { return c.Contract == shrink.Contract }
+		if i := slices.IndexFunc(x.Supply.Contracts, isEnding); i >= 0 {
+			until = contractTerm(x.Supply.Contracts[i])
+		}
+		list = append(list, Warning{
+			fmt.Sprintf("pool %s will shrink from %d to %s of %s after the end of contract %s, which is valid until %s",
+				name, shrink.From, humanize.Plural(shrink.To, UnitName(x)), shrink.Product, shrink.Contract, until),
+			"Ask the vendor to renew the contract, or add another contract to the pool.",
+		})
+	}
+	return list
+}
+
+// contractMismatchWarnings reports the contracts whose seats differ from the pool's other seats.
+func contractMismatchWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
+	name := x.Definition.Name
+	unexpired := slices.DeleteFunc(slices.Clone(x.Supply.Contracts), func(c apiv1.PoolContract) bool {
+		return !now.Before(c.Ends)
+	})
+	// A contract is "proven" if the vendor has signed it for this cluster, which the vendor's programs can verify.
+	anyProven := slices.ContainsFunc(unexpired, func(c apiv1.PoolContract) bool { return c.Proven })
+	for _, c := range unexpired {
+		if mismatchedProducts := c.Unlike; len(mismatchedProducts) > 0 {
+			list = append(list, Warning{
+				fmt.Sprintf("pool %s gets no seats of %s from contract %s, "+
+					"because that contract defines a seat differently",
+					name, strings.Join(mismatchedProducts, ", "), c.Contract),
+				"Remove the contract from the pool, and create a separate pool for it.",
+			})
+		}
+		if anyProven && !c.Proven {
+			list = append(list, Warning{
+				fmt.Sprintf("pool %s has no proof for the seats of contract %s, unlike its other seats, "+
+					"so the vendor's programs may reject them", name, c.Contract),
+				"Ask the vendor to sign that contract for this cluster.",
+			})
+		}
 	}
 	return list
 }

@@ -1,13 +1,16 @@
 package accountlist
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This file finds the header in an exported list of users, where headings and remarks may come before it. A list needs
+// This part finds the header in an exported list of users, where headings and remarks may come before it. A list needs
 // a column of user names. It may also have a column "area", with the category of each user's license.
 
 const (
@@ -180,4 +183,309 @@ func joinWithAnd[T fmt.Stringer](items []T) string {
 		return strings.Join(titles[:last], ", ") + " and " + titles[last]
 	}
 	return strings.Join(titles, "")
+}
+
+// readHeaderless reads a file without a header, which has one or more names or e-mail recipients on each line. When
+// importing accounts (without the option namesOnly), it accepts only addresses. A file that was passed by mistake, such
+// as one with a secret token, is then neither imported nor quoted in an error.
+func (t *table) readHeaderless() (*List, error) {
+	t.header = new(header)
+	builder := &headerlessBuilder{listBuilder: listBuilder{table: t}}
+	if err := t.eachNonEmptyRow(builder.addRow); err != nil {
+		return nil, err
+	}
+	if t.options.namesOnly || len(builder.faults) > 0 {
+		return builder.finish("")
+	}
+	if len(builder.accounts) == 0 {
+		return nil, t.noHeaderErr
+	}
+	area, err := t.options.defaultArea()
+	if err != nil {
+		return nil, err
+	}
+	for i := range builder.accounts {
+		builder.accounts[i].Area = area
+	}
+	return builder.finish("addresses without a header, all active and in area " + area)
+}
+
+// headerlessBuilder collects the names of a file without a header.
+type headerlessBuilder struct {
+	listBuilder
+	multiNameLines int
+	// hasLoginInMultiNameLine is set if such a line has a name that is not an address.
+	hasLoginInMultiNameLine bool
+	// skippedHeading is set once a line such as "Members" has been skipped.
+	skippedHeading bool
+}
+
+// addRow adds the names in a row, unless the row is a comment, a heading or unreadable.
+func (b *headerlessBuilder) addRow(r row) error {
+	line := strings.Join(r.cells, ";")
+	unreadableAt := slices.IndexFunc(r.cells, isUnreadable)
+	mayBeHeading := b.options.namesOnly && len(b.accounts) == 0 && !b.skippedHeading
+	switch {
+	case isComment(line):
+		return nil
+	case mayBeHeading && listHeadings[titleKey(line)]:
+		b.skippedHeading = true
+		b.addNote("line %d was skipped as a heading: %.40q", r.line, line)
+		return nil
+	case unreadableAt >= 0:
+		return b.addFault(r, checkIntact("name", r.cells[unreadableAt]))
+	case len(line) > maxLineBytes:
+		return faultf(r.line, "the line is longer than %d MiB: write one name on each line", maxLineBytes>>20)
+	}
+	return b.addRecipients(r, line)
+}
+
+// addRecipients adds the names in a row's text, or records a fault for the row. It returns noHeaderErr if the file
+// turns out not to be a plain list at all.
+func (b *headerlessBuilder) addRecipients(r row, line string) error {
+	people, parseErr := Recipients(line)
+	if len(people) > 1 {
+		b.multiNameLines++
+		b.hasLoginInMultiNameLine = b.hasLoginInMultiNameLine || !allAddresses(people)
+	}
+	lacksRequiredAddress := !b.options.namesOnly && !allAddresses(people)
+	// The cells of a table with an unrecognised header must not be read as logins.
+	looksLikeTable := b.multiNameLines > 1 && b.hasLoginInMultiNameLine
+	switch {
+	case looksLikeTable, lacksRequiredAddress && len(b.accounts) == 0:
+		return b.noHeaderErr
+	case parseErr != nil:
+		return b.addFault(r, parseErr)
+	case lacksRequiredAddress:
+		return b.addFault(r, errors.New("the line contains something other than e-mail addresses: "+
+			"put a header above the list"))
+	}
+	return b.addPeople(r, people)
+}
+
+// isNameColumnTitle reports whether a text is a title such as "name" or "mail".
+func isNameColumnTitle(text string) bool {
+	return parseHeader(row{cells: []string{text}}, Options{}) != nil
+}
+
+func (b *headerlessBuilder) addPeople(r row, people []string) error {
+	for _, name := range people {
+		if strings.Contains(name, " ") || isNameColumnTitle(name) {
+			b.unlikelyLogins.add(r)
+		}
+		a := Account{Name: name, Line: r.line}
+		if err := b.addAccount(r, a, b.checkName(a)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// columnSurvey is the work that remains if a column can't be chosen by its title, but only by its values. Each plan
+// method (planNameColumn, planIDColumn and so on) either sets its column at once and returns an empty survey, or
+// returns a survey that sets the column later. All surveys then share a single pass over the rows.
+type columnSurvey struct {
+	// observe is called for each row, and decide after the last one. Either may be nil.
+	observe func(row)
+	decide  func() error
+}
+
+// wasFound reports whether c is a column of the table. A failed search returns the zero column.
+func (c column) wasFound() bool { return c.number > 0 }
+
+// chooseColumns decides which columns hold the name, id, state and area of the accounts.
+func (t *table) chooseColumns() error {
+	t.classColumn = t.findClassColumn()
+	// Distinguished names suggest an export by Active Directory's csvde, which writes some values in hexadecimal.
+	t.mayHaveHexCells = t.hasColumn(distinguishedNameTitles)
+	var surveys []columnSurvey
+	needsRows := false
+	plans := []func() (columnSurvey, error){t.planNameColumn, t.planIDColumn, t.planStateColumns, t.planDateOrder}
+	for _, plan := range plans {
+		survey, err := plan()
+		if err != nil {
+			return err
+		}
+		surveys = append(surveys, survey)
+		needsRows = needsRows || survey.observe != nil
+	}
+	if needsRows {
+		if err := t.observeRows(surveys); err != nil {
+			return err
+		}
+	}
+	for _, survey := range surveys {
+		if survey.decide == nil {
+			continue
+		}
+		if err := survey.decide(); err != nil {
+			return err
+		}
+	}
+	return t.chooseArea()
+}
+
+// observeRows passes each row that describes a person to the surveys.
+func (t *table) observeRows(surveys []columnSurvey) error {
+	return t.eachDataRow(func(r row) error {
+		for _, survey := range surveys {
+			if survey.observe != nil && !t.isNonPerson(r) {
+				survey.observe(r)
+			}
+		}
+		return nil
+	})
+}
+
+// planNameColumn chooses the column of user names.
+func (t *table) planNameColumn() (survey columnSurvey, err error) {
+	if t.options.NameColumn != "" {
+		t.nameColumn, err = t.columnForOption(t.options.NameColumn, t.options.displayName(OptionName))
+		t.skipsNamelessRows = true
+		return survey, err
+	}
+	candidates, err := t.newNameSurvey()
+	if err != nil {
+		return survey, err
+	}
+	if candidates.needsRows() {
+		survey.observe = candidates.observe
+	}
+	survey.decide = func() (err error) {
+		t.nameColumn, err = candidates.chooseColumn()
+		// Active Directory's built-in and older accounts have no principal name (ann@example.org), so they fall back
+		// to the short login (ann).
+		if principalTitles[t.nameColumn.key] {
+			t.fallbackNameColumn = t.firstColumn(shortLoginTitles)
+		}
+		// If a column of logins was preferred to the column "name", the list may have people without a login.
+		hasColumnCalledName := candidates.columnCalledName != nil
+		t.skipsNamelessRows = hasColumnCalledName && t.nameColumn != candidates.columnCalledName.column
+		return err
+	}
+	return survey, nil
+}
+
+// directoryIDPattern matches a GUID, an Okta id or a Google id.
+var directoryIDPattern = lazy.Regexp(
+	`^(\{?[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\}?|00u[[:alnum:]]{17}|\d{21})$`,
+)
+
+// planIDColumn chooses the column of permanent ids. A vague title such as "id" counts only if all values look like a
+// directory's ids.
+func (t *table) planIDColumn() (survey columnSurvey, err error) {
+	switch {
+	case strings.EqualFold(t.options.IDColumn, noColumn): // the user has turned ids off
+		return survey, nil
+	case t.options.IDColumn != "":
+		t.idColumn, err = t.columnForOption(t.options.IDColumn, t.options.displayName(OptionID))
+		return survey, err
+	}
+	candidates := t.filterColumns(func(c column) bool { return possibleIDTitles[c.key] })
+	t.idColumn = t.firstColumn(permanentIDTitles)
+	if t.idColumn.wasFound() || len(candidates) == 0 {
+		return survey, nil
+	}
+	return t.surveyIDCandidates(candidates), nil
+}
+
+// surveyIDCandidates returns a survey that chooses the first candidate which contains directory ids and nothing else.
+func (t *table) surveyIDCandidates(candidates []column) (survey columnSurvey) {
+	hasID := make([]bool, len(candidates))
+	hasOtherValue := make([]bool, len(candidates))
+	survey.observe = func(r row) {
+		for i, c := range candidates {
+			value := r.cell(c)
+			if value == "" || hasOtherValue[i] {
+				continue
+			}
+			if directoryIDPattern().MatchString(value) {
+				hasID[i] = true
+			} else {
+				hasOtherValue[i] = true
+			}
+		}
+	}
+	survey.decide = func() error {
+		for i, c := range candidates {
+			if hasID[i] && !hasOtherValue[i] {
+				t.idColumn = c
+				return nil
+			}
+		}
+		t.addNote("the column %v was ignored because its values don't look like directory ids: "+
+			"if they never change, select it with %s", candidates[0], t.options.displayName(OptionID))
+		return nil
+	}
+	return survey
+}
+
+// chooseArea decides where the accounts' area, which is their class of users, comes from: an option, a
+// column, or the default.
+func (t *table) chooseArea() (err error) {
+	areas := t.columnsWithKey("area")
+	switch {
+	case t.options.namesOnly: // no area is needed
+	case t.options.Area != "":
+		t.commonArea = t.options.Area
+		if len(areas) > 0 {
+			t.addNote("the column %v was ignored because %s sets the area", areas[0], t.options.displayName(OptionArea))
+		}
+	case len(areas) == 0:
+		t.commonArea, err = t.options.defaultArea()
+	case len(areas) > 1:
+		err = faultf(t.line, "two columns of the header are called %v: remove one, or set the area with %s",
+			areas[1], t.options.displayName(OptionArea))
+	default:
+		t.areaColumn = areas[0]
+	}
+	return err
+}
+
+// findClassColumn finds the column that distinguishes people from groups and computers in an export of Active
+// Directory or Entra ID.
+func (t *table) findClassColumn() column {
+	found := slices.Concat(t.columnsWithKey("objectclass"), t.columnsWithKey("objecttype"),
+		t.columnsWithKey("odatatype"), t.columnsWithKey("membertype"))
+	// A column "Type" has the class only in an export of Active Directory's console, which has these titles.
+	isConsoleExport := len(t.columnsWithKey("userlogonname"))+len(t.columnsWithKey("prewindows2000logonname")) > 0
+	if isConsoleExport {
+		found = append(found, t.columnsWithKey("type")...)
+	}
+	if len(found) == 0 {
+		return column{}
+	}
+	return found[0]
+}
+
+// isNonPerson reports whether a row describes a group, a computer or a similar object.
+func (t *table) isNonPerson(r row) bool {
+	classes := r.cell(t.classColumn)
+	// The class is the last word of values such as "top;group" and "#microsoft.graph.group".
+	class := classes[strings.LastIndexAny(classes, ";.")+1:]
+	return class != "" && len(class) <= maxTitleBytes && nonPersonClasses[titleKey(class)]
+}
+
+// describeColumns says which columns were read.
+func (t *table) describeColumns() string {
+	name := t.nameColumn.String()
+	area := "area from " + t.areaColumn.String()
+	state := "no states (all active)"
+	id := "no permanent ids"
+	if t.fallbackUsed {
+		name += fmt.Sprintf(" (or %v where that is empty)", t.fallbackNameColumn)
+	}
+	if t.options.namesOnly {
+		return "name from " + name
+	}
+	if t.commonArea != "" {
+		area = "all in area " + t.commonArea
+	}
+	if len(t.stateColumns) > 0 {
+		state = "state from " + joinWithAnd(t.stateColumns)
+	}
+	if t.idColumn.wasFound() {
+		id = "permanent id from " + t.idColumn.String()
+	}
+	return fmt.Sprintf("name from %s, %s, %s, %s", name, area, state, id)
 }

@@ -3,11 +3,14 @@ package accountlist
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This file recognises leavers, the people who have left the organisation, in an imported list of accounts. A state
+// This part recognises leavers, the people who have left the organisation, in an imported list of accounts. A state
 // column says whether an account is active, either directly or with an end date. A column's key is its title in
 // a normalised, lower-case form.
 
@@ -194,4 +197,153 @@ func (b *listBuilder) resolveLocked() {
 	b.addNote("people who are locked %s: %d, the first in line %d. "+
 		"If that is wrong, list the values that mean active with %s",
 		meaning, len(b.lockedIndexes), firstLine, b.options.displayName(OptionState))
+}
+
+// dateParser parses one column of an imported user list, with the dates on which accounts end. It learns from the
+// column's unambiguous dates whether the day or the month comes first.
+type dateParser struct {
+	now time.Time
+	// epoch is the day that the number 0 stands for.
+	epoch time.Time
+	// sawDayFirst is set after a date such as 31/3/2024, and sawMonthFirst after one such as 3/31/2024.
+	sawDayFirst, sawMonthFirst bool
+}
+
+// The epochs of dates that are stored as a number of days.
+var (
+	unixEpoch  = time.Unix(0, 0).UTC()
+	excelEpoch = time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
+	macEpoch   = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
+)
+
+// neverEnds is the end time that stands for an account without an end.
+var neverEnds = unixEpoch
+
+var (
+	// numericDate matches a date in digits with the year last, which countries read differently.
+	numericDate = lazy.Regexp(`^(\d\d?)([./-]) ?(\d\d?)[./-] ?(\d{4}|\d\d)$`)
+	// timeOfDay matches a time without a zone. Such a time is ignored, so the account lasts for the whole day.
+	timeOfDay = lazy.Regexp(`(,? +|T)\d\d?[:.]\d\d([:.]\d\d.*| ?[AaPp].*|Z)?$`)
+	// timestampLayouts have a time and a zone, and dayLayouts have neither.
+	timestampLayouts = []string{time.RFC3339, "20060102150405Z0700", "200601021504Z0700", "2006-01-02 15:04:05Z07:00"}
+	dayLayouts       = []string{
+		"2006-1-2", "2006/1/2", "2006.1.2", "20060102", "2-Jan-2006", "2-Jan-06", "2 Jan 2006", "2 January 2006",
+		"Jan 2, 2006", "January 2, 2006",
+		"Monday, January 2, 2006", "Monday, 2 January 2006",
+	}
+)
+
+// parseAndLearnOrder returns the end times that a cell can mean: none if it is not a date, and two if the order of day
+// and month is unknown.
+func (p *dateParser) parseAndLearnOrder(cell string) (ends []time.Time) {
+	cell = storedValue(cell) // the raw value, if the cell was marked as unreadable
+	if len(cell) > maxStateBytes {
+		return nil // too long for a date
+	}
+	for _, layout := range timestampLayouts {
+		if parsed, err := time.Parse(layout, cell); err == nil {
+			return []time.Time{parsed}
+		}
+	}
+	singleSpaced := strings.Join(strings.Fields(cell), " ")
+	day := timeOfDay().ReplaceAllString(singleSpaced, "")
+	for _, layout := range dayLayouts {
+		if parsed, err := time.Parse(layout, day); err == nil {
+			return []time.Time{p.endOfDay(parsed)}
+		}
+	}
+	match := numericDate().FindStringSubmatch(day)
+	if match == nil {
+		return p.parseNumber(cell)
+	}
+	return p.parseNumericDate(match[1], match[2], match[3], match[4])
+}
+
+// parseNumericDate reads the parts of a date such as 3/4/2024, in which either first or second is the day. If only one
+// order gives a valid date, it remembers that order for the column.
+func (p *dateParser) parseNumericDate(first, separator, second, year string) []time.Time {
+	if separator == "-" && len(year) == 2 {
+		return nil // in 24-03-25, the year could also be first
+	}
+	yearLayout := "2006"
+	if len(year) == 2 {
+		yearLayout = "06"
+	}
+	date := first + " " + second + " " + year
+	dayFirst, dayFirstErr := time.Parse("2 1 "+yearLayout, date)
+	monthFirst, monthFirstErr := time.Parse("1 2 "+yearLayout, date)
+	if year == "99" { // a spreadsheet has shortened 9999, which means "never"
+		dayFirst = neverEnds
+		monthFirst = neverEnds
+	}
+	switch {
+	case dayFirstErr != nil && monthFirstErr != nil:
+		return nil
+	case dayFirstErr != nil:
+		p.sawMonthFirst = true
+		return []time.Time{p.endOfDay(monthFirst)}
+	case monthFirstErr != nil:
+		p.sawDayFirst = true
+		return []time.Time{p.endOfDay(dayFirst)}
+	}
+	return p.resolveOrder(p.endOfDay(dayFirst), p.endOfDay(monthFirst), separator == ".")
+}
+
+// resolveOrder picks the reading that the column's other dates use. Dates with dots have the day first in every
+// country.
+func (p *dateParser) resolveOrder(dayFirst, monthFirst time.Time, dots bool) []time.Time {
+	switch {
+	case (dots || p.sawDayFirst) && !p.sawMonthFirst:
+		return []time.Time{dayFirst}
+	case p.sawMonthFirst && !p.sawDayFirst:
+		return []time.Time{monthFirst}
+	}
+	return []time.Time{dayFirst, monthFirst}
+}
+
+// parseNumber reads a date that is a number. The unit is inferred from the number's size.
+func (p *dateParser) parseNumber(cell string) []time.Time {
+	const windowsEpoch = -11644473600 // 1601, in seconds
+	const windowsTicksPerSecond = 1e7
+	n, err := strconv.ParseFloat(strings.Replace(cell, ",", ".", 1), 64)
+	switch {
+	case err != nil:
+		return nil
+	case n >= 1e16 && n < 1e19: // ticks since 1601, as in Active Directory
+		return []time.Time{time.Unix(int64(n/windowsTicksPerSecond)+windowsEpoch, 0)}
+	case n >= 1e11 && n < 1e13: // Unix milliseconds
+		return []time.Time{time.UnixMilli(int64(n))}
+	case n >= 1e8 && n < 1e10: // Unix seconds
+		return []time.Time{time.Unix(int64(n), 0)}
+	case n >= 1 && n < 1e7 && p.epoch.Equal(unixEpoch): // days, as in LDAP's shadowExpire: the first day without access
+		return []time.Time{p.epoch.AddDate(0, 0, int(n))}
+	case n >= 2e4 && n < 3e6: // days, as in a spreadsheet; a smaller number is more likely a year or a duration
+		return []time.Time{p.endOfDay(p.epoch.AddDate(0, 0, int(n)))}
+	}
+	return nil
+}
+
+// endOfDay returns when a day is over. Programs write 1970-01-01 or an earlier day for "never", for which it returns
+// neverEnds.
+func (p *dateParser) endOfDay(day time.Time) time.Time {
+	if !day.After(unixEpoch) {
+		return neverEnds
+	}
+	return time.Date(day.Year(), day.Month(), day.Day()+1, 0, 0, 0, 0, p.now.Location())
+}
+
+// hasPassed reports whether a date has passed. ok is false if the cell is not a date, or if the date is
+// ambiguous and the answer depends on how it is read.
+func (p *dateParser) hasPassed(cell string) (passed, ok bool) {
+	ends := p.parseAndLearnOrder(cell)
+	if len(ends) == 0 {
+		return false, false
+	}
+	isPast := func(end time.Time) bool {
+		hasEnd := end.After(neverEnds)
+		return hasEnd && !end.After(p.now)
+	}
+	passed = isPast(ends[0])
+	readingsAgree := passed == isPast(ends[len(ends)-1])
+	return passed, readingsAgree
 }

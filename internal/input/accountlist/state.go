@@ -1,12 +1,13 @@
 package accountlist
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// This file reads the cells that say whether a user in an imported list is active. Directories use many forms, such as
+// This part reads the cells that say whether a user in an imported list is active. Directories use many forms, such as
 // "Enabled: No", "Status: suspended" or "End date: 2026-03-31", and one list can have several such columns.
 
 // stateColumn is a column that says whether accounts are active.
@@ -151,4 +152,264 @@ func (c stateColumn) parseWord(word string) (active, ok bool) {
 		return meansYes == yesIsActive, true
 	}
 	return false, false
+}
+
+// An imported list of users may include people who have left. This file chooses the columns that say whether an account
+// is active (its state). Every system names them differently, so titles are matched against sets of words in many
+// languages (...Words), and against sets of whole titles (...Titles) in their normalised form, column.key.
+//
+//	title           class     meaning                            the column is used
+//	Enabled         certain   the state, and what Yes means      always
+//	Leaving date    end date  when the account ends              unless the list also has rehire dates
+//	Locked          lock      only that the account is locked    unless there is a certain column
+//	Mailbox status  unclear   some state; Yes could mean either  unless there is a certain column
+//	State           doubtful  the state, or part of an address   depending on its values; see planDoubtfulColumns
+//
+// A column's kind says how to read its cells. With kindUnclear, only explicit words such as "disabled" count, and Yes
+// and No don't.
+
+// classifyTitle reports whether a column's title refers to the account's state, and in which way.
+func classifyTitle(c column) (kind stateKind, aboutState bool) {
+	if kind, known := stateTitles[c.key]; known {
+		return kind, true
+	}
+	words := slices.DeleteFunc(titleWords(trimTitle(c.title)), func(word string) bool { return fillerWords[word] })
+	positive := containsAny(words, stateWords) || containsAny(words, activeWords)
+	negative := containsAny(words, inactiveWords)
+	switch {
+	case containsAny(titleWords(c.title), otherTopicWords), lockOutTitles[c.key]:
+		// The title is about something else, such as a password, or a lockout after mistyping one.
+		return kindUnclear, false
+	case isEndTitle(c.title):
+		return kindEndDate, true
+	case containsAny(words, blockWords):
+		// Translations of Microsoft 365's "Block credential" are clear. Other titles may block something else.
+		if len(words) == 1 || containsAny(words, signInWords) {
+			return kindYesIsInactive, true
+		}
+		return kindUnclear, true
+	case len(words) == 1 && positive:
+		return kindYesIsActive, true
+	case len(words) == 1 && negative:
+		return kindYesIsInactive, true
+	}
+	describesActivity := positive && !containsAny(words, timeWords) // unlike "Last active"
+	return kindUnclear, negative || describesActivity
+}
+
+// isLock reports whether a column only says that an account is locked, without saying why. In contrast, lockOutTitles
+// are known to mean a mistyped password, and never count.
+func (c stateColumn) isLock() bool { return c.key == "locked" || c.key == "islocked" }
+
+// planStateColumns fills t.stateColumns, as in the table above, unless the user has named a column. The caller runs the
+// returned survey over all rows, to decide on the doubtful columns.
+func (t *table) planStateColumns() (survey columnSurvey, err error) {
+	if t.options.StateColumn != "" {
+		return survey, t.useStateOption()
+	}
+	for _, c := range t.columns {
+		kind, aboutState := classifyTitle(c)
+		// Somebody who was rehired may still have a leaving date.
+		mayBeOutdated := kind == kindEndDate && t.hasColumn(rehireTitles)
+		if aboutState && !mayBeOutdated {
+			// Two columns with one title are ambiguous, which doesn't matter if the caller wants only the names.
+			if duplicates := t.columnsWithKey(c.key); len(duplicates) > 1 && !t.options.namesOnly {
+				return survey, t.duplicateColumnError(duplicates, t.options.displayName(OptionState))
+			}
+			t.stateColumns = append(t.stateColumns, t.newStateColumn(c))
+		}
+	}
+	hasCertain := slices.ContainsFunc(t.stateColumns, stateColumn.certainlyHasState)
+	if hasCertain {
+		t.stateColumns = slices.DeleteFunc(t.stateColumns, stateColumn.yieldsToCertainColumn)
+	}
+	return t.planDoubtfulColumns(hasCertain), nil
+}
+
+// certainlyHasState reports whether the title alone shows that the column says if an account is active.
+func (c stateColumn) certainlyHasState() bool {
+	return c.kind != kindUnclear && !c.kind.holdsTimes() && !doubtfulTitles[c.key] && !c.isLock()
+}
+
+// yieldsToCertainColumn reports whether the column is ignored if another one certainly has the state. A column such as
+// "Employee status" stays, because it counts in addition to the account's own state.
+func (c stateColumn) yieldsToCertainColumn() bool {
+	isUnclear := c.kind == kindUnclear && !containsAny(titleWords(c.title), employmentWords)
+	return c.isLock() || isUnclear
+}
+
+// planDoubtfulColumns returns a survey that drops each doubtful column from t.stateColumns, unless one of its values is
+// an account's state. A column is doubtful if its title has a second meaning: "State" may be part of a postal address.
+// besideCertain is set if another column certainly has the state.
+func (t *table) planDoubtfulColumns(besideCertain bool) columnSurvey {
+	isNotDoubtful := func(c stateColumn) bool { return !doubtfulTitles[c.key] }
+	doubtful := slices.DeleteFunc(slices.Clone(t.stateColumns), isNotDoubtful)
+	// Titles such as userPrincipalName and sAMAccountName indicate a directory's export, which may include addresses.
+	mayHaveAddresses := t.hasColumn(postalTitles) || t.hasColumn(principalTitles) || t.hasColumn(shortLoginTitles)
+	needsEvidence := besideCertain || mayHaveAddresses
+	if len(doubtful) == 0 || !needsEvidence {
+		return columnSurvey{} // nothing suggests a second meaning, so all columns stay
+	}
+	for i, c := range doubtful {
+		// Next to both "Enabled" and postal columns, "State" is almost surely part of the address. A value such as "No"
+		// is then too weak as evidence, so make parseCell accept only explicit words. This changes only the survey's
+		// copy of the column.
+		if besideCertain && t.hasColumn(postalTitles) && stateWords[c.key] {
+			doubtful[i].kind = kindUnclear
+		}
+	}
+	return columnSurvey{
+		observe: func(r row) {
+			// A column stops being doubtful at its first value that is a state.
+			doubtful = slices.DeleteFunc(doubtful, func(c stateColumn) bool {
+				cell := r.cell(c.column)
+				if _, isState := c.parseCell(cell); !isState {
+					return false
+				}
+				// NE is Nebraska, and not the Czech for no.
+				isRegionCode := len(cell) == 2 && cell == strings.ToUpper(cell)
+				return !isRegionCode
+			})
+		},
+		decide: func() error {
+			for _, unrelated := range doubtful {
+				isUnrelated := func(c stateColumn) bool { return c.column == unrelated.column }
+				t.stateColumns = slices.DeleteFunc(t.stateColumns, isUnrelated)
+			}
+			return nil
+		},
+	}
+}
+
+// useStateOption selects the column that Options.StateColumn names, and its values for active accounts.
+func (t *table) useStateOption() error {
+	if strings.EqualFold(t.options.StateColumn, noColumn) {
+		return nil
+	}
+	title, values, hasValues := strings.Cut(t.options.StateColumn, "=")
+	c, err := t.columnForOption(trim(title), t.options.displayName(OptionState))
+	if err != nil {
+		return err
+	}
+	chosen := t.newStateColumn(c)
+	// A title with a word such as "exit", but none such as "status", is taken to mean a leaving date.
+	if chosen.kind == kindUnclear && hintsAtLeaving(c) && !containsAny(titleWords(c.title), stateWords) {
+		chosen.kind = kindEndDate
+	}
+	if hasValues {
+		chosen.activeValues = map[string]bool{}
+		for value := range strings.SplitSeq(values, ",") {
+			chosen.activeValues[normaliseState(trim(value))] = true
+		}
+	}
+	t.stateColumns = []stateColumn{chosen}
+	return nil
+}
+
+// An imported list of users can have several columns that say whether a user is active, such as "Enabled" and "End
+// date". This file combines them into one state for each row, and the most restrictive state wins.
+//
+// A column is decisive if it can confirm that a user is active. "Enabled: Yes" does so, but an end date in the future
+// doesn't.
+
+// rowState combines the state columns of a row. It fails if the row leaves the state unclear.
+func (t *table) rowState(r row) (state accountState, err error) {
+	var emptyColumn column // a column that needs a value but has none
+	var hasEmptyColumn bool
+	var hasDecisiveValue, hasDecisiveColumn bool
+	for _, c := range t.stateColumns {
+		cell := r.cell(c.column)
+		isDecisive := c.kind.isDecisive()
+		hasDecisiveColumn = hasDecisiveColumn || isDecisive
+		if cell == "" && c.activeValues == nil {
+			if !c.kind.mayBeEmpty() {
+				emptyColumn = c.column
+				hasEmptyColumn = true
+			}
+			continue
+		}
+		columnState, err := t.cellState(c, cell)
+		if err != nil {
+			return stateActive, err
+		}
+		hasDecisiveValue = hasDecisiveValue || isDecisive
+		state = max(state, columnState)
+	}
+	if state.isBlocked() || hasDecisiveValue {
+		return state, nil
+	}
+	// Nothing blocks the account, but no cell confirms that it is active either. Look for reasons to doubt that.
+	if !hasDecisiveColumn {
+		return state, t.checkOtherColumns(r)
+	}
+	if hasEmptyColumn {
+		return state, fmt.Errorf("%s: the cell is empty: write Yes for an active user or No for an inactive one; or %s",
+			emptyColumn.title, t.stateOptionAdvice(emptyColumn))
+	}
+	return state, nil
+}
+
+// cellState returns the state that one cell stands for, or an error with advice if the cell is not understood.
+func (t *table) cellState(c stateColumn, cell string) (accountState, error) {
+	active, ok := c.parseCell(cell)
+	switch {
+	case !ok && c.isEndDate():
+		reason := "is not in a known date format"
+		if c.dates.parseAndLearnOrder(cell) != nil { // the cell is a date, but an ambiguous one
+			reason = "may or may not have passed, depending on whether the day or the month comes first"
+		}
+		return stateActive, fmt.Errorf(
+			"%s: %.40q %s: write dates such as 2027-03-31, or set %s to another column, or to none", c.title,
+			storedValue(cell), reason, t.options.displayName(OptionState))
+	case !ok:
+		return stateActive, fmt.Errorf("%s: %.40q is neither Yes (active) nor No (inactive): %s",
+			c.title, storedValue(cell), t.stateOptionAdvice(c.column))
+	case active:
+		return stateActive, nil
+	}
+	return t.disabledState(c, cell), nil
+}
+
+// disabledState returns the exact state for a cell which says that an account is not active.
+func (t *table) disabledState(c stateColumn, cell string) accountState {
+	userChoseColumn := t.options.StateColumn != ""
+	switch {
+	case c.activeValues != nil:
+		return stateInactive
+	case c.isEndDate() && c.dates.parseAndLearnOrder(cell) != nil: // the cell is a date, and not a word
+		return stateEnded
+	case c.cellWord(cell) == "locked":
+		return stateLocked
+	case c.isLock() && !userChoseColumn:
+		// The column has a title such as "Locked". A user who chooses it as the state column means "inactive" by it.
+		return stateLocked
+	}
+	return stateInactive
+}
+
+// checkOtherColumns fails if an unrecognised column has a word such as "disabled", so that somebody who has left
+// doesn't become active by mistake.
+func (t *table) checkOtherColumns(r row) error {
+	if t.options.StateColumn != "" {
+		return nil // the user has said where the state is
+	}
+	for i := range r.cells {
+		c := column{number: i + 1}
+		cell := r.cell(c)
+		nameOrArea := c.number == t.nameColumn.number || c.number == t.areaColumn.number
+		if cell == "" || len(cell) > maxStateBytes || nameOrArea || !inactiveWords[strings.ToLower(cell)] {
+			continue
+		}
+		c.title = t.header.cell(c)
+		isAboutAccount := !containsAny(titleWords(c.title), otherTopicWords)
+		if isAboutAccount && !t.isStateColumn(c.number) {
+			return fmt.Errorf("%.40s: %q suggests that the user is inactive: %s", c.title, cell, t.stateOptionAdvice(c))
+		}
+	}
+	return nil
+}
+
+func (t *table) stateOptionAdvice(c column) string {
+	return fmt.Sprintf("set %s to %.110q with the values that mean active, to another column, or to none",
+		t.options.displayName(OptionState), c.title+"=VALUE,VALUE")
 }

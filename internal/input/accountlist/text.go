@@ -2,14 +2,26 @@ package accountlist
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
+
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This file reads a list of accounts from CSV text, such as an export of a directory or a spreadsheet.
+// This part reads a list of accounts from CSV text, such as an export of a directory or a spreadsheet.
 
 const (
 	// separators are the characters that may separate columns. The header decides which one is used. Excel's line
@@ -191,4 +203,236 @@ func (r *boundedCSV) Read(p []byte) (int, error) {
 	r.rowBytes += n
 	r.rowSeparators += bytes.Count(p[:n], r.separator)
 	return n, err
+}
+
+// resaveAdvice is the advice for a file whose encoding can't be detected.
+const resaveAdvice = `save the list as "CSV UTF-8"`
+
+// decodeText converts a file to UTF-8. Spreadsheets save CSV in their machine's code page without naming it, so a file
+// that is not Unicode is assumed to be Windows-1252, the code page of western Europe and America.
+func decodeText(file []byte) (decoded string, windows1252 bool, err error) {
+	file = text.Decode(file)
+	if utf8.Valid(file) {
+		return string(file), false, nil
+	}
+	var firstUTF8Line, firstInvalidLine, lineNumber int
+	for line := range bytes.Lines(file) {
+		lineNumber++
+		switch {
+		case !utf8.Valid(line):
+			firstInvalidLine = cmp.Or(firstInvalidLine, lineNumber)
+		case bytes.ContainsFunc(line, func(r rune) bool { return r > unicode.MaxASCII }):
+			firstUTF8Line = cmp.Or(firstUTF8Line, lineNumber)
+		}
+	}
+	if firstUTF8Line != 0 {
+		return "", false, faultf(firstInvalidLine, "this line is not UTF-8, but line %d is: %s", firstUTF8Line,
+			resaveAdvice)
+	}
+	if at := bytes.IndexByte(file, 0); at >= 0 {
+		return "", false, faultf(1+bytes.Count(file[:at], []byte("\n")), "the file contains binary data")
+	}
+	file, err = charmap.Windows1252.NewDecoder().Bytes(file)
+	return string(file), true, err
+}
+
+// isPlausibleWindows1252 reports whether a word that was decoded as Windows-1252 looks plausible. Letters of another
+// code page come out as symbols, as capitals within a word, or as a run of accented letters.
+func isPlausibleWindows1252(word string) bool { return !wrongCodePage().MatchString(word) }
+
+var wrongCodePage = lazy.Regexp(`[^\x00-\x7f\p{L}\x{2019}\x{a0}]|[ªºµƒ]|` + // symbols
+	`[^\x00-\x7f\x{2019}\x{a0}]{3}|` + // a run of accented letters
+	`\p{Ll}[À-ÞŒŠŽŸ]|\p{L}[À-ÞŒŠŽŸ]\p{Ll}`) // a capital within a word
+
+const xlsxType = "an Excel workbook (.xlsx)"
+
+// fileTypes are the file types that people mistake for lists, recognised by their first bytes. ZIP archives are
+// distinguished by the names of the files inside.
+var fileTypes = []struct{ prefix, contains, description string }{
+	{"PK\x03\x04", "xl/workbook.xml", xlsxType},
+	{"PK\x03\x04", "xl/workbook.bin", "a binary Excel workbook (.xlsb)"},
+	{"PK\x03\x04", "opendocument.spreadsheet", "a LibreOffice spreadsheet (.ods)"},
+	{"PK\x03\x04", "Index/", "a Numbers spreadsheet (.numbers)"},
+	{"PK\x03\x04", "", "a ZIP archive or a document other than an Excel workbook"},
+	{"\xd0\xcf\x11\xe0", "", "an old (.xls) or password-protected Excel workbook"},
+	{"%PDF", "", "a PDF"},
+	{"<", "", "HTML or XML (whatever its extension)"},
+}
+
+// detectFileType describes the type of a file that is not a text list. It returns "" if the file may be a text list.
+func detectFileType(file []byte) string {
+	const sniffBytes = 64
+	start := string(file[:min(len(file), sniffBytes)])
+	start = strings.TrimSpace(strings.TrimPrefix(start, "\ufeff"))
+	if first, _, _ := strings.Cut(start, " "); strings.HasPrefix(first, "<") && isAddress(first) {
+		return "" // not XML, but an address such as <ann@acme.example>
+	}
+	for _, kind := range fileTypes {
+		if strings.HasPrefix(start, kind.prefix) && bytes.Contains(file, []byte(kind.contains)) {
+			return kind.description
+		}
+	}
+	return ""
+}
+
+func isWorkbook(file []byte) bool { return detectFileType(file) == xlsxType }
+
+// decodeHexCell decodes a cell such as X'7a6fc3ab'. csvde, the export tool of Active Directory, writes binary values
+// and non-ASCII text in this form.
+func decodeHexCell(cell string) (value []byte, ok bool) {
+	digits, opened := strings.CutPrefix(cell, "X'")
+	digits, closed := strings.CutSuffix(digits, "'")
+	if !opened || !closed {
+		return nil, false
+	}
+	value, err := hex.DecodeString(digits)
+	return value, err == nil
+}
+
+// decodeHexText returns the text in a hexadecimal cell, and any other cell unchanged.
+func decodeHexText(cell string) string {
+	if value, ok := decodeHexCell(cell); ok && utf8.Valid(value) {
+		return string(value)
+	}
+	return cell
+}
+
+// decodeHexGUID returns the GUID in a hexadecimal cell, and any other cell unchanged.
+func decodeHexGUID(cell string) string {
+	if value, ok := decodeHexCell(cell); ok && len(value) == 16 {
+		return FormatGUID([16]byte(value))
+	}
+	return cell
+}
+
+// FormatGUID writes an objectGUID as PowerShell does, so that a person has the same id from every source.
+func FormatGUID(g [16]byte) string {
+	// The first three groups are little-endian.
+	return fmt.Sprintf("%x-%x-%x-%x-%x",
+		[]byte{g[3], g[2], g[1], g[0]}, []byte{g[5], g[4]}, []byte{g[7], g[6]}, g[8:10], g[10:])
+}
+
+const (
+	// maxRows bounds the rows that have something in them, groups and repeated headers included.
+	maxRows = 2 * accounts.MaxListed
+	// maxListBytes bounds the names, areas and ids of a list together, in bytes.
+	maxListBytes = 32 << 20
+)
+
+// row is one row of a file. Readers reuse its cells for the next row.
+type row struct {
+	line  int
+	cells []string
+}
+
+// cell returns the trimmed value in a column, or "" if the row is too short. Spreadsheets omit empty cells at the end.
+func (r row) cell(c column) string {
+	if c.number < 1 || c.number > len(r.cells) {
+		return ""
+	}
+	return trim(r.cells[c.number-1])
+}
+
+// trim removes white space and byte-order marks from both ends.
+func trim(cell string) string {
+	if cell == "" {
+		return ""
+	}
+	return strings.TrimFunc(cell, func(r rune) bool { return unicode.IsSpace(r) || r == '\ufeff' })
+}
+
+// hasValuesFrom reports whether any cell from an index onwards is not empty.
+func (r row) hasValuesFrom(from int) bool {
+	return slices.ContainsFunc(r.cells[min(from, len(r.cells)):], func(cell string) bool { return trim(cell) != "" })
+}
+
+// table is a CSV file or a worksheet, with its header and the columns chosen from it. It stores no rows: each pass
+// reads them from the file again, so that unused cells take no memory.
+type table struct {
+	// header is nil if none was found. Unless the file is a plain list of names, reading then fails with noHeaderErr.
+	*header
+	noHeaderErr error
+	options     Options
+	// readRows visits all rows but the header, those above it too.
+	readRows func(visit func(row) error) error
+	// headerWidth is the most columns that a row of a text file may have. A further column means that a cell has
+	// an unquoted separator, which shifts the other cells.
+	headerWidth   int
+	isWindows1252 bool
+	// mayHaveHexCells is set if the file may come from Active Directory's csvde, which writes some values in
+	// hexadecimal.
+	mayHaveHexCells bool
+	sheetName       string
+	hiddenRows      int
+	// epoch is the day from which a workbook counts its dates, if not the usual one.
+	epoch time.Time
+
+	// classColumn says whether a row is a person, a group or a computer.
+	nameColumn, areaColumn, idColumn, classColumn column
+	stateColumns                                  []stateColumn
+	// fallbackNameColumn is used for rows in which the name column is empty.
+	fallbackNameColumn column
+	fallbackUsed       bool
+	skipsNamelessRows  bool
+	// commonArea is the area of all accounts, if no column has it.
+	commonArea string
+	notes      []string
+}
+
+func (t *table) addNote(format string, args ...any) {
+	t.notes = append(t.notes, fmt.Sprintf(format, args...))
+}
+
+// eachDataRow visits the rows below the header that have something in them.
+func (t *table) eachDataRow(visit func(row) error) error {
+	return t.eachNonEmptyRow(func(r row) error {
+		if r.line < t.header.line {
+			return nil
+		}
+		return visit(r)
+	})
+}
+
+// eachNonEmptyRow is like eachDataRow, but also visits the rows above the header.
+func (t *table) eachNonEmptyRow(visit func(row) error) error {
+	count := 0
+	return t.readRows(func(r row) error {
+		if !r.hasValuesFrom(0) {
+			return nil
+		}
+		count++
+		if count > maxRows {
+			return tooManyUsersError()
+		}
+		// Concatenated lists repeat their header, and a plain list of names may have comments.
+		repeatsHeader := slices.Equal(r.cells, t.header.cells)
+		allowsComments := t.options.namesOnly && len(t.columns) == 1
+		if repeatsHeader || (allowsComments && isComment(r.cells[0])) {
+			return nil
+		}
+		return visit(r)
+	})
+}
+
+func tooManyUsersError() error {
+	return faultf(0, "the list has more than the maximum of %d users: split it", accounts.MaxListed)
+}
+
+// isMisplacedAccount reports whether a row above the header could be an account, which happens if the header was
+// sorted along with the list. Titles and remarks don't count.
+func (t *table) isMisplacedAccount(r row) bool {
+	name := r.cell(t.nameColumn)
+	switch {
+	case name == "" || strings.HasPrefix(trim(r.cells[0]), "#"):
+		return false
+	case t.hasNameAndArea():
+		return r.cell(t.columnsWithKey("area")[0]) != ""
+	case strings.Contains(name, "@") && !strings.Contains(name, " "):
+		return true
+	}
+	// Otherwise, the row looks like an account if one of its state columns has a valid value.
+	return slices.ContainsFunc(t.stateColumns, func(c stateColumn) bool {
+		_, ok := c.parseCell(r.cell(c.column))
+		return ok && r.cell(c.column) != ""
+	})
 }

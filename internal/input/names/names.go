@@ -4,6 +4,8 @@
 package names
 
 import (
+	"path"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -162,4 +164,124 @@ func LowerASCII(s string) string {
 		}
 		return r
 	}, s)
+}
+
+// commonEndings tell a domain such as acme.com from a login such as ann.smith.
+var commonEndings = []string{
+	".com", ".org", ".net", ".edu", ".gov", ".io", ".eu", ".uk", ".fr", ".de", ".ch", ".nl", ".example", ".test",
+}
+
+// Domain detects an e-mail domain that was entered in place of a user name, and otherwise returns "". certain is true
+// for the forms that can't be a login: *@acme.com, @acme.com and *.acme.com.
+func Domain(user string) (domain string, certain bool) {
+	local, rest, isAddress := strings.Cut(user, "@")
+	switch {
+	case isAddress && rest != "" && (local == "" || local == "*"):
+		return rest, true
+	case isAddress:
+		return "", false
+	case strings.HasPrefix(user, "*."):
+		return user, true
+	case slices.Contains(commonEndings, path.Ext(user)):
+		return user, false
+	}
+	return "", false
+}
+
+// Pattern finds names by their parts, as people type them into a search: without regard to
+// capitals and accents, and with words in any order.
+type Pattern struct {
+	text  string
+	words []string
+}
+
+// PatternOf returns the pattern for what somebody typed.
+func PatternOf(typed string) Pattern {
+	text := foldForSearch(Person(typed))
+	return Pattern{text, strings.Fields(text)}
+}
+
+// Matches reports whether a name has all words of the pattern.
+func (p Pattern) Matches(name string) bool {
+	_, found := p.Rank(name)
+	return found
+}
+
+// The ranks of search results, the best first.
+const (
+	rankExact = iota
+	rankPrefix
+	rankOther
+)
+
+// Rank returns how well a name matches; lower is better. found is false if the name lacks a word of the pattern.
+func (p Pattern) Rank(name string) (rank int, found bool) {
+	name = foldForSearch(name)
+	for _, word := range p.words {
+		if !strings.Contains(name, word) {
+			return rankOther, false
+		}
+	}
+	switch {
+	case name == p.text:
+		return rankExact, true
+	case strings.HasPrefix(name, p.text):
+		return rankPrefix, true
+	}
+	return rankOther, true
+}
+
+// foldForSearch converts a text to lower case, and removes its accents.
+func foldForSearch(text string) string {
+	if isASCII(text) {
+		return strings.ToLower(text)
+	}
+	folded := strings.Map(func(r rune) rune {
+		if unicode.Is(unicode.Mn, r) {
+			return -1 // drop an accent, which NFD has separated from its letter
+		}
+		// Converting to upper case first merges the two Greek sigmas, and the Turkish i with and without a dot.
+		return plainRune(unicode.ToLower(unicode.ToUpper(r)))
+	}, norm.NFD.String(text))
+	return strings.ReplaceAll(folded, "ß", "ss")
+}
+
+// curlyApostrophe is the apostrophe that word processors write.
+const curlyApostrophe = '\u2019'
+
+// Spellings returns the forms under which a name may be stored, with A to Z in lower case. Older builds stored names
+// without normalising them, so the list covers variants in case, accents and apostrophes. Most names have only one
+// form.
+func Spellings(typed string) []string {
+	name := Key(typed)
+	list := []string{LowerASCII(typed), name}
+	if isASCII(name) && !strings.Contains(name, "'") {
+		return slices.Compact(list)
+	}
+	for _, spelling := range []string{name, strings.ToUpper(name), capitaliseWords(name)} {
+		for _, composed := range []string{norm.NFC.String(spelling), norm.NFD.String(spelling)} {
+			curly := strings.ReplaceAll(composed, "'", string(curlyApostrophe))
+			list = append(list, LowerASCII(composed), LowerASCII(curly))
+		}
+	}
+	var unique []string
+	for _, spelling := range list {
+		if !slices.Contains(unique, spelling) {
+			unique = append(unique, spelling)
+		}
+	}
+	return unique
+}
+
+// capitaliseWords writes the first letter of each word as a capital.
+func capitaliseWords(name string) string {
+	inWord := false
+	return strings.Map(func(r rune) rune {
+		first := !inWord
+		inWord = unicode.IsLetter(r) || unicode.IsMark(r)
+		if first {
+			return unicode.ToTitle(r)
+		}
+		return r
+	}, name)
 }

@@ -5,13 +5,20 @@ package text
 import (
 	"bufio"
 	"bytes"
+	"errors"
+	"fmt"
 	"io"
+	"io/fs"
 	"slices"
 	"strings"
+	"unicode"
 
 	"golang.org/x/text/encoding"
 	utf "golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/licet/licet/internal/atomicfile"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // bom is the byte-order mark in UTF-8.
@@ -116,4 +123,124 @@ func (l *lineNormaliser) Transform(dst, src []byte, atEOF bool) (written, read i
 		read += width
 	}
 	return written, read, nil
+}
+
+// FormatCSVRow formats a row of CSV (RFC 4180) without its line ending. It also quotes cells with a semicolon: in some
+// countries Excel would start a new cell there, and could run the rest as a formula.
+func FormatCSVRow(cells []string) string {
+	var row strings.Builder
+	for i, cell := range cells {
+		if i > 0 {
+			row.WriteByte(',')
+		}
+		if strings.ContainsAny(cell, ",;\t\r\n\"") || strings.HasPrefix(cell, " ") {
+			cell = `"` + strings.ReplaceAll(cell, `"`, `""`) + `"`
+		}
+		row.WriteString(cell)
+	}
+	return row.String()
+}
+
+// MaxFile bounds a file of keys, certificates or a secret. A system's whole list of CAs has about 250 KB.
+const MaxFile = 4 << 20
+
+// ReadFile reads a file that a configuration names. A wrong name may lead to a log or a device, so
+// it refuses more than MaxFile bytes.
+func ReadFile(name string) ([]byte, error) {
+	f, err := atomicfile.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	content, err := io.ReadAll(io.LimitReader(f, MaxFile+1))
+	if err := errors.Join(err, f.Close()); err != nil {
+		return nil, err
+	}
+	if len(content) > MaxFile {
+		tooLarge := fmt.Errorf("the file is larger than %d MiB; check that it is the right file", MaxFile>>20)
+		return nil, &fs.PathError{Op: "read", Path: name, Err: tooLarge}
+	}
+	return content, nil
+}
+
+// dashes matches hyphens, and the dashes that autocorrection turns them into.
+const dashes = `[-\x{2010}-\x{2015}\x{2212}]+`
+
+// optionalSpace matches any white space, including no-break spaces.
+const optionalSpace = `[\s\x{a0}]*`
+
+// pemBlock matches a PEM block even if its lines were reformatted, and captures the label and the body. It doesn't
+// match blocks with headers, which contain a hyphen.
+var pemBlock = lazy.Regexp(`(?s)` +
+	dashes + optionalSpace + `BEGIN[\s\x{a0}]+([A-Z0-9 \x{a0}]+?)` + optionalSpace + dashes +
+	`([^-\x{2010}-\x{2015}\x{2212}]*)` + // the body: anything but dashes
+	dashes + optionalSpace + `END[\s\x{a0}]+[A-Z0-9 \x{a0}]+?` + optionalSpace + dashes)
+
+// escapes matches what JSON, environment variables and e-mail put in place of line endings and "=".
+var escapes = lazy.Regexp(`\\[nrt]|=3D|=20|=0A|=0D|=\n`)
+
+// ReadPEM reads a file, and normalises it with PEM.
+func ReadPEM(name string) ([]byte, error) {
+	content, err := ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	return PEM(content), nil
+}
+
+// PEM decodes a text file, and normalises its PEM blocks so that encoding/pem can read them. That package
+// silently skips a block that is indented, quoted or preceded by other characters.
+func PEM(content []byte) []byte {
+	decoded := Decode(content)
+	if !bytes.Contains(decoded, []byte("BEGIN")) {
+		return decoded
+	}
+	return pemBlock().ReplaceAllFunc(decoded, normaliseBlock)
+}
+
+// keepBase64 drops all characters except the digits of Base64, for bytes.Map.
+func keepBase64(c rune) rune {
+	switch {
+	case 'A' <= c && c <= 'Z', 'a' <= c && c <= 'z', '0' <= c && c <= '9', c == '+', c == '/':
+		return c
+	}
+	return -1
+}
+
+// normaliseBlock rewrites a match of pemBlock in the standard form.
+func normaliseBlock(block []byte) []byte {
+	parts := pemBlock().FindSubmatch(block)
+	rawLabel := parts[1]
+	rawBody := parts[2]
+	body := bytes.Map(keepBase64, escapes().ReplaceAll(rawBody, nil))
+	// Restore the padding, which keepBase64 has dropped.
+	for len(body)%4 != 0 {
+		body = append(body, '=')
+	}
+	words := bytes.FieldsFunc(rawLabel, func(c rune) bool { return c == ' ' || c == '\u00a0' })
+	label := bytes.Join(words, []byte(" "))
+	begin := slices.Concat([]byte("\n-----BEGIN "), label, []byte("-----\n"))
+	end := slices.Concat([]byte("\n-----END "), label, []byte("-----\n"))
+	return slices.Concat(begin, body, end)
+}
+
+// Trim takes spaces of any kind and invisible characters off both ends of a text.
+func Trim(pasted string) string {
+	return strings.TrimFunc(pasted, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+}
+
+// NormaliseSpaces replaces tabs and typographic spaces with plain spaces, and drops invisible characters such as soft
+// hyphens. It keeps line endings, and returns invalid UTF-8 unchanged.
+func NormaliseSpaces(pasted string) string {
+	if strings.ToValidUTF8(pasted, "") != pasted {
+		return pasted
+	}
+	return strings.Map(func(r rune) rune {
+		switch {
+		case r == '\t' || unicode.Is(unicode.Zs, r):
+			return ' '
+		case unicode.Is(unicode.Cf, r):
+			return -1
+		}
+		return r
+	}, pasted)
 }

@@ -1,11 +1,25 @@
 package serverlog
 
 import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/base64"
 	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This file follows the debug log of another license server, like `tail -F`. Each run of Follow reads the new lines,
+// This part follows the debug log of another license server, like `tail -F`. Each run of Follow reads the new lines,
 // and produces a cursor, which tells the next run how far each file has been read. Log rotation renames files, so the
 // cursor identifies a file by its head, which is its first text.
 
@@ -98,4 +112,324 @@ func (u *Update) CursorBefore(index int) string {
 		c = c.withOffset(part.head, part.endOffset)
 	}
 	return c.String()
+}
+
+// This part lists the log files that Follow reads, including those that log rotation has renamed.
+
+type logFile struct {
+	name    string
+	modTime time.Time
+	// suffix is what rotation has appended to the name, such as ".1" in debug.log.1. It is empty for a current file.
+	suffix string
+}
+
+// rotationSuffix matches what logrotate and its like append to a name. A file with any other suffix may be another
+// server's log, so it counts only if the cursor knows its content.
+var rotationSuffix = lazy.Regexp(`^[._-](\d{1,3}|20\d\d-?\d\d-?\d\d[\d_T-]*|old)(\.gz)?$`)
+
+func (f logFile) isRotated() bool { return f.suffix != "" }
+
+// matchingFiles returns the files of the patterns, and their rotated predecessors. The oldest comes first.
+func matchingFiles(patterns []string) (files []logFile, err error) {
+	for _, pattern := range patterns {
+		matching, err := filepath.Glob(pattern)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", pattern, err)
+		}
+		withSuffix, _ := filepath.Glob(pattern + "?*") // the pattern is valid
+		var found bool
+		files, found = appendLogFiles(files, matching, matching)
+		files, _ = appendLogFiles(files, withSuffix, matching)
+		if !found {
+			return nil, fmt.Errorf("no file matches %s", pattern)
+		}
+	}
+	slices.SortStableFunc(files, func(a, b logFile) int {
+		// At equal times, the longer name is the rotated file, and so the older one.
+		return cmp.Or(a.modTime.Compare(b.modTime), cmp.Compare(len(b.name), len(a.name)))
+	})
+	return files, nil
+}
+
+// appendLogFiles appends the regular files among names, and reports whether there are any. It skips those that are
+// already listed as current files. currentNames are the names to which rotation may have added a suffix.
+func appendLogFiles(files []logFile, names, currentNames []string) (_ []logFile, found bool) {
+	for _, name := range names {
+		info, err := os.Stat(name)
+		if err != nil || !info.Mode().IsRegular() {
+			continue
+		}
+		found = true
+		listedAsCurrent := func(f logFile) bool { return f.name == name && !f.isRotated() }
+		if !slices.ContainsFunc(files, listedAsCurrent) {
+			files = append(files, logFile{name: name, modTime: info.ModTime(), suffix: suffixOf(name, currentNames)})
+		}
+	}
+	return files, found
+}
+
+// suffixOf returns what a name has after the longest of the matching names that it begins with.
+func suffixOf(name string, matching []string) string {
+	suffix := name
+	for _, start := range matching {
+		if rest, ok := strings.CutPrefix(name, start); ok && len(rest) < len(suffix) {
+			suffix = rest
+		}
+	}
+	return suffix
+}
+
+// licet monitors another license server by calling Follow on its log again and again. Each call is a run, and collects
+// the new lines in an Update. This file reads one log file for a run.
+//
+// A cursor records how far each file has been read. oldCursor is where the previous run ended. newCursor starts as a
+// copy of it, and advances. Log rotation renames files, so a cursor identifies a file by its head: its first text, as
+// far as that has been read. Suppose that a run reads 100 bytes of debug.log, which then grows and becomes debug.log.1.
+// The next run recognises debug.log.1 and continues at byte 100, and reads the new debug.log from its start.
+//
+// If a log is truncated while the server keeps writing at its old offset, the file begins with NULs. The head then
+// follows them.
+
+// readFile adds the new lines of one file.
+func (u *Update) readFile(f logFile) error {
+	file, err := os.Open(f.name)
+	unreadableRotated := err != nil && f.isRotated()
+	if errors.Is(err, os.ErrNotExist) || unreadableRotated {
+		return nil // it is being rotated, or belongs to somebody else
+	} else if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	err = u.readNewLines(f, file)
+	endsEarly := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) // gzip may still be writing the file
+	if err != nil && !endsEarly {
+		return fmt.Errorf("%s can't be read: %w", f.name, err)
+	}
+	return nil
+}
+
+// readNewLines identifies an open file by its head, and parses the lines that the cursor has not passed yet.
+func (u *Update) readNewLines(f logFile, file *os.File) error {
+	content, compressed, err := decompress(file)
+	if err != nil {
+		return err
+	}
+	buffered := bufio.NewReaderSize(content, maxLineBytes)
+	head, err := readHead(buffered)
+	if err != nil {
+		return err
+	}
+	start, mayHaveNewLines := u.startOffset(f, head, compressed)
+	if !mayHaveNewLines {
+		return nil
+	}
+	if !compressed {
+		return u.readFrom(f, file, head, start)
+	}
+	// A compressed file can't seek. readHead has already consumed the leading NULs.
+	if _, err := io.CopyN(io.Discard, buffered, start-head.leadingNULs); err != nil {
+		return err
+	}
+	return u.parse(f, buffered, head, start)
+}
+
+// startOffset returns the offset of a file's first new line, and false if the file can't have any.
+func (u *Update) startOffset(f logFile, head fileHead, compressed bool) (int64, bool) {
+	if offset := u.newCursor.offsetIn(head); offset > 0 {
+		return offset, true // a known file continues where the last read ended
+	}
+	if u.oldCursor.offsetIn(head) > 0 {
+		// newCursor knew this head when the run began. The run has since read a longer copy of the file, and recorded a
+		// longer head, which this short copy no longer matches.
+		return 0, false
+	}
+	// isRotated is true for any suffix after the log's name, but rotationSuffix matches only the likes of .1 and .old.
+	if f.isRotated() && !rotationSuffix().MatchString(f.suffix) {
+		return 0, false // the file may be another server's log
+	}
+	writtenSinceLastRun := !u.IsFirstRun && f.modTime.UnixNano() > u.oldCursor.LastWriteNs
+	if compressed && !writtenSinceLastRun {
+		return 0, false // an old archive
+	}
+	return head.leadingNULs, true // a new file is read from its first text
+}
+
+// readFrom parses an uncompressed file from an offset. The first run reads only the file's tail.
+func (u *Update) readFrom(f logFile, file *os.File, head fileHead, start int64) error {
+	size, err := file.Seek(0, io.SeekEnd)
+	if err != nil {
+		return err
+	}
+	if u.IsFirstRun {
+		start = max(start, size-initialTailBytes)
+	}
+	return u.parse(f, io.NewSectionReader(file, start, max(size-start, 0)), head, start)
+}
+
+// parse adds the entries in content, which begins at the file offset start, and advances the cursor. It also records
+// each entry's offset (u.lineOffsets) and file (u.segments), so that CursorBefore can resume at any entry.
+//
+// The first run adds no entries, because monitoring starts at the end of the log. It only checks that the file is a
+// log, and learns its daemons.
+func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64) error {
+	parser := &debugParser{names: &u.Names, announcementsSeenBy: map[uint32]int{}}
+	end := start
+	lines := 0
+	var lineOffsets []int64
+	const isComplete = false // the server may still be writing the last line
+	err := eachLine(content, isComplete, func(raw string, read int64) error {
+		lineStart := end
+		readable := parser.parseLine(raw)
+		if !readable && !u.IsFirstRun {
+			u.Unreadable.add(f.name, "at byte", lineStart, raw)
+		}
+		if len(parser.entries) > len(lineOffsets) { // the line has added an entry
+			lineOffsets = append(lineOffsets, lineStart)
+		}
+		end = start + read
+		lines++
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if u.IsFirstRun && lines > 0 && parser.recognisedLines == 0 {
+		firstLine, _, _ := bytes.Cut(head.text, []byte("\n"))
+		return notALogError(f.name, string(bytes.TrimSpace(firstLine)))
+	}
+	// A license server runs a daemon for each vendor. Remember whose checkouts this log covers, for Update.Daemons.
+	for _, e := range parser.entries {
+		if e.Kind == Checkout {
+			u.newCursor.addDaemon(u.Features[e.FeatureIndex].Daemon)
+		}
+	}
+	u.newCursor = u.newCursor.withOffset(head, end)
+	if !u.IsFirstRun && len(parser.entries) > 0 {
+		// Log lines may lack the date or the year. The guess can be most of a day off, which assignTimes corrects.
+		parser.guessMissingDates(f.modTime)
+		u.assignTimes(parser.entries, f.modTime)
+		u.Entries = append(u.Entries, parser.entries...)
+		u.lineOffsets = append(u.lineOffsets, lineOffsets...)
+	}
+	u.segments = append(u.segments, segment{head, end, len(u.Entries)})
+	return nil
+}
+
+// assignTimes shifts the entries so that the last one has the file's modification time. This needs neither a date
+// in the log nor the server's time zone.
+func (u *Update) assignTimes(entries []Entry, written time.Time) {
+	// Windows doesn't always update the time of a file that stays open.
+	timeIsStale := written.UnixNano() == u.oldCursor.LastWriteNs
+	if timeIsStale || written.After(u.now) {
+		written = u.now
+	}
+	normaliseTimes(entries, nil) // without a time zone, this only keeps the times from going backwards
+	last := entries[len(entries)-1]
+	shiftTimes(entries, written.Unix()-last.At)
+}
+
+const (
+	// MaxCursorFiles is how many files a cursor remembers. It keeps those that grew most recently.
+	MaxCursorFiles = 24
+	// maxDaemons and maxDaemonName limit the size of a cursor's list of daemons.
+	maxDaemons    = 16
+	maxDaemonName = 32
+	// hashBytes is how much of the hash of a file's head a cursor stores.
+	hashBytes = 9
+	// headBytes is the length of a file's head: its first bytes, which identify the file even after it was renamed. The
+	// log of a restarted server has a different date within these bytes.
+	headBytes = 4096
+)
+
+// cursor says how far each file of a live log has been read. The cluster stores it as JSON.
+type cursor struct {
+	// LastWriteNs is when the files had last been written, in Unix nanoseconds. Older files have nothing new.
+	LastWriteNs int64      `json:"written"`
+	Files       []position `json:"files"`
+	// Daemons are the vendor daemons whose checkouts have appeared in the log.
+	Daemons []string `json:"daemons"`
+}
+
+// position is the offset up to which one file has been read.
+type position struct {
+	// HeadHash is a hash of the file's first bytes, up to Offset at most.
+	HeadHash string `json:"head"`
+	Offset   int64  `json:"offset"`
+}
+
+// fileHead identifies a file by its first text. If a log is truncated while the server goes on writing at its old
+// offset, that text follows a hole of NULs.
+type fileHead struct {
+	leadingNULs int64
+	text        []byte
+}
+
+// readHead skips the leading NULs of a file, and returns its head without consuming the text.
+func readHead(r *bufio.Reader) (head fileHead, err error) {
+	for {
+		text, err := r.Peek(headBytes)
+		nuls := len(text) - len(bytes.TrimLeft(text, "\x00"))
+		if nuls == 0 {
+			if errors.Is(err, io.EOF) {
+				err = nil
+			}
+			return fileHead{head.leadingNULs, bytes.Clone(text)}, err
+		}
+		_, _ = r.Discard(nuls) // they are in the buffer
+		head.leadingNULs += int64(nuls)
+	}
+}
+
+// positionIn returns the position at an offset of a file. It hashes only text before the offset, so the hash stays the
+// same when the file grows.
+func positionIn(head fileHead, offset int64) position {
+	length := min(offset-head.leadingNULs, int64(len(head.text)))
+	sum := sha256.Sum256(head.text[:length])
+	return position{base64.RawURLEncoding.EncodeToString(sum[:hashBytes]), offset}
+}
+
+// belongsTo reports whether the position belongs to the file that begins with head.
+func (p position) belongsTo(head fileHead) bool {
+	hashedBytes := min(p.Offset-head.leadingNULs, headBytes)
+	if p.Offset <= head.leadingNULs || int64(len(head.text)) < hashedBytes {
+		return false
+	}
+	// Release 0.5.0 included the leading NULs in the hash, so also accept a position that it has stored.
+	withHole := append(make([]byte, min(head.leadingNULs, headBytes)), head.text...)
+	legacyHead := fileHead{text: withHole[:min(len(withHole), headBytes)]}
+	return positionIn(head, p.Offset) == p || positionIn(legacyHead, p.Offset) == p
+}
+
+// offsetIn returns how far a file has been read, or 0 if the cursor doesn't know it.
+func (c cursor) offsetIn(head fileHead) (offset int64) {
+	for _, p := range c.Files {
+		if p.belongsTo(head) {
+			offset = max(offset, p.Offset)
+		}
+	}
+	return offset
+}
+
+// withOffset returns the cursor after a file has been read up to an offset.
+func (c cursor) withOffset(head fileHead, offset int64) cursor {
+	if offset <= max(c.offsetIn(head), head.leadingNULs) {
+		return c
+	}
+	others := slices.DeleteFunc(slices.Clone(c.Files), func(p position) bool { return p.belongsTo(head) })
+	others = others[:min(len(others), MaxCursorFiles-1)]
+	c.Files = append([]position{positionIn(head, offset)}, others...)
+	return c
+}
+
+// addDaemon adds a new name if it fits. It measures the name as JSON, because the cursor is stored in that form.
+func (c *cursor) addDaemon(name string) {
+	quoted, _ := json.Marshal(name) // a string can always be encoded
+	if len(c.Daemons) < maxDaemons && len(quoted) <= maxDaemonName && !slices.Contains(c.Daemons, name) {
+		c.Daemons = append(c.Daemons, name)
+	}
+}
+
+func (c cursor) String() string {
+	text, _ := json.Marshal(c) // strings and numbers can always be encoded
+	return string(text)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"time"
 )
 
 // Log files can overlap, have gaps and come in any order. So splitAtGaps cuts each file into pieces, which are
@@ -108,4 +109,166 @@ func withoutDuplicates(entries []Entry) []Entry {
 		}
 	}
 	return list
+}
+
+// This part works out which periods a server's log files cover, so that a missing file is not mistaken for a time
+// without usage. A piece is a continuous run of entries from one file.
+//
+// The logs come from FlexNet or RLM license servers, which run one daemon for each vendor. Times are in seconds.
+
+// maxTimestampGap replaces maxSilence between the files of a server that writes a TIMESTAMP line every six hours.
+const maxTimestampGap = day / 2
+
+// periods sorts the pieces by their start, and returns the times that they cover for each daemon that appears in them.
+func (r *Reader) periods() map[string][]Period {
+	slices.SortStableFunc(r.pieces, compareTimeSpans)
+	periods := map[string][]Period{}
+	end := r.pieces[0][0].At        // the end of all pieces so far
+	resumed := int64(math.MinInt64) // the start of the piece after the latest missing file
+	for _, piece := range r.pieces {
+		next := Period{piece[0].At, piece[len(piece)-1].At}
+		writesTimestamps := r.hasTimestamps && !r.hasRLMFile // only FlexNet's logs have regular TIMESTAMP lines
+		fileIsMissing := writesTimestamps && next.From-end > maxTimestampGap
+		if fileIsMissing {
+			resumed = next.From
+		}
+		end = max(end, next.Until)
+		featuresInPiece := map[uint32]bool{}
+		for _, e := range piece {
+			featuresInPiece[e.FeatureIndex] = true
+		}
+		for feature := range featuresInPiece {
+			daemon := r.log.Features[feature].Daemon
+			periods[daemon] = extendOrAppendPeriod(periods[daemon], next, resumed)
+		}
+	}
+	return periods
+}
+
+// extendOrAppendPeriod extends the last period to include next. It appends next instead if a long silence or a missing
+// file lies between them. resumed is when the log continued after the latest missing file.
+func extendOrAppendPeriod(list []Period, next Period, resumed int64) []Period {
+	if len(list) == 0 {
+		return append(list, next)
+	}
+	last := &list[len(list)-1]
+	if next.From-last.Until > maxSilence || last.Until < resumed {
+		return append(list, next)
+	}
+	last.Until = max(last.Until, next.Until)
+	return list
+}
+
+// Log files can overlap, have gaps and come in any order. This file prepares them for merging: it cuts each file into
+// pieces, which are continuous runs of entries, and corrects their times.
+//
+// The logs come from FlexNet or RLM license servers, which run one daemon for each vendor. Times are in seconds.
+
+// maxSilence is the longest pause between two files, or before a restart, during which the server is assumed to have
+// been idle. It allows for a long weekend. A longer pause is a gap in the log.
+const maxSilence = 4 * day
+
+// splitAtGaps cuts a file's entries into pieces without a gap, in which time doesn't go back by much. A file has
+// several if the server was down for long, or if somebody joined files that overlap or are out of order.
+func splitAtGaps(entries []Entry) (pieces [][]Entry) {
+	start := 0 // of the current piece
+	// A long silence is a gap only if the daemon restarts before the next request. Until one of the two happens,
+	// possibleGap is the index of the first entry after the silence.
+	const none = -1
+	possibleGap := none
+	cut := func(at int) {
+		pieces = append(pieces, entries[start:at])
+		start = at
+		possibleGap = none
+	}
+	for i := 1; i < len(entries); i++ {
+		step := entries[i].At - entries[i-1].At
+		switch {
+		case step < -maxStepBack:
+			// The files were joined out of order.
+			cut(i)
+		case step < -minute && overlapsEarlier(entries[start:i], entries[i:]):
+			// The next file repeats the end of the previous one.
+			cut(i)
+		case step > maxSilence:
+			possibleGap = i
+		}
+		if entries[i].Kind == DaemonStarted && possibleGap != none {
+			cut(possibleGap)
+		} else if entries[i].Kind.isRequest() {
+			possibleGap = none
+		}
+	}
+	if start < len(entries) {
+		cut(len(entries))
+	}
+	return pieces
+}
+
+// overlapsEarlier distinguishes two overlapping files from a clock that was set back: in overlapping files, the
+// next event has been seen before.
+func overlapsEarlier(before, after []Entry) bool {
+	const searchWindow = 100_000
+	upcoming := after[:min(len(after), searchWindow)]
+	recent := before[max(0, len(before)-searchWindow):]
+	nextEvent := slices.IndexFunc(upcoming, func(e Entry) bool { return e.Kind != otherLine })
+	return nextEvent >= 0 && slices.Contains(recent, upcoming[nextEvent])
+}
+
+// normaliseTimes converts a piece's local times to UTC, unless zone is nil. It also keeps the times from going
+// back, because the order of the lines is more reliable than the server's clock.
+func normaliseTimes(piece []Entry, zone *time.Location) {
+	latest := int64(math.MinInt64)
+	for i := range piece {
+		at := piece[i].At
+		if zone != nil {
+			// The local time was parsed as if it were UTC. Read the same date and time of day in the real zone.
+			local := time.Unix(at, 0).UTC()
+			at = time.Date(local.Year(), local.Month(), local.Day(),
+				local.Hour(), local.Minute(), local.Second(), 0, zone).Unix()
+		}
+		latest = max(latest, at)
+		piece[i].At = latest
+	}
+}
+
+// compareTimeSpans orders pieces by their start, and then by their end.
+func compareTimeSpans(a, b []Entry) int {
+	return cmp.Or(cmp.Compare(a[0].At, b[0].At), cmp.Compare(a[len(a)-1].At, b[len(b)-1].At))
+}
+
+const (
+	// substituteWithin is how many seconds after a denial a checkout of another feature counts as its substitute.
+	substituteWithin = 2
+	// retryWithin is how soon a user asks again if the other feature was no substitute after all.
+	retryWithin = 10 * minute
+)
+
+// markSubstitutedDenials changes the kind of harmless denials to Substituted. A program may try several features, such
+// as a product and then a suite that contains it, and stop at the first that it gets. The denials on the way kept
+// nobody from working.
+func markSubstitutedDenials(entries []Entry) {
+	type requester struct{ holder, feature uint32 }
+	// The loop runs backwards, so these hold the next checkout and the next real denial after the current entry.
+	nextOut := map[uint32]Entry{}
+	nextDenial := map[requester]int64{}
+	for i := len(entries) - 1; i >= 0; i-- {
+		entry := &entries[i]
+		if entry.Kind == Checkout {
+			nextOut[entry.HolderIndex] = *entry
+		}
+		if !entry.Kind.IsDenial() {
+			continue
+		}
+		checkout, served := nextOut[entry.HolderIndex]
+		retryAt, retried := nextDenial[requester{entry.HolderIndex, entry.FeatureIndex}]
+		gotOtherFeature := served && checkout.FeatureIndex != entry.FeatureIndex &&
+			checkout.At-entry.At <= substituteWithin
+		retriedSoon := retried && retryAt-entry.At <= retryWithin
+		if gotOtherFeature && !retriedSoon {
+			entry.Kind = Substituted
+		} else {
+			nextDenial[requester{entry.HolderIndex, entry.FeatureIndex}] = entry.At
+		}
+	}
 }

@@ -1,15 +1,32 @@
+// Package serverlog reads the files of FlexNet and RLM license servers. Read takes whole debug logs, RLM report logs
+// and license files, for a report on the past. Follow takes the lines that a live debug log has gained.
+//
+// Debug logs weren't made for this. FlexNet's lines have no date and RLM's have no year, so the package works the
+// dates out (clock.go). Rotated files can come in any order and can overlap, so it merges them by time (merge.go).
 package serverlog
 
 import (
+	"bufio"
+	"bytes"
 	"cmp"
+	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
+
+	"github.com/licet/licet/fsm/monitoring"
+	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This file reads the files of a FlexNet or RLM license server, and merges them into one Log. There are three kinds:
+// This part reads the files of a FlexNet or RLM license server, and merges them into one Log. There are three kinds:
 // debug logs, which list checkouts and denials; report logs, which record the same events in more detail; and license
 // files, which say how many seats there are. A server runs one "daemon" for each vendor, and calls its products
 // "features".
@@ -173,4 +190,302 @@ func (l *Log) Span() (from, until time.Time) {
 		}
 	}
 	return from, until
+}
+
+// This part reads one file of a FlexNet or RLM license server into a Reader. A debug log lists checkouts and denials, a
+// report log records the same events in more detail for one vendor's daemon, and a license file says how many seats
+// there are. A log's entries are split at gaps in time, into pieces that the Reader merges later.
+
+// inputFile is the state of reading one file. Its content shows whether it is a debug log, a report log or a
+// license file.
+type inputFile struct {
+	*Reader
+	name, firstLine string
+	lines           int
+	// unreadable is a copy of Log.Unreadable, with this file's lines added. finish discards the copy for a license
+	// file, whose lines the log parsers can't read.
+	unreadable UnreadableLines
+	debug      debugParser
+	// report is nil unless the file is a report log.
+	report *reportParser
+	// licenseText has the text for as long as the file may be a license file.
+	licenseText strings.Builder
+}
+
+// parseAllLines parses the file's content, and fails if that exceeds the Reader's limits.
+func (f *inputFile) parseAllLines(content io.Reader) error {
+	allowedBytes := f.limit.bytes - f.consumed.bytes + 1 // one extra byte reveals that the limit is exceeded
+	limited := &io.LimitedReader{R: content, N: allowedBytes}
+	const includeUnfinishedLine = true // read the last line even if it has no line end
+	err := eachLine(text.NewReader(limited), includeUnfinishedLine, f.parseLine)
+	bytesRead := allowedBytes - limited.N
+	f.consumed.bytes += bytesRead
+	if sizeErr := f.checkSize(); sizeErr != nil {
+		return sizeErr
+	}
+	return err
+}
+
+// parseLine passes a line to the parser of debug logs, or to that of report logs once such a log has begun.
+func (f *inputFile) parseLine(raw string, _ int64) error {
+	f.lines++
+	f.consumed.lines++
+	if f.firstLine == "" {
+		f.firstLine = raw
+	}
+	formatUnknown := f.report == nil && f.debug.recognisedLines == 0
+	if formatUnknown {
+		if beginsReportLog(raw) {
+			f.report = newReportParser(&f.log.Names)
+		} else if f.licenseText.Len() <= f.limit.licenseBytes {
+			f.licenseText.WriteString(raw + "\n")
+		}
+	}
+	parse := f.debug.parseLine
+	if f.report != nil {
+		parse = f.report.parseLine
+	}
+	if !parse(raw) {
+		f.unreadable.add(f.name, "line", int64(f.lines), raw)
+	}
+	return f.checkSize()
+}
+
+// finish adds the file's content to the Reader, according to the kind of file that it turned out to be.
+func (f *inputFile) finish(written time.Time) error {
+	switch {
+	case f.report != nil:
+		f.addReportLog()
+	case f.debug.recognisedLines == 0 && f.firstLine != "": // not a log, so it must be a license file
+		if !f.log.readLicenseFile(f.name, f.licenseText.String()) {
+			return notALogError(f.name, f.firstLine)
+		}
+		f.consumed.licenseBytes += f.licenseText.Len()
+		return f.checkSize()
+	default: // a debug log, or an empty file
+		f.addDebugLog(written)
+	}
+	f.log.Lines += f.lines
+	f.log.Unreadable = f.unreadable
+	return nil
+}
+
+// addReportLog adds the entries of a report log, and remembers the log if it is its daemon's latest.
+func (f *inputFile) addReportLog() {
+	f.reportPieces = append(f.reportPieces, splitAtGaps(f.report.entries)...)
+	f.report.entries = nil
+	daemon := toPrintable(f.report.daemon)
+	var latestEnd time.Time
+	if latest := f.log.latestReportLogs[daemon]; latest != nil {
+		latestEnd = latest.lastLineTime
+	}
+	if f.report.lastLineTime.After(latestEnd) {
+		f.log.latestReportLogs[daemon] = f.report
+	}
+}
+
+// addDebugLog adds the entries of a debug log. If the log has no dates, they are guessed from written.
+func (f *inputFile) addDebugLog(written time.Time) {
+	debug := &f.debug
+	if !debug.seenFullDate && len(debug.entries) > 0 {
+		f.log.FilesWithGuessedDates = append(f.log.FilesWithGuessedDates, f.name)
+	}
+	debug.guessMissingDates(written)
+	f.hasTimestamps = f.hasTimestamps || debug.hasTimestamps
+	f.hasRLMFile = f.hasRLMFile || debug.isRLM
+	f.pieces = append(f.pieces, splitAtGaps(debug.entries)...)
+}
+
+// maxLineBytes is how many bytes of a line are read. Servers write a few hundred.
+const maxLineBytes = 64 << 10
+
+// MaxExamples is how many unreadable lines are quoted.
+const MaxExamples = 5
+
+// UnreadableLines describes the lines that could not be read.
+type UnreadableLines struct {
+	Lines int
+	// Examples quotes the first few lines, each with its file and position.
+	Examples []string
+}
+
+// add counts an unreadable line. unit says what the position is: "line" or "at byte".
+func (d *UnreadableLines) add(file, unit string, position int64, raw string) {
+	d.Lines++
+	if len(d.Examples) < MaxExamples {
+		d.Examples = append(d.Examples, fmt.Sprintf("%s, %s %d: %.100q", file, unit, position, toPrintable(raw)))
+	}
+}
+
+// decompress returns a file's content, and whether it was compressed with gzip.
+func decompress(file io.Reader) (io.Reader, bool, error) {
+	buffered := bufio.NewReader(file)
+	gzipMagic := []byte{0x1f, 0x8b}
+	start, _ := buffered.Peek(len(gzipMagic)) // the next read reports any error again
+	if !bytes.Equal(start, gzipMagic) {
+		return buffered, false, nil
+	}
+	content, err := gzip.NewReader(buffered)
+	return content, true, err
+}
+
+// eachLine visits the lines of a text, with the offset after each. A last line without a line end may still be
+// growing, so it is only visited if the text is complete. It stops at the first error of visit.
+func eachLine(r io.Reader, complete bool, visit func(raw string, end int64) error) error {
+	buffered := bufio.NewReaderSize(r, maxLineBytes)
+	end := int64(0)
+	for {
+		raw, err := buffered.ReadSlice('\n')
+		end += int64(len(raw))
+		atEOF := errors.Is(err, io.EOF)
+		isWholeLine := err == nil || (atEOF && complete && len(raw) > 0)
+		switch {
+		case errors.Is(err, bufio.ErrBufferFull):
+			// Skip the start of an overlong line. A log that was truncated while the server had it open begins with a
+			// long run of NULs, which its first line follows.
+			continue
+		case err != nil && !atEOF:
+			return err
+		case isWholeLine:
+			if err := visit(strings.Trim(string(raw), "\x00 \t\r\n"), end); err != nil {
+				return err
+			}
+		}
+		if atEOF {
+			return nil
+		}
+	}
+}
+
+// otherArchive matches the beginning of a file in zip, bzip2, 7z or xz format.
+var otherArchive = lazy.Regexp(`^(PK\x03|BZh\d|7z|.7zXZ)`)
+
+// notALogError returns the error for a file in which no line is one of a debug log.
+func notALogError(name, firstLine string) error {
+	what := "is not a debug log of FlexNet or RLM"
+	switch {
+	case otherArchive().MatchString(firstLine):
+		return fmt.Errorf("%s is compressed, and licet can only unpack gzip; unpack it first", name)
+	case strings.HasPrefix(firstLine, "\xff\xfe"):
+		return fmt.Errorf("%s is in UTF-16, which only `licet report logs` can read; "+
+			"let the server write the log itself, "+
+			"instead of redirecting its output", name)
+	case beginsReportLog(firstLine):
+		what = "is a report log, which only `licet report logs` can read"
+	case strings.Contains(firstLine, "Report Log"), strings.Contains(firstLine, "REPORT_LOG"):
+		what = "is a report log of FlexNet, which is encrypted"
+	case strings.HasPrefix(firstLine, "lmutil"), strings.HasPrefix(firstLine, "rlmutil"):
+		return fmt.Errorf("%s is a server's status, and not its debug log; for a report, put --status before it", name)
+	}
+	return fmt.Errorf("%s %s: line 1 is %.60q, and no line looks like "+
+		`'9:05:01 (daemon) OUT: "solver" ann@ws-1'`, name, what, toPrintable(firstLine))
+}
+
+// Kind says what a line of a log reports.
+type Kind uint8
+
+// The kinds of entries.
+const (
+	// otherLine is a line without an event. It only shows that the server was running.
+	otherLine Kind = iota
+	// DaemonStarted means that a vendor daemon has started, and so has no seats checked out.
+	DaemonStarted
+	// Reserved is a reservation that a daemon lists when it reads its options. The holder says whom it is for.
+	Reserved
+	// Checkout and all later kinds are about a user's request.
+	Checkout
+	CheckIn
+	// SeatsAdded means that a checkout has grown by some seats, or continues from the previous report log.
+	SeatsAdded
+	Queued
+	Dequeued
+	// DeniedNoSeat is a denial for lack of seats, and Denied one for any other reason. Substituted is a denial after
+	// which the program got another feature instead.
+	DeniedNoSeat
+	Denied
+	Substituted
+)
+
+// Name returns the name under which the kind is reported to the cluster, or "" if it isn't reported.
+func (k Kind) Name() string {
+	return [...]string{
+		Checkout: monitoring.LogOut, CheckIn: monitoring.LogIn,
+		Queued: monitoring.LogQueued, Dequeued: monitoring.LogDequeued,
+		DeniedNoSeat: monitoring.LogNoSeat, Denied: monitoring.LogDenied, Substituted: monitoring.LogSubstituted,
+	}[k]
+}
+
+func (k Kind) isRequest() bool { return k >= Checkout }
+
+// IsDenial reports whether the line was a DENIED line.
+func (k Kind) IsDenial() bool { return k >= DeniedNoSeat }
+
+// Entry is one line of a log. It has no pointers, because there can be millions.
+type Entry struct {
+	// At is in seconds since 1970.
+	At int64
+	// The indexes refer to Names. For DaemonStarted, only the feature's daemon is set.
+	FeatureIndex, HolderIndex uint32
+	// Seats is 0 for a denial whose line doesn't say how many seats it was for.
+	Seats uint32
+	Kind  Kind
+	// source tells the entries of overlapping files apart while they are merged.
+	source uint16
+}
+
+// Feature is a feature of FlexNet or a product of RLM.
+type Feature struct{ Daemon, Name string }
+
+// Holder is a user on a host.
+type Holder struct{ User, Host string }
+
+// Names has the names that entries refer to. They are valid UTF-8 without control characters.
+type Names struct {
+	Features []Feature
+	Holders  []Holder
+
+	indexByFeature map[Feature]uint32
+	indexByHolder  map[Holder]uint32
+}
+
+// featureIndex returns the index of a feature in n.Features, and adds the feature if it is new.
+func (n *Names) featureIndex(daemon, name string) uint32 {
+	i, known := n.indexByFeature[Feature{daemon, name}]
+	if !known {
+		if n.indexByFeature == nil {
+			n.indexByFeature = map[Feature]uint32{}
+		}
+		i = uint32(len(n.Features)) //nolint:gosec // G115: memory runs out first
+		n.indexByFeature[Feature{strings.Clone(daemon), strings.Clone(name)}] = i
+		n.Features = append(n.Features, Feature{toPrintable(daemon), toPrintable(name)})
+	}
+	return i
+}
+
+// holderIndex returns the index of a holder in n.Holders, and adds the holder if it is new.
+func (n *Names) holderIndex(user, host string) uint32 {
+	i, known := n.indexByHolder[Holder{user, host}]
+	if !known {
+		if n.indexByHolder == nil {
+			n.indexByHolder = map[Holder]uint32{}
+		}
+		i = uint32(len(n.Holders)) //nolint:gosec // G115: memory runs out first
+		n.indexByHolder[Holder{strings.Clone(user), strings.Clone(host)}] = i
+		n.Holders = append(n.Holders, Holder{toPrintable(user), toPrintable(host)})
+	}
+	return i
+}
+
+// toPrintable converts a name to UTF-8 without control characters. Each name is decoded separately, because clients
+// send names in their own encodings.
+func toPrintable(text string) string {
+	if !utf8.ValidString(text) {
+		text, _ = charmap.Windows1252.NewDecoder().String(text) // every byte has a character
+	}
+	return strings.Clone(strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, text))
 }

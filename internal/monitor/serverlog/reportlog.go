@@ -1,11 +1,13 @@
 package serverlog
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 	"time"
 )
 
-// This file reads the report log of an RLM license server. Each line begins with a keyword: OUT for a checkout, IN for
+// This part reads the report log of an RLM license server. Each line begins with a keyword: OUT for a checkout, IN for
 // a check-in, INUSE for a checkout that is already open, DENY for a denial, and QUE and DEQUE for the queue.
 //
 // A session is one program's checkout or queued request. RLM's products are called features in the rest of this
@@ -160,4 +162,168 @@ func (p *reportParser) parseRequest(layout reportLayout, fields []string) bool {
 	}
 	p.trackSession(entry, layout, fields)
 	return true
+}
+
+// This part tracks the sessions in an RLM report log. A session is one program's checkout or queued request, and the
+// log identifies it by a handle. Several sessions can share a seat, so each entry gets only the seats that its session
+// adds or frees.
+
+// reportedSeat is a checkout, with the number of sessions that share it.
+type reportedSeat struct {
+	Entry
+	sessions int
+}
+
+// trackSession begins or ends the session that a line's handle names, completes the entry from that session, and
+// appends the entry.
+func (p *reportParser) trackSession(entry Entry, layout reportLayout, fields []string) {
+	handle := fields[layout.handle]
+	seat := p.seatsByHandle[handle] // nil for a session that this file has not mentioned yet
+	switch layout.kind {
+	case Denied:
+		status := fields[layout.seats+1]
+		lastAttempt := fields[layout.seats+2]
+		entry.Kind = reportedDenial(status, lastAttempt)
+	case CheckIn, Dequeued:
+		switch {
+		case seat != nil:
+			delete(p.seatsByHandle, handle)
+			seat.endSession(&entry)
+		case layout.product == 0:
+			return // the session is older than the file, and this short line doesn't name its product
+		case layout.kind == CheckIn:
+			entry.HolderIndex = p.unknownHolder() // the checkout is older than the file
+		}
+	default: // OUT, INUSE or QUE
+		if layout.kind == SeatsAdded && seat != nil {
+			return // an INUSE line at the file's end lists a known checkout again
+		}
+		p.beginSession(&entry, handle, fields[layout.sharedHandle])
+	}
+	serverTotal := int64(parseSeats(fields[layout.totalInUse])) // 0 if the line has none
+	p.appendEntry(entry, serverTotal)
+}
+
+// unknownHolder returns the holder of all seats that were checked out before the file begins. It has no user or host.
+func (p *reportParser) unknownHolder() uint32 { return p.names.holderIndex("", "") }
+
+// appendEntry appends an entry. If the server's total is higher than the log explains, the rest was checked out before
+// the file begins, and counts for the unknown holder in a second entry.
+func (p *reportParser) appendEntry(e Entry, total int64) {
+	used := p.inUseByFeature[e.FeatureIndex]
+	switch e.Kind {
+	case Checkout, SeatsAdded:
+		used += int64(e.Seats)
+	case CheckIn:
+		used = max(used-int64(e.Seats), 0)
+	default:
+	}
+	p.entries = append(p.entries, e)
+	if total > used {
+		e.Kind = SeatsAdded
+		e.HolderIndex = p.unknownHolder()
+		e.Seats = uint32(total - used) //nolint:gosec // G115: at most maxSeats
+		p.entries = append(p.entries, e)
+	}
+	p.inUseByFeature[e.FeatureIndex] = max(used, total)
+}
+
+// beginSession records a new session. If sharedHandle names another session whose seat it shares, the entry is reduced
+// to the additional seats.
+func (p *reportParser) beginSession(e *Entry, handle, sharedHandle string) {
+	seat := p.seatsByHandle[sharedHandle]
+	switch {
+	case seat == nil, sharedHandle == handle, seat.FeatureIndex != e.FeatureIndex, seat.Kind == Queued:
+		// There is no other checkout of this feature to share, so the session has its own seats.
+		seat = &reportedSeat{Entry: *e}
+	case e.Seats > seat.Seats:
+		// The session needs more seats than the checkout that it shares, which grows by the difference.
+		e.HolderIndex = seat.HolderIndex
+		e.Seats -= seat.Seats
+		seat.Seats += e.Seats
+	default:
+		e.Seats = 0 // the shared checkout already covers the session
+	}
+	seat.sessions++
+	p.seatsByHandle[strings.Clone(handle)] = seat
+}
+
+// endSession fills in the entry that ends a session. Only the last session on a seat frees it.
+func (s *reportedSeat) endSession(e *Entry) {
+	e.FeatureIndex = s.FeatureIndex
+	e.HolderIndex = s.HolderIndex
+	e.Seats = s.Seats
+	s.sessions--
+	if s.sessions > 0 {
+		e.Seats = 0
+	}
+	if s.Kind == Queued {
+		e.Kind = Dequeued
+	}
+}
+
+// reportedDenial classifies a DENY line by RLM's status code. lastAttempt is "0" if the program makes another attempt.
+func reportedDenial(status, lastAttempt string) Kind {
+	const allInUse = "-22"
+	switch {
+	case lastAttempt == "0":
+		return Substituted // the program went on to another server or license
+	case status == allInUse:
+		return DeniedNoSeat
+	}
+	return Denied
+}
+
+// This part reads the times in an RLM report log. A line may omit the year or the whole date, which then follows from
+// the previous line.
+
+// advanceClock sets p.lastLineTime to the first time of day among the fields, and reports whether it is valid. The
+// field before the time may have a date, with or without a year.
+func (p *reportParser) advanceClock(fields []string) bool {
+	isTime := func(field string) bool { return strings.Contains(field, ":") && field[0] != '"' }
+	i := slices.IndexFunc(fields, isTime)
+	if i < 1 {
+		return false // there is no time, or no field before it
+	}
+	withoutFraction, _, _ := strings.Cut(fields[i], ".")
+	clock, count := parseNumbers(withoutFraction, ':') // hours, minutes and optional seconds
+	if count < 2 || clock[0] > 23 {
+		return false
+	}
+	var parsed line
+	dated := parsed.readDate(fields[i-1])
+	// readDate sets isRLM if the field has RLM's form, month/day[/year], even if the date is impossible. Reject such a
+	// date, and a date in any other form.
+	validRLMDate := dated && parsed.isRLM
+	noDate := !dated && !parsed.isRLM
+	if !validRLMDate && !noDate {
+		return false
+	}
+	yearUnknown := p.lastLineTime.IsZero() && parsed.date.year == 0
+	if yearUnknown {
+		return false
+	}
+	p.lastLineTime = p.completeTime(parsed.date, dated, clock)
+	return true
+}
+
+// completeTime returns a line's time, and takes the missing parts of its date from p.lastLineTime. dated is false if
+// the line has no date. clock has the hours, minutes and seconds.
+func (p *reportParser) completeTime(given date, dated bool, clock [3]int) time.Time {
+	year, month, today := p.lastLineTime.Date()
+	year = cmp.Or(given.year, year)
+	month = cmp.Or(time.Month(given.month), month)
+	dayOfMonth := cmp.Or(given.day, today)
+	at := time.Date(year, month, dayOfMonth, clock[0], clock[1], clock[2], 0, time.UTC)
+	switch secondsBack := p.lastLineTime.Unix() - at.Unix(); {
+	case !dated && secondsBack > maxStepBack:
+		at = at.AddDate(0, 0, 1) // midnight has passed
+	case given.year == 0:
+		// If the date seems to jump back by more than half a year, as from 12/31 to 01/01, it is in the next year. If
+		// it jumps forward by that much, it is in the previous year. A smaller jump adds 0 years.
+		const halfYear = yearDays * day / 2
+		years := int(secondsBack / halfYear)
+		at = at.AddDate(years, 0, 0)
+	}
+	return at
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,7 +17,10 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/monitoring"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/monitor/serverlog"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // A server's status is sent to the cluster as an observation. A large one is split into parts, each of which is one
@@ -184,4 +188,306 @@ func truncateName(text string) string {
 func hashOf(texts ...string) uint64 {
 	sum := sha256.Sum256([]byte(strings.Join(texts, "\n")))
 	return binary.BigEndian.Uint64(sum[:])
+}
+
+// Each feature of a monitored license server becomes a product in licet, with a pool of its own. This file chooses the
+// products' names, and skips the features that can't have a pool.
+
+// namedFeature is a feature with the name that it has in licet.
+type namedFeature struct {
+	Feature
+	product string
+	// ignored is true if Options.FeaturePatterns excludes the feature. Only its name and its total seats are sent.
+	ignored bool
+}
+
+// nameFeatures returns the features that can have a pool, sorted by the names of their products.
+func (s Status) nameFeatures(o Options) (list []namedFeature, skipped []Skipped) {
+	nameCounts := s.countProductNames(o.Server)
+	for _, unusable := range s.Skipped {
+		if Matches(o.FeaturePatterns, unusable.Name) {
+			skipped = append(skipped, unusable)
+		}
+	}
+	for _, f := range s.Features {
+		candidate := namedFeature{Feature: f, product: productName(o.Server, f.FullName())}
+		candidate.ignored = !Matches(o.FeaturePatterns, f.Name) && !Matches(o.FeaturePatterns, candidate.product)
+		switch why := candidate.whySkipped(o.Server, nameCounts[candidate.product]); {
+		case why == "":
+			list = append(list, candidate)
+		case !candidate.ignored:
+			skipped = append(skipped, Skipped{Name: f.FullName(), Why: why})
+		}
+	}
+	slices.SortFunc(list, func(a, b namedFeature) int { return cmp.Compare(a.product, b.product) })
+	return list, skipped
+}
+
+// countProductNames counts the features that would get each product name, including the unreadable ones.
+func (s Status) countProductNames(server string) map[string]int {
+	counts := map[string]int{}
+	for _, f := range s.Features {
+		counts[productName(server, f.FullName())]++
+	}
+	for _, skipped := range s.Skipped {
+		if skipped.Unreadable {
+			counts[productName(server, skipped.Name)]++
+		}
+	}
+	return counts
+}
+
+// whySkipped says why a feature can't have a pool, or returns "". sameName counts the features with its product
+// name, including itself.
+func (f namedFeature) whySkipped(server string, sameName int) string {
+	// If names collide, a feature whose name licet did not have to change keeps it.
+	renamed := f.product != f.Name || f.NeedsDaemonPrefix
+	switch {
+	case len(seats.MonitoredPoolName(server, f.product)) > monitoring.MaxMonitoredName:
+		return fmt.Sprintf("its pool name would be longer than %d characters; use a shorter NAME",
+			monitoring.MaxMonitoredName)
+	case signed.CheckName("name", f.product) != nil:
+		return "its name doesn't start with a letter or a digit"
+	case sameName > 1 && renamed:
+		return "another feature would also be called " + f.product
+	case f.Issued == 0:
+		return "no seats are issued"
+	}
+	return ""
+}
+
+var invalidNameChars = lazy.Regexp(`[^A-Za-z0-9._-]`)
+
+// productName turns a feature's name into one that a product can have. If that is too long for the pool's name, a
+// hash replaces its end.
+func productName(server, feature string) string {
+	const hashLength = 6
+	name := invalidNameChars().ReplaceAllString(feature, "_")
+	bytesLeft := monitoring.MaxMonitoredName - len(seats.MonitoredPoolName(server, ""))
+	hasRoomForHash := bytesLeft > 2*hashLength // otherwise too little of the name would remain
+	if len(name) > bytesLeft && hasRoomForHash {
+		const hashBits, bitsPerHexDigit = 64, 4
+		shortHash := hashOf(feature) >> (hashBits - bitsPerHexDigit*hashLength)
+		prefix := name[:bytesLeft-len("-")-hashLength]
+		return fmt.Sprintf("%s-%0*x", prefix, hashLength, shortHash)
+	}
+	return name
+}
+
+// Matches reports whether a feature's name matches one of some patterns, such as "ansys*". Case doesn't matter, and an
+// empty list of patterns matches every name.
+func Matches(patterns []string, name string) bool {
+	return len(patterns) == 0 || slices.ContainsFunc(patterns, func(pattern string) bool {
+		matches, _ := path.Match(strings.ToLower(pattern), strings.ToLower(name)) // a bad pattern matches nothing
+		return matches
+	})
+}
+
+// LogBatches converts the new entries of a server's debug log to batches of events, each of which fits into one request
+// to the cluster. There is always at least one batch, and they must be sent in order.
+func (s Status) LogBatches(server string, update *serverlog.Update) []*apiv1.ObservedLog {
+	// maxLogBytes is the room in a request. A batch needs some of it for From and To, its two positions in the log.
+	const bytesPerBatch = maxLogBytes - 2*monitoring.MaxLogCursor
+	products := s.productsOf(server, update.Features)
+	batch := &apiv1.ObservedLog{From: update.StartCursor}
+	bytesLeft := bytesPerBatch
+	batches := []*apiv1.ObservedLog{batch}
+	for i, logEntry := range update.Entries {
+		kind := logEntry.Kind.Name()
+		if kind == "" || products[logEntry.FeatureIndex] == "" {
+			continue
+		}
+		holder := update.Holders[logEntry.HolderIndex]
+		event := apiv1.LogEvent{
+			Feature: products[logEntry.FeatureIndex],
+			Kind:    kind,
+			At:      time.Unix(max(logEntry.At, 1), 0).UTC(),
+			Seats:   uint64(logEntry.Seats),
+			User:    userName(holder.User),
+			Client:  machineName(holder.Host),
+		}
+		size := sizeInBatch(event)
+		if size > bytesLeft {
+			batch.To = update.CursorBefore(i)
+			batch = &apiv1.ObservedLog{From: batch.To}
+			bytesLeft = bytesPerBatch
+			batches = append(batches, batch)
+		}
+		batch.Events = append(batch.Events, event)
+		bytesLeft -= size
+	}
+	batch.To = update.CursorBefore(len(update.Entries))
+	return batches
+}
+
+// sizeInBatch returns how many of a batch's bytes an event uses up. A batch has three limits: its size as protobuf, its
+// size as JSON, and its number of events. The event is charged for the limit of which it takes the largest share.
+func sizeInBatch(event apiv1.LogEvent) int {
+	const minSize = maxLogBytes/monitoring.MaxLogEvents + 1 // keeps a batch within MaxLogEvents
+
+	text, _ := json.Marshal(event) // the time is in range, and the rest can always be encoded
+	jsonSize := len(text)/2 + 1    // halved, because the limit for JSON is twice as high
+	protoSize := eventToProto(event).SizeVT() + frameBytes
+	return max(protoSize, jsonSize, minSize)
+}
+
+// Find returns the feature that a log's lines are about, or nil. FlexNet ignores the case of a feature's name.
+func (s Status) Find(daemon, name string) *Feature {
+	for i, f := range s.Features {
+		if !strings.EqualFold(f.Name, name) {
+			continue
+		}
+		daemonUnknown := len(f.Daemons) != 1
+		if daemonUnknown || strings.EqualFold(f.Daemons[0], daemon) {
+			return &s.Features[i]
+		}
+	}
+	return nil
+}
+
+// productsOf returns licet's product name for each feature of a log, or "" if that name would be invalid. Features that
+// this status doesn't list get a name too, because the cluster may already have a pool for them.
+func (s Status) productsOf(server string, features []serverlog.Feature) []string {
+	products := make([]string, len(features))
+	for i, logged := range features {
+		name := logged.Name
+		if f := s.Find(logged.Daemon, logged.Name); f != nil {
+			name = f.FullName()
+		}
+		name = productName(server, name)
+		if signed.CheckName("name", name) == nil {
+			products[i] = name
+		}
+	}
+	return products
+}
+
+// One status can cover several license servers, and each can run several vendor daemons. If the same daemon has a
+// feature on several servers, the seats are added up. Features of the same name from different daemons are different
+// products.
+
+var (
+	daemonsHeading = lazy.Regexp(`^Vendor daemon status \(on (\S+)\)`)
+	daemonState    = lazy.Regexp(`^(\S+): (UP\b|The desired vendor)`)
+)
+
+// status merges the parsed entries, and divides them into usable and skipped features.
+func (p *parser) status() Status {
+	status := Status{SomeServerDown: p.earlierServerDown || p.isDown()}
+	for _, e := range p.mergeFeatures() {
+		if e.skipReason != "" {
+			status.Skipped = append(status.Skipped, Skipped{e.FullName(), e.skipReason, e.unreadable()})
+			continue
+		}
+		e.Issued = min(e.Issued, maxSeats)
+		e.InUse = min(e.InUse, maxSeats)
+		e.Reserved = min(e.Reserved, maxSeats)
+		p.applyExpiries(e)
+		status.Features = append(status.Features, e.Feature)
+	}
+	return status
+}
+
+// mergeFeatures adds up the entries that several servers have for one feature. The first entry of a name is kept
+// even if it is unreadable, because another server's counts alone would be wrong.
+func (p *parser) mergeFeatures() (list []*parsedFeature) {
+	// maxDaemons bounds the work for a text that repeats one name.
+	const maxDaemons = 16
+	// source identifies one server's contribution to a merged entry.
+	type source struct {
+		merged *parsedFeature
+		host   string
+	}
+	byName := map[string][]*parsedFeature{}
+	counted := map[source]bool{}
+	for _, e := range p.parsedFeatures {
+		if e.skipReason == reasonUncounted {
+			list = append(list, e) // it has no seats to add up
+			continue
+		}
+		// sameName has one entry for each daemon. target is the one that e belongs to, if any.
+		sameName := byName[e.Name]
+		var target *parsedFeature
+		if i := slices.IndexFunc(sameName, func(first *parsedFeature) bool { return !e.ofOtherDaemon(first) }); i >= 0 {
+			target = sameName[i]
+		}
+		isFromFurtherServer := target != nil && e.host != "" && target.host != "" && !counted[source{target, e.host}]
+		switch {
+		case isFromFurtherServer:
+			counted[source{target, e.host}] = true
+			target.add(e)
+		case target == nil && len(sameName) < maxDaemons: // the first entry of this daemon
+			byName[e.Name] = append(sameName, e)
+			counted[source{e, e.host}] = true
+			if len(sameName) > 0 {
+				// Several daemons have this name, so FullName must tell them apart.
+				e.NeedsDaemonPrefix = true
+				sameName[0].NeedsDaemonPrefix = true
+			}
+			list = append(list, e)
+		default:
+			// There are too many daemons, or a server is unnamed or already counted. Never count seats twice.
+			e.skipReason = reasonRepeated
+			list = append(list, e)
+		}
+	}
+	return list
+}
+
+// daemonList is the host and the vendor daemons under which FlexNet lists the next features.
+type daemonList struct {
+	host    string
+	daemons []string
+	// followedByFeature is true once a feature has followed the list, so that the next daemon starts a new list.
+	followedByFeature bool
+}
+
+// parseDaemonLine updates the list if a line is a heading or gives the state of a daemon. It ignores other lines.
+func (d *daemonList) parseDaemonLine(line string) {
+	if m := daemonsHeading().FindStringSubmatch(line); m != nil {
+		*d = daemonList{host: strings.ToLower(m[1])}
+	} else if strings.HasPrefix(line, "License server status") {
+		*d = daemonList{}
+	} else if m := daemonState().FindStringSubmatch(line); m != nil {
+		if d.followedByFeature {
+			*d = daemonList{host: d.host}
+		}
+		if m[2] == "UP" {
+			d.daemons = append(d.daemons, m[1])
+		}
+	}
+}
+
+// unreadable reports whether the entry is skipped because its counts are unknown. Uncounted features and repeated
+// entries are skipped too, but no seats are missed without them.
+func (e *parsedFeature) unreadable() bool {
+	return e.skipReason != "" && e.skipReason != reasonUncounted && e.skipReason != reasonRepeated
+}
+
+// ofOtherDaemon reports whether two entries are known to come from different vendor daemons.
+func (e *parsedFeature) ofOtherDaemon(other *parsedFeature) bool {
+	return len(e.Daemons) == 1 && len(other.Daemons) == 1 && e.Daemons[0] != other.Daemons[0]
+}
+
+// add adds another server's seats of the same feature. If that server's entry is unreadable, the sum is skipped too.
+func (e *parsedFeature) add(other *parsedFeature) {
+	if other.unreadable() {
+		e.skipReason = other.skipReason
+	}
+	e.Issued += other.Issued
+	e.InUse += other.InUse
+	e.Reserved += other.Reserved
+	e.Queued += other.Queued
+	e.Holders = append(e.Holders, other.Holders...)
+	for day, seats := range other.SeatsByLastDay {
+		e.addExpiry(day, seats)
+	}
+}
+
+// FullName returns the feature's name, or "daemon.name" if another daemon has a feature of the same name.
+func (f Feature) FullName() string {
+	if f.NeedsDaemonPrefix {
+		return f.Daemons[0] + "." + f.Name
+	}
+	return f.Name
 }

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,7 +18,12 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/monitoring"
+	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/system/lazy"
 )
 
@@ -221,3 +227,161 @@ func parseSeats(digits string) int64 {
 }
 
 func quote(line string) string { return fmt.Sprintf(`"%.160s"`, line) }
+
+// LegacyObservation reduces an observation to the fields that release 0.4.0 knows. It omits ignored features, so
+// their pools become stale.
+func LegacyObservation(observation apiv1.Observation) apiv1.Observation {
+	basic := apiv1.Observation{
+		Server:   observation.Server,
+		ValidFor: observation.ValidFor,
+		From:     observation.From,
+		Before:   observation.Before,
+	}
+	for _, f := range observation.Features {
+		if !f.Ignored {
+			basic.Features = append(basic.Features, apiv1.ObservedFeature{
+				Name: f.Name, Issued: f.Issued, InUse: f.InUse, Reserved: f.Reserved, Holders: f.Holders,
+			})
+		}
+	}
+	return basic
+}
+
+// Command converts an observation, which reports a monitored server's status through the API, to a command for the
+// state machine. The features must be sorted.
+func Command(observation apiv1.Observation) *fsmpb.Body {
+	cmd := &fsmpb.Observe{
+		Server:   observation.Server,
+		ValidFor: cmp.Or(observation.ValidFor, monitoring.DefaultValidFor),
+		From:     observation.From,
+		Before:   observation.Before,
+		Partial:  observation.Partial,
+	}
+	for _, f := range observation.Features {
+		cmd.Features = append(cmd.Features, featureToProto(f))
+	}
+	if observation.Log != nil {
+		cmd.Log = &fsmpb.ObservedLog{From: observation.Log.From, To: observation.Log.To}
+		for _, e := range observation.Log.Events {
+			cmd.Log.Events = append(cmd.Log.Events, eventToProto(e))
+		}
+	}
+	return &fsmpb.Body{Kind: &fsmpb.Body_Observe{Observe: cmd}}
+}
+
+func featureToProto(f apiv1.ObservedFeature) *fsmpb.ObservedFeature {
+	feature := &fsmpb.ObservedFeature{
+		Name: f.Name, Issued: f.Issued, InUse: f.InUse, Reserved: f.Reserved,
+		Queued: f.Queued, Dated: f.Dated || len(f.Expiries) > 0, Logged: f.Logged, Ignored: f.Ignored,
+	}
+	for _, h := range f.Holders {
+		feature.Lines = append(feature.Lines, holderToProto(h))
+	}
+	for _, expiry := range f.Expiries {
+		feature.Expiries = append(feature.Expiries, &fsmpb.Expiry{EndsMs: expiry.Ends.UnixMilli(), Seats: expiry.Seats})
+	}
+	return feature
+}
+
+func eventToProto(e apiv1.LogEvent) *fsmpb.LogEvent {
+	return &fsmpb.LogEvent{
+		Feature: e.Feature, Kind: e.Kind, AtMs: e.At.UnixMilli(), User: names.Person(e.User), Client: e.Client,
+		Seats: e.Seats,
+	}
+}
+
+// holderToProto normalises a holder's names like those of a checkout, so that the state machine can compare them
+// (rule N1).
+func holderToProto(h apiv1.ObservedHolder) *fsmpb.ObservedLine {
+	line := &fsmpb.ObservedLine{
+		Key:    hashOf(h.User, h.Client, h.Rest, h.Mark), // Mark tells a user's checkouts apart
+		Seats:  h.Seats,
+		User:   names.Person(h.User),
+		Client: h.Client,
+	}
+	// The server prints "USER HOST ...", so "Ann Adler ws-1 /dev/tty" arrives as the User "Ann", the Client "Adler" and
+	// the Rest "ws-1 /dev/tty". Words keeps "Adler ws-1", so that the full name can still be matched. The slash begins
+	// the display, since no user or host has one.
+	rest, _, _ := strings.Cut(h.Rest, "/")
+	if words := truncateName(names.Person(h.Client + " " + rest)); words != h.Client {
+		line.Words = words
+	}
+	return line
+}
+
+func (f *Feature) addExpiry(day time.Time, seats int64) {
+	if f.SeatsByLastDay == nil {
+		f.SeatsByLastDay = map[time.Time]int64{}
+	}
+	f.SeatsByLastDay[day] = min(f.SeatsByLastDay[day]+seats, maxSeats)
+}
+
+// parseExpiry notes the date that follows a label in a line, if there is one.
+func (f *Feature) parseExpiry(label, line string, seats int64) {
+	_, rest, _ := strings.Cut(line, label)
+	if day, ok := serverlog.ParseLicenseDate(rest); ok {
+		f.addExpiry(day, seats)
+	}
+}
+
+// expiryTable is what `lmstat -i` prints: a row for each license in the license file, used or not.
+type expiryTable struct {
+	// columns are the headings, whose order varies. They are nil outside the table.
+	columns []string
+	// rowsByFeature has the rows by the feature's name in lower case.
+	rowsByFeature map[string][]expiryRow
+}
+
+type expiryRow struct {
+	daemon  string
+	lastDay time.Time
+	seats   int64
+}
+
+// parseTableLine reads a line of the expiry table, and reports whether it has consumed the line.
+func (p *parser) parseTableLine(line string, truncated bool) bool {
+	if strings.HasPrefix(line, "NOTE: lmstat -i") {
+		p.endSection()
+		return true
+	}
+	if strings.HasPrefix(line, "Feature Version ") {
+		p.endSection()
+		p.columns = strings.Fields(strings.Replace(line, "# licenses", "#licenses", 1))
+		return true
+	}
+	if p.columns == nil || line == "" || strings.HasPrefix(line, "___") {
+		return false
+	}
+	cells := strings.Fields(strings.Replace(line, "(no expiration date)", "", 1))
+	cell := func(heading string) string {
+		if i := slices.Index(p.columns, heading); i >= 0 && len(cells) == len(p.columns) {
+			return cells[i]
+		}
+		return ""
+	}
+	day, ok := serverlog.ParseLicenseDate(cell("Expires"))
+	yearMayBeCutOff := truncated && day.IsZero() // a partial year, as in 31-dec-20, would be read as "never"
+	if !ok || yearMayBeCutOff {
+		return false
+	}
+	if p.rowsByFeature == nil {
+		p.rowsByFeature = map[string][]expiryRow{}
+	}
+	name := strings.ToLower(cells[0])
+	p.rowsByFeature[name] = append(p.rowsByFeature[name], expiryRow{cell("Vendor"), day, parseSeats(cell("#licenses"))})
+	return true
+}
+
+// applyExpiries replaces a feature's expiry dates with those of the table, if it has any. The dates in the rest of
+// the status only cover the licenses in use.
+func (t *expiryTable) applyExpiries(e *parsedFeature) {
+	var dated Feature
+	for _, row := range t.rowsByFeature[strings.ToLower(e.Name)] {
+		if !e.NeedsDaemonPrefix || row.daemon == e.Daemons[0] {
+			dated.addExpiry(row.lastDay, row.seats)
+		}
+	}
+	if dated.SeatsByLastDay != nil {
+		e.SeatsByLastDay = dated.SeatsByLastDay
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
 )
 
 // Reports need to know when seats were taken and freed. Today's audit entries list those changes, but entries from
@@ -220,4 +221,108 @@ func (l *Ledger) inferPool(body *fsmpb.Body, changed *fsmpb.PoolChanged) {
 		}
 	}
 	l.definePool(changed.Pool, changed.Deleted)
+}
+
+// A lease lingers if its seats stay reserved for its user for a while after the check-in. Audit entries from early
+// revisions of the state machine's rules don't say when a lease starts to linger, or when its user takes the seats
+// back. This file infers both.
+
+// inferCheckIn ends a lease, or lets it linger if its user checked it in and the pool has a linger time.
+func (l *Ledger) inferCheckIn(id uint64, checkedIn bool) {
+	lease := l.Leases[id]
+	if lease != nil && checkedIn && lease.Project == "" && l.findOrAddPool(lease.Pool).Pool.Linger > 0 {
+		l.startLinger(lease, l.lingersUntil(lease))
+	} else {
+		l.endLease(id)
+	}
+}
+
+// takeOverLingeringLease ends the oldest lease that lingers for the user of a new lease, which gets its seats.
+func (l *Ledger) takeOverLingeringLease(record *fsmpb.LeaseRecord) {
+	list := l.lingeringByUser[UserKey{record.Pool, record.Product, record.User}]
+	if i := slices.IndexFunc(list, func(lease *Lease) bool { return !l.hasJustExpired(lease.ExpiresAt) }); i >= 0 {
+		l.endLease(list[i].ID)
+	}
+}
+
+// noteLingering adds a lease to its user's lingering leases, which are sorted by id.
+func (s *inferenceState) noteLingering(lease *Lease) {
+	key := lease.UserKey()
+	i, _ := slices.BinarySearchFunc(s.lingeringByUser[key], lease.ID, func(l *Lease, id uint64) int {
+		return cmp.Compare(l.ID, id)
+	})
+	s.lingeringByUser[key] = slices.Insert(s.lingeringByUser[key], i, lease)
+}
+
+func (s *inferenceState) forgetLingering(lease *Lease) {
+	key := lease.UserKey()
+	s.lingeringByUser[key] = slices.DeleteFunc(s.lingeringByUser[key], func(l *Lease) bool { return lease == l })
+	if len(s.lingeringByUser[key]) == 0 {
+		delete(s.lingeringByUser, key)
+	}
+}
+
+// When seats become free, a pool offers them to a queued request (a ticket), and they count as in use from then on.
+// Audit entries from early revisions of the state machine's rules don't record these offers, so this file infers them
+// by going through the queue as the state machine did.
+
+// inferOffers holds free seats for waiting requests (rules Q1, Q2). The audit entries don't record who got an offer,
+// but one must have been made, because no request waits while seats are free. That inference doesn't hold for shared
+// pools or pools with reservations, so their offers count only from the first audit entry that mentions them.
+func (l *Ledger) inferOffers() {
+	hasReservations := func(p *fsmpb.PoolProduct) bool { return len(p.Reservations) > 0 }
+	for pool := range l.poolsDueForOffers {
+		delete(l.poolsDueForOffers, pool)
+		if !pool.Active || pool.Deleting {
+			continue
+		}
+		if pool.Pool.Shared || slices.ContainsFunc(pool.Pool.Products, hasReservations) {
+			continue
+		}
+		for l.inferNextOffer(pool) {
+			// Each call makes one offer.
+		}
+	}
+}
+
+// inferNextOffer makes an offer to the first ticket of a pool that can have seats, and reports whether there was one.
+func (l *Ledger) inferNextOffer(pool *poolState) bool {
+	var cappedProducts []string
+	for _, queued := range pool.queue {
+		l.ticketsExamined++
+		wanted := queued.seatsWanted()
+		product := queued.checkout.Product
+		switch {
+		case len(cappedProducts) == len(pool.waitingByProduct):
+			// All products with waiting tickets have reached their caps.
+			return false
+		case queued.hasOffer() || slices.Contains(cappedProducts, product):
+			continue
+		case uint64(max(pool.seatsInUse+wanted, 0)) > pool.Pool.Size || l.hasJustExpired(queued.expiresAt):
+			// The ticket holds up the whole queue until the pool has room for it, or its expiry is applied.
+			return false
+		case uint64(max(pool.seatsInUseByProduct[product]+wanted, 0)) > seats.UsableSeats(pool.Pool, product):
+			// The ticket holds up only the later tickets for the same product.
+			cappedProducts = append(cappedProducts, product)
+		default:
+			l.setOffer(queued, wanted)
+			return queued.hasOffer()
+		}
+	}
+	return false
+}
+
+func (s *inferenceState) adjustWaitingCount(pool *poolState, queued *ticket, delta int) {
+	pool.waitingByProduct[queued.checkout.Product] += delta
+	if pool.waitingByProduct[queued.checkout.Product] == 0 {
+		delete(pool.waitingByProduct, queued.checkout.Product)
+	}
+	s.markOfferDue(pool)
+}
+
+// markOfferDue notes a change that may free seats for the pool's queue.
+func (s *inferenceState) markOfferDue(pool *poolState) {
+	if len(pool.waitingByProduct) > 0 {
+		s.poolsDueForOffers[pool] = true
+	}
 }

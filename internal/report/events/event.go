@@ -1,11 +1,22 @@
+// Package events is the first stage of a report. Its Ledger reads the entries of the audit trail, tracks who has
+// which seats, and emits an Event for each checkout, denial, check-in and change of a pool.
+//
+// A pool is a set of seats. A granted checkout is a lease, and a queued one is a ticket. A lease lingers if its seats
+// are kept for its user for a while after the check-in. Rules such as "rule Q1" are those of the state machine.
 package events
 
 import (
+	"cmp"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
 )
 
 // Event is something that happened in a pool, such as a checkout, a denial or a new definition. Its Kind decides
@@ -129,4 +140,168 @@ func EssentialFields(full *fsmpb.Checkout) *fsmpb.Checkout {
 		checkout.Replaces = &fsmpb.Replaced{Lease: full.Replaces.Lease}
 	}
 	return checkout
+}
+
+// notDenials are the errors of a checkout or a claim that don't count as a denial, such as an invalid request.
+var notDenials = []refusals.Code{
+	refusals.Invalid, refusals.NotInitialised, refusals.IdempotencyMismatch, refusals.PoolNotFound,
+	refusals.NoPool, refusals.ProductAmbiguous,
+	refusals.TicketGone, refusals.TicketNotFound, refusals.NotTicketHolder, refusals.NotOffered,
+}
+
+// emitDenial emits a Denied event for a failed checkout, unless its error is one of notDenials. The state machine
+// calls any such error a refusal.
+func (l *Ledger) emitDenial(checkout *fsmpb.Checkout, body *fsmpb.Body, refusal *fsmpb.Refusal) {
+	if !slices.Contains(notDenials, refusals.Code(refusal.Code)) {
+		l.emitRequest(Denied, checkout, &Event{
+			Reason:       refusals.Code(refusal.Code),
+			TicketID:     body.GetClaimOffer().GetTicket(),
+			Repeats:      l.repeatedDenials,
+			UnitsPerSeat: costOf(refusal),
+		})
+	}
+}
+
+// SettingByDenial maps each denial that a pool's rule causes to the setting that has the rule.
+var SettingByDenial = map[refusals.Code]string{
+	refusals.LimitReached:    "limits",
+	refusals.LimitTooSmall:   "limits",
+	refusals.UserQueueFull:   "queue_limit_each",
+	refusals.SeatsReserved:   "reservations",
+	refusals.UserBarred:      "restriction",
+	refusals.BorrowBarred:    "borrow_restriction",
+	refusals.BorrowLowWater:  "low_water",
+	refusals.CountAboveLimit: "size",
+}
+
+// IsShortage reports whether a checkout was denied or queued for lack of seats, rather than because of a rule.
+func IsShortage(code refusals.Code) bool {
+	if code == refusals.PoolFull {
+		return true
+	}
+	return code.Is(refusals.Scarce) && SettingByDenial[code] == ""
+}
+
+// costOf returns the units per seat that a denial mentions, or 0.
+func costOf(refusal *fsmpb.Refusal) uint64 {
+	for _, f := range refusal.Facts {
+		if f.Name == "cost" {
+			return uint64(f.GetNumber()) //nolint:gosec // G115: it was a uint64
+		}
+	}
+	return 0
+}
+
+// The hourly statistics contain no names, so their Ledger need not know who has a seat. To save memory, it can keep
+// one total for each product of a pool instead of every lease. That needs rules.ChangesAddUp, under which
+// each change says exactly how many seats it takes or frees.
+
+// CanSwitchToTotals reports whether the ledger still tracks single leases, has reached a view's last audit entry, and
+// can rely on the following entries to list their changes of seats exactly. view may be nil.
+func (l *Ledger) CanSwitchToTotals(view *fsm.View) bool {
+	if view == nil || l.totalsOnly || !view.HasRule(rules.ChangesAddUp) {
+		return false
+	}
+	last, _, _ := view.Chain()
+	return l.LastSeq == last && l.entriesListChanges
+}
+
+// SwitchToTotals forgets all leases, and continues with the totals of a view. The ledger must be at that view's last
+// audit entry.
+func (l *Ledger) SwitchToTotals(view *fsm.View) {
+	l.totalsOnly = true
+	addToTotals := func(h *holding) { l.findOrAddTotal(h.pool, h.product).seats += h.seats }
+	for _, lease := range l.Leases {
+		addToTotals(&lease.ownHolding)
+	}
+	for _, shared := range l.sharedHoldings {
+		addToTotals(&shared.holding)
+	}
+	l.Leases = map[uint64]*Lease{}
+	l.sharedHoldings = map[SharedKey]*sharedHolding{}
+	l.lingeringByUser = map[UserKey][]*Lease{}
+	l.correctTotals(view)
+}
+
+// correctTotals sets each total to the view's count. Seat snapshots and the audit entries of earlier rules can be
+// slightly wrong, and a running total would keep that error for ever.
+func (l *Ledger) correctTotals(view *fsm.View) {
+	actual := map[*holding]int64{}
+	//nolint:gosec // G115: a quantity is far below 2^63
+	view.EachGrantedCount(func(pool, product string, seats uint64) {
+		actual[l.findOrAddTotal(pool, product)] = int64(seats)
+	})
+	for _, held := range l.sortedTotals() {
+		l.setSeats(held, actual[held])
+	}
+}
+
+// findOrAddTotal finds or adds the total of a product in a pool. A total is a holding, that is, a count of occupied
+// seats, without a user.
+func (l *Ledger) findOrAddTotal(pool, product string) *holding {
+	state := l.findOrAddPool(pool)
+	if state.totalsByProduct[product] == nil {
+		state.totalsByProduct[product] = &holding{pool: pool, product: product}
+	}
+	return state.totalsByProduct[product]
+}
+
+func (l *Ledger) sortedTotals() (list []*holding) {
+	for _, pool := range l.Pools {
+		list = slices.AppendSeq(list, maps.Values(pool.totalsByProduct))
+	}
+	slices.SortFunc(list, func(a, b *holding) int {
+		return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.product, b.product))
+	})
+	return list
+}
+
+// dropTotals frees the seats of all totals, so that the ledger can go on with single leases.
+func (l *Ledger) dropTotals() {
+	l.FlushPendingChange()
+	for _, held := range l.sortedTotals() {
+		l.setSeats(held, 0)
+	}
+	l.totalsOnly = false
+}
+
+// pendingChange is the net change of one total at one moment. Combining changes keeps the number of events low during
+// a burst.
+type pendingChange struct {
+	total *holding
+	seats int64
+}
+
+// addToTotal adds a change of a lease or project to the pending change, and reports whether it did. The caller must
+// apply the changes of tickets itself, and all changes while the ledger tracks single leases.
+func (l *Ledger) addToTotal(change *fsmpb.SeatChange, outcome *fsmpb.Outcome) bool {
+	if !l.totalsOnly {
+		return false
+	}
+	isOfLease := change.Lease != 0 || change.Event == fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN
+	isOfProject := change.Event == fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED
+	if !isOfLease && !isOfProject {
+		return false
+	}
+	names := seats.NamesOf(change, outcome)
+	pending := &l.pending
+	sameTotal := pending.total != nil && pending.total.pool == names.GetPool() &&
+		pending.total.product == names.GetProduct()
+	// Combining a rise with a fall would hide the peak between them.
+	sameDirection := (pending.seats < 0) == (change.Seats < 0)
+	if !sameTotal || !sameDirection {
+		l.FlushPendingChange()
+		pending.total = l.findOrAddTotal(names.GetPool(), names.GetProduct())
+	}
+	pending.seats += change.Seats
+	return true
+}
+
+// FlushPendingChange emits the pending change. It must be called before the time advances, and before any other change
+// of seats.
+func (l *Ledger) FlushPendingChange() {
+	if pending := l.pending; pending.total != nil {
+		l.pending = pendingChange{}
+		l.setSeats(pending.total, max(pending.total.seats+pending.seats, 0))
+	}
 }

@@ -2,14 +2,17 @@ package events
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/audit/fold"
 	"github.com/licet/licet/internal/report/internal/calc"
 )
@@ -166,3 +169,331 @@ func (l *Ledger) emitRequest(kind Kind, checkout *fsmpb.Checkout, event *Event) 
 // clampTime converts a time from an audit entry, and limits it to the entry's corrected time. A wrong clock may have
 // put it later.
 func (l *Ledger) clampTime(ms int64) time.Time { return calc.TimeFromMs(min(ms, l.Now.UnixMilli())) }
+
+// The outcome of a command in the audit trail lists what happened to leases and to queued requests (tickets). This file
+// applies these changes to the Ledger, which emits the events that reports count.
+//
+// A ledger has two modes. If a command ends three leases, a detailed ledger ends each of them with applyChange. A
+// ledger that keeps only totals adds them up with addToTotal, and FlushPendingChange later emits one event for all
+// three.
+
+// applyListedChanges applies an outcome that lists its changes of seats and pools, and emits its denial, if any.
+func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
+	changes := outcome.SeatChanges
+	// checkout says who asked for what. It stays nil if the command decided no checkout. A ledger of totals needs it
+	// only for a denial.
+	var checkout *fsmpb.Checkout
+	if l.needsCheckoutDetails(outcome) {
+		changes = seats.SeatChanges(outcome) // the same changes, with their names filled in
+		checkout = l.checkoutOf(body, outcome)
+	}
+	// A monitored pool mirrors another license server. A new one must be defined before its seats. A changed one is
+	// updated after its seats, so that it isn't marked as up to date while it still has outdated users.
+	const newPools, changedPools = true, false
+	l.applyMonitoredPools(outcome, newPools)
+	// Define the pools that were created or resized because their contracts changed.
+	l.applyContractDrivenPools(outcome)
+	for _, change := range changes {
+		// Emit the pending sum before any change that is not part of it, so that the events stay in order.
+		addedToTotal := l.addToTotal(change, outcome)
+		if !addedToTotal {
+			l.FlushPendingChange()
+			l.applyChange(change, checkout, outcome)
+		}
+		l.emitPartitionUsage(change)
+	}
+	l.applyMonitoredPools(outcome, changedPools)
+	l.LastEntryOmitsChanges = l.LastEntryOmitsChanges || outcome.SeatChangesOmitted > 0
+	// The command itself may have created, changed or deleted a pool.
+	if changed := outcome.GetPool(); changed.GetPool().GetPool() != nil {
+		l.definePool(changed.Pool, changed.Deleted)
+	}
+	if outcome.Refusal != nil && checkout != nil {
+		l.emitDenial(checkout, body, outcome.Refusal)
+	}
+}
+
+// emitPartitionUsage emits usage that the cluster learns of only afterwards: the time for which a seat was in use after
+// an isolated node granted it during a network partition.
+func (l *Ledger) emitPartitionUsage(change *fsmpb.SeatChange) {
+	if change.EarlierSeatMs > 0 {
+		held := &holding{pool: change.Pool, product: change.Product, user: change.User, costCentre: change.CostCentre}
+		event := l.usageEvent(held, 0)
+		event.PartitionSeatMs = change.EarlierSeatMs
+		l.emit(event)
+	}
+}
+
+// applyChange applies one of the changes that an outcome lists. It ignores leases and tickets that the ledger doesn't
+// know.
+func (l *Ledger) applyChange(change *fsmpb.SeatChange, checkout *fsmpb.Checkout, outcome *fsmpb.Outcome) {
+	lease := l.Leases[change.Lease]
+	if lease != nil {
+		l.applySeatCount(lease, change)
+	}
+	switch change.Event {
+	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN:
+		if status := outcome.GetLease(); status.GetLease() != nil && checkout != nil {
+			l.beginLease(status, change.Seats, checkout, change.Ticket)
+		}
+	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN, seats.StandbyGranted:
+		l.beginExternalLease(change) // granted by a monitored server or an isolated node
+	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_LINGERS: // checked in, but its seats stay taken for a while
+		if lease != nil {
+			lease.RenewedAt = l.Now
+			l.startLinger(lease, l.lingersUntil(lease))
+		}
+	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_ENDED:
+		l.endLeaseAt(change.Lease, l.endTimeOf(lease, change))
+	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN,
+		fsmpb.SeatEvent_SEAT_EVENT_DEQUEUEING_SEEN, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
+		l.emitExternalRequest(change)
+	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_BEGAN:
+		l.enqueue(outcome.GetTicket(), refusals.Code(change.Lacks))
+	case fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED:
+		// An open project has switched products. One change frees the old seats, and another takes the new ones.
+		// convertProject does both, so the first change is skipped.
+		if change.Seats > 0 {
+			l.convertProject(SharedKey{change.Pool, change.Project}, change.Product, change.Seats)
+		}
+	default:
+		l.applyTicketChange(change)
+	}
+}
+
+// applySeatCount adds the seats of a change, which may be negative, to those that a lease occupies.
+func (l *Ledger) applySeatCount(lease *Lease, change *fsmpb.SeatChange) {
+	held := l.holdingOf(lease)
+	l.setSeats(held, max(held.seats+change.Seats, 0))
+	shared := l.sharedHoldings[lease.SharedKey]
+	if shared != nil && change.Event == fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED {
+		// The product's cost in units has changed, and with it the weight of each session on the shared seats.
+		shared.seatsPerSession += change.Seats
+	}
+}
+
+func (l *Ledger) applyTicketChange(change *fsmpb.SeatChange) {
+	queued := l.findTicket(change.Ticket)
+	switch change.Event {
+	case fsmpb.SeatEvent_SEAT_EVENT_OFFER_MADE, fsmpb.SeatEvent_SEAT_EVENT_OFFER_WITHDRAWN:
+		if queued != nil {
+			l.setOffer(queued, max(change.Seats, 0))
+		}
+	case fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED:
+		if queued != nil {
+			l.setOffer(queued, max(queued.offer.seats+change.Seats, 0))
+		}
+	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_MOVED:
+		if queued != nil {
+			l.moveTicket(queued, change.Pool, l.clampTime(change.SinceMs))
+		}
+	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_ENDED:
+		l.removeTicket(change.Ticket)
+	default:
+	}
+}
+
+// The audit trail that a Ledger reads can have gaps, so the ledger may never see the end of a lease. This file detects
+// gaps, and ends the leases that would otherwise stay active for ever.
+
+// advanceTo moves the ledger to an audit entry's number and time, and notes any gap before the entry. A compacted entry
+// stands for all numbers from FirstSeq to Seq, so those are not a gap.
+func (l *Ledger) advanceTo(entry *trail.Write) {
+	if entry.WallMs != l.Now.UnixMilli() {
+		l.FlushPendingChange()
+	}
+	l.Now = calc.TimeFromMs(entry.WallMs)
+	expectedSeq := l.LastSeq + 1
+	switch {
+	case l.FirstSeq == 0: // this is the first entry
+		l.FirstSeq = entry.Seq
+		l.StartTime = l.Now
+		l.lastOverdueSweep = l.Now
+	case entry.FirstSeq() > expectedSeq:
+		l.MissingEntries += entry.FirstSeq() - expectedSeq
+		l.lastGapEnd = l.Now
+	case l.LastEntryOmitsChanges:
+		// The changes that the previous entry omitted are a gap too.
+		l.lastGapEnd = l.Now
+	}
+	l.LastSeq = entry.Seq
+	l.LastEntryOmitsChanges = false
+	l.repeatedDenials = entry.Occurrences() - 1
+	if !l.lastGapEnd.IsZero() && l.Now.Sub(l.lastOverdueSweep) >= expiryGrace {
+		l.endOverdueLeases()
+	}
+}
+
+// expiryGrace is how long after its expiry a lease is presumed to have ended, if audit entries are missing.
+const expiryGrace = time.Hour
+
+// endOverdueLeases ends expired leases that began before the last gap, because a missing entry may have ended them. A
+// lease that began after the gap stays even if it looks expired, because compaction may have dropped its renewals.
+func (l *Ledger) endOverdueLeases() {
+	l.lastOverdueSweep = l.Now
+	for _, lease := range l.SortedLeases() {
+		if lease.GrantedAt.Before(l.lastGapEnd) && l.Now.Sub(lease.ExpiresAt) > expiryGrace {
+			l.endLease(lease.ID)
+		}
+	}
+}
+
+// resetAfterRestore ends all leases and tickets. No audit entry says who has seats in a restored backup, and the
+// backup may follow older rules.
+func (l *Ledger) resetAfterRestore() {
+	l.dropTotals()
+	for _, lease := range l.SortedLeases() {
+		l.endLease(lease.ID)
+	}
+	for id := range l.poolByTicket {
+		l.removeTicket(id)
+	}
+	l.MissingEntries++ // the history is incomplete, as if an entry were missing
+	l.entriesListChanges = false
+}
+
+// LoadSnapshot makes the ledger continue from a seat snapshot, which lists all pools, leases and tickets (queued
+// requests) as of one audit entry. It calls pauseOrStop after each item, and stops if that returns an error.
+//
+// The ledger reads the audit trail, tracks who has which seats, and emits the events that reports count. A snapshot
+// supplies what the ledger hasn't read, such as checkouts before its first entry. If the ledger has leases 1 and 2, and
+// the snapshot has 2 and 3, then lease 1 ends, lease 2 continues, and lease 3 begins.
+func (l *Ledger) LoadSnapshot(snapshot audit.SeatSnapshot, pauseOrStop func() error) error {
+	l.FlushPendingChange() // emits a buffered event while l.Now is still its time
+	l.Now = calc.TimeFromMs(snapshot.WallMs)
+	l.LastSeq = snapshot.Seq
+	// The snapshot is complete, so missing or abridged audit entries before it no longer matter.
+	l.lastGapEnd = time.Time{}
+	l.LastEntryOmitsChanges = false
+	if l.FirstSeq == 0 {
+		// The ledger has read nothing yet, so its history begins here.
+		l.FirstSeq = snapshot.Seq + 1
+		l.StartTime = l.Now
+		l.lastOverdueSweep = l.Now // starts the interval between searches for expired leases
+	}
+	// So far, the ledger may have tracked only a total for each pool and product. The snapshot's leases take the place
+	// of those totals, or their seats would count twice.
+	l.dropTotals()
+	if err := l.removeAbsent(snapshot, pauseOrStop); err != nil {
+		return err
+	}
+	return snapshot.Read(func(outcome *fsmpb.Outcome) error {
+		l.AddSnapshotItem(outcome)
+		return pauseOrStop()
+	})
+}
+
+// AddSnapshotItem adds a pool, ticket or lease as fsm.View.Seats yields it. The item has the form of a command's
+// outcome, which wraps a stored record in a status. That is why the getters repeat, as in GetLease().GetLease().
+func (l *Ledger) AddSnapshotItem(outcome *fsmpb.Outcome) {
+	switch status := outcome.GetLease(); {
+	case outcome.GetPool().GetPool().GetPool() != nil:
+		const notDeleted = false
+		l.definePool(outcome.GetPool().Pool, notDeleted)
+	case outcome.GetTicket().GetTicket().GetAsk() != nil:
+		l.restoreTicket(outcome.GetTicket())
+	case status.GetLease().GetPool() != "" && l.Leases[status.Lease.Id] == nil:
+		l.restoreLease(status, seats.AskOf(nil, outcome)) // without a command, AskOf rebuilds the checkout
+	}
+}
+
+// restoreLease adds a lease of a seat snapshot. A product can cost several of a pool's units for each seat, and the
+// ledger counts the units: 2 seats at a cost of 5 count as 10.
+func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkout) {
+	record := status.Lease
+	cost := int64(max(record.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
+	const noTicket = 0
+	lease := l.beginLease(status, l.addedSeats(record)*cost, checkout, noTicket)
+	switch {
+	case record.HeardMs != 0:
+		lease.RenewedAt = l.clampTime(record.HeardMs)
+	case record.Renewals > 0 && !record.Lingering:
+		// Older records lack the time of the last renewal, which was one TTL before the lease's expiry.
+		lease.RenewedAt = l.clampTime(status.EndsMs - int64(record.Ttl)*1000)
+	}
+	if record.Lingering {
+		l.startLinger(lease, lease.ExpiresAt)
+	}
+}
+
+// addedSeats returns how many seats a new lease adds to those in use. Leases can share seats: those of one person or
+// host if the vendor allows it, and those of one project if the product is licensed per open project.
+//
+//	the lease                           first lease    further leases
+//	has seats of its own                record.Count   record.Count
+//	shares a person's or host's seats   record.Count   0 while those seats have room
+//	shares a project's seat             1              0, because record.Sessions is 0
+func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
+	shared := l.sharedHoldings[sharedKeyOf(record)]
+	if shared != nil {
+		// Sessions is how many leases can share a seat, or 0 for any number. With 3 for each seat, the seats are full
+		// at 3, 6 or 9 leases.
+		seatHasRoom := record.Sessions == 0 || shared.leaseCount%int(record.Sessions) != 0
+		if seatHasRoom {
+			return 0
+		}
+	}
+	// A project's first lease opens the project, which takes one seat.
+	if record.Project != "" && l.sharedHoldings[SharedKey{record.Pool, record.Project}] == nil {
+		return 1 // the seat belongs to the project, so the lease's own Count is 0
+	}
+	return int64(record.Count) //nolint:gosec // G115: a quantity is far below 2^63
+}
+
+// restoreTicket adds or updates a ticket whose whole record is known.
+func (l *Ledger) restoreTicket(status *fsmpb.TicketStatus) {
+	if l.poolByTicket[status.Ticket.Id] == nil {
+		const unknownReason = ""
+		l.enqueue(status, unknownReason)
+	}
+	queued := l.findTicket(status.Ticket.Id)
+	if pool := status.Ticket.GetAsk().GetPool(); pool != "" && pool != queued.checkout.Pool {
+		l.moveTicket(queued, pool, l.clampTime(status.Ticket.SinceMs))
+	}
+	// An offer occupies seats, unless it is an offer to join a shared seat that is already in use.
+	var offeredSeats int64
+	if status.Ticket.Offered && !status.Ticket.Joins {
+		cost := int64(max(status.Ticket.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
+		offeredSeats = queued.seatsWanted() * cost
+	}
+	l.setOffer(queued, offeredSeats)
+	queued.expiresAt = calc.TimeFromMs(status.EndsMs)
+	l.markOfferDue(l.poolByTicket[queued.id]) // the change may free seats for other tickets
+}
+
+// removeAbsent ends the leases, tickets and pools that a seat snapshot lacks. If reading stops early, it also ends
+// those that it has not reached, so the ledger is incomplete after an error.
+//
+// As an exception, it ends a lease that the snapshot shows as lingering (checked in, but still kept for its user). The
+// ledger may have missed that check-in, and AddSnapshotItem never updates a known lease. Once ended, the lease is added
+// again as lingering.
+func (l *Ledger) removeAbsent(snapshot audit.SeatSnapshot, pauseOrStop func() error) error {
+	if len(l.Pools) == 0 {
+		return nil
+	}
+	// Start with everything, and strike out what stays.
+	leases := maps.Clone(l.Leases)
+	tickets := maps.Clone(l.poolByTicket)
+	pools := maps.Clone(l.Pools)
+	err := snapshot.Read(func(outcome *fsmpb.Outcome) error {
+		if !outcome.GetLease().GetLease().GetLingering() {
+			delete(leases, outcome.GetLease().GetLease().GetId())
+		}
+		delete(tickets, outcome.GetTicket().GetTicket().GetId())
+		delete(pools, outcome.GetPool().GetPool().GetPool().GetName())
+		return pauseOrStop()
+	})
+	for id := range leases {
+		l.endLease(id)
+	}
+	for id := range tickets {
+		l.removeTicket(id)
+	}
+	for _, name := range slices.Sorted(maps.Keys(pools)) {
+		if pool := pools[name]; !pool.Deleted {
+			const deleted = true
+			l.definePool(pool.PoolRecord, deleted)
+		}
+	}
+	return err
+}

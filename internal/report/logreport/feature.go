@@ -4,17 +4,21 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 )
 
-// This file analyses one feature in the log of another vendor's license server. A feature is that server's word for a
+// This part analyses one feature in the log of another vendor's license server. A feature is that server's word for a
 // product, a daemon is the process that serves it, and a package is a bundle of features. The analysis produces usage
 // statistics, and recommends a number of seats. License files and the server's status output are optional inputs.
 
@@ -129,4 +133,175 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 		return "", "Its seats were checked out before the log begins. Add the older log files."
 	}
 	return "", ""
+}
+
+// A feature is a product in the log of another vendor's license server. This file collects its requests. A logPlayer
+// supplies them, by turning the log's lines into events like those of licet's own audit trail.
+
+// collectDemand collects the year's requests for a replay, which simulates them with other numbers of seats. If there
+// are too many, it collects only the latest.
+func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Demand {
+	demand := &replay.Demand{Span: f.lastYear, AllowedWait: replay.DefaultAllowedWait}
+	demand.From = f.demandStart(until)
+	// Seats that were checked out before the start and are still in use count too. Their grants are held back, by
+	// lease, until the start is reached.
+	openGrants := map[uint64]events.Event{}
+	visit := func(event *events.Event) {
+		if !event.At.Before(demand.From) {
+			flushOpenGrants(demand, openGrants)
+			demand.Add(event)
+			return
+		}
+		switch event.Kind {
+		case events.Granted:
+			openGrants[event.LeaseID] = *event
+		case events.Released:
+			delete(openGrants, event.LeaseID)
+		case events.PoolDefined: // the pool's definition still applies after the start
+			demand.Add(event)
+		}
+	}
+	player := &logPlayer{loggedFeature: f, poolSize: size, visitEvent: visit}
+	player.play(lastSecondBefore(until))
+	flushOpenGrants(demand, openGrants)
+	return demand
+}
+
+// demandStart returns the start of the year, or a later time if the year has too many requests for a replay.
+func (f *loggedFeature) demandStart(until time.Time) time.Time {
+	const maxRequests = replay.MaxRequests * 3 / 4 // stay well below the number at which a replay fails
+	requests := 0
+	for _, i := range slices.Backward(f.entryIndexes) {
+		entry := f.log.Entries[i]
+		if entry.At < until.Unix() && entry.Kind != serverlog.CheckIn {
+			requests++
+		}
+		if requests > maxRequests {
+			return calc.Later(f.lastYear.From, time.Unix(entry.At+1, 0).UTC())
+		}
+	}
+	return f.lastYear.From
+}
+
+// flushOpenGrants moves the grants that were held back into a Demand, in the order of their leases.
+func flushOpenGrants(demand *replay.Demand, pending map[uint64]events.Event) {
+	if len(pending) == 0 {
+		return
+	}
+	for _, lease := range slices.Sorted(maps.Keys(pending)) {
+		demand.Add(new(pending[lease]))
+	}
+	clear(pending)
+}
+
+// A feature is a product in the log of another vendor's license server. This file computes its usage statistics with
+// the same code that reports on licet's own pools.
+
+// computeStatistics counts the feature's lines in the log, its use of seats, and its true denials: the requests that
+// got no seat soon afterwards either.
+func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Location) error {
+	const maxHourlyPeriod = 3 * calc.Day
+	timeline := &stats.Usage{Step: calc.Day}
+	if until.Sub(from) <= maxHourlyPeriod {
+		timeline.Step = time.Hour
+	}
+	var typicalWeek stats.WeekSums
+	aggregator := &stats.Aggregator{
+		Span:   core.Span{From: from},
+		Levels: stats.PerPoolProduct,
+		VisitHour: func(hour *stats.Hour) {
+			f.Peak = max(f.Peak, hour.Peak)
+			timeline.Add(hour)
+			typicalWeek.Add(hour, zone)
+			if hour.To.After(f.lastYear.From) {
+				f.usage.AddHour(hour)
+			}
+		},
+	}
+	denials := &batchedDenials{Span: core.Span{Pool: f.Feature, From: from}, until: until}
+	f.playAndCount(from, until, func(event *events.Event) {
+		aggregator.AddEvent(event)
+		denials.addEvent(event)
+	})
+	err := cmp.Or(aggregator.Finish(until), denials.flush())
+	for _, count := range denials.Counts() {
+		f.TrueDenials += count.TrueDenials
+		if count.IsShortage {
+			f.ShortageDenials += count.TrueDenials
+		}
+	}
+	f.Week = typicalWeek.List()
+	if err != nil {
+		return err
+	}
+	f.Points, err = timeline.Points(until)
+	return err
+}
+
+// playAndCount turns the log's entries into events like those of licet's own audit trail, and passes them to visit.
+// On the way, it counts the feature's lines, its users, and its unmatched check-ins and stuck checkouts.
+func (f *loggedFeature) playAndCount(from, until time.Time, visit func(*events.Event)) {
+	holders := map[uint32]bool{}
+	player := &logPlayer{loggedFeature: f, poolSize: f.Seats, visitEvent: visit}
+	player.visitEntry = func(entry serverlog.Entry, _ uint64) {
+		if entry.At >= from.Unix() {
+			holders[entry.HolderIndex] = true
+			f.countLine(entry)
+		}
+	}
+	player.play(lastSecondBefore(until))
+	f.unmatchedCheckIns = player.unmatchedCheckIns
+	f.stuckCheckouts = player.maxStuckCheckouts
+	f.Users = f.countUsers(holders)
+}
+
+// lastSecondBefore converts the exclusive end of a period to the inclusive end that a logPlayer takes.
+func lastSecondBefore(until time.Time) time.Time { return until.Add(-time.Second) }
+
+func (f *loggedFeature) countLine(entry serverlog.Entry) {
+	f.LastLineAt = time.Unix(entry.At, 0).UTC()
+	f.FirstLineAt = cmp.Or(f.FirstLineAt, f.LastLineAt)
+	f.Checkouts += calc.OneIf(entry.Kind == serverlog.Checkout)
+	f.Denials += calc.OneIf(entry.Kind.IsDenial())
+	f.Queued += calc.OneIf(entry.Kind == serverlog.Queued)
+	f.Substituted += calc.OneIf(entry.Kind == serverlog.Substituted)
+}
+
+// countUsers returns the number of different users among holders, which are indexes into the log's Holders.
+func (f *loggedFeature) countUsers(holders map[uint32]bool) int {
+	users := map[string]bool{}
+	for holder := range holders {
+		users[events.LowerUser(f.log.Holders[holder].User)] = true
+	}
+	delete(users, "")
+	return len(users)
+}
+
+// batchedDenials counts denials in batches, because a replay.Demand can hold only a limited number of requests.
+type batchedDenials struct {
+	replay.DenialCounter
+	core.Span
+	until  time.Time
+	demand *replay.Demand
+	err    error
+}
+
+func (c *batchedDenials) addEvent(event *events.Event) {
+	if c.demand == nil {
+		c.demand = &replay.Demand{Span: c.Span, AllowedWait: replay.DefaultAllowedWait, OnlyDenied: true}
+	}
+	c.demand.Add(event)
+	if c.demand.AttemptCount >= replay.MaxRequests/2 {
+		c.err = c.flush()
+	}
+}
+
+// flush counts the denials of the current batch. The next event starts a new batch.
+func (c *batchedDenials) flush() error {
+	demand := c.demand
+	if demand == nil || c.err != nil {
+		return c.err
+	}
+	c.demand = nil
+	return c.Add(demand, c.until)
 }

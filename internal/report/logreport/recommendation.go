@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
+	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/internal/phrase"
@@ -17,7 +19,7 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This file recommends how many seats of a feature (a licensed product) to renew, from the log of another license
+// This part recommends how many seats of a feature (a licensed product) to renew, from the log of another license
 // server such as FlexNet. A simulation gives the number. The explain functions then add reasons, which are sentences
 // that explain the number and can lower its certainty, and alternatives, which are the numbers that apply if an
 // assumption is wrong.
@@ -140,5 +142,168 @@ func (f *loggedFeature) reconcileLicenseFiles(until time.Time) {
 	case smallestFileUnneeded:
 		f.usage.AddReasonf(recommend.MediumCertainty, "The %d seats are the sum of %d license files. "+
 			"If one file replaces another, you have fewer, so leave out the older file.", f.Seats, len(sizes))
+	}
+}
+
+// A license server's log understates the demand for a feature (a licensed product) if users first need another feature
+// that is scarce. This file detects such a prerequisite, and adds a warning to the recommendation.
+
+// findPrerequisites sets the prerequisite of each feature that has one. For example, if users mostly check out a
+// toolbox while they hold the main program, and that program is often denied, it is the toolbox's prerequisite: its
+// shortage holds down the use of the toolbox. Only the recent weeks count.
+func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time.Time) {
+	recent := entriesOfRecentWeeks(log, until)
+	checkouts := make([]uint64, len(features))
+	denials := make([]uint64, len(features))
+	for _, entry := range recent {
+		checkouts[entry.FeatureIndex] += calc.OneIf(entry.Kind == serverlog.Checkout)
+		denials[entry.FeatureIndex] += calc.OneIf(entry.Kind == serverlog.DeniedNoSeat)
+	}
+	// candidates has, for each holder, the often denied feature that they currently have checked out, or nil.
+	candidates := make([]*loggedFeature, len(log.Holders)+1)
+	type featurePair struct{ held, checkedOut *loggedFeature }
+	jointCheckouts := map[featurePair]uint64{}
+	for _, entry := range recent {
+		feature := features[entry.FeatureIndex]
+		candidate := candidates[entry.HolderIndex]
+		checksOutOther := entry.Kind == serverlog.Checkout && feature != candidate
+		// A feature is often denied if it has more than one denial for 100 checkouts.
+		oftenDenied := 100*denials[entry.FeatureIndex] > checkouts[entry.FeatureIndex]
+		switch {
+		case entry.Kind == serverlog.CheckIn && feature == candidate:
+			candidates[entry.HolderIndex] = nil
+		case checksOutOther && candidate == nil && oftenDenied:
+			candidates[entry.HolderIndex] = feature
+		case checksOutOther && candidate != nil:
+			pair := featurePair{held: candidate, checkedOut: feature}
+			jointCheckouts[pair]++
+			mostlyTogether := 2*jointCheckouts[pair] > checkouts[entry.FeatureIndex]
+			if mostlyTogether && jointCheckouts[pair] > minEvidence {
+				feature.prerequisite = candidate
+			}
+		}
+	}
+}
+
+// entriesOfRecentWeeks returns the entries of the core.RecentWeeks weeks that end at until.
+func entriesOfRecentWeeks(log *serverlog.Log, until time.Time) []serverlog.Entry {
+	indexAfter := func(at time.Time) int {
+		return sort.Search(len(log.Entries), func(i int) bool { return log.Entries[i].At > at.Unix() })
+	}
+	from := until.Add(-core.RecentWeeks * calc.Week)
+	return log.Entries[indexAfter(from):indexAfter(until)]
+}
+
+// explainPrerequisite warns that buying more of a feature's prerequisite may raise the demand for the feature itself.
+func (f *loggedFeature) explainPrerequisite() {
+	prerequisite := f.prerequisite
+	usage := f.usage
+	if prerequisite == nil || slices.Contains(f.components, prerequisite) || slices.Contains(f.packages, prerequisite) {
+		return // a package and its components are bought together anyway
+	}
+	why := "This feature is mostly used together with " + prerequisite.Feature + ", which users were denied. " +
+		"If you buy more of that, you may need "
+	prerequisiteNeeds, known := prerequisite.analyseAsPrerequisite()
+	if !known {
+		usage.AddReasonf(recommend.MediumCertainty, "%smore of this feature too.", why)
+		return
+	}
+	// Assume that the use of this feature grows by the same factor as its prerequisite. If the main program peaked at
+	// 10 seats and needs 15, a toolbox that peaked at 4 may need 6. The factor applies to observed use, so start from
+	// at most the peak, even if more seats are recommended. If only 2 are recommended, the peak needn't be covered, and
+	// 2 become 3.
+	seats := min(usage.SeatsNeeded(), usage.Peak) * prerequisiteNeeds / max(prerequisite.usage.Peak, 1)
+	if seats > usage.SeatsNeeded() {
+		usage.AddAlternative(seats, fmt.Sprint(why, seats, " of this one."), prerequisite.Feature)
+	}
+}
+
+// analyseAsPrerequisite analyses the feature, if that has yet to be done, and returns the seats that it needs.
+func (f *loggedFeature) analyseAsPrerequisite() (needed uint64, known bool) {
+	if f.prerequisite != nil {
+		// Don't follow a chain of prerequisites. In a cycle, the analyses would wait for each other forever.
+		return 0, false
+	}
+	if err := f.analyseOnce(); err != nil || f.SeatsNeeded == nil {
+		return 0, false
+	}
+	return *f.SeatsNeeded, true
+}
+
+// A license server such as FlexNet can reserve seats of a feature for certain users. Nobody else can use a reserved
+// seat while it is idle, so such seats are needed on top of the logged usage. The log lists the reservations, but only
+// the server's status, an optional input, says how many of them are idle.
+//
+// Say a feature has 20 seats, of which 5 are reserved, and the peak use was 17:
+//
+//	                  reservedInLog   f.idleReservedSeats
+//	with a status     0 (not read)    what the status says
+//	without a status  5               3, because only 3 seats were unused at the peak
+
+// assumeReservations estimates f.idleReservedSeats if there is no status. It assumes that the reserved seats were
+// idle, as far as the peak leaves room for that.
+func (f *loggedFeature) assumeReservations(until time.Time) (reservedInLog uint64) {
+	if f.hasServerStatus || len(f.reservationIndexes) == 0 {
+		return 0
+	}
+	reservedInLog = f.lastListedReservations(until)
+	f.idleReservedSeats = reservedInLog
+	// f.Seats is 0 if the number of seats is unknown.
+	if f.Seats != 0 {
+		unusedAtPeak := calc.SubOrZero(f.Seats, f.usage.Peak)
+		f.idleReservedSeats = min(reservedInLog, unusedAtPeak)
+	}
+	return reservedInLog
+}
+
+// lastListedReservations adds up the seats in the last list of reservations that the vendor daemon logged before
+// until. A start of the daemon counts as an empty list, so a restart cancels the earlier reservations.
+func (f *loggedFeature) lastListedReservations(until time.Time) (seats uint64) {
+	const listSeconds = 60 // the lines of one list of reservations are at most this far apart
+	var listEnd int64
+	seenHolders := map[uint32]bool{}
+	indexes := slices.Concat(f.reservationIndexes, f.daemon.startIndexes)
+	slices.Sort(indexes)
+	for _, i := range slices.Backward(indexes) {
+		entry := f.log.Entries[i]
+		if entry.At >= until.Unix() {
+			continue
+		}
+		listEnd = max(listEnd, entry.At) // the loop runs backwards, so the first entry to get here sets it
+		inLastList := entry.Kind == serverlog.Reserved && listEnd-entry.At <= listSeconds
+		// The holder is whom a reservation is for. The daemon repeats the list whenever it reads its options, so count
+		// only each holder's latest line.
+		if inLastList && !seenHolders[entry.HolderIndex] {
+			seats += uint64(entry.Seats)
+			seenHolders[entry.HolderIndex] = true
+		}
+	}
+	return seats
+}
+
+// explainReservations says how reserved seats affect the recommended number.
+func (f *loggedFeature) explainReservations(reservedInLog uint64) {
+	usage := f.usage
+	if usage.Peak == 0 {
+		return
+	}
+	switch {
+	case reservedInLog > 0 || f.idleReservedSeats > 0:
+		// Name all 5 reserved seats if they were read from the log, and otherwise the idle ones from the status.
+		usage.AddReasonf(recommend.HighCertainty, "The number includes %s.",
+			phrase.CountOf(max(reservedInLog, f.idleReservedSeats), "reserved seat"))
+		if reservedInLog > 0 {
+			// licet has only assumed that 3 seats were idle. If all reserved seats were in use, the logged usage
+			// includes them, and 3 fewer are needed. But the 5 reservations always need 5 seats.
+			seats := max(calc.SubOrZero(usage.SeatsNeeded(), f.idleReservedSeats), reservedInLog)
+			why := fmt.Sprintf("If the reserved seats are in use at busy times, you need %d. "+
+				"To settle that, add --status with the server's status at such a time.", seats)
+			usage.AddAlternative(seats, why, "reservations")
+		}
+	case usage.SpareSeats > 0 && !f.hasServerStatus && !f.log.HasReportLog(f.daemon.name):
+		// licet knows of no reservations, but may have missed some, so warn before seats are given up. A status would
+		// have shown them, and so would a report log, which is more detailed than the usual debug log.
+		usage.AddReasonf(recommend.HighCertainty,
+			"Any seats that are reserved but idle come on top; add --status to include them.")
 	}
 }

@@ -1,10 +1,17 @@
+// Package logreport reports on the log of another license server, such as FlexNet or RLM. It needs no cluster and no
+// audit trail.
+//
+// Such a server calls its products features. Analyse converts each feature's lines into the events that a pool would
+// have, and the packages stats, replay and recommend do the rest.
 package logreport
 
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -13,12 +20,13 @@ import (
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This file builds a usage report from the log of another license server, such as FlexNet. Such a server runs a daemon
+// This part builds a usage report from the log of another license server, such as FlexNet. Such a server runs a daemon
 // for each vendor, and calls a licensed product a feature. A package is a license for several features, its components.
 
 // Options selects what a report on a log is about.
@@ -222,4 +230,186 @@ func (f *FeatureUsage) recommendationForSorting() recommend.Recommendation {
 		result.Advice = recommend.Drop // all features with spare seats sort together
 	}
 	return result
+}
+
+// logNotes says what the report had to leave out, and what it can't know. absent lists the features that the company
+// owns, but that the log never names.
+func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (notes []string) {
+	noteIf := func(when bool, format string, args ...any) {
+		if when {
+			notes = append(notes, fmt.Sprintf(format, args...))
+		}
+	}
+	noteIf(log.Unreadable.Lines > 0, "%d of %s could not be read, and were left out",
+		log.Unreadable.Lines, phrase.CountOf(log.Lines, "line"))
+	noteIf(log.SupersededDebugEntries > 0, "licet left out the debug log of each ISV server that also has a report log")
+	noteIf(len(log.TruncatedFiles) > 0, "compressed data ends early, and the rest is missing: %s",
+		abbreviateList(log.TruncatedFiles))
+	noteIf(log.DuplicateEntries > 0, "the files overlap; licet counted %s only once",
+		phrase.CountOf(log.DuplicateEntries, "repeated line"))
+	noteIf(len(log.FilesWithGuessedDates) > 0,
+		"the dates in %s are incomplete, so licet took the rest from the time at which the file "+
+			"was last written", abbreviateList(log.FilesWithGuessedDates))
+	var unmatched, unlicensed []string
+	seen := map[*loggedDaemon]bool{}
+	for _, feature := range features {
+		standalone := feature.Package == ""
+		if feature.unmatchedCheckIns > 0 && standalone {
+			unmatched = append(unmatched, feature.Feature)
+		}
+		if feature.daemon.hasLicensedSeats && feature.Seats == 0 && feature.Checkouts > 0 && standalone {
+			unlicensed = append(unlicensed, feature.Feature)
+		}
+		if daemon := feature.daemon; !seen[daemon] {
+			seen[daemon] = true
+			notes = appendDaemonNotes(notes, log, daemon)
+		}
+	}
+	noteIf(len(unmatched) > 0,
+		"the log has check-ins without a checkout, as a rotated log does at its beginning, so the "+
+			"real peaks of %s may be higher", abbreviateList(unmatched))
+	noteIf(len(unlicensed) > 0, "licet found no valid, counted license for %s; check that you have included "+
+		"all of this server's license files, and that they are current", abbreviateList(unlicensed))
+	noteIf(len(absent) > 0, "the log has no lines about %s; check that they are this server's features, and whether "+
+		"their vendor daemon writes its own log", abbreviateList(absent))
+	return notes
+}
+
+// appendDaemonNotes appends what is missing from the log of one vendor daemon: its denials, or periods of time.
+func appendDaemonNotes(notes []string, log *serverlog.Log, daemon *loggedDaemon) []string {
+	if daemon.denials == 0 && !log.HasReportLog(daemon.name) {
+		notes = append(notes, fmt.Sprintf(
+			"the log of %s has no denials; check that its options file doesn't have NOLOG DENIED", daemon.name))
+	}
+	for i := 1; i < min(len(daemon.loggedPeriods), core.MaxNotes); i++ {
+		notes = append(notes, fmt.Sprintf("the log of %s has a gap from %s to %s, and the report leaves that time out",
+			daemon.name, dateOf(daemon.loggedPeriods[i-1].Until), dateOf(daemon.loggedPeriods[i].From)))
+	}
+	return notes
+}
+
+func dateOf(seconds int64) string { return time.Unix(seconds, 0).UTC().Format(time.DateOnly) }
+
+func abbreviateList(names []string) string {
+	if len(names) > core.MaxNotes {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:core.MaxNotes], ", "), len(names)-core.MaxNotes)
+	}
+	return phrase.JoinAnd(names)
+}
+
+// loggedDaemon summarises the lines of one vendor daemon, the process that serves a vendor's features.
+type loggedDaemon struct {
+	log           *serverlog.Log
+	name          string
+	loggedPeriods []serverlog.Period
+	// startIndexes locates the daemon's starts in log.Entries.
+	startIndexes                 []uint32
+	checkouts, checkins, denials int
+	// parallelUsers has the first few users who had several sessions on one host.
+	parallelUsers    []string
+	hasLicensedSeats bool
+}
+
+// groupByFeature assigns a log's entries to their features, and counts them for each daemon. It returns the features
+// that have entries other than daemon starts and reservations, and all daemons.
+func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature, daemons []*loggedDaemon) {
+	byName := map[string]*loggedDaemon{}
+	features := make([]*loggedFeature, len(log.Features))
+	for i, id := range log.Features {
+		if byName[id.Daemon] == nil {
+			byName[id.Daemon] = &loggedDaemon{log: log, name: id.Daemon, loggedPeriods: log.PeriodsByDaemon[id.Daemon]}
+			daemons = append(daemons, byName[id.Daemon])
+		}
+		features[i] = &loggedFeature{log: log, name: id.Name, daemon: byName[id.Daemon]}
+	}
+	for i, entry := range log.Entries {
+		feature := features[entry.FeatureIndex]
+		index := uint32(i)
+		switch {
+		case entry.Kind == serverlog.DaemonStarted:
+			feature.daemon.startIndexes = append(feature.daemon.startIndexes, index)
+			continue
+		case entry.Kind == serverlog.Reserved:
+			feature.reservationIndexes = append(feature.reservationIndexes, index)
+			continue
+		case entry.Kind == serverlog.Checkout:
+			feature.daemon.checkouts++
+		case entry.Kind == serverlog.CheckIn:
+			feature.daemon.checkins++
+		case entry.Kind.IsDenial():
+			feature.daemon.denials++
+		}
+		feature.entryIndexes = append(feature.entryIndexes, index)
+	}
+	for _, feature := range features {
+		feature.findParallelUsers()
+	}
+	findPrerequisites(log, features, until) // such as the main program that a toolbox needs
+	return slices.DeleteFunc(features, func(f *loggedFeature) bool { return len(f.entryIndexes) == 0 }), daemons
+}
+
+// A license server's log shows which features (products) were used. An OwnedFeature says how many seats of a feature
+// the company has. This file matches the two by name and by daemon, the process that serves one vendor's features.
+
+// mergeOwnedFeatures merges the features that the company owns into the list of features from the log. It sets their
+// seats and display names, and adds the owned features that nobody used. absent names the owned features whose usage is
+// unknown, because this log doesn't mention them and their daemon may write to another log.
+func mergeOwnedFeatures(
+	list []*loggedFeature, daemons []*loggedDaemon, owned []OwnedFeature,
+) (_ []*loggedFeature, absent []string) {
+	byName := map[string][]*loggedFeature{}
+	for _, feature := range list {
+		byName[strings.ToLower(feature.name)] = append(byName[strings.ToLower(feature.name)], feature)
+	}
+	for _, item := range owned {
+		name := strings.ToLower(item.Name)
+		activeDaemons := item.daemonsWithCheckouts(daemons)
+		i := slices.IndexFunc(byName[name], func(f *loggedFeature) bool { return item.isServedBy(f.daemon) })
+		mayBeInOtherLog := len(item.Daemons) == 0 || len(activeDaemons) < len(item.Daemons)
+		var feature *loggedFeature
+		switch {
+		case i >= 0:
+			feature = byName[name][i]
+		case mayBeInOtherLog:
+			absent = append(absent, item.Name)
+			continue
+		default:
+			// All of the feature's daemons write to this log, so nobody has used the feature.
+			feature = &loggedFeature{log: activeDaemons[0].log, name: item.Name, daemon: activeDaemons[0]}
+			byName[name] = append(byName[name], feature)
+			list = append(list, feature)
+		}
+		feature.Seats = item.Seats
+		feature.idleReservedSeats = max(feature.idleReservedSeats, item.Reserved)
+		feature.statusShowsCheckout = feature.statusShowsCheckout || item.InUse
+		feature.hasServerStatus = feature.hasServerStatus || item.FromStatus
+		feature.seatsOverridden = !item.fromLicense
+	}
+	setFeatureDisplayNames(list, byName)
+	return list, absent
+}
+
+// isServedBy reports whether a daemon may serve the feature. If the feature names no daemons, any of them may.
+func (o OwnedFeature) isServedBy(daemon *loggedDaemon) bool {
+	same := func(name string) bool { return strings.EqualFold(name, daemon.name) }
+	return len(o.Daemons) == 0 || slices.ContainsFunc(o.Daemons, same)
+}
+
+// daemonsWithCheckouts returns the daemons that serve the owned feature, and have logged a checkout of any feature.
+func (o OwnedFeature) daemonsWithCheckouts(daemons []*loggedDaemon) []*loggedDaemon {
+	irrelevant := func(d *loggedDaemon) bool { return d.checkouts == 0 || !o.isServedBy(d) }
+	return slices.DeleteFunc(slices.Clone(daemons), irrelevant)
+}
+
+// setFeatureDisplayNames sets the names that the report shows. If several daemons serve features with the same name,
+// each is shown as DAEMON.FEATURE. byName has the features by their lower-case names.
+func setFeatureDisplayNames(list []*loggedFeature, byName map[string][]*loggedFeature) {
+	for _, feature := range list {
+		feature.Feature = feature.name
+		feature.Daemon = feature.daemon.name
+		ofOtherDaemon := func(other *loggedFeature) bool { return other.daemon != feature.daemon }
+		if slices.ContainsFunc(byName[strings.ToLower(feature.name)], ofOtherDaemon) {
+			feature.Feature = feature.Daemon + "." + feature.name
+		}
+	}
 }

@@ -174,3 +174,159 @@ func (f *loggedFeature) sharingSentence() string {
 	}
 	return "licet has counted " + whose + " as one seat."
 }
+
+// The debug log of a FlexNet or RLM server doesn't say which sessions share a seat (the sharing rule). This file tests
+// a possible rule against the log of one feature, or product. Under the right rule, usage never exceeds the server's
+// seats, and denials happen at the peak. A holder is a user on a host.
+
+// sharingEvidence is what the last 12 months of a log look like under one rule.
+type sharingEvidence struct {
+	peak uint64
+	// lastExcessAt is the last Unix time at which more seats were in use than the server has today, or 0.
+	lastExcessAt int64
+	// lastDenialAt is the Unix time of the last denial for lack of seats.
+	lastDenialAt int64
+	// denialsByUsage counts such denials by the number of seats that were in use at the time.
+	denialsByUsage      map[uint64]int
+	denialsWhileHolding int
+	// Checkouts are parallel if one holder has them at the same time.
+	hasParallelCheckouts, hasMultiSeatCheckout bool
+}
+
+// gatherEvidence goes through the feature's entries as if a sharing rule applied.
+func (f *loggedFeature) gatherEvidence(rule serverlog.Sharing, until time.Time) sharingEvidence {
+	evidence := sharingEvidence{denialsByUsage: map[uint64]int{}}
+	variant := *f
+	variant.sharingRule = rule
+	player := &logPlayer{loggedFeature: &variant}
+	player.visitEntry = func(entry serverlog.Entry, used uint64) {
+		switch {
+		case entry.At < f.lastYear.From.Unix():
+			// The entry is older than 12 months.
+		case entry.Kind == serverlog.DeniedNoSeat:
+			evidence.lastDenialAt = entry.At
+			evidence.denialsByUsage[used]++
+			if len(player.holdings[entry.HolderIndex].checkouts) > 0 {
+				evidence.denialsWhileHolding++
+			}
+		case entry.Kind == serverlog.Checkout:
+			evidence.peak = max(evidence.peak, used)
+			evidence.hasMultiSeatCheckout = evidence.hasMultiSeatCheckout || entry.Seats > 1
+			if f.Seats > 0 && used > f.Seats {
+				evidence.lastExcessAt = entry.At
+			}
+			isParallel := len(player.holdings[entry.HolderIndex].checkouts) > 1
+			evidence.hasParallelCheckouts = evidence.hasParallelCheckouts || isParallel
+		}
+	}
+	player.play(until.Add(-time.Second))
+	return evidence
+}
+
+// exceedsServerSeats reports whether the rule would mean more seats in use than the server has. Only a recent excess
+// counts, because the server may have had more seats in the past.
+func (e sharingEvidence) exceedsServerSeats(until time.Time) bool {
+	excess := time.Unix(e.lastExcessAt, 0)
+	isRecent := until.Sub(excess) < 2*calc.Week
+	// If denials went on after the last excess, the server may have lost seats in between.
+	deniedLater := time.Unix(e.lastDenialAt, 0).Sub(excess) >= calc.Day
+	return isRecent && !deniedLater
+}
+
+// explainsDenials reports whether the denials happened at the peak far more often than under the other rule.
+// A server denies seats only when it is full, so that speaks for this rule.
+func (e sharingEvidence) explainsDenials(other sharingEvidence) bool {
+	const factor, margin = 3, 10
+	return e.denialsByUsage[e.peak] >= factor*other.denialsByUsage[other.peak]+margin
+}
+
+// A FlexNet or RLM debug log has a line for each session's checkout and check-in, even if several sessions share a
+// seat. This file converts sessions to seats under a given sharing rule, such as "a user's sessions on one host share a
+// seat". A holder is a user on a host, given as an index into the log's Holders.
+
+// applySharing records a session's checkout or check-in in its group. It returns the group's holder, and by how many
+// seats the group has grown or shrunk.
+func (p *logPlayer) applySharing(entry serverlog.Entry) (holder uint32, seats uint64) {
+	if !p.sharingRule.Shared {
+		return entry.HolderIndex, uint64(entry.Seats)
+	}
+	// Sessions are in the same group if they agree in the fields that the rule names.
+	var key serverlog.Holder
+	if p.sharingRule.SameUser {
+		key.User = p.log.Holders[entry.HolderIndex].User
+	}
+	if p.sharingRule.SameHost {
+		key.Host = p.log.Holders[entry.HolderIndex].Host
+	}
+	group := p.sessionGroups[key]
+	if len(group.sessionSizes) == 0 {
+		if entry.Kind == serverlog.CheckIn {
+			return entry.HolderIndex, uint64(entry.Seats) // the log lacks the checkout, so there is no group to change
+		}
+		group.holder = entry.HolderIndex
+	}
+	before := group.seats(p.sharingRule)
+	group.apply(entry)
+	p.sessionGroups[key] = group
+	after := group.seats(p.sharingRule)
+	return group.holder, max(before, after) - min(before, after)
+}
+
+// sessionGroup is a set of sessions that share their seats. The seats count for the holder of the first session.
+type sessionGroup struct {
+	holder uint32
+	// sessionSizes has the seats that each session asked for, in ascending order.
+	sessionSizes []uint64
+}
+
+// seats returns the seats that the group takes: those of its largest session, once for every rule.MaxSessionsPerSeat
+// sessions. For example, with a limit of 4, five sessions of one seat each take two seats.
+func (g *sessionGroup) seats(rule serverlog.Sharing) uint64 {
+	sessions := uint64(len(g.sessionSizes))
+	if sessions == 0 {
+		return 0
+	}
+	largest := g.sessionSizes[sessions-1]
+	if rule.MaxSessionsPerSeat == 0 {
+		return largest
+	}
+	copies := (sessions-1)/rule.MaxSessionsPerSeat + 1 // sessions / rule.MaxSessionsPerSeat, rounded up
+	return largest * copies
+}
+
+// apply records a log entry in the group. A checkout adds a session. Other entries shrink or enlarge a session, and
+// since they don't say which, apply picks one by its size.
+func (g *sessionGroup) apply(entry serverlog.Entry) {
+	seats := uint64(entry.Seats)
+	switch {
+	case entry.Kind == serverlog.Checkout || len(g.sessionSizes) == 0:
+		g.addSession(seats)
+	case entry.Kind == serverlog.CheckIn:
+		oldSize := g.removeClosestSession(seats)
+		g.addSession(calc.SubOrZero(oldSize, seats))
+	default: // a session has taken more seats
+		oldSize := g.removeClosestSession(seats)
+		g.addSession(oldSize + seats)
+	}
+}
+
+// addSession adds a session, unless it has no seats.
+func (g *sessionGroup) addSession(size uint64) {
+	if size > 0 {
+		g.sessionSizes = slices.Insert(g.sessionSizes, g.firstLargerThan(size), size)
+	}
+}
+
+// removeClosestSession removes the largest session of at most the given size, or else the smallest session.
+func (g *sessionGroup) removeClosestSession(size uint64) (removedSize uint64) {
+	i := max(g.firstLargerThan(size)-1, 0)
+	removedSize = g.sessionSizes[i]
+	g.sessionSizes = slices.Delete(g.sessionSizes, i, i+1)
+	return removedSize
+}
+
+// firstLargerThan returns the index of the first session above a size, or len(g.sessionSizes).
+func (g *sessionGroup) firstLargerThan(size uint64) int {
+	i, _ := slices.BinarySearch(g.sessionSizes, size+1)
+	return i
+}

@@ -2,15 +2,24 @@ package recommend
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// This file finds out how many seats a pool needs, by replaying its recorded requests with other numbers of seats. A
+// This part finds out how many seats a pool needs, by replaying its recorded requests with other numbers of seats. A
 // "change" is a number of seats relative to today's, such as +3 or -2. A fast replay only counts seats. A pool with
 // further rules, such as reservations, also needs slow replays through the state machine.
 //
@@ -188,4 +197,221 @@ func WithAvoidedDenials(list []replay.Scenario) []replay.Scenario {
 		list[i].DenialsAvoided = calc.SignedDiff(today.Denials, list[i].Denials)
 	}
 	return list
+}
+
+// Replaying a pool's requests shows how many seats would meet the target, which limits the unserved requests. This file
+// turns that number into a recommendation.
+
+// chooseChange decides what to recommend: more seats (p.Shortfall), other rules (p.blockedByRules), fewer seats
+// (p.SpareSeats), or nothing. today is the result of a replay with today's seats. bestChange is the change of seats
+// that meets the target, such as +3 or -2. replayed is the length of the replayed period.
+func (p *PoolUsage) chooseChange(
+	today replay.Scenario, bestChange int64, target replay.Target, replayed time.Duration,
+) {
+	blocked := today.BlockedByReservation() + today.BlockedByLimit()
+	requestsByPeople := today.RequestCount - today.Jobs
+	p.changeToMeetTarget = bestChange
+	const tolerance = 2 * calc.Day
+	isPartialReplay := replayed < p.CoveredTime-tolerance
+	oftenShort := today.DaysWithShortage() >= minShortageDays
+	if !oftenShort && isPartialReplay {
+		// A partial replay may miss the days with a shortage, so consult the statistics.
+		oftenShort = p.shortageDays() >= minShortageDays
+	}
+	hasShortage := bestChange > 0 && oftenShort
+	switch {
+	case hasShortage && !target.MetBy(today.IgnoringReservations()):
+		// The pool misses the target even apart from the requests that reservations have blocked.
+		p.Shortfall = uint64(bestChange) //nolint:gosec // G115: a pool is short only if bestChange is positive.
+	case hasShortage:
+		// Reservations are the only reason for the shortage.
+		p.blockedByRules = true
+	case !target.AllowsUnserved(blocked, requestsByPeople):
+		// Reservations and limits block too many people.
+		p.blockedByRules = true
+	case bestChange > 0 || !p.mayShrink():
+		// The shortage is rare, or the pool must not shrink, so it keeps its size.
+	case isPartialReplay || p.DeletedPoolsPeak > 0:
+		// The replay lacks older requests, or those of the product's deleted pools, so keep seats for the peak.
+		p.SpareSeats = min(uint64(-bestChange), p.seatsAbovePeak())
+	default:
+		p.SpareSeats = min(uint64(-bestChange), p.Size-1) // at least one seat stays
+	}
+}
+
+// tryLargerPool checks whether a shortage can be fixed without buying seats. For example, two products may each use 10
+// seats, but be in a pool of only 10. If a pool of 20 with a cap of 10 on each product meets the target, licet
+// recommends that instead. demand is a copy, so that its definition can be replaced.
+func (p *PoolUsage) tryLargerPool(demand replay.Demand, target replay.Target, until time.Time) {
+	pool := demand.Definition.Pool
+	hasNoVendor := contracts.IsResourceContract(pool.Contract) // a pool of shared resources, such as test rigs
+	countsUnits := demand.Definition.Stock.GetUnits() != ""
+	if p.Shortfall == 0 || len(pool.Products) == 1 || pool.Shared || hasNoVendor || countsUnits {
+		return
+	}
+	demand.Definition = proto.CloneOf(demand.Definition)
+	demand.Definition.Pool.Size = 0
+	for _, product := range demand.Definition.Pool.Products {
+		product.Cap = seats.UsableSeats(p.Definition.Pool, product.Name)
+		demand.Definition.Pool.Size += product.Cap
+	}
+	if scenario, err := demand.WhatIf(0, until); err == nil && target.MetBy(scenario) {
+		p.Shortfall = 0
+		p.blockedByRules = true
+		p.sizeThatAvoidsBuying = demand.Definition.Pool.Size
+	}
+}
+
+// seatSearch replays a demand with different numbers of seats, each at most once. Each number is given as a change
+// from today's seats: -2 means two seats fewer. The search stops replaying after its first error, which it keeps in err
+// for the caller to check.
+type seatSearch struct {
+	*replay.Demand
+	until         time.Time
+	useFastReplay bool
+	minChange     int64
+	scenarios     map[int64]replay.Scenario
+	err           error
+}
+
+// newSeatSearch returns a search that uses fast replays, and tries no change below minChange.
+func newSeatSearch(demand *replay.Demand, until time.Time, minChange int64) *seatSearch {
+	return &seatSearch{
+		Demand:        demand,
+		until:         until,
+		useFastReplay: true,
+		minChange:     minChange,
+		scenarios:     map[int64]replay.Scenario{},
+	}
+}
+
+// scenario replays the demand with a change of seats, or returns the cached result.
+func (s *seatSearch) scenario(change int64) replay.Scenario {
+	if _, known := s.scenarios[change]; !known && s.err == nil {
+		s.scenarios[change], s.err = s.Simulate(change, s.until, s.useFastReplay)
+	}
+	return s.scenarios[change]
+}
+
+var errTargetUnreachable = errors.New("no number of seats meets the target")
+
+// smallestChange returns the smallest change that meets a condition. It widens an interval around a guess until high
+// meets the condition and low doesn't, and then bisects it.
+func (s *seatSearch) smallestChange(meets func(replay.Scenario) bool, guess int64) int64 {
+	low := max(guess, s.minChange) - 1
+	high := max(guess, s.minChange)
+	// If the guess is too small, move up in growing steps.
+	for step := int64(1); !meets(s.scenario(high)) && s.err == nil; step *= 2 {
+		low = high
+		high += step
+		if high > signed.MaxQuantity/2 {
+			s.err = errTargetUnreachable
+		}
+	}
+	// If the guess is too large, move down. minChange-1 is never replayed, and counts as failing the condition.
+	for step := int64(1); low >= s.minChange && meets(s.scenario(low)); step *= 2 {
+		high = low
+		low = max(low-step, s.minChange-1)
+	}
+	for high-low > 1 {
+		if middle := low + (high-low)/2; meets(s.scenario(middle)) {
+			high = middle
+		} else {
+			low = middle
+		}
+	}
+	return high
+}
+
+// recommendedChange returns the change that meets a target with a margin. If today's seats meet the target without
+// the margin, it recommends no increase.
+func (s *seatSearch) recommendedChange(target replay.Target, guess int64) int64 {
+	change := s.smallestChange(target.SafelyMetBy, guess)
+	if target.MetBy(s.scenario(0)) {
+		return min(change, 0)
+	}
+	return change
+}
+
+// curve returns the scenarios for a chart: those that the recommendation refers to, and about extraPoints more at even
+// distances. The other arguments are changes of seats: the recommended one, the smallest that meets the target, and the
+// smallest that serves everybody.
+func (s *seatSearch) curve(recommended, meetsTarget, servesAll int64, extraPoints int) (list []replay.Scenario) {
+	// The curve starts 5 % of today's seats, and at least two seats, below the lowest number of interest.
+	currentSeats := int64(s.CurrentSeats() & calc.Mask48) // the mask only makes the conversion safe
+	margin := max(2, currentSeats/20)
+	from := max(s.minChange, min(0, meetsTarget)-margin)
+	to := max(servesAll, meetsTarget)
+	wanted := map[int64]bool{
+		from:                            true,
+		to:                              true,
+		0:                               true,
+		recommended:                     true,
+		max(s.minChange, recommended-1): true,
+		meetsTarget:                     true,
+	}
+	stride := 1 + (to-from)/int64(max(extraPoints, 1))
+	for change := from; change < to; change += stride {
+		wanted[change] = true
+	}
+	for _, change := range slices.Sorted(maps.Keys(wanted)) {
+		list = append(list, s.scenario(change))
+	}
+	return WithAvoidedDenials(list)
+}
+
+// TradeOff says in a sentence how much longer users and jobs would wait in the pools that lose seats. It is empty
+// unless some of the recommendations drop seats of a pool that was simulated.
+func TradeOff(recommendations ...Recommendation) string {
+	return describeTradeOff(replay.DefaultAllowedWait, recommendations...)
+}
+
+// describeTradeOff is like TradeOff, given how long a request may wait before it counts as unserved.
+func describeTradeOff(within time.Duration, recommendations ...Recommendation) string {
+	var today, recommended replay.ServiceLevel
+	simulated := false
+	opening := "In return, "
+	for _, result := range recommendations {
+		for _, pool := range result.Pools {
+			switch {
+			case result.SeatsToDrop == 0:
+			// The product keeps its seats.
+			case pool.Simulation == nil || pool.SpareSeats == 0:
+				// The totals leave this pool out, so the sentence must say which pools it is about.
+				opening = "In the pools that lose seats, "
+			default:
+				simulated = true
+				baseline := pool.Simulation.ScenarioFor(0)
+				today.AddPool(baseline, baseline)
+				recommended.AddPool(pool.Simulation.ScenarioFor(pool.SeatChange()), baseline)
+			}
+		}
+	}
+	if !simulated {
+		return ""
+	}
+	losses := describeLosses(recommended, today, within)
+	if len(losses) == 0 {
+		return "Dropping seats would add little or no waiting."
+	}
+	return opening + strings.Join(losses, ", and ") + "."
+}
+
+// describeLosses returns a phrase for each way in which a service level is worse than today's.
+func describeLosses(recommended, today replay.ServiceLevel, within time.Duration) (losses []string) {
+	if recommended.Unserved > today.Unserved {
+		losses = append(losses, fmt.Sprintf("%s of requests would wait for more than %s (today: %s)",
+			percentOf(recommended.Unserved, recommended.Requests), phrase.CountOf(int(within/time.Minute), "minute"),
+			percentOf(today.Unserved, today.Requests)))
+	}
+	// The sentence shows tenths of a minute, so a smaller difference would be invisible.
+	const precisionSeconds = 6
+	if recommended.JobWaitSeconds >= today.JobWaitSeconds+precisionSeconds {
+		losses = append(losses, fmt.Sprintf("jobs would wait %.1f minutes on average instead of %.1f",
+			recommended.JobWaitSeconds/60, today.JobWaitSeconds/60))
+	}
+	if recommended.JobsLost > today.JobsLost {
+		losses = append(losses, phrase.CountOf(recommended.JobsLost-today.JobsLost, "more job")+" would never run")
+	}
+	return losses
 }

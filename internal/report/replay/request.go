@@ -1,16 +1,25 @@
+// Package replay works out what would have happened in a pool with a different number of seats.
+//
+// A Demand groups a pool's events into Requests, and recognises which checkouts were only retries. A DenialCounter
+// counts what really became of the requests. Demand.WhatIf replays them against a resized pool and returns a
+// Scenario, which a Target accepts or rejects.
 package replay
 
 import (
 	"cmp"
+	"math"
+	"slices"
 	"time"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This file defines the requests for seats that reports reconstruct from the audit trail. A Demand collects them, and
+// This part defines the requests for seats that reports reconstruct from the audit trail. A Demand collects them, and
 // a replay runs them again with another number of seats. One wish for a seat must count only once, so repetitions are
 // linked in three ways:
 //
@@ -171,4 +180,372 @@ func (d *Demand) IsTrueDenial(request *Request, until time.Time) bool {
 		return false
 	}
 	return d.outcomeOf(request, request.servedMs, until.UnixMilli()) == unserved
+}
+
+// Scenario is the result of one replay: what would have happened to the recorded requests with a given number of
+// seats.
+type Scenario struct {
+	// SeatChange is the change from today's seats, and Size is the resulting size of the pool or cap of the product.
+	SeatChange int64  `json:"more"`
+	Size       uint64 `json:"size"`
+	// RequestCount counts the requests that began within the period. Unserved counts people's requests that got no
+	// seat in time for lack of seats, and BlockedByRules those that got none because of a rule.
+	RequestCount   uint64 `json:"needs"`
+	Unserved       uint64 `json:"unmet"`
+	BlockedByRules uint64 `json:"held"`
+	// Denials counts the denied checkouts.
+	Denials uint64 `json:"denials"`
+	// DenialsAvoided is how many fewer denials there are than with today's seats. It is negative if there are more.
+	DenialsAvoided int64 `json:"vanished"`
+	// ServedFromQueue counts the requests that got their seats after queueing. AverageWaitSeconds is their wait.
+	ServedFromQueue    uint64  `json:"waited"`
+	AverageWaitSeconds float64 `json:"wait_seconds"`
+	// PeopleWaitSeconds is the total time that people waited or kept retrying for lack of seats.
+	PeopleWaitSeconds float64 `json:"people_wait_seconds"`
+	// Jobs counts the requests of batch jobs, which are meant to wait. JobWaitSeconds is their average wait for lack of
+	// seats, and JobsLost counts those that were denied or gave up.
+	Jobs           uint64  `json:"jobs"`
+	JobWaitSeconds float64 `json:"job_wait_seconds"`
+	JobsLost       uint64  `json:"jobs_lost"`
+
+	// The remaining fields are not part of the API. The methods below describe them.
+	blockedByReservation, blockedByLimit uint64
+	recentService                        ServiceLevel
+	peakSeats                            uint64
+	shortageDays                         int
+}
+
+// BlockedByReservation is the part of BlockedByRules that found only reserved seats.
+func (s Scenario) BlockedByReservation() uint64 { return s.blockedByReservation }
+
+// BlockedByLimit is the part of BlockedByRules that exceeded a limit.
+func (s Scenario) BlockedByLimit() uint64 { return s.blockedByLimit }
+
+// RecentService is the service level of the last RecentWeeks.
+func (s Scenario) RecentService() ServiceLevel { return s.recentService }
+
+// PeakSeats is the most seats that the requests held at once, as if none were shared.
+func (s Scenario) PeakSeats() uint64 { return s.peakSeats }
+
+// DaysWithShortage counts the days on which somebody got no seat at once.
+func (s Scenario) DaysWithShortage() int { return s.shortageDays }
+
+// IgnoringReservations returns the scenario without the requests that a reservation blocked.
+func (s Scenario) IgnoringReservations() Scenario {
+	s.blockedByReservation = 0
+	s.recentService.blockedByReservation = 0
+	return s
+}
+
+// ServiceLevel returns how well the requests of the whole period were served.
+func (s Scenario) ServiceLevel() ServiceLevel {
+	return ServiceLevel{
+		Requests: s.RequestCount - s.Jobs - s.BlockedByRules, Unserved: s.Unserved,
+		blockedByReservation: s.blockedByReservation,
+		jobs:                 s.Jobs, JobsLost: s.JobsLost, JobWaitSeconds: s.JobWaitSeconds,
+	}
+}
+
+// schedule is a min-heap of requests by time. A recommendation schedules millions, for which container/heap allocates
+// too much.
+type schedule []scheduled
+
+type scheduled struct {
+	at      int64
+	request *Request
+}
+
+// nextTime returns the earliest time, or math.MaxInt64 if the schedule is empty.
+func (s *schedule) nextTime() int64 {
+	if len(*s) == 0 {
+		return math.MaxInt64
+	}
+	return (*s)[0].at
+}
+
+func (s *schedule) push(at int64, request *Request) {
+	*s = append(*s, scheduled{})
+	heap := *s
+	i := len(*s) - 1
+	// Move later parents down until the new entry's place is found.
+	for i > 0 {
+		parent := (i - 1) / 2
+		if heap[parent].at <= at {
+			break
+		}
+		heap[i] = heap[parent]
+		i = parent
+	}
+	heap[i] = scheduled{at, request}
+}
+
+// pop removes and returns the earliest entry.
+func (s *schedule) pop() scheduled {
+	heap := *s
+	last := len(*s) - 1
+	i := 0
+	first := heap[0]
+	// The root is now a hole at i. Move the earlier child up into the hole, until the last entry fits there.
+	for child := 1; child < last; child = 2*i + 1 {
+		if child+1 < last && heap[child+1].at < heap[child].at {
+			child++
+		}
+		if heap[child].at >= heap[last].at {
+			break
+		}
+		heap[i] = heap[child]
+		i = child
+	}
+	heap[i] = heap[last]
+	*s = heap[:last]
+	return first
+}
+
+// A replay runs a pool's recorded requests again with another number of seats. It assumes that a denied user who
+// retries does so each minute or at their own slower pace, for half an hour but at least once.
+const (
+	// minRetryPauseMs is the shortest pause between the retries that a replay assumes.
+	minRetryPauseMs = 60_000
+	// patienceMs is how long a user is assumed to keep retrying.
+	patienceMs = calc.HourMs / 2
+)
+
+// anyHour is the index in requestsByHour that has the requests of all hours.
+const anyHour = 24
+
+// requestsByHour groups requests by the hour of the day in which they were made.
+type requestsByHour [anyHour + 1][]*Request
+
+// FillInAssumptions fills in what a replay needs and the audit trail doesn't record: how long a denied user would have
+// kept their seat, and whether a user who got a seat would have retried after a denial.
+func (d *Demand) FillInAssumptions() {
+	finished, retryPauses := d.observedBehaviour()
+	for _, request := range d.Requests {
+		for k := range len(request.laterAttempts) + 1 {
+			request.attemptAt(k).Quantity = d.quantityOf(request.attemptAt(k).checkout)
+		}
+		request.CountsInResults = d.ShouldCount(request)
+		if request.grantedMs == 0 {
+			request.holdMs = assumedHoldTime(finished[request.checkout.Product], request)
+			continue
+		}
+		request.holdMs = recordedHoldTime(request)
+		if request.checkout.BorrowDays == 0 {
+			request.assumedRetryPauseMs = assumedRetryPause(retryPauses, request)
+		}
+	}
+	if isMonitored := d.Definition.GetWatch() != nil; isMonitored {
+		// The log of another license server may not say how many seats a denied request asked for.
+		d.assumeDeniedSizes()
+	}
+	d.RefineHoldTimes()
+}
+
+// recordedHoldTime returns how many milliseconds a granted request kept its seats. 0 means that the lease never ends.
+func recordedHoldTime(request *Request) int64 {
+	if request.releasedMs == 0 {
+		return 0
+	}
+	return max(request.releasedMs-request.grantedMs, 1)
+}
+
+// assumedHoldTime guesses how many milliseconds a request that got no seat would have kept one. It takes the first that
+// exists of: the time to borrow, a sample from the same hour of the day, a sample from any hour, and one hour.
+func assumedHoldTime(finished *requestsByHour, request *Request) int64 {
+	borrowMs := int64(request.checkout.BorrowDays) * 24 * calc.HourMs
+	sameHourMs := sampleHoldTime(finished[request.hourOfDay()], request)
+	anyHourMs := sampleHoldTime(finished[anyHour], request)
+	return cmp.Or(borrowMs, sameHourMs, anyHourMs, calc.HourMs)
+}
+
+// assumedRetryPause guesses after how many milliseconds the user would retry a denied request. 0 means that they would
+// give up. Users behave as they did after their latest denial. Those who were never denied retry half of the time.
+func assumedRetryPause(retryPauses map[string]int64, request *Request) int64 {
+	if pauseMs, known := retryPauses[request.checkout.User]; known {
+		return pauseMs
+	}
+	// The time's last bit is a coin toss that gives the same result in every report.
+	if request.AtMs%2 == 0 {
+		return 0
+	}
+	return minRetryPauseMs
+}
+
+func (r *Request) hourOfDay() int64 { return r.AtMs / calc.HourMs % 24 }
+
+// runsOneAtATime reports whether the requester rarely asks for seats while their previous request still has some.
+func (r *requester) runsOneAtATime() bool { return !r.isFrequent(r.overlappingRequests) }
+
+// RefineHoldTimes corrects the guess of how long each denied request would have held its seats. A retry shows how long
+// the work takes. Somebody who runs one program at a time would have finished before their next request.
+func (d *Demand) RefineHoldTimes() {
+	// Go backwards, so that a hold time passes through a whole chain of retries.
+	for _, request := range slices.Backward(d.Requests) {
+		denied := request.previousDenied
+		switch {
+		case request.retryOf != nil:
+			request.retryOf.holdMs = request.holdMs
+		case denied != nil && !request.isJob && request.requester.runsOneAtATime():
+			denied.holdMs = min(denied.holdMs, max(request.AtMs-denied.AtMs, 1))
+		}
+	}
+}
+
+// observedBehaviour returns each product's requests that have checked their seats in, and each user's pause in
+// milliseconds before retrying after their latest denial. The pause is 0 for a user who gave up.
+func (d *Demand) observedBehaviour() (finished map[string]*requestsByHour, retryPauses map[string]int64) {
+	finished = map[string]*requestsByHour{}
+	retryPauses = map[string]int64{}
+	for product := range d.termsByProduct {
+		finished[product] = new(requestsByHour)
+	}
+	for _, request := range d.Requests {
+		if request.predatesStart || request.checkout.BorrowDays > 0 {
+			continue
+		}
+		if request.releasedMs > request.grantedMs {
+			byHour := finished[request.checkout.Product]
+			hour := request.hourOfDay()
+			byHour[hour] = append(byHour[hour], request)
+			byHour[anyHour] = append(byHour[anyHour], request)
+		}
+		switch {
+		case len(request.laterAttempts) > 0:
+			retryPauses[request.checkout.User] = max(minRetryPauseMs, request.lastAttempt().intervalMs)
+		case request.retryOf != nil:
+			retryPauses[request.checkout.User] = max(minRetryPauseMs, request.AtMs-request.retryOf.lastAttempt().AtMs)
+		case request.denialCode != "": // denied, and not retried
+			retryPauses[request.checkout.User] = 0
+		}
+	}
+	return finished, retryPauses
+}
+
+// sampleHoldTime returns how long one of the requests shortly before a given one kept its seats, or 0 if there is
+// none. It prefers earlier requests, so that later events don't change the result.
+func sampleHoldTime(finished []*Request, request *Request) int64 {
+	const maxCandidates = 101
+	candidates := min(len(finished), maxCandidates)
+	if candidates == 0 {
+		return 0
+	}
+	i, _ := slices.BinarySearchFunc(finished, request, func(a, b *Request) int { return cmp.Compare(a.AtMs, b.AtMs) })
+	firstCandidate := max(0, i-candidates)
+	// The request's time serves as a random number that is the same in every report.
+	choice := int(request.AtMs % int64(candidates))
+	sample := finished[firstCandidate+choice]
+	return sample.releasedMs - sample.grantedMs
+}
+
+// Some pools count units instead of seats: their products draw on one stock of units, and a seat of each product costs
+// a certain number of them (rule U2). This file converts between the two.
+
+// replayUnitsProduct is the product that grants the units in a replay.
+const replayUnitsProduct = "replay.units"
+
+// unitsPerSeat returns the units that a seat of a product takes in a replay, or 0 if it takes none. It uses the
+// last cost in the audit entries, because the question is what to buy at today's terms.
+func (d *Demand) unitsPerSeat(product string) uint64 {
+	if d.Definition.GetStock().GetUnits() == "" {
+		return 0
+	}
+	if terms := d.termsByProduct[product]; terms != nil && terms.unitsPerSeat != 0 {
+		return terms.unitsPerSeat
+	}
+	return base.QuantitiesFromProto(d.Definition.Stock.Costs).Get(product)
+}
+
+// quantityOf returns how many of the pool's seats or units a checkout takes.
+func (d *Demand) quantityOf(checkout *fsmpb.Checkout) uint64 {
+	return max(checkout.Count, 1) * max(d.unitsPerSeat(checkout.Product), 1)
+}
+
+// DefaultChanges returns the numbers of additional seats that the what-if report tries by default.
+func DefaultChanges() []int64 { return []int64{1, 2, 5, 10} }
+
+// WithWholeSeats extends the default changes for a pool of units, where a few more units would serve nobody. It adds
+// the units for the same numbers of seats of the most expensive product.
+func (d *Demand) WithWholeSeats(changes []int64) []int64 {
+	// If any default is missing, the user has chosen the changes, so leave them alone.
+	if slices.ContainsFunc(DefaultChanges(), func(n int64) bool { return !slices.Contains(changes, n) }) {
+		return changes
+	}
+	var cost uint64
+	for product := range d.termsByProduct {
+		if d.includesProduct(product) {
+			cost = max(cost, d.unitsPerSeat(product))
+		}
+	}
+	changes = slices.Clone(changes)
+	for _, n := range DefaultChanges() {
+		// Larger sizes would be refused.
+		if units := n * int64(cost); units <= signed.MaxQuantity/2 {
+			changes = append(changes, units)
+		}
+	}
+	return changes
+}
+
+// includesProduct reports whether the report is about a product, or about the units that the product takes.
+func (d *Demand) includesProduct(product string) bool {
+	return d.Product == "" || d.Product == product || d.Definition.GetStock().GetUnits() == d.Product
+}
+
+// Target says how much waiting a recommendation accepts.
+type Target struct {
+	// UnservedPerThousand limits people's unserved requests, and likewise the jobs that never run.
+	UnservedPerThousand uint64 `json:"missed_per_thousand"`
+	JobWaitMinutes      uint64 `json:"job_wait_minutes"`
+}
+
+// ServiceLevel is how well some requests were served, as far as the number of seats decides that.
+type ServiceLevel struct {
+	// Requests counts people's requests that no rule blocked, and Unserved counts those that got no seat in time.
+	Requests, Unserved   uint64
+	blockedByReservation uint64
+	// jobs counts the requests of batch jobs, and JobsLost counts those that never ran.
+	jobs, JobsLost uint64
+	// JobWaitSeconds is the average over all jobs.
+	JobWaitSeconds float64
+}
+
+// AllowsUnserved reports whether the share of unserved requests is within the target.
+func (t Target) AllowsUnserved(unservedCount, total uint64) bool {
+	return 1000*unservedCount <= t.UnservedPerThousand*total
+}
+
+// Accepts reports whether a service level meets the target. Requests that a reservation blocked count as unserved, or
+// a pool could be cut down to its reserved seats.
+func (t Target) Accepts(level ServiceLevel) bool {
+	return t.AllowsUnserved(level.Unserved+level.blockedByReservation, level.Requests+level.blockedByReservation) &&
+		t.AllowsUnserved(level.JobsLost, level.jobs) && level.JobWaitSeconds <= 60*float64(t.JobWaitMinutes)
+}
+
+// MetBy reports whether a scenario meets the target, both over the whole period and in the recent weeks.
+func (t Target) MetBy(s Scenario) bool {
+	return t.Accepts(s.ServiceLevel()) && t.Accepts(s.recentService)
+}
+
+// SafelyMetBy is like MetBy, but allows only 4/5 as many unserved requests in the recent weeks. The margin is needed
+// because a replay has to guess who would retry, which makes its results wrong by about a fifth.
+func (t Target) SafelyMetBy(scenario Scenario) bool {
+	recent := scenario.recentService
+	return t.MetBy(scenario) && t.AllowsUnserved(5*recent.Unserved, 4*(recent.Requests+recent.blockedByReservation))
+}
+
+// DefaultTarget returns the target of a cluster with the default settings.
+func DefaultTarget() Target {
+	return Target{base.DefaultSettings.MissedPerThousand, base.DefaultSettings.JobWaitMinutes}
+}
+
+// AddPool adds the results of a pool's scenario to the service level. today is the scenario with the pool's present
+// size. AddPool uses only fields that the API has, so that the console gets the same result as the node.
+func (s *ServiceLevel) AddPool(scenario, today Scenario) {
+	s.Requests += scenario.RequestCount - scenario.Jobs
+	// In a smaller pool, reservations block more requests than today. The additional ones count as unserved.
+	s.Unserved += scenario.Unserved + calc.SubOrZero(scenario.BlockedByRules, today.BlockedByRules)
+	totalJobWait := s.JobWaitSeconds*float64(s.jobs) + scenario.JobWaitSeconds*float64(scenario.Jobs)
+	s.JobWaitSeconds = totalJobWait / float64(max(s.jobs+scenario.Jobs, 1))
+	s.jobs += scenario.Jobs
+	s.JobsLost += scenario.JobsLost
 }

@@ -2,6 +2,8 @@ package replay
 
 import (
 	"maps"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/internal/report/events"
@@ -135,4 +137,141 @@ func (r *requester) notePause(event *events.Event) (denied *Request, pause time.
 func (r *requester) isFrequent(times int32) bool {
 	checkouts := r.pausesAfterCheckout[0] // element i counts the pauses of class i or above, so this is the total
 	return 5*times > checkouts
+}
+
+// This part has the statistical test that tells retries from new work, by the pause between a user's attempts to get a
+// seat. New work comes as often after a successful checkout as after a denial. So if pauses of some length are much
+// more common after denials, the attempts that follow them are mostly retries.
+
+// pauseLimits divides the pauses between attempts into classes: class 0 is up to 10 minutes, class 1 from there up to
+// 20, and so on. An attempt after a pause above the last limit is never a retry.
+var pauseLimits = [...]time.Duration{
+	promptRetryWindow, 20 * time.Minute, 40 * time.Minute, likelyRetryWindow,
+	2 * time.Hour, 3 * time.Hour, 5 * time.Hour, 8 * time.Hour,
+}
+
+// pauseCounts counts, for each class, the pauses of that class or a longer one. For example, a pause of 30 minutes
+// counts in classes 0, 1 and 2. The extra class at the end is for pauses above the last limit.
+type pauseCounts [len(pauseLimits) + 1]int32
+
+func pauseClass(pause time.Duration) int {
+	class, _ := slices.BinarySearch(pauseLimits[:], pause)
+	return class
+}
+
+func (p *pauseCounts) add(pause time.Duration) {
+	for class := range pauseClass(pause) + 1 {
+		p[class]++
+	}
+}
+
+// inClass returns the number of pauses in one class, without the longer ones.
+func (p *pauseCounts) inClass(class int) int32 { return p[class] - p[class+1] }
+
+// retryEvidence counts the attempts that followed a denial after one class of pause, and how many of them new work
+// alone would explain. Both are integers in thousandths, so that a sum doesn't depend on its order.
+type retryEvidence struct{ observed, expected int64 }
+
+// evidenceScale is the value of one attempt in a retryEvidence.
+const evidenceScale = 1000
+
+// retryEvidence compares the pauses of one class after denials with those after checkouts. Take the class of 20 to 40
+// minutes. If 100 pauses after checkouts lasted over 20 minutes, and 10 of them ended within 40, new work arrives in
+// this class a tenth of the time. So of 30 pauses after denials that lasted over 20 minutes, 3 are expected to end in
+// it.
+func (r *requester) retryEvidence(class int) retryEvidence {
+	atLeastAsLong := int64(max(r.pausesAfterCheckout[class], 1))
+	newWorkShare := evidenceScale * int64(r.pausesAfterCheckout.inClass(class)) / atLeastAsLong
+	return retryEvidence{
+		observed: evidenceScale * int64(r.pausesAfterDenial.inClass(class)),
+		expected: newWorkShare * int64(r.pausesAfterDenial[class]),
+	}
+}
+
+// showsRetries reports whether most of the attempts were retries, that is, whether there were more than twice as many
+// as new work explains. If the numbers are too close to tell, it returns the caller's assumption.
+func (e retryEvidence) showsRetries(assumed bool) bool {
+	observed := float64(e.observed) / evidenceScale
+	threshold := 2 * float64(e.expected) / evidenceScale
+	// A difference within two standard deviations may be chance.
+	if math.Abs(observed-threshold) <= 2*math.Sqrt(max(observed, threshold)) {
+		return assumed
+	}
+	return observed > threshold
+}
+
+// A replay of a pool's recorded requests (its Demand) must not count a retry as new work. LinkRetries finds the retries
+// of each requester. This file finds those that look like another requester's, because they come from another host.
+
+// LinkRetriesAcrossHosts treats a request as a retry if its user has just given up on another host, as happens when a
+// scheduler restarts a job. It returns how many retries it found.
+func (d *Demand) LinkRetriesAcrossHosts() (linked int) {
+	// The candidates are the requests that a user has recently given up and not yet retried, the oldest first.
+	candidatesByUser := map[requesterKey][]*Request{}
+	for _, request := range d.Requests {
+		user := request.userKey()
+		candidates := candidatesByUser[user]
+		for len(candidates) > 0 && request.AtMs-candidates[0].lastAttempt().AtMs > likelyRetryWindow.Milliseconds() {
+			candidates = candidates[1:]
+		}
+		if len(candidates) > 0 && request.retryOf == nil && request.mayBeRetryFromOtherHost(candidates[0]) {
+			request.markAsRetryOf(candidates[0])
+			candidates = candidates[1:]
+			linked++
+		}
+		if request.gaveUp() {
+			candidates = append(candidates, request)
+		}
+		if candidates != nil {
+			candidatesByUser[user] = candidates
+		}
+	}
+	return linked
+}
+
+func (r *Request) mayBeRetryFromOtherHost(earlier *Request) bool {
+	gaveUpMs := max(earlier.lastAttempt().AtMs, earlier.dequeuedMs)
+	return r.requester != earlier.requester && gaveUpMs <= r.AtMs && r.mayBeRetryOf(earlier)
+}
+
+// userKey returns the requester's key without the host.
+func (r *Request) userKey() requesterKey {
+	return requesterKey{r.checkout.Product, r.checkout.User, r.checkout.Project, r.checkout.Seat, r.checkout.Job}
+}
+
+// retriesChangeHosts reports whether denied users seem to retry from other hosts. The sign is that their pause after
+// giving up on a host is less than half of their pause after a successful checkout.
+func (d *Demand) retriesChangeHosts() bool {
+	type pauseSum struct{ count, ms float64 }
+	type history struct {
+		nextRequestMs                int64
+		afterGivingUp, afterCheckout pauseSum
+	}
+	var users []*history
+	byName := map[string]*history{}
+	// Go backwards, so that the time of each user's next request is already known.
+	for _, request := range slices.Backward(d.Requests) {
+		user := byName[request.checkout.User]
+		if user == nil {
+			user = &history{nextRequestMs: calc.EndOfTimeMs}
+			byName[request.checkout.User] = user
+			users = append(users, user)
+		}
+		pause := float64(min(user.nextRequestMs-request.AtMs, likelyRetryWindow.Milliseconds()))
+		if request.gaveUp() {
+			user.afterGivingUp.count++
+			user.afterGivingUp.ms += pause
+		} else if request.gotSeatAtOnce() {
+			user.afterCheckout.count++
+			user.afterCheckout.ms += pause
+		}
+		user.nextRequestMs = request.AtMs
+	}
+	// expectedMs is the total if each pause after giving up were the user's average pause after a checkout.
+	var observedMs, expectedMs float64
+	for _, user := range users {
+		observedMs += user.afterGivingUp.ms
+		expectedMs += user.afterGivingUp.count * user.afterCheckout.ms / max(user.afterCheckout.count, 1)
+	}
+	return 2*observedMs < expectedMs
 }

@@ -4,13 +4,17 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This file replays the recorded demand for a pool with a different number of seats, to find out who would have waited.
+// This part replays the recorded demand for a pool with a different number of seats, to find out who would have waited.
 //
 // A Request is one user's wish for seats. Suppose that Ann's program is denied at 9:00, 9:01 and 9:02, and gets a seat
 // at 9:03. These four checkouts are one Request with two attempts, because identical denials that share an audit entry
@@ -239,4 +243,311 @@ func (s *simulation) tryCheckout(request *Request) {
 // leaseEndsAt reports whether a request that has its seats is due to check them in at exactly this time.
 func (r *Request) leaseEndsAt(at int64) bool {
 	return r.holdMs != 0 && at == r.replayGrantedMs+r.holdMs
+}
+
+// A replay answers the question "what if we had 25 seats?" by running the recorded requests again with that many seats.
+// This part sums up who had to wait, in the fields of the Scenario that simulation embeds.
+//
+// A request has these times, in Unix milliseconds, or 0 for what never happened:
+//
+//	AtMs             its first attempt
+//	replayQueuedMs   it joined the queue
+//	replayGrantedMs  this very request got a seat
+//	replayServedMs   its user got a seat, through this request, a retry, or another one that waited alongside it
+//	replayEndedMs    it ended; without a seat, this is when it gave up
+//
+// For example, Ann is denied at 9:00. Her retry joins the queue at 9:05, and gets a seat at 9:20. She needed only one
+// seat, so only her first request has CountsInResults, and it is served at 9:20. She has waited for 20 minutes
+// (PeopleWaitSeconds), 15 of them in the queue (AverageWaitSeconds). Requests outside the report's period don't count.
+
+// sumResults fills in the Scenario. It goes from the newest request to the oldest, for two reasons. A retry can then
+// pass its result to the earlier request that it repeats, before that one is counted. And the totals for the recent
+// weeks are simply the running totals at the oldest request of those weeks.
+func (s *simulation) sumResults() {
+	for _, request := range slices.Backward(s.Requests) {
+		if earlier := request.retryOf; earlier != nil && earlier.replayServedMs == 0 {
+			earlier.replayServedMs = request.replayServedMs
+			earlier.replayEndedMs = request.replayEndedMs
+		}
+		// The queue's statistics include retries, because the retry may be the only request that queued, as for Ann.
+		servedFromQueue := request.replayQueuedMs != 0 && request.replayGrantedMs != 0
+		if servedFromQueue && (request.CountsInResults || request.retryOf != nil) {
+			s.ServedFromQueue++
+			s.AverageWaitSeconds += float64(request.replayGrantedMs-request.replayQueuedMs) / 1000
+		}
+		if !request.CountsInResults {
+			continue
+		}
+		s.RequestCount++
+		s.Jobs += calc.OneIf(request.isJob)
+		if request.firstDenial != "" {
+			s.countDelayed(request)
+		}
+		isRecent := s.untilMs-request.AtMs < core.RecentWeeks*calc.Week.Milliseconds()
+		if isRecent {
+			s.recentService = s.ServiceLevel()
+		}
+	}
+	// Despite their meaning in the report, these three hold totals until here. PeopleWaitSeconds remains a total.
+	s.AverageWaitSeconds /= float64(max(s.ServedFromQueue, 1))
+	s.JobWaitSeconds /= float64(max(s.Jobs, 1))
+	s.recentService.JobWaitSeconds /= float64(max(s.recentService.jobs, 1))
+}
+
+// countDelayed adds a request that got no seat at once to the results.
+//
+// A person who waits can't work. They count as unserved if they got no seat within s.AllowedWait: in Unserved if seats
+// were lacking (a shortage), and in BlockedByRules if a rule, such as a limit per user, denied them. A batch job is
+// expected to wait, so only the length of its wait counts, and whether it gave up.
+func (s *simulation) countDelayed(request *Request) {
+	date := request.AtMs / calc.Day.Milliseconds()
+	shortage := events.IsShortage(request.firstDenial)
+	wasQueued := request.replayQueuedMs != 0
+	if date != s.lastShortageDay && (wasQueued || shortage) {
+		s.lastShortageDay = date
+		s.shortageDays++
+	}
+	// A wait ends when the request is served, or else when it gives up, or else with the replay.
+	secondsWaited := func(servedMs int64) float64 {
+		return float64(cmp.Or(servedMs, request.replayEndedMs, s.untilMs)-request.AtMs) / 1000
+	}
+	oneIfUnserved := calc.OneIf(s.outcomeOf(request, request.replayServedMs, s.untilMs) == unserved)
+	switch {
+	case request.isJob && (shortage || request.firstDenial == refusals.SeatsReserved):
+		// The job lacked seats, because they were taken or reserved for others. Each job needs its own seat, so a seat
+		// for another of the user's requests doesn't end its wait.
+		s.JobWaitSeconds += secondsWaited(request.replayGrantedMs)
+		s.JobsLost += calc.OneIf(request.replayGrantedMs == 0 && request.replayEndedMs != 0)
+	case request.isJob:
+	// More seats would not have helped this job.
+	case shortage:
+		s.Unserved += oneIfUnserved
+		s.PeopleWaitSeconds += secondsWaited(request.replayServedMs)
+	default:
+		s.BlockedByRules += oneIfUnserved
+		switch request.firstDenial {
+		case refusals.SeatsReserved, refusals.BorrowLowWater:
+			// Seats were set aside, either for other users or for online use instead of borrowing (BorrowLowWater).
+			s.blockedByReservation += oneIfUnserved
+		case refusals.LimitReached, refusals.LimitTooSmall, refusals.CountAboveLimit:
+			s.blockedByLimit += oneIfUnserved
+		default:
+		}
+	}
+}
+
+// A replay runs a pool's recorded requests again with another number of seats. This file decides when a request that
+// the replay has denied tries again.
+//
+// A Request consists of attempts. An attempt is a series of 1+repeats identical checkouts, intervalMs apart, and its
+// AtMs is the time of the last one. Suppose that a program asked each minute from 9:00 to 9:05, so repeats is 5. The
+// replay has just denied the first checkout, and the next seat will be released at 9:03:30:
+//
+//	9:00              just denied
+//	9:01, 9:02, 9:03  bound to be denied too, and skipped to save time
+//	9:04, 9:05        may succeed, so countToSend is 2
+//
+// scheduleRetry counts four denials, and schedules the checkout at 9:04. Two fields hold the request's position:
+//
+//	attemptIndex   the attempt that it has reached, which nextAttempt returns without advancing
+//	checkoutsSent  how many checkouts of that attempt are dealt with, whether denied or skipped: 0 before, 4 after
+
+// scheduleRetry schedules a denied request's next checkout that may succeed, or lets the request give up if there is
+// none. needsRelease is true if the denial was due to the seats in use.
+func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
+	nextChanceMs := s.nowMs
+	countToSend := int64(0) // if no release can help, all repeats of the denied checkout would be denied too
+	current, recorded := request.nextAttempt()
+	if needsRelease {
+		// Without a release before the replay ends at untilMs, the next chance lies just beyond that end.
+		nextChanceMs = min(s.releases.nextTime(), s.untilMs+1)
+		// Of the 1+repeats checkouts, checkoutsSent were done earlier, and one has just been denied.
+		repeatsLeft := current.repeats - request.checkoutsSent
+		countToSend = current.checkoutsFrom(nextChanceMs, repeatsLeft)
+	}
+	s.skipCheckouts(request, current, recorded, countToSend)
+
+	// Go on to the later attempts, until one has a checkout that is worth sending.
+	for countToSend <= 0 {
+		previous := current
+		request.attemptIndex++
+		request.checkoutsSent = 0
+		current, recorded = request.nextAttempt()
+		if current == nil {
+			request.replayEndedMs = min(previous.AtMs, s.untilMs)
+			return
+		}
+		// A different checkout may succeed at any time, but the same one has to wait for its chance.
+		countToSend = 1 + current.repeats
+		if current.checkout == previous.checkout {
+			countToSend = current.checkoutsFrom(nextChanceMs, countToSend)
+		}
+		s.skipCheckouts(request, current, recorded, countToSend)
+	}
+	// The checkouts to send are the last ones of the attempt, so count back from its end.
+	nextCheckoutMs := current.AtMs - (countToSend-1)*current.intervalMs
+	s.retries.push(nextCheckoutMs, request)
+}
+
+// nextAttempt returns the attempt that a request has reached in the replay, or nil if its user gives up. recorded is
+// false for the retries that the replay assumes after the recorded attempts.
+func (r *Request) nextAttempt() (next *attempt, recorded bool) {
+	switch last := int64(len(r.laterAttempts)); {
+	case r.attemptIndex <= last:
+		return r.attemptAt(int(r.attemptIndex)), true
+	case r.attemptIndex == last+1 && r.assumedRetryPauseMs > 0:
+		// The request really got a seat, so no record says how its user would react to a denial. Assume that they retry
+		// at least once, and until their patience of 30 minutes ends. With pauses of 10 minutes, they retry after 10
+		// and 20 minutes, and give up at 30.
+		retries := max(1, patienceMs/r.assumedRetryPauseMs-1)
+		return &attempt{
+			checkout:   r.lastAttempt().checkout,
+			Quantity:   r.lastAttempt().Quantity,
+			AtMs:       r.lastAttempt().AtMs + retries*r.assumedRetryPauseMs,
+			intervalMs: r.assumedRetryPauseMs,
+			repeats:    retries - 1,
+		}, false
+	}
+	return nil, false
+}
+
+// skipCheckouts advances a request within its current attempt, until only the given number of checkouts remain. It
+// counts those that it passes as denials, including one that has just been denied. It leaves out assumed retries,
+// attempts outside the report, and attempts that were originally denied for a reason that no free seat would change.
+func (s *simulation) skipCheckouts(request *Request, current *attempt, recorded bool, remaining int64) {
+	done := 1 + current.repeats - remaining
+	if recorded && dependsOnUsage(current.denialCode) && s.includesAttempt(current) {
+		s.Denials += uint64(max(0, done-request.checkoutsSent))
+	}
+	request.checkoutsSent = done
+}
+
+// checkoutsFrom returns how many of the attempt's last n checkouts happen at or after fromMs.
+func (a *attempt) checkoutsFrom(fromMs, n int64) int64 {
+	switch {
+	case a.AtMs < fromMs:
+		return 0
+	case a.intervalMs > 0:
+		return min(n, (a.AtMs-fromMs)/a.intervalMs+1)
+	}
+	return n
+}
+
+// A Demand is the list of requests that a simulation replays to recommend a number of seats. Suppose that a requester
+// (a user on a host) is denied twice, and then granted a seat. These three checkouts normally count as one request for
+// a seat. But they could also be three jobs that were started in parallel. This file builds the demand for that case,
+// which gives the recommendation its upper bound.
+//
+// With 20 denials before a typical grant, however, the jobs probably poll for a seat. Each grant is then one job, which
+// may have been waiting since the denials began.
+//
+// A checkout that promptly follows a denial is one of the same request's laterAttempts. After a longer pause it is a
+// new request, a retry, whose retryOf points to the denied one. So a request that lacked seats can end in these ways:
+//
+//	grantedMs != 0  it got a seat in the end
+//	wasRetried      it got none, but a retry continues it
+//	gaveUp()        it got none, and no retry followed
+
+const (
+	// pollingDenials is the average number of denials per grant above which jobs are assumed to poll for a seat.
+	pollingDenials = 3
+	// maxParallelJobs bounds the jobs that AsParallelJobs adds.
+	maxParallelJobs = MaxRequests / 10
+)
+
+// jobSubmitter summarises the denials of a requester who often starts several programs at once.
+type jobSubmitter struct {
+	// servedRequests counts the requests that were denied and then granted. denials counts the denials on the way, and
+	// so leaves out the requests that gave up.
+	servedRequests, denials int64
+	// The latest shortage is a run of this requester's denials without a long pause; see trackShortage.
+	shortageStartMs, shortageEndMs int64
+}
+
+// AsParallelJobs returns the demand as it would be if repeated denials were parallel jobs. It only changes requesters
+// who often start several programs at once, and returns nil if there are none.
+func (d *Demand) AsParallelJobs() *Demand {
+	submitters := d.findJobSubmitters()
+	if len(submitters) == 0 {
+		return nil
+	}
+	parallel := *d
+	parallel.Requests = nil
+	// addJob adds a job that makes the request's last checkout once, at the given time. The job keeps its seats for as
+	// long as the request would (replayState), and counts in the results if the request is in the report's scope.
+	addJob := func(request *Request, at int64) {
+		job := &Request{attempt: *request.lastAttempt(), replayState: request.replayState, isJob: request.isJob}
+		job.AtMs = at
+		job.repeats = 0
+		job.CountsInResults = d.includesAttempt(&request.attempt)
+		parallel.Requests = append(parallel.Requests, job)
+	}
+	for _, request := range d.Requests {
+		submitter := submitters[request.requester]
+		limitReached := len(parallel.Requests) > len(d.Requests)+maxParallelJobs
+		switch {
+		case submitter == nil || limitReached:
+			parallel.Requests = append(parallel.Requests, request)
+		case submitter.pollsForSeats() && !request.gaveUp():
+			// The jobs poll for a seat, so this one may have waited since the shortage began.
+			at := submitter.trackShortage(request)
+			if !request.wasRetried { // a chain of retries is one job, which its last request adds
+				addJob(request, at)
+			}
+		default:
+			// Each attempt becomes a job, evenly spread between the first attempt and the last.
+			checkouts := request.countCheckouts()
+			lengthMs := request.lastAttempt().AtMs - request.AtMs
+			for i := range min(checkouts, maxParallelJobs) {
+				addJob(request, request.AtMs+lengthMs*i/max(checkouts-1, 1))
+			}
+		}
+	}
+	slices.SortStableFunc(parallel.Requests, func(a, b *Request) int { return cmp.Compare(a.AtMs, b.AtMs) })
+	return &parallel
+}
+
+// findJobSubmitters finds the requesters who were denied repeatedly, and who often start several programs at once.
+func (d *Demand) findJobSubmitters() map[*requester]*jobSubmitter {
+	submitters := map[*requester]*jobSubmitter{}
+	for _, request := range d.Requests {
+		who := request.requester
+		isRepeated := len(request.laterAttempts) > 0 || request.retryOf != nil
+		// parallelStarts counts the programs that were started just after another, which still had its seats. They are
+		// frequent if that happens after more than a fifth of the grants.
+		if !isRepeated || !who.isFrequent(who.parallelStarts) {
+			continue
+		}
+		submitter := submitters[who]
+		if submitter == nil {
+			submitter = new(jobSubmitter)
+			submitters[who] = submitter
+		}
+		if !request.gaveUp() {
+			submitter.denials += request.countCheckouts() - 1 // every checkout before the last was denied
+		}
+		if request.grantedMs != 0 {
+			submitter.servedRequests++
+		}
+	}
+	return submitters
+}
+
+// trackShortage updates the current shortage with a request. It returns when that shortage began, or the request's own
+// time if there was none. Call it in order of time.
+func (s *jobSubmitter) trackShortage(request *Request) int64 {
+	isRetry := request.retryOf != nil
+	lastShortageIsOver := request.AtMs > s.shortageEndMs+promptRetryWindow.Milliseconds()
+	if !isRetry && lastShortageIsOver {
+		s.shortageStartMs = request.AtMs
+	}
+	if request.denialCode != "" || isRetry {
+		s.shortageEndMs = request.lastAttempt().AtMs
+	}
+	return s.shortageStartMs
+}
+
+// pollsForSeats reports whether the jobs are denied so often before each grant that they seem to retry in a loop.
+func (s *jobSubmitter) pollsForSeats() bool {
+	return s.servedRequests > 0 && s.denials > pollingDenials*s.servedRequests
 }

@@ -1,10 +1,18 @@
+// Package stats computes usage statistics, which contain no names of people.
+//
+// An Aggregator sums events up to Hours, for each pool, product and site. A DayWriter stores the Hours of a day in a
+// file. Usage, WeekSums and Forecasts turn Hours into the results of reports.
 package stats
 
 import (
+	"cmp"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
@@ -117,4 +125,141 @@ func originOf(record *fsmpb.PoolRecord) Origin {
 // shorter break does no harm, because licet reads the missed lines afterwards.
 func (h *Hour) OnlyPolled() bool {
 	return h.Origin != OriginLicet && h.LoggedMs == 0 && h.CoveredTime() > 0
+}
+
+// A Change gives a pool's new definition, or says by how much the seats in use or the queue of a product have grown or
+// shrunk. To save memory, old changes are "collapsed" into their sum: +3, +2 and -1 seats become one change of +4.
+
+const (
+	// RecentPeriod is how far back a node remembers single changes.
+	RecentPeriod = 25 * time.Hour
+	// maxRecentChanges bounds the remembered changes, of 80 bytes each.
+	maxRecentChanges = 400_000
+)
+
+// RecentChanges remembers each pool's latest changes, so that a report on the last hours needs to read neither audit
+// entries nor the seats of other pools. Its lists are only appended to or replaced, so a copy of one stays valid.
+type RecentChanges struct {
+	changesByPool map[string][]numberedChange
+	// From is the time since which every single change is known.
+	From, LastEntryAt time.Time
+	// CoversAllHistory is true if nothing happened before From.
+	CoversAllHistory bool
+	// Remarks describe flaws in the history, such as gaps.
+	Remarks []core.Remark
+	// lastNumber is the number of the newest change. uncollapsedCount is how many changes are still stored singly.
+	lastNumber, uncollapsedCount int
+}
+
+// numberedChange is a change with its position among the changes of all pools.
+type numberedChange struct {
+	Change
+	number int
+}
+
+// NewRecentChanges starts remembering changes at a time. complete says that nothing happened earlier.
+func NewRecentChanges(from time.Time, complete bool) *RecentChanges {
+	return &RecentChanges{changesByPool: map[string][]numberedChange{}, From: from, CoversAllHistory: complete}
+}
+
+// HasPool reports whether anything is known about a pool.
+func (r *RecentChanges) HasPool(name string) bool { return len(r.changesByPool[name]) > 0 }
+
+// Add remembers a change. If there are then more than maxRecentChanges, it collapses all of them to bound the memory.
+func (r *RecentChanges) Add(c *Change) {
+	r.lastNumber++
+	r.changesByPool[c.pool] = append(r.changesByPool[c.pool], numberedChange{*c, r.lastNumber})
+	r.uncollapsedCount++
+	if r.uncollapsedCount > maxRecentChanges {
+		newest := calc.Later(r.LastEntryAt, calc.TimeFromMs(c.atMs))
+		r.CollapseBefore(newest.Add(time.Millisecond))
+	}
+}
+
+// CollapseBefore collapses the changes before a time into the state at that time.
+func (r *RecentChanges) CollapseBefore(before time.Time) {
+	if !before.After(r.From) {
+		return
+	}
+	r.From = before
+	r.CoversAllHistory = false
+	r.uncollapsedCount = 0
+	for pool, list := range r.changesByPool {
+		firstKept := slices.IndexFunc(list, func(c numberedChange) bool { return c.atMs >= before.UnixMilli() })
+		if firstKept < 0 {
+			firstKept = len(list)
+		}
+		r.uncollapsedCount += len(list) - firstKept
+		r.changesByPool[pool] = slices.Concat(collapse(list[:firstKept]), list[firstKept:])
+		if len(r.changesByPool[pool]) == 0 {
+			delete(r.changesByPool, pool)
+		}
+	}
+}
+
+// collapse reduces a pool's changes to its last definition and one sum for each product that is in use or has a
+// queue. The results have the number 0, so they sort before all other changes.
+func collapse(list []numberedChange) (collapsed []numberedChange) {
+	products := map[string]numberedChange{}
+	for _, c := range list {
+		if c.definition != nil {
+			collapsed = []numberedChange{{Change: c.Change}}
+			continue
+		}
+		previous := products[c.product]
+		products[c.product] = numberedChange{Change: Change{
+			pool:        c.pool,
+			product:     c.product,
+			atMs:        c.atMs,
+			seatDelta:   previous.seatDelta + c.seatDelta,
+			ticketDelta: previous.ticketDelta + c.ticketDelta,
+		}}
+	}
+	for _, product := range slices.Sorted(maps.Keys(products)) {
+		if change := products[product]; change.seatDelta != 0 || change.ticketDelta != 0 {
+			collapsed = append(collapsed, change)
+		}
+	}
+	// Forget a deleted pool that has nothing in use.
+	if len(collapsed) == 1 && collapsed[0].poolDeleted {
+		return nil
+	}
+	return collapsed
+}
+
+// CopyFor returns a copy with one pool. If pool is empty, the copy has all of a customer's pools.
+func (r *RecentChanges) CopyFor(pool string, customerPools core.CustomerPools) *RecentChanges {
+	clone := *r
+	clone.changesByPool = map[string][]numberedChange{pool: r.changesByPool[pool]}
+	if pool == "" {
+		clone.changesByPool = maps.Collect(core.OnlyPools(customerPools, r.changesByPool))
+	}
+	return &clone
+}
+
+// Covers reports whether every change since a time is known. r may be nil.
+func (r *RecentChanges) Covers(from time.Time) bool {
+	return r != nil && (r.CoversAllHistory || !from.Before(r.From))
+}
+
+// Feed applies the changes to an Aggregator, in their original order.
+func (r *RecentChanges) Feed(aggregator *Aggregator) {
+	var deferred []*numberedChange
+	for _, list := range r.changesByPool {
+		for i := range list {
+			// The order across pools matters only for the peaks of sums, which are counted from aggregator.From on.
+			// Earlier changes can be applied at once, unless they would overtake a deferred change of their own pool.
+			change := &list[i]
+			followsDeferred := len(deferred) > 0 && deferred[len(deferred)-1].pool == change.pool
+			if change.atMs < aggregator.From.UnixMilli() && !followsDeferred {
+				aggregator.AddChange(&change.Change)
+			} else {
+				deferred = append(deferred, change)
+			}
+		}
+	}
+	slices.SortFunc(deferred, func(a, b *numberedChange) int { return cmp.Compare(a.number, b.number) })
+	for _, change := range deferred {
+		aggregator.AddChange(&change.Change)
+	}
 }

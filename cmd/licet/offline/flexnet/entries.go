@@ -2,14 +2,18 @@ package flexnet
 
 import (
 	"fmt"
+	"math/bits"
+	"net/netip"
+	"strconv"
 	"strings"
 
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file converts the users, hosts and groups that a FlexNet options file names to entries in the rules of a pool.
+// This part converts the users, hosts and groups that a FlexNet options file names to entries in the rules of a pool.
 
 // entryKind says which of a pool's lists an entry goes into.
 type entryKind int
@@ -251,4 +255,190 @@ func (c *converter) groupOf(set *entrySet) *group {
 		return nil
 	}
 	return c.usedGroups[names.Key(set.entries[0].name)]
+}
+
+// This part converts the user names in a FlexNet options file to the names in a pool's rules.
+
+// resolveUser returns the pool's name for a user, which is an e-mail address with --domain. It returns "" if the name
+// can't be converted.
+func (c *converter) resolveUser(line int, user string) string {
+	windowsDomain, converted := splitWindowsDomain(user)
+	if !strings.Contains(converted, "@") && c.loginDomain != "" {
+		converted += "@" + c.loginDomain
+	}
+	if !c.acceptUserOrWarn(line, user, converted) {
+		return ""
+	}
+	if windowsDomain != "" && c.droppedDomainExample == "" {
+		c.droppedDomainExample = user + " is " + converted
+	}
+	converted = names.Key(converted)
+	c.recordSpelling(line, user, converted)
+	return converted
+}
+
+// recordSpelling remembers how the file spells a converted name. It warns if two spellings, such as Ann and ann, are
+// different users in FlexNet but become one in licet.
+func (c *converter) recordSpelling(line int, user, converted string) {
+	firstSpelling, known := c.userSpellings[converted]
+	if !known || c.ignoresCase {
+		c.userSpellings[converted] = user
+		return
+	}
+	// Warn of different spellings, unless one of them merely omits the Windows domain.
+	firstDomain, firstLogin := splitWindowsDomain(firstSpelling)
+	windowsDomain, login := splitWindowsDomain(user)
+	domainsDiffer := firstDomain != "" && windowsDomain != "" && !strings.EqualFold(firstDomain, windowsDomain)
+	if login != firstLogin || domainsDiffer {
+		c.warnf(line, "FlexNet has two users %.80s and %.80s, but licet treats them as one", firstSpelling, user)
+		c.userSpellings[converted] = user
+	}
+}
+
+// acceptUserOrWarn reports whether a name identifies exactly one person, and adds a warning if not. user is the name in
+// the file, and converted is the name for the pool.
+func (c *converter) acceptUserOrWarn(line int, user, converted string) bool {
+	people, err := accountlist.ParseEntry(converted)
+	isOneName := err == nil && len(people) == 1 && converted != ""
+	switch {
+	case strings.ContainsAny(user, "*?"):
+		c.warnf(line,
+			"%.80s matches several users, but licet needs each name; a restriction can name a whole domain instead",
+			user)
+	case strings.ContainsAny(user, ",;"):
+		c.warnf(line, "FlexNet reads %.80s as a single name, which can't match any user; separate names with spaces",
+			user)
+	case !isOneName, strings.Contains(converted, "@") && signed.CheckEmail("user", converted) != nil:
+		c.warnf(line, "%.80q is not a login or an e-mail address", converted)
+	default:
+		return true
+	}
+	return false
+}
+
+// splitWindowsDomain splits DOMAIN\login. The domain is optional.
+func splitWindowsDomain(user string) (domain, login string) {
+	at := strings.LastIndexByte(user, '\\')
+	if at < 0 {
+		return "", user
+	}
+	return user[:at], user[at+1:]
+}
+
+// maxNetworks limits how many networks one address with wildcards can expand to.
+const maxNetworks = 256
+
+// expandAddress converts a FlexNet address such as 10.1.*.* or 10.1.2.16-31 to CIDR networks. It returns nil if the
+// address is invalid or needs more than maxNetworks.
+func expandAddress(text string) []string {
+	if seats.CheckNetwork("", text) == nil {
+		return []string{text} // licet accepts it as it is
+	}
+	if strings.Contains(text, ":") {
+		return expandIPv6(text)
+	}
+	octets := strings.Split(text, ".")
+	// 10.* is short for 10.*.*.*.
+	for len(octets) < 4 && octets[len(octets)-1] == "*" {
+		octets = append(octets, "*")
+	}
+	if len(octets) != 4 {
+		return nil
+	}
+	// Drop the trailing wildcards, which the network mask will cover.
+	for len(octets) > 1 && octets[len(octets)-1] == "*" {
+		octets = octets[:len(octets)-1]
+	}
+	last := len(octets) - 1
+	from, to, ok := octetRange(octets[last])
+	if !ok {
+		return nil
+	}
+	var networks []string
+	for _, prefix := range enumerateOctets(octets[:last]) {
+		networks = append(networks, coverRange(prefix, last, from, to)...)
+	}
+	if len(networks) > maxNetworks {
+		return nil
+	}
+	return networks
+}
+
+// enumerateOctets lists all values of the leading octets of an address. For example, 10 and 1-2 give "10.1." and
+// "10.2.". It returns nil if an octet is invalid, or if there are more than maxNetworks values.
+func enumerateOctets(octets []string) []string {
+	prefixes := []string{""}
+	for _, octet := range octets {
+		from, to, ok := octetRange(octet)
+		if !ok {
+			return nil
+		}
+		var longer []string
+		for _, prefix := range prefixes {
+			for n := from; n <= to; n++ {
+				longer = append(longer, fmt.Sprint(prefix, n, "."))
+			}
+		}
+		if len(longer) > maxNetworks {
+			return nil
+		}
+		prefixes = longer
+	}
+	return prefixes
+}
+
+// octetRange parses one part of an IPv4 address: a number, a range such as 16-31, or *.
+func octetRange(octet string) (from, to uint64, ok bool) {
+	if octet == "*" {
+		return 0, 255, true
+	}
+	first, last, isRange := strings.Cut(octet, "-")
+	if !isRange {
+		last = first
+	}
+	from, fromErr := strconv.ParseUint(first, 10, 8)
+	to, toErr := strconv.ParseUint(last, 10, 8)
+	return from, to, fromErr == nil && toErr == nil && from <= to
+}
+
+// coverRange returns the fewest CIDR networks that cover a range of one octet. position is the octet's index, and
+// prefix has the preceding octets, as in "10.1.".
+func coverRange(prefix string, position int, from, to uint64) (list []string) {
+	for from <= to {
+		// Take the largest aligned block that begins at from and fits into the range.
+		alignedBits := bits.TrailingZeros64(from)
+		fittingBits := bits.Len64(to-from+1) - 1
+		hostBits := min(alignedBits, fittingBits)
+		zeros := strings.Repeat(".0", 3-position)
+		maskBits := 8*(position+1) - hostBits
+		list = append(list, fmt.Sprintf("%s%d%s/%d", prefix, from, zeros, maskBits))
+		from += 1 << hostBits
+	}
+	return list
+}
+
+// expandIPv6 converts an IPv6 address whose last groups are wildcards to one network. It returns nil for any other
+// text.
+func expandIPv6(text string) []string {
+	const groups, groupBits = 8, 16
+	head := strings.TrimRight(text, ":*")
+	wildGroups := strings.Count(text[len(head):], "*")
+	if !strings.Contains(text, "::") {
+		// Without "::", all groups after the fixed ones are wildcards, as in 2001:db8:*.
+		fixedGroups := strings.Count(head, ":") + 1
+		wildGroups = groups - fixedGroups
+		text = head + strings.Repeat(":*", max(wildGroups, 0))
+	}
+	// The wildcards must all be at the end, without a "::" between them.
+	wildcards := strings.TrimLeft(text[len(head):], ":")
+	if strings.Contains(head, "*") || !strings.HasSuffix(text, ":*") || strings.Contains(wildcards, "::") {
+		return nil
+	}
+	address := strings.ReplaceAll(text, "*", "0")
+	maskBits := (groups - wildGroups) * groupBits
+	network, err := netip.ParsePrefix(fmt.Sprint(address, "/", maskBits))
+	if err != nil {
+		return nil
+	}
+	return []string{network.String()}
 }

@@ -4,12 +4,18 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // FlexNet is another license server. Its options file says who may use which feature (a product, in licet), with one
@@ -229,4 +235,378 @@ func (c *converter) parseNumericOption(l optionLine) {
 type lineWarning struct {
 	line int
 	text string
+}
+
+// This part converts the lines of a FlexNet options file that say who may use or borrow a feature, such as "INCLUDE cad
+// GROUP design". A feature is a product in licet. An entry is a user, group, host or network that an option applies to.
+
+// accessLists has the entries of INCLUDE and EXCLUDE options, and their line numbers.
+type accessLists struct{ include, exclude entrySet }
+
+// restrictToIncluded records a line that closes access to everybody who is not in the include list. The line's number
+// alone has that effect, even if the list stays empty.
+func (a *accessLists) restrictToIncluded(line int) { a.include.lines = append(a.include.lines, line) }
+
+// parseAccess parses INCLUDE and EXCLUDE: for a feature, for all features, and for borrowing.
+func (c *converter) parseAccess(l optionLine) {
+	rules := &c.globalRules
+	convertible := true
+	if namesFeature := len(l.words) == 4; namesFeature { // KEYWORD FEATURE TYPE NAME
+		rules, convertible = c.findOrAddRules(l, l.words[1])
+	}
+	list := rules.accessList(l.keyword())
+	list.lines = append(list.lines, l.number)
+	if convertible {
+		last := len(l.words) - 1
+		kind := l.words[last-1]
+		name := l.words[last]
+		list.add(c.resolveEntries(l.number, kind, name))
+	}
+}
+
+// accessList returns the list that an INCLUDE or EXCLUDE of any kind adds to.
+func (rules *featureRules) accessList(keyword string) *entrySet {
+	access := &rules.useAccess
+	if strings.HasSuffix(keyword, "_BORROW") {
+		access = &rules.borrowAccess
+	}
+	if strings.HasPrefix(keyword, "INCLUDE") {
+		return &access.include
+	}
+	return &access.exclude
+}
+
+// restrictIfInclude restricts access if a malformed line is an INCLUDE of any kind. Dropping such a line could open the
+// feature to everybody.
+func (c *converter) restrictIfInclude(l optionLine, keyword string) {
+	if keyword == "INCLUDEALL" {
+		c.globalRules.useAccess.restrictToIncluded(l.number)
+	} else if strings.HasPrefix(keyword, "INCLUDE") && len(l.words) > 1 {
+		rules, _ := c.findOrAddRules(l, l.words[1])
+		list := rules.accessList(keyword)
+		list.lines = append(list.lines, l.number) // as in restrictToIncluded, for use or for borrowing
+	}
+}
+
+// This part converts the lines of a FlexNet options file that reserve or limit the seats of a feature, such as "RESERVE
+// 2 cad GROUP design". A feature is a product in licet. An entry is a user, group, host or network that an option
+// applies to.
+
+// seatRule is a reservation (RESERVE) or a limit (MAX). Without entries, it applies to everybody.
+type seatRule struct {
+	entrySet
+	name string
+	// countedPer is seats.EachPerson for a limit that applies to each person separately, and otherwise empty.
+	countedPer string
+	seats      uint64
+	// namesHostsOrNetworks is true if the rule names hosts or networks.
+	namesHostsOrNetworks bool
+}
+
+// parseSeatRule parses RESERVE and MAX, whose words are KEYWORD NUMBER FEATURE TYPE NAME. The feature's rules are nil
+// if the line can't be converted.
+func (c *converter) parseSeatRule(l optionLine, minSeats uint64) (*featureRules, seatRule) {
+	seats, err := humanize.ParseUint(l.words[1], minSeats, signed.MaxQuantity)
+	if err != nil {
+		c.warnf(l.number, "%v", err)
+		return nil, seatRule{}
+	}
+	rules, convertible := c.findOrAddRules(l, l.words[2])
+	if !convertible {
+		return nil, seatRule{}
+	}
+	_, name := splitWindowsDomain(l.words[4])
+	kind := strings.ToUpper(l.words[3])
+	return rules, seatRule{
+		entrySet:             entrySet{lines: []int{l.number}},
+		name:                 name,
+		seats:                seats,
+		namesHostsOrNetworks: kind != "USER" && kind != "GROUP",
+	}
+}
+
+// parseReserve parses RESERVE NUMBER FEATURE TYPE NAME. The reservation is called NAME if licet allows that name, and
+// is otherwise named after its line.
+func (c *converter) parseReserve(l optionLine) {
+	const minSeats = 1
+	rules, reservation := c.parseSeatRule(l, minSeats)
+	if rules == nil {
+		return
+	}
+	kind, name := l.words[3], l.words[4]
+	reservation.add(c.resolveEntries(l.number, kind, name))
+	if len(reservation.entries) == 0 {
+		return
+	}
+	if signed.CheckName("reservation", reservation.name) != nil {
+		reservation.name = fmt.Sprint("line-", l.number)
+	}
+	if line := rules.lineByReservationName[reservation.name]; line != 0 {
+		c.warnf(l.number, "line %d already reserves seats for %s; to keep both, combine them into one reservation",
+			line, reservation.name)
+		return
+	}
+	rules.lineByReservationName[reservation.name] = l.number
+	rules.reservations = append(rules.reservations, reservation)
+}
+
+// parseMax parses a limit: MAX NUMBER FEATURE TYPE NAME. As in FlexNet, the order matters. "MAX 5 cad USER ann" is an
+// exception to a later "MAX 1 cad USER ALL_USERS", but is ignored if it follows that line.
+func (c *converter) parseMax(l optionLine) {
+	const minSeats = 0
+	rules, limit := c.parseSeatRule(l, minSeats)
+	if rules == nil {
+		return
+	}
+	kind, name := strings.ToUpper(l.words[3]), l.words[4]
+	everybody := typedName{kind, "ALL_" + kind + "S"} // such as ALL_USERS or ALL_GROUPS
+	if line := rules.lineByLimitTarget[everybody]; line != 0 {
+		c.warnf(l.number,
+			"FlexNet ignores this limit because it comes after the limit for everybody on line %d, so it is left out",
+			line)
+		return
+	}
+	if line := rules.lineByLimitTarget[typedName{kind, name}]; line != 0 {
+		c.warnf(l.number, "line %d already has a limit for %.80s, so this one is left out", line, name)
+		return
+	}
+	if kind == "USER" {
+		limit.countedPer = seats.EachPerson
+	}
+	forAllUsers := kind == "USER" && name == "ALL_USERS"
+	switch {
+	case kind == "GROUP" && name == "ALL_GROUPS":
+		c.limitEachGroup(rules, limit)
+	case forAllUsers && limit.seats > 0:
+		limit.name = "each-person"
+		rules.limits = append(rules.limits, limit)
+	case forAllUsers:
+		c.warnf(l.number, "a limit of 0 for everybody becomes a restriction: check who is included")
+		rules.includeOnlyLimitedUsers(l.number)
+	default:
+		rules.addLimit(limit, c.resolveEntries(l.number, kind, name))
+	}
+	rules.lineByLimitTarget[typedName{kind, name}] = l.number
+}
+
+// includeOnlyLimitedUsers restricts a feature to the users who already have a limit of their own.
+func (rules *featureRules) includeOnlyLimitedUsers(line int) {
+	rules.useAccess.restrictToIncluded(line)
+	for _, earlier := range rules.limits {
+		if earlier.countedPer == seats.EachPerson {
+			rules.useAccess.include.add(earlier.entries)
+		}
+	}
+}
+
+// limitEachGroup gives a limit to each group of users that has none yet.
+func (c *converter) limitEachGroup(rules *featureRules, limit seatRule) {
+	for _, g := range c.groupsInFileOrder {
+		if g.keyword != "GROUP" || rules.lineByLimitTarget[g.typedName] != 0 {
+			continue
+		}
+		fits := c.spendOutputBytes(nil, limit.lines...)
+		if fits {
+			limit.name = g.name
+			rules.addLimit(limit, c.resolveGroup(limit.lines[0], g.typedName))
+		}
+	}
+}
+
+// addLimit adds a limit for the entries. A limit of 0 seats becomes an exclusion.
+func (rules *featureRules) addLimit(limit seatRule, entries []entry) {
+	limit.add(entries)
+	switch {
+	case len(entries) == 0:
+		// Drop the limit, because without entries it would apply to everybody.
+	case limit.seats == 0:
+		rules.useAccess.exclude.lines = append(rules.useAccess.exclude.lines, limit.lines...)
+		rules.useAccess.exclude.add(entries)
+	default:
+		rules.limits = append(rules.limits, limit)
+	}
+}
+
+// optionLine is one option of a FlexNet options file, including its continuation lines.
+type optionLine struct {
+	number int
+	words  []string
+}
+
+// keyword returns the option's first word in upper case.
+func (l optionLine) keyword() string { return strings.ToUpper(l.words[0]) }
+
+// decodeFile decodes an options file. Like FlexNet, it assumes Windows-1252 if the file is not in Unicode.
+func decodeFile(saved []byte) string {
+	decoded := text.Decode(saved)
+	if utf8.Valid(decoded) {
+		return string(decoded)
+	}
+	western, err := charmap.Windows1252.NewDecoder().Bytes(decoded)
+	if err != nil {
+		return string(decoded)
+	}
+	return string(western)
+}
+
+// maxLineLength is how many characters of a line FlexNet reads.
+const maxLineLength = 4000
+
+// splitOptions splits a file into options. A backslash at the end of a line continues the option on the next line.
+func (c *converter) splitOptions(text string) (lines []optionLine) {
+	var current optionLine
+	for i, line := range strings.Split(text, "\n") {
+		number := i + 1
+		words, continues := splitWords(line)
+		if len(words) > 0 && utf8.RuneCountInString(line) > maxLineLength {
+			c.notef("line %d is longer than the %d characters that FlexNet allows; licet reads all of it",
+				number, maxLineLength)
+		}
+		if len(current.words) > 0 && beginsOption(words) {
+			previousLine := number - 1
+			c.warnf(previousLine, "the line ends with a backslash, so FlexNet reads line %d as part of it; "+
+				"licet reads it as a separate option", number)
+			lines = append(lines, current)
+			current = optionLine{}
+		}
+		if len(current.words) == 0 {
+			current.number = number
+		}
+		current.words = append(current.words, words...)
+		if !continues && len(current.words) > 0 {
+			lines = append(lines, current)
+			current = optionLine{}
+		}
+	}
+	if len(current.words) > 0 {
+		lines = append(lines, current)
+	}
+	return lines
+}
+
+// beginsOption reports whether the words start a new option, rather than continue a group's members. Max and Reserve
+// can be user names, so they count only before a number.
+func beginsOption(words []string) bool {
+	if len(words) < 2 {
+		return false
+	}
+	switch keyword := strings.ToUpper(words[0]); keyword {
+	case "MAX", "RESERVE":
+		isNotDigit := func(r rune) bool { return !unicode.IsDigit(r) }
+		return !strings.ContainsFunc(words[1], isNotDigit)
+	default:
+		_, known := featureKeywords[keyword]
+		return known || slices.Contains(groupKeywords, keyword) || slices.Contains(serverKeywords, keyword)
+	}
+}
+
+// straightQuotes undoes the typographic quotes of word processors.
+var straightQuotes = strings.NewReplacer(
+	"\u201c", `"`,
+	"\u201d", `"`,
+	"\u201e", `"`,
+	"\u201f", `"`,
+	"\u00ab", `"`,
+	"\u00bb", `"`,
+)
+
+// quotedSpace stands in for a space inside quotes while a line is split into words.
+const quotedSpace = "\x00"
+
+// splitWords splits a line at spaces outside quotes, and drops a trailing comment. continues is true if the line ends
+// with a backslash.
+func splitWords(line string) (words []string, continues bool) {
+	line, continues = strings.CutSuffix(strings.TrimSpace(straightQuotes.Replace(line)), `\`)
+	words = strings.Fields(protectQuotedSpaces(line))
+	commentStart := slices.IndexFunc(words, func(word string) bool { return strings.HasPrefix(word, "#") })
+	if commentStart >= 0 {
+		words = words[:commentStart]
+		// A backslash just before the comment also continues the line.
+		if commentStart > 0 && strings.HasSuffix(words[commentStart-1], `\`) {
+			words[commentStart-1] = strings.TrimSuffix(words[commentStart-1], `\`)
+			continues = true
+		}
+	}
+	// Restore the quoted spaces, normalise each word as a name, and remove enclosing single quotes.
+	for i, word := range words {
+		word = names.Person(strings.ReplaceAll(word, quotedSpace, " "))
+		if inner, quoted := strings.CutPrefix(word, "'"); quoted && strings.HasSuffix(inner, "'") {
+			word = strings.TrimSuffix(inner, "'")
+		}
+		words[i] = word
+	}
+	return slices.DeleteFunc(words, func(word string) bool { return word == "" }), continues
+}
+
+// protectQuotedSpaces removes the double quotes from a line, and replaces the spaces between quoted words with
+// quotedSpace. An unmatched quote encloses nothing.
+func protectQuotedSpaces(line string) string {
+	parts := strings.Split(line, `"`)
+	for i := range parts {
+		afterOpeningQuote := i%2 == 1
+		hasClosingQuote := i < len(parts)-1
+		if afterOpeningQuote && hasClosingQuote {
+			parts[i] = strings.Join(strings.Fields(parts[i]), quotedSpace)
+		}
+	}
+	return strings.Join(parts, "")
+}
+
+// The words that begin the lines of files which people mistake for an options file.
+var (
+	licenseKeywords = []string{
+		"SERVER",
+		"VENDOR",
+		"DAEMON",
+		"USE_SERVER",
+		"FEATURE",
+		"INCREMENT",
+		"PACKAGE",
+		"UPGRADE",
+	}
+	rlmLicenseKeywords = []string{"HOST", "ISV", "LICENSE"}
+	rlmKeywords        = []string{
+		"CLIENT_CACHE", "EXCLUDE_ROAM", "EXCLUDEALL_ROAM", "EXEMPT_MAX", "EXEMPTALL_MAX", "EXPRESS",
+		"INCLUDE_ROAM", "INCLUDEALL_ROAM", "INTERNET_GROUP", "MINREMOVE", "NO_OLD_RLMUTIL", "PRIORITY",
+		"PURGE_REPORTLOG", "ROAM_MAX_COUNT", "ROAM_MAX_DAYS", "ROTATE", "TIMEZONE",
+	}
+)
+
+// checkFileKind returns an error if the lines are from a license file or an RLM options file, instead of a FlexNet
+// options file.
+func checkFileKind(lines []optionLine) error {
+	// count returns the number of matching lines, and the line number of the first.
+	count := func(matches func(optionLine) bool) (n, first int) {
+		for _, l := range slices.Backward(lines) {
+			if matches(l) {
+				n++
+				first = l.number
+			}
+		}
+		return n, first
+	}
+	beginsWith := func(keywords []string) func(optionLine) bool {
+		return func(l optionLine) bool { return slices.Contains(keywords, l.keyword()) }
+	}
+	// A file counts as a license file if it has more license lines than options.
+	optionCount, _ := count(func(l optionLine) bool { return beginsOption(l.words) })
+	if n, line := count(beginsWith(rlmLicenseKeywords)); n > optionCount {
+		return fmt.Errorf("line %d: this is an RLM license file, but this command reads only FlexNet options files; "+
+			"in licet, seat counts come from a contract that the vendor signs", line)
+	}
+	if n, line := count(beginsWith(licenseKeywords)); n > optionCount {
+		return fmt.Errorf("line %d: this is a FlexNet license file; pass the options file instead, "+
+			"which is named on the VENDOR line or is in the same directory as VENDOR.opt", line)
+	}
+	// RLM has the seconds of TIMEOUT before the product.
+	isRLMTimeout := func(l optionLine) bool {
+		return l.keyword() == "TIMEOUT" && len(l.words) == 3 && humanize.IsDigits(l.words[1]) &&
+			!humanize.IsDigits(l.words[2])
+	}
+	isRLMOption := func(l optionLine) bool { return beginsWith(rlmKeywords)(l) || isRLMTimeout(l) }
+	if n, line := count(isRLMOption); n > 0 {
+		return fmt.Errorf("line %d: this is an RLM options file, whose lines look like FlexNet's but have different "+
+			"meanings; write the pool file by hand, starting from `licet pool example`", line)
+	}
+	return nil
 }

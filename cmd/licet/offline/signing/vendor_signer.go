@@ -2,18 +2,31 @@ package signing
 
 import (
 	"bytes"
+	"cmp"
 	"crypto"
+	"crypto/aes"
+	"crypto/cipher"
 	"crypto/ed25519"
+	"crypto/pbkdf2"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/x509/pkix"
+	"encoding/asn1"
 	"encoding/base64"
+	"encoding/hex"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // signerFlags returns the flags that select the vendor's signing key, followed by more.
@@ -107,4 +120,278 @@ func (k commandSigner) Sign(_ io.Reader, message []byte, _ crypto.SignerOpts) ([
 		return nil, fmt.Errorf("--sign-with: the signature doesn't match the key %s", signed.KeyID(k.public))
 	}
 	return signature, nil
+}
+
+const (
+	privateBlock   = "PRIVATE KEY"
+	encryptedBlock = "ENCRYPTED PRIVATE KEY"
+	// rounds is what OWASP recommends for PBKDF2 with SHA-256.
+	rounds = 600_000
+	// maxRounds limits the work that a crafted key file can cause.
+	maxRounds = 20_000_000
+	saltBytes = 16
+	aesBytes  = 32
+)
+
+var (
+	oidPBES2  = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 5, 13}
+	oidPBKDF2 = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 5, 12}
+	oidSHA256 = asn1.ObjectIdentifier{1, 2, 840, 113549, 2, 9}
+	oidAES256 = asn1.ObjectIdentifier{2, 16, 840, 1, 101, 3, 4, 1, 42}
+)
+
+// encryptedKey is the ASN.1 structure of a password-protected vendor key: PKCS #8 with PBES2 (RFC 8018), as OpenSSL
+// writes it. licet supports only PBKDF2 with SHA-256, and AES-256-CBC.
+type encryptedKey struct {
+	Scheme struct {
+		ID      asn1.ObjectIdentifier
+		Details struct {
+			Derivation struct {
+				ID      asn1.ObjectIdentifier
+				Details struct {
+					Salt   []byte
+					Rounds int
+					Length int                      `asn1:"optional"`
+					Hash   pkix.AlgorithmIdentifier `asn1:"optional"`
+				}
+			}
+			Cipher struct {
+				ID asn1.ObjectIdentifier
+				IV []byte
+			}
+		}
+	}
+	Ciphertext []byte
+}
+
+// isSupported reports whether the key uses the algorithms of encryptKey, with parameters that are safe to decrypt
+// with.
+func (k *encryptedKey) isSupported() bool {
+	derivation := k.Scheme.Details.Derivation
+	encryption := k.Scheme.Details.Cipher
+	knownDerivation := derivation.ID.Equal(oidPBKDF2) && derivation.Details.Hash.Algorithm.Equal(oidSHA256)
+	knownScheme := k.Scheme.ID.Equal(oidPBES2) && knownDerivation && encryption.ID.Equal(oidAES256)
+	complete := len(encryption.IV) == aes.BlockSize && len(k.Ciphertext) > 0 && len(k.Ciphertext)%aes.BlockSize == 0
+	return knownScheme && complete && derivation.Details.Rounds > 0 && derivation.Details.Rounds <= maxRounds
+}
+
+func (k *encryptedKey) deriveCipher(password string) (cipher.Block, error) {
+	d := k.Scheme.Details.Derivation.Details
+	secret, err := pbkdf2.Key(sha256.New, password, d.Salt, d.Rounds, aesBytes)
+	if err != nil {
+		return nil, err
+	}
+	return aes.NewCipher(secret)
+}
+
+// encryptKey protects a private key in PEM with a password.
+func encryptKey(key []byte, password string) ([]byte, error) {
+	block, _ := pem.Decode(key)
+	var k encryptedKey
+	k.Scheme.ID = oidPBES2
+	derivation := &k.Scheme.Details.Derivation
+	encryption := &k.Scheme.Details.Cipher
+	derivation.ID = oidPBKDF2
+	encryption.ID = oidAES256
+	derivation.Details.Salt = make([]byte, saltBytes)
+	encryption.IV = make([]byte, aes.BlockSize)
+	_, _ = rand.Read(derivation.Details.Salt) // it never fails
+	_, _ = rand.Read(encryption.IV)
+	derivation.Details.Rounds = rounds
+	derivation.Details.Hash = pkix.AlgorithmIdentifier{
+		Algorithm:  oidSHA256,
+		Parameters: asn1.NullRawValue,
+	}
+	aesCipher, err := k.deriveCipher(password)
+	if err != nil {
+		return nil, err
+	}
+	k.Ciphertext = withPKCS7Padding(block.Bytes) // it is encrypted in place
+	cipher.NewCBCEncrypter(aesCipher, encryption.IV).CryptBlocks(k.Ciphertext, k.Ciphertext)
+	text, err := asn1.Marshal(k)
+	if err != nil {
+		return nil, err
+	}
+	return pem.EncodeToMemory(&pem.Block{Type: encryptedBlock, Bytes: text}), nil
+}
+
+// withPKCS7Padding returns a copy of data that fills whole AES blocks. Each added byte has the padding's length as its
+// value.
+func withPKCS7Padding(data []byte) []byte {
+	padded := append([]byte(nil), data...)
+	length := aes.BlockSize - len(data)%aes.BlockSize
+	for range length {
+		padded = append(padded, byte(length))
+	}
+	return padded
+}
+
+var (
+	errUnsupportedEncryption = errors.New("the key is encrypted in a format that licet doesn't support; " +
+		"re-encrypt it with `openssl pkcs8 -topk8 -v2 aes-256-cbc`")
+	errPassword = errors.New("the password is wrong")
+)
+
+// decryptKey decrypts a private key, and returns it as PEM.
+func decryptKey(block *pem.Block, password string) ([]byte, error) {
+	var k encryptedKey
+	if rest, err := asn1.Unmarshal(block.Bytes, &k); err != nil || len(rest) > 0 || !k.isSupported() {
+		return nil, errUnsupportedEncryption
+	}
+	aesCipher, err := k.deriveCipher(password)
+	if err != nil {
+		return nil, err
+	}
+	plaintext := k.Ciphertext // it is decrypted in place
+	cipher.NewCBCDecrypter(aesCipher, k.Scheme.Details.Cipher.IV).CryptBlocks(plaintext, k.Ciphertext)
+	// CBC has no authentication, so a wrong password shows only as invalid ASN.1 or padding.
+	var key asn1.RawValue
+	padding, err := asn1.Unmarshal(plaintext, &key) // the bytes after the key are the padding
+	validPadding := len(padding) > 0 && len(padding) <= aes.BlockSize && int(padding[0]) == len(padding)
+	if err != nil || !validPadding {
+		return nil, errPassword
+	}
+	return pem.EncodeToMemory(&pem.Block{Type: privateBlock, Bytes: key.FullBytes}), nil
+}
+
+// decryptKeyFile returns the unencrypted PEM of a key file. It asks for the password if the file is encrypted.
+func decryptKeyFile(s *command.Session, name string, text []byte) ([]byte, error) {
+	block, _ := pem.Decode(text)
+	if block == nil || block.Type != encryptedBlock {
+		return text, nil
+	}
+	password, err := s.AskPassword("Password for " + name)
+	if err != nil {
+		return nil, err
+	}
+	key, err := decryptKey(block, password)
+	if err != nil {
+		return nil, s.Usagef("--key: %s: %v", name, err)
+	}
+	return key, nil
+}
+
+// defaultRotationDays is how long a key rotation record is valid by default.
+const defaultRotationDays = 30
+
+// endorseVerb is `licet vendor endorse`, which signs a key rotation record (signed.Statement) offline.
+func endorseVerb() command.Verb {
+	return command.Verb{
+		Name: "endorse", Usage: "sign a key rotation record that adds, revokes or replaces a vendor key",
+		Run: runEndorse,
+		Flags: signerFlags(
+			&cli.StringFlag{Name: "adds", Usage: "`FILE` with the public key to add"},
+			&cli.StringFlag{Name: "name", Usage: "`NAME` of the added key"},
+			&cli.StringFlag{Name: "limits", Usage: "`FILE` that limits what the added key can sign"},
+			&cli.BoolFlag{
+				Name:  "older-programs",
+				Usage: "make programs built with the 0.2.0 client library accept the added key too",
+			},
+			&cli.StringFlag{Name: "revokes", Usage: "`ID` of the key to revoke; with --adds, the new key replaces it"},
+			&cli.StringFlag{
+				Name: "cluster", Usage: "`ID` of the only cluster that may accept the record (default: any)",
+			},
+			&cli.StringFlag{Name: "days", Usage: "number of `DAYS` the record is valid, 1 to 366 (default 30)"},
+			&cli.StringFlag{Name: "out", Usage: "write the record to `FILE`"},
+		),
+		About: "A key can revoke itself and the keys listed after it in `licet vendors key list`. A new key\n" +
+			"goes to the end of that list, or takes the position of the key that it replaces.\n\n" +
+			"Apply the record to a cluster with `licet vendors key apply`. Programs that have your vendor\n" +
+			"key (--key) built in then accept the added key too. Programs built with the 0.2.0 client library\n" +
+			"need --older-programs, and accept the added key only if they have the key that signs this record\n" +
+			"built in. The cluster must run a release later than 0.2.0.\n\n" + limitsHelp + "\n\n" + signerHelp,
+	}
+}
+
+const limitsHelp = `You can limit a key, for example a reseller's. A limited key can sign only contracts, and only
+within its limits. The --limits file looks like this:
+
+  customers: [Acme SA]     # as named in the contracts (default: any customer)
+  users: {primary: 50}     # maximum named users per area, in each contract
+  products: {editor: 100}  # maximum seats per product, in each contract
+  until: 2027-12-31        # latest expiry of a contract, including its grace period
+
+License terms can't get around the limits: each product counts as the number of sessions that
+its seats or units allow, and a limited key can't sign custom values.`
+
+// readLimits reads the file of --limits, which restricts what the added key can sign.
+func readLimits(s *command.Session, name string) (*signed.Limits, error) {
+	text, err := s.ReadFile("--limits", name, command.MaxYAMLSize)
+	if err != nil {
+		return nil, err
+	}
+	// A forgotten value must not lift a limit.
+	limits, err := command.YAMLFormat[signed.Limits]{Description: "a key", RejectBlanks: true}.Read(name, text)
+	if err != nil {
+		return nil, &command.Failure{
+			Exit: command.ExitUsage, Code: "usage", Detail: err.Error(),
+			Next: "Fix the limits file; `licet help vendor endorse` shows the format.",
+		}
+	}
+	return limits, nil
+}
+
+func runEndorse(s *command.Session) error {
+	key, err := loadSigner(s)
+	if err != nil {
+		return err
+	}
+	days, err := s.ScaledFlag("days", noun.InDays, 1, signed.MaxStatementDays)
+	if err != nil {
+		return err
+	}
+	days = cmp.Or(days, defaultRotationDays)
+	now := time.Now().UTC().Truncate(time.Second)
+	record := &signed.Statement{
+		Cluster: s.String("cluster"),
+		Name:    s.String("name"),
+		Revokes: s.String("revokes"),
+		Issued:  now,
+		Expiry:  now.AddDate(0, 0, int(days)),
+	}
+	if s.IsSet("adds") {
+		text, err := s.ReadPEM("--adds", s.String("adds"))
+		if err != nil {
+			return err
+		}
+		added, err := signed.ParsePublicKey(text)
+		if err != nil {
+			return s.Usagef("--adds: %s: %v", s.String("adds"), err)
+		}
+		record.Adds = hex.EncodeToString(added)
+	}
+	if err := limitKey(s, record); err != nil {
+		return err
+	}
+	document, err := record.Sign(key)
+	if err != nil {
+		return s.Usagef("%s", strings.ReplaceAll(err.Error(), "\n", "; "))
+	}
+	if record.Adds != "" && record.Limits == nil {
+		s.Note("programs built with the 0.2.0 client library accept the new key only from a key rotation record " +
+			"signed with --older-programs")
+	}
+	if s.IsSet("out") {
+		return s.Save(s.String("out"), []byte(document+"\n"), command.PublicMode)
+	}
+	return s.Write([]byte(document + "\n"))
+}
+
+// limitKey gives the added key the limits that the flags ask for.
+func limitKey(s *command.Session, record *signed.Statement) (err error) {
+	if s.IsSet("limits") {
+		if record.Limits, err = readLimits(s, s.String("limits")); err != nil {
+			return err
+		}
+	}
+	if !s.Bool("older-programs") {
+		return nil
+	}
+	if record.Adds == "" || record.Revokes != "" || record.Limits != nil {
+		return s.Usagef("--older-programs needs --adds, and can't be combined with --revokes or --limits: " +
+			"add the key first, then revoke the old one with a second record")
+	}
+	// The 0.2.0 client library accepts an added key only if the record has limits.
+	record.Limits = signed.NominalLimits()
+	return nil
 }

@@ -1,6 +1,11 @@
 package admin
 
 import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/ed25519"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -8,12 +13,17 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/datadir"
+	"github.com/licet/licet/cmd/licet/recovery"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/backup"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Backup is `licet cluster backup`.
@@ -169,3 +179,302 @@ func checkSameCluster(name string, b *backup.Backup) error {
 	}
 	return nil
 }
+
+// Restore is `licet cluster restore`.
+func Restore() *cli.Command {
+	return command.Verb{
+		Name: "restore", Usage: "replace the contents of the cluster with a backup", Args: []string{"FILE"},
+		Run: restoreBackup,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "into", Usage: "`CLUSTER-ID` of the cluster to overwrite", Required: true},
+			&cli.StringFlag{
+				Name:  "from",
+				Usage: "`CLUSTER-ID` of the cluster that wrote the backup, if it was another one",
+			},
+			&cli.StringFlag{
+				Name:  "public-key",
+				Usage: "accept the backup only if a key in `FILE` signed it (`licet cluster keys --out FILE`)",
+			},
+			&cli.StringFlag{
+				Name: "recovery-file",
+				Usage: "`FILE` from licet cluster recovery-file: " +
+					"restore a backup of that cluster, and use its signing key again",
+			},
+			command.RequestIDFlag(),
+		},
+		About: "Instances, named users, pools and settings return to their state in the backup, and later changes\n" +
+			"to them are lost. The cluster keeps its id, keys, clock, audit trail and later contracts.\n" +
+			"Programs that started later keep running, and check out again. No node needs a restart.\n" +
+			"FILE can be - for standard input, or a directory. From a directory, licet restores the cluster's\n" +
+			"newest intact backup; with --recovery-file, the newest one signed by a key in that file. It\n" +
+			"reports any newer backups that it skipped.\n" +
+			"Exit code 3: this is the wrong cluster, or the backup is damaged, too new or signed by somebody\n" +
+			"else. Nothing was changed.",
+	}.Command()
+}
+
+// restoreBackup selects and verifies a backup, checks that it is from the intended cluster, and sends it to the
+// leader.
+func restoreBackup(s *command.Session) error {
+	// A recovery file has a cluster's id and its private signing keys. It is nil without --recovery-file.
+	recoveryFile, err := recovery.Open(s)
+	if err != nil {
+		return err
+	}
+	into := s.String("into")
+	filter := backupFilter{into: into, from: s.String("from"), recoveryFile: recoveryFile}
+	chosen, content, err := filter.findBackup(s, s.Args[0])
+	if err != nil {
+		return err
+	}
+	from := filter.expectedOrigin(chosen)
+	if err := checkBackupOrigin(chosen, from, into); err != nil {
+		return err
+	}
+	if recoveryFile != nil {
+		publicKey := chosen.State.View().SigningKeys()[0] // the key that was current when the backup was written
+		key := recoveryFile.SigningKey(publicKey)
+		if content, err = withSigningKey(s, chosen, content, key); err != nil {
+			return err
+		}
+	}
+	request := client.RestoreOf{Into: into, From: from, Bytes: int64(len(content))}
+	answer, err := restoreThroughLeader(s, request, bytes.NewReader(content))
+	if err != nil {
+		return err
+	}
+	s.Note("programs that started after the backup check out again at their next renewal. " +
+		"If they use pools that the backup lacks, create those now")
+	s.Note("named users who were blocked or deleted after the backup can log in again. Block these leavers again, " +
+		"and restart provisioning at your identity provider or repeat your last sync")
+	return command.PrintAnswer(s, answer, func(p *command.Page, r apiv1.Restored) {
+		p.Line("Cluster %s was restored from the backup that node %s wrote at %s.", command.Sanitise(into),
+			command.Sanitise(r.Node), humanize.FormatTime(r.Created))
+		p.Line("The cluster continues at index %d with digest %s.", r.NowIndex, r.NowDigest)
+	})
+}
+
+// expectedOrigin returns the id of the cluster that the user expects a backup to be from, or "" if they have named
+// none. A recovery file can stand in for --from: it accepts any backup that one of its keys has signed, and otherwise
+// only the backups of its own cluster.
+func (f backupFilter) expectedOrigin(b *backup.Backup) string {
+	if f.from != "" || f.recoveryFile == nil {
+		return f.from
+	}
+	if f.hasSigningKey(b) {
+		return b.Cluster
+	}
+	return f.recoveryFile.Cluster
+}
+
+// checkBackupOrigin checks that the cluster named by from has written a backup. If from is empty, the backup must come
+// from the cluster that it will overwrite.
+func checkBackupOrigin(b *backup.Backup, from, into string) error {
+	switch {
+	case from == "" && b.Cluster != into:
+		return command.Failf(command.ExitRefused,
+			"Check the id in --into. To restore another cluster's backup, add --from "+b.Cluster+".",
+			"the backup is from cluster %s, not from %s", b.Cluster, into)
+	case from != "" && b.Cluster != from:
+		return command.Failf(command.ExitRefused, "Choose the right backup.",
+			"the backup is from cluster %s, not from %s", b.Cluster, from)
+	}
+	return nil
+}
+
+// readBackup verifies a backup and also returns its bytes, because standard input can be read only once. The bytes
+// take less memory than the state that the verification builds.
+func readBackup(s *command.Session, name string) (*backup.Backup, []byte, error) {
+	source := s.In
+	if name != "-" {
+		file, err := os.Open(name)
+		if err != nil {
+			return nil, nil, s.Usagef("FILE: %v", command.ShortenPathError(err))
+		}
+		defer func() { _ = file.Close() }() // it was only read
+		source = file
+	}
+	var content bytes.Buffer
+	b, err := datadir.OpenBackup(s, name, io.TeeReader(source, &content))
+	return b, content.Bytes(), err
+}
+
+// withSigningKey encodes a backup again with its private key, so that the restored cluster signs with that key. It
+// reuses the memory of content. If key is nil, it warns the user and returns content unchanged.
+func withSigningKey(s *command.Session, b *backup.Backup, content []byte, key ed25519.PrivateKey) ([]byte, error) {
+	if key == nil {
+		s.Note("the recovery file does not contain signing key %s, which signed the backup. "+
+			"After the restore, `licet doctor` lists the contracts that vendors must sign again",
+			signed.KeyID(b.State.View().SigningKeys()[0]))
+		return content, nil
+	}
+	buffer := bytes.NewBuffer(content[:0])
+	const includeKey = true
+	err := backup.Write(buffer, b.State.View(), b.BackupHeader, key, includeKey)
+	return buffer.Bytes(), err
+}
+
+// restoreThroughLeader uploads a backup directly to the leader, and shows the progress.
+func restoreThroughLeader(
+	s *command.Session, request client.RestoreOf, file io.Reader,
+) (*client.Answer[apiv1.Restored], error) {
+	ctx, err := s.WriteContext()
+	if err != nil {
+		return nil, err
+	}
+	c, err := s.Client()
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	leader, leaderID, err := findLeader(s.Ctx(), s, c)
+	if err != nil {
+		return nil, err
+	}
+	progress := s.NewByteProgress("restore", request.Bytes)
+	request.Backup = io.TeeReader(file, progress)
+	answer, err := leader.Restore(ctx, request)
+	progress.Done()
+	hintIfLeaderNotReached(err, leaderID)
+	return answer, err
+}
+
+// hintIfLeaderNotReached changes the advice in err if the upload did not reach the leader. A proxy may pass the upload
+// to another node, and the leader's own address may be unreachable or have a certificate from another CA.
+func hintIfLeaderNotReached(err error, leaderID string) {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
+		return
+	}
+	if e.Code == apiv1.CodeLeaderOnly || e.Code == client.CodeUntrusted || e.Code == client.CodeUnreachable {
+		e.Next = "A restore must reach the leader directly, not through a proxy. Copy the backup to node " +
+			command.Sanitise(leaderID) + ", and run the command there as root, without --endpoints and --ca."
+	}
+}
+
+// findLeader asks the nodes for the leader, and returns a client for it and its id.
+func findLeader(ctx context.Context, s *command.Session, c *client.Client) (*client.Client, string, error) {
+	var lastErr error
+	for _, endpoint := range s.NodeEndpoints(c) {
+		node, err := c.At(endpoint)
+		if err != nil {
+			return nil, "", s.Usagef("%v", err)
+		}
+		answer, err := node.Status(ctx)
+		switch {
+		case err != nil:
+			lastErr = err
+		case answer.Value.Role == apiv1.RoleLeader:
+			return node, answer.Value.ID, nil
+		case answer.Value.LeaderHTTP != "":
+			leader, err := node.At(answer.Value.LeaderHTTP)
+			return leader, answer.Value.Leader, err
+		}
+	}
+	if lastErr != nil {
+		return nil, "", lastErr
+	}
+	return nil, "", command.Failf(command.ExitUnreachable, "`licet status` shows which nodes reach each other.",
+		"no node knows of a leader")
+}
+
+// backupFilter selects the backup that `licet cluster restore` takes from a directory.
+type backupFilter struct {
+	// into is the id of the cluster to overwrite.
+	into string
+	// from is the id of the cluster that wrote the backup. It is empty without --from.
+	from string
+	// recoveryFile has the id and the signing keys of a lost cluster. It is nil without --recovery-file.
+	recoveryFile *recovery.Contents
+}
+
+// sourceCluster returns the id of the cluster that the backup is expected to come from.
+func (f backupFilter) sourceCluster() string {
+	if f.recoveryFile != nil {
+		return cmp.Or(f.from, f.recoveryFile.Cluster)
+	}
+	return cmp.Or(f.from, f.into)
+}
+
+// hasSigningKey reports whether the recovery file has the key that signed a backup.
+func (f backupFilter) hasSigningKey(b *backup.Backup) bool {
+	currentKey := b.State.View().SigningKeys()[0]
+	return f.recoveryFile.SigningKey(currentKey) != nil
+}
+
+// isCandidate reports whether a backup is worth reading. With a recovery file, a backup of another cluster may qualify
+// too: a cluster that was rebuilt from that file has a new id, but still signs with the file's key.
+func (f backupFilter) isCandidate(x backup.Stored) bool {
+	mayShareKey := f.recoveryFile != nil && f.from == "" && x.Cluster != f.into
+	return x.Cluster == f.sourceCluster() || mayShareKey
+}
+
+// findBackup reads the backup in a file, or the best one in a directory.
+func (f backupFilter) findBackup(s *command.Session, name string) (*backup.Backup, []byte, error) {
+	if info, err := os.Stat(name); name == "-" || err != nil || !info.IsDir() {
+		return readBackup(s, name)
+	}
+	list, err := backup.List(name)
+	if err != nil {
+		return nil, nil, s.Usagef("FILE: %v", command.ShortenPathError(err))
+	}
+	best, reasons := f.chooseBackup(s, list)
+	if best < 0 {
+		return nil, nil, f.noBackupError(name, list)
+	}
+	// Explain why newer backups were skipped, but give each reason only once.
+	for i, reason := range reasons[:best] {
+		firstWithReason := slices.Index(reasons, reason) == i
+		if reason != "" && firstWithReason {
+			s.Note("%s is newer, but %s. To use it anyway, restore that file with --from %s",
+				command.Sanitise(list[i].Path), reason, list[i].Cluster)
+		}
+	}
+	return readBackup(s, list[best].Path)
+}
+
+// noBackupError says that a directory has no usable backup. It suggests --from if a third cluster has backups there.
+func (f backupFilter) noBackupError(dir string, list []backup.Stored) error {
+	next := "Specify the directory that contains the backups."
+	isForeign := func(x backup.Stored) bool { return x.Cluster != f.sourceCluster() && x.Cluster != f.into }
+	if i := slices.IndexFunc(list, isForeign); i >= 0 {
+		next = "The directory has backups of cluster " + list[i].Cluster +
+			". To restore one of them, add --from " + list[i].Cluster + "."
+	}
+	return command.Failf(command.ExitRefused, next, "%.200s has no intact backup of cluster %s", dir, f.sourceCluster())
+}
+
+// chooseBackup returns the index of the best backup, or -1. The list has the newest backup first. The best is the
+// newest intact candidate, preferably one whose signing key is in the recovery file. reasons[i] says why list[i] was
+// skipped. It is empty for an unreadable backup, which is reported at once.
+func (f backupFilter) chooseBackup(s *command.Session, list []backup.Stored) (best int, reasons []string) {
+	best = -1
+	reasons = make([]string, len(list))
+	for i, stored := range list {
+		if !f.isCandidate(stored) {
+			reasons[i] = "it is from cluster " + stored.Cluster
+			if stored.Cluster == f.into {
+				reasons[i] = "it is from the cluster that you are overwriting"
+			}
+			continue
+		}
+		switch b, _, err := readBackup(s, stored.Path); {
+		case err != nil:
+			s.Note("skipped a backup: %v", err)
+		case stored.Cluster != f.sourceCluster() && isEmpty(b.State.View()):
+			reasons[i] = "it contains no contracts or pools"
+		case f.recoveryFile == nil || f.hasSigningKey(b):
+			return i, reasons
+		default:
+			keyID := signed.KeyID(b.State.View().SigningKeys()[0])
+			reasons[i] = "the recovery file does not have its signing key " + keyID
+			// Fall back to the source cluster's newest backup, unless an older one has a matching key.
+			if best < 0 && stored.Cluster == f.sourceCluster() {
+				best = i
+			}
+		}
+	}
+	return best, reasons
+}
+
+func isEmpty(v *fsm.View) bool { return len(v.Contracts("", 1)) == 0 && len(v.Pools("", "", 1)) == 0 }

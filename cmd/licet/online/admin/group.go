@@ -2,7 +2,10 @@ package admin
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -10,8 +13,12 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/offline/poolfile"
+	"github.com/licet/licet/cmd/licet/online/directory"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/accountlist"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Group is `licet group`.
@@ -188,4 +195,213 @@ func groupDelete(s *command.Session) error {
 		p.Line("Group %s was deleted; it had %s.", command.Sanitise(change.Name),
 			humanize.Plural(change.RemovedTotal, "member"))
 	})
+}
+
+// groupImport runs `licet group import`, which creates or replaces the groups that a YAML file lists.
+func groupImport(s *command.Session) error {
+	if s.IsSet("request-id") {
+		return s.Usagef("--request-id can't be used here, because each group is a separate request; " +
+			"it is safe to run the command again without it")
+	}
+	text, err := s.ReadFile("FILE", s.Args[0], command.MaxYAMLSize)
+	if err != nil {
+		return err
+	}
+	file, err := poolfile.GroupFormat.Read(s.Args[0], text)
+	if err != nil {
+		return s.Usagef("%v", err)
+	}
+	// Validate all users first. Each group is a separate request, so a later error would leave a partial import.
+	for _, name := range slices.Sorted(maps.Keys(file.Groups)) {
+		for _, user := range file.Groups[name].Users {
+			if _, err := accountlist.ParseEntry(user); err != nil {
+				return s.Usagef("%s: group %s: %v", s.Args[0], name, err)
+			}
+		}
+	}
+	if err := checkCaseCollisions(s, slices.Sorted(maps.Keys(file.Groups))); err != nil {
+		return err
+	}
+	return putImportedGroups(s, file.Groups)
+}
+
+// putImportedGroups sends one request for each group, and prints the responses as if they were a single one.
+func putImportedGroups(s *command.Session, groups map[string]apiv1.GroupMembers) (err error) {
+	all := &client.Answer[[]apiv1.GroupChange]{Value: []apiv1.GroupChange{}}
+	for _, name := range slices.Sorted(maps.Keys(groups)) {
+		answer, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
+			return c.PutGroup(ctx, name, groups[name])
+		})
+		if err != nil {
+			s.Note("group %s and the groups after it in alphabetical order were not imported", name)
+			return err
+		}
+		all.Meta = answer.Meta
+		all.Value = append(all.Value, answer.Value)
+	}
+	if all.Raw, err = json.Marshal(all.Value); err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, all, func(p *command.Page, list []apiv1.GroupChange) {
+		for _, x := range list {
+			showGroupChange(p, x)
+		}
+	})
+}
+
+// checkCaseCollisions rejects group names that differ only in case, because one group would replace the other. Such
+// names are allowed if the cluster already has a group with each exact spelling, as earlier releases permitted.
+func checkCaseCollisions(s *command.Session, groups []string) error {
+	spellings := map[string][]string{}
+	for _, name := range groups {
+		spellings[names.Key(name)] = append(spellings[names.Key(name)], name)
+	}
+	for _, name := range groups {
+		variants := spellings[names.Key(name)]
+		if len(variants) == 1 {
+			continue
+		}
+		fetch := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.Group], error) {
+			return c.Group(s.Ctx(), name)
+		}
+		answer, err := command.Read(s, fetch)
+		if err != nil && client.CodeOf(err) != apiv1.CodeGroupNotFound {
+			return err
+		}
+		existsWithExactSpelling := err == nil && answer.Value.Name == name
+		if !existsWithExactSpelling {
+			return s.Usagef("%s: the names %s differ only in case, so they mean the same group; "+
+				"merge the groups, or rename one", s.Args[0], strings.Join(variants, " and "))
+		}
+	}
+	return nil
+}
+
+// This part reads the members that are passed to `licet group create`, `add` and `remove`.
+
+// memberFlags returns the flags that name a group's members.
+func memberFlags() []cli.Flag {
+	return command.ReplaceFlags(append([]cli.Flag{
+		&cli.StringSliceFlag{
+			Name: "user",
+			Usage: "`USER`, as a login, an email address or a pasted list of email recipients; " +
+				"you can repeat the flag",
+		},
+		&cli.StringFlag{
+			Name:  "users-from",
+			Usage: "`FILE` of users: a directory export, a workbook, or one user per line; - reads standard input",
+		},
+		&cli.StringFlag{
+			Name:  "name-column",
+			Usage: "`COLUMN` of that file that contains the users: its title, or its number starting at 1",
+		},
+		&cli.StringFlag{Name: "sheet", Usage: "`SHEET` of the workbook that contains the users"},
+		&cli.StringSliceFlag{
+			Name:  "machine",
+			Usage: "`MACHINE`, such as ws-17, lab-* or *.lab.example; you can repeat the flag",
+		},
+		&cli.StringSliceFlag{Name: "network", Usage: "`NETWORK`, such as 192.0.2.0/24; you can repeat the flag"},
+	}, directory.Flags()...)...)
+}
+
+func hasMemberArguments(s *command.Session) bool {
+	return len(s.Args) > 1 || slices.ContainsFunc([]string{"user", "users-from", "machine", "network"}, s.IsSet) ||
+		slices.ContainsFunc(directory.Flags(), func(f cli.Flag) bool { return s.IsSet(f.Names()[0]) })
+}
+
+// readMembers collects the members from the arguments, a file and an LDAP directory. At least one source is required,
+// but a file may be empty.
+func readMembers(s *command.Session) (*apiv1.GroupMembers, error) {
+	if !hasMemberArguments(s) {
+		return nil, s.Usagef("--user, --users-from, --ldap, --machine or --network is missing")
+	}
+	items := func(flag string) []string { return command.SplitItems(s.StringSlice(flag)) }
+	members := &apiv1.GroupMembers{Machines: items("machine"), Networks: items("network")}
+	for _, value := range slices.Concat(s.Args[1:], s.StringSlice("user")) {
+		people, err := accountlist.Recipients(strings.ReplaceAll(value, "\n", ";"))
+		if err != nil {
+			return nil, s.Usagef("--user: %v", err)
+		}
+		if len(people) == 0 {
+			// An empty value usually comes from an unset variable in a script, and would empty the group.
+			return nil, s.Usagef("--user: the value is missing")
+		}
+		if unlikelyLogin := accountlist.FindUnlikelyLogin(people); unlikelyLogin != "" {
+			s.Note("--user: %.80q is treated as a login, but doesn't look like one", unlikelyLogin)
+		}
+		members.Users = append(members.Users, people...)
+	}
+	for _, read := range []func(*command.Session) ([]string, error){readFileUsers, readDirectoryUsers} {
+		people, err := read(s)
+		if err != nil {
+			return nil, err
+		}
+		members.Users = append(members.Users, people...)
+	}
+	return members, nil
+}
+
+// readDirectoryUsers returns the users that --ldap selects. Like a file, the result includes disabled people,
+// because a pool may use the group to exclude them.
+func readDirectoryUsers(s *command.Session) (users []string, err error) {
+	if !s.IsSet("ldap") {
+		return nil, directory.CheckUnused(s) // rejects the flags that need --ldap
+	}
+	source, err := directory.New(s)
+	if err != nil {
+		return nil, err
+	}
+	var people []directory.Person
+	err = source.Read(func() error {
+		people, err = source.FindPeople("group "+s.Args[0], source.Filter)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	var skipped []string
+	for _, p := range people {
+		if p.NameErr != nil {
+			skipped = append(skipped, p.DN+": "+p.NameErr.Error())
+			continue
+		}
+		users = append(users, p.Name)
+	}
+	directory.NoteAll(s, "entries were skipped", skipped)
+	// Reject an empty result. It would empty the group, and a pool that excludes the group would let its members in.
+	if len(users) == 0 {
+		return nil, source.NoUsersError()
+	}
+	return users, nil
+}
+
+// readFileUsers returns the users in the file of --users-from, or nil without that flag.
+func readFileUsers(s *command.Session) ([]string, error) {
+	if !s.IsSet("users-from") {
+		if s.IsSet("name-column") || s.IsSet("sheet") {
+			return nil, s.Usagef("--name-column and --sheet require --users-from")
+		}
+		return nil, nil
+	}
+	name := s.String("users-from")
+	file, err := s.ReadFile("--users-from", name, accountlist.MaxFile)
+	if err != nil {
+		return nil, err
+	}
+	people, notes, err := accountlist.People(file, accountlist.Options{
+		NameColumn:  s.String("name-column"),
+		Sheet:       s.String("sheet"),
+		DisplayName: accountlist.Option.Flag, // messages call each option by its flag
+	})
+	if err != nil {
+		return nil, command.Usagef("docs/reference/user-lists.md describes the supported list formats.",
+			"--users-from %s: %v", name, err)
+	}
+	if len(people) == 0 {
+		notes = append(notes, "the file lists no users") // a failed export leaves an empty file
+	}
+	for _, note := range notes {
+		s.Note("--users-from %s: %s", name, note)
+	}
+	return people, nil
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -8,7 +9,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/history"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -162,3 +165,160 @@ func findTokenByName(s *command.Session, name string) (uint64, error) {
 }
 
 func showToken(p *command.Page, x apiv1.Token) { p.Fields(noun.TokenColumns.Details(x)...) }
+
+// tokenRevoke runs `licet token revoke`.
+func tokenRevoke(s *command.Session) error {
+	id, err := readTokenID(s)
+	if err != nil {
+		return err
+	}
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
+		return c.RevokeToken(ctx, id)
+	}
+	return command.ChangeAndPrint(s, send, func(p *command.Page, token apiv1.Token) {
+		p.Line("Token %d (%s, %s) is revoked.", token.ID, command.Sanitise(token.Name),
+			command.Sanitise(string(token.Role)))
+		showCreatedWithToken(s, p, token)
+	})
+}
+
+// showCreatedWithToken lists what was created with a revoked token. The cluster's response names the tokens, and
+// the audit trail has everything else.
+func showCreatedWithToken(s *command.Session, p *command.Page, token apiv1.Token) {
+	for _, child := range token.Made {
+		p.Line("It created token %d (%s, %s), which still works. To revoke that one too: `licet token revoke %[1]d`",
+			child.ID, command.Sanitise(child.Name), command.Sanitise(child.Role))
+	}
+	actor := "token-" + humanize.FormatUint(token.ID)
+	entries, err := searchCreationsAndAccesses(s, actor)
+	if err != nil {
+		// The token is revoked all the same, so only give a hint. A hosted customer's token gets none.
+		if token.Customer == "" {
+			s.Note("`licet audit list --actor %s` shows what was created with the token", actor)
+		}
+		return
+	}
+	if len(entries.Rows) > 0 {
+		p.Line("\nCreated or accessed with this token, up to 100 of each kind "+
+			"(`licet audit list --actor %s` shows everything):", actor)
+		history.ShowAuditList(p, entries)
+	}
+}
+
+// searchCreationsAndAccesses returns the audit entries in which an actor has created something or accessed data.
+func searchCreationsAndAccesses(s *command.Session, actor string) (entries apiv1.AuditList, err error) {
+	for _, kind := range []string{
+		"create_token", "put_webhook", "create_instance", "put_pool", "put_pools", "put_share", "note_access",
+	} {
+		fetch := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
+			return c.SearchAudit(s.Ctx(), client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"})
+		}
+		answer, err := command.Read(s, fetch)
+		if client.CodeOf(err) == apiv1.CodeBadRequest {
+			// An older node doesn't know this kind.
+			continue
+		}
+		if err != nil {
+			return entries, err
+		}
+		entries.Rows = append(entries.Rows, answer.Value.Rows...)
+	}
+	return entries, nil
+}
+
+func tokenUpdateVerb() command.Verb {
+	return command.Verb{
+		Name: "update", BriefInPipes: true,
+		Usage: "change the pools or limits of a client token, without changing its secret", Args: []string{"TOKEN"},
+		Run: tokenUpdate,
+		Flags: command.ReplaceFlags(
+			&cli.StringFlag{
+				Name: "pools",
+				Usage: "comma-separated `LIST` that replaces the token's pools; " +
+					"'*' means all pools, and 'VENDOR:*' all pools of a vendor",
+			},
+			&cli.StringFlag{Name: "max-leases", Usage: "at most `N` leases at a time; 0 means no limit"},
+			&cli.StringFlag{Name: "max-tickets", Usage: "at most `N` tickets at a time; 0 means no limit"},
+			&cli.StringFlag{
+				Name:  "max-head-start",
+				Usage: "let urgent requests claim a priority of up to `DURATION`; with 0, each pool decides",
+			}),
+		About: "The token keeps its current leases and tickets. Those that it got while it had no limit at all\n" +
+			"don't count towards a new limit.\n" +
+			"If you remove a pool from the token, programs can't renew their seats in that pool and lose them\n" +
+			"within one TTL. Borrowed seats last until they expire; only an operator can end them sooner,\n" +
+			"with `licet lease revoke`.",
+	}
+}
+
+// tokenUpdate runs `licet token update`.
+func tokenUpdate(s *command.Session) error {
+	id, err := readTokenID(s)
+	if err != nil {
+		return err
+	}
+	limits, err := readTokenChanges(s)
+	if err != nil {
+		return err
+	}
+	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.Token], error) {
+		return c.Token(s.Ctx(), id)
+	})
+	if err != nil {
+		return err
+	}
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
+		return c.LimitToken(ctx, id, limits)
+	}
+	answer, err := command.SendChange(s, send)
+	if err != nil {
+		return err
+	}
+	limitsOf := func(token apiv1.Token) any {
+		return apiv1.TokenLimits{
+			Pools:        &token.Pools,
+			MaxLeases:    &token.MaxLeases,
+			MaxTickets:   &token.MaxTickets,
+			MaxHeadStart: &token.MaxHeadStart,
+		}
+	}
+	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, token apiv1.Token) {
+		p.ConfirmUpdate("token "+token.Name, noun.Changes(limitsOf(before), limitsOf(token)))
+	}, showToken))
+}
+
+// readTokenChanges reads the flags of `licet token update`. A field is nil if its flag is not set.
+func readTokenChanges(s *command.Session) (limits apiv1.TokenLimits, err error) {
+	if limits.MaxLeases, err = readNewLimit(s, "max-leases"); err != nil {
+		return limits, err
+	}
+	if limits.MaxTickets, err = readNewLimit(s, "max-tickets"); err != nil {
+		return limits, err
+	}
+	if limits.MaxHeadStart, err = readMaxPriority(s); err != nil {
+		return limits, err
+	}
+	pools, err := s.ListFlag("pools")
+	if err != nil {
+		return limits, err
+	}
+	if s.IsSet("pools") {
+		limits.Pools = &pools
+	}
+	if limits == (apiv1.TokenLimits{}) {
+		return limits, s.Usagef("--pools, --max-leases, --max-tickets or --max-head-start is missing")
+	}
+	return limits, nil
+}
+
+// readNewLimit reads a limit of `licet token update`. It returns nil if the flag is not set.
+func readNewLimit(s *command.Session, flag string) (*uint64, error) {
+	if !s.IsSet(flag) {
+		return nil, nil
+	}
+	limit, err := humanize.ParseUint(s.String(flag), 0, tokens.MaxTokenLimit)
+	if err != nil {
+		return nil, s.Usagef("--%s: %v", flag, err)
+	}
+	return &limit, nil
+}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -254,4 +257,373 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, x apiv1.AccountChanged) {
 		p.ConfirmUpdate("user "+before.Name, noun.Changes(comparedFields(before), comparedFields(x.Account)))
 	}, showAccountChange))
+}
+
+// accountDormant is `licet account dormant`. A named user is dormant if they have not logged in for a given number of
+// days.
+func accountDormant() *cli.Command {
+	instanceArg := []string{"INSTANCE"}
+	days := func() cli.Flag { return &cli.StringFlag{Name: "days", Usage: "`N` whole days (UTC) without a login"} }
+	return command.Group("dormant", "find and block users who have not logged in for a long time",
+		command.Verb{
+			Name: "list", Usage: "list the active users who have not logged in for N days", Args: instanceArg,
+			Flags: command.ViewFlags(days()), Run: dormantList,
+			About: "The days count from the user's last login, or from when they got their seat if that was later.\n" +
+				"licet knows only about the logins that the application checks with it.",
+		}.Command(),
+		command.Verb{
+			Name: "block", Usage: "block the dormant users, which frees their seats", Args: instanceArg,
+			Flags: command.WriteFlags(days()), Run: dormantBlock,
+			About: "A dormant user gets a seat again at their next login, if one is free. A directory sync doesn't\n" +
+				"unblock them. licet sends a notification to the contract's contact address.",
+		}.Command(),
+		command.Verb{
+			Name: "rule", Usage: "block dormant users now, and then automatically every night", Args: instanceArg,
+			Run:   dormantRule,
+			Flags: command.ReplaceFlags(days(), &cli.BoolFlag{Name: "off", Usage: "remove the rule"}),
+			About: "With --dry-run, the command lists the users it would block today. The rule blocks nobody until\n" +
+				"the application has checked at least one login with licet. `licet instance show` shows the\n" +
+				"current rule.",
+		}.Command(),
+		command.Verb{
+			Name: "exempt", Usage: "never block a user as dormant, such as a service account or somebody on leave",
+			Args: []string{"INSTANCE", "NAME"}, Run: dormantExempt,
+			Flags: command.ReplaceFlags(
+				&cli.StringFlag{
+					Name: "until",
+					Usage: "`TIME` when the exemption expires, " +
+						"or a date such as 2027-03-31 for the end of that day (default: never)",
+				},
+				&cli.BoolFlag{Name: "off", Usage: "end the exemption now"}),
+			About: "If the user is dormant now, they get a seat again if one is free. When the exemption ends,\n" +
+				"their days without a login are counted from zero.",
+		}.Command(),
+	)
+}
+
+// readDormancyArguments reads --days and INSTANCE. An instance is an installation of an application, and is identified
+// by its serial number.
+func readDormancyArguments(s *command.Session) (serial uint64, days uint32, err error) {
+	if serial, err = readSerial(s); err != nil {
+		return 0, 0, err
+	}
+	if !s.IsSet("days") {
+		return 0, 0, s.Usagef("--days is missing; " +
+			"it sets the number of days without a login after which a user is dormant")
+	}
+	days, err = s.ScaledFlag("days", noun.InDays, 1, accounts.MaxDormantDays)
+	return serial, days, err
+}
+
+func dormantList(s *command.Session) error {
+	serial, days, err := readDormancyArguments(s)
+	if err != nil {
+		return err
+	}
+	return printAccounts(s, serial, client.DormantFor(days))
+}
+
+func dormantBlock(s *command.Session) error {
+	serial, days, err := readDormancyArguments(s)
+	if err != nil {
+		return err
+	}
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DormantAccounts], error) {
+		return c.BlockDormant(ctx, serial, days)
+	}
+	return command.ChangeAndPrint(s, send, showDormant)
+}
+
+func dormantRule(s *command.Session) error {
+	if s.Bool("off") {
+		return dormantRuleOff(s)
+	}
+	serial, days, err := readDormancyArguments(s)
+	if err != nil {
+		return err
+	}
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DormantAccounts], error) {
+		return c.SetDormancyRule(ctx, serial, days)
+	}
+	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.DormantAccounts) {
+		p.Line("Instance %d blocks users after %s without a login.", serial, humanize.Plural(days, "day"))
+		showDormant(p, x)
+	})
+}
+
+func dormantRuleOff(s *command.Session) error {
+	if s.IsSet("days") {
+		return s.Usagef("--off removes the rule, so omit --days")
+	}
+	serial, err := readSerial(s)
+	if err != nil {
+		return err
+	}
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[struct{}], error) {
+		return c.RemoveDormancyRule(ctx, serial)
+	}
+	return command.ChangeAndPrint(s, send, func(p *command.Page, _ struct{}) {
+		p.Line("Instance %d has no rule for dormant users. "+
+			"Users who are already blocked stay blocked until their next login.", serial)
+	})
+}
+
+func dormantExempt(s *command.Session) error {
+	serial, err := readSerial(s)
+	if err != nil {
+		return err
+	}
+	change := apiv1.AccountChange{Exempt: new(!s.Bool("off"))}
+	if s.IsSet("until") {
+		if s.Bool("off") {
+			return s.Usagef("--off ends the exemption now, so omit --until")
+		}
+		const endOfDay = true // a date means the end of that day
+		until, err := s.TimeFlag("until", endOfDay)
+		if err != nil {
+			return err
+		}
+		change.ExemptUntil = &until
+	}
+	return updateAccount(s, serial, s.Args[1], change)
+}
+
+func showDormant(p *command.Page, dormant apiv1.DormantAccounts) {
+	p.Fields("blocked as dormant", humanize.FormatUint(dormant.Total))
+	if warning := noun.DormancyWarning(dormant); warning != "" {
+		p.Line("\nWarning: %s", warning)
+	}
+	if dormant.Total == 0 {
+		return
+	}
+	rows := make([][]string, len(dormant.Accounts))
+	for i, name := range dormant.Accounts {
+		rows[i] = []string{name}
+	}
+	p.Line("")
+	p.Table([]string{"ACCOUNT"}, rows)
+	if more := dormant.Total - uint64(len(dormant.Accounts)); more > 0 {
+		p.Line("and %d more", more)
+	}
+}
+
+// This part shows, lists and counts accounts. An account is a named user of an instance: one installation of an
+// application, identified by its serial number. Each user belongs to an area, which is a category of users.
+
+func accountShow(s *command.Session) error {
+	serial, err := readSerial(s)
+	if err != nil {
+		return err
+	}
+	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Account], error) {
+		return c.Account(s.Ctx(), serial, s.Args[1], o...)
+	}
+	const notDeleted = false
+	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.Account) { showAccount(p, x, notDeleted) })
+}
+
+func accountList(s *command.Session) error {
+	serial, err := readSerial(s)
+	if err != nil {
+		return err
+	}
+	return printAccounts(s, serial)
+}
+
+func printAccounts(s *command.Session, serial uint64, filters ...client.ReadOption) error {
+	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AccountList], error) {
+		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.AccountList], error) {
+			return c.Accounts(s.Ctx(), serial, client.AccountPage{After: after}, slices.Concat(o, filters)...)
+		}, func(l *apiv1.AccountList) string { return l.Next })
+	}
+	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.AccountList) {
+		for n := range list.Accounts {
+			markProviderBlock(p, &list.Accounts[n])
+		}
+		command.PrintList(p, noun.AccountColumns, list.Accounts)
+	})
+}
+
+func accountTotals(s *command.Session) error {
+	serial, err := readSerial(s)
+	if err != nil {
+		return err
+	}
+	return printTotals(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Totals], error) {
+		return c.InstanceTotals(s.Ctx(), serial, o...)
+	})
+}
+
+func contractTotals(s *command.Session) error {
+	if err := signed.CheckContractName("CONTRACT", s.Args[0]); err != nil {
+		return s.Usagef("%v", err)
+	}
+	return printTotals(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Totals], error) {
+		return c.ContractTotals(s.Ctx(), s.Args[0], o...)
+	})
+}
+
+func printTotals(
+	s *command.Session, read func(*client.Client, []client.ReadOption) (*client.Answer[apiv1.Totals], error),
+) error {
+	a, err := command.Read(s, read)
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Totals) { showTotals(p, x.Areas) })
+}
+
+func showAccountChange(p *command.Page, result apiv1.AccountChanged) {
+	showAccount(p, result.Account, result.Deleted)
+	p.Line("")
+	showTotals(p, map[string]apiv1.AreaTotals{result.Account.Area: result.Totals})
+}
+
+// markProviderBlock corrects the displayed reason for a user whom the identity provider has deactivated. The API
+// gives the reason "admin", as if an administrator had blocked them. Scripts rely on that, so only people see the
+// correction.
+func markProviderBlock(p *command.Page, a *apiv1.Account) {
+	isForPeople := p.Short
+	if isForPeople && a.Deactivated {
+		a.Reason = "identity provider"
+	}
+}
+
+func showAccount(p *command.Page, account apiv1.Account, deleted bool) {
+	markProviderBlock(p, &account)
+	state := noun.AccountState(account).Code
+	if deleted {
+		state = "deleted"
+	}
+	fields := []string{
+		"instance", humanize.FormatUint(account.Serial),
+		"account", account.Name,
+		"area", account.Area,
+		"state", state,
+		"created", humanize.FormatTime(account.Created),
+		"changed", humanize.FormatTime(account.Changed),
+	}
+	if account.Exempt {
+		fields = append(fields, "never dormant", noun.DormancyExemption(account))
+	}
+	if account.Login != nil {
+		loginState := "allowed"
+		if !account.Login.Allowed {
+			// Scripts get "refused", as in earlier releases, and people get "denied".
+			loginState = p.ChooseWording("refused|denied") + " (" + account.Login.Reason + ")"
+		}
+		fields = append(fields, "login", loginState, "last login", noun.FormatValue(noun.LastLogin(account)))
+	}
+	p.Fields(fields...)
+}
+
+func showTotals(p *command.Page, areas map[string]apiv1.AreaTotals) {
+	var rows [][]string
+	for _, name := range slices.Sorted(maps.Keys(areas)) {
+		x := areas[name]
+		rows = append(rows, []string{
+			name, humanize.FormatUint(x.Maximum), humanize.FormatUint(x.Active), humanize.FormatUint(x.Blocked),
+		})
+	}
+	p.Table([]string{"AREA", "MAXIMUM", "ACTIVE", "BLOCKED"}, rows)
+}
+
+// This part has `licet account import` and `licet account export`. An account is a named user of an instance: one
+// installation of an application, identified by its serial number. Each user belongs to an area, which is a category of
+// users.
+
+func accountImportVerb() command.Verb {
+	return command.Verb{
+		Name: "import", Usage: "import named users from a CSV or Excel file, all or none",
+		Args: []string{"INSTANCE", "FILE"}, Run: accountImport,
+		Flags: command.WriteFlags(append(columnFlags(),
+			&cli.StringFlag{
+				Name:  "area",
+				Usage: "`AREA` for all users (default: the file's area column, or the instance's only area)",
+			})...),
+		About: "FILE is an unmodified user export from Entra ID, Microsoft 365, Google Workspace, Okta or\n" +
+			"Active Directory, or your own file with the columns \"name\", \"area\" and optionally\n" +
+			"\"account state\" (Yes for active, No for blocked). If FILE is -, licet reads standard input.\n" +
+			"licet reports which columns it used. If it can't tell, it says which flag to add. A file can\n" +
+			"list up to 250,000 users.",
+	}
+}
+
+func accountExportVerb() command.Verb {
+	return command.Verb{
+		Name: "export", Usage: "export all named users as CSV", Args: []string{"INSTANCE"}, Run: accountExport,
+		Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
+		About: "The output is always CSV, regardless of --output. With --out, the file is ready to open in\n" +
+			"Excel: it is a workbook if its name ends in .xlsx, and otherwise CSV, with a byte-order mark if\n" +
+			"it contains non-ASCII characters.",
+	}
+}
+
+func accountExport(s *command.Session) error {
+	serial, err := readSerial(s)
+	if err != nil {
+		return err
+	}
+	answer, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[[]byte], error) {
+		return c.ExportAccounts(s.Ctx(), serial, o...)
+	})
+	if err != nil {
+		return err
+	}
+	file := s.String("out")
+	if file == "" {
+		return s.Write(answer.Value)
+	}
+	sheet, err := formatExport(file, answer.Value)
+	if err != nil {
+		return err
+	}
+	if err := s.Save(file, sheet, command.SecretMode); err != nil {
+		return err
+	}
+	s.Note("wrote %d bytes to %s", len(sheet), file)
+	if answer.Revision != 0 {
+		s.Note("the list is at revision %d, which you can pass to `licet account sync --if-revision`", answer.Revision)
+	}
+	return nil
+}
+
+func accountImport(s *command.Session) error {
+	serial, err := readSerial(s)
+	if err != nil {
+		return err
+	}
+	file, err := readAccounts(s, serial, s.String("area"))
+	if err != nil {
+		return err
+	}
+	answer, err := importAccounts(s, serial, file.Accounts)
+	if err != nil {
+		return withRejectedRows(err, file.Accounts)
+	}
+	answer.Raw = withColumns(answer.Raw, file) // the JSON output also says which of the file's columns were read
+	return command.PrintAnswer(s, answer, showImported)
+}
+
+// importAccounts creates all users of a list, or none. A long list is staged: uploaded in parts, and then applied at
+// once.
+func importAccounts(
+	s *command.Session, serial uint64, list []accountlist.Account,
+) (*client.Answer[apiv1.Imported], error) {
+	// The cluster's errors name lines, so the CSV must have each user on the same line as the original file. Write
+	// returns nil if that is impossible. Such a list is staged too, because staged users carry their line numbers.
+	text := accountlist.Write(list)
+	return command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Imported], error) {
+		if text != nil && len(text) <= maxUnstagedBytes {
+			return c.ImportAccounts(ctx, serial, text)
+		}
+		apply := func(l apiv1.StagedList) (*client.Answer[apiv1.Imported], error) {
+			return c.ImportStaged(ctx, serial, l)
+		}
+		return stageAndApply(ctx, s, c, serial, toStagedAccounts(list), apply)
+	})
+}
+
+func showImported(p *command.Page, x apiv1.Imported) {
+	p.Confirm("create", "%d active and %d blocked users", x.Active, x.Blocked)
 }

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -345,4 +347,263 @@ func showInstance(p *command.Page, instance apiv1.Instance) {
 	for _, line := range noun.InstanceWarnings(instance) {
 		p.Line("%s", line)
 	}
+}
+
+// This part has `licet instance activate`. An instance is one installation of an application, and an area is a category
+// of its named users.
+
+func activateVerb() command.Verb {
+	return command.Verb{
+		Name: "activate", Usage: "activate an instance with its license key, and report its active users",
+		Run: instanceActivate,
+		Flags: command.WriteFlags(
+			&cli.StringFlag{
+				Name: "key", Usage: "the license key, or a `FILE` that contains it; - reads standard input",
+			},
+			&cli.StringSliceFlag{
+				Name: "active", Usage: "`AREA=NUMBER` of active users; repeat the flag, or separate areas with commas",
+			}),
+		About: "If the instance has more active users than its allocation, the output says how many to remove.\n" +
+			"Areas that you don't report keep their last reported count.\n" +
+			"You don't need a token, because the license key authenticates the request.",
+	}
+}
+
+func instanceActivate(s *command.Session) error {
+	if s.String("key") == "" {
+		return s.Usagef("--key is missing")
+	}
+	var active apiv1.Quantities
+	if s.IsSet("active") {
+		var err error
+		if active, err = readQuantities(s, "active"); err != nil {
+			return err
+		}
+	}
+	key, err := s.ReadSigned("--key", s.String("key"), signed.LicenseKeyKind)
+	if err != nil {
+		return err
+	}
+	if key == "" {
+		return s.Usagef("--key: %s is empty", s.String("key"))
+	}
+	s.LicenseKey = key // authenticates the request in place of a token
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
+		return c.Activate(ctx, key, active)
+	}
+	answer, err := command.SendChange(s, send)
+	if client.CodeOf(err) == apiv1.CodeUnauthorized && !strings.HasPrefix(key, signed.LicenseKeyKind) {
+		s.Note("%s contains no license key; a license key starts with %s", s.String("key"), signed.LicenseKeyKind)
+	}
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, instance apiv1.Instance) {
+		p.Confirm("activate", "instance %s", instance.Name)
+		showExcessUsers(p, instance)
+	}, showInstance))
+}
+
+const listInstancesHint = "`licet instance list` shows the instances with their names and serial numbers."
+
+// readSerial reads the first argument, which is an instance's serial number or its name.
+func readSerial(s *command.Session) (uint64, error) { return ResolveSerial(s, s.Args[0]) }
+
+// ResolveSerial finds the instance that a name or a serial number stands for.
+func ResolveSerial(s *command.Session, text string) (uint64, error) {
+	isName := !humanize.IsDigits(humanize.StripSeparators(text)) && signed.CheckName("", text) == nil
+	if !isName {
+		n, err := humanize.ParseUint(text, 1, humanize.MaxSafeInteger)
+		if err != nil {
+			return 0, command.Usagef(listInstancesHint, "%s: INSTANCE: %.40q is neither a name nor a serial number",
+				s.Name(), text)
+		}
+		return n, nil
+	}
+	all, err := readAllInstances(s, "")
+	if client.CodeOf(err) == apiv1.CodeForbidden {
+		return ownSerial(s, text)
+	}
+	if err != nil {
+		return 0, err
+	}
+	return serialByName(s, all.Value.Instances, text)
+}
+
+// ownSerial looks up a name for a caller who may not list instances, but whose token may belong to one.
+func ownSerial(s *command.Session, name string) (uint64, error) {
+	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Principal], error) {
+		return c.Principal(s.Ctx(), o...)
+	}
+	caller, err := command.Read(s, read)
+	if err != nil && client.CodeOf(err) != apiv1.CodeForbidden {
+		return 0, err
+	}
+	if err == nil && caller.Value.Instance != 0 {
+		own, err := readInstance(s, caller.Value.Instance)
+		if err != nil {
+			return 0, err
+		}
+		if strings.EqualFold(own.Value.Name, name) {
+			return own.Value.Serial, nil
+		}
+	}
+	return 0, s.Usagef("INSTANCE: your role can't look up instances by name, so use the serial number; " +
+		"`licet token self` shows it")
+}
+
+func serialByName(s *command.Session, all []apiv1.Instance, name string) (uint64, error) {
+	matches := slices.DeleteFunc(all, func(x apiv1.Instance) bool {
+		return !strings.EqualFold(x.Name, name) || x.State == apiv1.InstanceStateRemoved
+	})
+	switch len(matches) {
+	case 0:
+		return 0, command.Usagef(listInstancesHint, "%s: there is no instance %s", s.Name(), name)
+	case 1:
+		return matches[0].Serial, nil
+	}
+	var choices []string
+	for _, x := range matches {
+		choices = append(choices, fmt.Sprintf("%d (%s of contract %s)", x.Serial, x.Name, x.Contract))
+	}
+	return 0, s.Usagef("%d instances are named %s; use one of the serial numbers %s", len(matches), name,
+		humanize.AbbreviateList(choices))
+}
+
+func readAllInstances(s *command.Session, contract string) (*client.Answer[apiv1.InstanceList], error) {
+	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.InstanceList], error) {
+		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.InstanceList], error) {
+			return c.Instances(s.Ctx(), client.InstancePage{Contract: contract, After: after}, o...)
+		}, func(l *apiv1.InstanceList) uint64 { return l.Next })
+	})
+}
+
+func readInstance(s *command.Session, serial uint64) (*client.Answer[apiv1.Instance], error) {
+	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Instance], error) {
+		return c.Instance(s.Ctx(), serial, o...)
+	})
+}
+
+// onlyArea returns the default for a flag that names no area. It fails unless there is exactly one area.
+func onlyArea[V any](s *command.Session, flag string, areas map[string]V) (string, error) {
+	names := slices.Sorted(maps.Keys(areas))
+	if len(names) != 1 {
+		available := cmp.Or(humanize.AbbreviateList(names), "none")
+		return "", s.Usagef("%s must name an area; available areas: %s", flag, available)
+	}
+	return names[0], nil
+}
+
+func onlyAreaOfInstance(s *command.Session, flag string, serial uint64) (string, error) {
+	a, err := readInstance(s, serial)
+	if err != nil {
+		return "", err
+	}
+	return onlyArea(s, flag, a.Value.Areas)
+}
+
+// readAllocation reads --allocate. If the value is a bare number, defaultArea supplies the area.
+func readAllocation(s *command.Session, defaultArea func() (string, error)) (apiv1.Quantities, error) {
+	values := s.StringSlice("allocate")
+	if len(values) != 1 || !humanize.IsDigits(humanize.StripSeparators(values[0])) {
+		return readQuantities(s, "allocate")
+	}
+	n, err := humanize.ParseUint(values[0], 0, signed.MaxQuantity)
+	if err != nil {
+		return nil, s.Usagef("--allocate: %v", err)
+	}
+	name, err := defaultArea()
+	return apiv1.Quantities{name: n}, err
+}
+
+// readQuantities reads the NAME=NUMBER items of a flag. The names are products for --product, and areas for all other
+// flags. Only --allocate must have at least one item.
+func readQuantities(s *command.Session, flag string) (apiv1.Quantities, error) {
+	quantities := apiv1.Quantities{}
+	kind := "area"
+	if flag == "product" {
+		kind = "product"
+	}
+	for _, text := range command.SplitItems(s.StringSlice(flag)) {
+		name, count, ok := strings.Cut(text, "=")
+		if !ok {
+			return nil, s.Usagef("--%s: %.60q is not of the form %s=NUMBER", flag, text, strings.ToUpper(kind))
+		}
+		if err := signed.CheckName(kind, name); err != nil {
+			return nil, s.Usagef("--%s: %v", flag, err)
+		}
+		n, err := humanize.ParseUint(count, 0, signed.MaxQuantity)
+		if err != nil {
+			return nil, s.Usagef("--%s: %s: %v", flag, name, err)
+		}
+		if _, duplicate := quantities[name]; duplicate {
+			return nil, s.Usagef("--%s: %s %s is given twice", flag, kind, name)
+		}
+		quantities[name] = n
+	}
+	if len(quantities) == 0 && flag == "allocate" {
+		return nil, s.Usagef("--allocate NUMBER is missing")
+	}
+	return quantities, nil
+}
+
+// readInstanceArguments reads the arguments NAME=NUMBER, which divide a contract's only area among instances.
+func readInstanceArguments(s *command.Session) (list []apiv1.InstanceCreation, err error) {
+	for _, flag := range []string{"allocate", "out", "request-id"} {
+		if s.IsSet(flag) {
+			return nil, s.Usagef("--%s is for one instance; pass only its NAME, and --allocate", flag)
+		}
+	}
+	area, err := onlyAreaOfContract(s)
+	if err != nil {
+		return nil, err
+	}
+	for _, arg := range s.Args[1:] {
+		name, number, _ := strings.Cut(arg, "=")
+		n, numberErr := humanize.ParseUint(number, 0, signed.MaxQuantity)
+		if err := cmp.Or(signed.CheckName("NAME", name), numberErr); err != nil {
+			return nil, s.Usagef("%.80q is not of the form NAME=NUMBER: %v", arg, err)
+		}
+		if slices.ContainsFunc(list, func(creation apiv1.InstanceCreation) bool { return creation.Name == name }) {
+			return nil, s.Usagef("%s is given twice", name)
+		}
+		creation := apiv1.InstanceCreation{Contract: s.Args[0], Name: name, Allocation: apiv1.Quantities{area: n}}
+		if err := s.ReadFields(noun.InstanceCreationFields, &creation); err != nil {
+			return nil, err
+		}
+		list = append(list, creation)
+	}
+	return list, checkTotalAllocation(s, list, area)
+}
+
+// checkTotalAllocation checks that the contract has room for all instances before any is created. Each instance's
+// dry run includes the allocations of the instances before it.
+func checkTotalAllocation(s *command.Session, list []apiv1.InstanceCreation, area string) error {
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	var total uint64
+	for _, creation := range list {
+		total += creation.Allocation[area]
+		creation.Allocation = apiv1.Quantities{area: total}
+		if _, err := c.CreateInstanceFor(client.WithDryRun(s.Ctx()), creation); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func createSeveralInstances(s *command.Session) error {
+	list, err := readInstanceArguments(s)
+	if err != nil {
+		return err
+	}
+	for _, x := range list {
+		if err := createInstance(s, x); err != nil {
+			return err
+		}
+	}
+	return nil
 }

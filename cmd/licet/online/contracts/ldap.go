@@ -2,6 +2,7 @@ package contracts
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -132,3 +133,164 @@ func (builder *userListBuilder) noteEmptyArea(s *command.Session, area string) {
 	slices.Sort(unlisted)
 	directory.NoteAll(s, "users there stay active; block those who have left with `licet account block`", unlisted)
 }
+
+// userListBuilder turns the entries of an LDAP directory into the user list for `licet account sync`. Call addEntries
+// for each area (a group of named-user licenses), then addExistingAccounts, and finally resolveNames.
+//
+// An entry is a person in the directory, and an account is a named user in licet. Several entries can have the same
+// name, but the list may have each name only once. An entry also has a permanent id, which survives a rename, and which
+// an account stores as its ExternalID.
+type userListBuilder struct {
+	// entries has the enabled entries by normalised name. order has those names in the directory's order.
+	entries map[string][]areaEntry
+	order   []string
+	// seen has the distinguished names (DNs) of the entries that were already added.
+	seen map[string]bool
+	// byName and byID have the instance's accounts, by normalised name and by permanent id in lower case.
+	byName, byID map[string]*apiv1.Account
+
+	// accounts is the resulting user list.
+	accounts []apiv1.StagedAccount
+	// skipped says which entries were left out, and why. notes say what happens to accounts that an administrator has
+	// blocked, if their name may now belong to another person.
+	skipped, notes []string
+	// disabled counts the entries that are disabled or have expired.
+	disabled int
+	// emptiedAreas are the areas in which all entries are disabled.
+	emptiedAreas []string
+}
+
+type areaEntry struct {
+	directory.Person
+	area string
+}
+
+func newUserListBuilder() *userListBuilder {
+	return &userListBuilder{
+		entries: map[string][]areaEntry{}, seen: map[string]bool{},
+		byName: map[string]*apiv1.Account{}, byID: map[string]*apiv1.Account{},
+	}
+}
+
+// addEntries records an area's entries. An entry that is in several areas belongs to the first.
+func (builder *userListBuilder) addEntries(area string, people []directory.Person) {
+	anyEnabled := slices.ContainsFunc(people, func(p directory.Person) bool { return p.Enabled })
+	if len(people) > 0 && !anyEnabled {
+		builder.emptiedAreas = append(builder.emptiedAreas, area)
+	}
+	for _, p := range people {
+		switch key := names.Key(p.Name); {
+		case builder.seen[p.DN]:
+			// An earlier area already has this entry.
+		case !p.Enabled:
+			builder.disabled++
+		case p.NameErr != nil:
+			builder.skipped = append(builder.skipped, fmt.Sprintf("%s: %v", p.DN, p.NameErr))
+		default:
+			if builder.entries[key] == nil {
+				builder.order = append(builder.order, key)
+			}
+			builder.entries[key] = append(builder.entries[key], areaEntry{p, area})
+		}
+		builder.seen[p.DN] = true
+	}
+}
+
+// addExistingAccounts records accounts that the instance already has.
+func (builder *userListBuilder) addExistingAccounts(accounts []apiv1.Account) {
+	for _, a := range accounts {
+		builder.byName[names.Key(a.Name)] = &a
+		if a.ExternalID != "" {
+			builder.byID[strings.ToLower(a.ExternalID)] = &a
+		}
+	}
+}
+
+// resolveNames chooses one entry for each name, and adds it to the list. findByName searches the directory for all
+// entries with a name.
+func (builder *userListBuilder) resolveNames(findByName func(string) ([]directory.Person, error)) error {
+	for _, key := range builder.order {
+		candidates := builder.entries[key]
+		account := builder.byName[key]
+		chosen := slices.MaxFunc(candidates, func(a, b areaEntry) int {
+			return builder.rankEntry(a, account) - builder.rankEntry(b, account)
+		})
+		for _, candidate := range candidates {
+			if candidate.DN != chosen.DN {
+				builder.skipped = append(
+					builder.skipped,
+					fmt.Sprintf("%s: %s has the same name: %s", candidate.DN, chosen.DN, candidate.Name),
+				)
+			}
+		}
+		id, err := builder.choosePermanentID(chosen, account, findByName)
+		if err != nil {
+			return err
+		}
+		builder.accounts = append(
+			builder.accounts,
+			apiv1.StagedAccount{Name: chosen.Name, Area: chosen.area, ExternalID: id},
+		)
+	}
+	return nil
+}
+
+// An entry's rank depends on the existing account that has the entry's permanent id.
+const (
+	rankNoAccount      = iota
+	rankOtherAccount   // an account with another name
+	rankBlockedAccount // an account with another name, which an administrator has blocked
+	rankSameAccount    // the account with the entry's name
+)
+
+// rankEntry ranks entries that share a name, so that the choice doesn't depend on the directory's order. The
+// highest rank wins. account is the existing account with that name, or nil.
+func (builder *userListBuilder) rankEntry(e areaEntry, account *apiv1.Account) int {
+	switch linked := builder.byID[strings.ToLower(e.ID)]; {
+	case linked == nil:
+		return rankNoAccount
+	case linked == account:
+		return rankSameAccount
+	case blockedByAdmin(linked):
+		return rankBlockedAccount
+	}
+	return rankOtherAccount
+}
+
+// choosePermanentID returns the permanent id to send with an entry. Normally that is the entry's own id.
+//
+// The exception protects an administrator's block. Suppose the account "ann" is blocked, and the entry "ann" has a
+// different id. The cluster would take that id for a new person, and lift the block (rule A3). That is right only if
+// the blocked Ann has left the directory. If the directory has several entries "ann", even disabled ones or ones
+// outside the search filter, she may be one of them. The result is then "", which keeps the block.
+func (builder *userListBuilder) choosePermanentID(
+	entry areaEntry, account *apiv1.Account, findByName func(string) ([]directory.Person, error),
+) (string, error) {
+	couldLiftBlock := blockedByAdmin(account) && entry.ID != "" && !strings.EqualFold(entry.ID, account.ExternalID)
+	if !couldLiftBlock {
+		return entry.ID, nil
+	}
+	matches, err := findByName(entry.Name)
+	if err != nil {
+		return "", err
+	}
+	nameIsAmbiguous := len(matches) > 1 || len(builder.entries[names.Key(entry.Name)]) > 1
+	if nameIsAmbiguous {
+		builder.notes = append(builder.notes, fmt.Sprintf("%s stays blocked, because several entries have that name. "+
+			"If %s is another person, run `licet account unblock`", entry.Name, entry.DN))
+		return "", nil
+	}
+	// An account without an id keeps its block, so it needs no note.
+	if account.ExternalID != "" {
+		builder.notes = append(
+			builder.notes,
+			fmt.Sprintf("an administrator has blocked %s, but that name now belongs to another "+
+				"entry, %s, which doesn't inherit the block", entry.Name, entry.DN),
+		)
+	}
+	return entry.ID, nil
+}
+
+// blockedByAdmin reports whether an administrator has blocked the account, which may be nil. An account that is
+// blocked for lack of logins (Dormant) has the reason "admin" too, but doesn't count.
+func blockedByAdmin(a *apiv1.Account) bool { return a != nil && a.Reason == "admin" && !a.Dormant }

@@ -4,16 +4,25 @@ package directory
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"net"
+	"net/url"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/go-ldap/ldap/v3"
+	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/internal/input/accountlist"
+	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 const (
@@ -222,4 +231,320 @@ func describeLDAPError(err error) string {
 		text += " (" + detail + ")"
 	}
 	return text
+}
+
+// Person is the entry of somebody who can have a login.
+type Person struct {
+	// DN is the entry's distinguished name, and Name is the user name. ID is the permanent id, which survives a
+	// rename. It is empty if the directory has none.
+	DN, Name, ID string
+	// Enabled is false if the entry is disabled or has expired.
+	Enabled bool
+	// NameErr says why the entry has no usable name. It is nil if it has one.
+	NameErr error
+}
+
+// peopleOf converts LDAP entries to people, and records the entries that it skips.
+func (d *Directory) peopleOf(entries []*ldap.Entry) (people []Person) {
+	for _, entry := range entries {
+		if slices.ContainsFunc(entry.GetEqualFoldAttributeValues("objectClass"), isNonPersonClass) {
+			d.skippedEntries[entry.DN] = true
+			continue
+		}
+		p := Person{DN: entry.DN, ID: permanentID(entry), Enabled: isEnabled(entry)}
+		p.Name, p.NameErr = nameOf(entry, d.attribute)
+		people = append(people, p)
+	}
+	return people
+}
+
+// isNonPersonClass reports whether entries of a class are not people who log in. In Active Directory,
+// contacts and computers have the class person too, and groups can have an e-mail address.
+func isNonPersonClass(class string) bool {
+	return slices.Contains([]string{"contact", "computer", "group"}, strings.ToLower(class))
+}
+
+// nameOf returns the value of an entry's name attribute. It fails unless there is exactly one value, which is a valid
+// user name.
+func nameOf(entry *ldap.Entry, attribute string) (string, error) {
+	values := entry.GetEqualFoldAttributeValues(attribute)
+	others := slices.DeleteFunc(slices.Clone(entry.Attributes), isExtraAttribute)
+	if len(values) == 0 && len(others) == 1 {
+		// A directory may return the name attribute under an alias, such as cn for commonName or 2.5.4.3. The search
+		// asked only for the name and the extraAttributes, so the one remaining attribute must be the name.
+		values = others[0].Values
+	}
+	switch len(values) {
+	case 0:
+		return "", fmt.Errorf("the entry has no %s", attribute)
+	case 1:
+		name := names.Person(values[0])
+		return name, accounts.CheckAccountName(attribute, name)
+	}
+	return "", fmt.Errorf(
+		"%s has %d values, but licet needs exactly one; choose another attribute with --name-attribute",
+		attribute, len(values))
+}
+
+// extraAttributes are requested besides the name: the entry's class, the permanent ids of RFC 4530 and Active
+// Directory, and the attributes that mark people who have left. Directories ignore unknown attributes.
+var extraAttributes = append([]string{"objectClass", "entryUUID", "objectGUID"}, accountlist.LeaverAttributes...)
+
+func isExtraAttribute(a *ldap.EntryAttribute) bool {
+	return slices.ContainsFunc(extraAttributes, func(name string) bool { return strings.EqualFold(name, a.Name) })
+}
+
+// isEnabled reports whether an entry is neither disabled nor expired. The default filter can't test that, because it
+// would match nothing in directories that lack the attributes.
+func isEnabled(entry *ldap.Entry) bool {
+	return !slices.ContainsFunc(accountlist.LeaverAttributes, func(attribute string) bool {
+		value := entry.GetEqualFoldAttributeValue(attribute)
+		return value != "" && accountlist.HasLeft(attribute, value, time.Now())
+	})
+}
+
+// permanentID returns an entry's id in the format of the directory's own exports, or "" if it has none.
+func permanentID(entry *ldap.Entry) string {
+	const guidBytes = 16
+	if guid := entry.GetEqualFoldRawAttributeValue("objectGUID"); len(guid) == guidBytes {
+		return accountlist.FormatGUID([guidBytes]byte(guid))
+	}
+	return entry.GetEqualFoldAttributeValue("entryUUID")
+}
+
+// Flags returns the flags for connecting to an LDAP directory and searching it.
+func Flags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{
+			Name:  "ldap",
+			Usage: "`URL` of an LDAP directory: ldaps://HOST[:PORT], or ldap:// with StartTLS",
+		},
+		&cli.StringFlag{Name: "base", Usage: "base `DN` of the search"},
+		&cli.StringFlag{Name: "filter", Usage: "LDAP `FILTER` that selects people (default (objectClass=person))"},
+		&cli.StringFlag{Name: "name-attribute", Usage: "`ATTRIBUTE` with the user's name (default mail)"},
+		&cli.StringFlag{Name: "bind-dn", Usage: "`DN` to bind as (default: anonymous)"},
+		&cli.StringFlag{Name: "bind-password-file", Usage: "`FILE` with the password for --bind-dn"},
+		&cli.StringFlag{
+			Name: "ldap-ca", Usage: "`FILE` with the CA certificates for the directory (default: the system's)",
+		},
+		&cli.BoolFlag{
+			Name:  "ldap-insecure",
+			Usage: "use ldap:// without TLS; others on the network can then read and change the names and the password",
+		},
+	}
+}
+
+// CheckUnused rejects any LDAP flag that is set. Call it if --ldap is absent, because the others then have no effect.
+func CheckUnused(s *command.Session) error {
+	for _, f := range Flags() {
+		if name := f.Names()[0]; s.IsSet(name) {
+			return s.Usagef("--%s requires --ldap", name)
+		}
+	}
+	return nil
+}
+
+// attributeName matches the name or OID of an attribute (RFC 4512), without options.
+var attributeName = lazy.Regexp(`^([A-Za-z][A-Za-z0-9-]*|\d+(\.\d+)+)$`)
+
+// New returns the Directory that the flags describe. It doesn't connect yet.
+func New(s *command.Session) (*Directory, error) {
+	d := &Directory{
+		session: s, bindDN: s.String("bind-dn"), base: s.String("base"), attribute: s.String("name-attribute"),
+		insecure: s.Bool("ldap-insecure"), Filter: "(objectClass=person)", skippedEntries: map[string]bool{},
+	}
+	if !s.IsSet("name-attribute") {
+		d.attribute = "mail"
+	}
+	if !attributeName().MatchString(d.attribute) {
+		return nil, s.Usagef("--name-attribute: %.80q is not the name of an attribute, such as mail or uid",
+			d.attribute)
+	}
+	if err := parseAddress(s, d); err != nil {
+		return nil, err
+	}
+	if err := checkDNFlags(s, d); err != nil {
+		return nil, err
+	}
+	if s.IsSet("filter") {
+		d.Filter = s.String("filter")
+	}
+	if _, err := ldap.CompileFilter(d.Filter); err != nil {
+		return nil, s.Usagef("--filter: %.200q is not a filter, such as (objectClass=person): %v",
+			d.Filter, errors.Unwrap(err))
+	}
+	return d, readBindPassword(s, d)
+}
+
+// checkDNFlags checks the distinguished names (DNs) in --base and --bind-dn.
+func checkDNFlags(s *command.Session, d *Directory) error {
+	for flag, dn := range map[string]string{"base": d.base, "bind-dn": d.bindDN} {
+		// Active Directory also accepts user@domain and DOMAIN\user for binding.
+		isLogin := flag == "bind-dn" && strings.ContainsAny(dn, `@\`)
+		if _, err := ldap.ParseDN(dn); err != nil && !isLogin {
+			return s.Usagef("--%s: %.200q is not a DN, such as ou=people,dc=acme,dc=example: %v", flag, dn, err)
+		}
+	}
+	if d.base == "" {
+		return s.Usagef("--base is missing; it names the entry where the search begins")
+	}
+	return nil
+}
+
+// parseAddress sets the host and the TLS configuration from --ldap and --ldap-ca.
+func parseAddress(s *command.Session, d *Directory) error {
+	text := s.String("ldap")
+	u, err := url.Parse(text)
+	if err != nil || u.Hostname() == "" || !slices.Contains([]string{"ldap", "ldaps"}, u.Scheme) {
+		return s.Usagef("--ldap: %.200q is not an address such as ldaps://HOST[:PORT] or ldap://HOST[:PORT]", text)
+	}
+	if strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.User != nil || u.Fragment != "" {
+		return s.Usagef(
+			"--ldap: %.200q contains more than an address; use --base, --filter and --bind-dn for the rest",
+			u.Redacted())
+	}
+	d.implicitTLS = u.Scheme == "ldaps"
+	port := u.Port()
+	switch {
+	case d.implicitTLS && d.insecure:
+		return s.Usagef("ldaps:// is always encrypted; omit --ldap-insecure, or use ldap://")
+	case port == "" && d.implicitTLS:
+		port = "636"
+	case port == "":
+		port = "389"
+	}
+	d.host = net.JoinHostPort(u.Hostname(), port)
+	d.tls = &tls.Config{ServerName: u.Hostname(), MinVersion: tls.VersionTLS12}
+	return readCA(s, d)
+}
+
+// readCA reads the CA certificates of --ldap-ca, which verify the directory's certificate.
+func readCA(s *command.Session, d *Directory) error {
+	if !s.IsSet("ldap-ca") {
+		return nil
+	}
+	pem, err := s.ReadPEM("--ldap-ca", s.String("ldap-ca"))
+	if err != nil {
+		return err
+	}
+	d.tls.RootCAs = x509.NewCertPool()
+	if !d.tls.RootCAs.AppendCertsFromPEM(pem) {
+		return s.Usagef("--ldap-ca: %s contains no PEM certificate", s.String("ldap-ca"))
+	}
+	return nil
+}
+
+// readBindPassword reads the password from a file. There is no flag for the password itself, because other users can
+// see a process's arguments.
+func readBindPassword(s *command.Session, d *Directory) error {
+	if s.IsSet("bind-dn") != s.IsSet("bind-password-file") {
+		return s.Usagef("use --bind-dn and --bind-password-file together; one of them is missing")
+	}
+	if !s.IsSet("bind-dn") {
+		return nil
+	}
+	const maxPasswordFileSize = 4 << 10
+	saved, err := s.ReadFile("--bind-password-file", s.String("bind-password-file"), maxPasswordFileSize)
+	if err != nil {
+		return err
+	}
+	d.password = text.Password(saved)
+	if d.password == "" || d.bindDN == "" {
+		// Directories treat this as an anonymous bind, and silently return only public entries.
+		return s.Usagef("--bind-dn or the --bind-password-file file is empty")
+	}
+	return nil
+}
+
+var (
+	// groupTerm matches a test for membership in a filter, with or without a matching rule for nested groups.
+	groupTerm = lazy.Regexp(`(?i)\((?:is|group)?member(?:Of|ship)(?::[\d.]+:)?=([^()*]+)\)`)
+	// escaped matches an escaped byte in a filter (RFC 4515).
+	escaped = lazy.Regexp(`\\[0-9A-Fa-f]{2}`)
+)
+
+// checkGroups fails if a filter names a group that was moved, renamed or deleted. A directory reports no
+// error for that. The group's members would just be missing, or be included by a filter that excludes them.
+func (d *Directory) checkGroups(purpose, filter string) error {
+	for _, match := range groupTerm().FindAllStringSubmatch(filter, -1) {
+		membershipFilter := match[0]
+		dn := unescape(match[1])
+		found, err := d.hasMatch(dn, ldap.ScopeBaseObject, "(objectClass=*)")
+		if err == nil && !found {
+			// licet's login may be allowed to see the group's members but not the group, so search for a member.
+			found, err = d.hasMatch(d.base, ldap.ScopeWholeSubtree, membershipFilter)
+		}
+		switch {
+		case err != nil:
+			return d.explainError(d.ctx, "look up the group "+dn, err)
+		case !found:
+			return command.Failf(command.ExitRefused,
+				"Nothing was changed. If the group was moved or renamed, put its new DN into the filter. "+
+					"Otherwise check --base, and that the bind DN is allowed to read the group.",
+				"the filter for %s names the group %s, but the directory %s shows neither that group nor any member",
+				purpose, dn, d.host)
+		}
+	}
+	return nil
+}
+
+// hasMatch reports whether a search has any result. A referral counts, because another directory may have one.
+func (d *Directory) hasMatch(base string, scope int, filter string) (bool, error) {
+	const noAttributes = "1.1"
+	answer, err := d.conn.Search(&ldap.SearchRequest{
+		BaseDN: base, Scope: scope, SizeLimit: 1, TimeLimit: int(pageTimeout.Seconds()),
+		Filter: filter, Attributes: []string{noAttributes},
+	})
+	switch {
+	case ldap.IsErrorAnyOf(err, ldap.LDAPResultSizeLimitExceeded, ldap.LDAPResultReferral):
+		return true, nil
+	case ldap.IsErrorAnyOf(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultInvalidDNSyntax,
+		ldap.LDAPResultInsufficientAccessRights):
+		return false, nil
+	case err != nil:
+		return false, err
+	}
+	return len(answer.Entries) > 0, nil
+}
+
+func unescape(value string) string {
+	return escaped().ReplaceAllStringFunc(value, func(code string) string {
+		b, _ := hex.DecodeString(code[1:]) // the pattern has checked it
+		return string(b)
+	})
+}
+
+// maxNoted is how many items a note shows.
+const maxNoted = 20
+
+// internalPartition matches the referrals that Active Directory adds to every search of a domain. They lead to no
+// people.
+var internalPartition = lazy.Regexp(`(?i)/(DC=DomainDnsZones|DC=ForestDnsZones|CN=Configuration),`)
+
+// noteSkipped reports what the searches did not cover.
+func (d *Directory) noteSkipped() {
+	if len(d.skippedEntries) > 0 {
+		d.session.Note("entries skipped as contacts, computers or groups: %d", len(d.skippedEntries))
+	}
+	elsewhere := slices.DeleteFunc(slices.Sorted(slices.Values(d.referrals)), internalPartition().MatchString)
+	NoteAll(d.session, "other directories may have more entries; licet did not search them", slices.Compact(elsewhere))
+	isGlobalCatalog := strings.HasSuffix(d.host, ":3268") || strings.HasSuffix(d.host, ":3269")
+	if isGlobalCatalog {
+		d.session.Note("%s is the port of a global catalog, which may lack accountExpires and some group memberships, "+
+			"so expired users may count as active. Use the domain controller's port 636 or 389", d.host)
+	}
+}
+
+// NoteAll reports how many items there are, and shows the first of them.
+func NoteAll(s *command.Session, description string, items []string) {
+	if len(items) == 0 {
+		return
+	}
+	s.Note("%d %s", len(items), description)
+	for _, text := range items[:min(len(items), maxNoted)] {
+		s.Note("  %s", text)
+	}
+	if more := len(items) - maxNoted; more > 0 {
+		s.Note("  and %d more", more)
+	}
 }

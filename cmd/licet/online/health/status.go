@@ -3,7 +3,9 @@
 package health
 
 import (
+	"context"
 	"encoding/json"
+	"strconv"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -13,6 +15,8 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/internal/health/topology"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Status is `licet status`.
@@ -116,4 +120,174 @@ func nodesAsJSON(nodes []health.Node) []nodeJSON {
 		}
 	}
 	return list
+}
+
+// showCluster prints the text form of `licet status`: two tables of nodes, a summary, and the problems.
+func showCluster(p *command.Page, snapshot *health.Snapshot, diagnosis health.Diagnosis) {
+	if snapshot.DetailsWithheld() {
+		p.Line("%s", diagnosis.Summary)
+		return
+	}
+	showNodes(p, snapshot.Nodes)
+	showResources(p, snapshot.Statuses())
+	p.Line("\n%s", command.Sanitise(diagnosis.Summary))
+	members := topology.Cluster(snapshot.Members)
+	if address := snapshot.PublicURL(); address != "" && members != nil {
+		p.Line("Healthy members behind the public address %s: %d of %d.",
+			command.Sanitise(address), len(members.Healthy()), len(members))
+	}
+	showProblems(p, diagnosis.Problems)
+	for _, line := range members.Findings() {
+		// A terminal also shows which sites the cluster can lose without harm.
+		if p.Short && line.Check == "sites" && line.Next == "" {
+			p.Line("Sites: %s.", command.Sanitise(line.What))
+		}
+	}
+}
+
+func showProblems(p *command.Page, problems health.Problems) {
+	for _, problem := range problems {
+		p.Line("- %s", command.Sanitise(problem.Detail))
+		p.Line("  next: %s", command.Sanitise(problem.Next))
+	}
+}
+
+func showNodes(p *command.Page, nodes []health.Node) {
+	var rows [][]string
+	for _, node := range nodes {
+		if node.Status == nil {
+			rows = append(rows, []string{"", node.Endpoint, "", "", "", "", "", "", "no"})
+			continue
+		}
+		status := node.Status
+		rows = append(rows, []string{
+			status.ID,
+			node.Endpoint,
+			status.Site,
+			string(status.Role),
+			status.Leader,
+			humanize.FormatUint(status.Consensus.Term),
+			humanize.FormatUint(status.State.Index),
+			health.ShortDigest(status.State.Digest),
+			humanize.YesNo(status.Ready),
+		})
+	}
+	p.Table([]string{"NODE", "ENDPOINT", "SITE", "ROLE", "LEADER", "TERM", "INDEX", "DIGEST", "READY"}, rows)
+}
+
+// showResources prints the load, clock, disk and certificate of each node that has responded.
+func showResources(p *command.Page, statuses []*apiv1.NodeStatus) {
+	if len(statuses) == 0 {
+		return
+	}
+	var rows [][]string
+	for _, status := range statuses {
+		var disk, certificate string
+		if status.Disk != nil {
+			disk = health.FormatBytes(status.Disk.FreeBytes) + " (" + health.FormatFreeShare(status.Disk) + ")"
+		}
+		if status.CertificateEnds != nil {
+			certificate = health.FormatExpiry(*status.CertificateEnds)
+		}
+		pipeClock, terminalClock := describeClock(status.Clock)
+		rows = append(rows, []string{
+			status.ID, status.Version, humanize.FormatUint(health.UnappliedEntries(status.Consensus)),
+			noun.FormatLastContact(status.Consensus.LastContactMs), strconv.Itoa(status.Queue.Waiting),
+			pipeClock, terminalClock, disk, certificate,
+		})
+	}
+	p.Line("")
+	// The column "CLOCK|" appears only in a pipe, and "|CLOCK" only on a terminal.
+	p.Table([]string{
+		"NODE", "VERSION", "TO APPLY", "LAST CONTACT", "WAITING", "CLOCK|", "|CLOCK", "DISK FREE", "CERTIFICATE",
+	}, rows)
+}
+
+// describeClock returns the state of a clock in the released words, which scripts parse, and in clearer ones.
+func describeClock(clock *apiv1.ClockStatus) (forPipe, forTerminal string) {
+	switch {
+	case clock == nil:
+		return "", ""
+	case clock.Believed:
+		return "believed", "in sync"
+	}
+	return "not believed", "not in sync"
+}
+
+// Members is `licet cluster members`.
+func Members() *cli.Command {
+	return command.Verb{
+		Name:  "members",
+		Usage: "list the members of the cluster, with their role, health and clock",
+		Flags: command.WatchFlags(),
+		Run:   listMembers,
+	}.Command()
+}
+
+func listMembers(s *command.Session) error {
+	read := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.MemberList], error) {
+		return c.Members(s.Ctx())
+	}
+	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.MemberList) {
+		p.Table(noun.MemberColumns.List(list.Members))
+		problems := health.MemberProblems(list.Members)
+		if len(problems) > 0 {
+			p.Line("")
+		}
+		showProblems(p, problems)
+	})
+}
+
+// Ready is `licet cluster ready`.
+func Ready() *cli.Command {
+	return command.Verb{
+		Name: "ready", Usage: "check that nodes are ready to serve requests; needs no token",
+		Run: probeEach((*client.Client).Ready, "serves", "is ready"),
+		About: "Exit code 6: at least one of the nodes in --endpoints is not ready or does not respond.\n" +
+			"With -o json the output is {\"ready\": [...]}, a list of the endpoints.",
+	}.Command()
+}
+
+// Alive is `licet cluster alive`.
+func Alive() *cli.Command {
+	return command.Verb{
+		Name: "alive", Usage: "check that nodes are running, for health checks; needs no token",
+		Run: probeEach((*client.Client).Health, "runs", "is running"),
+		About: "A node without a quorum is alive but not ready; restarting it would not help.\n" +
+			"Exit code 6: at least one of the nodes in --endpoints does not respond.\n" +
+			"With -o json the output is {\"alive\": [...]}, a list of the endpoints.",
+	}.Command()
+}
+
+// probeEach returns a command that probes the endpoints in turn, and stops at the first one that fails. After each
+// endpoint, it prints pipeText for scripts, or terminalText on a terminal.
+func probeEach(
+	probe func(*client.Client, context.Context) (*client.Answer[apiv1.Health], error), pipeText, terminalText string,
+) func(*command.Session) error {
+	return func(s *command.Session) error {
+		c, err := s.Client()
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		endpoints := s.NodeEndpoints(c)
+		for _, endpoint := range endpoints {
+			nodeClient, err := c.At(endpoint)
+			if err != nil {
+				return err
+			}
+			if _, err := probe(nodeClient, s.Ctx()); err != nil {
+				return err
+			}
+		}
+		return s.PrintValue(map[string][]string{s.Command.Name: endpoints}, func(p *command.Page) {
+			text := pipeText
+			if p.Short {
+				text = terminalText
+			}
+			for _, endpoint := range endpoints {
+				p.Line("%s %s", command.Sanitise(endpoint), text)
+			}
+		})
+	}
 }

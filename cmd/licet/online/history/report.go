@@ -1,16 +1,28 @@
 package history
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/audit/verify"
 	"github.com/licet/licet/internal/display/chart"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
 	reports "github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/remote"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
 )
@@ -256,4 +268,277 @@ func writeChartFile(s *command.Session, picture chart.Picture, format chart.Form
 		return err
 	}
 	return file.Commit()
+}
+
+// This part has the steps that all `licet report` commands share: reading the query from the flags, running it on the
+// cluster or on local audit files, and printing the result.
+
+// The bounds of --within and --idle.
+const (
+	minFlagDuration = time.Nanosecond
+	maxFlagDuration = 366 * 24 * time.Hour
+)
+
+// readQuery builds the query of a report from the command's name and flags.
+func readQuery(s *command.Session) (query reports.Question, err error) {
+	query = reports.Question{
+		Kind:          s.Command.Name,
+		ShowRealNames: s.Bool("names"),
+		Vendor:        s.String("vendor"),
+		Server:        s.String("server"),
+	}
+	if query.Kind == "recommend" {
+		query.Kind = "verdict" // the API's name
+	}
+	var spanErr, groupingErr, withinErr, idleErr, chartErr, zoneErr error
+	query.Span, spanErr = readSpan(s)
+	query.GroupBy, query.SplitBy, groupingErr = readReportGrouping(s, query.Kind)
+	query.AllowedWait, withinErr = s.Duration("within", replay.DefaultAllowedWait, minFlagDuration, maxFlagDuration)
+	query.IdleAfter, idleErr = s.Duration("idle", reports.DefaultIdle, minFlagDuration, maxFlagDuration)
+	// Check the chart's file (--picture) now, so that a bad name fails before the report is computed.
+	_, chartErr = readChartFormat(s)
+	query.Zone, zoneErr = readZone(s)
+	userErr := applyReportUserFlag(s, &query)
+	if err := cmp.Or(userErr, spanErr, groupingErr, withinErr, idleErr, chartErr, zoneErr); err != nil {
+		return query, err
+	}
+	if query.Kind == "what-if" {
+		err = applyWhatIfFlags(s, &query)
+	}
+	return query, err
+}
+
+// readReportGrouping reads --by and --per. A result is empty if this kind of report doesn't have the flag.
+func readReportGrouping(s *command.Session, kind string) (by, per string, err error) {
+	byChoices, perChoices := reports.Choices(kind)
+	var byErr, perErr error
+	if byChoices != nil {
+		// The console uses "all" to get one value for the whole period. The command line doesn't offer it.
+		byChoices = slices.DeleteFunc(byChoices, func(word string) bool { return word == "all" })
+		by, byErr = readChoice(s, "by", byChoices...)
+	}
+	if perChoices != nil {
+		per, perErr = readChoice(s, "per", perChoices...)
+	}
+	return by, per, cmp.Or(byErr, perErr)
+}
+
+// applyReportUserFlag checks --user, which implies --by user and --names.
+func applyReportUserFlag(s *command.Session, query *reports.Question) error {
+	if !s.IsSet("user") {
+		return nil
+	}
+	conflictsWithBy := s.IsSet("by") && query.GroupBy != "user"
+	if s.String("user") == "" || conflictsWithBy {
+		return s.Usagef("--user needs a name, and can only be combined with --by user")
+	}
+	query.GroupBy = "user"
+	query.ShowRealNames = true
+	return nil
+}
+
+// applyWhatIfFlags checks that a what-if query names a pool, and adds the changes of --seats to the query.
+func applyWhatIfFlags(s *command.Session, query *reports.Question) (err error) {
+	if query.Pool == "" {
+		return s.Usagef("--pool is missing")
+	}
+	text := defaultExtraSeats
+	if s.IsSet("seats") {
+		text = s.String("seats")
+	}
+	if query.SeatChanges, err = reports.ParseChanges(text); err != nil {
+		return s.Usagef("--seats: %v", err)
+	}
+	return nil
+}
+
+// readZone returns the time zone of --zone, or nil without that flag.
+func readZone(s *command.Session) (zone *time.Location, err error) {
+	if s.IsSet("zone") {
+		if zone, err = reports.Zone(s.String("zone")); err != nil {
+			err = s.Usagef("--zone: %v", err)
+		}
+	}
+	return zone, err
+}
+
+// readSpan reads the period, the pool and the product that a report covers. It also checks the names in --vendor and
+// --server.
+func readSpan(s *command.Session) (span core.Span, err error) {
+	span = core.Span{Pool: s.String("pool"), Product: s.String("product")}
+	for _, flag := range []string{"pool", "product", "vendor", "server"} {
+		if err := signed.CheckName("--"+flag, s.String(flag)); err != nil && s.IsSet(flag) {
+			return span, s.Usagef("%v", err)
+		}
+	}
+	span.From, span.To, err = s.Period()
+	return span, err
+}
+
+// reportFaults has the exit status and the next step for each reason why a report can fail.
+var reportFaults = map[string]struct {
+	exit int
+	next string
+}{
+	core.NoEntries:  {command.ExitNotFound, "Choose a later period, or other files."},
+	core.NoPool:     {command.ExitNotFound, "`licet pool list` shows the pools."},
+	core.TooLong:    {command.ExitUsage, "Use --by day or --pool, or choose a shorter period with --from and --to."},
+	core.NoReplay:   {command.ExitRefused, "Choose a different number of seats, pool or period."},
+	core.Unreadable: {command.ExitInternal, "`licet audit verify` shows whether the audit trail is intact."},
+}
+
+// reportAction returns the action of a report command, which reads the query, runs it and passes the result to
+// show.
+func reportAction(show func(*command.Session, reports.Question, *reports.Answer) error) func(*command.Session) error {
+	return func(s *command.Session) error {
+		query, err := readQuery(s)
+		if err != nil {
+			return err
+		}
+		answer, err := runQuery(s, query)
+		if s.Ctx().Err() != nil {
+			return command.Failf(command.ExitInternal, "Choose a shorter period with --from, or one pool with --pool.",
+				"the report was interrupted")
+		}
+		if err != nil {
+			return adviseOnReportError(err)
+		}
+		return show(s, query, answer)
+	}
+}
+
+// adviseOnReportError adds an exit status and a next step to the errors that it knows.
+func adviseOnReportError(err error) error {
+	if fault, ok := errors.AsType[*core.Fault](err); ok {
+		advice := reportFaults[fault.Code]
+		return command.Failf(cmp.Or(advice.exit, command.ExitInternal), advice.next, "%v", fault)
+	}
+	if client.CodeOf(err) == apiv1.CodeRouteNotFound {
+		return command.Failf(command.ExitNotFound,
+			"Use an upgraded node, or run `licet audit export` and use --file.",
+			"this node's version does not support reports")
+	}
+	return err
+}
+
+// runQuery computes a report from the files of --dir or --file, or else requests it from the cluster.
+func runQuery(s *command.Session, query reports.Question) (*reports.Answer, error) {
+	path, err := readTrailPath(s)
+	if err != nil {
+		return nil, err
+	}
+	if path != "" {
+		return runQueryOnFiles(s, query, path)
+	}
+	return runQueryOnCluster(s, query)
+}
+
+// runQueryOnFiles checks the audit files at path, and computes the report from them.
+func runQueryOnFiles(s *command.Session, query reports.Question, path string) (report *reports.Answer, err error) {
+	// The check can't be cancelled, so it runs in a goroutine, and Ctrl-C still ends the command at once.
+	verified := make(chan error, 1)
+	go func() { verified <- checkTrailIntact(path) }()
+	select {
+	case err = <-verified:
+	case <-s.Ctx().Done():
+		err = s.Ctx().Err()
+	}
+	if err != nil {
+		return nil, err
+	}
+	stopIfInterrupted := func(int) error { return s.Ctx().Err() }
+	return reports.Source{Path: path, OnProgress: stopIfInterrupted}.Answer(query)
+}
+
+// runQueryOnCluster requests the report from a node, and shows a progress bar while the node computes it.
+func runQueryOnCluster(s *command.Session, query reports.Question) (report *reports.Answer, err error) {
+	progress := s.NewProgress("reading history", 0, func(n int64) string { return fmt.Sprint(n, " %") })
+	percentShown := 0
+	showProgress := func(percent int) {
+		// A report that is ready at once needs no progress bar.
+		readyAtOnce := percent >= 100 && percentShown == 0
+		if percent > percentShown && !readyAtOnce {
+			progress.Add(int64(percent - percentShown))
+			percentShown = percent
+		}
+	}
+	// command.Read supplies the client. A report is not a client.Answer, so the callback stores it in report instead.
+	_, err = command.Read(s, func(c *client.Client, o []client.ReadOption) (_ *client.Answer[struct{}], err error) {
+		report, err = remote.Ask(s.Ctx(), c, query, showProgress, o...)
+		return nil, err
+	})
+	if percentShown > 0 {
+		progress.Done()
+	}
+	return report, err
+}
+
+// printReport prints a report that consists of one table. value is the JSON output.
+func printReport[T any](
+	s *command.Session, report *reports.Answer, value map[string]any, columns noun.Table[T], rows []T,
+) error {
+	return printPage(s, report, value, func(p *command.Page) { p.Table(columns.List(rows)) })
+}
+
+// printPage prints a report, followed by its notes about missing data. value is the JSON output, and fill writes
+// all other formats.
+func printPage(s *command.Session, report *reports.Answer, value map[string]any, fill func(*command.Page)) error {
+	value["from"] = report.From
+	if len(report.Notes) > 0 {
+		value["notes"] = report.Notes
+	}
+	if report.Currency != "" {
+		value["currency"] = report.Currency
+	}
+	return s.PrintValue(value, func(p *command.Page) {
+		fill(p)
+		s.PrintCaveats(p, report.Notes...)
+	})
+}
+
+// checkTrailIntact rejects files that were altered or truncated, which would silently give wrong statistics.
+func checkTrailIntact(path string) error {
+	summary, err := verify.All([]string{path}, nil)
+	switch {
+	case err != nil:
+		return command.Failf(command.ExitInternal, "", "licet could not read the files: %v",
+			command.ShortenPathError(err))
+	case summary.Damaged():
+		return command.Failf(command.ExitRefused,
+			"`licet audit verify` lists all problems. Use another node's files, or run the report against the cluster.",
+			"%s: the audit trail was altered or truncated: %s", path, summary.Reports[0].Faults[0])
+	}
+	return nil
+}
+
+// readTrailPath returns the path of the audit files from --dir or --file, or "" if neither flag is set.
+func readTrailPath(s *command.Session) (string, error) {
+	dir, file := s.String("dir"), s.String("file")
+	switch {
+	case dir != "" && file != "":
+		return "", s.Usagef("use either --dir or --file")
+	case file != "":
+		if _, err := os.Stat(file); err != nil {
+			return "", s.Usagef("--file: %v", command.ShortenPathError(err))
+		}
+		return file, nil
+	case dir == "":
+		return "", nil
+	}
+	path, err := findAuditDirectory(dir)
+	if err != nil {
+		return "", s.Usagef("--dir: %v", command.ShortenPathError(err))
+	}
+	return path, nil
+}
+
+// readChoice reads a flag that has a fixed set of values. The first choice is the default.
+func readChoice(s *command.Session, flag string, choices ...string) (string, error) {
+	if !s.IsSet(flag) {
+		return choices[0], nil
+	}
+	if value := s.String(flag); slices.Contains(choices, value) {
+		return value, nil
+	}
+	return "", s.Usagef("--%s: %.40q is not one of %s", flag, s.String(flag), strings.Join(choices, ", "))
 }

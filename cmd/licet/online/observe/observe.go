@@ -3,18 +3,26 @@
 package observe
 
 import (
+	"context"
+	"crypto/sha256"
 	"fmt"
 	"os"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/monitoring"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
@@ -168,4 +176,239 @@ func (sum *summary) printFields(p *command.Page) {
 		fields = append(fields, "skipped", line)
 	}
 	p.Fields(fields...)
+}
+
+// logSummary describes the new lines that `licet observe --log` has found in the license server's debug log.
+type logSummary struct {
+	// First is true if the log has never been read before. licet then starts at its end.
+	First      bool      `json:"first,omitempty"`
+	Checkouts  int       `json:"checkouts"`
+	Denials    int       `json:"denials"`
+	Unreadable int       `json:"unreadable,omitempty"`
+	Written    time.Time `json:"written"`
+	// Lacking has the features whose vendor daemon has no checkout in the log so far.
+	Lacking []string `json:"lacking,omitempty"`
+
+	examples []string
+}
+
+// sendWithLog sends the license server's status with the log's new lines. It retries if another `licet observe` has
+// sent lines of the same log meanwhile. If only the log can't be sent, it sets logError, and the caller sends the
+// status alone.
+func (s *sender) sendWithLog(ctx context.Context, c *client.Client) (sum summary, err error) {
+	const attempts = 3
+	for range attempts {
+		sum, err = s.sendLogUpdate(ctx, c)
+		if client.CodeOf(err) != apiv1.CodeLogCursorMoved {
+			break
+		}
+	}
+	switch client.CodeOf(err) {
+	case apiv1.CodeLogCursorMoved:
+		s.logError = command.Failf(command.ExitRefused, "Use --log for this server on only one machine.",
+			"the status was sent without the log, because another observer keeps reading it")
+	case apiv1.CodeRouteNotFound, apiv1.CodeUnsupported, apiv1.CodeBadRequest:
+		s.logError = command.Failf(command.ExitRefused, "Upgrade all nodes, or leave out --log.",
+			"the status was sent without the log, which the cluster can't take: %v", err)
+	}
+	return sum, err
+}
+
+// sendLogUpdate reads the log from the cursor, which is the position that the cluster has stored, and sends the new
+// lines in batches.
+func (s *sender) sendLogUpdate(ctx context.Context, c *client.Client) (sum summary, err error) {
+	cursor, err := c.LogCursor(ctx, s.options.Server)
+	if err != nil {
+		return sum, err
+	}
+	update, err := serverlog.Follow(s.logs, cursor.Value.Cursor, time.Now())
+	if err != nil {
+		s.logError = command.Failf(command.ExitRefused, "Give --log the server's debug log, and let this user read it.",
+			"the status was sent without the log: %v", command.ShortenPathError(err))
+		return sum, nil
+	}
+	options := s.options
+	options.LoggedDaemons = update.Daemons()
+	for _, batch := range s.status.LogBatches(options.Server, update) {
+		options.Log = batch
+		sum, err = s.sendParts(ctx, c, options)
+		// A dry run doesn't move the cursor, so the cluster would reject the next batch.
+		if err != nil || s.dryRun {
+			break
+		}
+	}
+	sum.Log = s.summariseLog(update)
+	return sum, err
+}
+
+func (s *sender) summariseLog(update *serverlog.Update) *logSummary {
+	sum := &logSummary{
+		First:      update.IsFirstRun,
+		Written:    update.LastWrite.UTC(),
+		Unreadable: update.Unreadable.Lines,
+		examples:   update.Unreadable.Examples,
+	}
+	for _, e := range update.Entries {
+		switch {
+		case !serverstatus.Matches(s.options.FeaturePatterns, update.Features[e.FeatureIndex].Name):
+		// --features excludes this feature.
+		case e.Kind == serverlog.Checkout:
+			sum.Checkouts++
+		case e.Kind.IsDenial():
+			sum.Denials++
+		}
+	}
+	for _, f := range s.status.Features {
+		if serverstatus.Matches(s.options.FeaturePatterns, f.Name) && !f.IsLogged(update.Daemons()) {
+			sum.Lacking = append(sum.Lacking, f.FullName())
+		}
+	}
+	slices.Sort(sum.Lacking)
+	return sum
+}
+
+// fields returns the names and values that the command prints. sum may be nil.
+func (sum *logSummary) fields() []string {
+	if sum == nil {
+		return nil
+	}
+	news := humanize.Plural(sum.Checkouts, "new checkout") + ", " + humanize.Plural(sum.Denials, "new denial")
+	if sum.First {
+		news = "followed from now on"
+	}
+	fields := []string{"log", news}
+	switch {
+	case time.Since(sum.Written) > serverlog.SilentAfter:
+		fields = append(fields, "not logged", "the log was last written on "+sum.Written.Format(time.DateOnly)+
+			"; check that the server still writes to it")
+	case len(sum.Lacking) > 0:
+		fields = append(fields, "not logged",
+			humanize.AbbreviateList(sum.Lacking)+": the log has no checkout of that vendor daemon yet")
+	}
+	if sum.Unreadable > 0 {
+		fields = append(fields, "unreadable",
+			humanize.Plural(sum.Unreadable, "line")+": "+strings.Join(sum.examples, "; "))
+	}
+	return fields
+}
+
+// sender sends one status of a license server to the cluster, with the new lines of the server's log.
+type sender struct {
+	status  serverstatus.Status
+	options serverstatus.Options
+	// logs has the patterns of --log.
+	logs      []string
+	requestID string
+	dryRun    bool
+	// logError is the reason why the status was sent without the log.
+	logError error
+}
+
+func (s *sender) send(ctx context.Context, c *client.Client) (*client.Answer[summary], error) {
+	if err := s.checkFeatures(); err != nil {
+		return nil, err
+	}
+	if len(s.logs) > 0 {
+		// sendWithLog sets s.logError if the log can't be sent. In that case, go on to send the status alone, because
+		// queued jobs depend on it.
+		sum, err := s.sendWithLog(ctx, c)
+		if s.logError == nil {
+			return &client.Answer[summary]{Value: sum}, err
+		}
+	}
+	sum, err := s.sendParts(ctx, c, s.options)
+	return &client.Answer[summary]{Value: sum}, err
+}
+
+// checkFeatures fails if --features matches none of the server's features. Otherwise, a typing error in the flag would
+// stop the monitoring of all of them.
+func (s *sender) checkFeatures() error {
+	parts, _ := s.status.ObservationParts(s.options)
+	ignored := 0
+	for _, part := range parts {
+		if slices.ContainsFunc(part.Features, func(f apiv1.ObservedFeature) bool { return !f.Ignored }) {
+			return nil
+		}
+		ignored += len(part.Features)
+	}
+	// The flag is also correct if it matches a feature whose seat counts could not be read this time.
+	matchesUnreadable := func(f serverstatus.Skipped) bool {
+		return f.Unreadable && serverstatus.Matches(s.options.FeaturePatterns, f.Name)
+	}
+	if ignored == 0 || slices.ContainsFunc(s.status.Skipped, matchesUnreadable) {
+		return nil
+	}
+	return command.Failf(command.ExitRefused, "Check the spelling. Nothing has changed.",
+		"--features %s matches none of the server's %d counted features",
+		strings.Join(s.options.FeaturePatterns, ","), ignored)
+}
+
+// sendParts sends the status, in several requests if it is large, and adds up the results.
+func (s *sender) sendParts(ctx context.Context, c *client.Client, options serverstatus.Options) (summary, error) {
+	parts, skipped := s.status.ObservationParts(options)
+	sum := summary{Server: options.Server}
+	for _, part := range parts {
+		result, err := s.sendPart(ctx, c, part, options.Log)
+		if err != nil {
+			return sum, err
+		}
+		sum.add(part, result)
+	}
+	for _, f := range skipped {
+		sum.Skipped = append(sum.Skipped, fmt.Sprintf("%.100s: %s", f.Name, f.Why))
+	}
+	return sum, nil
+}
+
+func (s *sender) sendPart(
+	ctx context.Context, c *client.Client, part apiv1.Observation, log *apiv1.ObservedLog,
+) (apiv1.Observed, error) {
+	ctx = s.withPartRequestID(ctx, part, log)
+	answer, err := c.Observe(ctx, part)
+	if client.CodeOf(err) == apiv1.CodeBadRequest && log == nil {
+		// A node of an earlier release rejects the fields that it doesn't know.
+		answer, err = c.Observe(ctx, serverstatus.LegacyObservation(part))
+	}
+	switch {
+	case client.CodeOf(err) == apiv1.CodeRouteNotFound:
+		return apiv1.Observed{}, command.Failf(command.ExitRefused, "Upgrade all nodes first.",
+			"this version of the cluster can't monitor license servers")
+	case err != nil:
+		return apiv1.Observed{}, err
+	}
+	return answer.Value, nil
+}
+
+// withPartRequestID gives each request an id of its own if --request-id is set. The id is derived from that flag, and
+// from where the part and the log begin. The first part of a status without a log uses the flag's value unchanged.
+func (s *sender) withPartRequestID(
+	ctx context.Context, part apiv1.Observation, log *apiv1.ObservedLog,
+) context.Context {
+	isFirstWithoutLog := part.From == "" && log == nil
+	if s.requestID == "" || isFirstWithoutLog {
+		return ctx
+	}
+	partKey := part.From
+	if log != nil {
+		partKey += " " + log.From
+	}
+	return client.WithRequestID(ctx, fmt.Sprintf("%x", sha256.Sum256([]byte(s.requestID+" "+partKey))))
+}
+
+// add counts one part's features. It leaves out foreign pools, which were not created by monitoring this server.
+func (sum *summary) add(part apiv1.Observation, result apiv1.Observed) {
+	sum.Stale += result.Stale
+	sum.Foreign = append(sum.Foreign, result.Foreign...)
+	for _, f := range part.Features {
+		switch pool := seats.MonitoredPoolName(part.Server, f.Name); {
+		case f.Ignored:
+			sum.Ignored++
+		case slices.Contains(result.Ended, pool):
+			sum.Skipped = append(sum.Skipped, f.Name+": its pool has expired")
+		case !slices.Contains(result.Foreign, pool):
+			sum.Pools++
+			sum.Issued += f.Issued
+			sum.InUse += f.InUse
+		}
+	}
 }

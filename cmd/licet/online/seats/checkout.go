@@ -1,9 +1,12 @@
 package seats
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -12,6 +15,9 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 func checkoutFlags() []cli.Flag {
@@ -160,4 +166,293 @@ func explainInterruptedWait(s *command.Session, err error, ticketID uint64) erro
 		failure.Next = "Leave the queue with `licet checkin --handle-file " + command.Sanitise(file) + "`."
 	}
 	return failure
+}
+
+// This part prints the result of a checkout: a lease, or a ticket if the request waits in the queue.
+
+// printCheckout prints the lease or the ticket that a checkout got. With --out, it saves the secret to that file.
+func printCheckout(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]) error {
+	secret, kind := checkoutSecret(s, answer.Value)
+	file := s.String("out")
+	if file != "" && secret != "" {
+		if err := s.Save(file, []byte(secret+"\n"), command.SecretMode); err != nil {
+			next := "The checkout itself succeeded. Fix --out, and run the command again with --request-id " +
+				answer.RequestID + " to get the " + kind + "."
+			return command.Failf(command.ExitInternal, next, "%v", err)
+		}
+	}
+	err := command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.CheckoutDone) {
+		showCheckout(p, result)
+		if secret != "" {
+			showSecret(s, p, result)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return checkGranted(s, answer, cmp.Or(file, s.String("handle-file")))
+}
+
+// checkoutSecret returns the secret of a checkout, and its kind. A borrowed seat has a signed "token", which works
+// offline. Any other lease, and a ticket in the queue, has a "handle".
+func checkoutSecret(s *command.Session, result apiv1.CheckoutDone) (secret, kind string) {
+	switch {
+	case result.Lease != nil && result.Lease.Borrow:
+		return s.WithProof(result.Lease.Proof+" "+result.Lease.SignedValidity, result.Lease.Token), "token"
+	case result.Lease != nil:
+		return command.Sanitise(result.Lease.Handle), "handle"
+	case result.Ticket != nil:
+		return command.Sanitise(result.Ticket.Handle), "handle"
+	}
+	return "", ""
+}
+
+func showCheckout(p *command.Page, result apiv1.CheckoutDone) {
+	switch {
+	case result.Lease != nil && p.Brief:
+		confirmLease(p, *result.Lease)
+	case result.Lease != nil:
+		showLease(p, *result.Lease)
+	case result.Ticket != nil && p.Brief:
+		p.Confirm("create", "ticket %d in the queue of pool %s", result.Ticket.ID, result.Ticket.Pool)
+	case result.Ticket != nil:
+		showTicket(p, *result.Ticket)
+	}
+}
+
+// showSecret prints the handle or the token, or says which file has it. For an ordinary lease, brief output shows the
+// command that checks it in instead.
+func showSecret(s *command.Session, p *command.Page, result apiv1.CheckoutDone) {
+	secret, kind := checkoutSecret(s, result)
+	outFile := command.Sanitise(s.String("out"))
+	handleFile := command.Sanitise(s.String("handle-file"))
+	// fileHasID is true if --handle-file has the id of the lease or the ticket as well as its handle. The kind is
+	// kindBare if the file has only a handle, or if there is no file.
+	fileHasID := peekHandleFile(s).kind != kindBare
+	if p.Brief && result.Lease != nil && !result.Lease.Borrow {
+		switch secretFile := cmp.Or(outFile, handleFile); {
+		case fileHasID:
+			p.Line("Check it in with: licet checkin --handle-file %s", handleFile)
+		case secretFile != "":
+			p.Line("Check it in with: licet checkin %d --handle-file %s", result.Lease.ID, secretFile)
+		default:
+			p.Line("Check it in with: LICET_HANDLE=%s licet checkin %d", secret, result.Lease.ID)
+		}
+		return
+	}
+	switch {
+	case outFile != "":
+		p.Paragraph("The %s is in %s.", kind, outFile)
+	case fileHasID:
+		p.Paragraph("The %s is in %s.", kind, handleFile)
+	case handleFile != "":
+		// `licet queue claim` has read the ticket's handle from this file, and the lease has the same handle.
+		p.Paragraph("The %s is in %s, as before.", kind, handleFile)
+	default:
+		p.Paragraph("%s\n%s", kind, secret)
+	}
+}
+
+func confirmLease(p *command.Page, lease apiv1.Lease) {
+	granted := humanize.JoinNonEmpty(
+		", seat ",
+		noun.DescribeSeats(lease.Product, lease.Project, lease.Count),
+		noun.SeatNames(lease),
+	)
+	until := humanize.FormatTime(lease.Ends) + " unless it is renewed"
+	if lease.Borrow {
+		until = humanize.FormatTime(lease.Ends) + ", for offline use"
+	}
+	p.Confirm("grant", "%s from pool %s to %s as lease %d, until %s", granted, lease.Pool, lease.User, lease.ID, until)
+}
+
+// checkGranted returns an error if the request is still in the queue, or if the proof for --proof is missing. file is
+// where the handle was saved, or "".
+func checkGranted(s *command.Session, answer *client.Answer[apiv1.CheckoutDone], file string) error {
+	if lease := answer.Value.Lease; lease != nil && lease.Token != "" && lease.Proof == "" && s.Bool("proof") {
+		return command.NoProofError("the token of lease " + humanize.FormatUint(lease.ID))
+	}
+	if ticket := answer.Value.Ticket; ticket != nil && ticket.State == apiv1.TicketStateWaiting && !answer.DryRun {
+		next := fmt.Sprintf("Wait with `licet queue wait %d`, "+
+			"and claim the seats with `licet queue claim %d --handle-file %s`.",
+			ticket.ID, ticket.ID, cmp.Or(command.Sanitise(file), "FILE"))
+		return command.Failf(command.ExitQueued, next,
+			"no seats yet: ticket %d is waiting in the queue with %d ahead of it%s", ticket.ID, ticket.Ahead,
+			seatrequest.CommaClause(noun.FormatEstimatedWait(*ticket)))
+	}
+	return nil
+}
+
+// Checkin is `licet checkin`.
+func Checkin() *cli.Command {
+	return command.Verb{
+		Name: "checkin", Usage: "check in a seat that you checked out or borrowed", Args: []string{"[LEASE|TOKEN]"},
+		Flags: command.WriteFlags(handleFlag()), Run: checkin, BriefInPipes: true,
+		About: "Pass the --handle-file that you gave to `licet checkout`. licet ends the lease, or leaves the\n" +
+			"queue if the checkout was still waiting. It is not an error if there is nothing left to check in.\n" +
+			"With any other handle, such as one from --out, also pass the lease's number.\n" +
+			"To return a borrowed seat, pass its token or a file that contains it (- reads standard input).\n" +
+			"To take back somebody else's seat, use `licet lease revoke`.",
+	}.Command()
+}
+
+// checkin releases a seat. The argument is a lease's number, a handle file or a borrow token, and can be omitted if
+// --handle-file names the lease. A handle is the secret that a checkout returns.
+func checkin(s *command.Session) error {
+	if len(s.Args) == 0 {
+		handle, err := readNumberedHandle(s)
+		if err != nil {
+			return err
+		}
+		return checkinHandle(s, handle)
+	}
+	_, statErr := os.Stat(s.Args[0])
+	// A number means a lease, unless a file has that name and the user gave no handle. The file then holds a token.
+	isNumber := humanize.IsDigits(humanize.StripSeparators(s.Args[0]))
+	isTokenFile := statErr == nil && !hasHandle(s)
+	if isNumber && !isTokenFile {
+		return checkinLease(s)
+	}
+	return checkinFileOrToken(s)
+}
+
+// checkinFileOrToken handles an argument that is a borrow token, or a file with a token or a handle.
+func checkinFileOrToken(s *command.Session) error {
+	// readErr is checked last, because the usage error gives better advice for a mistyped argument.
+	text, readErr := s.ReadInlineOrFile("TOKEN", s.Args[0])
+	// A handle file has the form KIND:NUMBER:SECRET. Any other text parses as kindBare.
+	if handle := parseHandle([]byte(text)); handle.kind != kindBare {
+		return checkinHandle(s, handle)
+	}
+	mayContainToken := strings.Contains(text, "licet-") // every token has this prefix
+	// Under its name from before 0.5.0 (LegacyOutput), the command keeps its old error messages.
+	if !s.LegacyOutput && !mayContainToken {
+		return command.Usagef("Pass the lease number from `licet lease list` and the handle: "+
+			"`licet checkin LEASE --handle-file FILE`.",
+			"%s: %.60q is neither the number of a lease nor a file with a borrow token", s.Name(), s.Args[0])
+	}
+	if readErr != nil {
+		return readErr
+	}
+	return checkinBorrowToken(s, text)
+}
+
+// checkinBorrowToken returns the borrowed seat whose token is in text.
+func checkinBorrowToken(s *command.Session, text string) error {
+	token, err := s.ExtractDocument("TOKEN", text, signed.BorrowKind)
+	if err != nil {
+		return err
+	}
+	if token == "" {
+		return s.Usagef("TOKEN: %s is empty", s.Args[0])
+	}
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+		return c.ReturnBorrow(ctx, token)
+	}
+	answer, err := command.SendChange(s, send)
+	return printLeaseEnded(s, answer, err)
+}
+
+func checkinLease(s *command.Session) error {
+	lease, err := readLease(s)
+	if err != nil {
+		return err
+	}
+	if !hasHandle(s) {
+		return command.Usagef("Pass the handle with --handle-file or LICET_HANDLE. If you don't have it, "+
+			"an administrator can run `licet lease revoke "+humanize.FormatUint(lease.id)+"`.",
+			"%s: --handle-file is missing; checking in lease %d requires the handle from its checkout",
+			s.Name(), lease.id)
+	}
+	return checkinHandle(s, lease)
+}
+
+// checkinHandle releases whatever a checkout has got, so that a pipeline needs only one command to clean up.
+func checkinHandle(s *command.Session, handle savedHandle) error {
+	switch handle.kind {
+	case kindNone:
+		return s.PrintValue(map[string]bool{"already": true}, func(p *command.Page) {
+			p.Line("There is nothing to check in, because the checkout saved no lease or ticket.")
+		})
+	case kindTicket:
+		leave := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.TicketLeft], error) {
+			return c.LeaveQueue(ctx, handle.id, handle.secret)
+		}
+		answer, err := command.SendChange(s, leave)
+		return printTicketLeft(s, answer, err)
+	}
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+		return c.Return(ctx, handle.id, handle.secret)
+	}
+	answer, err := command.SendChange(s, send)
+	return printLeaseEnded(s, answer, err)
+}
+
+// Project is `licet lease project`.
+func Project() *cli.Command {
+	return command.Group("project", "list and convert the projects that use project tokens",
+		command.Verb{
+			Name:  "list",
+			Usage: "list the open projects of a pool",
+			Args:  []string{"POOL"},
+			Flags: command.ViewFlags(),
+			Run:   projectList,
+		}.Command(),
+		command.Verb{
+			Name:  "convert",
+			Usage: "switch an open project to a product with another model (mono or team)",
+			Args:  []string{"POOL", "PROJECT", "PRODUCT"},
+			Run:   projectConvert,
+			Flags: command.WriteFlags(
+				&cli.StringFlag{Name: "lease", Usage: "`LEASE` of a connection to the project"},
+				handleFlag(),
+			),
+			About: "A project with more than one connection can't switch to a mono product.\n" +
+				"Unless you manage the pool, pass the lease and the handle of your own connection.",
+		}.Command(),
+	)
+}
+
+func projectList(s *command.Session) error {
+	pool, err := poolName(s)
+	if err != nil {
+		return err
+	}
+	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ProjectList], error) {
+		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.ProjectList], error) {
+			return c.Projects(s.Ctx(), pool, after, 0, o...)
+		}, func(l *apiv1.ProjectList) string { return l.Next })
+	}
+	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.ProjectList) {
+		command.PrintList(p, noun.ProjectColumns, list.Projects)
+	})
+}
+
+func projectConvert(s *command.Session) error {
+	pool, err := poolName(s)
+	if err != nil {
+		return err
+	}
+	if err := signed.CheckName("PRODUCT", s.Args[2]); err != nil {
+		return s.Usagef("%v", err)
+	}
+	conversion := apiv1.Conversion{Project: s.Args[1], Product: s.Args[2]}
+	if s.IsSet("lease") || s.IsSet("handle-file") {
+		if conversion.Lease, err = humanize.ParseUint(s.String("lease"), 1, humanize.MaxSafeInteger); err != nil {
+			return s.Usagef("--lease: %v", err)
+		}
+		if conversion.Handle, err = readSecret(s); err != nil {
+			return err
+		}
+	}
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Project], error) {
+		return c.ConvertProject(ctx, pool, conversion)
+	}
+	return command.ChangeAndPrint(s, send, func(p *command.Page, project apiv1.Project) {
+		if p.Brief {
+			p.Confirm("convert", "project %s to product %s", project.Project, project.Product)
+		} else {
+			p.Fields(noun.ProjectColumns.Details(project)...)
+		}
+	})
 }

@@ -3,6 +3,8 @@ package seats
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -16,7 +18,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This file has the commands borrow and return of licet-seat, the program for end users. Borrowed seats work offline,
+// This part has the commands borrow and return of licet-seat, the program for end users. Borrowed seats work offline,
 // so they are stored on this host, where desktop.Open gives access to them.
 
 func connectionFileFlag() cli.Flag {
@@ -286,4 +288,215 @@ func printReturned(s *command.Session, leases []apiv1.Lease) error {
 				l.ID, l.Pool)
 		}
 	})
+}
+
+// A computer without a network borrows a seat through files. It writes a request file (writeRequest), a connected
+// computer exchanges that for a response file (sendRequest), and the offline computer loads the response
+// (loadResponse). Returning the seat works likewise, with writeReturn and sendReturn.
+
+// transferFileMode keeps the files from other users, because their tokens can return a seat.
+const transferFileMode = 0o600
+
+// readTransferFile reads the request, response or return file that a flag names. The file identifies the seat, so
+// the flags that describe a seat or another step are rejected, except those in allowed.
+func readTransferFile(s *command.Session, flag string, allowed ...string) ([]byte, error) {
+	if len(s.Args) > 0 {
+		return nil, s.Usagef("omit %.60q: the --%s file already names the product", s.Args[0], flag)
+	}
+	for _, name := range []string{
+		"days", "count", "groups", "cost-centre", "move", "move-from", "pool", "user", "client",
+		"request", "for", "load", "out",
+	} {
+		if s.IsSet(name) && name != flag && !slices.Contains(allowed, name) {
+			return nil, s.Usagef("--%s can't be used with --%s", name, flag)
+		}
+	}
+	s.Vendor = s.String("vendor")
+	return s.ReadFile("--"+flag, s.String(flag), command.MaxInputSize)
+}
+
+// explainFileError is like seatrequest.ForEndUser. It keeps the advice about a bad file, which names the right command.
+func explainFileError(err error) error {
+	var e *client.Error
+	if errors.As(err, &e) && e.Code == desktop.CodeBadFile {
+		return &command.Failure{Exit: command.ExitRefused, Code: string(e.Code), Detail: e.Detail, Next: e.Next}
+	}
+	return seatrequest.ForEndUser(err)
+}
+
+func writeRequest(s *command.Session, r desktop.Request) error {
+	file, err := desktop.Open(s.Getenv).WriteRequest(s.Ctx(), r)
+	if err != nil {
+		return seatrequest.ForEndUser(err)
+	}
+	name := s.String("request")
+	if err := s.Save(name, file, transferFileMode); err != nil {
+		return err
+	}
+	return s.PrintValue(map[string]string{"file": name}, func(p *command.Page) {
+		p.Line("The request is in %s. On a connected machine, "+
+			"run `licet-seat borrow --for %[1]s --out RESPONSE`.", name)
+	})
+}
+
+// sendRequest runs on the connected computer. It borrows the seat for a request file, and writes the response
+// file.
+func sendRequest(s *command.Session) error {
+	request, err := readTransferFile(s, "for", "out")
+	if err != nil {
+		return err
+	}
+	name := s.String("out")
+	if name == "" {
+		return s.Usagef("--out is missing: name the response file")
+	}
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	// A file that can't be written should fail before a seat is taken.
+	out, err := s.OpenOutput(name, transferFileMode)
+	if err != nil {
+		return command.SaveError(name, err)
+	}
+	defer out.Discard()
+	lease, response, err := desktop.RespondToRequestFile(s.Ctx(), c, request)
+	if err != nil {
+		return adviseMove(explainFileError(err), "write the request again, with %s added to that command.")
+	}
+	if err := out.WriteAndCommit(name, response); err != nil {
+		return err
+	}
+	return printBorrow(s, lease, "Take "+name+" to that computer, and run `licet-seat borrow --load "+name+"` there.")
+}
+
+func loadResponse(s *command.Session) error {
+	response, err := readTransferFile(s, "load")
+	if err != nil {
+		return err
+	}
+	var endpoints []string
+	if c, err := s.Client(); err == nil { // the computer needs no connection file
+		endpoints = c.Endpoints()
+		c.Close()
+	}
+	lease, err := desktop.Open(s.Getenv).Load(s.Ctx(), response, endpoints)
+	if err != nil {
+		return explainFileError(err)
+	}
+	return printBorrow(s, lease, "")
+}
+
+func writeReturn(s *command.Session, r desktop.Request) error {
+	name := s.String("out")
+	write := func(file []byte) error { return s.Save(name, file, transferFileMode) }
+	leases, err := desktop.Open(s.Getenv).WriteReturn(s.Ctx(), r, write)
+	if err != nil {
+		return seatrequest.ForEndUser(err)
+	}
+	return s.PrintValue(toLeaseList(leases), func(p *command.Page) {
+		p.Line("This computer no longer uses %s. To free the seat, "+
+			"run `licet-seat return --for %s` on a connected machine.",
+			r.Checkout.Product, name)
+	})
+}
+
+func sendReturn(s *command.Session) error {
+	file, err := readTransferFile(s, "for")
+	if err != nil {
+		return err
+	}
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	returned, ended, err := desktop.SendReturn(s.Ctx(), c, file)
+	if err != nil {
+		return explainFileError(err)
+	}
+	if len(returned) == 0 && len(ended) > 0 {
+		s.Note("lease %s had already ended, so this file freed no seat. If the offline computer has not loaded its "+
+			"latest response file, the seat is still borrowed: load that file, and return the seat again",
+			humanize.FormatUint(ended[0].ID))
+	}
+	return printReturned(s, returned)
+}
+
+// freeProduct is a product's availability in a pool, without personal data. Free is nil if the nodes' version
+// doesn't report it.
+type freeProduct struct {
+	Pool    string  `json:"pool"`
+	Product string  `json:"product"`
+	Free    *uint64 `json:"free,omitempty"`
+	Used    uint64  `json:"used"`
+	Waiting uint64  `json:"waiting"`
+}
+
+// desktopFree shows how many seats are free in the pools that the caller's token can use. A caller who is a person
+// gets the output of `licet lease mine --free` instead.
+func desktopFree(s *command.Session) error {
+	s.Vendor = s.String("vendor")
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	principal, err := c.Principal(s.Ctx())
+	if err != nil {
+		return seatrequest.ForEndUser(err)
+	}
+	if seatrequest.IsPerson(principal.Value) {
+		return seatrequest.ForEndUser(mineFree(s))
+	}
+	pools, err := readAccessiblePools(s, c, principal.Value)
+	if err != nil {
+		return seatrequest.ForEndUser(err)
+	}
+	products := []freeProduct{}
+	var rows [][]string
+	for _, pool := range pools {
+		for _, name := range slices.Sorted(maps.Keys(pool.Definition.Products)) {
+			use := pool.Use.Products[name]
+			free := ""
+			if use.Free != nil {
+				free = humanize.FormatUint(*use.Free)
+			}
+			products = append(products, freeProduct{pool.Definition.Name, name, use.Free, use.Used, use.Waiting})
+			rows = append(rows, []string{
+				pool.Definition.Name, name, free, humanize.FormatUint(use.Used), humanize.FormatUint(use.Waiting),
+			})
+		}
+	}
+	return s.PrintValue(map[string]any{"products": products}, func(p *command.Page) {
+		p.Table([]string{"POOL", "PRODUCT", "FREE", "IN USE", "WAITING"}, rows)
+	})
+}
+
+// readAccessiblePools returns the pools that a token can use. If the token names its pools, they are read one by
+// one, because a client token may not list pools.
+func readAccessiblePools(
+	s *command.Session, c *client.Client, principal apiv1.Principal,
+) (pools []apiv1.Pool, err error) {
+	if len(principal.Pools) > 0 {
+		for _, name := range principal.Pools {
+			answer, err := c.Pool(s.Ctx(), name)
+			if client.CodeOf(err) == apiv1.CodePoolNotFound {
+				continue
+			}
+			if err != nil {
+				return nil, err
+			}
+			pools = append(pools, answer.Value)
+		}
+		return pools, nil
+	}
+	for pool, err := range c.AllPools(s.Ctx(), "") {
+		if err != nil {
+			return nil, err
+		}
+		pools = append(pools, pool)
+	}
+	return pools, nil
 }

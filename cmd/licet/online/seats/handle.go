@@ -2,13 +2,17 @@ package seats
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/internal/input/text"
 )
 
@@ -132,4 +136,119 @@ func withHandle(s *command.Session, o []client.ReadOption) ([]client.ReadOption,
 	}
 	handle, err := readSecret(s)
 	return append(o, client.WithHandle(handle)), err
+}
+
+// prepareHandleFile checks the --handle-file of a checkout, and names the request after the CI job. The file stores
+// the lease's number and secret (its handle), so that a later step of a CI pipeline can check the seat in. A
+// placeholder is written before the request is sent. A wrong path then fails before a seat is taken, and the check-in
+// finds a file even after a denial.
+func prepareHandleFile(s *command.Session, request *apiv1.Checkout) error {
+	if !s.IsSet("handle-file") {
+		return nil
+	}
+	file := s.String("handle-file")
+	switch {
+	case file == "" || file == "-":
+		return s.Usagef("--handle-file needs the name of a file")
+	case s.IsSet("borrow-days"):
+		return s.Usagef("borrowed seats have a token instead of a handle; save it with --out, not --handle-file")
+	case s.IsSet("out"):
+		return s.Usagef("pass either --handle-file or --out, not both")
+	case filepath.Clean(file) == filepath.Clean(s.String("env-file")):
+		return s.Usagef("--handle-file and --env-file must be different files")
+	}
+	if request.Job == "" {
+		request.Job = seatrequest.CIJob(s.Getenv)
+	}
+	previous := peekHandleFile(s)
+	switch {
+	case previous.kind == kindBare && !s.Bool("dry-run"):
+		// The file is missing or names no lease or ticket, so it can be overwritten.
+		placeholder := savedHandle{kind: kindNone}
+		return placeholder.save(s)
+	case s.IsSet("request-id"):
+		// A retry with the same id gets the same lease or ticket again.
+	case previous.kind == kindLease:
+		return checkLeaseEnded(s, previous)
+	case previous.kind == kindTicket && !s.Bool("dry-run"):
+		return cancelEarlierTicket(s, previous)
+	}
+	return nil
+}
+
+// peekHandleFile returns the content of --handle-file if that is a readable regular file, and otherwise the zero
+// value, whose kind is kindBare.
+func peekHandleFile(s *command.Session) savedHandle {
+	file := s.String("handle-file")
+	if info, err := os.Stat(file); file == "-" || err != nil || !info.Mode().IsRegular() {
+		return savedHandle{}
+	}
+	handle, _ := readHandle(s) // it is zero after an error
+	return handle
+}
+
+// checkLeaseEnded fails if the cluster confirms that a lease is active, because nobody could check that lease in once
+// its handle file is overwritten. If the cluster doesn't respond, the checkout reports that or waits.
+func checkLeaseEnded(s *command.Session, lease savedHandle) error {
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	// A dry run of a check-in tells whether the lease has already ended.
+	answer, err := c.Return(client.WithDryRun(s.Ctx()), lease.id, lease.secret)
+	if err == nil && !answer.Value.Already {
+		file := s.String("handle-file")
+		return command.Usagef("Run `licet checkin --handle-file "+file+"` first, or choose another file.",
+			"%s: %s has the handle of lease %d, which is still active", s.Name(), file, lease.id)
+	}
+	return nil
+}
+
+// cancelEarlierTicket cancels the ticket of an earlier attempt, so that a retried step doesn't wait behind itself.
+func cancelEarlierTicket(s *command.Session, ticket savedHandle) error {
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	_, _ = c.LeaveQueue(s.Ctx(), ticket.id, ticket.secret) // after an error, the ticket expires by itself
+	return nil
+}
+
+// savePipelineFiles writes the result of a checkout to --handle-file and --env-file, if they are set.
+func savePipelineFiles(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]) error {
+	if answer.DryRun {
+		return nil
+	}
+	lease := answer.Value.Lease
+	var handle savedHandle
+	if lease != nil {
+		handle = savedHandle{kind: kindLease, id: lease.ID, secret: lease.Handle}
+	} else if ticket := answer.Value.Ticket; ticket != nil {
+		handle = savedHandle{kind: kindTicket, id: ticket.ID, secret: ticket.Handle}
+	}
+	var err error
+	if s.IsSet("handle-file") && handle.secret != "" {
+		err = handle.save(s)
+	}
+	if err == nil && s.IsSet("env-file") && lease != nil {
+		err = s.Save(s.String("env-file"), exportVariables(*lease), command.PublicMode)
+	}
+	if err != nil {
+		return command.Failf(command.ExitInternal,
+			"Release it with `licet checkin` if you have its handle file. Otherwise it expires by itself.",
+			"the checkout got %s %d, but %v", handle.kind, handle.id, err)
+	}
+	return nil
+}
+
+// exportVariables returns a script for sh that sets a lease's variables, as `licet run` would.
+func exportVariables(lease apiv1.Lease) []byte {
+	var script []byte
+	for _, variable := range seatrequest.WithLease(nil, "LICET_", lease) {
+		// Quote the whole NAME=value, because the name also comes from the cluster and must not run as shell code.
+		script = fmt.Appendf(script, "export '%s'\n", strings.ReplaceAll(variable, "'", `'\''`))
+	}
+	return script
 }

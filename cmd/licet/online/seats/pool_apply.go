@@ -4,8 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -13,6 +18,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/pooldef"
 	"github.com/licet/licet/internal/humanize"
@@ -302,4 +308,205 @@ func addRetryAdvice(err error, remaining int) error {
 			" left; applying all files again is safe."
 	}
 	return err
+}
+
+// This part sends the steps of `licet pool apply` in one request, so that all pools change or none does. Each step
+// makes one pool match its file.
+
+var errTooManyPools = fmt.Errorf("more than %d pools change", plain.MaxPoolsAtOnce)
+
+// applyBatch sends all steps in one request (rule P12), and stores each step's result. With --dry-run, it also returns
+// what other pools would lose through the change.
+func applyBatch(s *command.Session, c *client.Client, steps []*applyStep) ([]apiv1.PoolLoss, error) {
+	if len(steps) > plain.MaxPoolsAtOnce {
+		return nil, errTooManyPools
+	}
+	var items []apiv1.PoolBatchItem
+	for _, step := range steps {
+		item := apiv1.PoolBatchItem{Definition: step.desired, Create: step.createsPool()}
+		if step.poolExists() {
+			item.Revision = step.current.Revision
+		}
+		items = append(items, item)
+	}
+	ctx := s.Ctx()
+	if s.Bool("dry-run") {
+		ctx = client.WithDryRun(ctx)
+	}
+	answer, err := c.ApplyPools(ctx, items...)
+	if err != nil {
+		return nil, err
+	}
+	if len(answer.Value.Pools) != len(steps) {
+		return nil, fmt.Errorf("the node's response has %d pools instead of %d", len(answer.Value.Pools), len(steps))
+	}
+	for i, step := range steps {
+		step.result = &client.Answer[apiv1.PoolChange]{Value: answer.Value.Pools[i]}
+		step.shortageErr = nil
+		if step.poolExists() && poolChanges(step.current.Definition, step.result.Value.Pool.Definition) == nil {
+			step.result = nil // the pool has not changed after all
+		}
+	}
+	return answer.Value.Losses, nil
+}
+
+// explainBatchFallback says why the steps must be sent one by one. It returns "" if that would not avoid err.
+func explainBatchFallback(err error) string {
+	if errors.Is(err, errTooManyPools) {
+		return err.Error()
+	}
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
+		return ""
+	}
+	_, exceedsLimit := e.Facts["limit"] // Facts are the error's details, by name
+	switch {
+	case e.Code == apiv1.CodeRouteNotFound:
+		return "the node runs an older version"
+	case e.Code == apiv1.CodeUnsupported:
+		return "the cluster's upgrade is not finalised yet"
+	case e.Code == apiv1.CodeBodyTooLarge, e.Code == apiv1.CodeInvalid && exceedsLimit:
+		return "the files are too large for one request"
+	}
+	return ""
+}
+
+// annotateBatchError adds the name of the file that made the cluster reject the batch.
+func annotateBatchError(steps []*applyStep, err error) error {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
+		return err
+	}
+	rejectedPool := e.Facts["definition"]
+	for _, step := range steps {
+		if rejectedPool == apiv1.Text(step.desired.Name) {
+			if len(steps) > 1 {
+				e.Detail += " This takes the other files into account. No pool was changed."
+			}
+			return step.annotateError(err)
+		}
+	}
+	const noFilesLeft = 0
+	return addRetryAdvice(err, noFilesLeft)
+}
+
+// This part finds and reads the pool files of `licet pool apply`.
+
+// expandPoolFiles replaces directories by their files.
+func expandPoolFiles(s *command.Session, names []string) (files []string, err error) {
+	if len(names) == 0 {
+		return nil, s.Usagef("-f FILE is missing")
+	}
+	for _, name := range names {
+		if info, err := os.Stat(name); err != nil || !info.IsDir() {
+			files = append(files, name)
+			continue
+		}
+		entries, err := os.ReadDir(name)
+		if err != nil {
+			return nil, s.Usagef("%v", command.ShortenPathError(err))
+		}
+		entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool {
+			return e.IsDir() || !hasPoolExtension(e.Name()) || strings.HasPrefix(e.Name(), ".")
+		})
+		if len(entries) == 0 {
+			return nil, s.Usagef("the directory %s has no .yaml, .yml or .json file", name)
+		}
+		for _, e := range entries {
+			files = append(files, filepath.Join(name, e.Name()))
+		}
+	}
+	return files, nil
+}
+
+// readSteps parses each file into a step. It reports the errors of all files at once.
+func readSteps(s *command.Session, c *client.Client, files []string) (steps []*applyStep, err error) {
+	defaults, err := pooldef.Defaults(s.Ctx(), c)
+	if err != nil {
+		return nil, err
+	}
+	var errs []error
+	fileByPool := map[string]string{}
+	for _, file := range files {
+		d, err := poolfile.Read(s, file, defaults)
+		switch {
+		case err != nil:
+			errs = append(errs, err)
+		case fileByPool[d.Name] != "":
+			errs = append(errs,
+				fmt.Errorf("%s: pool %s is already defined in %s", file, d.Name, fileByPool[d.Name]))
+		default:
+			fileByPool[d.Name] = file
+			steps = append(steps, &applyStep{file: file, desired: *d})
+		}
+	}
+	if errs != nil {
+		return nil, command.Usagef("Nothing was changed. `licet pool example` prints a pool file with every field.",
+			"%v", errors.Join(errs...))
+	}
+	return steps, nil
+}
+
+// This part prints the steps of `licet pool apply`. Each step makes one pool match its file. A step has no result if
+// its pool doesn't change, or if its dry run lacked seats that another step may free (shortageErr).
+
+// stepOutput is the JSON output for one step.
+type stepOutput struct {
+	Pool string `json:"pool"`
+	File string `json:"file"`
+	// Action is create, update or none.
+	Action   string        `json:"action"`
+	Changes  []noun.Change `json:"changes,omitempty"`
+	Warnings []string      `json:"warnings,omitempty"`
+}
+
+// printSteps prints what each step did or would do. It wraps the steps in an Answer, whose Raw is the JSON output.
+func printSteps(s *command.Session, steps []*applyStep, losses ...apiv1.PoolLoss) (err error) {
+	a := &client.Answer[[]*applyStep]{Value: steps}
+	a.DryRun = s.Bool("dry-run")
+	list := []stepOutput{}
+	for _, step := range steps {
+		output := stepOutput{Pool: step.desired.Name, File: step.file, Action: "none"}
+		switch {
+		case step.createsPool():
+			output.Action = "create"
+		case step.shortageErr != nil:
+			output.Action = "update"
+		case step.result != nil:
+			output.Action = "update"
+			output.Changes = updateResult{step.result, step.current.Definition}.changes()
+			output.Warnings = step.result.Value.Warnings
+		}
+		list = append(list, output)
+	}
+	if a.Raw, err = json.Marshal(map[string]any{"pools": list}); err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, steps []*applyStep) {
+		for _, step := range steps {
+			step.show(p)
+		}
+		if lines := noun.DescribeLosses(losses); len(lines) > 0 {
+			p.Paragraph("%s", strings.Join(lines, "\n"))
+		}
+	})
+}
+
+func (step *applyStep) show(p *command.Page) {
+	name := step.desired.Name
+	switch {
+	case step.shortageErr != nil:
+		f, _ := command.AsFailure(step.shortageErr)
+		p.Line("Pool %s can't be checked until the other pools have been changed. With their current settings: %s",
+			name, command.Sanitise(f.Detail))
+	case step.createsPool():
+		showCreated(p, step.result.Value)
+	case step.result == nil:
+		p.ConfirmUpdate("pool "+name, nil)
+	default:
+		showUpdate(p, updateResult{step.result, step.current.Definition})
+	}
+	if step.poolExists() {
+		showInactive(p, *step.current)
+	}
 }

@@ -1,11 +1,15 @@
 package seats
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"maps"
+	"os"
 	"slices"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -236,5 +240,242 @@ func noteUnknownGroups(s *command.Session, c *client.Client, before, after apiv1
 			s.Note("pool %s: there is no group %s yet; create it with `licet group create %[2]s --user USER`",
 				after.Name, group)
 		}
+	}
+}
+
+const editHeader = `# Save this file and close the editor to update the pool. Deleting a line removes the rule or restores the default.
+# "licet pool example" explains every field.
+`
+
+func editVerb() *cli.Command {
+	return command.Verb{
+		Name: "edit", Usage: "open a pool's file in your editor, and apply your changes", Args: []string{"POOL"},
+		Flags: []cli.Flag{command.DryRunFlag()}, Run: poolEdit, BriefInPipes: true,
+		About: "The editor is $VISUAL, $EDITOR or vi (on Windows, Notepad). If the changes can't be applied,\n" +
+			"licet keeps the file and tells you where.",
+	}.Command()
+}
+
+// poolEdit writes a pool to a temporary file (the draft), opens the editor, and applies the result. It keeps the draft
+// if it has changes that were not applied.
+func poolEdit(s *command.Session) error {
+	pool, err := poolName(s)
+	if err != nil {
+		return err
+	}
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	current, err := c.Pool(s.Ctx(), pool)
+	if err != nil {
+		return err
+	}
+	original := append([]byte(editHeader), poolfile.Print(current.Value.Definition)...)
+	file, err := writeDraft(pool, original)
+	if err != nil {
+		return err
+	}
+	err = runEditor(s, file)
+	if err == nil {
+		err = applyDraft(s, c, file, &current.Value)
+	}
+	removeOrKeepDraft(s, pool, file, original, err)
+	return err
+}
+
+// removeOrKeepDraft removes the draft, unless it has changes that were not applied. It then tells the user where they
+// are. editErr is the error from editing or applying the draft.
+func removeOrKeepDraft(s *command.Session, pool, file string, original []byte, editErr error) {
+	edited, _ := os.ReadFile(file) // a file that is gone has nothing to keep
+	applied := editErr == nil && !s.Bool("dry-run")
+	hasChanges := len(edited) > 0 && !bytes.Equal(edited, original)
+	switch {
+	case applied || !hasChanges:
+		_ = os.Remove(file) // it is a temporary file
+	case client.CodeOf(editErr) == apiv1.CodePoolChanged:
+		// Applying the file would undo the change that somebody else has made meanwhile.
+		s.Note("your changes are in %s. Run `licet pool edit %s` again, and copy them from there", file, pool)
+	default:
+		s.Note("your changes are in %s. To apply them later, run `licet pool apply -f %[1]s`", file)
+	}
+}
+
+func writeDraft(pool string, text []byte) (string, error) {
+	f, err := os.CreateTemp("", "licet-"+pool+"-*.yaml")
+	if err != nil {
+		return "", err
+	}
+	_, err = f.Write(text)
+	return f.Name(), errors.Join(err, f.Close())
+}
+
+func runEditor(s *command.Session, file string) error {
+	editor := cmp.Or(s.Getenv("VISUAL"), s.Getenv("EDITOR"), command.DefaultEditor)
+	// The variable may have arguments, as in "code --wait". Ctrl-C belongs to the editor.
+	c := s.Shell(context.WithoutCancel(s.Ctx()), editor, file)
+	c.Stdin = s.In
+	c.Stdout = s.Out
+	c.Stderr = s.Err
+	if err := c.Run(); err != nil {
+		return command.Usagef("Set EDITOR to your editor, such as nano.",
+			"%s: the editor %.80q failed (%v), so nothing was changed", s.Name(), editor, err)
+	}
+	return nil
+}
+
+// applyDraft applies the edited file, unless somebody else has changed the pool meanwhile. opened is the pool as it
+// was when the editor started.
+func applyDraft(s *command.Session, c *client.Client, file string, opened *apiv1.Pool) error {
+	steps, err := readSteps(s, c, []string{file})
+	if err != nil {
+		return err
+	}
+	if name := opened.Definition.Name; steps[0].desired.Name != name {
+		return s.Usagef("pool %s can't be renamed, so nothing was changed", name)
+	}
+	step := steps[0]
+	step.current = opened
+	if noun.FollowsContracts(opened.Definition) {
+		// The pool takes its size from its contracts. `licet pool apply` would ignore the size in a file, which may be
+		// outdated. This draft is current, so a changed size or a deleted `follow` line is deliberate. A missing
+		// line must become an explicit false, or the cluster would keep the old setting.
+		step.desired.Follow = new(noun.FollowsContracts(step.desired))
+	} else {
+		step.leaveSizeToContracts(s)
+	}
+	return applySteps(s, c, steps)
+}
+
+func moveSeatsVerb() *cli.Command {
+	return command.Verb{
+		Name: "move-seats", Usage: "move seats of a product to another pool of the same contract",
+		Args: []string{"N", "PRODUCT", "POOL"}, Run: moveSeats,
+		Flags: command.WriteFlags(&cli.StringFlag{
+			Name:  "from",
+			Usage: "take the seats from `POOL` (default: the contract's unallocated seats)",
+		}),
+		About: "Either both pools change or neither does, and nobody loses a seat that is in use. In a pool\n" +
+			"with several products, licet sets caps so that the other products keep their number of seats.\n" +
+			"For pools that count units, PRODUCT is the product that grants the units.",
+	}.Command()
+}
+
+func moveSeats(s *command.Session) error {
+	count, err := humanize.ParseUint(s.Args[0], 1, signed.MaxQuantity)
+	if err != nil {
+		return s.Usagef("N: %v", err)
+	}
+	product := s.Args[1]
+	move := apiv1.SeatMove{From: s.String("from"), To: s.Args[2], Seats: count}
+	err = cmp.Or(signed.CheckName("PRODUCT", product), signed.CheckName("POOL", move.To))
+	if err == nil && s.IsSet("from") {
+		err = signed.CheckName("--from", move.From)
+	}
+	if err != nil {
+		return s.Usagef("%v", err)
+	}
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolList], error) {
+		return c.MoveSeats(ctx, product, move)
+	}
+	return command.ChangeAndPrint(s, send, func(p *command.Page, changed apiv1.PoolList) {
+		var rows [][]string
+		for _, pool := range changed.Pools {
+			used, size := noun.ProductUsage(pool, product)
+			rows = append(rows, []string{
+				pool.Definition.Name, product, noun.FormatAmount(pool, size), humanize.FormatUint(used),
+				humanize.FormatUint(pool.Use.Waiting),
+			})
+		}
+		p.Table([]string{"POOL", "PRODUCT", "HAS|CAPACITY", "USED", "WAITING"}, rows)
+		showWarnings(p, changed.Warnings)
+	})
+}
+
+func addContractVerb() *cli.Command {
+	return command.Verb{
+		Name: "add-contract", Usage: "add the seats of another purchase to a pool", Args: []string{"POOL", "CONTRACT"},
+		Flags: command.ReplaceFlags(&cli.StringFlag{
+			Name:  "size",
+			Usage: "set the pool's size to `N` seats, and leave its caps unchanged",
+		}),
+		About: "The pool and its caps grow by the contract's seats that are not allocated to other pools.\n" +
+			"If the contract has not started yet, its seats count from its start date. If it starts just as\n" +
+			"the pool expires, it takes over as a renewal, and the pool's size stays the same.",
+		Run: func(s *command.Session) error {
+			change := func(ctx context.Context, c *client.Client, pool apiv1.Pool) (apiv1.PoolDefinition, error) {
+				if d := pool.Definition; s.IsSet("size") {
+					d.MoreContracts = append(d.MoreContracts, s.Args[1])
+					return d, nil
+				}
+				contract, err := c.Contract(ctx, noun.QualifyContract(pool.Definition.Contract, s.Args[1]))
+				if err != nil {
+					return pool.Definition, err
+				}
+				return noun.WithContract(pool, contract.Value), nil
+			}
+			return changeContracts(s, change)
+		},
+	}.Command()
+}
+
+func removeContractVerb() *cli.Command {
+	return command.Verb{
+		Name: "remove-contract", Usage: "remove a contract from a pool", Args: []string{"POOL", "CONTRACT"},
+		Flags: command.ReplaceFlags(&cli.StringFlag{
+			Name:  "size",
+			Usage: "set the pool's size to `N` seats (default: the current size)",
+		}),
+		About: "Seats in use move to the pool's other contracts. If those contracts don't have enough free\n" +
+			"seats, the command fails and changes nothing.",
+		Run: func(s *command.Session) error {
+			change := func(_ context.Context, _ *client.Client, pool apiv1.Pool) (apiv1.PoolDefinition, error) {
+				d, err := noun.WithoutContract(pool, s.Args[1], time.Now())
+				if err != nil {
+					err = s.Usagef("%v", err)
+				}
+				return d, err
+			}
+			return changeContracts(s, change)
+		},
+	}.Command()
+}
+
+// changeContracts updates a pool with the definition that change returns, and applies --size. It never overwrites
+// a concurrent update (rule E4).
+func changeContracts(
+	s *command.Session, change func(context.Context, *client.Client, apiv1.Pool) (apiv1.PoolDefinition, error),
+) error {
+	pool, err := poolName(s)
+	if err != nil {
+		return err
+	}
+	if err := signed.CheckContractName("CONTRACT", s.Args[1]); err != nil {
+		return s.Usagef("%v", err)
+	}
+	size := uint64(0)
+	if s.IsSet("size") {
+		if size, err = humanize.ParseUint(s.String("size"), 1, signed.MaxQuantity); err != nil {
+			return s.Usagef("--size: %v", err)
+		}
+	}
+	update, err := updatePool(s, pool, func(c *client.Client, current apiv1.Pool) (apiv1.PoolDefinition, error) {
+		d, err := change(s.Ctx(), c, current)
+		d.Size = cmp.Or(size, d.Size)
+		return d, err
+	})
+	return printUpdate(s, update, err, showPoolChange)
+}
+
+// showSupply lists the seats that each contract supplies to a pool with several contracts, and then the pool's
+// warnings.
+func showSupply(p *command.Page, pool apiv1.Pool) {
+	if pool.Supply != nil {
+		p.Line("")
+		command.PrintList(p, noun.PoolContractColumns, pool.Supply.Contracts)
+	}
+	for _, w := range noun.PoolWarnings(pool, time.Now()) {
+		p.Line("\nWarning: %s. %s", w.What, w.Next)
 	}
 }

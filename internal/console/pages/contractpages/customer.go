@@ -1,6 +1,7 @@
 package contractpages
 
 import (
+	"context"
 	"net/http"
 	"slices"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/display/noun"
@@ -265,4 +267,179 @@ func DownloadCustomer(req *web.Request) (*ui.Page, error) {
 		panic(http.ErrAbortHandler)
 	}
 	return nil, err
+}
+
+// AddCustomerForm sets up a hosted customer from a signed contract, and shows their new tokens once.
+func AddCustomerForm(req *web.Request) (*ui.Form, error) {
+	var order apiv1.CustomerOrder
+
+	form := &ui.Form{
+		Title: "Add a customer", Button: "Add the customer", Back: web.CustomersPath,
+		Lead: "Choose the contract that you signed, or its renewal. A new customer gets a pool, a sign-in and a " +
+			"connection file. A further order adds its seats to the customer's pool.",
+	}
+	readDocument := form.AddDocument(signed.ContractKinds(),
+		apiv1.CodeRevisionStale, apiv1.CodeRevisionConflict, apiv1.CodeContractElsewhere, apiv1.CodeCustomerDiffers)
+	form.AddCheckbox("existing", "This is an additional purchase by an existing customer", &order.Existing)
+	form.AddText("person", "Company account of the customer's administrator", &order.Person).
+		ShowErrors(apiv1.CodePersonHasRole).
+		SetHint("If you leave this empty, the administrator signs in with a token.")
+	form.BeginCollapsedGroup("Pool settings")
+	form.AddText("pool", "Name", &order.Pool).ShowErrors(apiv1.CodePoolExists, apiv1.CodePoolNameTaken).
+		SetHint("Leave empty to use the customer's pool, or to name a new one after the contract.")
+	ui.AddNumber(form, "size", "Seats", &order.Size).LimitRange(1, signed.MaxQuantity).
+		SetHint("Leave empty to use all of the contract's seats.")
+	form.AddLastDay("valid_until", "Valid until", req.Zone, &order.ValidUntil).
+		SetHint("If you leave this empty, a new pool expires with the contract.")
+	form.AddCheckbox("fixed", "The customer can't change the pool's size or expiry date", &order.Fixed)
+	add := func(ctx context.Context) (setup apiv1.CustomerSetup, err error) {
+		if order.Document, err = readDocument(); err != nil {
+			return setup, err
+		}
+		resp, err := req.Client.AddCustomer(ctx, order)
+		if client.CodeOf(err) == apiv1.CodeCustomerExists {
+			err = ui.FieldError("existing", "%s Tick this if they are the same company. "+
+				"If not, sign the contract with a different customer name.", ui.AsAPIError(err).Detail)
+		}
+		if err != nil {
+			return setup, err
+		}
+		return resp.Value, nil
+	}
+
+	form.DryRun = func(ctx context.Context) ([]string, error) {
+		setup, err := add(ctx)
+		return noun.DescribeSetup(setup, order, req.Now), err
+	}
+
+	form.Apply = func(ctx context.Context) (string, error) {
+		setup, err := add(ctx)
+		if err != nil {
+			return "", err
+		}
+		secret := web.Secret{
+			Title:    setup.Name + " was added",
+			Label:    "Sign-in token for the customer's administrator",
+			Value:    secretOf(setup.Administrator),
+			Desktops: secretOf(setup.Desktops),
+		}
+		if secret.Value == "" && secret.Desktops == "" {
+			// No token was created, so the first sentence of the preview is enough.
+			return noun.DescribeSetup(setup, order, req.Now)[0], nil
+		}
+		secret.Lead = "Send this to the customer. If you lose it, add the same contract again."
+		return "", req.ShowSecretOnce(form, secret)
+	}
+	return form, nil
+}
+
+func secretOf(token *apiv1.Token) string {
+	if token == nil {
+		return ""
+	}
+	return token.Token
+}
+
+// EditCustomerForm edits a hosted customer's name, contact address and options.
+func EditCustomerForm(req *web.Request) (*ui.Form, error) {
+	initial, err := customerInPath(req)
+	if err != nil {
+		return nil, err
+	}
+	customer := initial
+	form := &ui.Form{
+		Title:    "Edit customer " + customer.Name,
+		Button:   "Save",
+		Back:     ui.Path("customers", customer.ID),
+		Revision: customer.Revision,
+	}
+	form.AddText("name", "Name", &customer.Name).Require().ShowErrors(apiv1.CodeCustomerNameTaken).
+		SetHint("Further contracts can have this name, or the customer's id: " + customer.ID)
+	form.AddText("contact_address", "Contact address", &customer.ContactAddress).
+		SetHint("It receives the customer's notifications. Leave it empty to use the addresses in the contracts.")
+	form.AddCheckbox("recommend_fewer_seats", "Recommendations may suggest giving up seats",
+		&customer.RecommendFewerSeats)
+	form.Apply = func(ctx context.Context) (string, error) {
+		change := apiv1.CustomerUpdate{Name: &customer.Name, RecommendFewerSeats: &customer.RecommendFewerSeats}
+		// Send the address only if it was edited, because a saved address overrides the contracts' addresses.
+		if customer.ContactAddress != initial.ContactAddress {
+			change.ContactAddress = &customer.ContactAddress
+		}
+		_, err := req.Client.UpdateCustomer(ctx, customer.ID, change)
+		return "The customer was saved.", err
+	}
+	return form, nil
+}
+
+// SuspendCustomerForm denies a customer's checkouts and logins until further notice.
+func SuspendCustomerForm(req *web.Request) (*ui.Form, error) {
+	customer, err := customerInPath(req)
+	if err != nil {
+		return nil, err
+	}
+	var suspension apiv1.CustomerSuspension
+	form := &ui.Form{
+		Title: "Suspend " + customer.Name + "?", Button: "Suspend the customer",
+		Back: ui.Path("customers", customer.ID),
+		Lead: "Checkouts and logins are denied until you resume the customer. " + noun.SuspensionNote,
+	}
+	form.AddText("contact", "Whom should the users contact?", &suspension.Contact).
+		SetHint("For example, an e-mail address. If you leave this empty, they see the operators' address, " +
+			"if there is one.")
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.SuspendCustomer(ctx, customer.ID, suspension)
+		return customer.Name + " was suspended.", err
+	}
+	return form, nil
+}
+
+// ResumeCustomerForm ends a suspension.
+func ResumeCustomerForm(req *web.Request) (*ui.Form, error) {
+	customer, err := customerInPath(req)
+	if err != nil {
+		return nil, err
+	}
+	form := &ui.Form{
+		Title:  "Resume " + customer.Name + "?",
+		Button: "Resume the customer",
+		Back:   ui.Path("customers", customer.ID),
+	}
+	form.Lead = "The customer's users can check out seats and log in again at once."
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.ResumeCustomer(ctx, customer.ID)
+		return customer.Name + " was resumed.", err
+	}
+	return form, nil
+}
+
+// RemoveCustomerForm deletes a customer and their data.
+func RemoveCustomerForm(req *web.Request) (*ui.Form, error) {
+	customer, err := customerInPath(req)
+	if err != nil {
+		return nil, err
+	}
+
+	form := &ui.Form{
+		Title: "Remove " + customer.Name + "?", Button: "Remove the customer",
+		Back: ui.Path("customers", customer.ID), DryRunOnOpen: true,
+		Lead: "You can't undo this, so export the customer's data first.",
+	}
+
+	form.DryRun = func(ctx context.Context) ([]string, error) {
+		resp, err := req.Client.RemoveCustomer(ctx, customer.ID)
+		if err != nil {
+			return nil, err
+		}
+		lines := []string{"licet deletes " + noun.DescribeRemoval(resp.Value) + "."}
+		for _, remainder := range resp.Value.Remains {
+			lines = append(lines, "What remains: "+remainder.What+". "+remainder.Why)
+		}
+		return lines, nil
+	}
+
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.RemoveCustomer(ctx, customer.ID)
+		return customer.Name + " was removed.", err
+	}
+	return form, nil
 }

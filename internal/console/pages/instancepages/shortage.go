@@ -2,9 +2,11 @@ package instancepages
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
@@ -117,4 +119,157 @@ func describeShortage(req *web.Request, instance apiv1.Instance, area noun.Insta
 		return text + "Users have been denied since " + req.FormatTime(*area.ShortSince) + "."
 	}
 	return text + "Nobody can be added or unblocked there."
+}
+
+// An instance is one installation of an application, and has an allocation of named-user licenses for each area (a
+// class of users). This file has the form that raises the allocation of a full area.
+
+// AllocateMoreForm allocates more named users to an area, and activates waiting users.
+func AllocateMoreForm(req *web.Request) (*ui.Form, error) {
+	instance, err := instanceInPath(req)
+	if err != nil {
+		return nil, err
+	}
+	name := req.Query.Get("area")
+	area, ok := instance.Areas[name]
+	if !ok {
+		return nil, ui.ErrNoPage
+	}
+	contract, err := req.ReadContract(instance.Contract)
+	if err != nil {
+		return nil, err
+	}
+	contract = withCombinedLicenses(req, contract)
+	increase := &areaIncrease{Request: req, instance: instance, area: noun.InstanceArea{InstanceArea: area, Name: name}}
+	// Suggest enough licenses for all waiting users, or for one more user if nobody is waiting.
+	increase.newAllocation = max(area.Allocation, increase.area.ActiveUsers()+max(area.Waiting, 1))
+	hint := fmt.Sprintf("Currently allocated: %d. Active: %d.", area.Allocation, increase.area.ActiveUsers())
+	if hasContractDetails(contract) {
+		increase.newAllocation = min(increase.newAllocation, area.Allocation+contract.Areas[name].Free)
+		hint += fmt.Sprintf(" Unallocated in the contract: %d.", contract.Areas[name].Free)
+	}
+	verb := "Allocate the users"
+	if area.Waiting > 0 {
+		verb = "Activate waiting users"
+	}
+
+	form := &ui.Form{
+		Title:    "More users for " + instance.Name,
+		Button:   verb,
+		Back:     ui.Path("instances", instance.Serial),
+		Revision: instance.Revision,
+	}
+	form.DryRun = increase.preview
+	form.Apply = increase.apply
+	// Preview at once only if the suggestion is known to fit: the contract is readable, and no site quota applies.
+	form.DryRunOnOpen = hasContractDetails(contract) && instance.Site == ""
+	ui.AddNumber(form, "users", "Users in "+name, &increase.newAllocation).Require().
+		ShowErrors(apiv1.CodeContractExhausted, apiv1.CodeShareExceeded).SetHint(hint)
+	return form, nil
+}
+
+// areaIncrease raises an area's allocation, and activates the users who have waited longest.
+type areaIncrease struct {
+	*web.Request
+	instance apiv1.Instance
+	area     noun.InstanceArea
+	// newAllocation is the number that the user entered.
+	newAllocation uint64
+}
+
+// preview says what apply would do. Its ctx marks requests as dry runs, so resize changes nothing here.
+func (a *areaIncrease) preview(ctx context.Context) (lines []string, err error) {
+	if err := a.resize(ctx); err != nil {
+		return nil, err
+	}
+	if a.newAllocation > a.area.Allocation {
+		lines = append(lines, fmt.Sprintf("%s will get %d users in %s instead of %d, and a new license key.",
+			a.instance.Name, a.newAllocation, a.area.Name, a.area.Allocation))
+	}
+	_, names, err := a.usersToActivate()
+	if len(names) > 0 {
+		lines = append(lines,
+			humanize.Plural(len(names), "user")+" will be activated: "+humanize.AbbreviateList(names)+".")
+	}
+	if left := a.area.Waiting - min(a.area.Waiting, uint64(len(names))); left > 0 {
+		lines = append(lines,
+			fmt.Sprint(left, humanize.PluralWord(left, " person", " people"), " will still be waiting."))
+	}
+	return lines, err
+}
+
+// apply raises the allocation, activates the waiting users who now fit, and returns a confirmation.
+func (a *areaIncrease) apply(ctx context.Context) (string, error) {
+	list, _, err := a.usersToActivate()
+	if err != nil {
+		return "", err
+	}
+	if err := a.resize(ctx); err != nil {
+		return "", err
+	}
+	newKey := ""
+	if a.newAllocation > a.area.Allocation {
+		newKey = ", and a new license key"
+	}
+	confirmation := fmt.Sprintf("%s has %d users in %s%s.", a.instance.Name, a.newAllocation, a.area.Name, newKey)
+	if len(list) == 0 {
+		return confirmation, nil
+	}
+	return confirmation + " " + a.activateUsers(list), nil
+}
+
+// resize raises the allocation to the number that the user entered.
+func (a *areaIncrease) resize(ctx context.Context) error {
+	switch {
+	case a.newAllocation < a.area.Allocation:
+		return ui.FieldError("users", "The allocation is already %d. To reduce it, edit the instance.",
+			a.area.Allocation)
+	case a.newAllocation == a.area.Allocation:
+		return nil
+	}
+	_, err := a.Client.ChangeInstance(ctx, a.instance.Serial,
+		apiv1.InstanceChange{Allocation: apiv1.Quantities{a.area.Name: a.newAllocation}})
+	return err
+}
+
+// usersToActivate returns the waiting users who will get a license, up to the limit of one API call.
+func (a *areaIncrease) usersToActivate() (list []apiv1.ListedAccount, names []string, err error) {
+	capacity := a.newAllocation + a.area.Overdraft
+	free := capacity - min(capacity, a.area.ActiveUsers())
+	limit := min(free, a.area.Waiting, web.MaxListLimit)
+	if limit == 0 {
+		return nil, nil, nil
+	}
+	query := client.AccountPage{Limit: int(limit)}
+	waiting, err := a.Client.Accounts(a.Ctx, a.instance.Serial, query, client.WaitingIn(a.area.Name), web.LocalRead)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, account := range waiting.Value.Accounts {
+		list = append(list, apiv1.ListedAccount{Name: account.Name, Area: account.Area})
+		names = append(names, account.Name)
+	}
+	return list, names, nil
+}
+
+// activateUsers activates waiting users, and describes the result. It describes a failure too, instead of returning an
+// error, because the allocation has already been saved.
+func (a *areaIncrease) activateUsers(list []apiv1.ListedAccount) string {
+	const anyRevision = 0 // resize may just have changed the instance's revision
+	// Synchronising the waiting users activates them in order, and is safe to repeat (rule A3).
+	resp, err := a.Client.SyncAccounts(client.WithRevision(a.Ctx, anyRevision), a.instance.Serial, list)
+	if err != nil {
+		return "No waiting users have been activated yet. " + ui.ErrorMessage(err)
+	}
+	activated := 0
+	for _, result := range resp.Value.Results {
+		// "unchanged" counts too: a larger allocation activates users from an identity provider by itself (rule A11).
+		if result == "activated" || result == "unchanged" {
+			activated++
+		}
+	}
+	if activated == 1 {
+		return "1 user was activated."
+	}
+	return fmt.Sprint(activated, " users were activated.")
 }

@@ -4,6 +4,7 @@ package peoplepages
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -266,4 +267,278 @@ func DownloadPerson(req *web.Request) (*ui.Page, error) {
 		panic(http.ErrAbortHandler)
 	}
 	return nil, err
+}
+
+// This part has the part of a person's page that says whether they would get a seat now. The API makes one prediction
+// for each product, and calls it a chance.
+
+// addPredictionTable shows for each product whether a checkout would succeed now.
+func (v *personView) addPredictionTable() {
+	title := "Would they get a seat now?"
+	if v.viewingSelf {
+		title = "Would you get a seat now?"
+	}
+	table := v.page.AddTable(title, "Enter a product above to find out.", "Product", "Answer", "Why", "Last request")
+	for _, chance := range v.Chances {
+		notInPool := chance.Pool == "" || chance.Code == apiv1.CodeProductNotInPool ||
+			chance.Code == apiv1.CodePoolNotFound
+		target := ""
+		if !notInPool {
+			target = v.ProductLink(chance.Product).URL
+		}
+		product := ui.Cell{Text: chance.Product, URL: target}
+		answer := ui.BadgeCell("No", "fail")
+		if chance.Granted {
+			answer = ui.BadgeCell("Yes", "ok")
+		}
+		sameProduct := func(l apiv1.Lease) bool { return l.Product == chance.Product }
+		if !chance.Granted && slices.ContainsFunc(v.Leases, sameProduct) {
+			answer = ui.BadgeCell("No additional seat", "")
+		}
+		table.AddRow(product, answer, v.LinkPoolIn(v.explainPrediction(chance), chance.Pool).Cell(),
+			describeLastRequest(chance))
+	}
+}
+
+// explainPrediction says why a checkout would be denied, or which pool would grant it.
+func (v *personView) explainPrediction(chance apiv1.PersonChance) string {
+	switch {
+	case chance.Granted:
+		return "Pool " + chance.Pool + " has a free seat."
+	case chance.Pool == "":
+		scope := "that you manage"
+		if v.viewingSelf {
+			scope = "that you may use"
+		}
+		return "No pool " + scope + " has this product."
+	}
+	otherPool := ""
+	if chance.OtherPool != "" {
+		otherPool = " Pool " + chance.OtherPool + " has a free seat, but the program doesn't use that pool."
+	}
+	denial := wording.Denial{Code: chance.Code, Detail: chance.Detail, Facts: chance.Facts}
+	const pastTense = false
+	return wording.ExplainDenial(v.Request, denial, pastTense) + otherPool
+}
+
+// describeLastRequest lists the details of the person's last request for a product.
+func describeLastRequest(chance apiv1.PersonChance) string {
+	var details []string
+	if chance.Count > 1 {
+		details = append(details, humanize.Plural(chance.Count, "seat"))
+	}
+	if chance.Project != "" {
+		details = append(details, "project "+chance.Project)
+	}
+	if chance.BorrowDays != 0 {
+		details = append(details, "to borrow for "+humanize.Plural(chance.BorrowDays, "day"))
+	}
+	if chance.Client != "" {
+		details = append(details, "on "+chance.Client)
+	}
+	return strings.Join(details, ", ")
+}
+
+// BlockForm blocks somebody who leaves (rule R7).
+func BlockForm(req *web.Request) (*ui.Form, error) {
+	name := req.HTTP.PathValue("name")
+	form := &ui.Form{
+		Title:        "Block " + name + "?",
+		Button:       "Block this person",
+		Back:         ui.PersonPath(name),
+		DryRunOnOpen: true,
+	}
+	form.Lead = "Do this when somebody leaves. Only an administrator can lift the block, and a directory sync can't."
+	form.DryRun = func(ctx context.Context) (lines []string, err error) {
+		resp, err := req.Client.BlockPerson(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		noun.BlockEffects(resp.Value, func(verb, what string) {
+			lines = append(lines, "licet will "+verb+" "+what+".")
+		})
+		return append(lines, ui.DropCommandAdvice(resp.Value.Warnings)...), nil
+	}
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.BlockPerson(ctx, name)
+		return "Blocked " + name + ".", err
+	}
+	return form, nil
+}
+
+// UnblockForm lifts a person's block.
+func UnblockForm(req *web.Request) (*ui.Form, error) {
+	name := req.HTTP.PathValue("name")
+	form := &ui.Form{
+		Title:        "Unblock " + name + "?",
+		Button:       "Unblock this person",
+		Back:         ui.PersonPath(name),
+		DryRunOnOpen: true,
+	}
+	form.DryRun = func(ctx context.Context) ([]string, error) {
+		resp, err := req.Client.UnblockPerson(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		return ui.DropCommandAdvice(resp.Value.Warnings), nil
+	}
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.UnblockPerson(ctx, name)
+		return "Lifted the block of " + name + ".", err
+	}
+	return form, nil
+}
+
+// blockButton offers to block or unblock the person. A block may be under their login or their address.
+// Nobody gets the button on their own page.
+func (v *personView) blockButton() []ui.Link {
+	if v.viewingSelf {
+		return nil
+	}
+	button := ui.Link{Text: "Block this person", URL: ui.PersonPath(v.Name) + "/block"}
+	if v.BlockedAs != "" {
+		button = ui.Link{Text: "Unblock this person", URL: ui.PersonPath(v.BlockedAs) + "/unblock"}
+	}
+	return v.LinksIf(roles.MayBlockPeople, button)
+}
+
+// addBlockedTable lists the people whom an administrator has blocked.
+func addBlockedTable(req *web.Request, page *ui.Page) {
+	if !req.HasRight(roles.MayBlockPeople) {
+		return
+	}
+	table := page.AddTable("Blocked people", "Nobody has been blocked. To block somebody who leaves, open their page.",
+		noun.BlockColumns.Titles()...)
+	web.FillTable(req, table, "blocked", web.RowsPerPage, func(after string, _ int) (string, error) {
+		resp, err := req.Client.Blocks(req.Ctx, after, web.LocalRead)
+		if err != nil {
+			return "", err
+		}
+		for _, block := range resp.Value.Blocks {
+			row := noun.BlockColumns.Values(block)
+			row[0] = req.PersonCell(block.Name)
+			req.AddRow(table, row)
+		}
+		return resp.Value.Next, nil
+	})
+}
+
+// EraseForm erases a person's name everywhere, or, for a hosted customer, from that customer's data (rule R4).
+func EraseForm(req *web.Request) (*ui.Form, error) {
+	name := req.HTTP.PathValue("name")
+	// The node searches its whole history for the person's machines and former names.
+	req.ExtendDeadline(ui.UploadTimeout)
+
+	form := &ui.Form{
+		Title:        "Erase the personal data of " + name + "?",
+		Lead:         "Do this when somebody has left and asks for their data to be erased. This can't be undone.",
+		Button:       "Erase personal data",
+		Back:         ui.Path("people", name),
+		DryRunOnOpen: true,
+	}
+
+	form.DryRun = func(ctx context.Context) ([]string, error) {
+		resp, err := req.Client.ForgetPerson(ctx, name)
+		if client.CodeOf(err) == apiv1.CodePersonHasSeats {
+			return nil, ui.Errorf(http.StatusConflict, "%s still holds a seat or is waiting for one, so nothing "+
+				"can be erased yet. Block them on their page, and revoke any borrowed seats there.", name)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return describeErasure(name, resp.Value), nil
+	}
+
+	form.Apply = func(ctx context.Context) (string, error) {
+		resp, err := req.Client.ForgetPerson(ctx, name)
+		if err == nil {
+			form.ResultPage = erasedPage(req, resp.Value)
+		}
+		return "", err
+	}
+	return form, nil
+}
+
+// describeErasure says what a dry run would erase.
+func describeErasure(name string, erasure apiv1.PersonForgotten) []string {
+	records := "The name will also be erased from " + humanize.Plural(erasure.Records, "other place") +
+		". The person " +
+		"will be deleted from all instances, lose their role, and be removed from groups and lists."
+	if erasure.Records == 0 {
+		records = "No named user, list, role or token has this name. " +
+			"If you expected one, check the spelling."
+	}
+	lines := []string{
+		"The name " + name + " will be erased from the audit trail and the reports.",
+		records,
+	}
+	lines = append(lines, ui.DropCommandAdvice(erasure.Warnings)...)
+	if len(erasure.Customers) > 0 {
+		lines = append(lines, noun.SameNameWarning(erasure.Customers)+" To erase the data at only one customer, "+
+			"ask that customer's administrator, or use licet person forget with --customer.")
+	}
+	if len(erasure.AlsoErased) > 0 {
+		lines = append(lines, "Their former names, hosts and tokens will also be erased: "+
+			strings.Join(erasure.AlsoErased, ", ")+".")
+	}
+	if len(erasure.OtherNames) > 0 {
+		lines = append(lines, "Their user records contain other names, which are kept until you erase them too: "+
+			strings.Join(erasure.OtherNames, ", ")+".")
+	}
+	for _, kept := range erasure.KeptMachines {
+		lines = append(lines, noun.KeptHostNote(kept))
+	}
+	backups := noun.ScheduledBackupsNote
+	if erasure.BackupsWithheld {
+		backups = noun.HostedBackupsNote
+	}
+	return append(lines, backups)
+}
+
+// erasedPage says what is left to do.
+func erasedPage(req *web.Request, erasure apiv1.PersonForgotten) *ui.Page {
+	page := &ui.Page{
+		Title: "The personal data was erased",
+		Lead: "Each node erases the name from its disk as soon as it is running. " +
+			"Exports and copies of the audit trail still contain the name.",
+	}
+	eraseLink := func(name string) []ui.Link {
+		return []ui.Link{{Text: "Erase this name too", URL: ui.Path("people", name, "forget"), Subject: name}}
+	}
+	for _, name := range erasure.OtherNames {
+		page.AddNote("warn", eraseLink(name), "Their user records also contained the name %s. "+
+			"It was kept because it may belong to somebody else.", name)
+	}
+	for _, name := range erasure.NotErased {
+		page.AddNote("warn", eraseLink(name),
+			"%s was kept in notes and reasons because the upgrade hasn't been finalised yet.", name)
+	}
+	for _, kept := range erasure.KeptMachines {
+		target := ui.Path("pools", kept.Name, "access")
+		if kept.Kind == "group" {
+			target = ui.Path("groups", kept.Name)
+		}
+		page.AddNote("warn", []ui.Link{{Text: "View the " + kept.Kind, URL: target, Subject: kept.Name, NewTab: true}},
+			"%s", noun.KeptHostNote(kept))
+	}
+	if erasure.UnsearchedFrom > 0 {
+		page.AddNote("warn", nil, "The search timed out before it covered the whole history. "+
+			"The name was erased, but recent hosts and former names may remain.")
+	}
+	if erasure.BackupsWithheld {
+		page.Lead = noun.HostedBackupsNote
+		return page
+	}
+	page.AddNote("warn", nil, "%s", noun.ScheduledBackupsNote)
+
+	table := page.AddTable("Backups that may still contain the name",
+		"The cluster knows of no other backup.", "Taken", "By", "Node")
+	for _, backup := range erasure.Backups {
+		table.AddRow(req.FormatTime(backup.Time), backup.Actor, backup.Node)
+	}
+	if len(erasure.Backups) > 0 {
+		table.Lead = "Take a new backup, and delete these."
+		table.Actions = []ui.Link{{Text: "Download a backup", URL: "/cluster/backup"}}
+	}
+	return page
 }

@@ -4,12 +4,15 @@ package poolpages
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
@@ -201,4 +204,366 @@ func DescribeMonitoring(req *web.Request, monitor *apiv1.Watch) string {
 		text += ". Its licenses are valid: " + expiries
 	}
 	return text
+}
+
+// TabPage returns the page function for one tab of a pool. It adds the title and the tabs, and fill adds the content.
+func TabPage(fill func(*web.Request, *ui.Page, *apiv1.Pool) error) func(*web.Request) (*ui.Page, error) {
+	return func(req *web.Request) (*ui.Page, error) {
+		pool, err := poolInPath(req)
+		if err != nil {
+			return nil, err
+		}
+		page := &ui.Page{
+			Title:  "Pool " + pool.Definition.Name,
+			Badges: StateCell(*pool).Badges,
+			Lead:   describePool(req, pool),
+		}
+		addPoolTabLinks(req, page, pool.Definition.Name)
+		return page, fill(req, page, pool)
+	}
+}
+
+// addPoolTabLinks adds a link for each tab that the user may open.
+func addPoolTabLinks(req *web.Request, page *ui.Page, pool string) {
+	tabs := []struct{ title, pathSuffix string }{
+		{"Seats and queue", ""},
+		{"Usage", "/usage"},
+		{"Access rules", "/access"},
+		{"Settings", "/settings"},
+	}
+	for _, tab := range tabs {
+		if route := "/pools/{pool}" + tab.pathSuffix; req.CanOpen(route) {
+			url := ui.Path("pools", pool) + tab.pathSuffix
+			page.Views = append(page.Views, ui.Link{Text: tab.title, URL: url, Current: req.Route == route})
+		}
+	}
+}
+
+// describePool says how full a pool is, and where its seats come from: a vendor's contract, the company's own
+// resources, or another license server that licet monitors.
+func describePool(req *web.Request, pool *apiv1.Pool) string {
+	definition := pool.Definition
+	source := "from contract " + strings.Join(noun.ContractsOf(definition), " and ") +
+		", until " + describeExpiry(req, pool)
+	if contracts.IsResourceContract(definition.Contract) {
+		source = "as a shared resource"
+	}
+	if pool.Watch != nil {
+		source = DescribeMonitoring(req, pool.Watch)
+	}
+	return fmt.Sprintf("%d of %s in use, %s. %s", pool.Use.Used,
+		humanize.Plural(noun.PoolCapacity(*pool), noun.UnitName(*pool)), source, definition.Note)
+}
+
+// SeatsTab shows who holds and who waits for a pool's seats.
+func SeatsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
+	name := pool.Definition.Name
+	page.Live = true
+	switch pool.State {
+	case apiv1.PoolStateActive:
+	case apiv1.PoolStateInactive:
+		activateLink := ui.Link{Text: "Activate", URL: ui.Path("pools", name, "start")}
+		page.AddNote("warn", req.LinksIf(roles.MayManagePools, activateLink),
+			"This pool is inactive and grants no seats.")
+	default:
+		page.AddNote("fail", nil, "This pool %s.", noun.PoolState(*pool).Words)
+	}
+	if state := noun.StandbyState(*pool); state != "" {
+		page.Lead += " Standby seats of " + state + "."
+	}
+	noteDenialCauses(req, page, pool)
+	for _, warning := range noun.PoolWarnings(*pool, req.Now) {
+		page.AddNote("warn", nil, "%s %s", ui.Sentence(warning.What), warning.Next)
+	}
+	if req.HasRight(roles.MayReadUse) {
+		addSeatTables(req, page, *pool)
+	}
+
+	table := page.AddTable("Products", "", noun.PoolProductColumns.Titles()...)
+	for _, product := range noun.ProductsOf(*pool) {
+		nameCell := req.AddRow(table, noun.PoolProductColumns.Values(product))
+		nameCell.URL = req.ProductLink(product.Name).URL
+	}
+	return nil
+}
+
+func addSeatTables(req *web.Request, page *ui.Page, pool apiv1.Pool) {
+	page.Filter = req.SearchFilter("Find a user or host")
+	addLeaseTable(req, page, pool.Definition.Name)
+	addQueueTable(req, page, pool)
+	// A long list of seats must not hide who is waiting.
+	if pool.Use.Waiting > 0 {
+		slices.Reverse(page.Sections) // puts the queue above the seats
+	}
+	addProjectTable(req, page, pool.Definition.Name)
+	addResourceTable(req, page, pool)
+}
+
+// SettingsTab shows a pool's settings. It takes them from the edit form, so the two can't differ.
+func SettingsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
+	contract, err := mergedContract(req, pool)
+	if err != nil {
+		return err
+	}
+	// The form has fields for every product of the contract, so drop the products that the pool doesn't have.
+	maps.DeleteFunc(contract.Products, func(name string, _ apiv1.Product) bool {
+		_, ok := pool.Definition.Products[name]
+		return !ok
+	})
+	form := new(ui.Form)
+	base := ui.Path("pools", pool.Definition.Name)
+	addPoolFields(req, form, contract, &pool.Definition)
+	editLink := ui.Link{Text: "Edit the settings", URL: base + "/change", Primary: true}
+	page.Actions = req.LinksIf(roles.MayManagePools, editLink)
+	for _, set := range form.FieldSets() {
+		if len(set.Fields) > 0 {
+			page.Sections = append(page.Sections, settingsTableOf(set))
+		}
+	}
+	if noun.IsFixed(pool.Definition) {
+		sizeTable := page.Sections[0]
+		sizeTable.AddFact("Only operators may change the size and expiry date", "yes")
+	}
+	addContractTable(req, page, pool)
+	addClosingTable(req, page, pool)
+	return nil
+}
+
+// settingsTableOf shows the values of one group of the form's fields. Only the first group has no label of its own.
+func settingsTableOf(set *ui.FieldSet) *ui.Section {
+	table := &ui.Section{Title: cmp.Or(set.Label, "Size and products"), HalfWidth: true, Empty: "Nothing is set."}
+	for _, field := range set.Fields {
+		takesInput := field.Parse != nil
+		// A pool can have hundreds of products, so their empty fields are left out.
+		if takesInput && !isEmptyProductField(field) {
+			table.AddFact(field.Label, field.DisplayValue(field.Value))
+		}
+	}
+	return table
+}
+
+func isEmptyProductField(field *ui.Field) bool {
+	const productsToAddField = "others"
+	isProductField := field.Name == productsToAddField || strings.HasPrefix(field.Name, "products.")
+	return isProductField && field.Value == ""
+}
+
+// addClosingTable puts the buttons that deactivate and delete a pool at the end of its settings.
+func addClosingTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
+	if !req.HasRight(roles.MayManagePools) {
+		return
+	}
+	base := ui.Path("pools", pool.Definition.Name)
+	table := page.AddTable("Close the pool", "")
+	addButton := func(right roles.Right, verb, path, effect string) {
+		if req.HasRight(right) {
+			table.AddRow(effect, []ui.Link{{Text: verb, URL: base + path}})
+		}
+	}
+	switch pool.State {
+	case apiv1.PoolStateActive:
+		addButton(roles.MayManagePools, "Deactivate", "/stop", "Deny new checkouts, and keep the settings.")
+	case apiv1.PoolStateInactive:
+		addButton(roles.MayManagePools, "Activate", "/start", "Grant seats again.")
+	}
+	deleteRight := roles.MayManagePools
+	if noun.IsFixed(pool.Definition) {
+		deleteRight = roles.MayAdminister
+	}
+	addButton(deleteRight, "Delete", "/delete", "End all leases, and delete the pool permanently.")
+	if len(table.Rows) == 0 {
+		table.Empty = "Only an operator can delete this pool."
+	}
+}
+
+// AlertLevel is "fail" for an active pool that denies requests although some of its seats are free. It is "warn" for a
+// pool that is merely full, or has a queue.
+func AlertLevel(pool apiv1.Pool) (level string) {
+	noLongerMonitored := pool.Watch != nil && pool.Watch.Ignored
+	if pool.State != apiv1.PoolStateActive || noLongerMonitored {
+		return ""
+	}
+	for _, product := range noun.CurrentProducts(pool) {
+		// NoneFree is the reason why the product has no free seat, or "" if it has one.
+		switch {
+		case product.NoneFree == "", product.NoneFree == "not_started",
+			product.NoneFree == "reserved" && allReserved(pool, product):
+			// A seat is free, or none is meant to be.
+		case isBusy(product):
+			level = "warn"
+		default:
+			return "fail"
+		}
+	}
+	if pool.Use.Waiting > 0 {
+		return "warn"
+	}
+	return level
+}
+
+// isBusy reports whether a product has no free seat only because of other users, so that waiting helps.
+func isBusy(product noun.PoolProduct) bool {
+	return noun.IsFull(product.ProductUse) || product.NoneFree == "reserved" || product.NoneFree == "queue"
+}
+
+// allReserved reports whether a product is meant only for those who have a reservation.
+func allReserved(pool apiv1.Pool, product noun.PoolProduct) bool {
+	var reservedInPool, reservedForProduct uint64
+	for _, reservation := range noun.ReservationsOf(pool) {
+		reservedInPool += reservation.Seats
+		if reservation.Product == product.Name {
+			reservedForProduct += reservation.Seats
+		}
+	}
+	capIsReserved := product.Cap != 0 && reservedForProduct >= product.Cap
+	return reservedInPool >= pool.Definition.Size || capIsReserved
+}
+
+// StateCell returns a pool's badges, with an explanation if they need one (rule P9).
+func StateCell(pool apiv1.Pool) ui.Cell {
+	state, reason := stateBadge(pool)
+	cell := ui.Cell{Badges: []ui.Badge{state}, Text: reason}
+	if pool.Watch != nil {
+		cell.Badges = append(cell.Badges, ui.Badge{Text: "Monitored"})
+	}
+	return cell
+}
+
+// stateBadge returns a pool's main badge. Watch is set for a pool that monitors another license server.
+func stateBadge(pool apiv1.Pool) (state ui.Badge, reason string) {
+	switch {
+	case pool.State == apiv1.PoolStateInactive:
+		return ui.Badge{Text: "Inactive"}, ""
+	case pool.State == apiv1.PoolStateEnded:
+		return ui.Badge{Text: "Ended", Level: "fail"}, ""
+	case pool.State == apiv1.PoolStateDeleting:
+		return ui.Badge{Text: "Being deleted"}, ""
+	case pool.Watch != nil && pool.Watch.Ignored:
+		return ui.Badge{Text: "Ignored"}, "left out by --features"
+	case pool.Watch != nil && pool.Watch.Stale:
+		return ui.Badge{Text: "Stale", Level: "fail"}, ""
+	}
+	return availabilityBadge(pool)
+}
+
+// availabilityBadge says whether an active pool has free seats.
+func availabilityBadge(pool apiv1.Pool) (state ui.Badge, reason string) {
+	level := AlertLevel(pool)
+	current := noun.CurrentProducts(pool)
+	unavailable := slices.DeleteFunc(slices.Clone(current), func(p noun.PoolProduct) bool { return p.NoneFree == "" })
+	switch {
+	case len(current) == 0 && len(pool.Definition.Products) > 0:
+		return ui.Badge{Text: "Empty"}, "its products are no longer in a contract"
+	case len(unavailable) == 0 && pool.Watch != nil && pool.Watch.NoRoom:
+		return ui.Badge{Text: "Full", Level: cmp.Or(level, "warn")}, "its free seats are too few for a request"
+	case len(unavailable) == 0 && pool.Use.Waiting > 0:
+		advice := ""
+		if len(pool.Definition.Limits) > 0 {
+			advice = ": check its limits"
+		}
+		return ui.Badge{Text: "Queue", Level: level}, "seats are free" + advice
+	case len(unavailable) == 0:
+		return ui.Badge{Text: "Active", Level: "ok"}, ""
+	case unavailable[0].NoneFree == "suspended":
+		return ui.Badge{Text: "Suspended", Level: "warn"}, ""
+	case slices.ContainsFunc(unavailable, func(p noun.PoolProduct) bool { return !isBusy(p) }):
+		return ui.Badge{Text: "No seats", Level: level}, denialReasons(pool)
+	case len(unavailable) < len(current):
+		return ui.Badge{Text: "Partly full", Level: level}, denialReasons(pool)
+	}
+	return ui.Badge{Text: "Full", Level: level}, denialReasons(pool)
+}
+
+// denialReasons returns the first few reasons why a pool denies checkouts, without the words that its badge repeats.
+func denialReasons(pool apiv1.Pool) string {
+	const maxReasons = 3
+	all := noun.DenialReasons(pool)
+	reasons := all[:min(len(all), maxReasons)]
+	for i, text := range reasons {
+		// For example, "is full: the contract grants no more" becomes "the contract grants no more".
+		for _, prefix := range []string{"is full", "can't grant seats:", "has ", ":", " "} {
+			text = strings.TrimPrefix(text, prefix)
+		}
+		reasons[i] = text
+	}
+	if len(all) > maxReasons {
+		reasons = append(reasons, "and so on")
+	}
+	return humanize.JoinNonEmpty("; ", reasons...)
+}
+
+// stateChangeForm asks the user to confirm activating, deactivating or deleting a pool. effect is the sentence
+// that the user confirms, and outcome completes the message "Pool NAME ..." afterwards.
+func stateChangeForm(
+	req *web.Request, verb, effect, outcome string,
+	change func(context.Context, string) (*client.Answer[apiv1.PoolChange], error),
+) *ui.Form {
+	name := req.HTTP.PathValue("pool")
+	return &ui.Form{
+		Title: verb + " pool " + name + "?", Button: verb, DryRunOnOpen: true,
+		Back: ui.Path("pools", name, "settings"), SuccessURL: ui.Path("pools", name),
+		DryRun: func(ctx context.Context) ([]string, error) {
+			resp, err := change(ctx, name)
+			if err != nil {
+				return nil, err
+			}
+			return append([]string{effect}, describeAffected(resp.Value, "This affects")...), nil
+		},
+		Apply: func(ctx context.Context) (string, error) {
+			_, err := change(ctx, name)
+			return "Pool " + name + " " + outcome + ".", err
+		},
+	}
+}
+
+// describeAffected says which leases and queued requests a change to a pool affects.
+func describeAffected(change apiv1.PoolChange, prefix string) (lines []string) {
+	if change.LeasesTotal > 0 {
+		summary := prefix + " " + humanize.Plural(change.LeasesTotal, "seat") + " in use"
+		lines = append(lines, humanize.JoinNonEmpty(": ", summary, humanize.AbbreviateList(change.Users))+".")
+	}
+	if change.TicketsTotal > 0 {
+		lines = append(lines,
+			humanize.Plural(change.TicketsTotal, "waiting request")+" will be removed from the queue.")
+	}
+	return lines
+}
+
+// ActivateForm lets a pool grant seats.
+func ActivateForm(req *web.Request) (*ui.Form, error) {
+	pool, err := poolInPath(req)
+	if err != nil {
+		return nil, err
+	}
+	effect := "Everybody who has access to the pool will be able to check out seats."
+	outcome := "is active"
+	if noun.PoolCapacity(*pool) == 0 {
+		reason := noun.NoCapacityReason(pool.Use.LimitedBy)
+		effect = "The pool has no seats to grant yet: " + reason + "."
+		outcome = "is active, but has no seats to grant: " + reason
+	}
+	return stateChangeForm(req, "Activate", effect, outcome, req.Client.ActivatePool), nil
+}
+
+// DeactivateForm makes a pool deny new checkouts.
+func DeactivateForm(req *web.Request) (*ui.Form, error) {
+	return stateChangeForm(req, "Deactivate", "The pool will deny all new checkouts.",
+		"is inactive", req.Client.DeactivatePool), nil
+}
+
+// DeleteForm deletes a pool and ends its leases.
+func DeleteForm(req *web.Request) (*ui.Form, error) {
+	effect := "The pool will be permanently deleted, and all its leases will end."
+	// Watch is set for a monitored pool. An error is ignored here, because the form's preview reports it.
+	if pool, err := poolInPath(req); err == nil && pool.Watch != nil {
+		effect = "The pool's settings will be lost, and its jobs will end. " +
+			"The pool is recreated if the monitored server reports its feature again."
+	}
+	form := stateChangeForm(req, "Delete", effect, "was deleted",
+		func(ctx context.Context, name string) (*client.Answer[apiv1.PoolChange], error) {
+			const force = true // even if seats are in use
+			return req.Client.DeletePool(ctx, name, force)
+		})
+	form.SuccessURL = "/pools"
+	return form, nil
 }

@@ -2,19 +2,26 @@ package reportpages
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/display/chart"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/recommend"
 )
 
-// This file presents the recommendation for a product: whether to buy seats, to drop some, or to move them between
+// This part presents the recommendation for a product: whether to buy seats, to drop some, or to move them between
 // pools.
 //
 // Most products are counted in seats. Others draw on a common supply of units: for example, a seat of "cad" may cost 5
@@ -199,4 +206,316 @@ func (p *productInfo) findPool(name string) *apiv1.Pool {
 		return &p.pools[i]
 	}
 	return nil
+}
+
+// This part builds the callout, which is the highlighted box at the top of a product's page. It says whether to buy,
+// drop or move seats, and has the buttons for doing so.
+
+// addRecommendation begins a product's page with its recommendation, and with what the user may do about it.
+func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) {
+	level, text := product.recommendationSummary()
+	if product.recommendation == nil {
+		if len(product.pools) == 0 && len(product.contracts) > 0 && req.HasRight(roles.MayList) {
+			page.Callout = createPoolCallout(req, product, text+".")
+		}
+		return
+	}
+	page.Callout = &ui.Callout{Level: level, Title: text + ".", Text: product.explanation()}
+	addSeatPrice(req, page, product)
+	if product.recommendation.Advice == recommend.Move {
+		page.Callout.Title = fmt.Sprintf("You don't need more %ss. %s.", product.unitName(), text)
+	}
+	if len(product.recommendation.Moves) > 0 {
+		link := ui.Link{Text: product.describeMoves(), URL: product.moveURL()}
+		page.Callout.Actions = req.LinksIf(roles.MayManagePools, link)
+	}
+	// The callout's first action becomes its main button. "Request more" may be that button only if a purchase is
+	// recommended. If it would be first without one, it goes below the table of pools instead.
+	requestLinks := requestMoreLink(req, page, product)
+	if product.recommendation.SeatsToBuy > 0 || len(page.Callout.Actions) > 0 {
+		page.Callout.Actions = append(page.Callout.Actions, requestLinks...)
+	} else {
+		product.poolTableActions = requestLinks
+	}
+}
+
+// createPoolCallout suggests creating a pool for a product that has a contract but no pool.
+func createPoolCallout(req *web.Request, product *productInfo, title string) *ui.Callout {
+	create := ui.Link{
+		Text: "Create a pool",
+		URL:  "/new/pool" + ui.QueryString("contract", product.contracts[0].ID, "product", product.name),
+	}
+	return &ui.Callout{
+		Level:   "warn",
+		Title:   title,
+		Text:    "Nobody can check out this product until you add it to a pool.",
+		Actions: req.LinksIf(roles.MayManagePools, create),
+	}
+}
+
+// addSeatPrice shows what a seat costs, if that is known, and adds a button to set the price.
+func addSeatPrice(req *web.Request, page *ui.Page, product *productInfo) {
+	link := ui.Link{
+		Text: "Set the price",
+		URL:  ui.Path("products", product.purchasedProduct(), "price") + ui.QueryString("vendor", product.vendor),
+	}
+	if product.recommendation.Price > 0 {
+		link.Text = "Edit the price"
+		amount := recommend.Money(product.recommendation.Price, product.recommendation.Currency)
+		page.Lead = humanize.JoinNonEmpty(" ", page.Lead, "A "+product.unitName()+" costs "+amount+" a year.")
+	}
+	page.Actions = req.LinksIf(roles.MayAdminister, link)
+}
+
+// requestMoreLink links to a license request for the recommended purchase. It adds a note about open requests.
+func requestMoreLink(req *web.Request, page *ui.Page, product *productInfo) []ui.Link {
+	if len(product.contracts) == 0 || !req.HasRight(roles.MayReadRequests) {
+		return nil
+	}
+	contract := product.contractToExtend()
+	noteRequestsToVendor(req, page, product, contract)
+	seats := ""
+	if product.recommendation.SeatsToBuy > 0 {
+		seats = fmt.Sprint(product.recommendation.SeatsToBuy)
+	}
+	query := ui.QueryString("contract", contract, "product", product.purchasedProduct(), "seats", seats)
+	return req.LinksIf(roles.MayOpenRequests, ui.Link{Text: "Request more", URL: "/new/request" + query})
+}
+
+// contractToExtend returns the contract under which to request more seats: that of the pool with the largest shortage,
+// or else the product's first.
+func (p *productInfo) contractToExtend() string {
+	if pool := p.findPool(p.poolWithLargestShortage()); pool != nil {
+		id := pool.Definition.Contract
+		if slices.ContainsFunc(p.contracts, func(c apiv1.Contract) bool { return c.ID == id }) {
+			return id
+		}
+	}
+	return p.contracts[0].ID
+}
+
+// noteRequestsToVendor adds a note for each open license request for the product under a contract.
+func noteRequestsToVendor(req *web.Request, page *ui.Page, product *productInfo, contract string) {
+	firstPage := client.NumberPage{Limit: web.MaxListLimit}
+	resp, err := req.Client.LicenseRequests(req.Ctx, contract, firstPage, web.LocalRead)
+	if err != nil {
+		return // the note is only a reminder
+	}
+	for _, request := range resp.Value.Requests {
+		if request.State == "open" && request.Product == product.purchasedProduct() {
+			page.AddNote("ok", []ui.Link{{Text: "View requests", URL: "/requests"}},
+				"You have already asked the vendor for %s.", humanize.Plural(request.Seats, "more "+product.unitName()))
+		}
+	}
+}
+
+// SummariseRecommendations says what following the recommendations saves or costs, and adds one note for each kind.
+func SummariseRecommendations(req *web.Request, page *ui.Page) {
+	if !req.HasRight(roles.MayReport) {
+		return
+	}
+	const allProducts, noWaiting = "", false
+	all := slices.Clone(req.CachedRecommendations(page, allProducts, noWaiting))
+	slices.SortStableFunc(all, func(a, b recommend.Recommendation) int { return recommend.ByUrgency(&a, &b) })
+	filter := func(matches func(recommend.Recommendation) bool) []recommend.Recommendation {
+		return slices.DeleteFunc(slices.Clone(all), func(x recommend.Recommendation) bool { return !matches(x) })
+	}
+	buy := filter(func(x recommend.Recommendation) bool { return x.SeatsToBuy > 0 })
+	move := filter(func(x recommend.Recommendation) bool { return len(x.Moves) > 0 })
+	check := filter(func(x recommend.Recommendation) bool { return x.Advice == recommend.Check })
+	drop := filter(func(x recommend.Recommendation) bool { return x.SeatsToDrop > 0 })
+
+	noteProducts(page, "fail", "Buy more: ", buy, describeYearlyEffect(buy), func(product *productInfo) string {
+		return humanize.Plural(product.recommendation.SeatsToBuy, product.unitName())
+	})
+	noteProducts(page, "warn", "Move between pools: ", move, "", func(product *productInfo) string {
+		return strings.TrimPrefix(product.describeMoves(), "Move ")
+	})
+	noteProducts(page, "warn", "Look into: ", check, "", func(product *productInfo) string {
+		_, text := product.describeAction()
+		return strings.ToLower(text[:1]) + text[1:]
+	})
+	tradeOff := humanize.JoinNonEmpty(" ", describeYearlyEffect(drop), recommend.TradeOff(drop...))
+	noteProducts(page, "ok", "You could drop: ", drop, tradeOff, func(product *productInfo) string {
+		return humanize.Plural(product.recommendation.SeatsToDrop, product.unitName())
+	})
+	if len(buy)+len(drop) > 0 {
+		page.Callout = totalCallout(reportnoun.TotalOf(all...), len(buy), len(drop))
+	}
+}
+
+func describeYearlyEffect(list []recommend.Recommendation) string {
+	if effect := reportnoun.TotalOf(list...).Effect(); effect != "" {
+		return "This " + effect + " a year."
+	}
+	return ""
+}
+
+// noteProducts adds one note that links to the first few products, each with its detail in parentheses.
+func noteProducts(
+	page *ui.Page,
+	level, lead string,
+	list []recommend.Recommendation,
+	closingText string,
+	detail func(*productInfo) string,
+) {
+	if len(list) == 0 {
+		return
+	}
+	var parts []ui.Link // a part without a URL is plain text
+	for i, recommendation := range list[:min(len(list), web.MaxNotes)] {
+		product := &productInfo{
+			name:            recommendation.Product,
+			vendor:          recommendation.Vendor,
+			nameIsAmbiguous: recommendation.Vendor != "",
+			recommendation:  &recommendation,
+		}
+		if recommendation.CountsUnits {
+			product.unitProduct = recommendation.Product
+		}
+		separator := ""
+		if i+1 < len(list) {
+			separator = ", "
+		}
+		parts = append(parts,
+			ui.Link{Text: reportnoun.ProductName(recommendation), URL: product.pageURL()},
+			ui.Link{Text: " (" + detail(product) + product.uncertaintyClause() + ")" + separator})
+	}
+	if more := len(list) - web.MaxNotes; more > 0 {
+		andLink := ui.Link{Text: "and "}
+		parts = append(parts, andLink, ui.Link{Text: humanize.Plural(more, "more product"), URL: "/products"})
+	}
+	parts = append(parts, ui.Link{Text: humanize.JoinNonEmpty(" ", ".", closingText)})
+	page.Notes = append(page.Notes, ui.Note{Level: level, Text: lead, Parts: parts})
+}
+
+// totalCallout states the net yearly saving or cost, which matches the renewal page. If there is neither, its title
+// says how many products have too few or too many seats.
+func totalCallout(total reportnoun.Total, tooFew, tooMany int) *ui.Callout {
+	shortage := ""
+	if tooFew > 0 {
+		shortage = "too few seats of " + humanize.Plural(tooFew, "product")
+	}
+	surplus := ""
+	if tooMany > 0 {
+		surplus = "too many seats of " + humanize.Plural(tooMany, "product")
+	}
+	counts := "You have " + humanize.JoinNonEmpty(", and ", shortage, surplus) + "."
+	callout := &ui.Callout{Title: counts, Text: total.Parts(), Actions: []ui.Link{web.RenewalLink}}
+	switch {
+	case total.Saving > total.Cost:
+		callout.Title = "You could save " + total.Net() + " a year."
+	case total.Saving < total.Cost:
+		callout.Title = "You need to spend " + total.Net() + " more a year."
+	default:
+		return callout
+	}
+	unpriced := ""
+	if total.Unpriced {
+		unpriced = "Some products have no price yet, so these amounts leave them out."
+	}
+	callout.Text = humanize.JoinNonEmpty(" ", cmp.Or(callout.Text, counts), unpriced)
+	return callout
+}
+
+// moveFormat encodes a move in a URL: the seats, the source pool and its revision, and the target pool and
+// its revision. A dash means no pool, because it is not a valid name.
+const moveFormat = "%d %s %d %s %d"
+
+// moveURL encodes the recommended moves with the revisions of their pools, so that the form applies exactly what the
+// user has read, or nothing (rule E4).
+func (p *productInfo) moveURL() string {
+	revision := func(name string) uint64 {
+		if pool := p.findPool(name); pool != nil {
+			return pool.Revision
+		}
+		return 0
+	}
+	query := url.Values{}
+	for _, transfer := range p.recommendation.Moves {
+		query.Add("move", fmt.Sprintf(moveFormat, transfer.Seats, cmp.Or(transfer.From, "-"),
+			revision(transfer.From), transfer.To, revision(transfer.To)))
+	}
+	if p.nameIsAmbiguous {
+		query.Set("vendor", p.vendor)
+	}
+	return ui.Path("products", p.recommendation.Product, "move") + "?" + query.Encode()
+}
+
+// MoveSeatsForm moves seats between pools, as a recommendation proposed.
+func MoveSeatsForm(req *web.Request) (*ui.Form, error) {
+	product := &productInfo{
+		name:            req.HTTP.PathValue("product"),
+		vendor:          req.Query.Get("vendor"),
+		nameIsAmbiguous: req.Query.Has("vendor"),
+	}
+	moves := []apiv1.SeatMove{}
+	for _, text := range req.Query["move"] {
+		var move apiv1.SeatMove
+		_, err := fmt.Sscanf(text, moveFormat, &move.Seats, &move.From, &move.FromRevision, &move.To, &move.ToRevision)
+		if err != nil {
+			return nil, ui.ErrNoPage
+		}
+		move.From = strings.TrimPrefix(move.From, "-")
+		moves = append(moves, move)
+	}
+	if len(moves) == 0 {
+		_, err := req.Redirect(product.pageURL())
+		return nil, err
+	}
+
+	form := &ui.Form{
+		Title:        "Move " + product.name + " between pools?",
+		Lead:         "All these pools are changed in one step, and nobody loses a seat that is in use.",
+		Button:       "Move the seats",
+		Back:         product.pageURL(),
+		DryRunOnOpen: true,
+	}
+	sendMoves := func(ctx context.Context) ([]string, error) {
+		resp, err := req.Client.MoveSeats(ctx, product.name, moves...)
+		switch {
+		case client.CodeOf(err) == apiv1.CodePoolChanged:
+			return nil, ui.Errorf(http.StatusPreconditionFailed, "Somebody has changed pool %s since the "+
+				"recommendation was made, so nothing was moved. Open the page of %s again for a new recommendation.",
+				ui.AsAPIError(err).Facts["pool"], product.name)
+		case err != nil:
+			return nil, err
+		}
+		return append(describeNewSizes(product.name, moves, resp.Value.Pools),
+			ui.DropCommandAdvice(resp.Value.Warnings)...), nil
+	}
+	// DryRun also runs before each Apply, so it sends the form's request ID: a second click then gets the first click's
+	// response, instead of an error that the pools have changed.
+	form.DryRun = func(ctx context.Context) ([]string, error) {
+		requestID := cmp.Or(req.HTTP.PostForm.Get(ui.RequestIDField), form.ID)
+		return sendMoves(client.WithRequestID(ctx, requestID))
+	}
+
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := sendMoves(ctx)
+		return "The seats were moved. Waiting requests get the new seats first.", err
+	}
+	return form, nil
+}
+
+// describeNewSizes compares each pool's seats before and after the moves. pools already have their new sizes.
+func describeNewSizes(product string, moves []apiv1.SeatMove, pools []apiv1.Pool) (lines []string) {
+	for _, pool := range pools {
+		_, after := noun.ProductUsage(pool, product)
+		before := after
+		for _, move := range moves {
+			if move.From == pool.Definition.Name {
+				before += move.Seats
+			}
+			if move.To == pool.Definition.Name {
+				before -= move.Seats
+			}
+		}
+		lines = append(lines, fmt.Sprintf("Pool %s will have %s of %s instead of %d.",
+			pool.Definition.Name, humanize.Plural(after, noun.UnitName(pool)), product, before))
+	}
+	if slices.ContainsFunc(moves, func(m apiv1.SeatMove) bool { return m.From == "" }) {
+		lines = append(lines, "This uses seats of the contract that aren't allocated to any pool.")
+	}
+	return lines
 }

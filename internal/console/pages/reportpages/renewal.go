@@ -11,8 +11,11 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
@@ -21,7 +24,7 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// This file builds the page that says what to order when contracts are renewed. It covers the products whose seats
+// This part builds the page that says what to order when contracts are renewed. It covers the products whose seats
 // licet grants, and those of other license servers that licet only monitors. The latter are called features.
 
 // ErrNoProducts says that a page for a renewal would be empty.
@@ -161,4 +164,379 @@ func isFromEarlierVersion(recommendation recommend.Recommendation) bool {
 	}
 	hasTarget := recommendation.Target != replay.Target{}
 	return !hasTarget && len(reportnoun.PoolSentences(recommendation)) == 0
+}
+
+// The renewal page says what to order when contracts are renewed. This file limits the page to one vendor, one
+// contract, or one monitored server (another license server whose usage licet records).
+
+// RenewalSelection chooses the products of a renewal. Any field may be empty.
+type RenewalSelection struct{ Vendor, Contract, Server string }
+
+// addRenewalFilters lets the user choose a vendor, a contract and a monitored server, and returns the current choice.
+func addRenewalFilters(req *web.Request, page *ui.Page) (RenewalSelection, error) {
+	noRecommendations := func() []recommend.Recommendation { return nil }
+	products, err := listProducts(req, "", noRecommendations)
+	userContracts, usersErr := namedUserContracts(req)
+	if err := cmp.Or(err, usersErr); err != nil {
+		return RenewalSelection{}, err
+	}
+	// Collect the options of the filters. The empty option means "all".
+	vendors := map[string]bool{"": true}
+	seenContracts := map[string]bool{"": true}
+	servers := map[string]bool{"": true}
+	for _, product := range products {
+		vendors[product.vendor] = true
+		for _, contract := range product.contracts {
+			seenContracts[contract.ID] = true
+		}
+		for _, pool := range product.pools {
+			servers[monitoredServerOf(pool)] = true
+		}
+	}
+	for _, contract := range userContracts {
+		vendors[cmp.Or(contract.Vendor, contracts.FirstVendor)] = true
+		seenContracts[contract.ID] = true
+	}
+	vendor := req.Query.Get("vendor")
+	contract := req.Query.Get("contract")
+	page.Filter.AddSelect("vendor", "Vendor", &vendor, ui.SortedKeys(vendors)...).Labels = map[string]string{
+		"":                    "All vendors",
+		contracts.FirstVendor: "Your first vendor",
+		contracts.OwnVendor:   "Your company",
+	}
+	contractField := page.Filter.AddSelect("contract", "Contract", &contract, ui.SortedKeys(seenContracts)...)
+	contractField.Labels = map[string]string{"": "All contracts"}
+	server := req.Query.Get("server")
+	if len(servers) > 1 {
+		choice := page.Filter.AddSelect("server", "Monitored server", &server, ui.SortedKeys(servers)...)
+		choice.Labels = map[string]string{"": "All products"}
+	}
+	return RenewalSelection{vendor, contract, server}, nil
+}
+
+// vendorFilter returns the selected vendor, or else the vendor of the selected contract, or "" for all vendors.
+func (r RenewalSelection) vendorFilter() string {
+	if r.Vendor != "" || r.Contract == "" {
+		return r.Vendor
+	}
+	// A contract whose id names no vendor belongs to the cluster's first vendor.
+	return cmp.Or(contracts.VendorOf(r.Contract), contracts.FirstVendor)
+}
+
+// isSelectedBy reports whether a renewal covers the product.
+func (p *productInfo) isSelectedBy(selection RenewalSelection) bool {
+	// Some products aren't ordered themselves, because their seats are paid for with units of another product.
+	if p.purchasedProduct() != p.name {
+		return false
+	}
+	return p.passesServerFilter(selection.Server) && p.passesVendorFilter(selection.Vendor) &&
+		p.passesContractFilter(selection.Contract)
+}
+
+func (p *productInfo) passesServerFilter(server string) bool {
+	// The report with the recommendations is already filtered by server.
+	inReport := p.recommendation != nil
+	onServer := func(pool apiv1.Pool) bool { return monitoredServerOf(pool) == server }
+	return server == "" || inReport || slices.ContainsFunc(p.pools, onServer)
+}
+
+func (p *productInfo) passesVendorFilter(vendor string) bool {
+	// A product without pools and contracts is known only from the report, which is already filtered by vendor.
+	onlyInReport := len(p.pools) == 0 && len(p.contracts) == 0
+	return vendor == "" || vendor == p.vendor || onlyInReport
+}
+
+func (p *productInfo) passesContractFilter(id string) bool {
+	return id == "" || slices.ContainsFunc(p.contracts, func(c apiv1.Contract) bool { return c.ID == id })
+}
+
+// narrowProductsToServer leaves each product only its pools on one monitored server, and no contracts.
+func narrowProductsToServer(products []*productInfo, server string) {
+	for _, product := range products {
+		product.pools = slices.DeleteFunc(product.pools, func(pool apiv1.Pool) bool {
+			return monitoredServerOf(pool) != server
+		})
+		product.contracts = nil
+	}
+}
+
+// monitoredServerOf returns the name of a monitored pool's server, or "".
+func monitoredServerOf(x apiv1.Pool) string {
+	if x.Watch == nil {
+		return ""
+	}
+	return x.Watch.Server
+}
+
+// This part builds the renewal page's table of how many seats to order of each product, and what they will cost.
+
+// addOrderTable adds and returns the table of what to order. It also adds the total costs to the page, and names the
+// products that have no price.
+func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, currency string) *ui.Section {
+	table := page.AddTable("What to order", "", "Product",
+		"Expiry", "You have", "Peak", "You need", "Price", "Per year", "Trade-off", "Certainty")
+	table.FixedOrder = true
+	undecidedText := "see below"
+	if len(products) > shortListLength {
+		undecidedText = "undecided" // in a long list, not every product has details below
+	}
+	var currentCost float64
+	var recommendations []recommend.Recommendation
+	var unpriced []string
+	for _, product := range products {
+		expiries := product.describeRenewalExpiries()
+		name := product.title()
+		recommendation := product.recommendation
+		if recommendation == nil {
+			purchased, _ := product.purchasedSeats(req)
+			price := priceOf(req, product.name, product.vendor)
+			table.AddRow(name, expiries, purchased, "", "not in any pool", priceCell(price, currency), "", "", "")
+			currentCost += price * float64(purchased)
+			continue
+		}
+		owned := cmp.Or(recommendation.OwnedSeats, recommendation.Seats)
+		needed := product.quantityToOrder(undecidedText)
+		table.AddRow(name, expiries, owned, recommendation.Peak, ui.Cell{Text: needed, Number: true},
+			priceCell(recommendation.Price, currency),
+			ui.Cell{Text: product.yearlyEffect(), Number: true}, product.tradeOff(), recommendation.Certainty)
+		currentCost += recommendation.Price * float64(owned)
+		recommendations = append(recommendations, *recommendation)
+		if recommendation.Price == 0 {
+			unpriced = append(unpriced, name)
+		}
+	}
+	if currentCost > 0 {
+		addRenewalCostTiles(page, currentCost, recommendations, currency)
+	}
+	isHostedCustomer := req.User.Customer != ""
+	if len(unpriced) > 0 && !isHostedCustomer {
+		page.Lead += " No price is set for " + humanize.AbbreviateList(unpriced) + "."
+	}
+	return table
+}
+
+// describeRenewalExpiries says when the product's contracts, and its licenses on monitored servers, expire.
+func (p *productInfo) describeRenewalExpiries() (expiries []string) {
+	for _, contract := range p.contracts {
+		expiries = append(expiries, contract.ID+": "+humanize.LastDay(contract.Expiry))
+	}
+	for _, pool := range p.pools {
+		// Only a monitored pool has a Watch. An empty one has no expiries.
+		expiries = append(expiries, noun.LicenseExpiries(cmp.Or(pool.Watch, new(apiv1.Watch)))...)
+	}
+	return expiries
+}
+
+// addRenewalCostTiles shows the yearly cost now, the cost as recommended, and the difference.
+func addRenewalCostTiles(
+	page *ui.Page, currentCost float64, recommendations []recommend.Recommendation, currency string,
+) {
+	total := reportnoun.TotalOf(recommendations...)
+	total.Currency = currency
+	page.AddTile(recommend.Money(currentCost, currency), "per year now")
+	page.AddTile(recommend.Money(max(0, currentCost+total.Cost-total.Saving), currency), "per year as recommended")
+	direction := "saved"
+	if total.Cost > total.Saving {
+		direction = "more"
+	}
+	page.AddTile(total.Net(), direction+" per year")
+}
+
+// priceCell shows a price, or nothing if none is set.
+func priceCell(price float64, currency string) ui.Cell {
+	if price > 0 {
+		return ui.Cell{Text: recommend.Money(price, currency), Number: true}
+	}
+	return ui.Cell{Number: true}
+}
+
+// quantityToOrder returns the number of seats to order, or a range. It returns undecided if the reader has to decide.
+func (p *productInfo) quantityToOrder(undecided string) string {
+	switch recommendation := p.recommendation; {
+	case recommendation.Advice == recommend.TooEarly,
+		recommendation.Advice == recommend.Check && recommendation.SeatsToDrop == 0:
+		return undecided
+	case recommendation.Advice == recommend.Keep && p.basedOnPolling():
+		return "unknown" // polling a monitored server misses its denials, so more seats may be needed
+	case recommendation.Range != nil:
+		return recommendation.Range.String()
+	}
+	return fmt.Sprint(p.recommendation.SeatsNeeded())
+}
+
+// contractAreaKey identifies an area of a contract. An area is a part of an application that has its own named users.
+type contractAreaKey struct{ contract, area string }
+
+// namedUserContracts returns the contracts that grant named users, in the order of their ends.
+func namedUserContracts(req *web.Request) ([]apiv1.Contract, error) {
+	all, err := req.AllContracts()
+	slices.SortStableFunc(all, func(a, b apiv1.Contract) int { return a.Ends.Compare(b.Ends) })
+	return slices.DeleteFunc(all, func(c apiv1.Contract) bool { return len(c.Areas) == 0 }), err
+}
+
+// namedUserRows returns a table row for each area of each selected contract, with the users that are charged to it
+// (rule I8). A contract that isn't in force appears only if it was selected by ID or has users.
+func namedUserRows(req *web.Request, selection RenewalSelection) (rows [][]any, err error) {
+	userContracts, err := namedUserContracts(req)
+	if err != nil || len(userContracts) == 0 {
+		return nil, err
+	}
+	waitingIn, err := countWaitingUsers(req, userContracts)
+	if err != nil {
+		return nil, err
+	}
+	userContracts = slices.DeleteFunc(userContracts, selection.excludesUsersOf)
+	// Peaks take one API call for each month of each contract, so a long list goes without them.
+	peakMonths := 0
+	if len(userContracts) <= web.RowsPerPage {
+		peakMonths = 12
+	}
+	for _, contract := range userContracts {
+		totals, totalsErr := req.Client.ContractTotals(req.Ctx, contract.ID, web.LocalRead)
+		peaks, peaksErr := userPeaks(req, contract.ID, peakMonths)
+		if err := cmp.Or(totalsErr, peaksErr); err != nil {
+			return nil, err
+		}
+		expiry := humanize.LastDay(contract.Expiry)
+		for _, area := range ui.SortedKeys(contract.Areas) {
+			owned := contract.Areas[area].Max
+			active := totals.Value.Areas[area].Active
+			waiting := waitingIn[contractAreaKey{contract.ID, area}]
+			var peak any = ""
+			if len(peaks) > 0 {
+				peak = peaks[area]
+			}
+			hasStarted := !contract.Waits
+			inForce := hasStarted && !contract.Ended
+			if inForce || selection.Contract != "" || active > 0 {
+				rows = append(rows, []any{contract.ID, area, expiry, owned, peak, active, waiting, active + waiting})
+			}
+		}
+	}
+	return rows, nil
+}
+
+// excludesUsersOf reports whether the selection leaves out the named users of a contract.
+func (r RenewalSelection) excludesUsersOf(contract apiv1.Contract) bool {
+	otherVendor := r.Vendor != "" && r.Vendor != cmp.Or(contract.Vendor, contracts.FirstVendor)
+	otherContract := r.Contract != "" && r.Contract != contract.ID
+	onlyMonitoredServer := r.Server != ""
+	return otherVendor || otherContract || onlyMonitoredServer
+}
+
+// countWaitingUsers counts the users who wait for a license, by contract and area.
+func countWaitingUsers(req *web.Request, userContracts []apiv1.Contract) (map[contractAreaKey]uint64, error) {
+	waiting := map[contractAreaKey]uint64{}
+	if !req.HasRight(roles.MayList) {
+		return waiting, nil
+	}
+	page := client.InstancePage{Limit: web.MaxListLimit}
+	for {
+		resp, err := req.Client.Instances(req.Ctx, page, web.LocalRead)
+		if err != nil {
+			return nil, err
+		}
+		for _, instance := range resp.Value.Instances {
+			for name, area := range instance.Areas {
+				contract := contractToCharge(userContracts, instance, name)
+				waiting[contractAreaKey{contract, name}] += area.Waiting
+			}
+		}
+		page.After = resp.Value.Next
+		if page.After == 0 {
+			return waiting, nil
+		}
+	}
+}
+
+// contractToCharge picks the one contract to which an area's waiting users are charged: the started one that ends last.
+func contractToCharge(sortedByEnd []apiv1.Contract, instance apiv1.Instance, area string) string {
+	for _, contract := range slices.Backward(sortedByEnd) {
+		suppliesInstance := contract.ID == instance.Contract || slices.Contains(contract.AddsUpWith, instance.Contract)
+		hasStarted := !contract.Waits
+		if suppliesInstance && hasStarted && contract.Areas[area].Max > 0 {
+			return contract.ID
+		}
+	}
+	return instance.Contract
+}
+
+// userPeaks returns the highest number of active users in each area, over the given number of months up to and
+// including the present one.
+func userPeaks(req *web.Request, contract string, months int) (map[string]uint64, error) {
+	peaks := map[string]uint64{}
+	year, month, _ := req.Now.UTC().Date()
+	for monthsAgo := range months {
+		resp, err := req.Client.ContractUsage(req.Ctx, contract,
+			time.Date(year, month-time.Month(monthsAgo), 1, 0, 0, 0, 0, time.UTC), web.LocalRead)
+		if client.CodeOf(err) == apiv1.CodeBadRequest {
+			continue // The cluster recorded no usage in that month.
+		}
+		if err != nil {
+			return nil, err
+		}
+		for name, used := range resp.Value.Areas {
+			peaks[name] = max(peaks[name], used.Peak)
+		}
+	}
+	return peaks, nil
+}
+
+func addNamedUserTable(page *ui.Page, areas [][]any) {
+	if len(areas) == 0 {
+		return
+	}
+	table := page.AddTable("Named users to order", "",
+		"Contract", "Area", "Expiry", "You have", "Peak", "Active", "Waiting", "You need")
+	table.FixedOrder = true
+	table.Lead = "You need a license for each user who is active or waiting today. Add any growth that you expect, " +
+		"and block dormant users first to need fewer. The peak covers the last 12 months."
+	for _, row := range areas {
+		table.AddRow(row...)
+	}
+}
+
+// PriceForm sets the yearly price of a product's seat.
+func PriceForm(req *web.Request) (*ui.Form, error) {
+	name := req.HTTP.PathValue("product")
+	change := apiv1.PriceChange{Vendor: req.Query.Get("vendor")}
+	input := ""
+	settings, err := req.Client.Settings(req.Ctx, web.LocalRead)
+	if err != nil {
+		return nil, err
+	}
+	if price := priceOf(req, name, change.Vendor); price > 0 {
+		input = fmt.Sprintf("%.2f", price)
+	}
+
+	form := &ui.Form{
+		Title:  "Price of " + name,
+		Lead:   "licet uses the price to show costs in recommendations and for seat hours.",
+		Button: "Save",
+		Back:   ui.Path("products", name) + ui.QueryString("vendor", change.Vendor),
+	}
+	form.AddText("price", "Price per seat or unit per year, in "+settings.Value.Currency, &input).
+		SetHint("Leave empty for no price. You can change the currency in the cluster's settings.")
+
+	form.Apply = func(ctx context.Context) (_ string, err error) {
+		if change.Cents, err = reportnoun.ParseCents(cmp.Or(input, "0")); err != nil {
+			return "", ui.FieldError("price", "%s.", err)
+		}
+		_, err = req.Client.PutPrice(ctx, name, change)
+		return "The price was saved.", err
+	}
+	return form, nil
+}
+
+// priceOf returns a product's yearly price, or 0 if the user can see none. An empty vendor matches any vendor.
+func priceOf(req *web.Request, product, vendor string) float64 {
+	if resp, err := req.Client.Prices(req.Ctx, web.LocalRead); err == nil {
+		for _, price := range resp.Value.Prices {
+			vendorMatches := vendor == "" || price.Vendor == vendor
+			if price.Product == product && vendorMatches {
+				return float64(price.Cents) / 100
+			}
+		}
+	}
+	return 0
 }

@@ -3,21 +3,32 @@
 package reportpages
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/console/pages/peoplepages"
+	"github.com/licet/licet/internal/console/pages/poolpages"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/chart"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/remote"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // reportKind describes one report.
@@ -207,4 +218,432 @@ func (r *reportQuery) run(question report.Question) (*report.Answer, error) {
 	default:
 		return result, err
 	}
+}
+
+// This part has the form above a report, in which the user chooses the pool and the period. A report's defaultDays is a
+// number of days, or presentOnly if the report has no period, or lastYear if the node chooses the default period.
+
+// parseFilter adds the report's fields to the form, each bound to a variable, and then fills the variables from the
+// URL's query. It reports whether the report can be run.
+func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
+	year, month, today := r.Now.In(r.Zone).Date()
+	endOfToday := time.Date(year, month, today+1, 0, 0, 0, 0, r.Zone)
+	end := &endOfToday // the default; parsing replaces the pointer if the user has chosen a day
+	var days uint32
+	if kind.defaultDays != presentOnly {
+		kind.addDaysField(form, &days)
+		form.AddLastDay("to", "Up to", r.Zone, &end).Require()
+	}
+	if kind.path == "what-if" {
+		ui.AddNumber(form, "seats", "Also try this many seats", &r.whatIfSize)
+	}
+	if kind.path == "idle" && r.HasRight(roles.MaySeeNames) {
+		form.AddCheckbox("names", "Show names instead of pseudonyms (recorded in the audit trail)", &r.showNames)
+	}
+	if !form.ParseQuery(r.Query) {
+		return false
+	}
+	validPeriod := r.setPeriod(form, kind, days, *end, endOfToday)
+	lacksPool := kind.path == "what-if" && r.Pool == ""
+	return validPeriod && !lacksPool
+}
+
+// addDaysField adds the field for the length of the period. It sets days to the report's default, unless the node
+// chooses the period.
+func (kind reportKind) addDaysField(form *ui.Form, days *uint32) {
+	label := "Days (default: one year)"
+	required := kind.defaultDays != lastYear
+	if required {
+		label = "Days"
+		*days = kind.defaultDays
+	}
+	field := ui.AddNumber(form, "days", label, days)
+	field.Required = required
+}
+
+// setPeriod makes the report cover the days before end. It returns false if their number is invalid.
+func (r *reportQuery) setPeriod(form *ui.Form, kind reportKind, days uint32, end, endOfToday time.Time) bool {
+	const maxDays = 3660 // ten years
+	switch {
+	case kind.defaultDays == presentOnly:
+		// A report about the present has no period.
+	case kind.defaultDays == lastYear && days == 0:
+		// Leave the start to the node, and also the end unless the user chose another day than today.
+		r.To = end.UTC()
+		if end.Equal(endOfToday) {
+			r.To = time.Time{}
+		}
+	case days < 1 || days > maxDays:
+		form.ShowError(ui.FieldError("days", "Choose 1 to %d days.", maxDays))
+		return false
+	default:
+		r.From = end.In(r.Zone).AddDate(0, 0, -int(days)).UTC()
+		r.To = end.UTC()
+	}
+	return true
+}
+
+// loadPoolNames returns the pools that the user can choose from. A user who may not list pools gets the
+// pools that occur in the last week's reports. For other users, loadPoolNames also fills in r.poolCountsUnits.
+func (r *reportQuery) loadPoolNames() (names []string, err error) {
+	if !r.HasRight(roles.MayList) {
+		lastWeek := &reportQuery{Request: r.Request, Span: core.Span{From: r.Now.Add(-7 * web.Day).Truncate(web.Day)}}
+		result, err := lastWeek.run(report.Question{Kind: "usage", GroupBy: "all"})
+		if err != nil {
+			return nil, err
+		}
+		for _, point := range result.Points {
+			names = append(names, point.Pool)
+		}
+		return names, nil
+	}
+	pools, err := r.AllPools()
+	r.poolCountsUnits = map[string]bool{}
+	for _, pool := range pools {
+		names = append(names, pool.Definition.Name)
+		r.poolCountsUnits[pool.Definition.Name] = pool.Units != ""
+	}
+	return names, err
+}
+
+// addPoolSelect offers the given pools and the one in the query, because reports also cover deleted pools.
+func (r *reportQuery) addPoolSelect(form *ui.Form, names []string, emptyLabel string) {
+	const noPool = ""
+	names = append(names, noPool, r.Query.Get("pool"))
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	form.AddSelect("pool", "Pool", &r.Pool, names...).Labels = map[string]string{noPool: emptyLabel}
+}
+
+// This part has a function for each kind of report in the console. Each runs its report, and fills in a table and the
+// table's chart (Figure). AddRow returns the first cell of the new row, so that the caller can turn it into a link.
+
+// fillUsageReport shows one row per pool, or the hours or days of the selected pool.
+func fillUsageReport(query *reportQuery, table *ui.Section) error {
+	if query.Pool == "" {
+		return fillUsageByPool(query, table)
+	}
+	return fillUsageOverTime(query, table)
+}
+
+// fillUsageByPool shows each pool's usage in the whole period.
+func fillUsageByPool(query *reportQuery, table *ui.Section) error {
+	result, err := query.run(report.Question{Kind: "usage", GroupBy: "all"})
+	if err != nil {
+		return err
+	}
+	columns := reportnoun.Usage(stats.ByPool, "hour")
+	table.Head = append([]string{"Pool"}, columns.Titles()...)
+	for _, point := range result.Points {
+		poolCell := query.AddRow(table, append([]any{point.Pool}, columns.Values(point)...))
+		poolCell.URL = query.URLWith("pool", point.Pool)
+	}
+	table.Figure = chart.PoolPeaks(result.Points).Figure()
+	return nil
+}
+
+// fillUsageOverTime shows the selected pool's usage by hour, or by day if the period is longer than two days.
+func fillUsageOverTime(query *reportQuery, table *ui.Section) error {
+	result, err := query.run(report.Question{Kind: "usage", GroupBy: "hour"})
+	if err != nil {
+		return err
+	}
+	columns := reportnoun.Usage(stats.ByPool, "hour")
+	table.Head = append([]string{"Time (" + query.Zone.String() + ")"}, columns.Titles()...)
+	// Package report counts days in UTC, so days in the user's time zone are added up from hours.
+	step := chart.Daily
+	const maxHourlyPeriod = 2*web.Day + time.Hour // a day has 25 hours when summer time ends
+	if query.To.Sub(query.From) <= maxHourlyPeriod {
+		step = chart.Hourly
+	}
+	for _, point := range step.Sum(result.Points, query.Zone) {
+		var start any = noun.Day(point.From)
+		if step == chart.Hourly {
+			start = point.From
+		}
+		query.AddRow(table, append([]any{start}, columns.Values(point)...))
+	}
+	unit := "seat"
+	if query.poolCountsUnits[query.Pool] {
+		unit = "unit"
+	}
+	table.Figure = chart.Timeline(result.Points, query.Zone, unit)
+	return nil
+}
+
+// fillDenialReport counts denials by reason.
+func fillDenialReport(query *reportQuery, table *ui.Section) error {
+	result, err := query.run(report.Question{Kind: "denials"})
+	if err != nil {
+		return err
+	}
+	columns := reportnoun.Denials("reason")
+	table.Head = columns.Titles()
+	table.Figure = chart.Denials(result.Denials, "reason").Figure()
+	for _, denial := range result.Denials {
+		query.AddRow(table, columns.Values(denial))
+	}
+	return nil
+}
+
+// fillIdleReport lists the leases that seem idle.
+func fillIdleReport(query *reportQuery, table *ui.Section) error {
+	result, err := query.run(report.Question{Kind: "holders"})
+	if err != nil {
+		return err
+	}
+	columns := reportnoun.Holders(query.Now)
+	isInUse := func(x report.Holder) bool { return x.Idle == "" } // Idle says why a lease seems idle
+	idle := slices.DeleteFunc(result.Holders, isInUse)
+	table.Head = columns.Titles("") // adds an untitled column for the link that revokes a lease
+	table.Empty = "No seat seems idle."
+	table.Figure = chart.HoursHeld(idle, query.Now).Figure()
+	const userColumn, poolColumn, productColumn = 0, 2, 3
+	for _, holder := range idle {
+		lease := apiv1.Lease{
+			ID:        holder.Lease,
+			User:      holder.User,
+			Client:    holder.Client,
+			Lingering: holder.Idle == report.Lingers,
+		}
+		row := columns.Values(holder, poolpages.RevokeLink(query.Request, lease))
+		row[userColumn] = reportedPersonCell(query.Request, holder.User)
+		row[poolColumn] = query.LinkCellIf(roles.MayReadPool, holder.Pool, ui.Path("pools", holder.Pool))
+		row[productColumn] = ui.Cell{Text: holder.Product, URL: ui.Path("products", holder.Product)}
+		query.AddRow(table, row)
+	}
+	return nil
+}
+
+// fillForecastReport shows when each pool will run out of seats.
+func fillForecastReport(query *reportQuery, table *ui.Section) error {
+	result, err := query.run(report.Question{Kind: "forecast"})
+	if err != nil {
+		return err
+	}
+	addForecasts(query.Request, table, result.Points)
+	return nil
+}
+
+// addForecasts fills a table with the forecast for each pool, which it computes from the pool's daily usage.
+func addForecasts(req *web.Request, table *ui.Section, days []stats.Point) {
+	columns := reportnoun.Forecasts(stats.ByPool)
+	list := stats.Forecasts(days)
+	isSpreadsheet := req.Query.Has("download")
+	if isSpreadsheet {
+		// Leave out the last column, so that the spreadsheet has the same columns as in earlier releases.
+		columns = columns[:len(columns)-1]
+	}
+	table.Head = columns.Titles()
+	table.Empty = "No full day of usage has been recorded for this selection."
+	table.Figure = chart.ForecastBars(days, list)
+	for _, forecast := range list {
+		values := columns.Values(forecast)
+		if !isSpreadsheet {
+			formatDatesInRow(values)
+		}
+		poolCell := req.AddRow(table, values)
+		*poolCell = req.LinkCellIf(roles.MayReadPool, forecast.Pool, ui.Path("pools", forecast.Pool))
+	}
+}
+
+// formatDatesInRow rewrites the dates in a row's texts in the console's format.
+func formatDatesInRow(values []any) {
+	for i, value := range values {
+		if text, ok := value.(string); ok {
+			values[i] = ui.FormatDatesIn(text)
+		}
+	}
+}
+
+// fillWhatIfReport simulates the selected pool with other sizes.
+func fillWhatIfReport(query *reportQuery, table *ui.Section) error {
+	question := report.Question{Kind: "what-if", SeatChanges: replay.DefaultChanges()}
+	result, err := query.run(question)
+	if err != nil {
+		return err
+	}
+	if query.whatIfSize > 0 && len(result.Scenarios) > 0 {
+		// The user wants to try a further size, whatIfSize. A question can only name differences from the pool's
+		// current size, which the first answer has just revealed, so ask again.
+		currentSize := int64(min(result.Scenarios[0].Size, math.MaxInt32))
+		question.SeatChanges = append(question.SeatChanges, int64(query.whatIfSize)-currentSize)
+		if result, err = query.run(question); err != nil {
+			return err
+		}
+	}
+	table.Head = reportnoun.Scenarios.Titles()
+	table.Figure = chart.UnservedBySeats(result.Scenarios).Figure()
+	for _, scenario := range result.Scenarios {
+		query.AddRow(table, reportnoun.Scenarios.Values(scenario))
+	}
+	return nil
+}
+
+// spreadsheetOf returns the section as the spreadsheet of the named report.
+func spreadsheetOf(table *ui.Section, name string) [][]string {
+	rows := table.SpreadsheetRows()
+	rows[0] = slices.Clone(table.Head)
+	for i, heading := range table.Head {
+		rows[0][i] = cmp.Or(releasedHeadings[name][heading], heading)
+	}
+	return rows
+}
+
+// releasedHeadings maps the headings on a report's page to those in its spreadsheet, where the two differ.
+// Formulas and scripts find a column by its heading, so a spreadsheet keeps the headings that were released.
+var releasedHeadings = map[string]map[string]string{
+	"usage": {"Peak": "Most in use", "Denials": "Refusals"},
+	"refusals": {
+		"Denials": "Requests", "True denials": "Missed", "Served within 10 minutes": "Got one within 10 minutes",
+		"Undecided": "Too early to say", "Users": "People", "Seat shortage": "For want of seats", "User": "Person",
+	},
+	"idle": {"User": "Person", "Host": "Machine"},
+	"forecast": {
+		"Forecast": "Outlook", "Recent peak": "Most in use lately", "Recent days at capacity": "Days full lately",
+		"Weekly growth": "Growth a week", "Runs out on": "Runs out",
+	},
+	"what-if": {
+		"Change": "Difference", "Requests": "Needed a seat", "Unserved": "Missed", "Denials": "Refusals",
+		"Served from the queue": "Waited", "Hours that users wait": "Hours that people wait",
+		"Blocked by rules": "Missed by a rule", "Average job wait in minutes": "Minutes that a job waits",
+	},
+	"seat-hours": {"User": "Person"},
+}
+
+// catalogue assembles products from contracts, pools and recommendations.
+type catalogue struct {
+	// nameFilter limits the catalogue to one product name, if it is set.
+	nameFilter string
+	// products is keyed by name and vendor.
+	products map[[2]string]*productInfo
+	// vendorByContract has the vendor of each contract that the user may read.
+	vendorByContract map[string]string
+}
+
+// findOrAdd returns a product's entry, and adds it if it is new. For a product that doesn't match the filter, it
+// returns a throwaway entry, so that callers needn't check the filter.
+func (c *catalogue) findOrAdd(name, vendor string) *productInfo {
+	key := [2]string{name, vendor}
+	product := cmp.Or(c.products[key], &productInfo{name: name, vendor: vendor})
+	if c.nameFilter == "" || c.nameFilter == name {
+		c.products[key] = product
+	}
+	return product
+}
+
+func (c *catalogue) addContract(contract apiv1.Contract) {
+	vendor := cmp.Or(contract.Vendor, contracts.FirstVendor)
+	c.vendorByContract[contract.ID] = vendor
+	if contract.Ended {
+		return
+	}
+	for name, line := range contract.Products {
+		product := c.findOrAdd(name, vendor)
+		product.contracts = append(product.contracts, contract)
+		// Terms.Uses names another product, whose units pay for this product's seats.
+		if line.Terms != nil && line.Terms.Uses != "" {
+			product.unitProduct = line.Terms.Uses
+			product.unitsPerSeat = line.Terms.Cost
+			// The product that grants the units is counted in them too.
+			c.findOrAdd(line.Terms.Uses, vendor).unitProduct = line.Terms.Uses
+		}
+	}
+}
+
+func (c *catalogue) addPool(pool apiv1.Pool) {
+	if pool.Watch != nil && pool.Watch.Ignored { // an ignored feature of a monitored server
+		return
+	}
+	contract := pool.Definition.Contract
+	names := ui.SortedKeys(pool.Definition.Products)
+	if pool.Units != "" && !slices.Contains(names, pool.Units) {
+		names = append(names, pool.Units)
+	}
+	for _, name := range names {
+		vendor := cmp.Or(c.vendorByContract[contract], contracts.VendorOf(contract), contracts.FirstVendor)
+		product := c.findOrAdd(name, vendor)
+		product.pools = append(product.pools, pool)
+		product.unitProduct = cmp.Or(product.unitProduct, pool.Units)
+		product.unitsPerSeat = cmp.Or(product.unitsPerSeat, pool.Use.Products[name].Cost)
+	}
+}
+
+// addRecommendation attaches a recommendation to the products of its pools. If the user may not list pools, the
+// recommendation is the only source, so it adds the product.
+func (c *catalogue) addRecommendation(recommendation *recommend.Recommendation, mayListPools bool) {
+	if !mayListPools {
+		product := c.findOrAdd(cmp.Or(c.nameFilter, recommendation.Product),
+			cmp.Or(recommendation.Vendor, contracts.FirstVendor))
+		product.recommendation = recommendation
+		product.unitProduct = ""
+		if recommendation.CountsUnits {
+			product.unitProduct = recommendation.Product
+		}
+		return
+	}
+	isCovered := func(pool apiv1.Pool) bool {
+		return slices.ContainsFunc(recommendation.Pools, func(p recommend.PoolResult) bool {
+			return p.Pool == pool.Definition.Name
+		})
+	}
+	for _, product := range c.products {
+		if product.purchasedProduct() == recommendation.Product && slices.ContainsFunc(product.pools, isCovered) {
+			product.recommendation = recommendation
+		}
+	}
+}
+
+// listProducts returns the products with a name, or all if it is empty. It calls recommendations only if they are
+// needed.
+func listProducts(
+	req *web.Request,
+	name string,
+	recommendations func() []recommend.Recommendation,
+) ([]*productInfo, error) {
+	collected := &catalogue{
+		nameFilter: name, products: map[[2]string]*productInfo{}, vendorByContract: map[string]string{},
+	}
+	readableContracts, err := req.AllContracts()
+	if err != nil {
+		return nil, err
+	}
+	for _, contract := range readableContracts {
+		collected.addContract(contract)
+	}
+	// Read the pools before the recommendations. If a pool changes in between, the page has its old revision, so the
+	// API rejects a move of seats that is based on the outdated data.
+	pools, err := req.AllPools()
+	if err != nil {
+		return nil, err
+	}
+	for _, pool := range pools {
+		collected.addPool(pool)
+	}
+	// For a user who may not list pools, the recommendations can add products that aren't known yet.
+	mayHaveProducts := len(collected.products) > 0 || !req.HasRight(roles.MayList)
+	if req.HasRight(roles.MayReport) && mayHaveProducts {
+		for _, recommendation := range recommendations() {
+			collected.addRecommendation(&recommendation, req.HasRight(roles.MayList))
+		}
+	}
+	return collected.sortedProducts(), nil
+}
+
+// sortedProducts returns the products by name and vendor, and marks the names that several vendors use as ambiguous.
+func (c *catalogue) sortedProducts() []*productInfo {
+	var list []*productInfo
+	for _, product := range c.products {
+		list = append(list, product)
+	}
+	slices.SortFunc(list, func(a, b *productInfo) int {
+		return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.vendor, b.vendor))
+	})
+	// Neighbours with the same name belong to different vendors.
+	for i := 1; i < len(list); i++ {
+		if list[i].name == list[i-1].name {
+			list[i-1].nameIsAmbiguous = true
+			list[i].nameIsAmbiguous = true
+		}
+	}
+	return list
 }

@@ -1,0 +1,430 @@
+// Package archive keeps a node's audit trail, and writes and restores backups.
+package archive
+
+import (
+	"cmp"
+	"context"
+	"crypto/ed25519"
+	"encoding/hex"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/history"
+	"github.com/licet/licet/cluster/internal/keys"
+	"github.com/licet/licet/cluster/internal/raftstore"
+	"github.com/licet/licet/cluster/internal/timekeeper"
+	"github.com/licet/licet/cluster/internal/upgrade"
+	"github.com/licet/licet/cluster/internal/writer"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditindex"
+	"github.com/licet/licet/internal/backup"
+)
+
+// Archive is the part of a node that maintains the audit trail, and writes and restores backups. It is safe for
+// concurrent use.
+type Archive struct {
+	core       *core.Core
+	upgrade    *upgrade.Upgrade
+	timekeeper *timekeeper.Timekeeper
+	writer     *writer.Writer
+	keys       *keys.Keys
+
+	// Trail writes the audit trail to this node's disk.
+	Trail     *history.Keeper
+	restoreMu sync.Mutex
+}
+
+// New returns an Archive. Call OpenTrail before anything else.
+func New(
+	core *core.Core,
+	upgrade *upgrade.Upgrade,
+	timekeeper *timekeeper.Timekeeper,
+	writer *writer.Writer,
+	keys *keys.Keys,
+) *Archive {
+	return &Archive{core: core, upgrade: upgrade, timekeeper: timekeeper, writer: writer, keys: keys}
+}
+
+// OpenTrail opens the audit trail, and starts to write it.
+func (a *Archive) OpenTrail() (err error) {
+	o := a.core.Options
+	a.Trail, err = history.Start(auditdir.Options{
+		Dir:           auditdir.Directory(o.DataDir),
+		Node:          o.ID,
+		MaxFileBytes:  o.TrailFileBytes,
+		MaxTotalBytes: o.TrailTotalBytes,
+		ErasureKey:    a.keys.SigningKeyOrNil,
+		OnDeleted: func(upTo uint64) {
+			a.core.Log.Warn("deleted the oldest audit entries because the audit trail reached its size limit; "+
+				"raise audit.total_bytes to keep more", "up_to_row", upTo, "total_bytes", o.TrailTotalBytes)
+		},
+	}, a.core.Log.Named("trail"), a.core.Fail, a.signCheckpoint)
+	return err
+}
+
+// MaintainTrail runs the maintenance of the audit trail until the node stops.
+func (a *Archive) MaintainTrail() {
+	a.Trail.Maintain(a.core.Ctx, history.Node{
+		Log:                 a.core.Log,
+		View:                a.core.View,
+		Pacer:               a.core.Pacer(),
+		EraseRaftDataBefore: a.eraseRaftDataBefore,
+		Stopping:            a.core.Stopping.Load,
+	})
+}
+
+const daysPerYear = 365
+
+// TrailRetention says how far back this node's audit trail goes, and how far it should.
+type TrailRetention struct {
+	auditindex.Retention
+	// Wanted is retention_days, or a year if there is no age limit.
+	Wanted time.Duration
+}
+
+// Retention returns how far back the audit trail goes, or nil while the node starts.
+func (a *Archive) Retention() *TrailRetention {
+	measured := a.Trail.Retention()
+	if measured == nil {
+		return nil
+	}
+	days := a.core.View().Settings().RetentionDays
+	if days == 0 || days == base.ForEver {
+		days = daysPerYear
+	}
+	return &TrailRetention{*measured, time.Duration(days) * 24 * time.Hour}
+}
+
+// signCheckpoint signs a checkpoint: the number and the chain hash of an audit entry, which can later prove that the
+// entries up to that one are unchanged. It returns "" if the node has no cluster or no signing key yet.
+func (a *Archive) signCheckpoint(end history.Checkpoint) (string, error) {
+	cluster, _ := a.core.Identity.Cluster()
+	key := a.keys.SigningKeyOrNil(a.core.View())
+	if cluster == "" || key == nil {
+		return "", nil
+	}
+	c := &signed.Checkpoint{
+		Cluster: cluster,
+		Node:    a.core.Options.ID,
+		Issued:  a.core.Clock.Wall().UTC().Truncate(time.Second),
+		Index:   end.Index,
+		Row:     end.Entry,
+		Chain:   hex.EncodeToString(end.Chain[:]),
+		Cut:     end.DeletedUpToHere,
+		Kept:    hex.EncodeToString(end.KeptEntriesHash),
+	}
+	return c.Sign(key)
+}
+
+// eraseRaftDataBefore replaces all log entries and snapshots before index with a new snapshot. Raft's files would
+// otherwise still contain the personal data that has been erased from the state.
+func (a *Archive) eraseRaftDataBefore(index uint64) error {
+	snapshots, err := a.core.Snapshots.List()
+	if err != nil {
+		return err
+	}
+	hasCleanSnapshot := len(snapshots) > 0 && snapshots[0].Index >= index // the newest comes first
+	if !hasCleanSnapshot {
+		if err := a.core.Raft.Snapshot().Error(); err != nil {
+			return err
+		}
+	}
+	removeErr := a.removeSnapshotsBefore(index, snapshots)
+	firstIndex, indexErr := a.core.Logs.FirstIndex()
+	if err := cmp.Or(removeErr, indexErr); err != nil {
+		return err
+	}
+	logIsEmpty := firstIndex == 0
+	if !logIsEmpty && firstIndex < index {
+		if err := a.core.Logs.DeleteRange(firstIndex, index-1); err != nil {
+			return err
+		}
+	}
+	return a.core.Store.Rewrite() // deleted entries stay in the database's file until it is rewritten
+}
+
+// removeSnapshotsBefore deletes those of the snapshots that are older than index. It continues after an error.
+func (a *Archive) removeSnapshotsBefore(index uint64, snapshots []*raft.SnapshotMeta) error {
+	var removeErr error
+	for _, snapshot := range snapshots {
+		if snapshot.Index < index {
+			path := filepath.Join(a.core.Options.DataDir, raftstore.SnapshotDir, snapshot.ID)
+			removeErr = errors.Join(removeErr, os.RemoveAll(path))
+		}
+	}
+	return removeErr
+}
+
+// Backup writes a backup of a view, signed with the cluster's key. If withKey is set, the backup
+// includes the private key. It doesn't block other work. Errors are *failure.Error or come from w.
+func (a *Archive) Backup(w io.Writer, v *fsm.View, withKey bool) error {
+	key, fault := a.keys.SigningKey(v)
+	if fault != nil {
+		return fault
+	}
+	return backup.Write(a.core.Pacer().Writer(w), v, signed.BackupHeader{
+		Node:    a.core.Options.ID,
+		Version: a.core.Options.Version,
+		Created: a.core.Clock.Wall().UTC().Truncate(time.Second),
+	}, key, withKey)
+}
+
+// RestoreRequest holds the parameters for restoring a backup.
+type RestoreRequest struct {
+	// TargetCluster is the id of the cluster whose contents are replaced.
+	TargetCluster string
+	// SourceCluster is the id of the cluster that wrote the backup. Empty means the same as TargetCluster.
+	SourceCluster string
+	// Actor and RequestID are for the audit trail.
+	Actor, RequestID string
+}
+
+// RestoreResult is the result of restoring a backup.
+type RestoreResult struct {
+	signed.BackupHeader
+	// View is the state after the restore.
+	View *fsm.View
+}
+
+// Restore replaces the cluster's contents with a backup. fsm.State.TakeOverFrom says which data is kept. This node
+// must be the leader.
+//
+// It stages the backup in parts, which change nothing, and then proposes one command that switches
+// to them. So Raft commits a restore like any other write, and no node ever shows an uncommitted
+// one. Restore returns once that command is committed and applied here.
+//
+// Errors are *failure.Error or come from source. After any error but OutcomeUnknown, nothing has changed. A
+// retry with the same request id restores at most once (rule E1).
+func (a *Archive) Restore(ctx context.Context, source io.Reader, request RestoreRequest) (*RestoreResult, error) {
+	if err := a.core.CheckIsLeader(); err != nil {
+		return nil, err
+	}
+	if !a.restoreMu.TryLock() {
+		return nil, failure.Errorf(failure.Overloaded, "Another backup is being restored.")
+	}
+	defer a.restoreMu.Unlock()
+	// During an upgrade, some members may run an older version. Such a member would stop if it couldn't read part of
+	// the backup, so all must support this version's format and features.
+	if err := a.upgrade.CheckSnapshotFormat(); err != nil {
+		return nil, failure.Errorf(failure.Unsupported, "Nothing was changed: %v.", err)
+	}
+	if fault := a.upgrade.Gate().CheckAllFeatures(); fault != nil {
+		return nil, fault
+	}
+	currentView := a.core.View()
+	if request.TargetCluster != currentView.ClusterID() {
+		return nil, failure.Errorf(failure.WrongCluster, "This is cluster %s, not %s; nothing was changed.",
+			currentView.ClusterID(), request.TargetCluster)
+	}
+	b, err := readBackupToRestore(source, request, currentView)
+	if err != nil {
+		return nil, err
+	}
+	return a.replaceState(ctx, b, request)
+}
+
+// readBackupToRestore reads a backup, and checks that it is intact and comes from the cluster that the request names.
+func readBackupToRestore(source io.Reader, request RestoreRequest, currentView *fsm.View) (*backup.Backup, error) {
+	b, err := backup.Read(source)
+	switch {
+	case errors.Is(err, backup.ErrDamaged), errors.Is(err, backup.ErrNewer), errors.Is(err, store.ErrSnapshotVersion):
+		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
+	case err != nil:
+		return nil, err
+	case b.Cluster != request.TargetCluster && b.Cluster != request.SourceCluster:
+		return nil, failure.Errorf(failure.WrongCluster,
+			"The backup is from cluster %s, but this is cluster %s. Nothing was changed.", b.Cluster,
+			request.TargetCluster)
+	case request.SourceCluster != "" && request.SourceCluster != b.Cluster:
+		return nil, failure.Errorf(failure.WrongCluster,
+			"The backup is from cluster %s, not from %s. Nothing was changed.", b.Cluster, request.SourceCluster)
+	}
+	// This cluster's keys can verify only the backups that it wrote itself.
+	if b.Cluster == request.TargetCluster {
+		if err := b.Verify(currentView.SigningKeys()); err != nil {
+			return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
+		}
+	}
+	if fault := checkKeyNotRetired(b, currentView); fault != nil {
+		return nil, fault
+	}
+	return b, nil
+}
+
+// checkKeyNotRetired fails if the backup lists the cluster's current signing key as retired, because a retired key must
+// never sign again. That happens if the cluster was set up with an old copy of signing.key, from before a key rotation.
+func checkKeyNotRetired(b *backup.Backup, currentView *fsm.View) *failure.Error {
+	current := currentView.SigningKeys()[0]
+	isCurrent := func(key ed25519.PublicKey) bool { return key.Equal(current) }
+	if !slices.ContainsFunc(b.State.View().RetiredKeys(), isCurrent) {
+		return nil
+	}
+	fault := failure.Errorf(failure.BackupInvalid,
+		"Nothing was changed: this cluster signs with key %s, which was retired before the backup was written.",
+		signed.KeyID(current))
+	fault.Advice = "If you have a newer copy of signing.key, wipe the nodes and set them up with that copy. " +
+		"Otherwise run `licet cluster signing-key rotate`, and restore again."
+	return fault
+}
+
+// replaceState stages a backup and then makes it the state.
+func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request RestoreRequest) (*RestoreResult, error) {
+	term := a.core.LeaderTerm.Load()
+	currentView := a.core.View()
+	earlierResult, fault := a.findEarlierResult(currentView, b, request)
+	if fault != nil {
+		return nil, fault
+	}
+	if earlierResult != nil {
+		return earlierResult, nil
+	}
+	signingKey, fault := a.keys.ImportBackupKey(ctx, b, currentView)
+	if fault != nil {
+		return nil, fault
+	}
+	// Try the restore on a throwaway copy first. There is no point in replicating a backup that the state machine would
+	// reject.
+	err := b.State.View().Fork().TakeOverFrom(currentView, fsm.Restoration{
+		Index:      currentView.Index(),
+		Term:       term,
+		NowMs:      a.timekeeper.Wall().UnixMilli(),
+		Actor:      request.Actor,
+		RequestID:  request.RequestID,
+		SigningKey: signingKey,
+	})
+	if err != nil {
+		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
+	}
+	a.core.Log.Warn("restoring a backup",
+		"cluster", b.Cluster, "index", b.Index, "digest", b.Digest, "written_by", b.Node,
+		"actor", request.Actor, "request_id", request.RequestID)
+	completion, fault := a.stageAllParts(ctx, term, b)
+	if fault != nil {
+		return nil, fault
+	}
+	b.State = nil // Free this copy, because the current and the restored state must fit into memory too.
+	completion.BackupSha256 = b.SHA256
+	completion.SigningKey = signingKey
+	restoredView, fault := a.completeRestore(term, completion, request)
+	if fault != nil {
+		return nil, fault
+	}
+	a.core.Log.Warn("backup restored", "index", restoredView.Index(), "digest", restoredView.Digest())
+	return &RestoreResult{BackupHeader: b.BackupHeader, View: restoredView}, nil
+}
+
+// findEarlierResult returns the result if this request was already carried out, or else nil (rule E1). It finds out
+// with a dry run of the restore's last command, because the state machine recognises a repeated request id.
+func (a *Archive) findEarlierResult(
+	currentView *fsm.View, b *backup.Backup, r RestoreRequest,
+) (*RestoreResult, *failure.Error) {
+	command, err := newRestoreCommand(r, &fsmpb.CompleteRestoration{
+		Cluster:      b.Cluster,
+		Index:        b.Index,
+		Digest:       b.Digest,
+		BackupSha256: b.SHA256,
+	})
+	if err != nil {
+		return nil, failure.Errorf(failure.Unsupported, "%v", err)
+	}
+	outcome, err := currentView.DryRun(command, a.core.Clock.Wall().UnixMilli())
+	switch {
+	case err != nil:
+		return nil, failure.Errorf(failure.Unsupported, "%v", err)
+	case outcome.Repeated:
+		return &RestoreResult{BackupHeader: b.BackupHeader, View: currentView}, nil
+	case refusals.Code(outcome.Refusal.GetCode()) == refusals.IdempotencyMismatch:
+		return nil, failure.Errorf(failure.IdempotencyMismatch, "%s Nothing was changed.",
+			refusals.Detail(outcome.Refusal))
+	}
+	return nil, nil
+}
+
+func newRestoreCommand(r RestoreRequest, complete *fsmpb.CompleteRestoration) (*fsmpb.Command, error) {
+	body := &fsmpb.Body{Kind: &fsmpb.Body_CompleteRestoration{CompleteRestoration: complete}}
+	return fsm.NewCommand(r.Actor, r.RequestID, body)
+}
+
+// stageAllParts replicates a backup to the other nodes in parts. It returns the command that switches to those parts.
+func (a *Archive) stageAllParts(
+	ctx context.Context, term uint64, b *backup.Backup,
+) (*fsmpb.CompleteRestoration, *failure.Error) {
+	stage := func(part *fsmpb.StageRestoration) error { return failure.AsError(a.stagePart(ctx, term, part)) }
+	completion, err := b.State.SplitForRestore(stage)
+	if fault, fromStagePart := errors.AsType[*failure.Error](err); fromStagePart {
+		return nil, fault
+	}
+	if err != nil {
+		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
+	}
+	return completion, nil
+}
+
+// stagePart proposes one part of a backup and waits for it. Sending parts one at a time lets other
+// writes get their turn.
+func (a *Archive) stagePart(ctx context.Context, term uint64, part *fsmpb.StageRestoration) *failure.Error {
+	if ctx.Err() != nil {
+		return failure.Errorf(failure.Timeout,
+			"The request timed out or was cancelled before the restore finished. Nothing was changed.")
+	}
+	body := &fsmpb.Body{Kind: &fsmpb.Body_StageRestoration{StageRestoration: part}}
+	outcome, fault := a.writer.CommitLeaderCommand(term, body)
+	switch {
+	case fault != nil && (fault.Kind == failure.NotLeader || fault.Kind == failure.OutcomeUnknown):
+		return failure.Errorf(failure.NoLeader,
+			"Nothing was changed: this node lost leadership before the other nodes had received the backup.")
+	case fault != nil:
+		return fault
+	case outcome.Refusal != nil:
+		return failure.Errorf(failure.BackupInvalid, "Nothing was changed: part %d of the backup was rejected: %s",
+			part.Part, refusals.Detail(outcome.Refusal))
+	}
+	return nil
+}
+
+// completeRestore proposes the switch to the staged parts, and returns the new state.
+func (a *Archive) completeRestore(
+	term uint64, completion *fsmpb.CompleteRestoration, r RestoreRequest,
+) (*fsm.View, *failure.Error) {
+	command, err := newRestoreCommand(r, completion)
+	if err != nil {
+		return nil, failure.Errorf(failure.Unsupported, "%v", err)
+	}
+	committed, fault := a.writer.Commit(term, []*fsmpb.Command{command}, nil)
+	switch {
+	case fault != nil && fault.Kind == failure.NotLeader:
+		return nil, failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost leadership.")
+	case fault != nil && fault.Kind == failure.OutcomeUnknown:
+		return nil, failure.Errorf(failure.OutcomeUnknown, "The backup may or may not have been restored: %s",
+			fault.Detail)
+	case fault != nil:
+		return nil, fault
+	}
+	refusal := committed.Outcomes[0].Refusal
+	switch refusals.Code(refusal.GetCode()) {
+	case "":
+		return committed.View, nil
+	case refusals.Superseded:
+		return nil, failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost leadership.")
+	case refusals.StagingIncomplete:
+		return nil, failure.Errorf(failure.Timeout,
+			"Nothing was changed: replicating the backup took too long, so the cluster discarded it.")
+	default:
+		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %s", refusals.Detail(refusal))
+	}
+}

@@ -1,0 +1,231 @@
+// Package upgrade knows which commands and formats the members can read. It holds newer ones back,
+// and says whether the last upgrade can be undone.
+package upgrade
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/feature"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/internal/system/pace"
+)
+
+// Upgrade is the part of a node that keeps two versions in one cluster working. It is safe for
+// concurrent use.
+type Upgrade struct {
+	core *core.Core
+
+	// Features records which commands and formats the members can read.
+	Features *feature.Members
+	scan     rollbackScan
+}
+
+// New returns an Upgrade. Set Features before any other call.
+func New(core *core.Core) *Upgrade {
+	return &Upgrade{core: core}
+}
+
+// Gate wraps a feature.Gate to return *Error. It is nil if no voter lacks a feature.
+type Gate feature.Gate
+
+// Check returns an error if some voter can't read the command.
+func (g Gate) Check(body *fsmpb.Body) *failure.Error {
+	return unsupportedError(feature.Gate(g).Check(body))
+}
+
+// AdaptOrReject is like Check, for an encoded command. If the voters lack only optional fields, it removes those.
+func (g Gate) AdaptOrReject(c *fsmpb.Command) *failure.Error {
+	return unsupportedError(feature.Gate(g).AdaptOrReject(c))
+}
+
+// CheckAllFeatures returns an error if some voter lacks any feature.
+func (g Gate) CheckAllFeatures() *failure.Error {
+	return unsupportedError(feature.Gate(g).CheckAllFeatures())
+}
+
+func unsupportedError(err error) *failure.Error {
+	if err == nil {
+		return nil
+	}
+	return failure.Errorf(failure.Unsupported, "%v", err)
+}
+
+// Gate returns the gate for the current voters.
+func (u *Upgrade) Gate() Gate {
+	var voters []string
+	for _, m := range u.core.Members() {
+		if m.Suffrage == raft.Voter {
+			voters = append(voters, string(m.ID))
+		}
+	}
+	return Gate(u.Features.Gate(voters))
+}
+
+// CheckSnapshotFormat returns an error while a member could not read a snapshot of this build.
+func (u *Upgrade) CheckSnapshotFormat() error {
+	var members []string
+	for _, m := range u.core.Members() {
+		members = append(members, string(m.ID))
+	}
+	return u.Features.CheckSnapshotFormat(members)
+}
+
+// IsReadyToFinalise reports whether all members support a newer revision of the state machine's rules than the cluster
+// uses, so that the upgrade can be finalised.
+func (u *Upgrade) IsReadyToFinalise(v *fsm.View) bool {
+	if v.Rules() == rules.Newest {
+		return false
+	}
+	var members []string
+	for _, m := range u.core.Members() {
+		members = append(members, string(m.ID))
+	}
+	return u.Features.Gate(members) == nil
+}
+
+// VotersWithoutAdmissions lists the voters whose version doesn't support admission numbers, which tell a node from
+// earlier ones with the same id. It skips the one named by except.
+func (u *Upgrade) VotersWithoutAdmissions(except string) (outdated []string) {
+	for _, m := range u.core.Members() {
+		a := u.Features.Announcement(string(m.ID))
+		if m.Suffrage == raft.Voter && string(m.ID) != except && !a.SupportsAdmissionNumbers {
+			outdated = append(outdated, string(m.ID)+" (version "+a.Version+")")
+		}
+	}
+	return outdated
+}
+
+// rollbackScanInterval is how often the log is searched for entries that prevent a rollback. It is short enough that
+// the log still has all entries since the last search.
+const rollbackScanInterval = 2 * time.Second
+
+// rollbackScan remembers how far the log was searched for an entry that the previous version can't read.
+type rollbackScan struct {
+	mu        sync.Mutex
+	lastIndex uint64
+}
+
+// WatchRollback searches the log in the background, so that applying an entry costs no extra time.
+func (u *Upgrade) WatchRollback() {
+	for pace.SleepUntilBeat(u.core.Ctx, rollbackScanInterval) {
+		status := u.UpdateRollbackStatus()
+		if status.GetClosedBy() != "" {
+			return // a rollback never becomes possible again
+		}
+	}
+}
+
+// UpdateRollbackStatus searches the new log entries for anything that the previous version can't read, saves what it
+// finds, and returns whether the last upgrade can still be rolled back. If it can't, ClosedBy gives the reason. The
+// result is nil if the node knows of no upgrade.
+func (u *Upgrade) UpdateRollbackStatus() *clusterpb.Rollback {
+	u.scan.mu.Lock()
+	defer u.scan.mu.Unlock()
+	previous := u.Features.PreviousVersion()
+	if previous == nil {
+		return nil
+	}
+	if previous.RollbackBlocker == "" {
+		if reason, wallMs := u.findRollbackBlocker(previous); reason != "" {
+			u.core.Log.Warn("the upgrade can no longer be rolled back",
+				"former_version", previous.Version, "reason", DisplayReason(reason))
+			if err := u.Features.BlockRollback(reason, wallMs); err != nil {
+				u.core.Log.Warn("failed to record that the upgrade can no longer be rolled back", "reason", err)
+			}
+			previous = u.Features.PreviousVersion()
+		}
+	}
+	return &clusterpb.Rollback{
+		Version: previous.Version, ClosedBy: previous.RollbackBlocker, ClosedMs: previous.RollbackBlockedAtMs,
+	}
+}
+
+// findRollbackBlocker returns the first thing that keeps the previous version from running, and when it happened.
+// The reason is "" if there is none. It continues the search of the log at u.scan.lastIndex, which it advances.
+func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason string, wallMs int64) {
+	view := u.core.View()
+	first, _ := u.core.Store.FirstIndex() // after an error first is 0, and missing entries are skipped below
+	for index := max(first, u.scan.lastIndex+1); index <= view.Index(); index++ {
+		var entry fsmpb.Entry
+		if ok := u.readCommandEntry(index, &entry); !ok {
+			continue
+		}
+		for _, c := range entry.Commands {
+			if reason := unreadableReason(previous, c); reason != "" {
+				return reason, entry.WallMs
+			}
+		}
+	}
+	u.scan.lastIndex = view.Index()
+	return u.findBlockerOutsideLog(previous, view)
+}
+
+// findBlockerOutsideLog is like findRollbackBlocker, for the changes that no command in this node's log shows.
+func (u *Upgrade) findBlockerOutsideLog(previous *feature.PreviousVersion, view *fsm.View) (string, int64) {
+	// A member that joined later has an admission number in its Raft address, which old versions can't parse.
+	hasAdmission := func(m raft.Server) bool { return u.core.AdmissionOf(string(m.ID)) != 0 }
+	switch {
+	case previous.LacksRules(view.Rules()):
+		// The upgrade was finalised, but this node learnt that from a snapshot and not from the log.
+		return finalisedReason(view.Rules()), view.Clock().WallMs
+	case !previous.SupportsAdmissionNumbers && slices.ContainsFunc(u.core.Members(), hasAdmission):
+		return "a node joined or was replaced", u.core.Clock.Wall().UnixMilli()
+	case previous.LacksRules(rules.Revision5) && u.core.Options.Certificates.HasFormerAuthority():
+		// Only versions that know rules.Revision5 also support a replaced CA.
+		return "`licet cluster revoke-node` replaced the CA, and that version would lock out the clients that " +
+			"trust the old one", u.core.Clock.Wall().UnixMilli()
+	}
+	return "", 0
+}
+
+// readCommandEntry decodes the log entry at index into entry. It returns false if the entry is missing, unreadable or
+// one of Raft's own.
+func (u *Upgrade) readCommandEntry(index uint64, entry *fsmpb.Entry) bool {
+	var log raft.Log
+	if err := u.core.Store.GetLog(index, &log); err != nil || log.Type != raft.LogCommand {
+		return false
+	}
+	return entry.UnmarshalVT(log.Data) == nil
+}
+
+// unreadableReason says why the previous version can't read a command, or returns "" if it can.
+func unreadableReason(previous *feature.PreviousVersion, c *fsmpb.Command) string {
+	body, err := fsm.DecodeBody(c.Body)
+	if err != nil {
+		return ""
+	}
+	switch missingFeature := previous.MissingFeature(c, body); {
+	case missingFeature == "":
+		return ""
+	case body.GetAdoptRules() != nil:
+		return finalisedReason(body.GetAdoptRules().Rules)
+	default:
+		return fmt.Sprintf("a command %s used %s, which that version does not know",
+			core.CommandKind(body), missingFeature)
+	}
+}
+
+// finalisedReasonFormat is stored in the data directory and sent to other nodes. DisplayReason turns it into what users
+// see.
+const finalisedReasonFormat = "the cluster adopted revision %d of the rules"
+
+func finalisedReason(rules uint32) string { return fmt.Sprintf(finalisedReasonFormat, rules) }
+
+// DisplayReason returns the text that users see for a stored reason why an upgrade can't be rolled back.
+func DisplayReason(closedBy string) string {
+	var rules uint32
+	if _, err := fmt.Sscanf(closedBy, finalisedReasonFormat, &rules); err != nil {
+		return closedBy
+	}
+	return fmt.Sprintf("the upgrade was finalised (rules revision %d)", rules)
+}

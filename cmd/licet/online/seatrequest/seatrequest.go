@@ -1,0 +1,386 @@
+// Package seatrequest has what the commands that request seats share: their flags, their waiting through outages, and
+// their advice after a denial.
+package seatrequest
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/desktop"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// maxCostCentre is the maximum length of --cost-centre.
+const maxCostCentre = 64
+
+// maxWait is the largest value of --wait.
+const maxWait = 7 * 24 * time.Hour
+
+// MaxTTL is the longest lease time that any pool or token can allow, in seconds. It also limits --priority, which is a
+// duration too (rule Q8).
+const MaxTTL = 30 * 24 * 3600
+
+// checkoutTopic is the help topic of a checkout's less common flags.
+const checkoutTopic = "checkout-flags"
+
+// Flags returns the flags that describe a checkout, apart from --borrow-days.
+func Flags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{
+			Name:  "user",
+			Usage: "`USER` who gets the seats; use an e-mail address if the pool's rules do (default: your login)",
+		},
+		&cli.StringFlag{Name: "client", Usage: "`NAME` of the host or device (default: this host)"},
+		&cli.StringFlag{Name: "count", Usage: "check out `N` seats, all or none (default 1)"},
+		&cli.StringFlag{
+			Name: "ttl", Category: checkoutTopic,
+			Usage: "lease time: keep the seats for `DURATION` without a renewal (default: the pool's setting)",
+		},
+		&cli.StringFlag{
+			Name: "project", Category: checkoutTopic, Usage: "`PROJECT` to connect to, for mono and team products",
+		},
+		&cli.StringFlag{
+			Name:     "groups",
+			Category: checkoutTopic,
+			Usage:    "comma-separated `GROUPS` of the user, for a pool that trusts groups sent by clients",
+		},
+		&cli.StringFlag{
+			Name:     "vendor",
+			Category: checkoutTopic,
+			Usage:    "`VENDOR` of the product, if you name no pool and several vendors have it",
+		},
+		&cli.StringFlag{
+			Name:     "cost-centre",
+			Category: checkoutTopic,
+			Usage:    "charge the seats to `COST-CENTRE` in reports",
+		},
+		&cli.StringFlag{Name: "seat", Usage: "check out the shared resource `SEAT`, by name or number"},
+		&cli.StringFlag{
+			Name: "priority", Category: checkoutTopic,
+			Usage: "queue as if you had arrived `DURATION` earlier, such as 30m; the pool or your token must allow it",
+		},
+		&cli.StringFlag{
+			Name: "job", Category: checkoutTopic,
+			Usage: "`TEXT` that identifies the job in lists of leases and tickets",
+		},
+	}
+}
+
+// SetDefaultUserAndHost sets --user to the login and --client to this host's name, unless they were given.
+func SetDefaultUserAndHost(s *command.Session) error {
+	if !s.IsSet("user") {
+		if err := s.Set("user", desktop.Login()); err != nil {
+			return err
+		}
+	}
+	if host, err := os.Hostname(); err == nil && !s.IsSet("client") {
+		return s.Set("client", host)
+	}
+	return nil
+}
+
+// FromFlags reads a checkout from arguments and flags.
+func FromFlags(s *command.Session) (request apiv1.Checkout, err error) {
+	for i, argName := range []string{"POOL", "PRODUCT"} {
+		if s.Args[i] == command.OmittedArg { // the user may leave out the pool
+			continue
+		}
+		if err := signed.CheckName(argName, s.Args[i]); err != nil {
+			return request, s.Usagef("%v", err)
+		}
+	}
+	request = apiv1.Checkout{
+		Pool:    s.Args[0],
+		Product: s.Args[1],
+		User:    s.String("user"),
+		Client:  s.String("client"),
+		Project: s.String("project"),
+	}
+	if request.Pool == command.OmittedArg {
+		request.Pool = ""
+	}
+	request.Vendor = s.String("vendor")
+	if s.IsSet("vendor") {
+		if err := signed.CheckName("--vendor", request.Vendor); err != nil {
+			return request, s.Usagef("%v", err)
+		}
+	}
+	for _, flag := range []string{"user", "client"} {
+		if s.String(flag) == "" {
+			return request, s.Usagef("--%s is missing", flag)
+		}
+	}
+	err = readLeaseFlags(s, &request)
+	return request, err
+}
+
+// readLeaseFlags reads the optional flags that say how many seats are wanted, for how long and for what.
+func readLeaseFlags(s *command.Session, request *apiv1.Checkout) (err error) {
+	if s.IsSet("count") {
+		if request.Count, err = humanize.ParseUint(s.String("count"), 1, signed.MaxQuantity); err != nil {
+			return s.Usagef("--count: %v", err)
+		}
+	}
+	if request.TTL, err = s.ScaledFlag("ttl", noun.InSeconds, 1, MaxTTL); err != nil {
+		return err
+	}
+	request.CostCentre = s.String("cost-centre")
+	if s.IsSet("cost-centre") {
+		if err := signed.CheckText("--cost-centre", request.CostCentre, maxCostCentre); err != nil {
+			return s.Usagef("%v", err)
+		}
+	}
+	if s.IsSet("groups") {
+		request.Groups = strings.Split(s.String("groups"), ",")
+	}
+	borrowErr := readBorrowDays(s, request)
+	jobErr := readJobFlags(s, request)
+	return cmp.Or(borrowErr, jobErr)
+}
+
+func readBorrowDays(s *command.Session, request *apiv1.Checkout) (err error) {
+	if s.IsSet("borrow-days") {
+		if request.BorrowDays, err = ParseBorrowDays(s.String("borrow-days")); err != nil {
+			return s.Usagef("--borrow-days: %v", err)
+		}
+	}
+	return nil
+}
+
+// ParseBorrowDays parses a number of days, or "longest".
+func ParseBorrowDays(text string) (uint32, error) {
+	if text == "longest" {
+		return client.Longest, nil
+	}
+	days, err := noun.InDays.Parse(text, 1, signed.MaxBorrowDays)
+	return uint32(days), err //nolint:gosec // G115: Parse has checked the range
+}
+
+// readJobFlags reads --seat, --priority and --job.
+func readJobFlags(s *command.Session, request *apiv1.Checkout) error {
+	request.Seat = s.String("seat")
+	if s.IsSet("seat") {
+		if err := signed.CheckName("--seat", request.Seat); err != nil {
+			return s.Usagef("%v", err)
+		}
+		if request.Count > 1 {
+			return s.Usagef("--seat names one seat, so --count can't be %d", request.Count)
+		}
+	}
+	request.Job = s.String("job")
+	if s.IsSet("job") {
+		if err := CheckJob(request.Job); err != nil {
+			return s.Usagef("%v", err)
+		}
+	}
+	var err error
+	request.HeadStart, err = s.ScaledFlag("priority", noun.InSeconds, 0, MaxTTL) // HeadStart is the API's name for it
+	return err
+}
+
+// CheckJob returns an error if the cluster would reject name as the value of --job.
+func CheckJob(name string) error { return plain.CheckLine("--job", name) }
+
+// WaitLimit returns how long to wait for a seat. It is 0 without --wait.
+func WaitLimit(s *command.Session) (time.Duration, error) {
+	const defaultWait, minWait = 0, time.Nanosecond
+	return s.Duration("wait", defaultWait, minWait, maxWait)
+}
+
+// ChooseVendor applies --vendor, which selects either a cluster or a vendor within a cluster. With --vendor acme, the
+// session uses the cluster in the connection file acme.licet, if that file exists. The request then names no vendor,
+// because that cluster may not know the name. Otherwise the request asks the usual cluster for acme's product.
+func ChooseVendor(s *command.Session, request *apiv1.Checkout) {
+	s.Vendor = s.String("vendor")
+	file, err := s.ConnectionFile()
+	vendorHasOwnFile := err == nil && filepath.Base(file.Path) == s.Vendor+".licet"
+	if vendorHasOwnFile {
+		request.Vendor = ""
+	} else {
+		request.Vendor = s.Vendor
+	}
+}
+
+// ForEndUser replaces an error's advice with advice that names no commands, because somebody who starts an
+// application may not know licet.
+func ForEndUser(err error) error {
+	var e *client.Error
+	if errors.As(err, &e) {
+		e.Next = e.Advice()
+		// The commands for end users have no --request-id.
+		e.RequestID = ""
+	}
+	return err
+}
+
+// ExplainOlderNode names the flag that a node of an earlier release has rejected as an unknown field.
+func ExplainOlderNode(err error) error {
+	var e *client.Error
+	if !errors.As(err, &e) || e.Code != apiv1.CodeBadRequest {
+		return err
+	}
+	newFields := []struct{ name, flag string }{{"seat", "--seat"}, {"head_start", "--priority"}, {"job", "--job"}}
+	for _, field := range newFields {
+		if strings.Contains(e.Detail, `"`+field.name+`" is unknown`) {
+			e.Next = "The node runs an earlier version of licet. Omit " + field.flag +
+				" until the cluster has been upgraded."
+		}
+	}
+	return err
+}
+
+// PoolExists reports whether the cluster confirms that a pool exists. It is false after any error.
+func PoolExists(s *command.Session, pool string) bool {
+	_, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Pool], error) {
+		return c.Pool(s.Ctx(), pool, o...)
+	})
+	return err == nil
+}
+
+// IsPerson reports whether a token belongs to one user, rather than being shared.
+func IsPerson(caller apiv1.Principal) bool { return caller.Person != "" || caller.User != "" }
+
+// CommaClause returns text with a leading comma, for the end of a sentence. Empty text stays empty.
+func CommaClause(text string) string {
+	if text == "" {
+		return ""
+	}
+	return ", " + text
+}
+
+// jobNameTemplates build a job's name from the variables of a CI system or a scheduler. A scheduler's job may have
+// inherited the variables of the CI job that submitted it, so the schedulers come first.
+var jobNameTemplates = []string{
+	"Slurm job $SLURM_JOB_ID",
+	"PBS job $PBS_JOBID",
+	"LSF job $LSB_JOBID",
+	"$CI_JOB_URL", // GitLab
+	"$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/actions/runs/$GITHUB_RUN_ID $GITHUB_JOB",
+	"$BUILD_URL", // Jenkins
+	"$BUILD_TAG", // Jenkins, if it does not know its own address
+	"$BUILDKITE_BUILD_URL#$BUILDKITE_JOB_ID",
+	"$CIRCLE_BUILD_URL",
+	"$SYSTEM_COLLECTIONURI$SYSTEM_TEAMPROJECTID/_build/results?buildId=$BUILD_BUILDID", // Azure Pipelines
+}
+
+// CIJob returns the name of the job that licet runs in, or "". It skips a name that the cluster would reject, so
+// that the name never fails a checkout.
+func CIJob(getenv func(string) string) string {
+	for _, template := range jobNameTemplates {
+		complete := true
+		name := os.Expand(template, func(variable string) string {
+			complete = complete && getenv(variable) != ""
+			return getenv(variable)
+		})
+		if len(name) > plain.MaxLine {
+			half := (plain.MaxLine - len("…")) / 2
+			// Shorten the middle, because the build's number is at the end.
+			name = strings.ToValidUTF8(name[:half]+"…"+name[len(name)-half:], "")
+		}
+		if complete && CheckJob(name) == nil {
+			return name
+		}
+	}
+	return ""
+}
+
+// WithLease returns environ with the variables that describe a lease. With the prefix LICET_, LICET_VALUE_* has the
+// custom values from the contract (rule C8), and LICET_SEAT* describes the granted shared resources, such as test rigs
+// (rule V5). A lease without shared resources leaves LICET_SEAT* as an outer `licet run` has set it.
+func WithLease(environ []string, prefix string, lease apiv1.Lease) []string {
+	environ = WithoutVariables(environ, prefix+"VALUE_")
+	if lease.Values != nil {
+		environ = withValues(environ, prefix+"VALUE_", *lease.Values)
+	}
+	if lease.SeatNumbers == nil {
+		return environ
+	}
+	environ = WithoutVariables(environ, prefix+"SEAT=", prefix+"SEAT_NAME=", prefix+"SEAT_VALUE_")
+	environ = append(environ, prefix+"SEAT="+noun.SeatNumbers(lease), prefix+"SEAT_NAME="+noun.SeatNames(lease))
+	if lease.OwnSeats == nil {
+		return environ
+	}
+	return withValues(environ, prefix+"SEAT_VALUE_", seatValues(*lease.OwnSeats))
+}
+
+// seatValues merges the values of several seats, so that each value has one line per seat. Lines are the separator
+// because a value may contain commas.
+func seatValues(seats []apiv1.LentSeat) map[string]string {
+	lines := map[string][]string{}
+	for i, seat := range seats {
+		for name, value := range seat.Values {
+			name = strings.ToUpper(name)
+			if lines[name] == nil {
+				lines[name] = make([]string, len(seats))
+			}
+			lines[name][i] = value
+		}
+	}
+	values := map[string]string{}
+	for name, perSeat := range lines {
+		values[name] = strings.Join(perSeat, "\n")
+	}
+	return values
+}
+
+func withValues(environ []string, prefix string, values map[string]string) []string {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		environ = append(environ, prefix+strings.ToUpper(name)+"="+values[name])
+	}
+	return environ
+}
+
+// WithoutVariables removes the variables that begin with one of the prefixes.
+func WithoutVariables(environ []string, prefixes ...string) []string {
+	return slices.DeleteFunc(environ, func(x string) bool {
+		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(x, prefix) })
+	})
+}
+
+// OfflineTimeout is how long a command that also works offline waits for the cluster.
+const OfflineTimeout = 3 * time.Second
+
+// minOutageGap is the time without failures after which a failure counts as a new outage.
+const minOutageGap = 5 * time.Minute
+
+// OutageNote returns a handler for client.WithOutageHandler that says once in each outage why the command is
+// waiting.
+func OutageNote(s *command.Session) func(error) bool {
+	var mu sync.Mutex
+	var lastFailure time.Time
+	return func(err error) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		if time.Since(lastFailure) > minOutageGap {
+			s.Note("waiting for the cluster to be available again: %s", strings.TrimSuffix(err.Error(), "."))
+		}
+		lastFailure = time.Now()
+		return true
+	}
+}
+
+// GiveUpAfter makes an outage handler give up once limit has passed from now. A limit of 0 means never.
+func GiveUpAfter(limit time.Duration, handle func(error) bool) func(error) bool {
+	start := time.Now()
+	return func(err error) bool {
+		if limit != 0 && time.Since(start) >= limit {
+			return false
+		}
+		return handle(err)
+	}
+}

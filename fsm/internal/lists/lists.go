@@ -1,0 +1,88 @@
+// Package lists has the generic helpers for slices and iterators that the state machine needs, and that the
+// standard package slices lacks.
+//
+// [Map], [Sum], [AddOnce] and [SortedSet] work on slices. [Where], [First] and [UpTo] work on iterators, such as
+// those of package store, and read only as far as they must. A query for one page of a large table combines them:
+//
+//	page := lists.UpTo(limit, lists.Where(rows, isVisible))
+//
+// [ValueOr] reads an optional protobuf field.
+package lists
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+)
+
+// Map returns the result of f for each item, or nil if there are no items.
+func Map[T, U any](items []T, f func(T) U) []U {
+	list := slices.Grow([]U(nil), len(items)) // unlike make, this stays nil for no items
+	for _, x := range items {
+		list = append(list, f(x))
+	}
+	return list
+}
+
+// Sum returns the sum of number(item) over all items.
+func Sum[T any](items []T, number func(T) uint64) (sum uint64) {
+	for _, x := range items {
+		sum += number(x)
+	}
+	return sum
+}
+
+// AddOnce appends an item to a short list, unless the list has it already.
+func AddOnce[T comparable](list *[]T, x T) {
+	if !slices.Contains(*list, x) {
+		*list = append(*list, x)
+	}
+}
+
+// SortedSet sorts a list in place, and returns it without duplicates.
+func SortedSet[T cmp.Ordered](list []T) []T {
+	slices.Sort(list)
+	return slices.Compact(list)
+}
+
+// First returns the first item, or the zero value if there is none.
+func First[T any](items iter.Seq[T]) T {
+	for x := range items {
+		return x
+	}
+	var zero T
+	return zero
+}
+
+// Where yields the items that pass a test.
+func Where[T any](items iter.Seq[T], passes func(T) bool) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		items(func(x T) bool {
+			if !passes(x) {
+				return true // skip the item, and continue
+			}
+			return yield(x)
+		})
+	}
+}
+
+// UpTo collects the first limit items, and reads no further.
+func UpTo[T any](limit int, items iter.Seq[T]) (list []T) {
+	if limit <= 0 {
+		return nil
+	}
+	items(func(x T) bool {
+		list = append(list, x)
+		wantsMore := len(list) < limit
+		return wantsMore
+	})
+	return list
+}
+
+// ValueOr returns *given, or fallback if given is nil.
+func ValueOr[T any](given *T, fallback T) T {
+	if given == nil {
+		return fallback
+	}
+	return *given
+}

@@ -1,0 +1,312 @@
+// Package auditpages has the console's pages that search, show and download the audit trail.
+package auditpages
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/console/wording"
+)
+
+const (
+	// maxSearchRequests is how many API calls a page makes before it offers to search further back.
+	maxSearchRequests = 20
+	// maxSheetLines is the most lines of the audit that a download has.
+	maxSheetLines = 50_000
+)
+
+// ListPage lists the audit entries that match the filter.
+func ListPage(req *web.Request) (*ui.Page, error) {
+	selection, form, valid := parseSearch(req)
+	page := &ui.Page{
+		Title:  "Audit trail",
+		Lead:   "licet records every checkout and every change: who did what, and what the previous value was.",
+		Filter: form,
+	}
+	if !valid {
+		return page, nil
+	}
+	req.ExtendDeadline(web.ReportTimeout)
+	narrator := wording.NewNarrator(req)
+	table := &ui.Section{
+		Title: "Newest first", Empty: "No entries found.", Head: wording.EntryHeadings, FixedOrder: true,
+	}
+	// Ask for a few more than fit, because routine entries are dropped.
+	selection.query.Limit = web.RowsPerPage + web.RowsPerPage/5
+	progress, err := selection.scan(req, maxSearchRequests, func(row apiv1.AuditRow) (enough bool) {
+		table.AddRow(narrator.NewEntry(row).TableRow()...)
+		return len(table.Rows) == web.RowsPerPage
+	})
+	if err != nil {
+		form.ShowError(err)
+		return page, nil
+	}
+	page.Sections = append(page.Sections, table)
+	if progress.incomplete {
+		page.AddNote("warn", nil, "Some older audit entries are missing on this node, so the list may be incomplete.")
+	}
+	if progress.resumeBefore > 0 {
+		table.Actions = []ui.Link{
+			{Text: "Search further back", URL: req.URLWith("before", fmt.Sprint(progress.resumeBefore))},
+		}
+	}
+	if len(table.Rows) > 0 {
+		query := maps.Clone(req.Query)
+		query.Del("before")
+		page.Actions = []ui.Link{
+			{Text: "Download as a spreadsheet", URL: strings.TrimSuffix("/audit.xlsx?"+query.Encode(), "?")},
+		}
+	}
+	return page, nil
+}
+
+// Download sends the matching entries as a spreadsheet, with one row per sentence.
+func Download(req *web.Request) (*ui.Page, error) {
+	selection, form, valid := parseSearch(req)
+	if !valid {
+		return &ui.Page{Title: "Audit trail", Filter: form, HTTPStatus: http.StatusBadRequest}, nil
+	}
+	release, err := req.AcquireWorkSlot()
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	req.ExtendDeadline(web.ReportTimeout)
+	// Setting Whole on the first request makes the API record this download in the audit trail (rule R2).
+	selection.query.Limit = web.MaxListLimit
+	selection.query.Whole = true
+	narrator := wording.NewNarrator(req)
+	lines := [][]string{{
+		"Time (" + req.Zone.String() + ")",
+		"Asked by", "What happened", "Person", "Pool", "Product", "Refused", "Decision",
+	}}
+	const maxRequests = maxSheetLines // enough even if each API call finds only one line
+	progress, err := selection.scan(req, maxRequests, func(row apiv1.AuditRow) (enough bool) {
+		lines = append(lines, narrator.NewEntry(row).SpreadsheetRows()...)
+		return len(lines) > maxSheetLines
+	})
+	if err != nil {
+		return nil, err
+	}
+	if progress.resumeBefore > 0 {
+		lines = append(lines, []string{"", "", "There are too many entries for one download. " +
+			"Choose an earlier last day to get the rest."})
+	}
+	if progress.incomplete {
+		lines = append(lines,
+			[]string{"", "", "Some older audit entries are missing on this node, so the list may be incomplete."})
+	}
+	return req.SendSpreadsheet("audit", lines)
+}
+
+// EntryPage shows one audit entry in full.
+func EntryPage(req *web.Request) (*ui.Page, error) {
+	resp, err := req.Client.AuditRow(req.Ctx, req.PathID(), web.LocalRead)
+	if err != nil {
+		return nil, err
+	}
+	row := resp.Value
+	// Only the list route returns the command's result, which has the names that the entry of a long request
+	// omits. So also fetch the entry as a list of one.
+	query := client.AuditPage{Before: row.Seq + 1, Limit: 1, Results: true}
+	listed, err := req.Client.Audit(req.Ctx, query, web.LocalRead)
+	if err == nil && len(listed.Value.Rows) == 1 {
+		row.Result = listed.Value.Rows[0].Result
+	}
+	entry := wording.NewNarrator(req).NewEntry(row)
+	page := &ui.Page{
+		Title: fmt.Sprint("Audit entry ", row.Seq),
+		Lead:  fmt.Sprintf("Requested by %s on %s.", entry.Actor(), req.FormatTime(row.Time)),
+	}
+	level := "fail"
+	if row.Outcome == "ok" {
+		level = "ok"
+	}
+	summary := ui.Note{Level: level, Parts: entry.Summary()}
+	if row.Outcome != "ok" {
+		page.Title = "Why this request was rejected"
+		summary.Parts = ui.Phrase(summary.Parts).Append(ui.AppendNextStep("", row.Next))
+	}
+	if row.Outcome != "ok" && len(row.Seats) == 1 {
+		page.Title = "Why " + row.Seats[0].User + " was denied a seat"
+		explain := ui.PersonPath(row.Seats[0].User) + ui.QueryString("product", row.Seats[0].Product)
+		summary.Actions = []ui.Link{{Text: "Would it work now?", URL: explain}}
+	}
+	page.Notes = append(page.Notes, summary)
+	entry.AddChangeTable(page)
+	entry.AddSeatTable(page)
+	entry.AddRequestTable(page)
+	return page, nil
+}
+
+// The choices of the audit trail's filter.
+const (
+	showDefault = "usual"
+	showChanges = "changes"
+	// ShowDenials selects denied and rejected requests.
+	ShowDenials = "refusals"
+	showAll     = "all"
+)
+
+// search is the user's selection of audit entries.
+type search struct {
+	query client.AuditPage
+	show  string
+	// firstDayEnd and lastDayEnd are the ends of the first and the last selected day, or nil. Both are ends because the
+	// date input, Form.AddLastDay, always stores the midnight after the chosen day.
+	firstDayEnd, lastDayEnd *time.Time
+	// includeInternal includes licet's own bookkeeping.
+	includeInternal bool
+}
+
+// parseSearch builds the filter, and reads it from the query.
+func parseSearch(req *web.Request) (selection *search, form *ui.Form, valid bool) {
+	selection = &search{show: showDefault}
+	form = &ui.Form{Button: "Find"}
+	form.AddText("user", "User", &selection.query.User)
+	form.AddText("pool", "Pool", &selection.query.Pool)
+	form.AddLastDay("from", "First day", req.Zone, &selection.firstDayEnd)
+	last := form.AddLastDay("to", "Last day", req.Zone, &selection.lastDayEnd)
+	show := form.AddSelect("show", "Show", &selection.show, showDefault, showChanges, ShowDenials,
+		showAll)
+	show.Labels = map[string]string{
+		showDefault: "checkouts and changes", showChanges: "changes only",
+		ShowDenials: "denials and rejections only", showAll: "all, including internal events",
+	}
+	if req.Query.Has("lease") {
+		ui.AddNumber(form, "lease", "Lease number", &selection.query.Lease)
+	}
+	valid = form.ParseQuery(req.Query)
+	if valid && selection.firstDayEnd != nil && selection.lastDayEnd != nil &&
+		selection.lastDayEnd.Before(*selection.firstDayEnd) {
+		last.Error = "The last day is before the first."
+		valid = false
+	}
+	selection.query.Before = req.QueryNumber("before")
+	selection.query.Results = true
+	selection.applyShowChoice()
+	return selection, form, valid
+}
+
+// applyShowChoice translates s.show into the kinds of entries that the query leaves out.
+func (s *search) applyShowChoice() {
+	s.includeInternal = s.show == showAll
+	s.query.WithoutRenewals = !s.includeInternal
+	switch s.show {
+	case showAll:
+	// Nothing is left out.
+	case showChanges:
+		s.query.Without = wording.InternalKinds + "," + wording.SeatKinds
+	case ShowDenials:
+		s.query.Without = wording.InternalKinds
+		s.query.Outcome = "refused"
+	default:
+		s.query.Without = wording.InternalKinds
+	}
+}
+
+// firstEntrySince returns the number of the first entry at or after t. That entry may not exist yet.
+func firstEntrySince(req *web.Request, t time.Time) (uint64, error) {
+	resp, err := req.Client.Audit(req.Ctx, client.AuditPage{From: t, Limit: 1}, web.LocalRead)
+	switch {
+	case err != nil:
+		return 0, err
+	case len(resp.Value.Rows) == 0:
+		return resp.Value.Last + 1, nil
+	}
+	return resp.Value.Rows[0].Seq, nil
+}
+
+// entryRange converts the selected days to entry numbers. before is exclusive, and 0 means no limit. If the
+// user has paged back to older entries, s.query.Before limits the range too.
+func (s *search) entryRange(req *web.Request) (first, before uint64, err error) {
+	if s.firstDayEnd != nil {
+		firstDayStart := s.firstDayEnd.In(req.Zone).AddDate(0, 0, -1)
+		if first, err = firstEntrySince(req, firstDayStart); err != nil {
+			return first, s.query.Before, err
+		}
+	}
+	if s.lastDayEnd == nil {
+		return first, s.query.Before, nil
+	}
+	if before, err = firstEntrySince(req, *s.lastDayEnd); err != nil {
+		return first, s.query.Before, err
+	}
+	if s.query.Before != 0 {
+		before = min(before, s.query.Before)
+	}
+	return first, before, nil
+}
+
+// searchProgress says how far a search got. resumeBefore is the entry before which it would continue, or 0.
+type searchProgress struct {
+	resumeBefore uint64
+	// incomplete is true if this node lacks some entries of the period.
+	incomplete bool
+}
+
+// scan passes the matching entries to visit, the newest first. It stops when visit returns true, or after the given
+// number of API requests.
+func (s *search) scan(
+	req *web.Request,
+	maxRequests int,
+	visit func(apiv1.AuditRow) (enough bool),
+) (progress searchProgress, err error) {
+	first, before, err := s.entryRange(req)
+	if err != nil {
+		return searchProgress{resumeBefore: before}, err
+	}
+	reachesPeriod := func(missing apiv1.AuditRange) bool { return missing.To >= first }
+	query := s.query
+	for range maxRequests {
+		query.Before = before
+		resp, err := req.Client.Audit(req.Ctx, query, web.LocalRead)
+		if err != nil {
+			progress.resumeBefore = before
+			return progress, err
+		}
+		// A download sets Whole, which makes the API record it in the audit trail. Record only its first request.
+		query.Whole = false
+		if slices.ContainsFunc(resp.Value.Missing, reachesPeriod) {
+			progress.incomplete = true
+		}
+		var enough bool
+		before, enough = s.visitPage(&resp.Value, first, visit)
+		// Entries are numbered from 1. The search is complete once it has reached the start of the period.
+		if before <= max(first, 1) {
+			return progress, nil
+		}
+		if enough {
+			break
+		}
+	}
+	progress.resumeBefore = before
+	return progress, nil
+}
+
+// visitPage passes one page's matching entries to visit, from the newest back to the entry numbered first, until
+// visit has had enough. It returns the entry before which the search would continue.
+func (s *search) visitPage(
+	page *apiv1.AuditList, first uint64, visit func(apiv1.AuditRow) (enough bool),
+) (resumeBefore uint64, enough bool) {
+	for _, row := range slices.Backward(page.Rows) {
+		if row.Seq < first {
+			continue
+		}
+		if !s.includeInternal && wording.IsRoutine(row) {
+			continue
+		}
+		if visit(row) {
+			return row.Seq, true
+		}
+	}
+	return page.Previous, false
+}

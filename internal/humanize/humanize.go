@@ -1,0 +1,214 @@
+// Package humanize formats numbers, times, lists and plurals for people, and parses the numbers and times that they
+// type. The command line, the console and notifications share it, so that they all use the same notation.
+package humanize
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/licet/licet/fsm/signed"
+)
+
+// YesNo returns "yes" or "no".
+func YesNo(value bool) string {
+	if value {
+		return "yes"
+	}
+	return "no"
+}
+
+// Plural returns a number followed by a regular noun, such as "1 seat" or "2 seats".
+func Plural[N int | uint32 | uint64](n N, singular string) string {
+	return fmt.Sprint(n, " ", PluralWord(n, singular, singular+"s"))
+}
+
+// PluralWord returns the form of a word that agrees with n, without the number.
+func PluralWord[N int | uint32 | uint64](n N, singular, plural string) string {
+	if n == 1 {
+		return singular
+	}
+	return plural
+}
+
+// JoinNonEmpty joins the parts that are not empty.
+func JoinNonEmpty(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(parts), func(s string) bool { return s == "" }), separator)
+}
+
+// AbbreviateList joins the first few items with commas, and counts the rest, as in "and 3 more".
+func AbbreviateList(list []string) string {
+	const maxItems = 8
+	if len(list) > maxItems {
+		return fmt.Sprintf("%s and %d more", strings.Join(list[:maxItems], ", "), len(list)-maxItems)
+	}
+	return strings.Join(list, ", ")
+}
+
+// CodeToWords turns a code such as "pool_full" into the words "pool full".
+func CodeToWords[S ~string](code S) string { return strings.ReplaceAll(string(code), "_", " ") }
+
+// The dates of a contract are shown in UTC, so they are the same for every reader.
+const (
+	dayLayout        = "2 Jan 2006"
+	dayAndTimeLayout = "2 Jan 2006, 15:04 MST"
+)
+
+// IsMidnight reports whether a day begins at t, in t's zone.
+func IsMidnight(t time.Time) bool {
+	hour, minute, second := t.Clock()
+	return hour+minute+second+t.Nanosecond() == 0
+}
+
+// FirstDay formats the start of a contract as a date. It adds the time of day, unless that is midnight
+// UTC.
+func FirstDay(start time.Time) string {
+	start = start.UTC()
+	if IsMidnight(start) {
+		return start.Format(dayLayout)
+	}
+	return start.Format(dayAndTimeLayout)
+}
+
+// LastDay formats the end of a contract as its last valid day, to follow the word "until". A contract
+// that runs until 10 January ends when 11 January begins.
+func LastDay(end time.Time) string {
+	end = end.UTC()
+	switch {
+	case !end.Before(signed.Never):
+		return "further notice"
+	case IsMidnight(end):
+		return end.AddDate(0, 0, -1).Format(dayLayout)
+	}
+	return end.Format(dayAndTimeLayout)
+}
+
+// LastDayWithGrace formats the last day of a contract, and the last day of its grace period if it has one.
+func LastDayWithGrace(expiry, ends time.Time) string {
+	if ends.After(expiry) && expiry.Before(signed.Never) {
+		return LastDay(expiry) + ", with a grace period until " + LastDay(ends)
+	}
+	return LastDay(ends)
+}
+
+// MaxSafeInteger is the largest number that the API accepts. JSON parsers that use floats are exact up to it.
+const MaxSafeInteger = 1<<53 - 1
+
+// ParseUint reads a whole number as people type it: 1000, also as 1,000, 1.000, 1 000 or 1'000.
+func ParseUint(input string, minimum, maximum uint64) (uint64, error) {
+	digits := StripSeparators(input)
+	n, err := strconv.ParseUint(digits, 10, 64)
+	hasSign := strings.HasPrefix(digits, "+")
+	hasLeadingZero := len(digits) > 1 && digits[0] == '0'
+	if err != nil || n < minimum || n > maximum || hasSign || hasLeadingZero {
+		return 0, fmt.Errorf("%.40q is not a whole number from %d to %d", input, minimum, maximum)
+	}
+	return n, nil
+}
+
+// StripSeparators removes the thousands separators from a number. It returns any other input unchanged.
+func StripSeparators(input string) string {
+	const groupSize = 3
+	const separators = ",.' ’\u00a0\u2009\u202f" // the last three are no-break and thin spaces
+	firstGroupLen := strings.IndexAny(input, separators)
+	if firstGroupLen < 1 || firstGroupLen > groupSize || input[0] == '0' {
+		return input
+	}
+	separator, _ := utf8.DecodeRuneInString(input[firstGroupLen:])
+	groups := strings.Split(input, string(separator))
+	for i, group := range groups {
+		hasValidSize := i == 0 || len(group) == groupSize
+		if !IsDigits(group) || !hasValidSize {
+			return input
+		}
+	}
+	return strings.Join(groups, "")
+}
+
+// IsDigits reports whether a text has digits and nothing else.
+func IsDigits(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
+
+// FormatUint formats a number in decimal digits, without separators.
+func FormatUint(n uint64) string { return strconv.FormatUint(n, 10) }
+
+// Never is shown as the expiry of something that doesn't expire.
+const Never = "never"
+
+// FormatTime formats a time as RFC 3339 in UTC. The end of a perpetual contract is shown as [Never].
+func FormatTime(t time.Time) string {
+	if !t.Before(signed.Never) {
+		return Never
+	}
+	return t.UTC().Format(time.RFC3339)
+}
+
+// FormatTimeOr formats an optional time, and returns fallback for nil.
+func FormatTimeOr(t *time.Time, fallback string) string {
+	if t == nil {
+		return fallback
+	}
+	return FormatTime(*t)
+}
+
+// ParseTime parses an RFC 3339 time or a date. If end is true, a date means the end of that day, and the
+// result is at most [signed.Never], because people write 9999-12-31 for something that doesn't expire.
+func ParseTime(input string, end bool) (time.Time, error) {
+	parsed, err := time.Parse(time.DateOnly, input)
+	isDate := err == nil
+	if !isDate {
+		parsed, err = time.Parse(time.RFC3339, input)
+	}
+	if err != nil {
+		return parsed, fmt.Errorf("%.40q is neither a date (2026-12-31) nor a time (2026-12-31T18:00:00Z)", input)
+	}
+	if end && isDate {
+		parsed = parsed.AddDate(0, 0, 1)
+	}
+	if end && parsed.After(signed.Never) {
+		return signed.Never, nil
+	}
+	return parsed.UTC(), nil
+}
+
+// FormatDuration formats a duration in a single unit, such as "3 days", "90 minutes" or "1.5 s".
+func FormatDuration(d time.Duration) string {
+	const day = 24 * time.Hour
+	switch {
+	case d >= 2*day:
+		return fmt.Sprintf("%d days", d/day)
+	case d >= 2*time.Hour:
+		return fmt.Sprintf("%d hours", d/time.Hour)
+	case d >= 2*time.Minute:
+		return fmt.Sprintf("%d minutes", d/time.Minute)
+	case d >= time.Second:
+		return fmt.Sprintf("%.1f s", d.Seconds())
+	default:
+		return fmt.Sprintf("%d ms", d.Milliseconds())
+	}
+}
+
+// FormatOffset formats a clock offset in milliseconds with its sign, such as "+1.5 s".
+func FormatOffset(ms int64) string {
+	offset := time.Duration(ms) * time.Millisecond
+	if ms < 0 {
+		return "-" + FormatDuration(-offset)
+	}
+	return "+" + FormatDuration(offset)
+}
+
+// FormatElapsed formats how long somebody has waited or worked, such as "2 h 5 min".
+func FormatElapsed(d time.Duration) string {
+	const day = 24 * time.Hour
+	switch {
+	case d >= 2*day:
+		return Plural(int(d/day), "day")
+	case d >= time.Hour:
+		return fmt.Sprintf("%d h %d min", d/time.Hour, d%time.Hour/time.Minute)
+	case d >= time.Minute:
+		return fmt.Sprintf("%d min", d/time.Minute)
+	}
+	return fmt.Sprintf("%d s", max(0, d/time.Second))
+}

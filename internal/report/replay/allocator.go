@@ -1,0 +1,358 @@
+package replay
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// fastAllocator replaces the state machine for pools in which only the number of seats matters. A recommendation
+// replays a year dozens of times, which would take the state machine a minute. A test checks that both give the same
+// results.
+type fastAllocator struct {
+	size, seatsInUse uint64
+	queue            []*Request
+	queueLimit       int
+}
+
+// AllowsFastReplay reports whether the pool has no rules but its size: a request gets seats exactly if enough are
+// free and nobody waits.
+func (d *Demand) AllowsFastReplay() bool {
+	pool := d.Definition.GetPool()
+	if pool == nil || d.usesNamedSeatsOrPriority {
+		return false
+	}
+	hasRules := needsStateMachine(pool) || len(pool.Limits)+len(pool.Seats) > 0
+	resizesOneOfSeveral := len(pool.Products) > 1 && d.resizedProduct() != nil
+	if hasRules || resizesOneOfSeveral {
+		return false
+	}
+	return !slices.ContainsFunc(pool.Products, func(product *fsmpb.PoolProduct) bool {
+		observed := d.termsByProduct[product.Name]
+		reservesSeats := len(product.Reservations) > 0 || product.LowWater > 0
+		capped := product.Cap != 0 && product.Cap < pool.Size
+		sharesSeats := observed != nil && (observed.model != signed.Floating || observed.terms.Seat != "")
+		return reservesSeats || capped || sharesSeats
+	})
+}
+
+func newFastAllocator(pool *fsmpb.Pool) *fastAllocator {
+	return &fastAllocator{size: pool.Size, queueLimit: int(pool.QueueLimit)}
+}
+
+// checkOut grants, queues or denies a request. It returns why the request got no seats, or "", and whether it was
+// queued.
+func (a *fastAllocator) checkOut(request *Request, checkout *fsmpb.Checkout) (refusals.Code, bool) {
+	if len(a.queue) == 0 && a.seatsInUse+request.seatsWanted <= a.size {
+		a.seatsInUse += request.seatsWanted
+		return "", false
+	}
+	willWait := checkout.Queue && checkout.BorrowDays == 0
+	fitsPool := request.seatsWanted <= a.size
+	queueHasRoom := len(a.queue) < a.queueLimit
+	if !willWait || !fitsPool || !queueHasRoom {
+		return refusals.PoolFull, false
+	}
+	a.queue = append(a.queue, request)
+	return refusals.PoolFull, true
+}
+
+// release frees a request's seats, or takes it out of the queue if it has none. A nil request has no effect.
+func (a *fastAllocator) release(request *Request) {
+	hasSeats := request != nil && request.replayGrantedMs != 0
+	if hasSeats {
+		a.seatsInUse -= request.seatsWanted
+	} else {
+		a.queue = slices.DeleteFunc(a.queue, func(other *Request) bool { return other == request })
+	}
+}
+
+// serveNext grants seats to the first request in the queue. It returns nil if there is none, or if too few seats are
+// free.
+func (a *fastAllocator) serveNext() (request *Request) {
+	if len(a.queue) > 0 && a.seatsInUse+a.queue[0].seatsWanted <= a.size {
+		request = a.queue[0]
+		a.queue = a.queue[1:]
+		a.seatsInUse += request.seatsWanted
+	}
+	return request
+}
+
+// A replay sends a pool's recorded requests to a copy of the pool with another size, to see who would have got seats.
+
+// replayName is the name of the cluster, the contract and the actor in a replay.
+const replayName = "replay"
+
+// renewalIntervalMs is just below the longest possible lease time, which a replay's leases have.
+const renewalIntervalMs = 29 * 24 * calc.HourMs
+
+// stateAllocator replays requests in a private instance of licet's state machine, so that all of the pool's rules
+// apply. Its first error ends the replay.
+type stateAllocator struct {
+	run      *simulation
+	state    *fsm.State
+	logIndex uint64
+	// handle is the secret that proves ownership of a lease or ticket. All requests use the same one.
+	handle []byte
+	// distinct tracks seats that are requested by name, such as test rigs. It is nil if the seats are interchangeable,
+	// and its methods accept that.
+	distinct                          *distinctSeats
+	requestsByLease, requestsByTicket map[uint64]*Request
+	lastRenewalMs                     int64
+	mayHaveOffers                     bool
+}
+
+// execute applies a command at the replay's current time, after any renewals that are due. It returns nil after an
+// error.
+func (a *stateAllocator) execute(body *fsmpb.Body) *fsmpb.Outcome {
+	a.renewUpToNow()
+	return a.applyAt(a.run.nowMs, body)
+}
+
+// renewUpToNow renews all leases and tickets once for each renewalIntervalMs that has passed, so that none of them
+// expires.
+func (a *stateAllocator) renewUpToNow() {
+	for a.lastRenewalMs+renewalIntervalMs <= a.run.nowMs {
+		a.lastRenewalMs += renewalIntervalMs
+		for _, id := range slices.Sorted(maps.Keys(a.requestsByLease)) {
+			renew := &fsmpb.Renew{Lease: id, Holder: a.handle}
+			a.applyAt(a.lastRenewalMs, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renew}})
+		}
+		for _, id := range slices.Sorted(maps.Keys(a.requestsByTicket)) {
+			keep := &fsmpb.KeepTicket{Ticket: id, Holder: a.handle}
+			a.applyAt(a.lastRenewalMs, &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: keep}})
+		}
+	}
+}
+
+// applyAt applies a command as the next log entry, at a time in Unix milliseconds. It returns nil after an error.
+func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
+	a.logIndex++
+	command, err := fsm.NewCommand(replayName, strconv.FormatUint(a.logIndex, 10), body)
+	a.run.err = cmp.Or(a.run.err, err)
+	if a.run.err != nil {
+		return nil
+	}
+	// A recorded checkout lists the groups that its user was in, so a replay needn't define any groups.
+	command.Ip = body.GetCheckout().GetIp()
+	command.Groups = body.GetCheckout().GetVouchedGroups()
+	const term = 1 // a replay has no elections
+	data, encodeErr := fsm.EncodeEntry(&fsmpb.Entry{Term: term, WallMs: at, Commands: []*fsmpb.Command{command}})
+	outcomes, applyErr := a.state.Apply(a.logIndex, term, data)
+	a.run.err = cmp.Or(encodeErr, applyErr)
+	if a.run.err != nil {
+		return nil
+	}
+	// OfferWaitsMs has the waiting times of the tickets that got an offer in this entry.
+	if madeOffers := a.state.OfferWaitsMs() != nil; madeOffers {
+		a.mayHaveOffers = true
+	}
+	return outcomes[0]
+}
+
+// checkOut sends a recorded checkout to the state machine. It returns why the request got no seats, or "", and whether
+// it was queued.
+func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (refusals.Code, bool) {
+	checkout := events.EssentialFields(recorded)
+	checkout.Pool = a.run.Pool
+	checkout.Holder = a.handle
+	checkout.Seat = a.distinct.seatOf(request)
+	checkout.Replaces = nil
+	checkout.User = cmp.Or(checkout.User, replayName)
+	checkout.Client = cmp.Or(checkout.Client, replayName)
+	if checkout.BorrowDays > 0 {
+		checkout.BorrowDays = seats.MaxCheckoutDays // the borrow must last until the replay releases it
+	}
+	outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
+	for _, change := range outcome.GetSeatChanges() {
+		// Lacks is set if the checkout was queued, and gives the reason.
+		if change.Lacks != "" {
+			request.leaseOrTicketID = outcome.GetTicket().GetTicket().GetId()
+			a.requestsByTicket[request.leaseOrTicketID] = request
+			return refusals.Code(change.Lacks), true
+		}
+	}
+	if a.recordLease(request, outcome) {
+		return "", false
+	}
+	if code := refusals.Code(outcome.GetRefusal().GetCode()); code != refusals.CountAboveLimit {
+		return code, false
+	}
+	// The request is larger than the whole resized pool. It fitted the real pool, so it counts as a lack of seats.
+	return refusals.PoolFull, false
+}
+
+// recordLease reports whether an outcome grants a lease, and links that lease to its request.
+func (a *stateAllocator) recordLease(request *Request, outcome *fsmpb.Outcome) bool {
+	lease := outcome.GetLease().GetLease()
+	if lease != nil {
+		request.leaseOrTicketID = lease.Id
+		a.requestsByLease[lease.Id] = request
+	}
+	return lease != nil
+}
+
+// release checks in a request's seats, or gives up its ticket. With nil, it frees the seats whose linger time is over.
+func (a *stateAllocator) release(request *Request) {
+	switch {
+	case request == nil:
+		a.expireLingeringSeats()
+	case request.replayGrantedMs == 0: // it is still queued
+		leave := &fsmpb.LeaveQueue{Ticket: request.leaseOrTicketID, Holder: a.handle}
+		a.execute(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}})
+		delete(a.requestsByTicket, request.leaseOrTicketID)
+	default:
+		checkIn := &fsmpb.CheckIn{Lease: request.leaseOrTicketID, Holder: a.handle}
+		outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: checkIn}})
+		if outcome.GetRefusal() != nil {
+			// Checking in a borrowed seat takes its token, which a replay doesn't have.
+			a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: request.leaseOrTicketID}}})
+		}
+		delete(a.requestsByLease, request.leaseOrTicketID)
+	}
+}
+
+// expireLingeringSeats frees the seats that were kept for their last user after a check-in, if that time is over.
+func (a *stateAllocator) expireLingeringSeats() {
+	for more := true; more; {
+		outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}})
+		more = outcome.GetExpired().GetMore()
+	}
+}
+
+// serveNext claims the seats that are offered to a queued request, and returns that request, or nil if there is no
+// offer.
+func (a *stateAllocator) serveNext() *Request {
+	if !a.mayHaveOffers {
+		return nil
+	}
+	for _, status := range a.state.View().Tickets(a.run.Pool, 0, seats.MaxQueue) {
+		if request := a.requestsByTicket[status.Ticket.Id]; status.Ticket.Offered && request != nil {
+			delete(a.requestsByTicket, request.leaseOrTicketID)
+			claim := &fsmpb.ClaimOffer{Ticket: request.leaseOrTicketID, Holder: a.handle}
+			outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}})
+			if a.recordLease(request, outcome) {
+				return request
+			}
+		}
+	}
+	a.mayHaveOffers = false
+	return nil
+}
+
+// A replay sends a pool's recorded requests to a copy of the pool with another size, to see who would have got seats.
+// This part sets up that copy, in a private instance of licet's state machine.
+
+// newStateAllocator creates a state machine that has only the given pool and a contract for it.
+func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
+	a := &stateAllocator{
+		run:              run,
+		state:            fsm.New(),
+		handle:           make([]byte, seats.HandleHashSize),
+		distinct:         run.distinctSeats(),
+		requestsByLease:  map[uint64]*Request{},
+		requestsByTicket: map[uint64]*Request{},
+		lastRenewalMs:    run.nowMs,
+	}
+	adaptPoolForReplay(pool)
+	a.distinct.rewriteSeatList(pool, run.Definition.Pool.Size)
+	a.installPool(pool)
+	return a
+}
+
+// adaptPoolForReplay removes the settings of a pool that must not deny or end a replayed request.
+func adaptPoolForReplay(pool *fsmpb.Pool) {
+	// Nothing may expire during a replay. Access rules are dropped, because the requests passed them when they were
+	// recorded.
+	pool.Contract = replayName
+	pool.MoreContracts = nil
+	pool.ValidUntilMs = 0
+	pool.Follow = nil
+	pool.Restriction = nil
+	pool.TtlMax = base.MaxTTL
+	pool.TtlDefault = base.MaxTTL
+	overrideSettings(pool)
+	// An unset TrustCallerGroups means true in a stored pool, but false in a new one, so set it explicitly.
+	stored := &seats.Pool{Pool: pool}
+	pool.TrustCallerGroups = new(stored.TrustsCaller())
+	for _, product := range pool.Products {
+		// Seat and Sessions say which sessions share a seat. replayContract supplies the values that were in effect.
+		product.Seat = ""
+		product.Sessions = 0
+		product.Restriction = nil
+		product.BorrowRestriction = nil
+		product.MaxCheckoutDays = seats.MaxCheckoutDays
+	}
+}
+
+// installPool initialises the state machine, loads a contract that a dummy vendor has signed, and creates and
+// activates the pool. It records a failure in a.run.err.
+func (a *stateAllocator) installPool(pool *fsmpb.Pool) {
+	run := a.run
+	vendor := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	document, err := run.replayContract(calc.TimeFromMs(run.nowMs), calc.TimeFromMs(run.untilMs)).Sign(vendor)
+	run.err = err
+	public := vendor.Public().(ed25519.PublicKey)
+	initialise := &fsmpb.Initialise{
+		ClusterId:  replayName,
+		VendorKeys: [][]byte{public},
+		SigningKey: public,
+		Rules:      rules.Newest,
+	}
+	settings := &fsmpb.Settings{RequestLimit: base.MinRequestLimit}
+	for _, body := range []*fsmpb.Body{
+		{Kind: &fsmpb.Body_Initialise{Initialise: initialise}},
+		{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: settings}}},
+		{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}},
+		{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: pool, Create: true}}},
+		{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: pool.Name, Active: true}}},
+	} {
+		if refusal := a.execute(body).GetRefusal(); refusal != nil {
+			run.err = fmt.Errorf("with %+d seats, the pool's definition would be invalid: %s",
+				run.SeatChange, refusals.Detail(refusal))
+		}
+	}
+}
+
+// replayContract returns an unlimited contract for the pool's products, with the terms that their usage has shown.
+func (d *Demand) replayContract(begin, end time.Time) *signed.Contract {
+	contract := &signed.Contract{
+		ID: replayName, Revision: 1, Customer: replayName, Email: "replay@localhost.invalid",
+		Start: begin.AddDate(0, 0, -1).Truncate(time.Second), Expiry: end.AddDate(100, 0, 0).Truncate(time.Second),
+		Products: map[string]signed.Product{}, Terms: map[string]signed.Terms{},
+	}
+	for _, listed := range d.Definition.Pool.Products {
+		observed := cmp.Or(d.termsByProduct[listed.Name], &productTerms{model: signed.Floating})
+		product := signed.Product{Model: observed.model, Quantity: signed.MaxQuantity}
+		terms := observed.terms
+		terms.Cost = d.unitsPerSeat(listed.Name)
+		if terms.Cost != 0 {
+			// The product has no seats of its own, and consumes units of a common product instead.
+			terms.Uses = replayUnitsProduct
+			product.Quantity = 0
+			contract.Products[replayUnitsProduct] = signed.Product{Model: signed.Floating, Quantity: signed.MaxQuantity}
+		}
+		contract.Products[listed.Name] = product
+		if terms.Seat != "" || terms.Cost != 0 {
+			contract.Terms[listed.Name] = terms
+		}
+	}
+	if len(contract.Terms) == 0 {
+		contract.Terms = nil
+	}
+	return contract
+}
