@@ -23,6 +23,7 @@ var releases = []struct {
 	{"552d427", 4, 28, 60},
 	{"a773668", 5, 47, 109},
 	{"bebea40", 6, 68, 256},
+	{"07c36b9", 7, 88, 612},
 }
 
 // The golden log leaves many fields of records empty. These snapshots, taken in each release's tests, have them.
@@ -57,6 +58,8 @@ func TestSnapshotsOfReleases(t *testing.T) {
 // seats. Those of a773668 are followed by short ones from its other tests, for the remaining commands and outcomes.
 // Those of bebea40 also come from its rule scripts, its API tests and running clusters. They have hosted customers'
 // orders, trials, renewals and reductions, for pools and for named users, including the ones that it got wrong.
+// Those of 07c36b9 come from its rule scripts, and from the tests of its state machine and its API. They have every
+// kind of command that revision 7 added.
 func TestHistoriesOfReleases(t *testing.T) {
 	t.Parallel()
 	for _, release := range releases {
