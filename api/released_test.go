@@ -1,0 +1,29 @@
+package api_test
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// K6, S10: after an upgrade, a program still renews with the handle of an expired sign-in. Each line has such a handle,
+// of an ordinary or a standby seat, and the hash that the release has stored for it.
+func TestSignInHandlesOfReleases(t *testing.T) {
+	text, err := os.ReadFile("testdata/released/07c36b9/sign-in-handles.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(text)) {
+		var handle string
+		checkout := &fsmpb.Checkout{Pool: "one", Product: "cad", User: "ann", Client: "ws", Count: 1}
+		if _, err := fmt.Sscanf(line, "%s %x", &handle, &checkout.Holder); err != nil {
+			t.Fatal(err)
+		}
+		f := newHolderFixture(t)
+		f.node.propose(t, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
+		f.holds("expired.id.token", "leases/%d/renew", 1, handle).want(200)
+	}
+}
