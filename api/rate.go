@@ -46,7 +46,7 @@ func (s *service) enforceAddressLimits(r *http.Request, conn *limits.Conn) *prob
 	limiter := s.rateLimiter.Load()
 	address := limits.ClientPrefix(r.RemoteAddr)
 	switch {
-	case r.URL.Path == "/healthz" || r.URL.Path == "/readyz":
+	case isHealthProbe(r):
 		return nil
 	case conn != nil && conn.ExceededLimit != "":
 		if !s.isFromOperator(r) {
@@ -61,6 +61,29 @@ func (s *service) enforceAddressLimits(r *http.Request, conn *limits.Conn) *prob
 	}
 	return nil
 }
+
+func isHealthProbe(r *http.Request) bool { return r.URL.Path == "/healthz" || r.URL.Path == "/readyz" }
+
+// limitOpenRequest charges a request that needs no token to its address. Anybody can send such requests, and some of
+// them make the node contact the identity provider with the client's secret.
+func (s *service) limitOpenRequest(r *http.Request) error {
+	if isHealthProbe(r) {
+		return nil
+	}
+	limiter := s.rateLimiter.Load()
+	address := limits.ClientPrefix(r.RemoteAddr)
+	wait, ok := limiter.OpenRequests.Take(address, 1, time.Now())
+	if ok {
+		return nil
+	}
+	p := s.rateLimitProblem(limits.KindAuthFailureRate, "Address "+address.String(), limiter.Unauthenticated, wait)
+	p.Next = fmt.Sprintf("Try again in %d s, or use another node.", ceilSeconds(wait))
+	return p
+}
+
+// AdmitOpenRequest charges a request that another handler serves without a token to the limit for open routes, and
+// reports whether it is within that limit. It is safe for concurrent use.
+func (h *Handler) AdmitOpenRequest(r *http.Request) bool { return h.service.limitOpenRequest(r) == nil }
 
 func (s *service) isFromOperator(r *http.Request) bool {
 	ctx, cancel := context.WithTimeout(r.Context(), catchUpTimeout)

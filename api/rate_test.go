@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -207,6 +208,65 @@ func TestGuessingIsSlow(t *testing.T) {
 	if !slices.Equal(f.meter.refused, slices.Repeat([]string{"rate_unknown"}, 4)) {
 		t.Errorf("counted limits = %v, want rate_unknown 4 times", f.meter.refused)
 	}
+}
+
+func TestOpenRoutesAreRated(t *testing.T) {
+	for _, op := range operations() {
+		if !op.open() {
+			continue
+		}
+		t.Run(op.OperationID, func(t *testing.T) {
+			f, all := op.fixture(t)
+			f.setRates(api.Rates{Unauthenticated: api.Rate{PerSecond: 1, Burst: 2}})
+			sample := all[op.OperationID]
+			synctest.Test(t, func(t *testing.T) {
+				send := func(remote string) *httptest.ResponseRecorder {
+					return f.rated(remote, "", sample.method, sample.path, sample.body)
+				}
+				// The node's own machine may be a proxy for anybody.
+				got := []int{send("127.0.0.1:1").Code, send("127.0.0.1:2").Code, send("127.0.0.1:3").Code}
+				got = append(got, send("192.0.2.1:1").Code)
+				want := []int{200, 200, 429, 200}
+				if sample.path == "/healthz" || sample.path == "/readyz" {
+					want[2] = 200
+				}
+				if !slices.Equal(got, want) {
+					t.Errorf("got the statuses %v, want %v", got, want)
+				}
+			})
+		})
+	}
+}
+
+// A site's desktops share an address. Their sign-ins and their wrong tokens are limited apart from each other, and
+// neither stops a renewal with a handle (K6).
+func TestCrowdBehindOneAddress(t *testing.T) {
+	f := newHolderFixture(t)
+	ann := f.issue("ann", roles.Client, roles.Scope{Pools: []string{"one"}, User: "ann"})
+	lease := into[apiv1.CheckoutDone](f.checkOutAs(ann).want(201)).Lease
+	f.setRates(api.Rates{Unauthenticated: api.Rate{PerSecond: 1, Burst: 1}})
+	synctest.Test(t, func(t *testing.T) {
+		const site = "192.0.2.1:1"
+		want := func(what string, status int, bearer, method, path, body string) {
+			t.Helper()
+			if w := f.rated(site, bearer, method, path, body); w.Code != status {
+				t.Errorf("%s: got %d %s, want %d", what, w.Code, w.Body, status)
+			}
+		}
+		want("a sign-in", 200, "", "GET", "/v1/login", "")
+		refusedAs(t, f.rated(site, "", "GET", "/v1/login", ""), "without a valid token", "use another node")
+		page := httptest.NewRequest("GET", "/sign-in/return", nil)
+		page.RemoteAddr = site
+		if f.handler.(*api.Handler).AdmitOpenRequest(page) {
+			t.Error("the console may sign in although the address is over the limit")
+		}
+		want("a user who is signed in", 200, ann, "GET", "/v1/tokens/self", "")
+		time.Sleep(time.Second) // virtual time
+		want("a wrong token", 401, "wrong", "GET", "/v1/tokens/self", "")
+		want("a sign-in after a wrong token", 200, "", "GET", "/v1/login", "")
+		want("a renewal over both limits", 200, "expired.id.token",
+			"POST", fmt.Sprintf("/v1/leases/%d/renew", lease.ID), fmt.Sprintf(`{"handle":%q}`, lease.Handle))
+	})
 }
 
 // The rate limiter tracks a limited number of callers.

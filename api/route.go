@@ -56,8 +56,8 @@ type route struct {
 	body bodyKind
 	// params lists the query parameters, including those of the route's kind.
 	params []string
-	// open routes need no token. Other routes name the right that they need, and package fsm says
-	// which roles have it.
+	// open routes need no token, and have a rate limit of their own. Other routes name the right that they need, and
+	// package fsm says which roles have it.
 	open  bool
 	right roles.Right
 	// personal marks the routes that any person may use, even without a role. If such a route also names a
@@ -303,10 +303,13 @@ func (s *service) admitAndHandle(c *call, rt *route) (*response, error) {
 // admitRequest authenticates and validates a request for its route, and fills in c. The cheapest checks
 // come first.
 func (s *service) admitRequest(c *call, rt *route) (err error) {
-	if !rt.open {
-		if err := s.admitCaller(c, rt); err != nil {
-			return err
-		}
+	if rt.open {
+		err = s.limitOpenRequest(c.Request)
+	} else {
+		err = s.admitCaller(c, rt)
+	}
+	if err != nil {
+		return err
 	}
 	if c.query, err = request.ParseQuery(c.URL.RawQuery, rt.params, scim.IsSCIMPath(rt.path)); err != nil {
 		return err

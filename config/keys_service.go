@@ -180,7 +180,8 @@ var serviceKeys = []key{
 		doc: "Maximum unauthenticated requests (401) per second for each address, including the node's own machine; " +
 			"0 means no limit. Beyond the limit, the node ignores the tokens in auth.operator_token_file and " +
 			"auth.metrics_token_file from that address. API tokens and certificates keep working, because they can't " +
-			"be guessed.",
+			"be guessed. The same limit applies separately to requests that need no token, such as those of company " +
+			"sign-ins, but not to health probes.",
 		kind: number(func(c *Config) *int { return &c.Limits.RateUnknown }, 0, 10_000_000, "requests per second"),
 	},
 	{

@@ -287,7 +287,8 @@ type Rates struct {
 	// are exempt.
 	Address Rate
 	// Unauthenticated applies to the requests from one address that fail authentication. Over this limit, the node
-	// stops checking tokens that could be guessed, such as those in its configuration.
+	// stops checking tokens that could be guessed, such as those in its configuration. It also applies to the
+	// address's requests for open routes, which need no token.
 	Unauthenticated Rate
 	// WritesPerSeat is how many writes a day a hosted customer may send for each seat or named user
 	// that they have bought. If it is 0, there is no limit.
@@ -300,6 +301,9 @@ type RateLimiter struct {
 	ByPrincipal  Buckets[string]
 	ByAddress    Buckets[netip.Prefix]
 	AuthFailures Buckets[netip.Prefix]
+	// OpenRequests is apart from AuthFailures, because a whole site may share an address. A crowd that is signing in
+	// must not lock out those who are signed in, and a program with a revoked token must not stop the sign-ins.
+	OpenRequests Buckets[netip.Prefix]
 	// CustomerWrites holds the customers' quotas of writes. Package api sets a bucket's rate and burst on each use.
 	// The initial Rate is a placeholder, whose huge burst makes a new bucket start full.
 	CustomerWrites Buckets[string]
@@ -312,6 +316,7 @@ func NewRateLimiter(r Rates) *RateLimiter {
 		ByPrincipal:    Buckets[string]{rate: r.Principal},
 		ByAddress:      Buckets[netip.Prefix]{rate: r.Address},
 		AuthFailures:   Buckets[netip.Prefix]{rate: r.Unauthenticated},
+		OpenRequests:   Buckets[netip.Prefix]{rate: r.Unauthenticated},
 		CustomerWrites: Buckets[string]{rate: Rate{PerSecond: 1, Burst: math.MaxInt32}},
 	}
 }

@@ -249,7 +249,7 @@ func unknownKeyFiles(v *fsm.View, files []string) (unknown []string) {
 // withConsole wraps the API's handler with the web console, unless http.console is off. Pages that are waiting for a
 // change return when ctx ends.
 func withConsole(
-	ctx context.Context, c config.Config, handler http.Handler, node *cluster.Node,
+	ctx context.Context, c config.Config, handler *api.Handler, node *cluster.Node,
 	certificates *transport.Certificates, issuer *oidc.Issuer, log hclog.Logger,
 ) http.Handler {
 	if !c.HTTP.Console {
@@ -260,6 +260,7 @@ func withConsole(
 			return node.View().ForCustomer(customer).RecommendationInputsHash()
 		},
 		API:                  handler,
+		AdmitOpenRequest:     handler.AdmitOpenRequest,
 		CookieKey:            node.SessionKey,
 		Issuer:               issuer,
 		Stopping:             ctx.Done(),

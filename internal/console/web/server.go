@@ -47,6 +47,8 @@ type Options struct {
 	IsBrowserOnlyHost func(host string) bool
 	// Issuer is the identity provider for single sign-on. If it is nil, users can sign in only with tokens.
 	Issuer *oidc.Issuer
+	// AdmitOpenRequest applies the API's rate limit for requests that need no token. It is required with an Issuer.
+	AdmitOpenRequest func(*http.Request) bool
 	// IsGroupInAccessRules reports whether any pool's access rules refer to the group. It is required with an Issuer.
 	IsGroupInAccessRules func(group string) bool
 	// InputsVersion returns a version number for the inputs of recommendations: the settings, prices, pools and

@@ -59,6 +59,7 @@ type company struct {
 	browser         *http.Client
 	key             *ecdsa.PrivateKey
 	ahead           atomic.Int64
+	overLimit       atomic.Bool
 
 	mu    sync.Mutex
 	log   bytes.Buffer
@@ -110,6 +111,7 @@ func startCompany(t *testing.T, p provider) *company {
 		Log:           log, Issuer: issuer, API: http.HandlerFunc(api), IsGroupInAccessRules: func(group string) bool {
 			return group == "CAD Users"
 		},
+		AdmitOpenRequest: func(*http.Request) bool { return !c.overLimit.Load() },
 	})
 	c.console = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		pages.ServeHTTP(w, r)
@@ -306,6 +308,18 @@ func TestFailedSignInSaysWhy(t *testing.T) {
 	c := startCompany(t, provider{})
 	c.issuer.Close()
 	c.browse(signInPath, nil, "connection refused")
+}
+
+// Over the rate limit, the node doesn't contact the provider.
+func TestSignInIsRated(t *testing.T) {
+	c := startCompany(t, provider{id: claims{"groups": "admins"}, refusals: []string{`{"error":"invalid_grant"}`}})
+	c.overLimit.Store(true)
+	c.browse(signInPath, nil, "Too many sign-ins")
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.refusals) == 0 {
+		t.Error("the node has sent the code to the provider")
+	}
 }
 
 func TestSessionPassesADefaultProxy(t *testing.T) {

@@ -152,6 +152,11 @@ func FinishIssuerSignIn(req *Request) (*ui.Page, error) {
 	if req.Issuer == nil {
 		return nil, ui.ErrNoPage
 	}
+	// Anybody can get an attempt's cookie, and so make the node send the client's secret to the provider.
+	if !req.AdmitOpenRequest(req.HTTP) {
+		return nil, ui.Errorf(http.StatusTooManyRequests,
+			"Too many sign-ins are coming from your network. Wait a moment, and reload this page.")
+	}
 	if !req.readSealedCookie(attemptCookie, &attempt) || req.Query.Get("state") != attempt.State {
 		return req.logSignInFailure(ui.Errorf(http.StatusUnauthorized, "This sign-in "+
 			"wasn't started in this browser at this address, or took more than 15 minutes. Sign in again."))
