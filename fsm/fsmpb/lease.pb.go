@@ -329,7 +329,9 @@ type Replaced struct {
 	Lease  uint64                 `protobuf:"varint,1,opt,name=lease,proto3" json:"lease,omitempty"`
 	Holder []byte                 `protobuf:"bytes,2,opt,name=holder,proto3" json:"holder,omitempty"`
 	// The shared resources that the lease had, in case the state no longer has it (rule K14).
-	SeatNumbers   []uint32 `protobuf:"varint,3,rep,packed,name=seat_numbers,json=seatNumbers,proto3" json:"seat_numbers,omitempty"`
+	SeatNumbers []uint32 `protobuf:"varint,3,rep,packed,name=seat_numbers,json=seatNumbers,proto3" json:"seat_numbers,omitempty"`
+	// As in Renew.
+	Resumption    uint64 `protobuf:"varint,4,opt,name=resumption,proto3" json:"resumption,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -383,6 +385,13 @@ func (x *Replaced) GetSeatNumbers() []uint32 {
 		return x.SeatNumbers
 	}
 	return nil
+}
+
+func (x *Replaced) GetResumption() uint64 {
+	if x != nil {
+		return x.Resumption
+	}
+	return 0
 }
 
 // Choice says among which pools licet may choose (rule K8). An empty field excludes no pool.
@@ -472,7 +481,9 @@ type Renew struct {
 	// The new lease time in seconds, or 0 to keep the current one.
 	Ttl uint32 `protobuf:"varint,3,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	// For how many seconds nobody has used the program (rule L1).
-	Idle          uint32 `protobuf:"varint,40,opt,name=idle,proto3" json:"idle,omitempty"`
+	Idle uint32 `protobuf:"varint,40,opt,name=idle,proto3" json:"idle,omitempty"`
+	// The number of the resumption that the handle is from, or 0 for the lease's first handle (rule S7).
+	Resumption    uint64 `protobuf:"varint,4,opt,name=resumption,proto3" json:"resumption,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -535,12 +546,21 @@ func (x *Renew) GetIdle() uint32 {
 	return 0
 }
 
+func (x *Renew) GetResumption() uint64 {
+	if x != nil {
+		return x.Resumption
+	}
+	return 0
+}
+
 type CheckIn struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Lease  uint64                 `protobuf:"varint,1,opt,name=lease,proto3" json:"lease,omitempty"`
 	Holder []byte                 `protobuf:"bytes,2,opt,name=holder,proto3" json:"holder,omitempty"`
 	// A person returns an anchored lease without its handle, so the program may still run (rule S4).
-	ByPerson      bool `protobuf:"varint,3,opt,name=by_person,json=byPerson,proto3" json:"by_person,omitempty"`
+	ByPerson bool `protobuf:"varint,3,opt,name=by_person,json=byPerson,proto3" json:"by_person,omitempty"`
+	// As in Renew.
+	Resumption    uint64 `protobuf:"varint,4,opt,name=resumption,proto3" json:"resumption,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -594,6 +614,13 @@ func (x *CheckIn) GetByPerson() bool {
 		return x.ByPerson
 	}
 	return false
+}
+
+func (x *CheckIn) GetResumption() uint64 {
+	if x != nil {
+		return x.Resumption
+	}
+	return 0
 }
 
 // ReturnBorrow ends a borrow early (rule K4).
@@ -1166,6 +1193,8 @@ type LeaseRecord struct {
 	// In an outcome, a lease that shares seats has the charge of its holding.
 	Charge    *Charge    `protobuf:"bytes,50,opt,name=charge,proto3" json:"charge,omitempty"`
 	Anchorage *Anchorage `protobuf:"bytes,70,opt,name=anchorage,proto3" json:"anchorage,omitempty"`
+	// The highest resumption that the cluster has heard of (rule S7).
+	Resumption uint64 `protobuf:"varint,71,opt,name=resumption,proto3" json:"resumption,omitempty"`
 	// The lease stands for a holder at a watched server (rule O2).
 	Outside bool `protobuf:"varint,80,opt,name=outside,proto3" json:"outside,omitempty"`
 	// The line of an outside lease, or the lines that fill another one (rule O3). Outcomes don't have them.
@@ -1483,6 +1512,13 @@ func (x *LeaseRecord) GetAnchorage() *Anchorage {
 		return x.Anchorage
 	}
 	return nil
+}
+
+func (x *LeaseRecord) GetResumption() uint64 {
+	if x != nil {
+		return x.Resumption
+	}
+	return 0
 }
 
 func (x *LeaseRecord) GetOutside() bool {
@@ -1905,11 +1941,14 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x05proof\x18? \x01(\bR\x05proof\x12!\n" +
 	"\ftrusted_keys\x18A \x03(\tR\vtrustedKeys\x12\x16\n" +
 	"\x06logins\x18> \x01(\bR\x06logins\x12\x14\n" +
-	"\x05apart\x18@ \x01(\bR\x05apart\"[\n" +
+	"\x05apart\x18@ \x01(\bR\x05apart\"{\n" +
 	"\bReplaced\x12\x14\n" +
 	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\fR\x06holder\x12!\n" +
-	"\fseat_numbers\x18\x03 \x03(\rR\vseatNumbers\"\x97\x01\n" +
+	"\fseat_numbers\x18\x03 \x03(\rR\vseatNumbers\x12\x1e\n" +
+	"\n" +
+	"resumption\x18\x04 \x01(\x04R\n" +
+	"resumption\"\x97\x01\n" +
 	"\x06Choice\x12\x14\n" +
 	"\x05pools\x18\x01 \x03(\tR\x05pools\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x1a\n" +
@@ -1917,16 +1956,22 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x06vendor\x18\x04 \x01(\tH\x00R\x06vendor\x88\x01\x01\x12\x1f\n" +
 	"\vvendor_keys\x18\x05 \x03(\tR\n" +
 	"vendorKeysB\t\n" +
-	"\a_vendor\"[\n" +
+	"\a_vendor\"{\n" +
 	"\x05Renew\x12\x14\n" +
 	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\fR\x06holder\x12\x10\n" +
 	"\x03ttl\x18\x03 \x01(\rR\x03ttl\x12\x12\n" +
-	"\x04idle\x18( \x01(\rR\x04idle\"T\n" +
+	"\x04idle\x18( \x01(\rR\x04idle\x12\x1e\n" +
+	"\n" +
+	"resumption\x18\x04 \x01(\x04R\n" +
+	"resumption\"t\n" +
 	"\aCheckIn\x12\x14\n" +
 	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\fR\x06holder\x12\x1b\n" +
-	"\tby_person\x18\x03 \x01(\bR\bbyPerson\"$\n" +
+	"\tby_person\x18\x03 \x01(\bR\bbyPerson\x12\x1e\n" +
+	"\n" +
+	"resumption\x18\x04 \x01(\x04R\n" +
+	"resumption\"$\n" +
 	"\fReturnBorrow\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\"c\n" +
 	"\rConfirmBorrow\x12\x14\n" +
@@ -1965,7 +2010,7 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\aalready\x18\x02 \x01(\bR\aalready\x12\"\n" +
 	"\rheld_until_ms\x18\x03 \x01(\x03R\vheldUntilMs\x12\x12\n" +
 	"\x04kept\x18( \x01(\bR\x04kept\x122\n" +
-	"\x06anchor\x18F \x01(\v2\x1a.licet.fsm.v1.AnchorStatusR\x06anchor\"\xdc\t\n" +
+	"\x06anchor\x18F \x01(\v2\x1a.licet.fsm.v1.AnchorStatusR\x06anchor\"\xfc\t\n" +
 	"\vLeaseRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04pool\x18\x02 \x01(\tR\x04pool\x12\x18\n" +
@@ -2009,7 +2054,10 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x05proof\x18@ \x01(\bR\x05proof\x12!\n" +
 	"\ftrusted_keys\x18A \x03(\tR\vtrustedKeys\x12,\n" +
 	"\x06charge\x182 \x01(\v2\x14.licet.fsm.v1.ChargeR\x06charge\x125\n" +
-	"\tanchorage\x18F \x01(\v2\x17.licet.fsm.v1.AnchorageR\tanchorage\x12\x18\n" +
+	"\tanchorage\x18F \x01(\v2\x17.licet.fsm.v1.AnchorageR\tanchorage\x12\x1e\n" +
+	"\n" +
+	"resumption\x18G \x01(\x04R\n" +
+	"resumption\x12\x18\n" +
 	"\aoutside\x18P \x01(\bR\aoutside\x12-\n" +
 	"\x05lines\x18Q \x03(\v2\x17.licet.fsm.v1.LineSeatsR\x05lines\x120\n" +
 	"\astandby\x18\xdc\x01 \x01(\v2\x15.licet.fsm.v1.StandbyR\astandby\"\\\n" +

@@ -344,6 +344,11 @@ func (m *Replaced) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Resumption != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Resumption))
+		i--
+		dAtA[i] = 0x20
+	}
 	if len(m.SeatNumbers) > 0 {
 		var pksize2 int
 		for _, num := range m.SeatNumbers {
@@ -488,6 +493,11 @@ func (m *Renew) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xc0
 	}
+	if m.Resumption != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Resumption))
+		i--
+		dAtA[i] = 0x20
+	}
 	if m.Ttl != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Ttl))
 		i--
@@ -537,6 +547,11 @@ func (m *CheckIn) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Resumption != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Resumption))
+		i--
+		dAtA[i] = 0x20
 	}
 	if m.ByPerson {
 		i--
@@ -1105,6 +1120,13 @@ func (m *LeaseRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		dAtA[i] = 0x5
 		i--
 		dAtA[i] = 0x80
+	}
+	if m.Resumption != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Resumption))
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0xb8
 	}
 	if m.Anchorage != nil {
 		size, err := m.Anchorage.MarshalToSizedBufferVTStrict(dAtA[:i])
@@ -1899,6 +1921,9 @@ func (m *Replaced) SizeVT() (n int) {
 		}
 		n += 1 + protohelpers.SizeOfVarint(uint64(l)) + l
 	}
+	if m.Resumption != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Resumption))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -1953,6 +1978,9 @@ func (m *Renew) SizeVT() (n int) {
 	if m.Ttl != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Ttl))
 	}
+	if m.Resumption != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Resumption))
+	}
 	if m.Idle != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Idle))
 	}
@@ -1975,6 +2003,9 @@ func (m *CheckIn) SizeVT() (n int) {
 	}
 	if m.ByPerson {
 		n += 2
+	}
+	if m.Resumption != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Resumption))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2300,6 +2331,9 @@ func (m *LeaseRecord) SizeVT() (n int) {
 	if m.Anchorage != nil {
 		l = m.Anchorage.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Resumption != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.Resumption))
 	}
 	if m.Outside {
 		n += 3
@@ -3482,6 +3516,25 @@ func (m *Replaced) UnmarshalVT(dAtA []byte) error {
 			} else {
 				return fmt.Errorf("proto: wrong wireType = %d for field SeatNumbers", wireType)
 			}
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Resumption", wireType)
+			}
+			m.Resumption = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Resumption |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -3817,6 +3870,25 @@ func (m *Renew) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Resumption", wireType)
+			}
+			m.Resumption = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Resumption |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		case 40:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Idle", wireType)
@@ -3960,6 +4032,25 @@ func (m *CheckIn) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.ByPerson = bool(v != 0)
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Resumption", wireType)
+			}
+			m.Resumption = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Resumption |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -6124,6 +6215,25 @@ func (m *LeaseRecord) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 71:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Resumption", wireType)
+			}
+			m.Resumption = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Resumption |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		case 80:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Outside", wireType)

@@ -185,6 +185,7 @@ func (x *StandbyRecalled) GetLeases() []uint64 {
 type ReportOutage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Requests      []*OutageRequest       `protobuf:"bytes,1,rep,name=requests,proto3" json:"requests,omitempty"`
+	Resumptions   []*Resumption          `protobuf:"bytes,2,rep,name=resumptions,proto3" json:"resumptions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -226,6 +227,74 @@ func (x *ReportOutage) GetRequests() []*OutageRequest {
 	return nil
 }
 
+func (x *ReportOutage) GetResumptions() []*Resumption {
+	if x != nil {
+		return x.Resumptions
+	}
+	return nil
+}
+
+// Resumption is the latest program to which an isolated node has passed a lease (rule S7).
+type Resumption struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Lease         uint64                 `protobuf:"varint,1,opt,name=lease,proto3" json:"lease,omitempty"`
+	Holder        []byte                 `protobuf:"bytes,2,opt,name=holder,proto3" json:"holder,omitempty"`
+	Number        uint64                 `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Resumption) Reset() {
+	*x = Resumption{}
+	mi := &file_fsm_fsmpb_standby_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Resumption) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Resumption) ProtoMessage() {}
+
+func (x *Resumption) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_standby_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Resumption.ProtoReflect.Descriptor instead.
+func (*Resumption) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_standby_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Resumption) GetLease() uint64 {
+	if x != nil {
+		return x.Lease
+	}
+	return 0
+}
+
+func (x *Resumption) GetHolder() []byte {
+	if x != nil {
+		return x.Holder
+	}
+	return nil
+}
+
+func (x *Resumption) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
 type OutageRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The request with its pool, with what the node observed, and with the standby lease's holder.
@@ -244,7 +313,7 @@ type OutageRequest struct {
 
 func (x *OutageRequest) Reset() {
 	*x = OutageRequest{}
-	mi := &file_fsm_fsmpb_standby_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_standby_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -256,7 +325,7 @@ func (x *OutageRequest) String() string {
 func (*OutageRequest) ProtoMessage() {}
 
 func (x *OutageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_standby_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_standby_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -269,7 +338,7 @@ func (x *OutageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutageRequest.ProtoReflect.Descriptor instead.
 func (*OutageRequest) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_standby_proto_rawDescGZIP(), []int{4}
+	return file_fsm_fsmpb_standby_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *OutageRequest) GetAsk() *Checkout {
@@ -327,9 +396,15 @@ const file_fsm_fsmpb_standby_proto_rawDesc = "" +
 	"\aproduct\x18\x02 \x01(\tR\aproduct\x12\x16\n" +
 	"\x06holder\x18\x03 \x01(\fR\x06holder\")\n" +
 	"\x0fStandbyRecalled\x12\x16\n" +
-	"\x06leases\x18\x01 \x03(\x04R\x06leases\"G\n" +
+	"\x06leases\x18\x01 \x03(\x04R\x06leases\"\x83\x01\n" +
 	"\fReportOutage\x127\n" +
-	"\brequests\x18\x01 \x03(\v2\x1b.licet.fsm.v1.OutageRequestR\brequests\"\xc3\x01\n" +
+	"\brequests\x18\x01 \x03(\v2\x1b.licet.fsm.v1.OutageRequestR\brequests\x12:\n" +
+	"\vresumptions\x18\x02 \x03(\v2\x18.licet.fsm.v1.ResumptionR\vresumptions\"R\n" +
+	"\n" +
+	"Resumption\x12\x14\n" +
+	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x16\n" +
+	"\x06holder\x18\x02 \x01(\fR\x06holder\x12\x16\n" +
+	"\x06number\x18\x03 \x01(\x04R\x06number\"\xc3\x01\n" +
 	"\rOutageRequest\x12(\n" +
 	"\x03ask\x18\x01 \x01(\v2\x16.licet.fsm.v1.CheckoutR\x03ask\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x12\x14\n" +
@@ -350,26 +425,28 @@ func file_fsm_fsmpb_standby_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_standby_proto_rawDescData
 }
 
-var file_fsm_fsmpb_standby_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_fsm_fsmpb_standby_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_fsm_fsmpb_standby_proto_goTypes = []any{
 	(*KeepStandby)(nil),     // 0: licet.fsm.v1.KeepStandby
 	(*StandbySeat)(nil),     // 1: licet.fsm.v1.StandbySeat
 	(*StandbyRecalled)(nil), // 2: licet.fsm.v1.StandbyRecalled
 	(*ReportOutage)(nil),    // 3: licet.fsm.v1.ReportOutage
-	(*OutageRequest)(nil),   // 4: licet.fsm.v1.OutageRequest
-	(*Checkout)(nil),        // 5: licet.fsm.v1.Checkout
-	(*Charge)(nil),          // 6: licet.fsm.v1.Charge
+	(*Resumption)(nil),      // 4: licet.fsm.v1.Resumption
+	(*OutageRequest)(nil),   // 5: licet.fsm.v1.OutageRequest
+	(*Checkout)(nil),        // 6: licet.fsm.v1.Checkout
+	(*Charge)(nil),          // 7: licet.fsm.v1.Charge
 }
 var file_fsm_fsmpb_standby_proto_depIdxs = []int32{
 	1, // 0: licet.fsm.v1.KeepStandby.keep:type_name -> licet.fsm.v1.StandbySeat
-	4, // 1: licet.fsm.v1.ReportOutage.requests:type_name -> licet.fsm.v1.OutageRequest
-	5, // 2: licet.fsm.v1.OutageRequest.ask:type_name -> licet.fsm.v1.Checkout
-	6, // 3: licet.fsm.v1.OutageRequest.charge:type_name -> licet.fsm.v1.Charge
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	5, // 1: licet.fsm.v1.ReportOutage.requests:type_name -> licet.fsm.v1.OutageRequest
+	4, // 2: licet.fsm.v1.ReportOutage.resumptions:type_name -> licet.fsm.v1.Resumption
+	6, // 3: licet.fsm.v1.OutageRequest.ask:type_name -> licet.fsm.v1.Checkout
+	7, // 4: licet.fsm.v1.OutageRequest.charge:type_name -> licet.fsm.v1.Charge
+	5, // [5:5] is the sub-list for method output_type
+	5, // [5:5] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_standby_proto_init() }
@@ -385,7 +462,7 @@ func file_fsm_fsmpb_standby_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_standby_proto_rawDesc), len(file_fsm_fsmpb_standby_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -311,6 +311,8 @@ func endedDetail(r *fsmpb.Refusal) string {
 	case carriesFact(r, "idle"):
 		idle := formatSeconds(Fact(r, "idle").GetNumber())
 		return "Lease {lease} was reclaimed because the program had been idle for " + idle
+	case Fact(r, "cause").GetText() == "resumed":
+		return "Another program has resumed lease {lease}, which covers only one"
 	case carriesFact(r, "note"):
 		return "Lease {lease} was revoked: {note}"
 	}

@@ -337,3 +337,7 @@ const SitesKeepStandbySeats Change = Revision7
 
 // LeaversLoseReservations frees the reservations of a person whose name is erased (R4).
 const LeaversLoseReservations Change = Revision7
+
+// LeasesFollowResumptions records the latest resumption of a lease. The handles of earlier programs can then no longer
+// renew, check in or replace it (S7).
+const LeasesFollowResumptions Change = Revision8

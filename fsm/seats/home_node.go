@@ -335,7 +335,7 @@ type ExtensionInput struct {
 // meanwhile. A node confirms revocations by their log index, so for just as long it must confirm no index beyond the
 // view's.
 func (t *Tables) Extend(cmd *fsmpb.Renew, home ExtensionInput) (o *fsmpb.Outcome, committedEndMs int64) {
-	l, refusal := t.leaseOfHolder(cmd.Lease, cmd.Holder)
+	l, refusal := t.leaseOfProgram(cmd.Lease, cmd.Holder, cmd.Resumption)
 	if refusal != nil {
 		if refusals.Code(refusal.Code) == refusals.LeaseNotFound {
 			return nil, 0 // the lease may be newer than the view

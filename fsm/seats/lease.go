@@ -100,7 +100,7 @@ func (s *State) storeLease(p *Pool, l *Lease) {
 
 // Renew extends a lease (rule K2).
 func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
-	l, refusal := s.leaseOfHolder(cmd.Lease, cmd.Holder)
+	l, refusal := s.leaseOfProgram(cmd.Lease, cmd.Holder, cmd.Resumption)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -123,6 +123,7 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	// A shorter TTL never brings forward the end that was already promised.
 	next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+int64(ttl)*1000)
 	next.Renewals++
+	s.noteResumption(next, cmd.Resumption)
 	s.setLastHeard(next)
 	// The program reports its idle seconds in cmd.Idle. Beyond idleAfter, updateIdleness may undo the extension. A
 	// report of 0 matters only if l.session may hold an earlier idle time to clear.
@@ -250,6 +251,8 @@ func (l *Lease) deadline() base.LeaseDeadline {
 func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 	l, refusal := s.leaseOfHolder(cmd.Lease, cmd.Holder)
 	switch {
+	case !cmd.ByPerson && s.isResumedAfter(cmd.Lease, cmd.Holder, cmd.Resumption):
+		return alreadyEndedResult(cmd.Lease), nil
 	case refusal.GetCode() == string(refusals.LeaseEnded):
 		s.checkInWithdrawn(cmd) // if the lease is withdrawn, as Ann's is, this frees its seats
 		return alreadyEndedResult(cmd.Lease), nil
@@ -447,13 +450,15 @@ type LeaseDetails struct {
 	otherLogins []string
 	// standby is set while a node keeps the lease in reserve for a partition. Client is then its site (rule S8).
 	standby *fsmpb.Standby
+	// resumption is the number of the latest resumption that the cluster has heard of (rule S7).
+	resumption uint64
 }
 
 // NewLeaseDetails returns a pointer to a copy of x, or nil if x has nothing worth storing.
 func NewLeaseDetails(x LeaseDetails) *LeaseDetails {
 	noTexts := x.CostCentre == "" && x.Job == "" && x.ip == "" && x.machine == "" && x.fingerprint == ""
 	noLists := len(x.Groups) == 0 && len(x.vouchedGroups) == 0 && len(x.resourceNumbers) == 0 && len(x.statusLines) == 0
-	if noTexts && noLists && x.standby == nil && x.releasedMs == 0 && !x.needsProof {
+	if noTexts && noLists && x.standby == nil && x.releasedMs == 0 && !x.needsProof && x.resumption == 0 {
 		return nil
 	}
 	return new(x)
@@ -502,6 +507,7 @@ func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		into.Outside = details.external
 		into.Lines = details.statusLines
 		into.Standby = details.standby
+		into.Resumption = details.resumption
 		into.Fingerprint = details.fingerprint
 		into.Locked = details.locked
 		into.OtherLogins = details.otherLogins
@@ -538,7 +544,7 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 			ip: r.Ip, vouchedGroups: r.VouchedGroups, machine: r.SpelledClient,
 			resourceNumbers: r.SeatNumbers,
 			releasedMs:      r.ReleasedMs, needsProof: r.Proof, trustedKeys: r.TrustedKeys,
-			external: r.Outside, statusLines: r.Lines, standby: r.Standby,
+			external: r.Outside, statusLines: r.Lines, standby: r.Standby, resumption: r.Resumption,
 			fingerprint: r.Fingerprint, locked: r.Locked, otherLogins: r.OtherLogins,
 		}),
 	}

@@ -48,7 +48,7 @@ func (r *Request) findReplacedLeases() *fsmpb.Refusal {
 	if named == nil || !t.HasRule(rules.CheckoutsReplaceLeases) {
 		return r.planBorrowReplacement()
 	}
-	l, refusal := t.leaseOfHolder(named.Lease, named.Holder)
+	l, refusal := t.leaseOfProgram(named.Lease, named.Holder, named.Resumption)
 	if refusal == nil {
 		return r.replaceLeaseOrOwnBorrow(l)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -31,9 +32,9 @@ const MaxOutageRequests = 50
 // SiteIsolated is the reason of a denial by an isolated node that had no suitable standby seat.
 const SiteIsolated refusals.Code = "site_isolated"
 
-// ReportOutage records the grants and denials of a node that was isolated.
+// ReportOutage records the grants, denials and resumptions of a node that was isolated.
 func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refusal) {
-	if err := checkOutageRequests(cmd.Requests); err != nil {
+	if err := s.checkOutageReport(cmd); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	for _, request := range cmd.Requests {
@@ -43,12 +44,17 @@ func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refu
 			s.recordOutageDenial(request)
 		}
 	}
+	s.recordResumptions(cmd.Resumptions)
 	return nil, nil
 }
 
-func checkOutageRequests(requests []*fsmpb.OutageRequest) error {
-	err := plain.CheckRange("number of requests", uint64(len(requests)), 1, MaxOutageRequests)
-	for _, request := range requests {
+func (s *State) checkOutageReport(cmd *fsmpb.ReportOutage) error {
+	count := uint64(len(cmd.Requests))
+	if s.HasRule(rules.LeasesFollowResumptions) {
+		count += uint64(len(cmd.Resumptions))
+	}
+	err := plain.CheckRange("number of requests", count, 1, MaxOutageRequests)
+	for _, request := range cmd.Requests {
 		_, invalid := normaliseCheckout(request.GetAsk())
 		err = cmp.Or(err, invalid, plain.ErrorIf(request.GetAsk().GetPool() == "", "pool: the value is missing"))
 	}
@@ -112,6 +118,7 @@ func (s *State) storeReportedStandby(request *fsmpb.OutageRequest, old, next *Le
 	ask := request.Ask
 	p := s.PoolByID(next.PoolID)
 	next.Details = leaseDetailsOf(&Request{Tables: s.Tables, Ask: ask, pool: p, contract: s.leadContract(p, ask)})
+	s.noteResumption(next, old.Resumption())
 	next.TTL = cmp.Or(ask.Ttl, next.TTL)
 	next.apiToken = s.TokenWithLimits(request.Actor).IDOrZero()
 	s.beginStandbyUse(p, old, next)
