@@ -258,7 +258,7 @@ func (s *service) checkoutWhileIsolated(
 // localStart builds the request with which this node decides a checkout by itself, without the leader. To resume a
 // lease, set Lease and Holder in the result.
 func (s *service) localStart(c *call, checkout *fsmpb.Checkout) seats.LocalStart {
-	origin := new(fsmpb.Command)
+	origin := &fsmpb.Command{ActorName: s.actorName(c)}
 	s.addOrigin(c, origin, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
 	return seats.LocalStart{Ask: checkout, Origin: origin, Extend: s.Node.Extend}
 }

@@ -354,6 +354,9 @@ func (m *mixedRun) stepFrom(t *rapid.T, body *fsmpb.Body) {
 	c := MustCommand(t, "", body)
 	c.Ip, c.Anchor = Pick(t, "address", "10.1.2.3", "192.0.2.1"), Pick(t, "anchor", DefaultHomeNode, "")
 	c.MayRecall = m.State.StandbyCount() > 0 && fsm.MayNeedStandby(body) && OneIn(t, 2, "may recall")
+	if m.State.HasRule(rules.BlocksHoldAtRenewals) {
+		c.ActorName = Pick(t, "sign-in", "", "", "", "Ann@x.org", "bob@x.org")
+	}
 	c.Proof = m.State.Meta.Rules >= rules.Revision5 && OneIn(t, 5, "proof")
 	m.command(c)
 }

@@ -46,6 +46,7 @@ var mixedRules = []struct {
 	{"Q1, V6, V7: a ticket holds back exactly the own seats that it could use", (*mixedStep).ownQueue},
 	{"O2, O3, O5: a watched pool counts what its server has in use, once", (*mixedStep).mirrors},
 	{"M8: a suspended customer gets no seat, renewal or ticket", (*mixedStep).suspension},
+	{"R7: a blocked person has no lease or ticket", (*mixedStep).blocked},
 	{"P11: a following pool is as large as its contracts", (*mixedStep).following},
 }
 
@@ -96,21 +97,34 @@ func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome)
 		}
 	}
 	told := &transition{was: was, now: x.now, outcomes: []*fsmpb.Outcome{o}, kinds: map[string]bool{kindOf(body): true}}
-	// A restoration withdraws the offers of monitored pools, drops the tickets behind standby seats, and ends the
-	// leases of blocked people. Its audit entry never lists seats.
-	untold := body.GetCompleteRestoration() != nil && (m.lines != nil || was.StandbyCount() > 0 || servesBlocked(was))
+	// A restoration withdraws the offers of monitored pools, and drops the tickets behind standby seats. Its audit
+	// entry never lists seats.
+	untold := body.GetCompleteRestoration() != nil && (m.lines != nil || was.StandbyCount() > 0)
 	if fault := told.seatChanges(); fault != "" && !untold {
 		m.T.Fatalf("R2: outcomes tell all that happened to seats: %s\nafter %v\nwhich came to %v", fault, body, o)
 	}
 	x.reached("contract_in_use", o.Refusal.GetCode() == string(refusals.ContractInUse))
 }
 
-// servesBlocked reports whether a blocked person has a lease, as after a change of the pool's login domain.
-func servesBlocked(v *fsm.View) bool {
-	return slices.ContainsFunc(v.LeaseTable.Rows.Values(), func(l *seats.Lease) bool {
-		p := v.PoolByID(l.PoolID)
-		return !l.Borrow && len(v.BlocksOn(v.CustomerOf(p.Contract), p.LoginDomain, accounts.NameHash(l.User))) > 0
-	})
+// blocked checks that no lease or ticket of a blocked person is left, apart from those that licet can't end.
+func (x *mixedStep) blocked() string {
+	isBlocked := func(pool uint64, user, signIn string) bool {
+		p := x.now.PoolByID(pool)
+		customer := x.now.CustomerOf(p.Contract)
+		return x.now.BlocksOn(customer, p.LoginDomain, accounts.NameHash(user)) != nil ||
+			x.now.IsBlockedAtCustomer(customer, signIn)
+	}
+	for _, l := range x.now.LeaseTable.Rows.Values() {
+		if !l.Borrow && !l.IsExternal() && !l.Withdrawn() && isBlocked(l.PoolID, l.User, l.SignIn()) {
+			return fmt.Sprintf("lease %d of %s still runs", l.ID, l.User)
+		}
+	}
+	for _, t := range x.now.TicketTable.Rows.Values() {
+		if isBlocked(t.PoolID, t.Ask.User, t.Ask.SignIn) {
+			return fmt.Sprintf("ticket %d of %s is still queued", t.ID, t.Ask.User)
+		}
+	}
+	return ""
 }
 
 func (x *mixedStep) describe() (text string) {

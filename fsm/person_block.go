@@ -109,9 +109,7 @@ func (b *blockPass) storeBlockRecords(user string) {
 // is always left.
 func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 	token := b.TokenOfActor(b.Actor)
-	const noLoginDomain = ""
-	// covers reports whether the new block applies to a user, here the sender under their exact name.
-	blocksSender := b.covers(b.Command.GetCustomer(), noLoginDomain, b.Command.GetActorName())
+	blocksSender := b.covers(b.Command.GetCustomer(), b.Command.GetActorName())
 	blocksSendersToken := token != nil && b.ownsToken(token)
 	if blocksSender || blocksSendersToken {
 		return refusals.New(refusals.BlockOfSelf, "user", user)
@@ -207,16 +205,16 @@ func (b *blockPass) loginMatches(user string) bool {
 	return b.enforcesAllBlocks() || slices.ContainsFunc(b.spellings, sameLogin)
 }
 
-// covers reports whether one of the pass's blocks applies to a user of a customer. loginDomain is an optional setting
-// of a pool: with example.com, the pool's user jdoe is jdoe@example.com.
-func (b *blockPass) covers(customer, loginDomain, user string) bool {
+// covers reports whether one of the pass's blocks applies to a user of a customer, outside any pool.
+func (b *blockPass) covers(customer, user string) bool {
 	return user != "" && b.loginMatches(user) &&
-		slices.ContainsFunc(b.BlocksOn(customer, loginDomain, accounts.NameHash(user)), b.enforcesBlock)
+		slices.ContainsFunc(b.BlocksOn(customer, "", accounts.NameHash(user)), b.enforcesBlock)
 }
 
-// coversPoolUser reports whether one of the pass's blocks applies to a user of a pool.
-func (b *blockPass) coversPoolUser(p *seats.Pool, user string) bool {
-	return b.covers(b.CustomerOf(p.Contract), p.LoginDomain, user)
+// coversSeat reports whether one of the pass's blocks applies to a user of a pool, or to their sign-in, if any.
+func (b *blockPass) coversSeat(p *seats.Pool, user, signIn string) bool {
+	return (b.loginMatches(user) || b.loginMatches(signIn)) &&
+		slices.ContainsFunc(b.BlocksOnSeat(p.Pool, user, signIn), b.enforcesBlock)
 }
 
 // addIfRoom adds an item to a list of an outcome, unless the list has it or is full.
@@ -230,7 +228,7 @@ func addIfRoom[T comparable](list *[]T, x T) {
 func (b *blockPass) enforce() {
 	for _, p := range b.View().ForCustomer(b.customer).PoolDefinitions() {
 		b.dropTicketsIn(p)
-		isBlocked := func(user string) bool { return b.coversPoolUser(p, user) }
+		isBlocked := func(user string) bool { return b.coversSeat(p, user, "") }
 		if freed := b.freeReservations(p, isBlocked); freed {
 			addIfRoom(&b.result.Unreserved, p.Name)
 		}
@@ -241,7 +239,7 @@ func (b *blockPass) enforce() {
 
 // dropTicketsIn removes the blocked users' tickets from a pool's queue.
 func (b *blockPass) dropTicketsIn(p *seats.Pool) {
-	ofBlockedUser := func(t *seats.Ticket) bool { return b.coversPoolUser(p, t.Ask.User) }
+	ofBlockedUser := func(t *seats.Ticket) bool { return b.coversSeat(p, t.Ask.User, t.Ask.SignIn) }
 	if !slices.ContainsFunc(b.PoolTickets(p, math.MaxInt), ofBlockedUser) {
 		return
 	}
@@ -251,43 +249,30 @@ func (b *blockPass) dropTicketsIn(p *seats.Pool) {
 	b.result.Tickets += dropped.TicketsTotal
 }
 
-// endLeases ends the blocked users' leases in all pools.
+// endLeases ends the blocked people's leases in all pools.
 func (b *blockPass) endLeases() {
 	// Scan all leases. The index by user is no help, because the login jdoe matches jdoe@ at any domain.
-	filter := seats.LeaseFilter{MatchesUserOrHost: b.loginMatches, Limit: math.MaxInt}
+	isCovered := func(l *seats.Lease) bool { return b.coversSeat(b.PoolByID(l.PoolID), l.User, l.SignIn()) }
+	filter := seats.LeaseFilter{Selects: isCovered, Limit: math.MaxInt}
 	for _, status := range b.View().ForCustomer(b.customer).Leases(filter) {
-		if l, ok := b.LeaseTable.Get(status.Lease.Id); ok && b.coversPoolUser(b.PoolByID(l.PoolID), l.User) {
+		if l, ok := b.LeaseTable.Get(status.Lease.Id); ok {
 			b.endLease(l)
 		}
 	}
 }
 
-// endLease revokes a lease. It keeps a borrow and a checkout at another license server (an external lease), because
-// their programs would keep working anyway.
+// endLease ends a lease if a block can, and adds it to the result.
 func (b *blockPass) endLease(l *seats.Lease) {
-	if l.Borrow || l.IsExternal() {
+	if l.OutlastsBlock() {
 		addIfRoom(&b.result.KeptLeases, l.ID)
 		return
 	}
-	// Revoke either removes a lease or withdraws it. A withdrawn lease has ended, but stays in the table and keeps its
-	// seats while its program may still be running (rule S4).
 	if !l.Withdrawn() {
-		_, _ = b.seats().Revoke(&fsmpb.Revoke{Lease: l.ID}) // it refuses only borrowed and external leases
 		b.result.Leases++
 	}
+	b.seats().EndBlockedLease(l)
 	if _, stays := b.LeaseTable.Get(l.ID); stays {
 		b.result.Withdrawn++
-	}
-	b.markEndedByBlock(l.ID)
-}
-
-// markEndedByBlock updates the record of why a lease has ended, if there is one, to name a block as the cause.
-func (b *blockPass) markEndedByBlock(leaseID uint64) {
-	if x, ok := b.EndingTable.Get(leaseID); ok {
-		ending := store.Clone(x.EndingRecord)
-		ending.Blocked = true
-		ending.Reason = ""
-		b.seats().SetEnding(ending)
 	}
 }
 
@@ -346,9 +331,8 @@ func (b *blockPass) candidateAccounts(serial uint64) (list []*accounts.Account) 
 
 // ownsToken reports whether a token belongs to the blocked person.
 func (b *blockPass) ownsToken(token *tokens.Token) bool {
-	const noLoginDomain = "" // only pools have one
 	owner := b.presumedOwner(token)
-	return b.loginMatches(owner) && b.covers(b.locationOfToken(token).Customer, noLoginDomain, owner)
+	return b.loginMatches(owner) && b.covers(b.locationOfToken(token).Customer, owner)
 }
 
 // presumedOwner returns the person or user that a token is for, or "". If an administrator's token of the pass's

@@ -61,9 +61,8 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 	}
 	pass := &erasurePass{State: s, eraser: trail.NewEraser(person), onlyCustomer: cmd.Within.GetCustomer()}
 	// Don't end a seat that is in use: it could then be issued twice.
-	if leases, tickets := pass.heldSeats(); len(leases)+len(tickets) > 0 {
-		return nil, refusals.New(refusals.PersonHasSeats,
-			"leases", uint64(len(leases)), "tickets", uint64(len(tickets)))
+	if leases, tickets := pass.countSeats(); leases+tickets > 0 {
+		return nil, refusals.New(refusals.PersonHasSeats, "leases", leases, "tickets", tickets)
 	}
 	pass.run()
 	s.storeForgottenPerson(person)

@@ -53,6 +53,7 @@ func (f *erasurePass) run() {
 	f.eraseInBackups()
 	f.eraseInDenials()
 	f.eraseInBlocks()
+	f.eraseInSignIns()
 }
 
 // isForgotten reports whether a name in the current record is one of those to erase.
@@ -322,6 +323,25 @@ func (f *erasurePass) heldSeats() (leases []*seats.Lease, tickets []*seats.Ticke
 	return leases, tickets
 }
 
+// countSeats counts the leases and tickets that prevent an erasure. Besides the people's own, these are the running
+// ones that only their sign-in ties to them, because a later block could no longer find those.
+func (f *erasurePass) countSeats() (leases, tickets uint64) {
+	for _, l := range f.LeaseTable.Rows.Values() {
+		f.setLocationToPool(l.PoolID)
+		mayRenew := !l.Borrow && !l.Lingering && !f.LeaseHasEnded(l)
+		if f.isForgotten(l.User) || (mayRenew && l.SignIn() != "" && f.isForgotten(l.SignIn())) {
+			leases++
+		}
+	}
+	for _, t := range f.TicketTable.Rows.Values() {
+		f.setLocationToPool(t.PoolID)
+		if f.isForgotten(t.Ask.User) || (t.Ask.SignIn != "" && f.isForgotten(t.Ask.SignIn)) {
+			tickets++
+		}
+	}
+	return leases, tickets
+}
+
 // endSeats ends the leases and tickets of the people to forget.
 func (f *erasurePass) endSeats() {
 	leases, tickets := f.heldSeats()
@@ -333,7 +353,12 @@ func (f *erasurePass) endSeats() {
 		}
 	}
 	for _, l := range leases {
-		f.matchedRecords = append(f.matchedRecords, store.Clone(l.Record(new(fsmpb.LeaseRecord))))
+		record := store.Clone(l.Record(new(fsmpb.LeaseRecord)))
+		f.setLocationToPool(l.PoolID)
+		if !f.isForgotten(record.SignIn) {
+			record.SignIn = "" // it is somebody else's
+		}
+		f.matchedRecords = append(f.matchedRecords, record)
 		// End the lease as checked in. Otherwise, in a pool that monitors another license server, licet would assume
 		// that the program still runs there, and keep its seats in a new lease with the same name.
 		f.seats().EndLease(l, seats.CauseReturned)
@@ -509,5 +534,34 @@ func (f *erasurePass) eraseInOtherLogins() {
 				f.seats().DropLogin(l.ID, name)
 			})
 		}
+	}
+}
+
+// eraseInSignIns erases the names from the leases and tickets that the people obtained under another user name.
+func (f *erasurePass) eraseInSignIns() {
+	for _, l := range f.LeaseTable.Rows.Values() {
+		if l.SignIn() == "" {
+			continue
+		}
+		f.setLocationToPool(l.PoolID)
+		record := &fsmpb.LeaseRecord{Id: l.ID, Pool: l.Pool, Product: l.Product, SignIn: l.SignIn()}
+		erase(f, record, func(*fsmpb.LeaseRecord) {
+			next := store.Edit(l)
+			next.SetSignIn("")
+			f.LeaseTable.Set(&f.Checksum, l.ID, next)
+		})
+	}
+	for _, t := range f.TicketTable.Rows.Values() {
+		if t.Ask.SignIn == "" {
+			continue
+		}
+		f.setLocationToPool(t.PoolID)
+		ask := &fsmpb.Checkout{Pool: t.Ask.Pool, Product: t.Ask.Product, SignIn: t.Ask.SignIn}
+		erase(f, &fsmpb.TicketRecord{Id: t.ID, Ask: ask}, func(*fsmpb.TicketRecord) {
+			next := store.Edit(t)
+			next.Ask = store.Clone(t.Ask)
+			next.Ask.SignIn = ""
+			f.TicketTable.Set(&f.Checksum, t.ID, next)
+		})
 	}
 }

@@ -133,7 +133,25 @@ func (t *Tables) IsBlockedAtCustomer(customer, user string) bool {
 
 // IsBlockedInPool reports whether a block keeps a user out of a pool.
 func (t *Tables) IsBlockedInPool(p *fsmpb.Pool, user string) bool {
-	return t.BlockTable.Len() > 0 && t.BlocksOn(t.CustomerOf(p.Contract), p.LoginDomain, NameHash(user)) != nil
+	return t.BlocksOnSeat(p, user, "") != nil
+}
+
+// BlocksOnSeat returns the blocks that apply to a request, ticket or lease in a pool (rule R7). signIn is the company
+// account behind it, or "". A block that rejects that sign-in applies whatever the pool's login domain is.
+func (t *Tables) BlocksOnSeat(p *fsmpb.Pool, user, signIn string) []*Block {
+	if t.BlockTable.Len() == 0 {
+		return nil
+	}
+	customer := t.CustomerOf(p.Contract)
+	list := t.BlocksOn(customer, p.LoginDomain, NameHash(user))
+	if signIn == "" {
+		return list
+	}
+	hash := NameHash(signIn)
+	if p.LoginDomain != "" {
+		list = append(list, t.BlocksOn(customer, p.LoginDomain, hash)...)
+	}
+	return append(list, t.BlocksOn(customer, "", hash)...)
 }
 
 // When an administrator blocks a person, that person's accounts lose their licenses. An account is a named user of an

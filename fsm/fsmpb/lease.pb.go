@@ -69,7 +69,7 @@ type Checkout struct {
 	Choice *Choice `protobuf:"bytes,40,opt,name=choice,proto3" json:"choice,omitempty"`
 	// The one spelling of the client (rule N1). It is empty if that is the client in lower case.
 	Machine string `protobuf:"bytes,45,opt,name=machine,proto3" json:"machine,omitempty"`
-	// The state machine sets the next six fields, and ignores them in a command. The first four are
+	// The state machine sets the remaining fields, and ignores them in a command. The first four are
 	// as in Command.
 	Ip            string   `protobuf:"bytes,60,opt,name=ip,proto3" json:"ip,omitempty"`
 	VouchedGroups []string `protobuf:"bytes,61,rep,name=vouched_groups,json=vouchedGroups,proto3" json:"vouched_groups,omitempty"`
@@ -79,7 +79,9 @@ type Checkout struct {
 	Logins bool `protobuf:"varint,62,opt,name=logins,proto3" json:"logins,omitempty"`
 	// The ticket waits apart from those that other contracts would serve (rule Q1). Tickets from before
 	// revision 5 of the rules lack this.
-	Apart         bool `protobuf:"varint,64,opt,name=apart,proto3" json:"apart,omitempty"`
+	Apart bool `protobuf:"varint,64,opt,name=apart,proto3" json:"apart,omitempty"`
+	// The company account that made the request, in lower case, unless that is the user (rule R7).
+	SignIn        string `protobuf:"bytes,66,opt,name=sign_in,json=signIn,proto3" json:"sign_in,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -322,6 +324,13 @@ func (x *Checkout) GetApart() bool {
 		return x.Apart
 	}
 	return false
+}
+
+func (x *Checkout) GetSignIn() string {
+	if x != nil {
+		return x.SignIn
+	}
+	return ""
 }
 
 type Replaced struct {
@@ -1190,6 +1199,8 @@ type LeaseRecord struct {
 	ReleasedMs  int64    `protobuf:"varint,63,opt,name=released_ms,json=releasedMs,proto3" json:"released_ms,omitempty"`
 	Proof       bool     `protobuf:"varint,64,opt,name=proof,proto3" json:"proof,omitempty"`
 	TrustedKeys []string `protobuf:"bytes,65,rep,name=trusted_keys,json=trustedKeys,proto3" json:"trusted_keys,omitempty"`
+	// As in the checkout. Outcomes don't have it.
+	SignIn string `protobuf:"bytes,66,opt,name=sign_in,json=signIn,proto3" json:"sign_in,omitempty"`
 	// In an outcome, a lease that shares seats has the charge of its holding.
 	Charge    *Charge    `protobuf:"bytes,50,opt,name=charge,proto3" json:"charge,omitempty"`
 	Anchorage *Anchorage `protobuf:"bytes,70,opt,name=anchorage,proto3" json:"anchorage,omitempty"`
@@ -1498,6 +1509,13 @@ func (x *LeaseRecord) GetTrustedKeys() []string {
 		return x.TrustedKeys
 	}
 	return nil
+}
+
+func (x *LeaseRecord) GetSignIn() string {
+	if x != nil {
+		return x.SignIn
+	}
+	return ""
 }
 
 func (x *LeaseRecord) GetCharge() *Charge {
@@ -1904,7 +1922,7 @@ var File_fsm_fsmpb_lease_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\n" +
-	"\x15fsm/fsmpb/lease.proto\x12\flicet.fsm.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/stock.proto\x1a\x15fsm/fsmpb/watch.proto\"\xc3\x06\n" +
+	"\x15fsm/fsmpb/lease.proto\x12\flicet.fsm.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/stock.proto\x1a\x15fsm/fsmpb/watch.proto\"\xdc\x06\n" +
 	"\bCheckout\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aproduct\x18\x02 \x01(\tR\aproduct\x12\x12\n" +
@@ -1941,7 +1959,8 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x05proof\x18? \x01(\bR\x05proof\x12!\n" +
 	"\ftrusted_keys\x18A \x03(\tR\vtrustedKeys\x12\x16\n" +
 	"\x06logins\x18> \x01(\bR\x06logins\x12\x14\n" +
-	"\x05apart\x18@ \x01(\bR\x05apart\"{\n" +
+	"\x05apart\x18@ \x01(\bR\x05apart\x12\x17\n" +
+	"\asign_in\x18B \x01(\tR\x06signIn\"{\n" +
 	"\bReplaced\x12\x14\n" +
 	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\fR\x06holder\x12!\n" +
@@ -2010,7 +2029,8 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\aalready\x18\x02 \x01(\bR\aalready\x12\"\n" +
 	"\rheld_until_ms\x18\x03 \x01(\x03R\vheldUntilMs\x12\x12\n" +
 	"\x04kept\x18( \x01(\bR\x04kept\x122\n" +
-	"\x06anchor\x18F \x01(\v2\x1a.licet.fsm.v1.AnchorStatusR\x06anchor\"\xfc\t\n" +
+	"\x06anchor\x18F \x01(\v2\x1a.licet.fsm.v1.AnchorStatusR\x06anchor\"\x95\n" +
+	"\n" +
 	"\vLeaseRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04pool\x18\x02 \x01(\tR\x04pool\x12\x18\n" +
@@ -2052,7 +2072,8 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\vreleased_ms\x18? \x01(\x03R\n" +
 	"releasedMs\x12\x14\n" +
 	"\x05proof\x18@ \x01(\bR\x05proof\x12!\n" +
-	"\ftrusted_keys\x18A \x03(\tR\vtrustedKeys\x12,\n" +
+	"\ftrusted_keys\x18A \x03(\tR\vtrustedKeys\x12\x17\n" +
+	"\asign_in\x18B \x01(\tR\x06signIn\x12,\n" +
 	"\x06charge\x182 \x01(\v2\x14.licet.fsm.v1.ChargeR\x06charge\x125\n" +
 	"\tanchorage\x18F \x01(\v2\x17.licet.fsm.v1.AnchorageR\tanchorage\x12\x1e\n" +
 	"\n" +

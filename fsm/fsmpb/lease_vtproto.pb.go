@@ -121,6 +121,15 @@ func (m *Checkout) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x90
 	}
+	if len(m.SignIn) > 0 {
+		i -= len(m.SignIn)
+		copy(dAtA[i:], m.SignIn)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.SignIn)))
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0x92
+	}
 	if len(m.TrustedKeys) > 0 {
 		for iNdEx := len(m.TrustedKeys) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.TrustedKeys[iNdEx])
@@ -1140,6 +1149,15 @@ func (m *LeaseRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xb2
 	}
+	if len(m.SignIn) > 0 {
+		i -= len(m.SignIn)
+		copy(dAtA[i:], m.SignIn)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.SignIn)))
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0x92
+	}
 	if len(m.TrustedKeys) > 0 {
 		for iNdEx := len(m.TrustedKeys) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.TrustedKeys[iNdEx])
@@ -1873,6 +1891,10 @@ func (m *Checkout) SizeVT() (n int) {
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
+	l = len(m.SignIn)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	if m.HeadStart != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.HeadStart))
 	}
@@ -2327,6 +2349,10 @@ func (m *LeaseRecord) SizeVT() (n int) {
 			l = len(s)
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	l = len(m.SignIn)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if m.Anchorage != nil {
 		l = m.Anchorage.SizeVT()
@@ -3156,6 +3182,38 @@ func (m *Checkout) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			m.TrustedKeys = append(m.TrustedKeys, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
+		case 66:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SignIn", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.SignIn = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
 		case 210:
 			if wireType != 0 {
@@ -6178,6 +6236,38 @@ func (m *LeaseRecord) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			m.TrustedKeys = append(m.TrustedKeys, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
+		case 66:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SignIn", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.SignIn = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
 		case 70:
 			if wireType != 2 {

@@ -306,7 +306,10 @@ type OutageRequest struct {
 	AtMs    int64 `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
 	HeardMs int64 `protobuf:"varint,5,opt,name=heard_ms,json=heardMs,proto3" json:"heard_ms,omitempty"`
 	// The lease's charge at the time.
-	Charge        *Charge `protobuf:"bytes,6,opt,name=charge,proto3" json:"charge,omitempty"`
+	Charge *Charge `protobuf:"bytes,6,opt,name=charge,proto3" json:"charge,omitempty"`
+	// The node has read the grant from its disk after a restart, and may have reported it before. Nodes set this only
+	// under revision 8 of the rules.
+	Reloaded      bool `protobuf:"varint,7,opt,name=reloaded,proto3" json:"reloaded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -383,6 +386,13 @@ func (x *OutageRequest) GetCharge() *Charge {
 	return nil
 }
 
+func (x *OutageRequest) GetReloaded() bool {
+	if x != nil {
+		return x.Reloaded
+	}
+	return false
+}
+
 var File_fsm_fsmpb_standby_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_standby_proto_rawDesc = "" +
@@ -404,14 +414,15 @@ const file_fsm_fsmpb_standby_proto_rawDesc = "" +
 	"Resumption\x12\x14\n" +
 	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\fR\x06holder\x12\x16\n" +
-	"\x06number\x18\x03 \x01(\x04R\x06number\"\xc3\x01\n" +
+	"\x06number\x18\x03 \x01(\x04R\x06number\"\xdf\x01\n" +
 	"\rOutageRequest\x12(\n" +
 	"\x03ask\x18\x01 \x01(\v2\x16.licet.fsm.v1.CheckoutR\x03ask\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x12\x14\n" +
 	"\x05lease\x18\x03 \x01(\x04R\x05lease\x12\x13\n" +
 	"\x05at_ms\x18\x04 \x01(\x03R\x04atMs\x12\x19\n" +
 	"\bheard_ms\x18\x05 \x01(\x03R\aheardMs\x12,\n" +
-	"\x06charge\x18\x06 \x01(\v2\x14.licet.fsm.v1.ChargeR\x06chargeB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
+	"\x06charge\x18\x06 \x01(\v2\x14.licet.fsm.v1.ChargeR\x06charge\x12\x1a\n" +
+	"\breloaded\x18\a \x01(\bR\breloadedB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
 
 var (
 	file_fsm_fsmpb_standby_proto_rawDescOnce sync.Once

@@ -338,6 +338,10 @@ const SitesKeepStandbySeats Change = Revision7
 // LeaversLoseReservations frees the reservations of a person whose name is erased (R4).
 const LeaversLoseReservations Change = Revision7
 
+// BlocksHoldAtRenewals lets leases and tickets remember their sign-in. It ends a blocked person's lease when it is
+// renewed or its pool's login domain changes, and lets a restarted node report who has its standby seats (R7, S10).
+const BlocksHoldAtRenewals Change = Revision8
+
 // LeasesFollowResumptions records the latest resumption of a lease. The handles of earlier programs can then no longer
 // renew, check in or replace it (S7).
 const LeasesFollowResumptions Change = Revision8

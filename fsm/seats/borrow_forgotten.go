@@ -359,6 +359,7 @@ func (s *State) checkoutForBorrowRecord(token *signed.Borrow, record *fsmpb.Leas
 	ask.Portable = ask.Portable && !record.Locked
 	ask.Ip = record.Ip
 	ask.VouchedGroups = record.VouchedGroups
+	ask.SignIn = record.SignIn
 	ask.ReleasedMs = record.ReleasedMs
 	ask.Proof = record.Proof
 	ask.TrustedKeys = record.TrustedKeys

@@ -153,9 +153,7 @@ func (t *Tables) WhyEnded(id uint64, holder []byte) *fsmpb.Refusal {
 	case why.Idle != 0:
 		return refusals.New(refusals.LeaseEnded, "lease", id, "cause", "idle", "idle", uint64(why.Idle))
 	case why.Blocked:
-		// Released clients know no cause for a blocked user, so report a revocation, whose note they show.
-		return refusals.New(refusals.LeaseEnded, "lease", id, "cause", "revoked",
-			"note", "an administrator has blocked this user", "user_blocked", uint64(1))
+		return BlockedLeaseRefusal(id)
 	case why.Reason != "":
 		return refusals.New(refusals.LeaseEnded, "lease", id, "cause", "revoked", "note", why.Reason)
 	}

@@ -342,11 +342,14 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, home ExtensionInput) (o *fsmpb.Outcome
 		}
 		return &fsmpb.Outcome{Refusal: refusal}, 0
 	}
+	p := t.PoolByID(l.PoolID)
+	if t.mustEndForBlock(p, l) {
+		return &fsmpb.Outcome{Refusal: BlockedLeaseRefusal(l.ID)}, 0
+	}
 	anchor := l.findHomeNode(home.Node) // the lease's record of this home node
 	if anchor == nil {
 		return nil, 0
 	}
-	p := t.PoolByID(l.PoolID)
 	endIsConfirmed := anchor.EndsMs <= home.ConfirmedEndMs
 	hasGracePeriod := p.RideOut != 0
 	// The cluster has stopped renewing the lease because nobody uses the program, and that is still so.

@@ -98,7 +98,7 @@ func (s *State) storeLease(p *Pool, l *Lease) {
 	}
 }
 
-// Renew extends a lease (rule K2).
+// Renew extends a lease (rule K2), or ends it if its person is blocked (rule R7).
 func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	l, refusal := s.leaseOfProgram(cmd.Lease, cmd.Holder, cmd.Resumption)
 	if refusal != nil {
@@ -118,6 +118,11 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	// A node keeps standby leases to grant them during a network partition. A renewal shows that a program has got this
 	// one, even if the node hasn't reported that yet.
 	l = s.beginUnreportedStandbyUse(p, l)
+	l = s.adoptSignIn(l)
+	if s.mustEndForBlock(p, l) {
+		s.EndBlockedLease(l)
+		return nil, BlockedLeaseRefusal(l.ID)
+	}
 	next := store.Edit(l)
 	next.TTL = ttl
 	// A shorter TTL never brings forward the end that was already promised.
@@ -430,6 +435,8 @@ type LeaseDetails struct {
 	// ip and vouchedGroups are the caller's address and groups, as the node observed them (rule W1).
 	ip            string
 	vouchedGroups []string
+	// signIn is the company account behind the lease, if that is not its user (rule R7).
+	signIn string
 	// machine is the canonical name of the host, if Client differs from it by more than a domain and ASCII case.
 	machine string
 	// resourceNumbers says which shared resources the lease has (rule V5).
@@ -458,7 +465,7 @@ type LeaseDetails struct {
 func NewLeaseDetails(x LeaseDetails) *LeaseDetails {
 	noTexts := x.CostCentre == "" && x.Job == "" && x.ip == "" && x.machine == "" && x.fingerprint == ""
 	noLists := len(x.Groups) == 0 && len(x.vouchedGroups) == 0 && len(x.resourceNumbers) == 0 && len(x.statusLines) == 0
-	if noTexts && noLists && x.standby == nil && x.releasedMs == 0 && !x.needsProof && x.resumption == 0 {
+	if noTexts && noLists && x.signIn == "" && x.standby == nil && x.releasedMs == 0 && !x.needsProof && x.resumption == 0 {
 		return nil
 	}
 	return new(x)
@@ -499,6 +506,7 @@ func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		into.Groups = details.Groups
 		into.Ip = details.ip
 		into.VouchedGroups = details.vouchedGroups
+		into.SignIn = details.signIn
 		into.SpelledClient = details.machine
 		into.SeatNumbers = details.resourceNumbers
 		into.ReleasedMs = details.releasedMs
@@ -541,7 +549,7 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 		HeardMs:   r.HeardMs,
 		Details: NewLeaseDetails(LeaseDetails{
 			CostCentre: r.CostCentre, Job: r.Job, Groups: r.Groups,
-			ip: r.Ip, vouchedGroups: r.VouchedGroups, machine: r.SpelledClient,
+			ip: r.Ip, vouchedGroups: r.VouchedGroups, signIn: r.SignIn, machine: r.SpelledClient,
 			resourceNumbers: r.SeatNumbers,
 			releasedMs:      r.ReleasedMs, needsProof: r.Proof, trustedKeys: r.TrustedKeys,
 			external: r.Outside, statusLines: r.Lines, standby: r.Standby, resumption: r.Resumption,

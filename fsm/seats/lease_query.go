@@ -178,6 +178,7 @@ func (t *Tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {
 	status.Lease.Holder = nil
 	status.Lease.Lines = nil
 	status.Lease.OtherLogins = nil
+	status.Lease.SignIn = ""
 	return status
 }
 
@@ -263,6 +264,8 @@ func (t *Tables) leaseOfHolder(id uint64, holder []byte) (*Lease, *fsmpb.Refusal
 type LeaseFilter struct {
 	// MatchesUserOrHost selects a lease if it returns true for the name of the lease's user or host.
 	MatchesUserOrHost func(string) bool
+	// Selects must return true for the lease.
+	Selects func(*Lease) bool
 	// InPool must return true for the lease's pool. It is called for every lease that is read.
 	InPool        func(string) bool
 	Pool, Project string
@@ -281,6 +284,7 @@ func (f *LeaseFilter) matches(l *Lease) bool {
 		(f.Pool == "" || l.Pool == f.Pool) &&
 		(len(f.Users) == 0 || slices.Contains(f.Users, l.User)) &&
 		(f.Project == "" || l.Project == f.Project) &&
+		(f.Selects == nil || f.Selects(l)) &&
 		(f.MatchesUserOrHost == nil || f.MatchesUserOrHost(l.User) || f.MatchesUserOrHost(l.Client))
 }
 

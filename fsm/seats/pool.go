@@ -107,6 +107,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 // serveQueuesAfterDefinition drops the tickets that a pool's new definition has made impossible to serve, and offers
 // any seats that it has freed. old is nil for a new pool.
 func (s *State) serveQueuesAfterDefinition(old, next *Pool, changed *fsmpb.PoolChanged) {
+	s.endLeasesOfNewlyBlocked(old, next, changed)
 	s.DropImpossibleTickets(next, changed)
 	for _, p := range s.competingPoolsWithQueue(next) {
 		// The pool may now promise more seats, which leaves fewer for the shared pools.

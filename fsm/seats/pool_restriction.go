@@ -142,8 +142,8 @@ func matchDomain(list []string, domain string) bool {
 
 // checkRestriction denies a user who is blocked, or whom the pool or the product excludes (rules P5, R7).
 func (r *Request) checkRestriction() *fsmpb.Refusal {
-	if r.Tables.IsBlockedInPool(r.pool.Pool, r.Ask.User) {
-		return refusals.New(refusals.PersonBlocked, "user", r.Ask.User)
+	if refusal := r.checkBlocks(); refusal != nil {
+		return refusal
 	}
 	if r.pool.Restriction == nil && r.product.Restriction == nil {
 		return nil

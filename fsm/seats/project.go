@@ -57,6 +57,7 @@ func (s *State) copyLeaseOriginTo(ask *fsmpb.Checkout, l *Lease) {
 	ask.Groups = holder.claimedGroups
 	ask.Ip = holder.ip
 	ask.VouchedGroups = holder.vouchedGroups
+	ask.SignIn = l.SignIn()
 	ask.Logins = true // a login can match the e-mail addresses in the pool's rules
 	if details := l.Details; details != nil {
 		ask.ReleasedMs = details.releasedMs

@@ -56,7 +56,9 @@ func (s *State) checkOutageReport(cmd *fsmpb.ReportOutage) error {
 	err := plain.CheckRange("number of requests", count, 1, MaxOutageRequests)
 	for _, request := range cmd.Requests {
 		_, invalid := normaliseCheckout(request.GetAsk())
-		err = cmp.Or(err, invalid, plain.ErrorIf(request.GetAsk().GetPool() == "", "pool: the value is missing"))
+		err = cmp.Or(err, invalid,
+			plain.ErrorIf(request.GetAsk().GetPool() == "", "pool: the value is missing"),
+			plain.CheckOptional(plain.CheckLine, "sign_in", request.GetAsk().GetSignIn()))
 	}
 	return err
 }
@@ -78,7 +80,9 @@ func (s *State) recordOutageDenial(request *fsmpb.OutageRequest) {
 func (s *State) AssignStandby(request *fsmpb.OutageRequest) {
 	old, exists := s.LeaseTable.Get(request.Lease)
 	if !exists {
-		s.recordEndedStandby(request)
+		if !request.Reloaded { // otherwise an earlier report may have counted this use
+			s.recordEndedStandby(request)
+		}
 		return
 	}
 	// An external lease, which mirrors a seat on another license server, can have UnnamedUser too.
@@ -119,6 +123,9 @@ func (s *State) storeReportedStandby(request *fsmpb.OutageRequest, old, next *Le
 	p := s.PoolByID(next.PoolID)
 	next.Details = leaseDetailsOf(&Request{Tables: s.Tables, Ask: ask, pool: p, contract: s.leadContract(p, ask)})
 	s.noteResumption(next, old.Resumption())
+	if ask.SignIn == "" && old.SignIn() != "" && old.SignIn() != next.User {
+		next.SetSignIn(old.SignIn()) // a renewal has brought it
+	}
 	next.TTL = cmp.Or(ask.Ttl, next.TTL)
 	next.apiToken = s.TokenWithLimits(request.Actor).IDOrZero()
 	s.beginStandbyUse(p, old, next)
@@ -128,9 +135,11 @@ func (s *State) storeReportedStandby(request *fsmpb.OutageRequest, old, next *Le
 		unmeteredUntilMs = old.SinceMs
 	}
 	s.meterOutage(request, next, unmeteredUntilMs)
-	if s.IsBlockedInPool(p.Pool, next.User) {
-		// Revoke can't fail, because the lease has just been stored.
-		_, _ = s.Revoke(&fsmpb.Revoke{Lease: next.ID, Reason: "an administrator has blocked this user"})
+	if s.mustEndForBlock(p, next) {
+		s.EndBlockedLease(next)
+	} else if s.BlocksOnLease(p, next) != nil {
+		// Earlier rules record the block only as a note. Revoke can't fail, because the lease has just been stored.
+		_, _ = s.Revoke(&fsmpb.Revoke{Lease: next.ID, Reason: blockedNote})
 	}
 }
 
@@ -144,7 +153,7 @@ func (s *State) beginStandbyUse(p *Pool, old, next *Lease) {
 
 // beginUnreportedStandbyUse moves a lease from standby to unreported when a program renews it, and returns the lease as
 // stored. It waits for the second renewal, because the first may arrive just before the report. It doesn't wait if the
-// lease is Abandoned: its node no longer has the lease's secret handle, which a report needs.
+// lease is Abandoned, because its node reports all that it knows before it gives a lease up.
 func (s *State) beginUnreportedStandbyUse(p *Pool, l *Lease) *Lease {
 	if l.Standby() == nil {
 		return l // it is an ordinary lease already

@@ -116,8 +116,8 @@ func normalNetworks(list []string) []string {
 const MaxVouchedGroups = plain.MaxEntries
 
 // AddObservedOrigin fills in the fields of a normalised request that a command's body can't set: two compatibility
-// flags, the demand for a proof, and the origin (rule W1). The node puts the origin outside the body, so that a retry
-// from another address still counts as the same request (rule E1).
+// flags, the sign-in, the demand for a proof, and the origin (rule W1). The node puts the origin outside the body, so
+// that a retry from another address still counts as the same request (rule E1).
 func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 	if !s.HasRule(rules.PoolsKnowWhoAsks) {
 		return
@@ -128,6 +128,8 @@ func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 	// Apart is set today for every request that may queue. If Ann's ticket needs contract A and Bob's needs B, it keeps
 	// Bob from waiting behind Ann (rule Q1). QueuesAreServedLast only identifies the revision that added this.
 	ask.Apart = s.HasRule(rules.QueuesAreServedLast) && ask.Queue
+
+	ask.SignIn = s.signInBeside(ask.User)
 
 	c := s.Command
 	if s.HasRule(rules.ProofsGetBoundSeats) {
@@ -187,6 +189,7 @@ func (s *State) recordOrigin(p *Pool, ask *fsmpb.Checkout) {
 func leaseDetailsOf(r *Request) *LeaseDetails {
 	details := LeaseDetails{
 		CostCentre: r.Ask.CostCentre, Job: r.Ask.Job, Groups: r.Ask.Groups, vouchedGroups: r.Ask.VouchedGroups,
+		signIn: r.Ask.SignIn,
 	}
 	if r.pool.lookup.needsOrigin {
 		details.ip = strings.Clone(r.Ask.Ip)

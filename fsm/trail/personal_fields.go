@@ -47,6 +47,7 @@ var personalFields = map[string]personalKind{
 	"operator_address":      personField,
 	"new_name":              personField,
 	"actor_name":            personField,
+	"sign_in":               personField,
 	"Email.value":           personField,
 	"CreateAccount.name":    personField,
 	"BlockAccount.name":     personField,
