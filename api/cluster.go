@@ -248,8 +248,8 @@ type Node interface {
 	// GrantStandby answers a checkout while the node is isolated. The outcome is nil if the request's pools keep no
 	// standby seats at this site (rule S10).
 	GrantStandby(origin *fsmpb.Command, checkout *fsmpb.Checkout) (outcome *fsmpb.Outcome, handle string)
-	// GrantedStandby returns the standby leases that this node has granted, but not yet reported.
-	GrantedStandby() []uint64
+	// SpentStandby returns the standby leases of this node that it can't grant any more.
+	SpentStandby() []uint64
 	// ProposeBody proposes a command on the node's own behalf.
 	ProposeBody(ctx context.Context, body *fsmpb.Body) error
 	// View returns the state that this node has applied so far. It never blocks.

@@ -10,6 +10,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
 )
 
 // person sends a name to a route such as people/block.
@@ -132,6 +134,42 @@ func TestBlockedAdministrator(t *testing.T) {
 	root.person("block", "max").refused(apiv1.CodeLastOperatorToken)
 	last.person("unblock", "eve@acme.example").want(200)
 	eve.ask("GET", "settings", "").want(200)
+}
+
+// R7: a job that runs under another login ends with the sign-in or the personal token that has started it.
+func TestBlockEndsJobsUnderAnotherLogin(t *testing.T) {
+	f := newFixture(t)
+	f.sell(t, signed.Terms{})
+	f.pool(farPool)
+	root := visitor{f: f, token: token}
+	ann := visitor{f: f, token: f.signedIn("Ann@acme.example", roles.Operator, roles.Scope{})}
+	made := root.ask("POST", "tokens", `{"role":"operator","name":"ann"}`).want(201)
+	root.ask("POST", "tokens", `{"role":"operator","name":"max"}`).want(201)
+	herToken := visitor{f: f, token: into[apiv1.Token](made).Token}
+	signedIn, withToken := leaseIn(ann.seat("far", "asmith")), leaseIn(herToken.seat("far", "asmith"))
+	const expired = "expired.id.token"
+	f.holds(expired, "leases/%d/renew", signedIn.ID, signedIn.Handle).want(200)
+	file := into[map[string]any](root.person("search", "ann@acme.example").want(200))
+	if stored := fmt.Sprint(file["stored"]); !strings.Contains(stored, "ann@acme.example") {
+		t.Errorf("her stored data is %s, want the lease's sign-in", stored)
+	}
+
+	if got := into[apiv1.BlockChange](root.person("block", "ann@acme.example").want(200)).Leases; got != 1 {
+		t.Errorf("the block has ended %d leases, want 1", got)
+	}
+	p := f.holds(expired, "leases/%d/renew", signedIn.ID, signedIn.Handle).refused(apiv1.CodeLeaseEnded)
+	if !strings.Contains(p.Detail, "has blocked") {
+		t.Errorf("renewal's problem = %+v, want it to mention the block", p)
+	}
+	herToken.renews(withToken).want(401)
+}
+
+// R7, S10: a block names the standby seats whose user it can't know.
+func TestBlockListsUnnamedLeases(t *testing.T) {
+	f, _ := annsLease(t)
+	root := visitor{f: f, token: token}
+	root.seat("far", seats.UnnamedUser).want(201)
+	root.person("block", "eve").warns(t, "which an isolated site granted: 2.", "check the spelling")
 }
 
 // R7: an identity provider gets no error, and can't lift a block.

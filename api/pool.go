@@ -73,10 +73,9 @@ func (s *service) getPool(c *call) (*response, error) {
 		return nil, err
 	}
 	var encoded *cachedPool
-	if granted := s.Node.GrantedStandby(); len(granted) > 0 {
-		// Standby seats are set aside for this node to grant during a network partition. The node has granted some that
-		// the cluster's state doesn't show yet. The cache follows only that state, so bypass it.
-		encoded, err = s.encodePool(c, v, name, granted)
+	if spent := s.Node.SpentStandby(); len(spent) > 0 {
+		// The cache follows only the cluster's state, in which these seats may still be ready.
+		encoded, err = s.encodePool(c, v, name, spent)
 	} else {
 		encode := func() (*cachedPool, error) { return s.encodePool(c, v, name, nil) }
 		encoded, err = s.poolCache.getOrEncode(c, v, name, encode)
@@ -88,16 +87,15 @@ func (s *service) getPool(c *call) (*response, error) {
 	return okResponse(encoded.body), nil
 }
 
-// encodePool builds the response about a pool. granted lists the standby leases that this node has not reported
-// yet.
-func (s *service) encodePool(c *call, v *fsm.View, name string, granted []uint64) (*cachedPool, error) {
+// encodePool builds the response about a pool. spent lists the standby leases that this node can't grant.
+func (s *service) encodePool(c *call, v *fsm.View, name string, spent []uint64) (*cachedPool, error) {
 	status, refusal := v.Pool(name)
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
 	pool := convert.PoolStatus(status)
 	if c.customer == "" { // a hosted customer sees nothing about the cluster's nodes
-		pool.Use.Standby = convert.StandbySeats(v, status.Pool, granted)
+		pool.Use.Standby = convert.StandbySeats(v, status.Pool, spent)
 	}
 	if !hasRight(c.principal, roles.MayReadUse) {
 		hidePeople(&pool.Definition)

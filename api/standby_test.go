@@ -21,7 +21,7 @@ func (n *fakeNode) GrantStandby(_ *fsmpb.Command, ask *fsmpb.Checkout) (*fsmpb.O
 	return v.StartLocally(seats.LocalStart{Ask: ask, Lease: 1, Holder: v.HandleHash(1, 0), Extend: n.Extend}), n.standby
 }
 
-func (n *fakeNode) GrantedStandby() []uint64 { return nil }
+func (n *fakeNode) SpentStandby() []uint64 { return nil }
 
 // S8
 func TestWarningOfTooManyStandbySeats(t *testing.T) {

@@ -66,9 +66,8 @@ func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.standby.Ex
 // MayResume reports whether a new program may start with an existing lease while this node is isolated (rule S7).
 func (n *Node) MayResume(lease uint64) bool { return n.grace.HomeNode.MayResume(lease) }
 
-// GrantedStandby returns the standby leases that this node has granted, but not yet reported to the cluster. Standby
-// seats are set aside for a node, so that it can grant them while it is isolated.
-func (n *Node) GrantedStandby() []uint64 { return n.standby.UnreportedLeases() }
+// SpentStandby returns the standby leases of this node that it can't grant any more (rule S10).
+func (n *Node) SpentStandby() []uint64 { return n.standby.SpentLeases() }
 
 // GrantStandby answers a checkout with a standby seat while this node is isolated (rule S10).
 func (n *Node) GrantStandby(origin *fsmpb.Command, checkout *fsmpb.Checkout) (outcome *fsmpb.Outcome, handle string) {

@@ -1,8 +1,15 @@
 package cluster_test
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
@@ -84,5 +91,109 @@ func TestStandbySeatsAreGrantedOnce(t *testing.T) {
 			return nil
 		})
 		await(1, 2)
+	})
+}
+
+// isolateWithStandby returns three sites, of which only Lyon still runs. It has three standby seats of the pool far.
+func isolateWithStandby(t *testing.T) (bordeaux, lyon *site) {
+	t.Helper()
+	list := startAll(t, 3)
+	bordeaux, lyon = list[0], list[1]
+	lyon.putSeats()
+	site, _, _ := seats.SplitHomeNodeName(lyon.node.HomeNodeName())
+	pool := &fsmpb.Pool{
+		Name: "far", Contract: "seats", Size: 3, RideOut: 60,
+		Products: []*fsmpb.PoolProduct{{Name: "cad", Standby: []*fsmpb.Quantity{{Name: site, N: 3}}}},
+	}
+	activate := &fsmpb.ActivatePool{Pool: "far", Active: true}
+	lyon.propose(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: pool}}})
+	lyon.propose(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: activate}})
+	eventually(t, "three standby seats", func() error {
+		if n := lyon.node.View().StandbyCount(); n != 3 {
+			return fmt.Errorf("there are %d", n)
+		}
+		return nil
+	})
+	bordeaux.stop()
+	list[2].stop()
+	eventually(t, "Lyon loses its leader", func() error {
+		if lyon.node.Ready() == nil {
+			return errors.New("it is ready")
+		}
+		return nil
+	})
+	return bordeaux, lyon
+}
+
+func (s *site) wantSpent(want string) {
+	s.t.Helper()
+	if got := fmt.Sprint(s.node.SpentStandby()); got != want {
+		s.t.Fatalf("the spent standby seats are %s, want %s", got, want)
+	}
+}
+
+// R7, S10: a node that restarts while it is isolated still reports who has its seats, and calls none of them ready.
+func TestStandbyUsersOutlastRestart(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		bordeaux, lyon := isolateWithStandby(t)
+		lyon.wantSpent("[]")
+		for _, user := range []string{"asmith", "bob"} {
+			origin := &fsmpb.Command{RequestId: user, ActorName: user[:1] + "@example.com"}
+			if o, _ := lyon.node.GrantStandby(origin, seat("far", user).GetCheckout()); o.GetLease() == nil {
+				t.Fatalf("%s got %v, want a lease", user, o)
+			}
+		}
+		lyon.wantSpent("[1 2]")
+		lyon.stop()
+		lyon.start()
+		lyon.wantSpent("[1 2 3]")
+
+		bordeaux.start()
+		file := filepath.Join(lyon.options.DataDir, "standby.granted")
+		eventually(t, "Lyon reports the users, and deletes their names", func() error {
+			got := ""
+			for _, x := range lyon.node.View().Leases(seats.LeaseFilter{Limit: 9}) {
+				got += x.Lease.User + " on " + x.Lease.Client + ", "
+			}
+			if _, err := os.Stat(file); got != "asmith on ws, bob on ws, " || !errors.Is(err, fs.ErrNotExist) {
+				return fmt.Errorf("the leases are %q; the file exists: %t", got, err == nil)
+			}
+			return nil
+		})
+		block := &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: &fsmpb.BlockPerson{User: "a@example.com"}}}
+		if ended := lyon.propose(block).GetBlock().GetLeases(); ended != 1 {
+			t.Errorf("the block of a sign-in has ended %d leases, want 1", ended)
+		}
+	})
+}
+
+// S10: no seat is ready after the partition grace period, when the node denies everybody.
+func TestStandbySeatsAreSpentAfterGracePeriod(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		_, lyon := isolateWithStandby(t)
+		<-time.After(90 * time.Second) // in virtual time
+		o, _ := lyon.node.GrantStandby(&fsmpb.Command{RequestId: "a"}, seat("far", "ann").GetCheckout())
+		if o.GetRefusal() == nil {
+			t.Fatalf("got %v, want a denial", o)
+		}
+		lyon.wantSpent("[1 2 3]")
+	})
+}
+
+// S10: a damaged list of grants costs only the names.
+func TestDamagedListOfGrants(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		bordeaux, lyon := isolateWithStandby(t)
+		withoutRequest, _ := proto.Marshal(&fsmpb.ReportOutage{Requests: []*fsmpb.OutageRequest{{Lease: 1}}})
+		for _, content := range [][]byte{[]byte("\xff\xff"), withoutRequest} {
+			lyon.stop()
+			if err := os.WriteFile(filepath.Join(lyon.options.DataDir, "standby.granted"), content, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			lyon.start()
+			lyon.node.GrantStandby(&fsmpb.Command{RequestId: "a"}, seat("far", "ann").GetCheckout())
+		}
+		bordeaux.start()
+		lyon.ready()
 	})
 }

@@ -227,7 +227,7 @@ func (m *machine) postNotices(ts *testscript.TestScript) {
 
 func (m *machine) Endpoints() (urls []string, digest string) { return nil, "" }
 
-func (m *machine) GrantedStandby() []uint64 { return nil }
+func (m *machine) SpentStandby() []uint64 { return nil }
 
 func (m *machine) ProposeFor(_ context.Context, _ roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
 	return m.propose(c)

@@ -183,14 +183,14 @@ func (t *Tables) StandbyCount() int { return t.standby.Keys.Len() }
 func (t *Tables) WantsStandby() bool { return t.standbyPools.Keys.Len() > 0 }
 
 // StandbySeats counts a site's standby seats of a product. A seat is ready if its node still renews it and would
-// release it on request. The others are unconfirmed: they may have a user whom the node has not reported yet. granted
-// lists the ids of leases that the caller knows to have such a user, and these count as unconfirmed too.
-func (t *Tables) StandbySeats(p *Pool, product, site string, granted []uint64) (ready, unconfirmed uint64) {
+// release it on request. The others are unconfirmed: they may have a user whom the node has not reported yet. So are
+// those in spent, which the caller knows that it can't grant.
+func (t *Tables) StandbySeats(p *Pool, product, site string, spent []uint64) (ready, unconfirmed uint64) {
 	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
 		if l.Product != product || l.Client != site {
 			continue
 		}
-		if t.isRecallable(l) && !slices.Contains(granted, l.ID) {
+		if t.isRecallable(l) && !slices.Contains(spent, l.ID) {
 			ready++
 		} else {
 			unconfirmed++

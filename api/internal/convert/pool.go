@@ -167,12 +167,12 @@ func monitoringOf(watch *fsmpb.Watch) *apiv1.Watch {
 }
 
 // StandbySeats lists, by product and site, the seats that a pool sets aside for use during a network partition.
-// granted has the standby leases that this node has granted but not yet reported.
-func StandbySeats(v *fsm.View, p *seats.Pool, granted []uint64) (list []apiv1.StandbySeats) {
+// spent has the standby leases that this node can't grant.
+func StandbySeats(v *fsm.View, p *seats.Pool, spent []uint64) (list []apiv1.StandbySeats) {
 	for _, product := range p.Products {
 		for _, site := range product.Standby {
 			entry := apiv1.StandbySeats{Product: product.Name, Site: site.Name}
-			entry.Ready, entry.Unconfirmed = v.StandbySeats(p, product.Name, site.Name, granted)
+			entry.Ready, entry.Unconfirmed = v.StandbySeats(p, product.Name, site.Name, spent)
 			list = append(list, entry)
 		}
 	}

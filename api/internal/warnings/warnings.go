@@ -62,6 +62,8 @@ func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChang
 	}
 	list.addIf(change.GetWithdrawn() > 0, "The seats of %s stay in use until the program has stopped. At an isolated site, "+
 		"that can take until the end of the partition grace period.", humanize.Plural(change.GetWithdrawn(), "lease"))
+	list.addIfAny(unnamedLeases(v), "licet doesn't know who has these leases, which an isolated site granted: %s. "+
+		"If the person may have one, end it with `licet lease revoke`.")
 	offline := time.Duration(v.Settings().OfflineHours) * time.Hour //nolint:gosec // G115: the setting is bounded
 	// Round up, because the console asks for a new confirmation whenever the text changes.
 	permitsEnd := now.Add(offline + time.Hour).Truncate(time.Hour)
@@ -69,6 +71,16 @@ func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChang
 		"normally within five minutes, and by %s if it can't reach licet.", permitsEnd.UTC().Format(timeLayout))
 	list.addIfAny(unmanagedSystems(v), "licet doesn't decide who can use %s. Block the person there too.")
 	return list
+}
+
+// unnamedLeases returns the ids of the standby seats that are in use, and in which no block can find a person.
+func unnamedLeases(v *fsm.View) (ids []string) {
+	isUnknown := func(l *seats.Lease) bool { return !l.IsExternal() && !l.Withdrawn() && l.SignIn() == "" }
+	filter := seats.LeaseFilter{Users: []string{seats.UnnamedUser}, Selects: isUnknown, Limit: math.MaxInt}
+	for _, x := range v.Leases(filter) {
+		ids = append(ids, fmt.Sprint(x.Lease.Id))
+	}
+	return ids
 }
 
 // unmanagedSystems names the monitored servers and the instances that decide for themselves who may use them.

@@ -87,6 +87,7 @@ func New(
 ) *Keeper {
 	k := &Keeper{core: core, timekeeper: timekeeper, grace: grace, writer: writer, deniedRequestKeys: map[string]bool{}}
 	k.loadUnreleased()
+	k.loadGrants()
 	return k
 }
 
@@ -253,7 +254,8 @@ const maxDenials = 10_000
 // maxReportBytes is the size at which a report takes no more requests. It is well below the limit for a command.
 const maxReportBytes = fsm.MaxBody / 4
 
-// grant is a standby seat that this node has granted to a client during a network partition.
+// grant is a standby seat that this node has granted to a client during a network partition. After a restart, it has
+// neither requestKey nor handle.
 type grant struct {
 	*fsmpb.OutageRequest
 	requestKey, handle string
@@ -328,20 +330,35 @@ func (k *Keeper) grantUnusedSeat(view *fsm.View, start seats.LocalStart, checkou
 		entry.Charge = lease.Held.Charge
 		k.unreported = append(k.unreported, entry)
 		k.grants = append(k.grants, grant{entry, requestKey, spare.handle})
+		k.saveGrants()
 		k.core.Log.Info("granted a standby seat", "pool", lease.Pool, "product", lease.Product, "lease", lease.ID)
 		return outcome, spare.handle
 	}
 	return nil, ""
 }
 
-// UnreportedLeases returns the leases that the node has granted, but not yet reported.
-func (k *Keeper) UnreportedLeases() (leases []uint64) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	for _, earlier := range k.grants {
-		leases = append(leases, earlier.Lease)
+// SpentLeases returns the node's standby leases that it can't grant any more, which the cluster may not know. It has
+// granted them, has lost their handles in a restart, or has been isolated for longer than the partition grace period.
+func (k *Keeper) SpentLeases() (ids []uint64) {
+	view := k.core.View()
+	if view.StandbyCount() == 0 {
+		return nil
 	}
-	return leases
+	own := view.StandbyAt(k.grace.HomeNodeName())
+	nowMs := k.grace.HomeNode.MaxLeaseClockMs()
+	unused := map[string]bool{}
+	k.mu.Lock()
+	for _, spare := range k.unusedSeats {
+		unused[string(spare.Holder)] = true
+	}
+	k.mu.Unlock()
+	inGracePeriod := func(a *fsmpb.Anchor) bool { return nowMs < a.UntilMs }
+	for _, lease := range own {
+		if !unused[string(lease.HandleHash[:])] || !slices.ContainsFunc(lease.HomeNodes.GetAnchors(), inGracePeriod) {
+			ids = append(ids, lease.ID)
+		}
+	}
+	return ids
 }
 
 // recordDenial remembers a denied request once, however often it is retried.
@@ -354,7 +371,8 @@ func (k *Keeper) recordDenial(checkout *fsmpb.Checkout, requestKey string) {
 		return
 	}
 	k.deniedRequestKeys[requestKey] = true
-	// A denial is reported as a request without a lease, and without the user's groups.
+	// A denial is reported as a request without a lease, and without the user's groups and sign-in.
+	checkout.SignIn = ""
 	checkout.Groups = nil
 	checkout.VouchedGroups = nil
 	k.unreported = append(k.unreported, &fsmpb.OutageRequest{Ask: checkout, AtMs: k.timekeeper.Wall().UnixMilli()})
@@ -363,6 +381,9 @@ func (k *Keeper) recordDenial(checkout *fsmpb.Checkout, requestKey string) {
 // Extend extends a lease while the node is isolated. For a standby seat, it also records when the seat was last in
 // use.
 func (k *Keeper) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
+	if k.isGrantBlocked(renewal) {
+		return &fsmpb.Outcome{Refusal: seats.BlockedLeaseRefusal(renewal.Lease)}
+	}
 	outcome := k.grace.Extend(renewal)
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -373,6 +394,21 @@ func (k *Keeper) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 		}
 	}
 	return outcome
+}
+
+// isGrantBlocked reports whether a renewal is for a seat that this node has granted to somebody who is now blocked
+// (rule R7). The state can't tell before the report.
+func (k *Keeper) isGrantBlocked(renewal *fsmpb.Renew) bool {
+	view := k.core.View()
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return slices.ContainsFunc(k.grants, func(g grant) bool {
+		if g.Lease != renewal.Lease || !bytes.Equal(g.Ask.Holder, renewal.Holder) {
+			return false
+		}
+		p := view.PoolDefinition(g.Ask.Pool)
+		return p != nil && view.BlocksOnSeat(p.Pool, g.Ask.User, g.Ask.SignIn) != nil
+	})
 }
 
 // reportOutage tells the cluster which requests this node granted or denied during a partition. The caller holds
@@ -405,7 +441,10 @@ func (k *Keeper) prepareReport() (err error) {
 	if len(k.unreported) == 0 {
 		// Everything has been reported, so forget the partition.
 		k.unreported = nil
-		k.grants = nil
+		if k.grants != nil {
+			k.grants = nil
+			k.saveGrants()
+		}
 		clear(k.deniedRequestKeys)
 		return nil
 	}
