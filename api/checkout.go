@@ -60,7 +60,8 @@ func readCheckout(f *request.Form) *fsmpb.Checkout {
 // readReplacedLease reads the lease that a checkout replaces, or returns nil if there is none.
 func readReplacedLease(f *request.Form) (replaced *fsmpb.Replaced) {
 	f.Object("replaces", func(inner *request.Form) {
-		replaced = &fsmpb.Replaced{Lease: inner.RequiredNumber("lease", request.MaxID), Holder: readHandleHash(inner)}
+		replaced = &fsmpb.Replaced{Lease: inner.RequiredNumber("lease", request.MaxID)}
+		replaced.Holder, replaced.Resumption = readHandle(inner)
 		replaced.SeatNumbers = readSeatNumbers(inner)
 	})
 	return replaced
@@ -369,7 +370,9 @@ func readBulkItem(f *request.Form) (item *fsmpb.Body, checkout *fsmpb.Checkout) 
 		item.Kind = &fsmpb.Body_Renew{Renew: renewal}
 	})
 	f.Object("check_in", func(inner *request.Form) {
-		checkIn := &fsmpb.CheckIn{Holder: readHandleHash(inner), Lease: inner.RequiredNumber("lease", request.MaxID)}
+		checkIn := new(fsmpb.CheckIn)
+		checkIn.Holder, checkIn.Resumption = readHandle(inner)
+		checkIn.Lease = inner.RequiredNumber("lease", request.MaxID)
 		item.Kind = &fsmpb.Body_CheckIn{CheckIn: checkIn}
 	})
 	if len(f.Fields) != 1 {

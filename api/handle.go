@@ -30,6 +30,7 @@ const maxHandleBytes = 128
 
 // hashHandle returns the hash that the state stores in place of a secret handle (rule K6).
 func hashHandle(handle string) []byte {
+	handle, _ = splitHandle(handle)
 	// A standby seat is set aside for an isolated site before its user is known. So its stored hash covers only
 	// the ordinary handle, without the parts that a company sign-in adds.
 	if strings.HasPrefix(handle, standbyPrefix) && signInHandlePattern().MatchString(handle) {
@@ -216,6 +217,7 @@ func (c *call) peekHandle(rt *route) string {
 // verifyHandle returns the principal for whoever presents a genuine handle of a sign-in. The state machine still
 // checks that the handle belongs to the seat.
 func (s *service) verifyHandle(handle string, seat fsm.ReadTarget) (principal roles.Principal, ok bool) {
+	handle, _ = splitHandle(handle)
 	parts := signInHandlePattern().FindStringSubmatch(handle)
 	if parts == nil {
 		return principal, false

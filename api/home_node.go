@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
@@ -79,6 +78,9 @@ func (s *service) renewOrExtend(c *call, renewal *fsmpb.Renew) (*fsmpb.Outcome, 
 	if err == nil || c.ctx.Err() != nil || !problems.IsUnreachable(err) {
 		return outcome, err
 	}
+	if c.hasLapsed && !s.Node.MayResume(renewal.Lease) {
+		return nil, err
+	}
 	return c.localOutcome(s.Node.Extend(renewal), err)
 }
 
@@ -88,14 +90,18 @@ func (c *call) localOutcome(outcome *fsmpb.Outcome, cause error) (*fsmpb.Outcome
 	if outcome == nil {
 		return nil, cause
 	}
-	// The decision has no log index. If the node sent its own, which may be behind, the client would conclude
-	// that the cluster had lost entries.
-	c.responseHeader.Set("Licet-Index", "0")
-	c.responseHeader.Set("Licet-Term", "0")
+	c.omitLogIndex()
 	if outcome.Refusal != nil {
 		return nil, problems.FromRefusal(outcome.Refusal)
 	}
 	return outcome, nil
+}
+
+// omitLogIndex marks a decision that the node has made by itself. If it sent its own log index, which may be behind,
+// the client would conclude that the cluster had lost entries.
+func (c *call) omitLogIndex() {
+	c.responseHeader.Set("Licet-Index", "0")
+	c.responseHeader.Set("Licet-Term", "0")
 }
 
 // awaitHomeNodes waits briefly for a view that includes the outcome and for which isPending returns
@@ -203,32 +209,6 @@ func (s *service) getExposure(c *call) (*response, error) {
 // seat. Standby seats are set aside for a node in advance. Only a caller that accepts lease extensions from an
 // isolated node (acceptsExtension) can be served in this way.
 
-const resumeHeader = "Licet-Resume"
-
-// resumption names an earlier lease that the caller wants to use again if the node is isolated (rule S7). It is
-// sent in a header for two reasons: earlier releases ignore the header, and a retry that adds it still counts as
-// the same request (rule E1). The checkout's field `replaces` can't be used instead, because that lease may have
-// been checked in on the other side of the partition.
-type resumption struct {
-	lease  uint64
-	handle string
-}
-
-// readResumption returns nil if the request has no such header.
-func readResumption(h http.Header) (*resumption, error) {
-	values := h[resumeHeader]
-	if len(values) == 0 {
-		return nil, nil
-	}
-	id, handle, _ := strings.Cut(values[0], ".")
-	lease, err := request.ParseUint(id, 1, request.MaxID)
-	if err != nil || len(values) > 1 || !handlePattern().MatchString(handle) {
-		const why = ": it must be the id of one lease, a full stop, and the lease's handle"
-		return nil, request.MalformedField(resumeHeader, resumeHeader+why)
-	}
-	return &resumption{lease, handle}, nil
-}
-
 // checkoutWhileIsolated serves a checkout that has failed because the node is isolated. It returns cause if the
 // checkout has failed for another reason, or the node has no lease for it.
 func (s *service) checkoutWhileIsolated(
@@ -245,14 +225,9 @@ func (s *service) checkoutWhileIsolated(
 	if c.resumes == nil {
 		return s.grantStandby(c, checkout, cause)
 	}
-	if !s.Node.MayResume(c.resumes.lease) {
-		return nil, "", cause
-	}
-	start := s.localStart(c, checkout)
-	start.Lease = c.resumes.lease
-	start.Holder = hashHandle(c.resumes.handle)
-	outcome, err := c.localOutcome(s.Node.View().StartLocally(start), cause)
-	return outcome, c.resumes.handle, err
+	outcome, handle := s.resumeLease(c, checkout)
+	outcome, err := c.localOutcome(outcome, cause)
+	return outcome, handle, err
 }
 
 // localStart builds the request with which this node decides a checkout by itself, without the leader. To resume a

@@ -82,15 +82,24 @@ func (s *service) getLease(c *call) (*response, error) {
 
 // readHandleHash reads the field "handle" and returns its hash.
 func readHandleHash(f *request.Form) []byte {
-	return hashHandle(strings.TrimSpace(f.TextUpTo("handle", maxHandleBytes)))
+	hash, _ := readHandle(f)
+	return hash
+}
+
+// readHandle is like readHandleHash, and also returns the resumption that the handle is from (rule S7).
+func readHandle(f *request.Form) (hash []byte, resumption uint64) {
+	first, resumption := splitHandle(strings.TrimSpace(f.TextUpTo("handle", maxHandleBytes)))
+	return hashHandle(first), resumption
 }
 
 // readRenewal reads the handle, TTL and idle time of a renewal. The caller sets the lease id.
 func readRenewal(f *request.Form) *fsmpb.Renew {
+	holder, resumption := readHandle(f)
 	return &fsmpb.Renew{
-		Holder: readHandleHash(f),
-		Ttl:    f.Uint32("ttl", base.MaxTTL),
-		Idle:   uint32(f.Number("idle", 0, seats.MaxIdle)), //nolint:gosec // G115: at most MaxIdle
+		Holder:     holder,
+		Resumption: resumption,
+		Ttl:        f.Uint32("ttl", base.MaxTTL),
+		Idle:       uint32(f.Number("idle", 0, seats.MaxIdle)), //nolint:gosec // G115: at most MaxIdle
 	}
 }
 
@@ -108,6 +117,9 @@ func (s *service) renewLease(c *call) (*response, error) {
 	if c.allowsBatchDelay, err = request.BoolHeader(c.Header, "Licet-May-Wait"); err != nil {
 		return nil, err
 	}
+	if c.hasLapsed, err = request.BoolHeader(c.Header, "Licet-Lapsed"); err != nil {
+		return nil, err
+	}
 	// Normally the cluster commits the renewal. In a network partition, this node may extend the lease by itself.
 	outcome, err := s.renewOrExtend(c, command)
 	if err != nil {
@@ -123,9 +135,16 @@ func (s *service) returnLease(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	command := &fsmpb.CheckIn{Lease: id, Holder: readHandleHash(c.form)}
+	command := &fsmpb.CheckIn{Lease: id}
+	command.Holder, command.Resumption = readHandle(c.form)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
+	}
+	if !c.dryRun && s.Node.IsResumedAfter(id, command.Holder, command.Resumption) {
+		// Answer here, or the caller would go on to nodes that don't know of the later program yet.
+		c.omitLogIndex()
+		c.responseHeader.Set("Idempotency-Key", c.requestID)
+		return okResponse(apiv1.LeaseEnded{Lease: id, Already: true}), nil
 	}
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
 }

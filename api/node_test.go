@@ -487,6 +487,12 @@ func (n *fakeNode) IsHomeNodeReachable(context.Context, string) bool { return n.
 
 func (n *fakeNode) MayResume(uint64) bool { return true }
 
+func (n *fakeNode) NextResumption(earlier *fsmpb.Renew, _ string) uint64 {
+	return earlier.Resumption + 1
+}
+
+func (n *fakeNode) IsResumedAfter(uint64, []byte, uint64) bool { return false }
+
 func (n *fakeNode) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	v := n.View()
 	o, _ := v.Extend(renewal, seats.ExtensionInput{

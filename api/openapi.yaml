@@ -4493,7 +4493,7 @@ paths:
       operationId: renewLease
       tags: [leases]
       summary: Renews a lease, so that it doesn't expire (rule K2).
-      description: You can't renew a lease that has ended. Renewing with a shorter TTL never moves the expiry earlier. If a node that is isolated by a network partition extends the lease on its own, the response contains `cut_off`, and its index and term are 0 (rule S2). If `lease_ended` has the fact `cause` with the value `forgotten`, a restore or a recovery has lost the lease, and you should check out again (rule K14).
+      description: You can't renew a lease that has ended. Renewing with a shorter TTL never moves the expiry earlier. If a node that is isolated by a network partition extends the lease on its own, the response contains `cut_off`, and its index and term are 0 (rule S2). If `lease_ended` has the fact `cause` with the value `forgotten`, a restore or a recovery has lost the lease, and you should check out again (rule K14). With the value `resumed`, a later program has taken the lease over (rule S7).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -4515,6 +4515,7 @@ paths:
         - {$ref: "#/components/parameters/ProofVersion"}
         - {$ref: "#/components/parameters/Seen"}
         - {$ref: "#/components/parameters/RideOut"}
+        - {$ref: "#/components/parameters/Lapsed"}
         - {$ref: "#/components/parameters/MayWait"}
         - {$ref: "#/components/parameters/Timeout"}
       requestBody:
@@ -7778,9 +7779,14 @@ components:
     Resume:
       name: Licet-Resume
       in: header
-      description: The id and the handle of a lease whose program has stopped, separated by a full stop. If the lease's home node is isolated and you send `Licet-Ride-Out`, the node extends that lease and returns it with `riding` set, at index 0 (rule S7). A node that has a quorum ignores the lease. Never name a lease that another program is using, or whose check-in or replacement may have been applied.
+      description: "The id and the handle of a lease whose program has stopped, separated by a full stop. If the lease's home node is isolated and you send `Licet-Ride-Out`, the node extends that lease and returns it with `riding` set, at index 0 (rule S7). Use the `handle` of the response from then on: the earlier one can no longer renew, check in or replace the lease. A node that has a quorum ignores the header. Never name a lease that another program is using, or whose check-in or replacement may have been applied."
       schema: {type: string, minLength: 3, maxLength: 145, pattern: "^[1-9][0-9]{0,15}[.][A-Za-z0-9_-]{1,128}$"}
       example: 42.bm90LXNlY3JldC1qdXN0LWFuLWV4
+    Lapsed:
+      name: Licet-Lapsed
+      in: header
+      description: Set to `true` if the lease time has run out by your own clock. An isolated node that has restarted then extends the lease only if it is sure that nobody else has the seat (rule S7).
+      schema: {type: boolean, default: false}
     Prove:
       name: Licet-Prove
       in: header

@@ -239,7 +239,7 @@ func (c *call) readProofHeaders(routeHasProofs bool) (err error) {
 	if c.acceptsExtension, err = request.BoolHeader(c.Header, "Licet-Ride-Out"); err != nil {
 		return err
 	}
-	if c.resumes, err = readResumption(c.Header); err != nil {
+	if c.resumes, err = readResumeOffer(c.Header); err != nil {
 		return err
 	}
 	c.seenIndex, err = request.SeenIndex(c.Header)

@@ -47,7 +47,7 @@ func TestIsolatedNodeResumesOnlyTheSameSeats(t *testing.T) {
 	changed := func(from, to string) string { return strings.Replace(annAgain, from, to, 1) }
 	for _, body := range []string{annAgain, changed(`"pool":"far",`, ""), changed("ann", "ANN")} {
 		l := into[apiv1.CheckoutDone](f.do(resuming(body, own)).want(201)).Lease
-		if l.ID != 1 || l.Handle != handle || !l.Riding || !l.Ends.Equal(f.node.now.Add(5*time.Minute)) {
+		if l.ID != 1 || l.Handle != "resumed_1_"+handle || !l.Riding || !l.Ends.Equal(f.node.now.Add(5*time.Minute)) {
 			t.Errorf("%s got %+v, want lease 1, extended for 5 minutes", body, l)
 		}
 	}
@@ -72,4 +72,24 @@ func TestResumingFollowsAccessRules(t *testing.T) {
 	f.do(request{method: "PUT", path: "/v1/pools/far", body: closed}).want(200)
 	f.isolateFor(time.Minute)
 	f.do(resuming(annAgain, "1."+handle)).refused(apiv1.CodeUserBarred)
+}
+
+// S7: every route that takes a handle knows which resumption it is from.
+func TestHandleOfALaterResumptionEndsTheEarlier(t *testing.T) {
+	f, first := annsLease(t)
+	latest := "resumed_2_" + first
+	post := func(path, body string) request { return request{method: "POST", path: path, body: body} }
+	held := func(handle string) string { return `{"handle":"` + handle + `"}` }
+	f.do(post("/v1/leases/1/renew", held(latest))).want(200)
+	for _, earlier := range []string{first, "resumed_1_" + first} {
+		named := `{"lease":1,"handle":"` + earlier + `"}`
+		f.do(post("/v1/leases/1/renew", held(earlier))).refused(apiv1.CodeLeaseEnded)
+		f.do(post("/v1/leases/1/return", held(earlier))).want(200)
+		f.do(post("/v1/bulk", `{"items":[{"check_in":`+named+`}]}`)).want(200)
+	}
+	replacing := strings.Replace(annAgain, "}", `,"replaces":{"lease":1,"handle":"`+first+`"}}`, 1)
+	f.do(post("/v1/checkouts", replacing)).want(201)
+	f.do(post("/v1/leases/1/renew", held(latest))).want(200)
+	f.do(post("/v1/bulk", `{"items":[{"check_in":{"lease":1,"handle":"`+latest+`"}}]}`)).want(200)
+	f.do(post("/v1/leases/1/renew", held(latest))).refused(apiv1.CodeLeaseEnded)
 }

@@ -195,7 +195,9 @@ type call struct {
 	// acceptsExtension is set if the caller accepts lease extensions from an isolated node (rule S1).
 	acceptsExtension bool
 	// resumes is the lease that a checkout offers to resume, or nil (rule S7).
-	resumes *resumption
+	resumes *resumeOffer
+	// hasLapsed is set if the program that renews has no time left on its lease (rule S7).
+	hasLapsed bool
 	// allowsBatchDelay is set if the caller's renewal may wait to be committed with others (rule K2).
 	allowsBatchDelay bool
 	// proofVersion is the newest form of proof that the caller can read.

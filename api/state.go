@@ -94,6 +94,9 @@ func (s *service) prepareCommand(c *call, body *fsmpb.Body) (*fsmpb.Command, err
 	if err := s.authoriseLocally(c, body); err != nil {
 		return nil, err
 	}
+	if err := s.checkResumptionSupported(c, body); err != nil {
+		return nil, err
+	}
 	s.addOrigin(c, command, body)
 	s.setHomeNode(c, command)
 	c.responseHeader.Set("Idempotency-Key", c.requestID)

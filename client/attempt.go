@@ -187,6 +187,10 @@ func (c *Client) setHomeNodeHeaders(ctx context.Context, header http.Header, r *
 	if c.wantsHomeNode && r.acquiresOrRenewsSeats() && !awaitsStart(ctx) {
 		header.Set("Licet-Ride-Out", "true")
 	}
+	// Somebody else may have the seat by now, which a node on an old copy of its disk wouldn't know (rule S7).
+	if c.hasLapsed != nil && strings.HasSuffix(r.path, "/renew") && c.hasLapsed() {
+		header.Set("Licet-Lapsed", "true")
+	}
 	// A restarted program names its earlier lease, to get it back.
 	if lease := r.resumeMark; lease != nil {
 		header.Set("Licet-Resume", fmt.Sprintf("%d.%s", lease.ID, lease.Handle))

@@ -146,6 +146,8 @@ type Client struct {
 	// wantsHomeNode is true for a Seat. Its leases get a home node, which can extend them during a network partition
 	// (rule S1).
 	wantsHomeNode bool
+	// hasLapsed reports whether the client's Seat has run out of time. It is nil without a Seat.
+	hasLapsed func() bool
 	// newSeatResume is set while Hold gets its first lease. If the checkout resumes an earlier lease, it records that
 	// here.
 	newSeatResume *resumeState

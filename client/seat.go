@@ -175,9 +175,6 @@ func (s *Seat) Confirm(ctx context.Context) error {
 	}
 	idle := uint32(min(s.idleTime(), maxIdleTime) / time.Second) //nolint:gosec // G115: at most maxIdleTime
 	_, err := s.client.RenewWith(ctx, lease.ID, apiv1.Renewal{Handle: lease.Handle, Idle: idle})
-	// The Seat watches the lease's count of renewals, to detect another program on the same lease. Forget the last
-	// count, so that the extra renewal isn't mistaken for such a program's.
-	s.resume.lastRenewalCount.Store(0)
 	if IsForgotten(err) {
 		// A restore or a recovery has lost the lease. Make the Seat's goroutine renew now, which replaces the lease.
 		s.partition.renewNow.Store(true)
@@ -333,6 +330,7 @@ func withoutRequestID(ctx context.Context) context.Context {
 //
 // At an isolated site, Hold gets the lease of the user's last program on this machine, if that has
 // crashed or was closed during the partition (rule S7). A shared resource is passed on only after Close.
+// At any other site, Hold replaces that lease if no seat is free.
 //
 // The error is an *Error, joined with the context's error if ctx is done. Hold does not support dry
 // runs or borrowing; use Checkout for those.
@@ -406,6 +404,7 @@ func (c *Client) newSeat(ctx context.Context, checkout apiv1.Checkout, lease *ap
 	seatClient.preferredEndpoint.Store(c.preferredEndpoint.Load())
 	s := newOfflineSeat(ctx, checkout, lease)
 	s.client = &seatClient
+	seatClient.hasLapsed = func() bool { return s.Left() == 0 }
 	s.idle.wakeUp = make(chan struct{}, 1)
 	return s
 }
@@ -558,7 +557,7 @@ func (s *Seat) awaitUseAndRenew() (finished bool) {
 	case err == nil:
 		s.applyRenewal(sent, answer.Value)
 		s.reportRegained()
-	case leaseEndCause(err) == "revoked":
+	case leaseEndCause(err) == "revoked" || isResumedByAnother(err):
 		s.endAsLost(err)
 	default:
 		return false

@@ -302,6 +302,8 @@ func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 	oldDeadline := s.deadline
 	s.storeRenewedLease(renewal)
 	s.extendDeadline(sent, seconds(renewal.TTL))
+	hasHomeNode := renewal.Anchor != "" || renewal.CutOff != ""
+	s.prepareForPartition(hasHomeNode)
 	if renewal.CutOff != "" {
 		// The node is isolated by a network partition, and has only granted a short extension.
 		s.applyExtension(sent, renewal)
@@ -312,8 +314,6 @@ func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 		s.limitDeadlineToExpiry(renewal.Ends, time.Time{}, seconds(renewal.TTL))
 	}
 	s.clearOutage()
-	hasHomeNode := renewal.Anchor != "" // a home node can extend the lease during a network partition
-	s.prepareForPartition(hasHomeNode)
 	s.idle.timeoutSeconds.Store(renewal.IdleAfter)
 	s.updateIdleWarning(renewal.Warned, oldDeadline)
 }

@@ -185,7 +185,9 @@ func (s *Seat) notRenewedError() error {
 // checked in only by Close, because the program may still be using it.
 func (s *Seat) endAsLost(cause error) {
 	if s.leaseCtx.Err() == nil {
-		s.deferResourceCheckIn()
+		if !isResumedByAnother(cause) {
+			s.deferResourceCheckIn()
+		}
 		s.cancel(fmt.Errorf("%w: %w", ErrLost, cause))
 	}
 }
@@ -256,7 +258,6 @@ func (s *Seat) handleRenewal(result renewalResult) {
 		s.handleFailedRenewal(result.err)
 	default:
 		s.applyRenewal(s.renewalSentAt, result.answer.Value)
-		s.endIfLeaseIsShared(result.answer.Value) // detects another program that renews the same lease
 	}
 }
 
@@ -431,8 +432,8 @@ func (s *Seat) regainAfterSleep() {
 			s.runBeforeLoss(cleanupTimeout)
 			isSharedResource := lease.SeatNumbers != nil
 			switch {
-			case isSharedResource && leaseEndCause(err) == "revoked":
-			// Don't check out again what an operator has revoked. The seat is marked as lost below.
+			case isResumedByAnother(err), isSharedResource && leaseEndCause(err) == "revoked":
+			// Don't check out again what somebody has taken on purpose. The seat is marked as lost below.
 			case s.sleep.lapsed.Load():
 				// The program was told to pause, so it can wait in the queue.
 				s.waitForSeat(s.needsLease)

@@ -3,9 +3,6 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
-	"net/http"
-	"sync/atomic"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -20,6 +17,7 @@ import (
 //
 //	locked     search.Next has found that its program has stopped, and keeps other programs away from it
 //	claimed    a node has agreed to resume the lease, and the new Seat owns the mark
+//	closing    its program has stopped, and the next one waits for the result of the check-in
 //	suspended  a request that may end the lease is under way, so nobody may resume it
 //
 // The calls go checkOutOnce, resumeOrCheckOut, tryResumableLeases, sendCheckout. They share one request, r:
@@ -51,16 +49,49 @@ func (c *Client) resumeOrCheckOut(
 	if !decidedByQuorum(answer, err) {
 		return answer, err
 	}
-	// The cluster is reachable, so nothing needs resuming. Delete the marks that the search has found, and check in the
-	// lease that the last attempt offered.
-	search.RemoveLockedMarks()
-	freed := c.checkInStoppedLease(ctx, r.resumeMark)
-	// The check-in has freed a seat, so repeat a denied checkout. That is pointless if the caller has set the request
-	// id, because the same id gets the same denial (rule E1).
-	denied := err != nil
-	if denied && freed && ctx.Value(requestIDKey{}) == nil {
-		return c.checkOutOnce(ctx, checkout)
+	// The cluster is reachable, so nothing needs resuming. But a stopped program's lease may still take up a seat.
+	gotSeat := err == nil && answer.Value.Lease != nil
+	for m := r.resumeMark; m != nil && mayTakeOver(checkout, m); m = search.Next() {
+		if gotSeat {
+			c.discardStoppedLease(ctx, m)
+			break
+		}
+		replaced, replaceErr := c.replaceStoppedLease(ctx, checkout, m)
+		if replaceErr == nil {
+			if err == nil {
+				c.releaseCheckout(withoutRequestID(ctx), answer.Value) // gives up the ticket
+			}
+			return replaced, nil
+		}
+		if !decidedByQuorum(nil, replaceErr) {
+			break
+		}
+		c.discardStoppedLease(ctx, m)
 	}
+	return answer, err
+}
+
+// mayTakeOver reports whether a checkout may end the lease of a mark. If it names a lease to replace, its caller
+// decides which leases end, unless the caller only has an outdated handle of the mark's lease.
+func mayTakeOver(checkout apiv1.Checkout, m *resume.Mark) bool {
+	named := checkout.Replaces
+	return named == nil || named.Handle != m.Handle && resume.SameLease(named.Handle, m.Handle)
+}
+
+// replaceStoppedLease checks out in place of a stopped program's lease (rule K9). A check-in would give the seat to the
+// queue. The first checkout doesn't do this, because a lease can't be resumed once its replacement is in doubt.
+func (c *Client) replaceStoppedLease(
+	ctx context.Context, checkout apiv1.Checkout, m *resume.Mark,
+) (*Answer[apiv1.CheckoutDone], error) {
+	plain := *c
+	plain.newSeatResume = nil
+	checkout.Queue = false
+	checkout.Replaces = &apiv1.Replaced{Lease: m.ID, Handle: m.Handle}
+	answer, err := plain.checkOutOnce(withoutRequestID(ctx), checkout)
+	if err == nil {
+		m.Remove()
+	}
+	plain.undoCheckout(ctx, checkout, err)
 	return answer, err
 }
 
@@ -74,16 +105,15 @@ func decidedByQuorum(a *Answer[apiv1.CheckoutDone], err error) bool {
 	return err == nil && !isFromIsolatedNode(a)
 }
 
-// checkInStoppedLease releases the lease of a program that was closed during a partition. Otherwise the user could have
-// to wait for their own unused seat after the partition. It reports whether it has released a lease. m may be nil.
-func (c *Client) checkInStoppedLease(ctx context.Context, m *resume.Mark) bool {
-	if m == nil || !m.ProgramStopped || isDryRun(ctx) {
-		return false
+// discardStoppedLease removes a mark that its user doesn't need. If the program was closed, it makes up for the
+// check-in that failed.
+func (c *Client) discardStoppedLease(ctx context.Context, m *resume.Mark) {
+	m.Remove()
+	if m.ProgramStopped {
+		ctx, cancel := context.WithTimeout(withoutRequestID(ctx), cleanupTimeout)
+		defer cancel()
+		_, _ = c.Return(ctx, m.ID, m.Handle) // otherwise the lease expires
 	}
-	ctx, cancel := context.WithTimeout(withoutRequestID(ctx), cleanupTimeout)
-	defer cancel()
-	_, err := c.Return(ctx, m.ID, m.Handle)
-	return err == nil
 }
 
 // tryResumableLeases sends the checkout with each resumable lease in turn, and finally without one. If Ann has the
@@ -99,7 +129,9 @@ func (c *Client) tryResumableLeases(
 	ctx context.Context, checkout apiv1.Checkout, r *request, search *resume.Search,
 ) (*Answer[apiv1.CheckoutDone], error) {
 	var failure error
-	r.resumeMark = search.Next()
+	waitCtx, stopWaiting := context.WithTimeout(ctx, c.timeout)
+	r.resumeMark = search.NextOrWait(waitCtx)
+	stopWaiting()
 	for {
 		offered := r.resumeMark
 		r.isolatedEndpoints = nil // sendCheckout adds each isolated node that rejects the request
@@ -204,22 +236,12 @@ func isFromIsolatedNode(a *Answer[apiv1.CheckoutDone]) bool {
 // a network partition (rule S7). The lease's home node then extends it without the rest of the cluster, until the
 // partition grace period ends.
 
-// resumeState is the part of a Seat that maintains the mark, and detects other programs that use the same lease.
+// resumeState is the part of a Seat that maintains the mark.
 type resumeState struct {
 	// mark belongs to the lease with this handle. It is nil if that lease can't be resumed.
 	mark   *resume.Mark
 	handle string
-	// lastRenewalCount is how often the lease has been renewed, according to the last response. It is 0 if that count
-	// is unreliable, because this Seat may have sent further renewals since.
-	lastRenewalCount atomic.Uint64
-	// consecutiveGaps is the number of responses in a row in which the count has skipped a number, for example from 7
-	// to 9.
-	consecutiveGaps int
 }
-
-// maxConsecutiveGaps is how many gaps show that another program renews the lease. A delayed request can cause a single
-// one.
-const maxConsecutiveGaps = 3
 
 // adoptIsolatedLease starts the grace period for a new lease that came from an isolated node.
 // sentAt is the reading of the client's clock when the checkout was sent.
@@ -243,7 +265,9 @@ func (s *Seat) updateResumeMark(hasHome bool) {
 	if lease.Handle == state.handle {
 		return
 	}
-	state.removeMark()
+	// A resumed lease only has a new handle. Remove its old mark last, so that the lease is never without an owner.
+	defer state.mark.Remove()
+	*state = resumeState{}
 	if hasHome {
 		state.mark = s.client.resumeStore.CreateMark(lease, s.client.Nodes(), resume.DelayOf(s.ctx))
 		state.handle = lease.Handle
@@ -263,7 +287,10 @@ func (s *Seat) checkIn(lease apiv1.Lease) error {
 		// and so it couldn't be resumed.
 		s.client.preferredEndpoint.Store(home)
 	}
-	_, err := s.client.Return(context.WithoutCancel(s.ctx), lease.ID, lease.Handle)
+	s.resume.mark.RecordClosing()
+	ctx, cancel := resume.CheckInContext(s.ctx)
+	defer cancel()
+	_, err := s.client.Return(ctx, lease.ID, lease.Handle)
 	if err != nil {
 		s.resume.mark.RecordProgramStopped() // leaves the mark to the next program
 		s.resume.mark = nil
@@ -271,27 +298,6 @@ func (s *Seat) checkIn(lease apiv1.Lease) error {
 	return err
 }
 
-// endIfLeaseIsShared ends a Seat from an isolated node if another program keeps renewing its lease. Otherwise somebody
-// who has extracted a handle could keep any number of programs running on one lease long after the partition. The
-// cluster signs the count of renewals, so a proxy can't hide the other programs.
-func (s *Seat) endIfLeaseIsShared(renewed apiv1.Renewed) {
-	state := s.resume
-	cameFromIsolatedNode := s.Lease().Riding
-	stillIsolated := renewed.CutOff != ""
-	if !cameFromIsolatedNode || stillIsolated {
-		return
-	}
-	previousCount := state.lastRenewalCount.Swap(renewed.Renewals)
-	hasGap := previousCount != 0 && renewed.Renewals > previousCount+1
-	if !hasGap {
-		state.consecutiveGaps = 0
-		return
-	}
-	state.consecutiveGaps++
-	if state.consecutiveGaps >= maxConsecutiveGaps {
-		s.endAsLost(&Error{
-			Code: apiv1.CodeLeaseEnded, Status: http.StatusGone, Next: "Start the program again.",
-			Detail: fmt.Sprintf("Another program is using lease %d, which covers only one.", renewed.Lease),
-		})
-	}
-}
+// isResumedByAnother reports whether a renewal failed because a later program has resumed the lease. Such a loss is
+// final: a request that names the lease again could take it back.
+func isResumedByAnother(err error) bool { return leaseEndCause(err) == "resumed" }

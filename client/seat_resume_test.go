@@ -1,8 +1,8 @@
 package client_test
 
 import (
-	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"sync"
@@ -22,10 +22,8 @@ type branch struct {
 	ended    uint64
 	// next replaces the node's next response.
 	next step
-	// others is how often other programs renew between two of the Seat's renewals.
-	leases, renewals, others uint64
 	// size is the number of seats, or 0 for no limit.
-	size, returned uint64
+	size, leases, returned uint64
 }
 
 func newBranch(t *testing.T) *branch {
@@ -44,6 +42,9 @@ func (x *branch) decide(r *http.Request) step {
 		Count: 1, TTL: 300, Anchor: "lyon", Riding: x.isolated,
 	}
 	_, _ = fmt.Sscanf(r.Header.Get("Licet-Resume"), "%d.", &l.ID)
+	if body, _ := io.ReadAll(r.Body); !x.isolated && strings.Contains(string(body), `"replaces"`) {
+		x.returned++
+	}
 	switch next := x.next; {
 	case next != nil:
 		x.next = nil
@@ -52,8 +53,7 @@ func (x *branch) decide(r *http.Request) step {
 		return alone
 	case x.isolated:
 	case strings.HasSuffix(r.URL.Path, "/renew"):
-		x.renewals += 1 + x.others
-		return created(apiv1.Renewed{Lease: 1, TTL: 300, Anchor: "lyon", Renewals: x.renewals})
+		return created(apiv1.Renewed{Lease: 1, TTL: 300, Anchor: "lyon"})
 	case strings.HasSuffix(r.URL.Path, "/return"):
 		x.returned++
 		return fine(seatBack)
@@ -165,21 +165,6 @@ func TestWaitingRequestsLookAgain(t *testing.T) {
 			defer healing.Stop()
 			x.mustStart(t, waits, 1)
 			pass(5 * time.Second)
-		})
-	}
-}
-
-func TestCopiesOfAResumedLeaseStopAfterHealing(t *testing.T) {
-	for others, want := range []error{nil, client.ErrLost} {
-		synctest.Test(t, func(t *testing.T) {
-			x := closedInPartition(t, nil)
-			s := x.mustStart(t, askAnn, 1)
-			x.others = uint64(others)
-			x.set(false, nil)
-			pass(10 * time.Minute)
-			if !errors.Is(s.Err(), want) {
-				t.Errorf("beside %d other programs: %v, want %v", others, s.Err(), want)
-			}
 		})
 	}
 }

@@ -66,6 +66,16 @@ func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.standby.Ex
 // MayResume reports whether a new program may start with an existing lease while this node is isolated (rule S7).
 func (n *Node) MayResume(lease uint64) bool { return n.grace.HomeNode.MayResume(lease) }
 
+// NextResumption returns the number for a program that resumes a lease at this node (rule S7).
+func (n *Node) NextResumption(earlier *fsmpb.Renew, request string) uint64 {
+	return n.grace.HomeNode.NextResumption(earlier, request)
+}
+
+// IsResumedAfter reports whether this node has passed a lease on to a later program (rule S7).
+func (n *Node) IsResumedAfter(lease uint64, holder []byte, resumption uint64) bool {
+	return n.grace.HomeNode.IsResumedAfter(lease, holder, resumption)
+}
+
 // SpentStandby returns the standby leases of this node that it can't grant any more (rule S10).
 func (n *Node) SpentStandby() []uint64 { return n.standby.SpentLeases() }
 

@@ -5878,6 +5878,9 @@ type IfMatch = string
 // KindFilter defines model for KindFilter.
 type KindFilter = string
 
+// Lapsed defines model for Lapsed.
+type Lapsed = bool
+
 // LastEventID defines model for LastEventID.
 type LastEventID = uint64
 
@@ -6494,7 +6497,7 @@ type CheckoutParams struct {
 	// LicetRideOut Set to `true` to make this node the lease's home node, if the pool has a partition grace period (`ride_out`). Send renewals to the same node, because it can extend the lease while a network partition isolates it (rule S1).
 	LicetRideOut *RideOut `json:"Licet-Ride-Out,omitempty"`
 
-	// LicetResume The id and the handle of a lease whose program has stopped, separated by a full stop. If the lease's home node is isolated and you send `Licet-Ride-Out`, the node extends that lease and returns it with `riding` set, at index 0 (rule S7). A node that has a quorum ignores the lease. Never name a lease that another program is using, or whose check-in or replacement may have been applied.
+	// LicetResume The id and the handle of a lease whose program has stopped, separated by a full stop. If the lease's home node is isolated and you send `Licet-Ride-Out`, the node extends that lease and returns it with `riding` set, at index 0 (rule S7). Use the `handle` of the response from then on: the earlier one can no longer renew, check in or replace the lease. A node that has a quorum ignores the header. Never name a lease that another program is using, or whose check-in or replacement may have been applied.
 	LicetResume *Resume `json:"Licet-Resume,omitempty"`
 
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
@@ -7561,6 +7564,9 @@ type RenewLeaseParams struct {
 
 	// LicetRideOut Set to `true` to make this node the lease's home node, if the pool has a partition grace period (`ride_out`). Send renewals to the same node, because it can extend the lease while a network partition isolates it (rule S1).
 	LicetRideOut *RideOut `json:"Licet-Ride-Out,omitempty"`
+
+	// LicetLapsed Set to `true` if the lease time has run out by your own clock. An isolated node that has restarted then extends the lease only if it is sure that nobody else has the seat (rule S7).
+	LicetLapsed *Lapsed `json:"Licet-Lapsed,omitempty"`
 
 	// LicetMayWait Set to `true` to let the node delay the renewal by up to a second, so that it can write several renewals to disk together (rule K2). The node doesn't delay it if the lease expires in less than 5 seconds or the request times out in less than 2.
 	LicetMayWait *MayWait `json:"Licet-May-Wait,omitempty"`

@@ -59,10 +59,18 @@ parameters:
     description: >-
       The id and the handle of a lease whose program has stopped, separated by a full stop. If the lease's home node is
       isolated and you send `Licet-Ride-Out`, the node extends that lease and returns it with `riding` set, at index 0
-      (rule S7). A node that has a quorum ignores the lease. Never name a lease that another program is using, or whose
+      (rule S7). Use the `handle` of the response from then on: the earlier one can no longer renew, check in or replace
+      the lease. A node that has a quorum ignores the header. Never name a lease that another program is using, or whose
       check-in or replacement may have been applied.
     schema: {type: string, minLength: 3, maxLength: 145, pattern: "^[1-9][0-9]{0,15}[.][A-Za-z0-9_-]{1,128}$"}
     example: 42.bm90LXNlY3JldC1qdXN0LWFuLWV4
+  Lapsed:
+    name: Licet-Lapsed
+    in: header
+    description: >-
+      Set to `true` if the lease time has run out by your own clock. An isolated node that has restarted then extends
+      the lease only if it is sure that nobody else has the seat (rule S7).
+    schema: {type: boolean, default: false}
   Prove:
     name: Licet-Prove
     in: header

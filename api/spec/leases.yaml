@@ -85,8 +85,9 @@ routes:
       You can't renew a lease that has ended. Renewing with a shorter TTL never moves the expiry earlier. If a node that
       is isolated by a network partition extends the lease on its own, the response contains `cut_off`, and its index
       and term are 0 (rule S2). If `lease_ended` has the fact `cause` with the value `forgotten`, a restore or a
-      recovery has lost the lease, and you should check out again (rule K14).
-    parameters: [LeaseID, DryRun, IdempotencyKey, Prove, ProofVersion, Seen, RideOut, MayWait]
+      recovery has lost the lease, and you should check out again (rule K14). With the value `resumed`, a later program
+      has taken the lease over (rule S7).
+    parameters: [LeaseID, DryRun, IdempotencyKey, Prove, ProofVersion, Seen, RideOut, Lapsed, MayWait]
     body: {schema: Renewal}
     responses:
       200: {description: "The renewed lease, with its new expiry.", schema: Renewed, headers: [Licet-Proof]}

@@ -44,7 +44,8 @@ func TestLeaseBelongsToItsLatestResumption(t *testing.T) {
 			r.Must(reportOf(id, 6))
 			advance(r, time.Second)
 			for _, earlier := range []uint64{0, 6} {
-				if refusal := r.Do(renewalOf(id, earlier)).Refusal; refusals.Fact(refusal, "cause").GetText() != "resumed" {
+				refusal := r.Do(renewalOf(id, earlier)).Refusal
+				if refusals.Fact(refusal, "cause").GetText() != "resumed" {
 					t.Errorf("resumption %d renews: %v, want the cause resumed", earlier, refusal)
 				}
 				r.Do(end(id, earlier))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/desktop/resume"
 )
 
 // A running program's seat is based either on an ordinary lease, which it renews with the cluster, or on a borrow,
@@ -122,6 +123,13 @@ func (t *Tracker) storeNewLease(lease apiv1.Lease) {
 		if e.Lease.Ends.Before(lease.Since) {
 			// The borrow has expired by the cluster's clock, so error messages need not mention it any more.
 			e.Remove()
+		}
+	}
+	if lease.Riding {
+		for _, e := range t.store.productEntries(t.request) {
+			if !e.Lease.Borrow && resume.SameLease(e.Lease.Handle, lease.Handle) {
+				e.Remove() // the entry of the program whose lease this one has resumed
+			}
 		}
 	}
 	hasResources := lease.SeatNumbers != nil // the numbers identify shared resources, such as test rigs

@@ -75,6 +75,8 @@ type record struct {
 	// must not revive leases that ended by this time: an operator may have freed their seats by marking the site as
 	// down.
 	LapsedMs int64 `json:"lapsed_ms,omitempty"`
+	// Resumptions has the latest resumptions that the cluster may not know yet, by lease id. The map is immutable.
+	Resumptions map[uint64]resumption `json:"resumptions,omitempty"`
 }
 
 // extension is a renewal that this node has granted without the cluster.
@@ -119,6 +121,7 @@ type HomeNode struct {
 	// this process extended before its own first commit. MayResume uses both.
 	commitAtStart      Entry
 	extendedSinceStart map[uint64]bool
+	issued             map[uint64]issuedNumber
 }
 
 // Open reads the record in a data directory.
@@ -128,6 +131,7 @@ func Open(dir string, options Options) (*HomeNode, error) {
 		path:       filepath.Join(dir, File),
 		writeFile:  atomicfile.WriteDurably,
 		extensions: map[uint64]extension{},
+		issued:     map[uint64]issuedNumber{},
 	}
 	text, err := os.ReadFile(h.path)
 	if err == nil {
@@ -177,6 +181,9 @@ func (h *HomeNode) extendInMemory(renewal *fsmpb.Renew, nodeName string) (*fsmpb
 	if h.hasLeft || !clockKnown || stateTooOld {
 		return nil, 0
 	}
+	if h.latestResumption(renewal.Lease, renewal.Holder) > renewal.Resumption {
+		return &fsmpb.Outcome{Refusal: seats.Resumed(renewal.Lease)}, 0
+	}
 	wall, steady := h.options.Now()
 	outcome, endsMs := view.Extend(renewal, seats.ExtensionInput{
 		Node:           nodeName,
@@ -207,11 +214,14 @@ func (h *HomeNode) extendInMemory(renewal *fsmpb.Renew, nodeName string) (*fsmpb
 		expiresAt:   steady.Add(withDrift(ttl)),
 		expiresByMs: leaseMs + withDrift(ttl).Milliseconds(),
 	}
-	if granted.expiresByMs <= endsMs {
-		// The committed lease already covers this extension.
+	coveredByCommit := granted.expiresByMs <= endsMs
+	if coveredByCommit && renewal.Resumption == 0 {
 		return outcome, 0
 	}
-	h.trackExtension(renewal.Lease, granted, ttl, next)
+	if !coveredByCommit {
+		h.trackExtension(renewal.Lease, granted, ttl, next)
+	}
+	h.trackResumption(renewal)
 	return outcome, h.extensionVersion
 }
 
@@ -236,21 +246,6 @@ func (h *HomeNode) trackExtension(lease uint64, granted extension, ttl time.Dura
 		granted.expiresByMs = max(earlier.expiresByMs, granted.expiresByMs)
 	}
 	h.extensions[lease] = granted
-}
-
-// MayResume reports whether a new program may take over the lease of one that has ended (rule S7).
-//
-// A node that has restarted during a partition may run on an old copy of its disk, and so may have forgotten that it
-// confirmed the lease's end. Until its next commit, it therefore trusts only the leases that it has extended since the
-// restart. A program was still renewing those, which it would have stopped doing had its lease ended.
-func (h *HomeNode) MayResume(lease uint64) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.hasCommittedSinceStart() || h.extendedSinceStart[lease]
-}
-
-func (h *HomeNode) hasCommittedSinceStart() bool {
-	return h.clock.lastCommitEntry() != h.commitAtStart
 }
 
 // ConfirmEnds handles the leader's request to confirm that leases have ended. It confirms as much as the running
@@ -380,7 +375,11 @@ func (c *leaseClock) restore(options Options, saved record) {
 	c.readingMs = saved.LeaseMs + withDrift(maxDowntime).Milliseconds()
 	// The node may also have kept running for up to saveEvery after it last saved the record.
 	minDowntime := measuredDowntime - options.MaxSkew() - saveEvery
-	if minDowntime > saved.LongestExtension {
+	switch {
+	case saved.LongestExtension == 0:
+		// Without an extension, a program stops before its lease ends, so no margin is needed to spare it.
+		c.lapsedMs = max(c.lapsedMs, saved.LeaseMs+measuredDowntime.Milliseconds())
+	case minDowntime > saved.LongestExtension:
 		c.lapsedMs = saved.LeaseMs + minDowntime.Milliseconds()
 	}
 }
@@ -522,6 +521,7 @@ func (h *HomeNode) recordProgress(force bool) (version uint64) {
 	}
 	view, next := h.viewAndDraftRecord()
 	h.dropExpiredExtensions(view)
+	h.dropKnownResumptions(view, &next)
 	if len(h.extensions) == 0 && !steady.Before(h.oldExtensionsEnd) {
 		next.LongestExtension = 0 // all extensions have run out, including those of the previous process
 	}

@@ -269,3 +269,54 @@ func TestLeave(t *testing.T) {
 		w.extends(false)
 	}
 }
+
+// S7: only the latest resumption is extended, also after a restart, until the cluster takes over.
+func TestLatestResumption(t *testing.T) {
+	w := newWorld(t)
+	resume := func(request string) *fsmpb.Renew {
+		return &fsmpb.Renew{Lease: 1, Holder: renewal.Holder, Resumption: w.NextResumption(renewal, request)}
+	}
+	wantOnly := func(latest *fsmpb.Renew, earlier ...*fsmpb.Renew) {
+		t.Helper()
+		for _, r := range append(earlier, latest) {
+			o, err := w.Extend(r, name)
+			w.check(err)
+			refused := refusals.Fact(o.GetRefusal(), "cause").GetText() == "resumed"
+			if o == nil || refused == (r == latest) {
+				t.Errorf("resumption %d gets %v, and the latest is %d", r.Resumption, o, latest.Resumption)
+			}
+		}
+	}
+	first := resume("a")
+	w.extends(true) // the node has not accepted the number yet
+	wantOnly(first)
+	second := resume("b")
+	wantOnly(second)
+	if retry := resume("b"); retry.Resumption != second.Resumption {
+		t.Errorf("a retry gets the number %d, want %d", retry.Resumption, second.Resumption)
+	}
+	w.skew = -time.Second
+	w.restart()
+	wantOnly(second, renewal, first)
+	third := resume("c")
+	wantOnly(third)
+
+	report := &fsmpb.ReportOutage{Resumptions: w.UnreportedResumptions()}
+	w.commit(&fsmpb.Body{Kind: &fsmpb.Body_ReportOutage{ReportOutage: report}})
+	w.commit(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: third}})
+	wantOnly(third, renewal, second)
+	if len(w.current.Resumptions) != 0 {
+		t.Errorf("the record still has %v", w.current.Resumptions)
+	}
+}
+
+// S2: a node that was extending nothing revives no lease that ended while it was down, however recently. That also
+// covers the clients of 0.6.0, which don't say that their time has run out.
+func TestNoExtensionOfALeaseThatEndedMeanwhile(t *testing.T) {
+	for down, extends := range map[time.Duration]bool{54 * time.Second: true, time.Minute: false} {
+		w := newWorld(t)
+		w.now = w.now.Add(down)
+		w.restart()
+		w.extends(extends)
+	}
+}

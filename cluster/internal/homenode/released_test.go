@@ -1,6 +1,7 @@
 package homenode
 
 import (
+	"reflect"
 	"testing"
 	"time"
 )
@@ -22,7 +23,7 @@ func TestPromisesOfReleases(t *testing.T) {
 		WallMs:              1772370901000,
 		LapsedMs:            1772370898501,
 	}
-	if w.current != want {
+	if !reflect.DeepEqual(w.current, want) {
 		t.Errorf("the node has promised %+v", w.current)
 	}
 }

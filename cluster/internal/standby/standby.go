@@ -124,6 +124,9 @@ func (k *Keeper) update(closing bool) {
 	ctx, cancel := context.WithTimeout(k.core.Ctx, commitTimeout)
 	defer cancel()
 	err := k.reportOutage(ctx)
+	if err == nil {
+		err = k.reportResumptions(ctx)
+	}
 	view := k.core.View()
 	if err == nil && usesStandby(view) {
 		err = k.commitSeats(ctx)

@@ -569,6 +569,18 @@ var mutations = []mutation{
 	{name: "isolated: a session is resumed although a borrow has ended it", edits: []edit{
 		{"internal/desktop/resume/store.go", "if checkout.BorrowDays == 0 {", "if e != nil {"},
 	}, test: "./e2e/sim TestSessionEndedByBorrowIsNotResumed"},
+	{name: "isolated: a node extends every resumption", edits: []edit{
+		{"cluster/internal/homenode/homenode.go", "\th.trackResumption(renewal)\n", ""},
+	}, test: "./e2e/sim TestOnlyTheLatestResumptionRuns"},
+	{name: "isolated: resumptions are not reported", edits: []edit{
+		{"cluster/internal/standby/standby.go", "err = k.reportResumptions(ctx)", "err = ctx.Err()"},
+	}, test: "./e2e/sim TestEarlierProgramFreesNothing"},
+	{name: "isolated: an old disk revives a lost seat", edits: []edit{
+		{"api/home_node.go", "if c.hasLapsed && ", "if c.hasLapsed && c.dryRun && "},
+	}, test: "./e2e/sim TestOldDiskRevivesNoLostSeat"},
+	{name: "isolated: a restart doesn't wait for the check-in", edits: []edit{
+		{"client/seat_resume.go", "\ts.resume.mark.RecordClosing()\n", ""},
+	}, test: "./e2e/sim TestQuickRestartTakesNoSecondSeat"},
 	{name: "isolated: standby leases share a seat", edits: []edit{
 		{
 			"fsm/seats/standby.go", "l := s.newLease(r, r.seats)\n",

@@ -21,6 +21,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/desktop"
+	"github.com/licet/licet/internal/desktop/resume"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -31,6 +32,9 @@ const Protocol = "1"
 // seat is then free after its TTL.
 const closeTimeout = 5 * time.Second
 
+// checkInLimit leaves time to record that a check-in has failed, before the keeper exits or its library kills it.
+const checkInLimit = closeTimeout - time.Second
+
 // Serve handles one request, and reports whether it succeeded. It returns when the request is done, or when the
 // application closes its seat or exits.
 //
@@ -39,7 +43,7 @@ const closeTimeout = 5 * time.Second
 // signal, and needs the resources while it cleans up.
 func Serve(signalled context.Context, protocol string, in io.Reader, out io.Writer) bool {
 	k := &keeper{out: newSender(out), store: desktop.Open(os.Getenv), retryRequested: make(chan struct{}, 1)}
-	ctx, stop := context.WithCancel(context.WithoutCancel(signalled))
+	ctx, stop := context.WithCancel(resume.WithCheckInLimit(context.WithoutCancel(signalled), checkInLimit))
 	defer stop()
 	stopWatchingSignal := context.AfterFunc(signalled, func() {
 		if !k.hasResources() {

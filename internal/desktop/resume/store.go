@@ -10,6 +10,8 @@
 //	lease.json  has the handle, and the identity of the lock file, which no copy shares
 //	ending-*    exists from before a request that ends the lease until that request has certainly failed
 //
+// A mark is named after its handle. Each resumption gives the lease another handle, and so another mark.
+//
 // Marks count only until the machine restarts. An old disk image therefore has none, and no write needs a sync. The
 // functions report no errors of the file system, because a lease without a mark merely can't be resumed.
 package resume
@@ -59,6 +61,28 @@ func (s Store) bootDir() string { return filepath.Join(s.Dir, "resume", digest(s
 
 func (s Store) markOf(handle string) *Mark {
 	return &Mark{store: s, dir: filepath.Join(s.bootDir(), digest(handle))}
+}
+
+// SameLease reports whether two handles belong to one lease. A resumption only changes the beginning of the handle.
+func SameLease(a, b string) bool {
+	const shortestHandle = 32
+	end := func(handle string) string { return handle[max(len(handle)-shortestHandle, 0):] }
+	return end(a) == end(b)
+}
+
+// marksOfLease returns the mark of a handle, which may not exist, and those of the lease's other handles. An earlier
+// handle can end the lease until the cluster has heard of the resumption.
+func (s Store) marksOfLease(handle string) []*Mark {
+	if s.isDisabled() {
+		return nil
+	}
+	marks := []*Mark{s.markOf(handle)}
+	for _, m := range s.listMarks() {
+		if m.dir != marks[0].dir && m.read() && SameLease(m.Handle, handle) {
+			marks = append(marks, m)
+		}
+	}
+	return marks
 }
 
 func digest(text string) string {
@@ -150,6 +174,23 @@ func DelayOf(ctx context.Context) time.Duration {
 	return delay
 }
 
+type checkInLimitKey struct{}
+
+// WithCheckInLimit returns a context for the checkouts of a process that is killed if it takes too long to exit. Its
+// check-ins give up after limit, because one that is interrupted leaves in doubt whether the lease has ended.
+func WithCheckInLimit(ctx context.Context, limit time.Duration) context.Context {
+	return context.WithValue(ctx, checkInLimitKey{}, limit)
+}
+
+// CheckInContext returns the context for checking in a seat whose own context has ended.
+func CheckInContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx = context.WithoutCancel(ctx)
+	if limit, ok := ctx.Value(checkInLimitKey{}).(time.Duration); ok {
+		return context.WithTimeout(ctx, limit)
+	}
+	return ctx, func() {}
+}
+
 // endingPrefix begins the name of a file that suspends a Mark, the local record that allows a lease to be resumed. Each
 // request creates its own file, because two requests may overlap.
 const endingPrefix = "ending-"
@@ -162,8 +203,8 @@ type Ending map[string]*Mark
 // SuspendForCheckIn must be called before a lease is checked in.
 func (s Store) SuspendForCheckIn(handle string) Ending {
 	e := Ending{}
-	if !s.isDisabled() {
-		e.suspend(s.markOf(handle))
+	for _, m := range s.marksOfLease(handle) {
+		e.suspend(m)
 	}
 	return e
 }
@@ -223,7 +264,7 @@ const mustExist = 0
 // process that holds the lock, the mark's owner, may start a program with the lease. To resume the lease is to start
 // another program with it, once the previous program has stopped.
 //
-// Its methods are not safe for concurrent use. RecordProgramStopped, Unlock and Remove do nothing on a nil Mark.
+// Its methods are not safe for concurrent use. The exported ones do nothing on a nil Mark.
 type Mark struct {
 	record
 	store Store
@@ -245,6 +286,8 @@ type record struct {
 	ProgramStopped bool           `json:"stopped,omitempty"`
 	ResumeDelay    time.Duration  `json:"delay_ns,omitempty"`
 	AbandonedAt    *time.Duration `json:"abandoned_ns,omitempty"`
+	// Closing is true while the owner tries to check the lease in.
+	Closing bool `json:"closing,omitempty"`
 }
 
 func (m *Mark) lockPath() string   { return filepath.Join(m.dir, "lock") }
@@ -305,10 +348,20 @@ func (m *Mark) pollProgramStopped() bool {
 	return m.store.Now()-*m.AbandonedAt >= m.ResumeDelay
 }
 
+// RecordClosing records that the program has stopped, and that the next one should wait for the result of the check-in.
+func (m *Mark) RecordClosing() {
+	if m != nil {
+		m.ProgramStopped = true
+		m.Closing = true
+		m.write(mustExist)
+	}
+}
+
 // RecordProgramStopped records that the program has stopped, and lets the next one have the lease.
 func (m *Mark) RecordProgramStopped() {
 	if m != nil {
 		m.ProgramStopped = true
+		m.Closing = false
 		m.write(mustExist)
 		m.Unlock()
 	}
@@ -351,17 +404,19 @@ type Search struct {
 // checkout would replace a lease that another program has resumed.
 func (s Store) Search(checkout apiv1.Checkout, nodes []string) (*Search, error) {
 	search := &Search{store: s, checkout: checkout, nodes: nodes}
-	if checkout.Replaces == nil || s.isDisabled() {
+	if checkout.Replaces == nil {
 		return search, nil
 	}
-	m := s.markOf(checkout.Replaces.Handle)
-	err := m.tryLock(mustExist)
-	switch {
-	case errors.Is(err, ErrInUse):
-		return nil, err
-	case err == nil:
-		search.replacedMark = m
-		search.lockedMarks = append(search.lockedMarks, m)
+	for _, m := range s.marksOfLease(checkout.Replaces.Handle) {
+		err := m.tryLock(mustExist)
+		switch {
+		case errors.Is(err, ErrInUse):
+			search.Close()
+			return nil, err
+		case err == nil:
+			search.replacedMark = m
+			search.lockedMarks = append(search.lockedMarks, m)
+		}
 	}
 	return search, nil
 }
@@ -397,6 +452,36 @@ func (search *Search) Next() *Mark {
 	return nil
 }
 
+// closingPollInterval is how often NextOrWait looks whether a check-in has finished.
+const closingPollInterval = 10 * time.Millisecond
+
+// NextOrWait is like Next. But if the only suitable leases are being checked in, it waits for the result until ctx is
+// done. A program that is restarted at once would otherwise take a standby seat beside its own lease.
+func (search *Search) NextOrWait(ctx context.Context) *Mark {
+	closing := slices.DeleteFunc(search.store.listMarks(), func(m *Mark) bool {
+		return !m.read() || !m.Closing || !search.matches(m)
+	})
+	for {
+		closing = slices.DeleteFunc(closing, func(m *Mark) bool { return !m.isStillClosing() })
+		if m := search.Next(); m != nil || len(closing) == 0 {
+			return m
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(closingPollInterval):
+		}
+	}
+}
+
+// isStillClosing reports whether a mark's owner has yet to let go of it.
+func (m *Mark) isStillClosing() bool {
+	hasOwner := errors.Is(m.tryLock(mustExist), ErrInUse)
+	m.Unlock()
+	// The owner may just be writing the record. If the program isn't stopped, another one has claimed the mark.
+	return hasOwner && (!m.read() || m.ProgramStopped)
+}
+
 // matches reports whether a lease fits the checkout well enough to offer it to the node, which decides.
 func (search *Search) matches(m *Mark) bool {
 	checkout := search.checkout
@@ -416,6 +501,7 @@ func (search *Search) ClaimMark(m *Mark, delay time.Duration) bool {
 		return false
 	}
 	m.ProgramStopped = false
+	m.Closing = false
 	m.AbandonedAt = nil
 	m.ResumeDelay = delay
 	if !m.write(mustExist) {
@@ -423,13 +509,6 @@ func (search *Search) ClaimMark(m *Mark, delay time.Duration) bool {
 	}
 	search.lockedMarks = slices.DeleteFunc(search.lockedMarks, func(other *Mark) bool { return other == m })
 	return true
-}
-
-// RemoveLockedMarks removes the marks that the search owns.
-func (search *Search) RemoveLockedMarks() {
-	for _, m := range search.lockedMarks {
-		m.Remove()
-	}
 }
 
 // Close leaves the marks that the search owns to other programs.

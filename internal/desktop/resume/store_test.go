@@ -147,3 +147,18 @@ func TestOnlyStaleBootsAreRemoved(t *testing.T) {
 		}
 	}
 }
+
+// S7: until the cluster has heard of a resumption, the lease's earlier handle can still end it.
+func TestEarlierHandleReachesTheMark(t *testing.T) {
+	const first = "SO_or8sSgG9Lrgvz1yBpFbrMm_6ufYna"
+	s, _ := newStore(t)
+	m := s.CreateMark(leaseOf("resumed_5_"+first), nodes, 0)
+	if _, err := s.Search(apiv1.Checkout{Replaces: &apiv1.Replaced{Handle: first}}, nodes); !errors.Is(err, ErrInUse) {
+		t.Errorf("replacing a resumed lease: %v, want ErrInUse", err)
+	}
+	m.RecordProgramStopped()
+	s.SuspendForCheckIn("another").Finish(true)
+	wantResumable(t, s, true, "after the check-in of another lease")
+	s.SuspendForCheckIn(first).Finish(true)
+	wantResumable(t, s, false, "after a check-in in doubt")
+}

@@ -1,0 +1,107 @@
+package api
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+// An isolated node lets a new program resume a lease (rule S7). The program gets a handle of its own: the lease's first
+// handle, behind the number of the resumption. As the number is in the handle, clients of every release send it with
+// each request, and a proof covers it.
+
+const resumeHeader = "Licet-Resume"
+
+// resumeOffer names an earlier lease that the caller wants to use again if the node is isolated. It is sent in a header
+// for two reasons: earlier releases ignore the header, and a retry that adds it still counts as the same request (rule
+// E1). The checkout's field `replaces` can't be used instead, because that lease may have been checked in on the other
+// side of the partition.
+type resumeOffer struct {
+	lease  uint64
+	handle string
+}
+
+// readResumeOffer returns nil if the request has no such header.
+func readResumeOffer(h http.Header) (*resumeOffer, error) {
+	values := h[resumeHeader]
+	if len(values) == 0 {
+		return nil, nil
+	}
+	id, handle, _ := strings.Cut(values[0], ".")
+	lease, err := request.ParseUint(id, 1, request.MaxID)
+	if err != nil || len(values) > 1 || !handlePattern().MatchString(handle) {
+		const why = ": it must be the id of one lease, a full stop, and the lease's handle"
+		return nil, request.MalformedField(resumeHeader, resumeHeader+why)
+	}
+	return &resumeOffer{lease, handle}, nil
+}
+
+const (
+	resumedPrefix = "resumed_"
+	maxResumption = 999_999_999_999_999
+)
+
+// resumedHandlePattern matches no random handle, because those have only 32 characters.
+var resumedHandlePattern = lazy.Regexp(`^` + resumedPrefix + `([1-9]\d{0,14})_([\w-]{32,})$`)
+
+// splitHandle returns a lease's first handle, and the number of the resumption that handle is from, or 0.
+func splitHandle(handle string) (first string, resumption uint64) {
+	if !strings.HasPrefix(handle, resumedPrefix) {
+		return handle, 0
+	}
+	parts := resumedHandlePattern().FindStringSubmatch(handle)
+	if parts == nil {
+		return handle, 0
+	}
+	resumption, _ = strconv.ParseUint(parts[1], 10, 64) // the pattern has checked it
+	return parts[2], resumption
+}
+
+// resumeLease serves a checkout at an isolated node with the lease that it offers. The outcome is nil if the node
+// can't.
+func (s *service) resumeLease(c *call, checkout *fsmpb.Checkout) (_ *fsmpb.Outcome, handle string) {
+	// An attempt that its caller has abandoned must not take the lease from a program that has started since.
+	if !s.Node.MayResume(c.resumes.lease) || c.Context().Err() != nil {
+		return nil, ""
+	}
+	v := s.Node.View()
+	handle, offered := splitHandle(c.resumes.handle)
+	start := s.localStart(c, checkout)
+	start.Lease = c.resumes.lease
+	start.Holder = hashHandle(handle)
+	if v.HasRule(rules.LeasesFollowResumptions) {
+		start.Extend = func(renewal *fsmpb.Renew) *fsmpb.Outcome {
+			renewal.Resumption = offered
+			renewal.Resumption = s.Node.NextResumption(renewal, c.actor+" "+c.requestID)
+			if renewal.Resumption > maxResumption {
+				return nil
+			}
+			handle = fmt.Sprintf("%s%d_%s", resumedPrefix, renewal.Resumption, handle)
+			return s.Node.Extend(renewal)
+		}
+	}
+	outcome := v.StartLocally(start)
+	return outcome, handle
+}
+
+// checkResumptionSupported keeps a made-up handle from putting a field into the log that older nodes can't read.
+func (s *service) checkResumptionSupported(c *call, body *fsmpb.Body) error {
+	if !namesResumption(body) {
+		return nil
+	}
+	const feature, workaround = "handles of resumed leases", "use the lease's first handle"
+	return s.requireSupport(c, rules.LeasesFollowResumptions, feature, workaround)
+}
+
+func namesResumption(body *fsmpb.Body) bool {
+	return body.GetRenew().GetResumption() != 0 || body.GetCheckIn().GetResumption() != 0 ||
+		body.GetCheckout().GetReplaces().GetResumption() != 0 ||
+		slices.ContainsFunc(body.GetBulk().GetItems(), namesResumption)
+}
