@@ -125,7 +125,7 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		s.seats().WakeChangedPools()
 	case base.BorrowEnds:
 		l, _ := s.LeaseTable.Get(deadline.ID)
-		s.seats().EndLease(l, seats.CauseRanOut)
+		s.seats().EndAndWake(l, seats.CauseRanOut)
 		result.Leases = append(result.Leases, deadline.ID)
 	}
 }

@@ -163,7 +163,7 @@ func (r *progressRun) finishOldest(again bool) bool {
 	}
 	// This also ends borrows, and leases that wait for their home node or their job.
 	if l, runs := r.s.LeaseTable.Get(l.ID); runs {
-		r.s.Seats().EndLease(l, seats.CauseReturned)
+		r.s.Seats().EndLease(l, seats.CauseReturned, seats.ByHolder)
 		if r.freed != nil {
 			r.freed(l.Pool)
 		}

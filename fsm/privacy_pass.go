@@ -361,7 +361,7 @@ func (f *erasurePass) endSeats() {
 		f.matchedRecords = append(f.matchedRecords, record)
 		// End the lease as checked in. Otherwise, in a pool that monitors another license server, licet would assume
 		// that the program still runs there, and keep its seats in a new lease with the same name.
-		f.seats().EndLease(l, seats.CauseReturned)
+		f.seats().EndAndWake(l, seats.CauseReturned)
 	}
 }
 

@@ -71,7 +71,7 @@ func (s *State) standbyRecallCandidates(body *fsmpb.Body) []*seats.Lease {
 func (v *View) forkWithoutLeases(leases []*seats.Lease) *State {
 	s := v.Fork()
 	for _, l := range leases {
-		s.seats().EndLease(l, seats.CauseReturned)
+		s.seats().EndLease(l, seats.CauseReturned, seats.ByHolder)
 	}
 	s.seats().ServeQueues()
 	return s

@@ -135,7 +135,7 @@ func (s *State) shrinkExpiredJob(p *seats.Pool, j *job, limit uint64) uint64 {
 		s.storeLines(j)
 		return count
 	}
-	s.RemoveLease(p, j.Lease, seats.CauseReturned)
+	s.EndLease(j.Lease, seats.CauseReturned, seats.ByHolder)
 	if count > 0 {
 		s.AddExternalLease(p, &seats.Lease{User: j.User, Client: j.Client, HandleHash: j.HandleHash}, lines...)
 	}

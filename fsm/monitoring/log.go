@@ -169,7 +169,7 @@ func (s *State) replayLog(
 		pairShortCheckouts(log, steps, s.jobLogins(p))
 	}
 	for _, l := range unloggedEnding {
-		s.RemoveLease(p, l, seats.CauseReturned)
+		s.EndLease(l, seats.CauseReturned, seats.ByHolder)
 	}
 	s.applyLogSteps(p, status, log, steps)
 	for _, holder := range unloggedBeginning {
@@ -386,7 +386,7 @@ func (r *sessionReplay) begin(holder externalHolder, atMs int64, isShort bool) *
 		}
 		if !isShort && r.endsInLog[existing.ID] {
 			// End the existing lease now, or the seat would count twice until its check-in.
-			r.EndExternalLease(r.pool, existing, atMs)
+			r.EndExternalLease(existing, atMs)
 			r.extraSessions[existing.ID] = alreadyEnded
 		}
 	}
@@ -418,7 +418,7 @@ func (r *sessionReplay) end(l *seats.Lease, atMs int64) {
 		r.extraSessions[l.ID]--
 		return
 	}
-	r.EndExternalLease(r.pool, l, atMs)
+	r.EndExternalLease(l, atMs)
 	key := newUserOnHost(l.User, l.Client)
 	if newest := r.newestLease[key]; newest != nil && newest.ID == l.ID {
 		delete(r.newestLease, key)

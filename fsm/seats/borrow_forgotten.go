@@ -328,7 +328,7 @@ func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
 	mayCountTwice := machineUnknown && !present.isForgotten(l.ID) && present.hasLivePool(l.PoolID)
 	if mayCountTwice || s.endIsRecorded(l) {
 		// Any other cause would count as an early return, which the present usage statistics already include.
-		s.EndLease(l, CauseReplaced)
+		s.EndLease(l, CauseReplaced, ByHolder)
 	}
 }
 

@@ -188,7 +188,7 @@ func (s *State) grant(r *Request) *Lease {
 	if !takesOverLingeringLease {
 		return s.createLease(r, r.seats)
 	}
-	s.RemoveLease(r.pool, r.reusedLease, causeLingerEnded)
+	s.EndLease(r.reusedLease, causeLingerEnded, ByHolder)
 	l := s.createLease(r, r.seats)
 	// The lingering lease may have held more seats than the new one, so offer the rest to the queue.
 	s.WakePool(r.pool)

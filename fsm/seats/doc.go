@@ -28,9 +28,9 @@
 //  7. Offer and claim. When seats come free, step 10 keeps them for the ticket. [State.ClaimOffer] then checks the
 //     conditions that may have changed, deletes the ticket, and calls createLease with the offered seats.
 //  8. Renewal. [State.Renew] checks the handle (leaseOfHolder), and moves the end of the lease.
-//  9. Check-in or expiry. [State.CheckIn] calls releaseLease, which ends the lease or lets it linger. If a lease is
-//     not renewed in time, the Expire command of package fsm calls [State.ExpireLeaseOrTicket]. Both paths lead to
-//     [State.RemoveLease], which frees the seats.
+//  9. Check-in or expiry. [State.CheckIn] ends the lease or lets it linger. If a lease is not renewed in time, the
+//     Expire command of package fsm calls [State.ExpireLeaseOrTicket]. Every end of a lease leads to [State.EndLease],
+//     which frees the seats once no program can be using them.
 //  10. Serving the queues. A command only marks the pools that it changes ([State.MarkPoolChanged]). Afterwards,
 //     package fsm calls [State.FinishCommand], which runs [State.ServeQueues]. While queueScan.nextServable finds a
 //     ticket for which FitSeats has seats, makeOffer keeps them for it. WakePool matters only under earlier rules.
@@ -50,7 +50,7 @@
 //	holding, project                 seats that several leases share
 //	ticket, queue, settle            tickets, their order, and making offers
 //	borrow                           seats for offline use
-//	home_node, withdrawal            home nodes, which extend leases during a network partition
+//	home_node                        home nodes, which extend leases during a network partition
 //	standby                          seats that a node holds, to grant them during a network partition
 //	pool, customer, site             defining pools, what they have of their contracts, and quotas
 //	who                              groups, access rules and limits

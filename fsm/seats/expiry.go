@@ -40,14 +40,15 @@ func (s *State) ExpireLeaseOrTicket(deadline base.LeaseDeadline, done *fsmpb.Exp
 func (s *State) expireDueLease(id uint64, done *fsmpb.Expired) {
 	l, _ := s.LeaseTable.Get(id)
 	switch {
-	case l.Withdrawn(): // ended earlier, but kept its seats because they might still be in use
+	case l.Withdrawn():
 		s.endWithdrawn(l)
-	case l.Lingering: // checked in, but kept its seats for the linger period
-		s.EndLease(l, causeLingerEnded)
+	case l.Lingering:
+		s.EndAndWake(l, causeLingerEnded)
 	case l.Idleness().Warned: // no longer extended, because the program is idle
-		s.reclaimIdle(l)
+		s.EndAndWake(l, causeIdle)
+		s.rememberEnding(l, causeIdle, "")
 	default:
-		s.EndLease(l, CauseRanOut)
+		s.EndAndWake(l, CauseRanOut)
 	}
 	if l.Standby() == nil {
 		done.Leases = append(done.Leases, id)
@@ -133,12 +134,6 @@ func (s *State) needsEndingRecord(l *Lease, cause fsmpb.SeatCause) bool {
 		return s.HasRule(rules.BorrowsSurviveRestores)
 	}
 	return true
-}
-
-// reclaimIdle ends a lease whose program has been idle for too long, and remembers why.
-func (s *State) reclaimIdle(l *Lease) {
-	s.EndLease(l, causeIdle)
-	s.rememberEnding(l, causeIdle, "")
 }
 
 // WhyEnded returns the refusal for a request about a lease that has ended. The refusal includes the reason only if

@@ -49,7 +49,7 @@ func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 // during a network partition, so each may by now have a user whom the state doesn't know.
 func (s *State) forgetStandby() (ranges []*fsmpb.LeaseRange) {
 	for _, l := range slices.Collect(s.standbyLeases()) {
-		s.EndLease(l, CauseReturned)
+		s.EndLease(l, CauseReturned, ByHolder)
 		ranges = append(ranges, &fsmpb.LeaseRange{After: l.ID - 1, Last: l.ID})
 	}
 	if len(ranges) > 0 {
@@ -128,15 +128,11 @@ func (s *State) updateRestoredLease(id uint64, present *Tables) {
 		// because its program may still be running.
 	case !stillExists, current.Lingering && !l.Lingering:
 		// Since the backup, the lease has ended, or it was checked in and now only lingers.
-		s.EndLease(l, CauseReturned)
+		s.EndLease(l, CauseReturned, ByHolder)
 	case current.Withdrawn() && !l.Withdrawn():
 		// The lease was taken from its holder since the backup, but keeps its seats until the nodes or the program that
-		// may still use it confirm the end. Do the same here. tryWithdrawLease returns false if nobody has to confirm.
-		cause := fsmpb.SeatCause(current.HomeNodes.Cause)
-		withdrawn := s.tryWithdrawLease(l, cause)
-		if !withdrawn {
-			s.EndLease(l, cause)
-		}
+		// may still use it confirm the end.
+		s.EndLease(l, fsmpb.SeatCause(current.HomeNodes.Cause), ByOthers)
 	case current.Renewals > l.Renewals:
 		// Each state has its own lease clock, so carry over the remaining time instead of the end.
 		remainingMs := current.EndsMs - present.Now.LeaseMs()

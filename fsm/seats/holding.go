@@ -222,7 +222,7 @@ func (s *State) addSession(r *Request, held SeatCount) *Lease {
 	lingering := s.lingeringInHolding(r.holdingRef.key)
 	l := s.addLease(r, SeatCount{}) // the holding has the seats, so the lease has none
 	if lingering != nil {
-		s.RemoveLease(r.pool, lingering, causeLingerEnded)
+		s.EndLease(lingering, causeLingerEnded, ByHolder)
 	}
 	// Waiting tickets are affected if there is a new holding to join, or less room in an old one. And even a session
 	// that takes no seat can move its holding into or out of one of the pool's limits (rule W3).
@@ -265,7 +265,7 @@ func (s *State) endSharingSession(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	const wantEndedContract = false
 	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), wantEndedContract)
 	s.recordLease(LeaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
-	s.markInvitationsOfLease(p, l, freed)
+	s.markInvitationsOfLease(p, l)
 }
 
 // leaveHolding subtracts a session from a key's newest holding, and closes the holding if that leaves it empty. It

@@ -238,7 +238,7 @@ func (sim *idleSimulation) endSessions(l *Lease) {
 	for _, lease := range list {
 		if _, ok := sim.LeaseTable.Get(lease.ID); ok && sim.leaseBudget > 0 {
 			sim.leaseBudget--
-			sim.EndLease(lease, causeIdle)
+			sim.EndAndWake(lease, causeIdle)
 			sim.ServeQueues()
 		}
 	}

@@ -10,6 +10,30 @@ import (
 // If a pool has a linger time, a lease lingers for that long after its check-in. It keeps its seats for the same user:
 // for one of their queued requests (tickets), or else for their next checkout (rule K3).
 
+// mayLinger reports whether a lease lingers after its check-in. A seat lingers only for a single user.
+func (t *Tables) mayLinger(p *Pool, l *Lease) bool {
+	return p.Linger != 0 && l.Project == "" && l.Standby() == nil && !t.sharesWithOthers(l) && !t.lingerWouldStarve(p)
+}
+
+// linger keeps a lease after its check-in, without what belonged to the running program.
+func (s *State) linger(p *Pool, l *Lease) {
+	next := store.Edit(l)
+	next.Lingering = true
+	next.HandleHash = [HandleHashSize]byte{}
+	next.HomeNodes = nil
+	next.setIdleness(Idleness{})
+	next.SetStatusLines(nil)
+	next.EndsMs = s.Now.LeaseMs() + int64(p.Linger)*1000
+	s.setLastHeard(next)
+	s.ReplaceLease(l, next)
+	s.MarkPoolChanged(p)
+	s.recordLease(LeaseLingers, CauseReturned, next, 0)
+	if wasLastSession := l.Held.Count == 0; wasLastSession {
+		s.markInvitationsOfLease(p, l) // a ticket may now be able to join the seat
+		s.WakePool(p)
+	}
+}
+
 // lingerKey is the index key for a person's lingering leases.
 type lingerKey struct {
 	pool, loginHash uint64
@@ -132,7 +156,7 @@ func (s *State) offerLingeringTo(p *Pool, ticket *Ticket) bool {
 	if lingering == nil || r.joinedHolding != nil {
 		return false
 	}
-	s.RemoveLease(p, lingering, causeLingerEnded)
+	s.EndLease(lingering, causeLingerEnded, ByHolder)
 	s.makeOffer(p, ticket, r.seats)
 	return true
 }

@@ -44,10 +44,10 @@ func (l *Lease) StatusLines() []*fsmpb.LineSeats {
 }
 
 // EndExternalLease removes an external lease that was checked in at the given wall time.
-func (s *State) EndExternalLease(p *Pool, l *Lease, atMs int64) {
-	// While checkedInMs is set, RemoveLease records that time in the audit trail instead of the current one.
+func (s *State) EndExternalLease(l *Lease, atMs int64) {
+	// While checkedInMs is set, EndLease records that time in the audit trail instead of the current one.
 	s.Recorder.checkedInMs = max(atMs, l.SinceMs)
-	s.RemoveLease(p, l, CauseReturned)
+	s.EndLease(l, CauseReturned, ByHolder)
 	s.Recorder.checkedInMs = 0
 }
 

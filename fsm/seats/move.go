@@ -50,7 +50,7 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 	// offline or behind a network partition, its lease is only withdrawn: it is over, but its seats stay taken for now.
 	switch {
 	case occ.lease != nil:
-		s.endOrWithdrawLease(p, occ.lease, done)
+		s.endWithLicense(occ.lease, done)
 	case occ.holding != nil && s.HasRule(rules.SharedSeatsAwaitHomeNodes):
 		// End or withdraw the sessions that don't fit into the person's other holdings.
 		s.recallSessions(p, occ.holding.Key(), done)
@@ -255,7 +255,7 @@ func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 	running := slices.DeleteFunc(s.sessionsOf(key, math.MaxInt), (*Lease).Withdrawn)
 	kept := min(room, uint64(len(running)))
 	for _, l := range running[kept:] {
-		s.endOrWithdrawLease(p, l, done)
+		s.endWithLicense(l, done)
 	}
 	// The newest holding may still be open, because a lease that an isolated node may be extending is only withdrawn,
 	// and keeps its seat for now.

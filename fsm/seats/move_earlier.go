@@ -58,7 +58,7 @@ func (s *State) closeHolding(p *Pool, occ occupant, done *fsmpb.Expired) {
 	s.swapSeats(p, occ.holding, newest)
 	kept := uint64(len(sessions)) - newest.Connections
 	for _, l := range sessions[kept:] {
-		s.RemoveLease(p, l, CausePoolEnded)
+		s.EndLease(l, CausePoolEnded, ByHolder)
 		done.Leases = append(done.Leases, l.ID)
 	}
 }

@@ -160,7 +160,7 @@ func (s *State) endReplacedLeases(r *Request) {
 			// The cause that counts is the one for EndLease.
 			s.rememberEnding(l, CauseReturned, "")
 		}
-		s.EndLease(l, cause)
+		s.EndLease(l, cause, ByHolder)
 	}
 }
 

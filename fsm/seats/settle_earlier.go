@@ -30,6 +30,13 @@ import (
 //
 // The passes overlap. Don't merge or reorder them, because that could change the order of the offers.
 
+// EndAndWake is EndLease for a holder, followed by WakePool.
+func (s *State) EndAndWake(l *Lease, cause fsmpb.SeatCause) {
+	p := s.PoolByID(l.PoolID)
+	s.EndLease(l, cause, ByHolder)
+	s.WakePool(p)
+}
+
 // WakePool offers a pool's free seats to waiting tickets, under earlier rules only.
 func (s *State) WakePool(p *Pool) {
 	if s.HasRule(rules.QueuesAreServedLast) {

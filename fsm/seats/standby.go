@@ -44,7 +44,7 @@ func (s *State) PlanStandby(node string) (keep []*Lease, take []*fsmpb.StandbySe
 	// A seat stays only if the node could take it again now. To find out, release all of them, serve the waiting
 	// requests, and put back each lease for which a seat is still spare.
 	for _, l := range own {
-		s.EndLease(l, CauseReturned)
+		s.EndLease(l, CauseReturned, ByHolder)
 	}
 	s.ServeQueues()
 	for _, l := range own {
@@ -106,7 +106,7 @@ func (s *State) renewOrReleaseStandby(node string, pending map[string]bool, rele
 		case l.Withdrawn():
 			// The lease ends when the node confirms that it has stopped extending it (rule S4).
 		case released[handleHash]:
-			s.EndLease(l, CauseReturned)
+			s.EndLease(l, CauseReturned, ByHolder)
 		case !s.LeaseHasEnded(l):
 			hasHandle := pending[handleHash]
 			s.renewStandby(l, hasHandle)

@@ -145,7 +145,7 @@ func (s *State) storeReportedStandby(request *fsmpb.OutageRequest, old, next *Le
 
 // beginStandbyUse replaces a standby lease with the same lease in use.
 func (s *State) beginStandbyUse(p *Pool, old, next *Lease) {
-	s.RemoveLease(p, old, CauseReplaced)
+	s.EndLease(old, CauseReplaced, ByHolder)
 	s.storeLease(p, next)
 	s.UpdateEndingPools(p)
 	s.recordLease(StandbyGranted, NoCause, next, next.useDelta().used)

@@ -138,12 +138,12 @@ var mutations = []mutation{
 	}},
 	{name: "a lease that ends frees its seats twice", edits: []edit{
 		{
-			"fsm/seats/lease.go", "s.changeUse(p, l.Product, l.useDelta().negative())",
+			"fsm/seats/lease_end.go", "s.changeUse(p, l.Product, l.useDelta().negative())",
 			"s.changeUse(p, l.Product, l.useDelta().negative())\n\t\tif s.UseOf(p).Used >= l.Held.Count {\n\t\t\ts.changeUse(p, l.Product, l.useDelta().negative())\n\t\t}",
 		},
 	}},
 	{name: "a lease that ends frees no seats", edits: []edit{
-		{"fsm/seats/lease.go", "s.changeUse(p, l.Product, l.useDelta().negative())", "_ = p"},
+		{"fsm/seats/lease_end.go", "s.changeUse(p, l.Product, l.useDelta().negative())", "_ = p"},
 	}},
 	{name: "an offer holds no seat", edits: []edit{
 		{"fsm/seats/ticket.go", "delta.offered = delta.used\n", "delta.offered, delta.used = delta.used, 0\n"},
@@ -251,10 +251,7 @@ var mutations = []mutation{
 		{"fsm/seats/home_node.go", "anchors = append(anchors, anchor)", "_ = anchor"},
 	}, test: "load cuts"},
 	{name: "an anchored seat is freed as soon as it is taken away", edits: []edit{
-		{
-			"fsm/seats/withdrawal.go", "cause fsmpb.SeatCause) bool {\n",
-			"cause fsmpb.SeatCause) bool {\n\tif cause != 0 {\n\t\treturn false\n\t}\n",
-		},
+		{"fsm/seats/lease_end.go", "len(l.HomeNodes.GetAnchors()) > 0", "len(l.HomeNodes.GetAnchors()) < 0"},
 	}, test: "load cuts"},
 	{name: "an anchored seat that sessions share is freed with its contract", edits: []edit{
 		{"fsm/seats/move.go", "s.recallSessions(p, occ.holding.Key(), done)", "s.closeHolding(p, occ, done)"},

@@ -1,0 +1,220 @@
+package seats
+
+import (
+	"bytes"
+	"cmp"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+)
+
+// Ender says who ends a lease, and so whether its program may still be running.
+type Ender int
+
+const (
+	// ByHolder means that the program has given up the lease, or that the lease's time is over.
+	ByHolder Ender = iota
+	// ByOthers is anybody else, including the lease's user and the cluster itself.
+	ByOthers
+	// ByForce is an operator who says that the job on the lease's shared resources has stopped.
+	ByForce
+)
+
+// EndLease is the only way to end a lease. It reports whether the lease is gone, or is only withdrawn.
+//
+// A withdrawn lease can't be renewed, but keeps its seats while a program may be using them: until its home nodes
+// confirm that they have stopped extending it (rule S4), the job on its shared resources checks in (rule V8), or its
+// borrow token expires (rule K10). Lease.HomeNodes records every withdrawal, even of a lease without a home node.
+//
+// A lease may be ended again while it is withdrawn, as when an operator revokes a hung job's rig by force.
+func (s *State) EndLease(l *Lease, cause fsmpb.SeatCause, by Ender) (gone bool) {
+	if by == ByForce {
+		l = s.overrideHomeNodes(l)
+	}
+	awaitsHomeNodes := by != ByHolder && len(l.HomeNodes.GetAnchors()) > 0
+	awaitsHolder := by == ByOthers && s.holderKeepsSeats(l, cause)
+	switch {
+	case !awaitsHomeNodes && !awaitsHolder:
+		s.removeLease(l, cause)
+		return true
+	case !l.Withdrawn():
+		s.withdraw(l, cause, awaitsHolder)
+	case l.HomeNodes.AwaitsHolder && !awaitsHolder:
+		next := store.Edit(l)
+		next.HomeNodes = store.Clone(l.HomeNodes)
+		next.HomeNodes.AwaitsHolder = false
+		s.ReplaceLease(l, next)
+	}
+	return false
+}
+
+// holderKeepsSeats reports whether the seats of a lease that others have ended must wait for its holder.
+func (t *Tables) holderKeepsSeats(l *Lease, cause fsmpb.SeatCause) bool {
+	if l.Borrow {
+		// The token works offline until it expires. Only a return, a revocation or deleting the pool overrides that.
+		licenseEnded := cause == CausePoolEnded && !t.PoolByID(l.PoolID).Deleting
+		return licenseEnded && t.HasRule(rules.BorrowsCountUntilTheyEnd) && t.isLiveBorrow(l)
+	}
+	if len(l.ResourceNumbers()) == 0 || l.Lingering || !t.HasRule(rules.ResourcesAwaitHolders) {
+		return false
+	}
+	awaitsOnlyHomeNodes := l.Withdrawn() && !l.HomeNodes.AwaitsHolder
+	return t.Now.LeaseMs() < l.EndsMs && !awaitsOnlyHomeNodes
+}
+
+// removeLease deletes a lease and frees its seats. Only EndLease knows whether that is safe.
+func (s *State) removeLease(l *Lease, cause fsmpb.SeatCause) {
+	p := s.PoolByID(l.PoolID)
+	s.preferFreeingEndedSeats(p, l)
+	s.LeaseTable.Delete(&s.Checksum, l.ID)
+	s.indexLease(store.Remove, l)
+	s.MarkPoolChanged(p)
+	if l.Held.Count == 0 {
+		s.endSharingSession(p, l, cause)
+	} else {
+		s.changeUse(p, l.Product, l.useDelta().negative())
+		if l.Borrow && cause != CauseReplaced {
+			s.meterReturn(l)
+		}
+		s.recordLease(LeaseEnded, cause, l, l.Held.freedDelta().used)
+	}
+	if p.Monitoring != nil {
+		s.keepLinesAsExternal(p, l, cause) // the program may still have its seats on the monitored server
+	}
+	s.recheckEndingPool(p)
+}
+
+// Withdrawn reports whether a lease has ended for its holder, but still keeps its seats (rule S4).
+func (l *Lease) Withdrawn() bool { return l.HomeNodes != nil && l.HomeNodes.Withdrawn != 0 }
+
+func (s *State) withdraw(l *Lease, cause fsmpb.SeatCause, awaitsHolder bool) {
+	next := store.Edit(l)
+	next.HomeNodes = &fsmpb.Anchorage{
+		Anchors:      l.HomeNodes.GetAnchors(),
+		Withdrawn:    s.LastIndex, // the index of the current log entry, which is never 0
+		Cause:        int32(cause),
+		AwaitsHolder: awaitsHolder,
+	}
+	// A withdrawn lease has a different key in this index.
+	s.leasesByPool.Keys.Delete(l.poolKey())
+	s.leasesByPool.Keys.Set(next.poolKey())
+	s.ReplaceLease(l, next)
+	s.recordLease(LeaseWithdrawn, cause, next, 0)
+	if s.HasRule(rules.EndingFollowsWithdrawals) {
+		// If the pool has ended, this may have been the last lease that it had to end.
+		s.recheckEndingPool(s.PoolByID(l.PoolID))
+	}
+}
+
+// endWithdrawn ends a withdrawn lease whose program can't be running any more.
+func (s *State) endWithdrawn(l *Lease) {
+	p := s.PoolByID(l.PoolID)
+	s.EndLease(l, fsmpb.SeatCause(l.HomeNodes.Cause), ByHolder)
+	if p.Deleting {
+		// With a limit of 0, DrainPool ends nothing, but removes the pool if this was its last lease.
+		s.DrainPool(p, new(fsmpb.Expired), 0)
+	} else {
+		s.WakeContracts(p.Contracts()...)
+	}
+}
+
+// awaitedUntilMs returns the wall time until which a withdrawn lease waits for its holder, or 0.
+func (t *Tables) awaitedUntilMs(l *Lease) int64 {
+	if !l.HomeNodes.AwaitsHolder {
+		return 0
+	}
+	return t.wallEndMs(l)
+}
+
+// AwaitedHomeNode describes the home node that a withdrawn lease is waiting for. It returns nil for any other lease.
+func (t *Tables) AwaitedHomeNode(id uint64) *fsmpb.AnchorStatus {
+	if l, ok := t.LeaseTable.Get(id); ok && l.Withdrawn() {
+		return t.homeNodeStatus(t.PoolByID(l.PoolID), l)
+	}
+	return nil
+}
+
+// CheckIn releases a lease (rule K3). It also succeeds if the lease has already ended.
+func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
+	l, refusal := s.leaseOfHolder(cmd.Lease, cmd.Holder)
+	switch {
+	case !cmd.ByPerson && s.isResumedAfter(cmd.Lease, cmd.Holder, cmd.Resumption):
+		return alreadyEndedResult(cmd.Lease), nil
+	case refusal.GetCode() == string(refusals.LeaseEnded):
+		// Only the program's own check-in shows that it has stopped using the seats of a withdrawn lease.
+		stored, ok := s.LeaseTable.Get(cmd.Lease)
+		if ok && stored.Withdrawn() && !stored.Borrow && !cmd.ByPerson && bytes.Equal(stored.HandleHash[:], cmd.Holder) {
+			s.endWithdrawn(stored)
+		}
+		return alreadyEndedResult(cmd.Lease), nil
+	case refusal != nil:
+		// If only a monitored server can end the lease, report that instead of a wrong handle.
+		stored, _ := s.LeaseTable.Get(cmd.Lease)
+		return nil, cmp.Or(s.externalLeaseRefusal(stored), refusal)
+	case l.Borrow:
+		return nil, refusals.New(refusals.BorrowTokenNeeded, "lease", l.ID)
+	}
+	if cmd.ByPerson && (l.HomeNodes != nil || s.holderKeepsSeats(l, CauseReturned)) {
+		return s.endForCaller(l, CauseReturned, ByOthers), nil
+	}
+	p := s.PoolByID(l.PoolID)
+	switch {
+	case l.Idleness().Warned:
+		result := s.endForCaller(l, causeIdle, ByHolder)
+		s.rememberEnding(l, causeIdle, "")
+		return result, nil
+	case s.mayLinger(p, l):
+		s.linger(p, l)
+		return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: l.ID}}, nil
+	}
+	return s.endForCaller(l, CauseReturned, ByHolder), nil
+}
+
+// Revoke ends a lease without its handle (rule K6).
+func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
+	if err := plain.CheckOptional(plain.CheckLine, "reason", cmd.Reason); err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	l, ok := s.LeaseTable.Get(cmd.Lease)
+	if !ok {
+		_, refusal := s.FindLease(cmd.Lease)
+		return nil, refusal
+	}
+	// Only a monitored server can end the leases that it granted, and a vendor may forbid ending a borrow early.
+	if refusal := cmp.Or(s.externalLeaseRefusal(l), s.returnRefusal(l)); refusal != nil {
+		return nil, refusal
+	}
+	by := ByOthers
+	if cmd.Force {
+		by = ByForce
+	}
+	result := s.endForCaller(l, CauseRevoked, by)
+	s.rememberEnding(l, CauseRevoked, cmd.Reason)
+	return result, nil
+}
+
+// endForCaller ends a lease, and returns a result that says what keeps its seats in use, if anything does.
+func (s *State) endForCaller(l *Lease, cause fsmpb.SeatCause, by Ender) fsmpb.Result {
+	p := s.PoolByID(l.PoolID)
+	ended := &fsmpb.LeaseEnded{Lease: l.ID, Kept: s.othersKeepSeats(l)}
+	if s.EndLease(l, cause, by) {
+		s.WakePool(p)
+	} else {
+		withdrawn, _ := s.LeaseTable.Get(l.ID)
+		ended.Anchor = s.homeNodeStatus(p, withdrawn)
+		ended.HeldUntilMs = s.awaitedUntilMs(withdrawn)
+	}
+	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: ended}
+}
+
+// othersKeepSeats reports whether other leases of a person or host go on using a lease's seats after its end.
+func (t *Tables) othersKeepSeats(l *Lease) bool {
+	return l.session != nil && l.session.holdingKey != "" && t.Holding(l.session.holdingKey).Connections > 1
+}
+
+func alreadyEndedResult(lease uint64) fsmpb.Result {
+	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: lease, Already: true}}
+}
