@@ -8841,7 +8841,7 @@ components:
       description: An event that affected a lease, a ticket or a request for seats.
       required: [event, pool, product, user, client]
       properties:
-        event: {type: string, description: "What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). A monitored server's log adds `denial_seen`, `queueing_seen` and `dequeueing_seen`. A node that was isolated adds `standby_granted` and `outage_denial`. Later versions may add other values."}
+        event: {type: string, description: "What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). `borrow_shared` and `borrow_unshared` say that running programs have begun or ceased to share a borrowed seat. A monitored server's log adds `denial_seen`, `queueing_seen` and `dequeueing_seen`. A node that was isolated adds `standby_granted` and `outage_denial`. Later versions may add other values."}
         cause: {type: string, description: "Why the lease or ticket ended: `returned`, `revoked`, `idle`, `ran_out`, `lingered`, `replaced`, `pool_ended`, `impossible` or `claimed`. For a denial, the error code.", x-go-type-skip-optional-pointer: true}
         seats: {type: integer, format: int64, description: "The change in the number of the product's seats in use, including offered seats.", x-go-type-skip-optional-pointer: true}
         lease: {type: integer, format: uint64, minimum: 1, x-go-type-skip-optional-pointer: true}
@@ -10412,6 +10412,11 @@ components:
         signed_validity: {type: string, description: "Signed documents to store with a borrowed seat's token, separated by a space. They are the seat's `validity`, if you sent `Licet-Proof-Version: 2`, and its machine lock, if the seat is `locked`.", x-go-type-skip-optional-pointer: true}
         locked: {type: boolean, description: True if the borrowed seat works only on the machine that borrowed it (rule K12)., x-go-type-skip-optional-pointer: true}
         replaced: {type: integer, format: uint64, minimum: 1, description: "The id of an earlier borrowed seat that this lease replaced without its handle (rules K11, K13). Only returned by the checkout.", x-go-type-skip-optional-pointer: true}
+        shared_with:
+          type: array
+          items: {type: integer, format: uint64}
+          description: For a running program's lease, the id of the borrowed seat that it shares (rule H4). For a borrowed seat whose contract limits `sessions`, the ids of those leases, which count towards that limit.
+          x-go-type-skip-optional-pointer: true
         moved: {type: boolean, description: True if the lease in `replaced` was on another machine., x-go-type-skip-optional-pointer: true}
         moved_from: {type: string, description: The host name of the machine that gave up its seat., x-go-type-skip-optional-pointer: true}
         other_machines: {type: string, description: "The other machines that a move without `move_from` could have chosen, separated by commas.", x-go-type-skip-optional-pointer: true}

@@ -18,12 +18,13 @@ import (
 
 // anchors looks at each lease that is gone, whichever way it went.
 func (x *mixedStep) anchors() string {
-	if x.body.GetCompleteRestoration() != nil || x.body.GetDeclareDark() != nil || x.body.GetCheckout().GetReplaces() != nil {
+	if x.body.GetCompleteRestoration() != nil || x.body.GetDeclareDark() != nil {
 		return ""
 	}
 	c, now := x.body.GetExpire().GetConfirmed(), x.now.Now.LeaseMs()
 	for _, l := range x.was.LeaseTable.Rows.Values() {
-		if _, kept := x.now.LeaseTable.Get(l.ID); kept || x.body.GetCheckIn().GetLease() == l.ID {
+		presented := x.body.GetCheckIn().GetLease() == l.ID || x.body.GetCheckout().GetReplaces().GetLease() == l.ID
+		if _, kept := x.now.LeaseTable.Get(l.ID); kept || presented {
 			continue
 		}
 		isHolder := func(h []byte) bool { return string(h) == string(l.HandleHash[:]) }

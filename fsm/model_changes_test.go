@@ -73,6 +73,8 @@ func (b seatBook) follow(c *fsmpb.SeatChange) bool {
 	case seats.OfferWithdrawn:
 		b.holders[key] = as(false)
 		return was == as(true)
+	case fsmpb.SeatEvent_SEAT_EVENT_BORROW_SHARED, fsmpb.SeatEvent_SEAT_EVENT_BORROW_UNSHARED:
+		return was == as(false)
 	case seats.LeaseEnded, seats.TicketEnded:
 		delete(b.holders, key)
 		return c.Cause != seats.NoCause && (was == as(false) || was == as(true))

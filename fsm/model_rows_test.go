@@ -29,14 +29,25 @@ func rowsOut(v *fsm.View) (list []seatsOfRow) {
 			})
 		}
 	}
-	for _, l := range v.LeaseTable.Rows.Values() {
-		if l.Held.Count > 0 {
-			add(fmt.Sprint("lease ", l.ID), l.Pool, l.Product, l.Held, []*seats.Lease{l}, nil)
-		}
+	sessionsOf := func(h *seats.Holding) []*seats.Lease {
+		return slices.DeleteFunc(v.LeaseTable.Rows.Values(), func(l *seats.Lease) bool { return l.HoldingKey() != h.Key() })
 	}
-	for _, h := range v.HoldingTable.Rows.Values() {
-		add(h.Key(), h.Pool, h.Product, h.Held, slices.DeleteFunc(v.LeaseTable.Rows.Values(),
-			func(l *seats.Lease) bool { return l.HoldingKey() != h.Key() }), nil)
+	holdings := v.HoldingTable.Rows.Values()
+	for _, l := range v.LeaseTable.Rows.Values() {
+		if l.Held.Count == 0 {
+			continue
+		}
+		row, leases := fmt.Sprint("lease ", l.ID), []*seats.Lease{l}
+		if i := slices.IndexFunc(holdings, func(h *seats.Holding) bool { return h.Borrow == l.ID }); i >= 0 {
+			// The row keeps its name when the sessions outlast the borrow.
+			row, leases = holdings[i].Key(), append(leases, sessionsOf(holdings[i])...)
+		}
+		add(row, l.Pool, l.Product, l.Held, leases, nil)
+	}
+	for _, h := range holdings {
+		if h.Borrow == 0 {
+			add(h.Key(), h.Pool, h.Product, h.Held, sessionsOf(h), nil)
+		}
 	}
 	for _, t := range v.TicketTable.Rows.Values() {
 		if t.Held.Count > 0 {

@@ -35,6 +35,7 @@ var mixedRules = []struct {
 	{"Q2, K3: no ticket waits for what its request would get", (*mixedStep).waiting},
 	{"U2: a ticket says how many units it waits for", (*mixedStep).ticketUnits},
 	{"K9: a checkout ends the lease that it replaces, unless it is refused", (*mixedStep).replaced},
+	{"H4: a borrow ends no other program, and every program has a seat", (*mixedStep).sharers},
 	{"P9: free seats can be had", (*mixedStep).free},
 	{"W1: a login and its address share a seat", (*mixedStep).people},
 	{"D4: an expiry comes to an end", (*mixedStep).rests},
@@ -53,7 +54,7 @@ var mixedRules = []struct {
 var mixedMilestones = []string{
 	"borne by two", "borne by two, in units", "moved at an end", "moved by a renewal", "moved by a change of the pool", "cost changed",
 	"ended with its contract", "contract_in_use", "passed a ticket", "seat for a new release", "replaced",
-	"served among later jobs",
+	"served among later jobs", "shared a borrow", "outlasted a borrow",
 }
 
 // mixedStep is one command, with the state before and after it.
@@ -540,6 +541,27 @@ func (x *mixedStep) replaced() string {
 		return fmt.Sprintf("lease %d is there: %t", id, stays)
 	case next != nil && old.Borrow && next.Lease.EndsMs < old.EndsMs:
 		return fmt.Sprintf("lease %d would have lasted longer", id)
+	}
+	return ""
+}
+
+func (x *mixedStep) sharers() string {
+	for _, c := range x.outcome.SeatChanges {
+		x.reached("shared a borrow", c.Event == fsmpb.SeatEvent_SEAT_EVENT_BORROW_SHARED)
+		x.reached("outlasted a borrow", c.Event == fsmpb.SeatEvent_SEAT_EVENT_BORROW_UNSHARED)
+	}
+	ask := x.body.GetCheckout()
+	for _, l := range x.was.LeaseTable.Rows.Values() {
+		_, stays := x.now.LeaseTable.Get(l.ID)
+		if ask.GetBorrowDays() > 0 && !stays && !l.Borrow && !l.Lingering && l.ID != ask.Replaces.GetLease() {
+			return fmt.Sprintf("lease %d is gone", l.ID)
+		}
+	}
+	for _, l := range x.now.LeaseTable.Rows.Values() {
+		hasSeats := func(row seatsOfRow) bool { return slices.Contains(row.leases, l) && row.all >= l.Count() }
+		if !slices.ContainsFunc(x.after, hasSeats) {
+			return fmt.Sprintf("lease %d has no seat", l.ID)
+		}
 	}
 	return ""
 }

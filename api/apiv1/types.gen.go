@@ -1400,7 +1400,7 @@ type AuditSeat struct {
 	Client     string `json:"client"`
 	CostCentre string `json:"cost_centre,omitempty"`
 
-	// Event What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). A monitored server's log adds `denial_seen`, `queueing_seen` and `dequeueing_seen`. A node that was isolated adds `standby_granted` and `outage_denial`. Later versions may add other values.
+	// Event What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). `borrow_shared` and `borrow_unshared` say that running programs have begun or ceased to share a borrowed seat. A monitored server's log adds `denial_seen`, `queueing_seen` and `dequeueing_seen`. A node that was isolated adds `standby_granted` and `outage_denial`. Later versions may add other values.
 	Event string `json:"event"`
 
 	// LastHeard For a lease that ended, when its holder last contacted the cluster.
@@ -2864,6 +2864,9 @@ type Lease struct {
 
 	// SeatNumbers In a resource pool, the numbers of the resources that the lease holds (rule V5).
 	SeatNumbers *[]uint32 `json:"seat_numbers,omitempty"`
+
+	// SharedWith For a running program's lease, the id of the borrowed seat that it shares (rule H4). For a borrowed seat whose contract limits `sessions`, the ids of those leases, which count towards that limit.
+	SharedWith []uint64 `json:"shared_with,omitempty"`
 
 	// SignedValidity Signed documents to store with a borrowed seat's token, separated by a space. They are the seat's `validity`, if you sent `Licet-Proof-Version: 2`, and its machine lock, if the seat is `locked`.
 	SignedValidity string `json:"signed_validity,omitempty"`

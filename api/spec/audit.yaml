@@ -361,6 +361,7 @@ schemas:
         description: >-
           What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`,
           `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial).
+          `borrow_shared` and `borrow_unshared` say that running programs have begun or ceased to share a borrowed seat.
           A monitored server's log adds `denial_seen`, `queueing_seen` and `dequeueing_seen`.
           A node that was isolated adds `standby_granted` and `outage_denial`. Later versions may add other values.
       cause:

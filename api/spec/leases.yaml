@@ -286,6 +286,12 @@ schemas:
         description: >-
           The id of an earlier borrowed seat that this lease replaced without its handle (rules K11, K13). Only returned
           by the checkout.
+      shared_with:
+        type: array
+        items: {type: integer, format: uint64}
+        description: >-
+          For a running program's lease, the id of the borrowed seat that it shares (rule H4). For a borrowed seat whose
+          contract limits `sessions`, the ids of those leases, which count towards that limit.
       moved: {type: boolean, description: "True if the lease in `replaced` was on another machine."}
       moved_from: {type: string, description: The host name of the machine that gave up its seat.}
       other_machines: {type: string,

@@ -949,6 +949,8 @@ type LeaseStatus struct {
 	// machine (rules K11, K13).
 	Replaced uint64 `protobuf:"varint,5,opt,name=replaced,proto3" json:"replaced,omitempty"`
 	Moved    bool   `protobuf:"varint,6,opt,name=moved,proto3" json:"moved,omitempty"`
+	// For a session, the borrow that it shares. For a borrow, its sessions, if their number is limited (rule H4).
+	SharedWith []uint64 `protobuf:"varint,7,rep,packed,name=shared_with,json=sharedWith,proto3" json:"shared_with,omitempty"`
 	// True if the lease was just granted and the vendor has values for its product (rule C8), or if it was
 	// renewed and its seats have moved.
 	HasValues bool `protobuf:"varint,30,opt,name=has_values,json=hasValues,proto3" json:"has_values,omitempty"`
@@ -1030,6 +1032,13 @@ func (x *LeaseStatus) GetMoved() bool {
 		return x.Moved
 	}
 	return false
+}
+
+func (x *LeaseStatus) GetSharedWith() []uint64 {
+	if x != nil {
+		return x.SharedWith
+	}
+	return nil
 }
 
 func (x *LeaseStatus) GetHasValues() bool {
@@ -1636,10 +1645,12 @@ type ProjectRecord struct {
 	Reserved    uint64 `protobuf:"varint,6,opt,name=reserved,proto3" json:"reserved,omitempty"`
 	Reservation string `protobuf:"bytes,7,opt,name=reservation,proto3" json:"reservation,omitempty"`
 	// In place of a project: whose seats these are, how many, and which of that owner's holdings.
-	User          string  `protobuf:"bytes,40,opt,name=user,proto3" json:"user,omitempty"`
-	Machine       string  `protobuf:"bytes,41,opt,name=machine,proto3" json:"machine,omitempty"`
-	Count         uint64  `protobuf:"varint,42,opt,name=count,proto3" json:"count,omitempty"`
-	Number        uint64  `protobuf:"varint,43,opt,name=number,proto3" json:"number,omitempty"`
+	User    string `protobuf:"bytes,40,opt,name=user,proto3" json:"user,omitempty"`
+	Machine string `protobuf:"bytes,41,opt,name=machine,proto3" json:"machine,omitempty"`
+	Count   uint64 `protobuf:"varint,42,opt,name=count,proto3" json:"count,omitempty"`
+	Number  uint64 `protobuf:"varint,43,opt,name=number,proto3" json:"number,omitempty"`
+	// The borrow whose seats the sessions share, or 0 if they have their own (rule H4).
+	Borrow        uint64  `protobuf:"varint,44,opt,name=borrow,proto3" json:"borrow,omitempty"`
 	Charge        *Charge `protobuf:"bytes,50,opt,name=charge,proto3" json:"charge,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1748,6 +1759,13 @@ func (x *ProjectRecord) GetCount() uint64 {
 func (x *ProjectRecord) GetNumber() uint64 {
 	if x != nil {
 		return x.Number
+	}
+	return 0
+}
+
+func (x *ProjectRecord) GetBorrow() uint64 {
+	if x != nil {
+		return x.Borrow
 	}
 	return 0
 }
@@ -2009,7 +2027,7 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\aproject\x18\x02 \x01(\tR\aproject\x12\x18\n" +
 	"\aproduct\x18\x03 \x01(\tR\aproduct\x12\x14\n" +
 	"\x05lease\x18\x04 \x01(\x04R\x05lease\x12\x16\n" +
-	"\x06holder\x18\x05 \x01(\fR\x06holder\"\xb4\x02\n" +
+	"\x06holder\x18\x05 \x01(\fR\x06holder\"\xd5\x02\n" +
 	"\vLeaseStatus\x12/\n" +
 	"\x05lease\x18\x01 \x01(\v2\x19.licet.fsm.v1.LeaseRecordR\x05lease\x12\x17\n" +
 	"\aends_ms\x18\x02 \x01(\x03R\x06endsMs\x12\x1d\n" +
@@ -2017,7 +2035,9 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"seat_names\x18\x03 \x03(\tR\tseatNames\x12\x18\n" +
 	"\awatched\x18\x04 \x01(\bR\awatched\x12\x1a\n" +
 	"\breplaced\x18\x05 \x01(\x04R\breplaced\x12\x14\n" +
-	"\x05moved\x18\x06 \x01(\bR\x05moved\x12\x1d\n" +
+	"\x05moved\x18\x06 \x01(\bR\x05moved\x12\x1f\n" +
+	"\vshared_with\x18\a \x03(\x04R\n" +
+	"sharedWith\x12\x1d\n" +
 	"\n" +
 	"has_values\x18\x1e \x01(\bR\thasValues\x12\x1d\n" +
 	"\n" +
@@ -2086,7 +2106,7 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1f\n" +
 	"\vrecalled_ms\x18\x02 \x01(\x03R\n" +
 	"recalledMs\x12\x1c\n" +
-	"\tabandoned\x18\x03 \x01(\bR\tabandoned\"\xdc\x02\n" +
+	"\tabandoned\x18\x03 \x01(\bR\tabandoned\"\xf4\x02\n" +
 	"\rProjectRecord\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aproject\x18\x02 \x01(\tR\aproject\x12\x18\n" +
@@ -2098,7 +2118,8 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x04user\x18( \x01(\tR\x04user\x12\x18\n" +
 	"\amachine\x18) \x01(\tR\amachine\x12\x14\n" +
 	"\x05count\x18* \x01(\x04R\x05count\x12\x16\n" +
-	"\x06number\x18+ \x01(\x04R\x06number\x12,\n" +
+	"\x06number\x18+ \x01(\x04R\x06number\x12\x16\n" +
+	"\x06borrow\x18, \x01(\x04R\x06borrow\x12,\n" +
 	"\x06charge\x182 \x01(\v2\x14.licet.fsm.v1.ChargeR\x06charge\"F\n" +
 	"\rProjectStatus\x125\n" +
 	"\aproject\x18\x01 \x01(\v2\x1b.licet.fsm.v1.ProjectRecordR\aproject\"\xfa\x01\n" +

@@ -54,6 +54,10 @@ const (
 	// An isolated node has granted a standby seat, or denied a request, at since_ms (rule S10).
 	SeatEvent_SEAT_EVENT_STANDBY_GRANTED SeatEvent = 27
 	SeatEvent_SEAT_EVENT_OUTAGE_DENIAL   SeatEvent = 28
+	// The sessions of a shared seat have begun to share a borrow, or have seats of their own again (rule H4). Seats is
+	// the difference.
+	SeatEvent_SEAT_EVENT_BORROW_SHARED   SeatEvent = 29
+	SeatEvent_SEAT_EVENT_BORROW_UNSHARED SeatEvent = 30
 )
 
 // Enum value maps for SeatEvent.
@@ -77,6 +81,8 @@ var (
 		26: "SEAT_EVENT_DEQUEUEING_SEEN",
 		27: "SEAT_EVENT_STANDBY_GRANTED",
 		28: "SEAT_EVENT_OUTAGE_DENIAL",
+		29: "SEAT_EVENT_BORROW_SHARED",
+		30: "SEAT_EVENT_BORROW_UNSHARED",
 	}
 	SeatEvent_value = map[string]int32{
 		"SEAT_EVENT_UNSPECIFIED":       0,
@@ -97,6 +103,8 @@ var (
 		"SEAT_EVENT_DEQUEUEING_SEEN":   26,
 		"SEAT_EVENT_STANDBY_GRANTED":   27,
 		"SEAT_EVENT_OUTAGE_DENIAL":     28,
+		"SEAT_EVENT_BORROW_SHARED":     29,
+		"SEAT_EVENT_BORROW_UNSHARED":   30,
 	}
 )
 
@@ -404,7 +412,7 @@ const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\bheard_ms\x18\r \x01(\x03R\aheardMs\x12\x14\n" +
 	"\x05lacks\x18\x0e \x01(\tR\x05lacks\x12\x14\n" +
 	"\x05asked\x18\x0f \x01(\x04R\x05asked\x12&\n" +
-	"\x0fearlier_seat_ms\x18\x10 \x01(\x04R\rearlierSeatMs*\xa1\x04\n" +
+	"\x0fearlier_seat_ms\x18\x10 \x01(\x04R\rearlierSeatMs*\xdf\x04\n" +
 	"\tSeatEvent\x12\x1a\n" +
 	"\x16SEAT_EVENT_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SEAT_EVENT_LEASE_BEGAN\x10\x01\x12\x1c\n" +
@@ -423,7 +431,9 @@ const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\x18SEAT_EVENT_QUEUEING_SEEN\x10\x19\x12\x1e\n" +
 	"\x1aSEAT_EVENT_DEQUEUEING_SEEN\x10\x1a\x12\x1e\n" +
 	"\x1aSEAT_EVENT_STANDBY_GRANTED\x10\x1b\x12\x1c\n" +
-	"\x18SEAT_EVENT_OUTAGE_DENIAL\x10\x1c*\x85\x02\n" +
+	"\x18SEAT_EVENT_OUTAGE_DENIAL\x10\x1c\x12\x1c\n" +
+	"\x18SEAT_EVENT_BORROW_SHARED\x10\x1d\x12\x1e\n" +
+	"\x1aSEAT_EVENT_BORROW_UNSHARED\x10\x1e*\x85\x02\n" +
 	"\tSeatCause\x12\x1a\n" +
 	"\x16SEAT_CAUSE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13SEAT_CAUSE_RETURNED\x10\x01\x12\x16\n" +

@@ -345,3 +345,7 @@ const BlocksHoldAtRenewals Change = Revision8
 // LeasesFollowResumptions records the latest resumption of a lease. The handles of earlier programs can then no longer
 // renew, check in or replace it (S7).
 const LeasesFollowResumptions Change = Revision8
+
+// SessionsShareBorrows lets the other sessions of a shared seat keep running when a borrow replaces one of them. Under
+// earlier rules, the borrow ended them all (H4).
+const SessionsShareBorrows Change = Revision8

@@ -370,8 +370,7 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 	if l.Borrow {
 		s.rememberEnding(l, CauseReturned, "") // so that a restore doesn't bring the borrow back
 	}
-	s.EndAndWake(l, CauseReturned)
-	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: l.ID}}, nil
+	return s.endForCaller(l, CauseReturned, ByHolder), nil
 }
 
 // returnPolicyOf returns the strictest rule on early returns among the contracts of a borrow.

@@ -30,6 +30,8 @@ const (
 	OfferWithdrawn   = fsmpb.SeatEvent_SEAT_EVENT_OFFER_WITHDRAWN
 	TicketEnded      = fsmpb.SeatEvent_SEAT_EVENT_TICKET_ENDED
 	TicketMoved      = fsmpb.SeatEvent_SEAT_EVENT_TICKET_MOVED
+	borrowShared     = fsmpb.SeatEvent_SEAT_EVENT_BORROW_SHARED
+	borrowUnshared   = fsmpb.SeatEvent_SEAT_EVENT_BORROW_UNSHARED
 	CostChanged      = fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED
 	ProjectConverted = fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED
 

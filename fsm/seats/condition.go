@@ -50,6 +50,8 @@ type Request struct {
 	reusedLease *Lease
 	// replacedLeases holds the leases that end when the new one begins (rule K9).
 	replacedLeases []*Lease
+	// sharers is the holding whose other sessions are to share the requested borrow (rule H4), or nil.
+	sharers *Holding
 	// replacedInOtherPool is the first replaced lease if that is in another pool. Its seats count as free in its
 	// contracts.
 	replacedInOtherPool *Lease

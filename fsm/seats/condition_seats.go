@@ -66,7 +66,7 @@ func (r *Request) chooseFreeSeats() *fsmpb.Refusal {
 	r.adoptLingeringLease() // sets r.reusedLease to any lingering lease, so that findSeats sees its seats as free
 	shortage := r.findSeats(nil)
 	if shortage == nil {
-		return r.coverReplacedBorrow()
+		return cmp.Or(r.coverReplacedBorrow(), r.checkSharers())
 	}
 	return r.shortageRefusal(shortage)
 }
@@ -147,7 +147,7 @@ func (r *Request) yieldToQueue() *fsmpb.Refusal {
 	}
 	if r.Tables.HasRule(rules.BorrowsCountUntilTheyEnd) {
 		// To leave the tickets their seats, yieldToTickets may have moved r.seats to other contracts, so check again.
-		return r.coverReplacedBorrow()
+		return cmp.Or(r.coverReplacedBorrow(), r.checkSharers())
 	}
 	return nil
 }
@@ -257,8 +257,12 @@ func (r *Request) countReusedSeats(d store.Direction) {
 	if reused.Borrow {
 		r.Tables.indexBorrow(d, reused)
 	}
-	// The other replaced leases share the seat that addUse has just handled, but each has its own entry in the limits.
-	for _, l := range r.replacedLeases {
+	// The other sessions share the seat that addUse has just handled, but each has its own entry in the limits.
+	sessions := r.replacedLeases
+	if r.sharers != nil && len(r.pool.Limits) > 0 {
+		sessions = r.Tables.leasesOf(holdingOccupant(r.sharers))
+	}
+	for _, l := range sessions {
 		if l != reused {
 			r.Tables.tallyLease(d, l)
 		}

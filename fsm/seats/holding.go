@@ -38,7 +38,9 @@ type Holding struct {
 	seatsPerSession uint64
 	// Number is the holding's position among those of its key, from 0. The last holding has the highest.
 	Number uint64
+	// Held is empty while the sessions share the seats of the borrow whose id is in Borrow (rule H4).
 	Held   SeatCount
+	Borrow uint64
 	store.Hashed
 }
 
@@ -62,15 +64,19 @@ func (x *Holding) Proto() *fsmpb.ProjectRecord {
 		Count:       x.seatsPerSession,
 		Number:      x.Number,
 		Charge:      x.Held.Charge,
+		Borrow:      x.Borrow,
 	}
 }
 
 func holdingFromProto(r *fsmpb.ProjectRecord) *Holding {
-	return &Holding{
+	x := &Holding{
 		Pool: r.Pool, Project: r.Project, Product: r.Product, Connections: r.Connections, SinceMs: r.SinceMs,
-		User: r.User, Machine: r.Machine, seatsPerSession: r.Count, Number: r.Number,
-		Held: newSeatCount(max(r.Count, 1), r.Reserved, r.Reservation, r.Charge),
+		User: r.User, Machine: r.Machine, seatsPerSession: r.Count, Number: r.Number, Borrow: r.Borrow,
 	}
+	if x.Borrow == 0 {
+		x.Held = newSeatCount(max(r.Count, 1), r.Reserved, r.Reservation, r.Charge)
+	}
+	return x
 }
 
 // projectKey is the key of a project's holding. A pool's projects sort before its other holdings.
@@ -122,6 +128,12 @@ func (s *State) setHolding(holding *Holding) {
 	if old == nil && holding.Project != "" {
 		s.OpenProjects++
 	}
+	if old != nil && old.Borrow != 0 {
+		s.sharedBorrows.Delete(old.Borrow)
+	}
+	if holding.Borrow != 0 {
+		s.sharedBorrows.Set(holding.Borrow, holding.Key())
+	}
 }
 
 // The functions below matter in pools with several contracts (MoreContracts). Each seat is charged to the contract that
@@ -139,6 +151,9 @@ func (t *Tables) HoldingsOf(key string) []*Holding {
 
 // mayJoinHolding reports whether the contracts of an open holding let a request share its seats. open may be nil.
 func (t *Tables) mayJoinHolding(p *Pool, open *Holding, ask *fsmpb.Checkout) bool {
+	if borrow := t.borrowUnder(open); borrow != nil {
+		return t.mayJoinBorrow(p, borrow, ask)
+	}
 	switch {
 	case open == nil || len(p.MoreContracts) == 0:
 		return true
@@ -158,6 +173,12 @@ func (t *Tables) mayJoinHolding(p *Pool, open *Holding, ask *fsmpb.Checkout) boo
 func (t *Tables) chargeAllowsSessions(p *Pool, newSeats SeatCount, mover occupant) bool {
 	if len(p.MoreContracts) == 0 {
 		return true
+	}
+	if mover.lease != nil {
+		sharers := t.holdingOn(mover.lease)
+		if sharers != nil && !t.chargeAllowsSessions(p, newSeats, holdingOccupant(sharers)) {
+			return false
+		}
 	}
 	// Check every lease, because the one with the newest release need not be the hardest to satisfy. An older program
 	// may depend on a signed proof of its license, which not every contract can give.
@@ -253,8 +274,7 @@ func (s *State) newHoldingFor(r *Request, held SeatCount) *Holding {
 // ended when Ann closes a program. She should lose A's seat and keep B's, but only the newest holding can close. So her
 // two holdings first swap their seats.
 func (s *State) preferFreeingEndedSeats(p *Pool, l *Lease) {
-	const wantEndedContract = true
-	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), wantEndedContract)
+	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), true)
 }
 
 // endSharingSession takes a removed lease out of its holding, and records the lease's end.
@@ -262,8 +282,7 @@ func (s *State) endSharingSession(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	freed := s.leaveHolding(p, l.HoldingKey())
 	// The newest holding may have stayed open with the ended contract's seat. Its contract decides until when all of
 	// the key's sessions may run, so swap a seat of a running contract back in.
-	const wantEndedContract = false
-	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), wantEndedContract)
+	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), false)
 	s.recordLease(LeaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
 	s.markInvitationsOfLease(p, l)
 }
@@ -279,6 +298,10 @@ func (s *State) leaveHolding(p *Pool, key string) (freed uint64) {
 		return 0
 	}
 	s.HoldingTable.Delete(&s.Checksum, holding.rowKey())
+	if holding.Borrow != 0 {
+		s.sharedBorrows.Delete(holding.Borrow)
+		return 0
+	}
 	if holding.Project != "" {
 		// setHolding counted the project when it opened.
 		s.OpenProjects--

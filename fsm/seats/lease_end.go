@@ -80,6 +80,9 @@ func (s *State) removeLease(l *Lease, cause fsmpb.SeatCause) {
 			s.meterReturn(l)
 		}
 		s.recordLease(LeaseEnded, cause, l, l.Held.freedDelta().used)
+		if l.Borrow {
+			s.leaveSeatsToSharers(p, l)
+		}
 	}
 	if p.Monitoring != nil {
 		s.keepLinesAsExternal(p, l, cause) // the program may still have its seats on the monitored server
@@ -212,7 +215,11 @@ func (s *State) endForCaller(l *Lease, cause fsmpb.SeatCause, by Ender) fsmpb.Re
 
 // othersKeepSeats reports whether other leases of a person or host go on using a lease's seats after its end.
 func (t *Tables) othersKeepSeats(l *Lease) bool {
-	return l.session != nil && l.session.holdingKey != "" && t.Holding(l.session.holdingKey).Connections > 1
+	if l.session == nil || l.session.holdingKey == "" {
+		return l.Borrow && t.holdingOn(l) != nil
+	}
+	holding := t.Holding(l.session.holdingKey)
+	return holding.Connections > 1 || holding.Borrow != 0
 }
 
 func alreadyEndedResult(lease uint64) fsmpb.Result {

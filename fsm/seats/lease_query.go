@@ -162,6 +162,7 @@ func (t *Tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {
 	status.Lease = l.Record(&both.record)
 	status.EndsMs = t.leaseEndsMs(p, l)
 	status.Watched = p.Monitoring != nil
+	status.SharedWith = t.sharedWith(p, l)
 	if !l.Borrow {
 		status.IdleAfter = t.idleAfter(p, l.Product)
 	}

@@ -12,7 +12,8 @@ import (
 
 // mayLinger reports whether a lease lingers after its check-in. A seat lingers only for a single user.
 func (t *Tables) mayLinger(p *Pool, l *Lease) bool {
-	return p.Linger != 0 && l.Project == "" && l.Standby() == nil && !t.sharesWithOthers(l) && !t.lingerWouldStarve(p)
+	return p.Linger != 0 && l.Project == "" && l.Standby() == nil && !t.sharesWithOthers(l) && !t.sharesBorrow(l) &&
+		!t.lingerWouldStarve(p)
 }
 
 // linger keeps a lease after its check-in, without what belonged to the running program.

@@ -34,7 +34,7 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 		// A person with many sessions can have several holdings. Ending one of the others may have changed this one, so
 		// read it again.
 		holding, open := s.HoldingTable.Get(occ.holding.rowKey())
-		if !open || !slices.ContainsFunc(s.contractsOfCharge(p, holding.Held.Charge), ended) {
+		if !open || !slices.ContainsFunc(s.contractsOfCharge(p, s.seatsOf(holding).held.Charge), ended) {
 			return
 		}
 		occ.holding = holding
@@ -50,7 +50,11 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 	// offline or behind a network partition, its lease is only withdrawn: it is over, but its seats stay taken for now.
 	switch {
 	case occ.lease != nil:
+		sharers := s.holdingOn(occ.lease)
 		s.endWithLicense(occ.lease, done)
+		if sharers != nil {
+			s.leaveEndedContracts(p, holdingOccupant(sharers), ended, done)
+		}
 	case occ.holding != nil && s.HasRule(rules.SharedSeatsAwaitHomeNodes):
 		// End or withdraw the sessions that don't fit into the person's other holdings.
 		s.recallSessions(p, occ.holding.Key(), done)
@@ -171,8 +175,7 @@ func canTakeOver(c, from *contracts.Contract, product, units string) bool {
 // tryRecharge replaces an occupant's seats with newSeats, and updates all counts. If the pool or its limits have no
 // room for the 6 additional units, it returns false and changes nothing.
 func (s *State) tryRecharge(p *Pool, occ occupant, newSeats SeatCount) bool {
-	// HasRule is true today. Only old log entries skip this block.
-	if s.HasRule(rules.SeatsMoveAsRequests) {
+	if s.HasRule(rules.SeatsMoveAsRequests) && newSeats.Charge != nil {
 		newSeats.Charge = store.Clone(newSeats.Charge)
 		// Keep the program's release date, so that a later move can choose a contract that covers this version.
 		newSeats.Charge.ReleasedMs = occ.held.Charge.GetReleasedMs()
@@ -207,9 +210,14 @@ func (s *State) setHeldAtNewCost(occ occupant, newSeats SeatCount, costChange in
 	s.tallyOccupant(store.Remove, occ)
 	updated := s.setHeld(occ, newSeats)
 	s.tallyOccupant(store.Add, updated)
-	if occ.offer != nil {
+	switch {
+	case occ.offer != nil:
 		s.recordTicket(CostChanged, NoCause, occ.offer, costChange)
-	} else {
+	case newSeats.Count == 0:
+		s.recordLease(borrowShared, NoCause, s.leasesOf(occ)[0], costChange)
+	case occ.held.Count == 0:
+		s.recordLease(borrowUnshared, NoCause, s.leasesOf(occ)[0], costChange)
+	default:
 		s.recordLease(CostChanged, NoCause, s.leasesOf(occ)[0], costChange)
 	}
 }
@@ -259,8 +267,7 @@ func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 	}
 	// The newest holding may still be open, because a lease that an isolated node may be extending is only withdrawn,
 	// and keeps its seat for now.
-	const notLapsed = false // the remaining sessions run under a contract that continues
-	s.chooseSeatsOfNewestHolding(p, key, notLapsed)
+	s.chooseSeatsOfNewestHolding(p, key, false)
 }
 
 // sessionsThatCanStay returns how many sessions of a key still have a seat. Holdings can swap seats, and close from the
@@ -282,7 +289,7 @@ func (t *Tables) sessionsThatCanStay(p *Pool, key string) (sessions uint64) {
 // HoldingLapsed reports whether a holding has seats of a contract that has ended.
 func (t *Tables) HoldingLapsed(p *Pool, x *Holding) bool {
 	ended := func(c *contracts.Contract) bool { return c.HasEnded(t.Now) }
-	return slices.ContainsFunc(t.contractsOfCharge(p, x.Held.Charge), ended)
+	return slices.ContainsFunc(t.contractsOfCharge(p, t.seatsOf(x).held.Charge), ended)
 }
 
 // chooseSeatsOfNewestHolding chooses the seats of a key's newest holding, by swapping seats with an older holding if
@@ -330,10 +337,12 @@ type occupant struct {
 
 // isMovable reports whether an occupant may continue under another contract. Three kinds of lease may not: a borrow,
 // which works offline; a lingering lease, which was checked in but is kept for its user; and a withdrawn lease, which
-// was ended but whose program may still be running. A holding may, unless all its leases are withdrawn.
+// was ended but whose program may still be running. A holding may, unless all its leases are withdrawn,
+// or it shares a borrow.
 func (t *Tables) isMovable(occ occupant) bool {
 	if occ.holding != nil && t.HasRule(rules.SharedSeatsAwaitHomeNodes) {
-		return slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool { return !l.Withdrawn() })
+		running := slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool { return !l.Withdrawn() })
+		return running && occ.holding.Borrow == 0
 	}
 	if occ.lease == nil {
 		return true
@@ -341,12 +350,20 @@ func (t *Tables) isMovable(occ occupant) bool {
 	return !occ.lease.Borrow && !occ.lease.Lingering && !occ.lease.Withdrawn()
 }
 
-// occupantOf returns the occupant of the seats that a lease uses: its holding, or else the lease itself.
+// occupantOf returns the occupant of the seats that a lease uses, which is the lease itself unless it shares them.
 func (t *Tables) occupantOf(l *Lease) occupant {
 	if key := l.HoldingKey(); key != "" {
-		return holdingOccupant(t.Holding(key))
+		return t.seatsOf(t.Holding(key))
 	}
 	return occupant{product: l.Product, held: l.Held, lease: l}
+}
+
+// seatsOf returns the occupant of the seats that a holding's sessions use: a borrow, or else the holding itself.
+func (t *Tables) seatsOf(x *Holding) occupant {
+	if borrow := t.borrowUnder(x); borrow != nil {
+		return t.occupantOf(borrow)
+	}
+	return holdingOccupant(x)
 }
 
 func holdingOccupant(x *Holding) occupant {
@@ -430,6 +447,7 @@ func (s *State) setHeld(occ occupant, held SeatCount) occupant {
 	case occ.holding != nil:
 		occ.holding = store.Edit(occ.holding)
 		occ.holding.Held = held
+		occ.holding.Borrow = 0
 		s.setHolding(occ.holding)
 	default:
 		occ.offer = store.Edit(occ.offer)
@@ -528,6 +546,9 @@ func (t *Tables) usesEndedContract(p *Pool) (found bool) {
 // is a trial, or would no longer grant the lease. The response to the renewal then gives the program the signed proof
 // of its new contract. It returns the updated lease.
 func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
+	if s.sharesBorrow(l) {
+		return l // the borrow's token names its contracts
+	}
 	occ := s.occupantOf(l)
 	line := cmp.Or(occ.held.Charge.GetUnits(), occ.product) // a product priced in units draws on their line
 	// Take the requirements of this lease alone, even if it shares its seat with others.

@@ -10,30 +10,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Ann runs a program on her laptop, and wants to borrow its seat for a trip. (A borrow is a lease for offline use.) If
-// she checked the seat in first, somebody in the queue would get it. So her checkout names the running lease, presents
-// its secret handle, and replaces it in one step (rule K9). A checkout prolongs a borrow, or gives a crashed program
-// its seat back, in the same way.
+// Ann runs a program on her laptop, and wants to borrow its seat for a trip. If she checked the seat in first, somebody
+// in the queue would get it. So her checkout presents the handle of the running lease, and replaces it in one step
+// (rule K9). A checkout extends a borrow, or gives a crashed program its seat back, in the same way.
 //
-// If Ann's three programs share one seat, their leases are called sessions, and the seat is a holding. Her borrow then
-// replaces all three.
-//
-// A replacement has two steps:
-//
-//  1. While the request is checked, findReplacedLeases chooses a lease, and planReplacement notes it in the Request.
-//     They and their helpers end no lease. They return nil unless the request must be denied.
-//  2. Once all checks have passed, grantReplacing ends r.replacedLeases, and creates the new lease.
-//
-// The first step fills in these fields of the Request:
-//
-//	replacedLeases       all leases that will end, such as Ann's three sessions
-//	reusedLease          the chosen lease, if its seat becomes free in the request's pool
-//	replacedInOtherPool  the chosen lease, if its seat becomes free in another pool
-//
-// Today, every call of HasRule in this file returns true. The other branches only replay old log entries.
-
-// maxReplacedSessions is how many sessions that share a seat can make way for one borrow.
-const maxReplacedSessions = 64
+// While the request is checked, findReplacedLeases chooses a lease, and planReplacement notes it in the Request. Once
+// all checks have passed, grantReplacing ends that lease, and creates the new one.
 
 // findReplacedLeases chooses the lease to replace, if any, according to what the request names:
 //
@@ -75,7 +57,7 @@ func (r *Request) replaceLeaseOrOwnBorrow(l *Lease) *fsmpb.Refusal {
 	return r.planReplacement(l)
 }
 
-// planReplacement checks that the request may replace l, and fills in the three fields that are described above.
+// planReplacement checks that the request may replace l, and notes whether that makes its seats available.
 func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 	t := r.Tables
 	// A pool can monitor another license server, whose status output then lists the lease.
@@ -88,14 +70,22 @@ func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 		return notReplacedRefusal(l.ID, why)
 	}
 	r.replacedLeases = []*Lease{l}
-	key := l.HoldingKey()
+	others := t.holdingOn(l)
 	if t.sharesWithOthers(l) {
-		// A shared seat is free only when all its sessions have ended.
-		sessions := t.sessionsOf(key, maxReplacedSessions+1)
-		if !r.canReplaceAllSessions(key, sessions) {
-			return nil // the request replaces only l, and the seat stays taken
+		others = t.Holding(l.HoldingKey())
+	}
+	switch {
+	case t.sharesBorrow(l):
+		return nil // the borrow keeps the seats
+	case others == nil:
+	case !t.HasRule(rules.SessionsShareBorrows):
+		if !r.replaceAllSessions(others) {
+			return nil
 		}
-		r.replacedLeases = sessions
+	case r.mayShareWith(l, others):
+		r.sharers = others
+	default:
+		return nil // the other sessions keep the seats
 	}
 	if l.PoolID == r.pool.ID {
 		r.reusedLease = l
@@ -103,19 +93,6 @@ func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 		r.replacedInOtherPool = l
 	}
 	return nil
-}
-
-// canReplaceAllSessions reports whether the request can take the place of all sessions with a holding key. Only a
-// borrow can, because it serves all of the user's programs on its machine.
-func (r *Request) canReplaceAllSessions(key string, sessions []*Lease) bool {
-	if r.Ask.BorrowDays == 0 || len(sessions) > maxReplacedSessions {
-		return false
-	}
-	// If a seat allowed only two sessions, Ann's three would fill holdings 0 and 1, both with her key. One borrow can't
-	// replace two seats. Holding returns the one with the highest number.
-	lastHolding := r.Tables.Holding(key)
-	shareOneSeat := lastHolding.Number == 0
-	return shareOneSeat && !slices.ContainsFunc(sessions, r.isForOtherHolder)
 }
 
 // onlyChangesPool reports whether a replacement in another pool may bypass the queues. It may if nobody waits in the
@@ -137,6 +114,9 @@ func (r *Request) keepsContracts(l *Lease) bool {
 
 // grantReplacing creates the lease of a request, and ends the leases that it replaces.
 func (s *State) grantReplacing(r *Request) *Lease {
+	if r.sharers != nil {
+		return s.grantSharedBorrow(r)
+	}
 	if needsTheirSeats := r.reusedLease != nil || r.replacedInOtherPool != nil; needsTheirSeats {
 		s.endReplacedLeases(r)
 		return s.createLease(r, r.seats)
@@ -164,10 +144,7 @@ func (s *State) endReplacedLeases(r *Request) {
 	}
 }
 
-// Ann has a seat in a full pool, and wants to borrow it for a trip. If she checked it in first, the queue would get it.
-// So a checkout can replace a lease in one step (rule K9). This file checks whether it may.
-//
-// A borrow is a lease for offline use. Its signed token can't be taken back, so replacing a borrow must not be a way
+// A borrow's signed token can't be taken back, so replacing a borrow must not be a way
 // around the contract's limits on early returns. If Ann has borrowed a seat until Friday, her next borrow can be:
 //
 //	a move         on another machine                counts as an early return; borrowMoveRefusal checks that

@@ -264,6 +264,9 @@ func (c seatCounter) addLease(t *Tables, l *Lease) SeatCount {
 	}
 	earlierSessions := c[key]
 	c[key]++
+	if t.sharesBorrow(l) {
+		return SeatCount{} // the borrow keeps the seats
+	}
 	var sessionsPerSeat uint32 // 0 means any number
 	if l.session != nil {
 		sessionsPerSeat = l.session.sessionsPerSeat

@@ -84,6 +84,8 @@ type Tables struct {
 	lingerWaits store.Index[PoolKey]
 	// members holds the leases of each holding.
 	members store.Index[sessionKey]
+	// sharedBorrows has the key of the holding that shares a borrow, by the borrow's id.
+	sharedBorrows store.Ordered[uint64, string]
 	// idlers holds the leases that have been idle for too long. Those whose holders have been warned come first.
 	idlers store.Index[PoolKey]
 	// borrows orders the borrows of each pool by their ends, and Borrowers groups them by user and machine.
@@ -165,6 +167,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("lingeringLeases", &t.LingeringLeases, lingerKey.less))
 	visit(store.DerivedIndex("lingerWaits", &t.lingerWaits, PoolKey.less))
 	visit(store.DerivedIndex("members", &t.members, sessionKey.less))
+	visit(store.DerivedMap("sharedBorrows", &t.sharedBorrows))
 	visit(store.DerivedIndex("idlers", &t.idlers, PoolKey.less))
 	visit(store.DerivedIndex("borrows", &t.borrows, PoolKey.less))
 	visit(store.DerivedIndex("endedBorrows", &t.endedBorrows, PoolKey.less))
@@ -296,6 +299,9 @@ func (s *State) LoadHolding(r *fsmpb.ProjectRecord) error {
 		return err
 	}
 	holding := holdingFromProto(r)
+	if holding.Borrow != 0 && s.borrowUnder(holding) == nil {
+		return store.Damaged(fmt.Errorf("a seat of pool %s shares an unknown lease %d", p.Name, holding.Borrow))
+	}
 	s.setHolding(holding)
 	s.addUse(p, holding.Product, holding.Held.takenDelta())
 	return nil

@@ -43,6 +43,8 @@ type Request struct {
 	// onlyExtend is set when a borrow is extended in the background. The request then fails if no borrow is stored, so
 	// that it doesn't borrow a seat again that the user has returned.
 	onlyExtend bool
+	// cluster, if set, is asked which programs share a borrow online.
+	cluster *client.Client
 }
 
 func (e Entry) borrowText() string { return client.BorrowText(e.Lease) }

@@ -73,6 +73,10 @@ func (e Entry) acquireSlot(
 	defer unlock()
 	// The predecessor takes its slot before it releases its lock, so counting in this order never misses it.
 	used := e.reservedForPredecessor(previous) + countUsedSeats(dir, e.slotKeys())
+	// Programs that share the borrow online count too, except when one of them, or the predecessor, only changes over.
+	if !slices.Contains(e.Lease.SharedWith, previous.Lease.ID) && !e.isPredecessor(previous) {
+		used += uint64(len(e.Lease.SharedWith))
+	}
 	if e.Lease.AllLogins {
 		// The slots of other logins count too, and the new slot must be where those logins can see it.
 		dir = machineDirectory()
@@ -144,13 +148,32 @@ type Predecessor struct {
 // reservedForPredecessor returns how many seats are reserved for the predecessor, or 0 if the caller is that program.
 func (e Entry) reservedForPredecessor(caller Entry) uint64 {
 	predecessor := e.Predecessor
-	if predecessor == nil || predecessor.LockFileName == filepath.Base(caller.siblingPath(".lock")) {
+	if predecessor == nil || e.isPredecessor(caller) {
 		return 0
 	}
 	if !isFileLocked(filepath.Join(e.store().dir, predecessor.LockFileName)) {
 		return 0 // the predecessor has switched or ended
 	}
 	return predecessor.Count
+}
+
+func (e Entry) isPredecessor(caller Entry) bool {
+	return e.Predecessor != nil && e.Predecessor.LockFileName == filepath.Base(caller.siblingPath(".lock"))
+}
+
+// currentSharers asks the cluster which programs still share a borrow online. Without a response there are none,
+// because they can't renew their leases either.
+func (r Request) currentSharers(ctx context.Context, e Entry) []uint64 {
+	if r.cluster == nil || r.NoConnectionFile {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
+	defer cancel()
+	borrow, err := r.cluster.Lease(ctx, e.Lease.ID, client.WithHandle(e.Lease.Handle), client.Stale())
+	if err != nil {
+		return nil
+	}
+	return borrow.Value.SharedWith
 }
 
 // countUsedSeats adds up the seats of the programs on a borrow. It removes the files of programs that have died.

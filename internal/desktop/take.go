@@ -48,6 +48,7 @@ func (s Store) acquireSeat(
 	r Request,
 	onTicket ...func(apiv1.Ticket),
 ) (*Seat, error) {
+	r.cluster = c
 	var lastAttempt time.Time
 	for {
 		// If the user borrows a seat after this moment, checkoutWithLock sees its new file and returns errNewBorrow.
@@ -308,6 +309,10 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 	}
 	// Slots limit how many programs share a borrow. This program is new, so it has no previous entry or slot.
 	slot, err := e.acquireSlot(ctx, r.Checkout.Count, Entry{}, nil)
+	if err != nil && len(e.Lease.SharedWith) > 0 {
+		e.Lease.SharedWith = r.currentSharers(ctx, e)
+		slot, err = e.acquireSlot(ctx, r.Checkout.Count, Entry{}, nil)
+	}
 	seat.slot.Store(slot)
 	return err
 }

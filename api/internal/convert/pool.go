@@ -230,6 +230,7 @@ func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 		Contracts:   contractsOfCharge(lease.GetCharge()),
 		Locked:      lease.GetLocked(),
 		Replaced:    status.GetReplaced(),
+		SharedWith:  status.GetSharedWith(),
 		Moved:       status.GetMoved(),
 		Seat:        lease.GetSeat(),
 		Idle:        lease.GetIdle(),

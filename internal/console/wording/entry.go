@@ -419,8 +419,10 @@ var seatEventTemplates = map[string]string{
 	"lease_ended replaced":    "{whose} {seat} on {machine} was replaced by a new lease, such as a borrowed seat",
 	"lease_ended pool_ended": "{whose} {seat} on {machine} ended because {pool} was no longer available[, " +
 		"after a change by {by}]",
-	"cost_changed": "{whose} {seat} in {pool} moved to a contract with a different cost in units",
-	"ticket_began": "{user} joined the queue for {what} in {pool}{times}",
+	"cost_changed":    "{whose} {seat} in {pool} moved to a contract with a different cost in units",
+	"borrow_shared":   "{whose} running programs in {pool} began to share a borrowed seat",
+	"borrow_unshared": "{whose} running programs in {pool} went on without the borrowed seat",
+	"ticket_began":    "{user} joined the queue for {what} in {pool}{times}",
 	"lease_withdrawn": "{whose} {seat} on {machine} was withdrawn[ by {by}]; " +
 		"{pool} held it until the program was certain to have stopped",
 	"ticket_moved":          "{whose} place in the queue for {what} moved to {pool}",

@@ -50,6 +50,8 @@ var seatEvents = map[string]string{
 	"lease_ended pool_ended":  "ended with its pool",
 	"lease_ended replaced":    "replaced",
 	"cost_changed":            "moved to a contract with a different cost",
+	"borrow_shared":           "began to share a borrowed seat",
+	"borrow_unshared":         "went on without the borrowed seat",
 	"ticket_began":            "queued",
 	"offer_made":              "offered",
 	"offer_withdrawn":         "offer withdrawn",

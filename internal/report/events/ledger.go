@@ -401,9 +401,11 @@ func (l *Ledger) AddSnapshotItem(outcome *fsmpb.Outcome) {
 // ledger counts the units: 2 seats at a cost of 5 count as 10.
 func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkout) {
 	record := status.Lease
-	cost := int64(max(record.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
-	const noTicket = 0
-	lease := l.beginLease(status, l.addedSeats(record)*cost, checkout, noTicket)
+	added := l.addedSeats(record) * int64(max(record.Charge.GetCost(), 1)) //nolint:gosec // G115: far below 2^63
+	if sharesBorrow := !record.Borrow && len(status.SharedWith) > 0; sharesBorrow {
+		added = 0
+	}
+	lease := l.beginLease(status, added, checkout, 0)
 	switch {
 	case record.HeardMs != 0:
 		lease.RenewedAt = l.clampTime(record.HeardMs)

@@ -2,6 +2,7 @@ package fsmtest
 
 import (
 	"crypto/ed25519"
+	"fmt"
 	"testing"
 	"time"
 
@@ -198,8 +199,7 @@ func (m *Purchases) Checkout(user string, request *fsmpb.Checkout) *fsmpb.Outcom
 		request.Pool = "both"
 	}
 	m.Requests++
-	requestID := "ask" + string(rune('a'+m.Requests)) // a new letter for each request
-	c := MustCommand(m.T, requestID, CheckoutBody(request))
+	c := MustCommand(m.T, fmt.Sprint("ask", m.Requests), CheckoutBody(request))
 	c.Proof = request.Proof
 	c.TrustedKeys = request.TrustedKeys
 	c.Anchor = DefaultHomeNode // the node that received the checkout
