@@ -261,7 +261,7 @@ func TestCrowdBehindOneAddress(t *testing.T) {
 			t.Error("the console may sign in although the address is over the limit")
 		}
 		want("a user who is signed in", 200, ann, "GET", "/v1/tokens/self", "")
-		time.Sleep(time.Second) // virtual time
+		<-time.After(time.Second) // virtual time
 		want("a wrong token", 401, "wrong", "GET", "/v1/tokens/self", "")
 		want("a sign-in after a wrong token", 200, "", "GET", "/v1/login", "")
 		want("a renewal over both limits", 200, "expired.id.token",
