@@ -106,6 +106,22 @@ func TestActivationServesAllLogins(t *testing.T) {
 	s.wants(bob, 3, "no longer works", "borrow cad --days 31 --user bob")
 }
 
+// H4, K12: a job that shares a borrowed seat online counts among that seat's programs.
+func TestBorrowCountsTheJobThatSharesIt(t *testing.T) {
+	s := openShop(t, "{days: 30}, seat: person_machine, sessions: 2")
+	ann := s.online("ann")
+	// The job has its own home directory, so it never switches to the borrow.
+	job := s.pipe(s.online("job"), "take")
+	job.hears("held")
+	editor := s.pipe(ann, "take")
+	editor.hears("held")
+	s.wants(ann, 0, "has borrowed", "borrow cad --days 1")
+	s.wantsLeases(1, 3)
+	s.wants(ann, 3, "covers 2 programs", "run cad --wait 0 -- true")
+	job.end()
+	s.wants(ann, 0, "", "run cad --wait 0 -- true")
+}
+
 // K15: a forgotten borrow gets its own rig back, and isn't used while somebody else has that rig.
 func TestBorrowedRigAfterARestore(t *testing.T) {
 	s := openShop(t, "{days: 30}")

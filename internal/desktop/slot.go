@@ -75,7 +75,7 @@ func (e Entry) acquireSlot(
 	used := e.reservedForPredecessor(previous) + countUsedSeats(dir, e.slotKeys())
 	// Programs that share the borrow online count too, except when one of them, or the predecessor, only changes over.
 	if !slices.Contains(e.Lease.SharedWith, previous.Lease.ID) && !e.isPredecessor(previous) {
-		used += uint64(len(e.Lease.SharedWith))
+		used += uint64(len(e.Lease.SharedWith)) * count
 	}
 	if e.Lease.AllLogins {
 		// The slots of other logins count too, and the new slot must be where those logins can see it.

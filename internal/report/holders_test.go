@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/reporttest"
 	"github.com/licet/licet/internal/report/replay"
 )
@@ -41,6 +42,37 @@ func TestSecondWindowIsNoSecondSeat(t *testing.T) {
 			got.Unserved != unmet {
 			t.Errorf("%+d seats: %+v, %v; want %d unmet", more, got, err, unmet)
 		}
+	}
+}
+
+// H4: a job that shares a borrow is no second seat, also for a report that starts from a seat snapshot.
+func TestSharedBorrowIsOneSeat(t *testing.T) {
+	t.Parallel()
+	var fromEntries, fromSnapshot int64
+	addTo := func(total *int64) func(*events.Event) {
+		return func(e *events.Event) {
+			if e.Kind == events.UsageChanged {
+				*total += e.Seats
+			}
+		}
+	}
+	c, _ := reporttest.NewOffice(t, 2, addTo(&fromEntries))
+	c.SellPerPerson("cad", 0)
+	editor := c.Request("ann", "cad")
+	c.Request("ann", "cad")
+	request := reporttest.Checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "ann", BorrowDays: 1})
+	request.GetCheckout().Replaces = &fsmpb.Replaced{Lease: editor, Holder: request.GetCheckout().Holder}
+	borrow := c.Do(request).GetLease().GetLease().GetId()
+	later := events.NewLedger(addTo(&fromSnapshot))
+	for item := range c.State.View().Seats {
+		later.AddSnapshotItem(item)
+	}
+	if borrow == 0 || fromEntries != 1 || fromSnapshot != 1 {
+		t.Errorf("with borrow %d, the entries show %d seats and the snapshot %d", borrow, fromEntries, fromSnapshot)
+	}
+	c.Do(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: borrow}}})
+	if fromEntries != 1 {
+		t.Errorf("the job has %d seats after the borrow", fromEntries)
 	}
 }
 
