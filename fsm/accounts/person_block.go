@@ -34,9 +34,18 @@ func (b *Block) Message(*store.Encoder) (store.RecordKind, store.Message) {
 const hashLen = 20
 
 func hashOf(text string) string {
-	sum := sha256.Sum256([]byte(text))
-	return hex.EncodeToString(sum[:hashLen/2])
+	hash := hashDigits(text)
+	return string(hash[:])
 }
+
+func hashDigits(text string) (digits [hashLen]byte) {
+	sum := sha256.Sum256([]byte(text))
+	hex.Encode(digits[:], sum[:hashLen/2])
+	return digits
+}
+
+// clusterDigits begins the keys of the blocks for the whole cluster.
+var clusterDigits = hashDigits("")
 
 // NameHash returns the hash of a user's login, followed by that of the domain if the name is an e-mail address.
 func NameHash(user string) string {
@@ -143,6 +152,9 @@ func (t *Tables) BlocksOnSeat(p *fsmpb.Pool, user, signIn string) []*Block {
 		return nil
 	}
 	customer := t.CustomerOf(p.Contract)
+	if !t.hasBlockOnLogin(customer, user, signIn) {
+		return nil
+	}
 	list := t.BlocksOn(customer, p.LoginDomain, NameHash(user))
 	if signIn == "" {
 		return list
@@ -152,6 +164,35 @@ func (t *Tables) BlocksOnSeat(p *fsmpb.Pool, user, signIn string) []*Block {
 		list = append(list, t.BlocksOn(customer, p.LoginDomain, hash)...)
 	}
 	return append(list, t.BlocksOn(customer, "", hash)...)
+}
+
+// hasBlockOnLogin reports whether the cluster or a customer has a block on the login of one of the names, at any
+// domain. It is a shortcut for the usual case of every renewal, with as few hashes and allocations as possible. The
+// table must not be empty.
+func (t *Tables) hasBlockOnLogin(customer string, names ...string) (found bool) {
+	owners := [][hashLen]byte{clusterDigits, {}}
+	_, first, _ := t.BlockTable.Rows.Min()
+	_, last, _ := t.BlockTable.Rows.Max()
+	if first.Customer == "" && last.Customer == "" {
+		owners = owners[:1] // the keys are sorted by owner, so no customer has a block
+	} else {
+		owners[1] = hashDigits(customer)
+	}
+	for _, name := range names {
+		if name == "" {
+			continue
+		}
+		login, _, _ := strings.Cut(plain.Lower(name), "@")
+		digits := hashDigits(login)
+		for _, owner := range owners {
+			prefix := string(owner[:]) + string(digits[:])
+			t.BlockTable.Rows.Ascend(prefix, func(key string, _ *Block) bool {
+				found = found || strings.HasPrefix(key, prefix)
+				return false
+			})
+		}
+	}
+	return found
 }
 
 // When an administrator blocks a person, that person's accounts lose their licenses. An account is a named user of an

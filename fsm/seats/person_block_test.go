@@ -78,6 +78,19 @@ func TestBlockFindsSeatsBySignIn(t *testing.T) {
 	}
 }
 
+// R7, M1: a customer's block covers a sign-in, beside the blocks of the cluster and of other customers.
+func TestCustomerBlocksSignIn(t *testing.T) {
+	r := SmallReplica(t, ridingPool("p"))
+	block(r, "bob")
+	for i := range 8 {
+		r.Accounts().SetBlock(&fsmpb.BlockRecord{Customer: fmt.Sprint(i), Hash: accounts.NameHash(annsAccount)})
+	}
+	Equal(t, "her lease", asAnn(r, "", smithAsks(1)).GetLease().GetLease().GetId(), 1)
+	own := &fsmpb.BlockPerson{User: annsAccount, Customer: r.State.CustomerOf("acme")}
+	Equal(t, "the ended leases", r.Must(BlockPersonBody(own)).GetBlock().Leases, 1)
+	Equal(t, "the denial", asAnn(r, "", smithAsks(1)).Refusal.GetCode(), string(refusals.PersonBlocked))
+}
+
 // R7: only the node can say who has signed in.
 func TestSignInOfABodyIsIgnored(t *testing.T) {
 	r := SmallReplica(t, ridingPool("p"))
