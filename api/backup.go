@@ -58,20 +58,36 @@ func (s *service) getBackup(c *call) (*response, error) {
 	}}), nil
 }
 
+// RestoreRequest holds the parameters of Node.Restore.
+type RestoreRequest struct {
+	// TargetCluster must be this cluster's id, and SourceCluster that of the cluster that wrote the backup. An empty
+	// SourceCluster means the same as TargetCluster.
+	TargetCluster, SourceCluster string
+	Actor, RequestID             string
+	// AcceptOverlap allows the restore to free seats that an unreachable site may be using.
+	AcceptOverlap bool
+	DryRun        bool
+}
+
 // restoreBackup handles POST /v1/restore. It restores a backup, replacing the cluster's data.
 func (s *service) restoreBackup(c *call) (*response, error) {
-	into := c.query.Text("into", signed.CheckName)
-	from := c.query.Text("from", signed.CheckName)
+	restore := RestoreRequest{
+		TargetCluster: c.query.Text("into", signed.CheckName),
+		SourceCluster: c.query.Text("from", signed.CheckName),
+		Actor:         c.actor,
+		RequestID:     c.exchange.id,
+		AcceptOverlap: c.query.Bool("accept_overlap"),
+		DryRun:        c.query.Bool("dry_run"),
+	}
 	if !c.query.Values.Has("into") {
 		c.query.Reject("into", "into: the value is missing")
 	}
 	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
-	requestID := c.exchange.id
 	if len(c.Header["Idempotency-Key"]) > 0 {
 		var err error
-		if requestID, err = request.IdempotencyKey(c.Header); err != nil {
+		if restore.RequestID, err = request.IdempotencyKey(c.Header); err != nil {
 			return nil, err
 		}
 	}
@@ -79,7 +95,7 @@ func (s *service) restoreBackup(c *call) (*response, error) {
 		reader:     http.MaxBytesReader(c.exchange, c.Body, s.MaxBackup),
 		connection: http.NewResponseController(c.exchange),
 	}
-	restored, err := s.Node.Restore(c.ctx, body, into, from, c.actor, requestID)
+	restored, err := s.Node.Restore(c.ctx, body, restore)
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):
@@ -95,6 +111,9 @@ func (s *service) restoreBackup(c *call) (*response, error) {
 		return nil, problems.AsUnknownOutcome(err,
 			"Send the same request again with the same Idempotency-Key, or run "+
 				"`licet audit list --kind restore_backup` to see whether the backup was restored.")
+	}
+	if restore.DryRun {
+		c.responseHeader.Set("Licet-Dry-Run", "true")
 	}
 	return okResponse(restored), nil
 }

@@ -321,9 +321,8 @@ type Node interface {
 	Leave(ctx context.Context, who roles.Principal) error
 	// Backup writes a backup of a view. If withKey is set, it includes the private signing key.
 	Backup(w io.Writer, v *fsm.View, withKey bool) error
-	// Restore replaces the cluster's contents with a backup. into must be this cluster's id, and
-	// from the id of the cluster that wrote the backup. An empty from means the same as into.
-	Restore(ctx context.Context, backup io.Reader, into, from, actor, requestID string) (apiv1.Restored, error)
+	// Restore replaces the cluster's contents with a backup.
+	Restore(ctx context.Context, backup io.Reader, request RestoreRequest) (apiv1.Restored, error)
 	// ID returns the node's id.
 	ID() string
 }

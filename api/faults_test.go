@@ -19,7 +19,7 @@ var nodeCodes = []string{
 	"no_leader", "overloaded", "clock_skew", "not_ready", "shutting_down", "outcome_unknown", "index_timeout", "timeout",
 	"member_not_found", "member_refused", "gossip_plain", "rotation_incomplete", "unsupported",
 	"signing_key_limit_reached",
-	"leader_only", "wrong_cluster", "backup_invalid", "idempotency_mismatch", "storage_failed",
+	"leader_only", "wrong_cluster", "backup_invalid", "idempotency_mismatch", "storage_failed", "seats_at_risk",
 }
 
 // Every documented node error reaches the caller unchanged.

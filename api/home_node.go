@@ -171,7 +171,8 @@ func (s *service) isSiteIsolated(c *call, site string) bool {
 // it.
 func (s *service) declareDark(c *call) (*response, error) {
 	site := c.PathValue("site")
-	for _, homeNode := range s.Node.View().HomeNodesToMarkDown(site) {
+	before := s.Node.View()
+	for _, homeNode := range before.HomeNodesToMarkDown(site) {
 		_, node, _ := seats.SplitHomeNodeName(homeNode)
 		if s.Node.IsHomeNodeReachable(c.ctx, homeNode) {
 			return nil, problems.Newf(apiv1.CodeSiteAnswers,
@@ -185,7 +186,10 @@ func (s *service) declareDark(c *call) (*response, error) {
 		return nil, err
 	}
 	result := outcome.GetDark()
-	return okResponse(apiv1.DarkSite{Site: result.GetSite(), Leases: result.GetLeases(), Seats: result.GetSeats()}), nil
+	return okResponse(apiv1.DarkSite{
+		Site: result.GetSite(), Leases: result.GetLeases(), Seats: result.GetSeats(),
+		AtRisk: s.seatsAtRisk(c, before, body),
+	}), nil
 }
 
 // getExposure handles GET /v1/cluster/exposure. It counts the seats that would be lost if a network partition

@@ -185,6 +185,8 @@ func (s *service) returnBorrow(c *call) (*response, error) {
 // endLease runs a command that ends a lease, and builds the response. If the seats stay in use at an isolated site,
 // the response names that site.
 func (s *service) endLease(c *call, body *fsmpb.Body) (*response, error) {
+	before := s.Node.View()
+	revoked, found := before.LeaseTable.Get(body.GetRevoke().GetLease())
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
@@ -195,5 +197,9 @@ func (s *service) endLease(c *call, body *fsmpb.Body) (*response, error) {
 		out.HeldUntil = new(time.UnixMilli(ms).UTC())
 	}
 	s.addAwaitedSite(c, outcome, &out)
+	// Other sessions or an isolated site may keep the seat taken, but a borrow's token works in any case.
+	if found && (revoked.Borrow || !out.Kept && out.WaitsFor == "") {
+		out.AtRisk = s.seatsAtRisk(c, before, body)
+	}
 	return okResponse(out), nil
 }

@@ -469,7 +469,7 @@ func (n *fakeNode) Backup(w io.Writer, v *fsm.View, withKey bool) error {
 	return err
 }
 
-func (n *fakeNode) Restore(ctx context.Context, backup io.Reader, into, from, actor, requestID string) (apiv1.Restored, error) {
+func (n *fakeNode) Restore(ctx context.Context, backup io.Reader, r api.RestoreRequest) (apiv1.Restored, error) {
 	if err := n.fault(ctx, "restore"); err != nil {
 		return apiv1.Restored{}, err
 	}
@@ -477,8 +477,8 @@ func (n *fakeNode) Restore(ctx context.Context, backup io.Reader, into, from, ac
 	if err != nil {
 		return apiv1.Restored{}, err
 	}
-	n.restored = fmt.Sprintf("%s into %s from %s by %s as %s", text, into, from, actor, requestID)
-	return apiv1.Restored{Cluster: from, Node: "lyon", Created: epoch, Digest: "d", NowDigest: "e"}, nil
+	n.restored = fmt.Sprintf("%s into %s from %s by %s as %s", text, r.TargetCluster, r.SourceCluster, r.Actor, r.RequestID)
+	return apiv1.Restored{Cluster: r.SourceCluster, Node: "lyon", Created: epoch, Digest: "d", NowDigest: "e"}, nil
 }
 
 func (n *fakeNode) HomeNodeName() string { return seats.HomeNodeName("", n.ID(), 0) }

@@ -2223,12 +2223,12 @@ paths:
       operationId: restoreBackup
       tags: [cluster]
       summary: Restores a backup, replacing the cluster's data.
-      description: Only the leader accepts this request. Contracts, instances, named users, pools, leases, tickets and settings come from the backup. The cluster keeps its id, keys, clock, numbering and audit trail, and forgets all request ids except this one. The leader responds once a quorum (a majority of the voting nodes) has the data.
+      description: Only the leader accepts this request. Contracts, instances, named users, pools and settings come from the backup. The cluster keeps its id, keys, clock, numbering and audit trail, and forgets all request ids except this one. If the backup is its own, it also keeps the leases and tickets that fit into the backup's pools (rule K14). The leader responds once a quorum (a majority of the voting nodes) has the data.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
         "403": [forbidden]
-        "409": [leader_only, wrong_cluster]
+        "409": [leader_only, seats_at_risk, wrong_cluster]
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "422": [backup_invalid, idempotency_mismatch]
@@ -2246,6 +2246,11 @@ paths:
           in: query
           description: The id of the cluster that wrote the backup. Required if it differs from `into`.
           schema: {$ref: "#/components/schemas/Name"}
+        - name: accept_overlap
+          in: query
+          description: Restores the backup even if that frees seats which an unreachable site may still be using. Otherwise the request fails with `seats_at_risk`.
+          schema: {type: boolean, default: false}
+        - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
         - {$ref: "#/components/parameters/Timeout"}
       requestBody:
@@ -2259,6 +2264,7 @@ paths:
           headers:
             Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
             Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Restored"}
@@ -9432,6 +9438,7 @@ components:
         digest: {type: string, description: The digest of the backup.}
         now_index: {type: integer, format: uint64, minimum: 0, description: The Raft index of the restored state.}
         now_digest: {type: string, description: The digest of the restored state.}
+        at_risk: {$ref: "#/components/schemas/SeatsAtRisk"}
       example: {cluster: 01K4JQ2V9M4QH8M3T2W6R5E7YA, node: lyon, created: "2026-09-01T08:01:00Z", index: 1742, digest: 5f0c, now_index: 9134, now_digest: a3d1}
     ShareChange:
       type: object
@@ -10502,7 +10509,34 @@ components:
         waits_for: {type: string, description: An isolated site that must be reachable again before the seats are freed (rule S4)., x-go-type-skip-optional-pointer: true}
         ends_by: {type: string, format: date-time, description: "If `waits_for` is set, the latest time at which the seats are freed."}
         held_until: {type: string, format: date-time, description: "The shared resources stay in use until the holder checks them in, or until this time (rule V8)."}
+        at_risk: {$ref: "#/components/schemas/SeatsAtRisk"}
       example: {lease: 42, already: false}
+    SeatsAtRisk:
+      type: object
+      additionalProperties: false
+      description: The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+      required: [seats, leases, leases_total]
+      properties:
+        seats: {type: integer, format: uint64, minimum: 0, description: The number of seats in all of the leases.}
+        leases:
+          type: array
+          items: {$ref: "#/components/schemas/LeaseAtRisk"}
+          description: Up to 100 leases, those with the latest `until` first.
+        leases_total: {type: integer, format: uint64, minimum: 1}
+    LeaseAtRisk:
+      type: object
+      additionalProperties: false
+      description: A lease whose seats can be in use twice.
+      required: [lease, pool, product, seats]
+      properties:
+        lease: {type: integer, format: uint64, minimum: 1}
+        pool: {type: string}
+        product: {type: string}
+        seats: {type: integer, format: uint64, minimum: 0, description: "The number of seats, or 0 if the lease shares the seat of another one."}
+        user: {type: string, description: "Omitted for a standby seat, whose user is not known.", x-go-type-skip-optional-pointer: true}
+        client: {type: string, description: "The user's host.", x-go-type-skip-optional-pointer: true}
+        site: {type: string, description: An unreachable site whose node may be extending the lease., x-go-type-skip-optional-pointer: true}
+        until: {type: string, format: date-time, description: "The end of the site's partition grace period, or of the borrowing period. If it is omitted, the risk lasts until the program's next renewal."}
     BorrowConfirmation:
       type: object
       additionalProperties: false
@@ -11128,6 +11162,7 @@ components:
           items: {$ref: "#/components/schemas/Lease"}
           description: Borrowed seats, and seats of monitored servers. They keep working, and stay counted.
           x-go-type-skip-optional-pointer: true
+        at_risk: {$ref: "#/components/schemas/SeatsAtRisk"}
         warnings:
           type: array
           items: {type: string}
@@ -11748,6 +11783,7 @@ components:
           items: {$ref: "#/components/schemas/PoolLoss"}
           description: The capacity that this pool and other pools would lose with the new definition. Only set in a dry run.
           x-go-type-skip-optional-pointer: true
+        at_risk: {$ref: "#/components/schemas/SeatsAtRisk"}
       example:
         pool:
           definition:
@@ -11879,7 +11915,7 @@ components:
       properties:
         line: {type: integer, format: uint32, minimum: 1, description: The line number in the file.}
         code: {type: string, pattern: "^[a-z][a-z_]*$", description: The error code that says why the row was rejected.}
-    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_blocked, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
+    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_blocked, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_at_risk, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
     Problem:
       type: object
       additionalProperties: false
@@ -12155,6 +12191,7 @@ components:
         site: {type: string}
         leases: {type: integer, format: uint64, minimum: 0, description: "The number of leases that end, either at once or when their last renewal expires."}
         seats: {type: integer, format: uint64, minimum: 0, description: The number of seats in those leases.}
+        at_risk: {$ref: "#/components/schemas/SeatsAtRisk"}
       example: {site: lyon, leases: 12, seats: 14}
     RidingSite:
       type: object

@@ -207,6 +207,7 @@ func (s *service) deletePool(c *call) (*response, error) {
 
 // changePool runs a command that changes a pool, and builds the response.
 func (s *service) changePool(c *call, body *fsmpb.Body) (*response, error) {
+	before := s.Node.View()
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
@@ -221,6 +222,7 @@ func (s *service) changePool(c *call, body *fsmpb.Body) (*response, error) {
 	}
 	change := s.convertPoolChange(c, outcome, body.GetPutPool())
 	change.Losses = s.previewLosses(c, body)
+	change.AtRisk = s.seatsAtRisk(c, before, body)
 	return okResponse(change), nil
 }
 

@@ -53,7 +53,7 @@ var routes = []route{
 	{method: "POST", path: "/v1/cluster/join-tokens", right: roles.MayAdminister, body: requiredBody, handle: (*service).createJoinToken},
 	{method: "POST", path: "/v1/cluster/leave", right: roles.MayAdminister, handle: (*service).leaveCluster},
 	{method: "GET", path: "/v1/backup", kind: read, right: roles.MayRead, params: []string{"signing_key", "consistency", "min_index"}, handle: (*service).getBackup},
-	{method: "POST", path: "/v1/restore", right: roles.MayAdminister, streams: true, body: backupBody, params: []string{"into", "from"}, handle: (*service).restoreBackup},
+	{method: "POST", path: "/v1/restore", right: roles.MayAdminister, streams: true, body: backupBody, params: []string{"into", "from", "accept_overlap", "dry_run"}, handle: (*service).restoreBackup},
 	{method: "GET", path: "/v1/contracts", kind: read, right: roles.MayReadContracts, params: []string{"after", "limit", "consistency", "min_index"}, handle: (*service).listContracts},
 	{method: "POST", path: "/v1/contracts", kind: write, right: roles.MayLoadContracts, body: requiredBody, params: []string{"dry_run"}, handle: (*service).putContract},
 	{method: "GET", path: "/v1/contracts/{id}", kind: read, right: roles.MayReadContracts, scopeParam: "id", params: []string{"consistency", "min_index"}, handle: (*service).getContract},

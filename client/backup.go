@@ -38,22 +38,29 @@ type RestoreOf struct {
 	// Backup supplies the backup, and Bytes is its length.
 	Backup io.Reader
 	Bytes  int64
+	// AcceptOverlap allows the restore to free seats that an unreachable site may still be using. Otherwise such a
+	// restore fails with apiv1.CodeSeatsAtRisk.
+	AcceptOverlap bool
 }
 
 // Restore replaces a cluster's contents with a backup. The client must have only the leader's
 // endpoint; see At. Restore makes a single attempt. If the response is lost, call Restore on the
-// current leader with the same request id. The backup is restored at most once.
+// current leader with the same request id. The backup is restored at most once. With WithDryRun, Restore only
+// checks the backup, and reports the seats at risk.
 func (c *Client) Restore(ctx context.Context, options RestoreOf) (*Answer[apiv1.Restored], error) {
 	if len(c.endpoints) != 1 {
 		return nil, invalidRequest(fmt.Errorf("a restore needs only the leader's endpoint, but %d endpoints are set",
 			len(c.endpoints)))
 	}
-	r := routeRestoreBackup.change(ctx)
-	r.setID(ctx)
+	r := routeRestoreBackup.write(ctx)
+	r.ifMatch = ""          // a restore has no revision
 	r.noRetryInDoubt = true // don't repeat an attempt that may have been carried out
 	r.nodeLocal = true
 	r.query.Set("into", options.Into)
 	r.set("from", options.From)
+	if options.AcceptOverlap {
+		r.query.Set("accept_overlap", "true")
+	}
 	r.contentType = backupType
 	r.uploadFrom = options.Backup
 	r.uploadBytes = options.Bytes

@@ -251,6 +251,7 @@ const (
 	Unsupported            = failure.Unsupported
 	LeaderOnly             = failure.LeaderOnly
 	WrongCluster           = failure.WrongCluster
+	SeatsAtRisk            = failure.SeatsAtRisk
 	BackupInvalid          = failure.BackupInvalid
 	IdempotencyMismatch    = failure.IdempotencyMismatch
 	StorageFailed          = failure.StorageFailed

@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"sync/atomic"
@@ -159,6 +160,56 @@ func TestSeatsOfAReplacedNode(t *testing.T) {
 		eventually(t, "the seats belong to the old node", kept(true))
 		if left := leader.node.Sample().GraceLeft; len(left) > 0 {
 			t.Errorf("the metrics show a partition: %v", left)
+		}
+	})
+}
+
+// K14, S5: a restore keeps an unreachable node's leases, and frees those that have no pool only if the operator
+// accepts that.
+func TestRestoreRespectsAnUnreachableHomeNode(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		order := followers(t, list)
+		away, leader := order[0], order[2]
+		leader.putSeats()
+		openPool := func(name string) {
+			pool := &fsmpb.Pool{Name: name, Contract: "seats", Size: 1, TtlDefault: 120, RideOut: 3600}
+			pool.Products = []*fsmpb.PoolProduct{{Name: "cad"}}
+			leader.propose(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: pool}}})
+			activate := &fsmpb.ActivatePool{Pool: name, Active: true}
+			leader.propose(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: activate}})
+		}
+		openPool("old")
+		var backup bytes.Buffer
+		if err := leader.node.Backup(&backup, leader.node.View(), false); err != nil {
+			t.Fatal(err)
+		}
+		restore := func(r cluster.RestoreRequest) (*cluster.RestoreResult, error) {
+			r.TargetCluster, r.Actor, r.RequestID = leader.node.View().ClusterID(), "operator", "restore"
+			return leader.node.Restore(t.Context(), bytes.NewReader(backup.Bytes()), r)
+		}
+		openPool("new")
+		kept, lost := away.anchor(seat("old", "ann")).Lease.Id, away.anchor(seat("new", "bob")).Lease.Id
+		preview, err := restore(cluster.RestoreRequest{DryRun: true})
+		if err != nil || len(preview.Risks) != 1 || preview.Risks[0].Site != "" {
+			t.Fatalf("with all nodes up, the dry run gives %+v, %v; want one lease at no site", preview, err)
+		}
+
+		away.stop()
+		_, err = restore(cluster.RestoreRequest{})
+		fault, _ := errors.AsType[*cluster.Error](err)
+		if codeOf(err) != cluster.SeatsAtRisk || len(fault.Risks) != 1 || fault.Risks[0].ID != lost {
+			t.Fatalf("the restore gives %v; want lease %d to be at risk", err, lost)
+		}
+		if _, refusal := leader.node.View().Lease(lost); refusal != nil {
+			t.Fatalf("the dry run or the rejected restore has ended a lease: %v", refusal)
+		}
+		result, err := restore(cluster.RestoreRequest{AcceptOverlap: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if status, _ := result.View.Lease(kept); status.GetAnchor() == nil || result.View.LeaseCount() != 1 {
+			t.Errorf("after the restore, lease %d is %v; want it alone, with its home node", kept, status)
 		}
 	})
 }

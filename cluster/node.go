@@ -111,7 +111,7 @@ func newNode(o Options) *Node {
 	n.keys = keys.New(n.core, n.upgrade, n.guard, n.rights, n.writer)
 	n.members = members.New(n.core, n.upgrade, n.guard, n.rights, n.keys)
 	n.joining = joining.New(n.core, n.guard)
-	n.archive = archive.New(n.core, n.upgrade, n.timekeeper, n.writer, n.keys)
+	n.archive = archive.New(n.core, n.upgrade, n.timekeeper, n.writer, n.keys, n.grace)
 	n.term = term.New(n.core, n.upgrade, n.timekeeper, n.grace, n.writer, n.keys, n.members)
 	n.watch = watch.New(n.core, n.guard, n.members, n.joining)
 	n.endpoints = watch.NewEndpoints(n.core)

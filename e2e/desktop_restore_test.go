@@ -4,17 +4,16 @@ import (
 	"os"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/licet/licet/client"
 )
 
 // backUpAndForget is like backUp, but its restore loses a pool's later borrows, as a recovery would. It first restores
-// a backup in which the pool ends too soon for them.
+// a backup that lacks the pool.
 func (s *shop) backUpAndForget(pool string) (restore func()) {
 	s.t.Helper()
 	right := s.backUp()
-	s.fails(0, "pool", "update", pool, "--valid-until", time.Now().Add(time.Hour).UTC().Format(time.RFC3339))
+	s.fails(0, "pool", "delete", pool)
 	wrong := s.backUp()
 	right()
 	return func() {

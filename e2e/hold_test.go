@@ -129,11 +129,12 @@ func (c *Cluster) backUp() (restore func()) {
 	}
 }
 
-// TestSeatOutlastsARestore (K14): a job gets its own rigs back, although the backup has them taken and a lower one is
-// free.
+// TestSeatOutlastsARestore (K14): a job keeps its lease. If that is lost, the job gets its own rigs back, although the
+// backup has them taken and a lower one is free.
 func TestSeatOutlastsARestore(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, setup{nodes: sites[:1]})
+	restoreWithoutPool := c.backUp()
 	c.fails(0, "pool", "create", "rigs", "--resources", "3")
 	hold := func(user string, count uint64) *client.Seat {
 		seat, err := c.http.Hold(t.Context(), apiv1.Checkout{Product: "rigs", User: user, Client: "ws", Count: count})
@@ -143,14 +144,22 @@ func TestSeatOutlastsARestore(t *testing.T) {
 		return seat
 	}
 	first, nightly := hold("first", 1), hold("nightly", 2)
+	first.Close()
 	restore := c.backUp()
 	nightly.Close()
+	first = hold("first", 1)
 	job := hold("ann", 2)
 	defer job.Close()
 	first.Close()
-	// The second backup is from before the first restore, and brings the job's first lease back.
+	lease := job.Lease().ID
+	restore()
+	if err := job.Confirm(t.Context()); err != nil || job.Lease().ID != lease {
+		t.Fatalf("the job has lease %d (%v); want it to keep lease %d", job.Lease().ID, err, lease)
+	}
+	// The last backup is from before the first loss, and brings the job's first lease back.
 	for _, restore := range []func(){restore, restore, c.backUp()} {
 		before := job.Lease().ID
+		restoreWithoutPool()
 		restore()
 		if err := job.Confirm(t.Context()); err != nil {
 			t.Fatalf("want the seat to be held after the restore: %v", err)

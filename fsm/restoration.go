@@ -130,13 +130,13 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	// Note these facts before the stages overwrite them. The backup is from another cluster if, for example, that
 	// cluster was lost and this one replaces it.
 	otherCluster := s.Meta.ClusterID != present.Meta.ClusterID
+	backup := s.View()
 	backupClock := s.Now
-	lastBackupLease := s.Counters.LastLease
 
 	// Stage 1: the clock, which the later stages read.
 	//
-	// The date becomes Friday's. Leases don't age in between, so they keep their remaining time (rule D2). setback is
-	// nil unless the backup's clock was ahead, and had to be set back (rule D5).
+	// The date becomes Friday's. The backup's leases don't age in between (rule D2). setback is nil unless the backup's
+	// clock was ahead, and had to be set back (rule D5).
 	setback := s.continueClock(present, r.NowMs)
 	wallMs := s.Now.WallMs
 	s.Actor = r.Actor
@@ -187,10 +187,12 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 		s.resizeFollowingPools()
 	}
 
-	s.seats().NoteForgotten(lastBackupLease, wallMs) // so that Thursday's holders learn why their leases are gone
-	// Ended leases stay ended (rule K14), blocked people stay blocked (rule R7), erased names stay erased, and replaced
-	// license keys stay invalid (rule I14).
-	s.repeatIrreversibleChanges(present, otherCluster, backupRow)
+	if s.HasRule(rules.RestoresKeepLeases) {
+		s.LastIndex = max(r.Index, present.LastIndex) // home nodes confirm a withdrawal by its index (rule S4)
+	}
+	// Running programs keep their seats (rule K14), blocked people stay blocked (rule R7), erased names stay erased,
+	// and replaced license keys stay invalid (rule I14).
+	s.repeatIrreversibleChanges(present, backup, backupRow)
 	s.accounts().ScheduleReviews() // as after any command, reschedule the timed checks of the affected named users
 	if setback != nil {
 		s.base().RecordClockSetback(setback) // only now, because it takes the number of the next audit row
@@ -235,6 +237,9 @@ func (s *State) PrepareRecovery(nowMs int64) {
 	lastLease := s.Counters.LastLease
 	s.skipIDs(nowMs - s.Now.WallMs)
 	s.seats().NoteForgotten(lastLease, nowMs) // records which lease ids may have been lost
+	if s.HasRule(rules.RestoresKeepLeases) {
+		s.seats().ForgetExtendedLeases()
+	}
 	if s.HasRule(rules.HoldersLearnOfRestores) {
 		// A lease's home node has to confirm that the lease has ended, and the lost nodes never will (rule S5).
 		s.seats().DropAllHomeNodes()
@@ -339,19 +344,31 @@ func (s *State) dropOutsideKnowledge() {
 	s.seats().ClearLogCursors()
 }
 
-// repeatIrreversibleChanges applies to the backup what has happened since and must not be undone: the ends of leases,
-// denials, blocks of people, erasures of their names, and replacements of license keys. backupRow is the last entry of
-// this cluster's audit trail that the backup includes.
-func (s *State) repeatIrreversibleChanges(present *View, otherCluster bool, backupRow uint64) {
-	if !otherCluster {
-		s.seats().CatchUpWith(&present.Tables) // ends the leases that have ended since, and adds the later borrows
+// repeatIrreversibleChanges applies to the backup what has happened since and must not be undone: grants and ends of
+// leases, denials, blocks of people, erasures of their names, and replacements of license keys. backup is s as it was
+// written, and backupRow is the last entry of this cluster's audit trail that it includes.
+func (s *State) repeatIrreversibleChanges(present, backup *View, backupRow uint64) {
+	otherCluster := backup.Meta.ClusterID != present.Meta.ClusterID
+	keepsLeases := !otherCluster && s.HasRule(rules.RestoresKeepLeases)
+	if !keepsLeases {
+		s.seats().NoteForgotten(backup.Counters.LastLease, s.Now.WallMs)
+		if !otherCluster {
+			s.seats().CatchUpWith(&present.Tables)
+		} else if s.HasRule(rules.RestoresKeepLeases) {
+			s.seats().ForgetLeasesOf(&present.Tables)
+		}
+		s.seats().KeepDenialsOf(&present.Tables)
 	}
-	s.seats().KeepDenialsOf(&present.Tables)
 	// If Friday's state descends from Monday's, a block that only the backup has was lifted since, and is dropped.
 	// Otherwise the blocks of both states apply.
 	presentContinuesBackup := !otherCluster && present.Counters.LastAuditRow >= backupRow
 	s.carryOverBlocks(present, presentContinuesBackup)
 	s.repeatErasures(present, backupRow)
+	if keepsLeases {
+		// This follows the erasures, which would end the lease of somebody who has returned since theirs.
+		s.seats().KeepSeatsOf(present.Fork().seats(), &backup.Tables)
+		s.seats().KeepDenialsOf(&present.Tables)
+	}
 	s.enforceBlocks()
 	allInstances := present.Instances("", 0, present.InstanceTable.Len())
 	s.accounts().CarryOverKeyRevisions(allInstances)

@@ -232,6 +232,7 @@ const (
 	CodeSeatNameInUse          Code = "seat_name_in_use"
 	CodeSeatNotFound           Code = "seat_not_found"
 	CodeSeatOutOfService       Code = "seat_out_of_service"
+	CodeSeatsAtRisk            Code = "seats_at_risk"
 	CodeSeatsReserved          Code = "seats_reserved"
 	CodeShareExceeded          Code = "share_exceeded"
 	CodeShuttingDown           Code = "shutting_down"
@@ -546,6 +547,8 @@ func (e Code) Valid() bool {
 	case CodeSeatNotFound:
 		return true
 	case CodeSeatOutOfService:
+		return true
+	case CodeSeatsAtRisk:
 		return true
 	case CodeSeatsReserved:
 		return true
@@ -1439,6 +1442,9 @@ type Block struct {
 //
 // Example: {"leases":1,"name":"zoe@acme.example","pools":["design"],"tickets":0}
 type BlockChange struct {
+	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+	AtRisk *SeatsAtRisk `json:"at_risk,omitempty"`
+
 	// Customer The customer, if the block is limited to one.
 	Customer string `json:"customer,omitempty"`
 
@@ -2180,6 +2186,9 @@ type CustomerUpdate struct {
 //
 // Example: {"leases":12,"seats":14,"site":"lyon"}
 type DarkSite struct {
+	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+	AtRisk *SeatsAtRisk `json:"at_risk,omitempty"`
+
 	// Leases The number of leases that end, either at once or when their last renewal expires.
 	Leases uint64 `json:"leases"`
 
@@ -2897,12 +2906,36 @@ type Lease struct {
 	Watched bool `json:"watched,omitempty"`
 }
 
+// LeaseAtRisk A lease whose seats can be in use twice.
+type LeaseAtRisk struct {
+	// Client The user's host.
+	Client  string `json:"client,omitempty"`
+	Lease   uint64 `json:"lease"`
+	Pool    string `json:"pool"`
+	Product string `json:"product"`
+
+	// Seats The number of seats, or 0 if the lease shares the seat of another one.
+	Seats uint64 `json:"seats"`
+
+	// Site An unreachable site whose node may be extending the lease.
+	Site string `json:"site,omitempty"`
+
+	// Until The end of the site's partition grace period, or of the borrowing period. If it is omitted, the risk lasts until the program's next renewal.
+	Until *time.Time `json:"until,omitempty"`
+
+	// User Omitted for a standby seat, whose user is not known.
+	User string `json:"user,omitempty"`
+}
+
 // LeaseEnded The result of checking in, returning or revoking a lease.
 //
 // Example: {"already":false,"lease":42}
 type LeaseEnded struct {
 	// Already True if the lease had already ended.
 	Already bool `json:"already"`
+
+	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+	AtRisk *SeatsAtRisk `json:"at_risk,omitempty"`
 
 	// EndsBy If `waits_for` is set, the latest time at which the seats are freed.
 	EndsBy *time.Time `json:"ends_by,omitempty"`
@@ -3927,6 +3960,9 @@ type PoolBatchResult struct {
 //
 // Example: {"deleted":false,"leases":[],"leases_total":0,"pool":{"created":"2026-09-01T08:00:00Z","definition":{"contract":"acme-2026","name":"design","products":{"cad":{"cap":3}},"size":10},"revision":1742,"state":"inactive","use":{"offered":0,"products":{"cad":{"borrowed":0,"offered":0,"used":0,"waiting":0}},"used":0,"waiting":0}},"tickets":[],"tickets_total":0,"users":[],"users_total":0}
 type PoolChange struct {
+	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+	AtRisk *SeatsAtRisk `json:"at_risk,omitempty"`
+
 	// Deleted True if the pool was deleted.
 	Deleted bool `json:"deleted"`
 
@@ -4614,6 +4650,9 @@ type ResponsibleChange struct {
 
 // Restored Example: {"cluster":"01K4JQ2V9M4QH8M3T2W6R5E7YA","created":"2026-09-01T08:01:00Z","digest":"5f0c","index":1742,"node":"lyon","now_digest":"a3d1","now_index":9134}
 type Restored struct {
+	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+	AtRisk *SeatsAtRisk `json:"at_risk,omitempty"`
+
 	// Cluster The cluster that wrote the backup.
 	Cluster string `json:"cluster"`
 
@@ -4897,6 +4936,16 @@ type SeatMoves struct {
 
 	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Product Name `json:"product"`
+}
+
+// SeatsAtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+type SeatsAtRisk struct {
+	// Leases Up to 100 leases, those with the latest `until` first.
+	Leases      []LeaseAtRisk `json:"leases"`
+	LeasesTotal uint64        `json:"leases_total"`
+
+	// Seats The number of seats in all of the leases.
+	Seats uint64 `json:"seats"`
 }
 
 // SenderReport The user counts that one copy of an application has last reported (rule I13).
@@ -8143,6 +8192,12 @@ type RestoreBackupParams struct {
 
 	// From The id of the cluster that wrote the backup. Required if it differs from `into`.
 	From *Name `form:"from,omitempty" json:"from,omitempty"`
+
+	// AcceptOverlap Restores the backup even if that frees seats which an unreachable site may still be using. Otherwise the request fails with `seats_at_risk`.
+	AcceptOverlap *bool `form:"accept_overlap,omitempty" json:"accept_overlap,omitempty"`
+
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
 	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`

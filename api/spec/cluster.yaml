@@ -197,9 +197,10 @@ routes:
     kinds: [cluster, MayAdminister, streams]
     summary: Restores a backup, replacing the cluster's data.
     description: >-
-      Only the leader accepts this request. Contracts, instances, named users, pools, leases, tickets and settings come
-      from the backup. The cluster keeps its id, keys, clock, numbering and audit trail, and forgets all request ids
-      except this one. The leader responds once a quorum (a majority of the voting nodes) has the data.
+      Only the leader accepts this request. Contracts, instances, named users, pools and settings come from the backup.
+      The cluster keeps its id, keys, clock, numbering and audit trail, and forgets all request ids except this one. If
+      the backup is its own, it also keeps the leases and tickets that fit into the backup's pools (rule K14). The
+      leader responds once a quorum (a majority of the voting nodes) has the data.
     parameters:
       - name: into
         in: query
@@ -211,11 +212,19 @@ routes:
         in: query
         description: The id of the cluster that wrote the backup. Required if it differs from `into`.
         schema: Name
+      - name: accept_overlap
+        in: query
+        description: >-
+          Restores the backup even if that frees seats which an unreachable site may still be using. Otherwise the
+          request fails with `seats_at_risk`.
+        schema: {type: boolean, default: false}
+      - DryRun
       - IdempotencyKey
     body: {mediaType: application/vnd.licet.backup, schema: {type: string, format: binary}}
     responses:
       200: {description: "The backup that was restored, and the resulting state.", schema: Restored}
-    problems: [leader_only, wrong_cluster, backup_invalid, idempotency_mismatch, unsupported, clock_skew, storage_failed, outcome_unknown]
+    headers: [Licet-Dry-Run]
+    problems: [leader_only, wrong_cluster, backup_invalid, seats_at_risk, idempotency_mismatch, unsupported, clock_skew, storage_failed, outcome_unknown]
 
 parameters:
   MemberID:
@@ -495,4 +504,5 @@ schemas:
       digest: {type: string, description: The digest of the backup.}
       now_index: {type: integer, format: uint64, minimum: 0, description: The Raft index of the restored state.}
       now_digest: {type: string, description: The digest of the restored state.}
+      at_risk: SeatsAtRisk
     example: {cluster: 01K4JQ2V9M4QH8M3T2W6R5E7YA, node: lyon, created: "2026-09-01T08:01:00Z", index: 1742, digest: "5f0c", now_index: 9134, now_digest: "a3d1"}

@@ -411,7 +411,37 @@ schemas:
         description: "If `waits_for` is set, the latest time at which the seats are freed."}
       held_until: {type: string, format: date-time,
         description: "The shared resources stay in use until the holder checks them in, or until this time (rule V8)."}
+      at_risk: SeatsAtRisk
     example: {lease: 42, already: false}
+
+  SeatsAtRisk:
+    description: >-
+      The seats that an operator's action frees although their programs may still be running, so that they can be in use
+      twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+    required: [seats, leases, leases_total]
+    properties:
+      seats: {type: integer, format: uint64, minimum: 0, description: The number of seats in all of the leases.}
+      leases: {type: array, items: LeaseAtRisk, description: "Up to 100 leases, those with the latest `until` first."}
+      leases_total: {type: integer, format: uint64, minimum: 1}
+
+  LeaseAtRisk:
+    description: A lease whose seats can be in use twice.
+    required: [lease, pool, product, seats]
+    properties:
+      lease: {type: integer, format: uint64, minimum: 1}
+      pool: {type: string}
+      product: {type: string}
+      seats: {type: integer, format: uint64, minimum: 0,
+        description: "The number of seats, or 0 if the lease shares the seat of another one."}
+      user: {type: string, description: "Omitted for a standby seat, whose user is not known."}
+      client: {type: string, description: The user's host.}
+      site: {type: string, description: An unreachable site whose node may be extending the lease.}
+      until:
+        type: string
+        format: date-time
+        description: >-
+          The end of the site's partition grace period, or of the borrowing period. If it is omitted, the risk lasts
+          until the program's next renewal.
 
   BorrowConfirmation:
     description: A borrowed seat, with the parts of its checkout that its token doesn't state.

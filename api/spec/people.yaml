@@ -130,6 +130,7 @@ schemas:
       pools: {type: array, items: {type: string}, description: The pools that had a reservation for the person.}
       kept_leases: {type: array, items: Lease,
         description: "Borrowed seats, and seats of monitored servers. They keep working, and stay counted."}
+      at_risk: SeatsAtRisk
       warnings: {type: array, items: {type: string},
         description: "Sentences about what keeps working, and about what is left for you to do."}
     example: {name: zoe@acme.example, leases: 1, tickets: 0, pools: [design]}

@@ -1200,6 +1200,7 @@ schemas:
       no_client: {type: boolean, description: True if the pool is new and no client token may use it yet.}
       losses: {type: array, items: PoolLoss,
         description: The capacity that this pool and other pools would lose with the new definition. Only set in a dry run.}
+      at_risk: SeatsAtRisk
     example:
       pool: {definition: {name: design, contract: acme-2026, size: 10, products: {cad: {cap: 3}}}, revision: 1742, state: inactive, created: "2026-09-01T08:00:00Z", use: {used: 0, offered: 0, waiting: 0, products: {cad: {used: 0, offered: 0, borrowed: 0, waiting: 0}}}}
       deleted: false

@@ -67,6 +67,7 @@ schemas:
       leases: {type: integer, format: uint64, minimum: 0,
         description: "The number of leases that end, either at once or when their last renewal expires."}
       seats: {type: integer, format: uint64, minimum: 0, description: The number of seats in those leases.}
+      at_risk: SeatsAtRisk
     example: {site: lyon, leases: 12, seats: 14}
 
   RidingSite:

@@ -320,13 +320,13 @@ func (m *machine) Backup(w io.Writer, v *fsm.View, withKey bool) error {
 	}, machineKey, withKey)
 }
 
-func (m *machine) Restore(_ context.Context, source io.Reader, _, _, actor, requestID string) (apiv1.Restored, error) {
+func (m *machine) Restore(_ context.Context, source io.Reader, r api.RestoreRequest) (apiv1.Restored, error) {
 	b, err := backup.Read(source)
 	if err != nil {
 		return apiv1.Restored{}, err
 	}
 	must := func(body *fsmpb.Body) error {
-		c, err := fsm.NewCommand(actor, requestID, body)
+		c, err := fsm.NewCommand(r.Actor, r.RequestID, body)
 		if err != nil {
 			return err
 		}

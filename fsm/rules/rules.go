@@ -349,3 +349,7 @@ const LeasesFollowResumptions Change = Revision8
 // SessionsShareBorrows lets the other sessions of a shared seat keep running when a borrow replaces one of them. Under
 // earlier rules, the borrow ended them all (H4).
 const SessionsShareBorrows Change = Revision8
+
+// RestoresKeepLeases keeps the present leases, tickets and lease clock when a cluster restores its own backup. The
+// holders of leases that a restore or a recovery can't keep check out again (K14, S5).
+const RestoresKeepLeases Change = Revision8

@@ -1,6 +1,7 @@
 package seats
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -8,9 +9,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A restore or a recovery takes the cluster back to an earlier state, which lacks the leases that were granted later.
-// These leases are called forgotten, and Meta.LostLeases has the ranges of their ids. Nobody has ended them, so their
-// holders are told to check out again (rule K14).
+// A recovery or a restore can lose leases. These are called forgotten, and Meta.LostLeases has the ranges of their ids.
+// Nobody has ended them, so their holders are told to check out again (rule K14).
 
 // maxForgottenRanges limits the ranges of forgotten lease ids that the state keeps. Each restore or recovery adds one.
 const maxForgottenRanges = 64
@@ -80,89 +80,62 @@ func (r *Request) supersededLease() *Lease {
 	return nil
 }
 
-// This part updates the leases and queued requests (tickets) of a backup that is being restored. The receiver s is the
-// backup's state, and present is the state that it replaces.
-//
-// Leases that were granted after the backup are lost ("forgotten"), except for borrows, which are for offline use. An
-// ending is a record of why a lease has ended, for example because it was revoked.
-
-// CatchUpWith brings a backup of this same cluster up to date. It ends the leases and tickets that have ended since the
-// backup was taken, and adds the later borrows. Otherwise a restore would undo revocations, and programs that have
-// long since exited would occupy the seats of those that are running now.
-func (s *State) CatchUpWith(present *Tables) {
-	if !s.HasRule(rules.HoldersLearnOfRestores) {
-		return
-	}
-	for _, ending := range present.EndingTable.Rows.Values() {
-		if ending.LicenseEnded {
-			continue // the restore may bring the license back, so this ending may no longer apply
-		}
-		record := store.Clone(ending.EndingRecord)
-		// Each state has its own lease clock, and the ending must not lie in the future of this one.
-		record.EndedMs = min(record.EndedMs, s.Now.LeaseMs())
-		s.addEnding(record)
-	}
-	for _, l := range s.LeaseTable.Rows.Values() {
-		if l.Borrow {
-			s.updateRestoredBorrow(l, present)
-		} else {
-			s.updateRestoredLease(l.ID, present)
-		}
-	}
-	s.dropOutdatedTickets(present)
-	s.keepLaterBorrows(present)
-	s.ServeQueues()
-}
-
-// updateRestoredLease ends a lease of the backup if it has ended since, and extends it if it was renewed since.
-func (s *State) updateRestoredLease(id uint64, present *Tables) {
-	l, ok := s.LeaseTable.Get(id)
-	if !ok || l.IsExternal() {
-		return
-	}
-	current, stillExists := present.LeaseTable.Get(id)
-	_, hasEnding := s.EndingTable.Get(id)
-	switch {
-	case !hasEnding && (present.isForgotten(id) || !present.hasLivePool(l.PoolID)):
-		// Nobody ended the lease itself: it was lost in an earlier restore, or together with its pool. Keep it,
-		// because its program may still be running.
-	case !stillExists, current.Lingering && !l.Lingering:
-		// Since the backup, the lease has ended, or it was checked in and now only lingers.
-		s.EndLease(l, CauseReturned, ByHolder)
-	case current.Withdrawn() && !l.Withdrawn():
-		// The lease was taken from its holder since the backup, but keeps its seats until the nodes or the program that
-		// may still use it confirm the end.
-		s.EndLease(l, fsmpb.SeatCause(current.HomeNodes.Cause), ByOthers)
-	case current.Renewals > l.Renewals:
-		// Each state has its own lease clock, so carry over the remaining time instead of the end.
-		remainingMs := current.EndsMs - present.Now.LeaseMs()
-		next := store.Edit(l)
-		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+remainingMs)
-		s.ReplaceLease(l, next)
-	}
-}
-
 // hasLivePool reports whether a pool exists and has not ended.
 func (t *Tables) hasLivePool(id uint64) bool {
 	u, ok := t.PoolUses.Get(id)
 	return ok && !t.PoolHasEnded(u.Pool)
 }
 
-// dropOutdatedTickets drops the backup's tickets that have left the queue since. It also drops those in a pool with
-// forgotten leases, because they would be offered the seats of running programs.
-func (s *State) dropOutdatedTickets(present *Tables) {
-	poolsWithForgotten := map[uint64]bool{}
-	for _, l := range present.LeaseTable.Rows.Values() {
-		if _, known := s.LeaseTable.Get(l.ID); !known && !l.Borrow { // keepLaterBorrows restores the borrows
-			poolsWithForgotten[l.PoolID] = true
+// maxForgottenLeases limits the ranges once single leases are added to them.
+const maxForgottenLeases = 1000
+
+// setForgotten stores next, with the given leases added. Beyond the limit, it joins the oldest ranges, because a
+// needless new checkout does less harm than stopping a program.
+func (s *State) setForgotten(next *fsmpb.Forgotten, leases []uint64) {
+	all := slices.Clone(next.Leases)
+	for _, id := range leases {
+		all = append(all, &fsmpb.LeaseRange{After: id - 1, Last: id})
+	}
+	slices.SortStableFunc(all, func(a, b *fsmpb.LeaseRange) int { return cmp.Compare(a.After, b.After) })
+	var joined []*fsmpb.LeaseRange
+	for _, x := range all {
+		if n := len(joined); n > 0 && x.After <= joined[n-1].Last {
+			joined[n-1].Last = max(joined[n-1].Last, x.Last)
+		} else {
+			joined = append(joined, store.Clone(x))
 		}
 	}
-	for _, ticket := range s.TicketTable.Rows.Values() {
-		_, waits := present.TicketTable.Get(ticket.ID)
-		// A ticket that has disappeared together with its pool didn't leave the queue, so it is restored.
-		leftQueue := !waits && present.hasLivePool(ticket.PoolID)
-		if poolsWithForgotten[ticket.PoolID] || leftQueue {
-			s.DropTicket(s.PoolByID(ticket.PoolID), ticket, CauseReturned)
+	if excess := len(joined) - maxForgottenLeases; excess > 0 {
+		joined[excess].After = joined[0].After
+		joined = joined[excess:]
+	}
+	m := store.Edit(s.Meta)
+	m.LostLeases = &fsmpb.Forgotten{Leases: joined, LastTicket: next.LastTicket, WallMs: next.WallMs}
+	s.BaseState(s.Current).SetMeta(m)
+}
+
+// ForgetLeasesOf marks the leases of the state that another cluster's backup replaces as forgotten. It follows
+// NoteForgotten.
+func (s *State) ForgetLeasesOf(present *Tables) {
+	var lost []uint64
+	for id, l := range present.LeaseTable.Rows.Scan {
+		if same, kept := s.LeaseTable.Get(id); !l.Withdrawn() && (!kept || same.HandleHash != l.HandleHash) {
+			lost = append(lost, id)
 		}
+	}
+	s.setForgotten(s.Meta.LostLeases, lost)
+}
+
+// ForgetExtendedLeases marks the leases that only their home nodes keep alive as forgotten, because they expire as
+// soon as a recovery has removed those. It follows NoteForgotten.
+func (s *State) ForgetExtendedLeases() {
+	var lost []uint64
+	for _, k := range s.leasesByHomeNode.Keys.Items() {
+		if l, _ := s.LeaseTable.Get(k.id); k.running && l.EndsMs <= s.Now.LeaseMs() {
+			lost = append(lost, k.id)
+		}
+	}
+	if len(lost) > 0 {
+		s.setForgotten(s.Meta.LostLeases, lost)
 	}
 }

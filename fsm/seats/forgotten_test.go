@@ -40,9 +40,10 @@ func wantCause(r *Replica, lease uint64, user byte, want string) {
 	}
 }
 
-// K14: each holder learns whether its lease was forgotten or ended, also after a second restore.
+// K14 in revision 7: each holder learns whether its lease was forgotten or ended, also after a second restore.
 func TestRestoreTellsForgottenFromEnded(t *testing.T) {
 	r := rigReplica(t, 5)
+	r.SetRules(rules.Revision7)
 	running, finished, revoked := takeRig(r, 1), takeRig(r, 2), takeRig(r, 3)
 	backup := SnapshotBytes(t, r.State.View())
 	later, laterRevoked := takeRig(r, 4), takeRig(r, 5)
@@ -67,9 +68,10 @@ func TestRestoreTellsForgottenFromEnded(t *testing.T) {
 	}
 }
 
-// K14: the backup's queue doesn't get the seat of a program that has started since.
+// K14 in revision 7: the backup's queue doesn't get the seat of a program that has started since.
 func TestRestoredTicketsTakeNoRunningSeat(t *testing.T) {
 	r := rigReplica(t, 1)
+	r.SetRules(rules.Revision7)
 	first := takeRig(r, 1)
 	second := r.Take("f", 2, 1).GetTicket().Ticket.Id
 	third := r.Take("f", 3, 1).GetTicket().Ticket.Id
@@ -102,10 +104,10 @@ func TestRestoredLeaseKeepsItsLastRenewal(t *testing.T) {
 // K14: a job gets all of its own rigs back, and not the lowest free ones.
 func TestForgottenLeaseGetsItsResourcesBack(t *testing.T) {
 	r := rigReplica(t, 4)
-	backup := SnapshotBytes(t, r.State.View())
+	survivor := SnapshotBytes(t, r.State.View())
 	takeRig(r, 1)
 	old := r.Take("f", 2, 2).GetLease().Lease
-	r.RestoreBackup(backup)
+	recoverFrom(r, survivor)
 	again := r.Must(CheckoutBody(&fsmpb.Checkout{
 		Pool: "f", Product: "f", User: old.User, Client: old.Client, Count: 2, Holder: Holder(3),
 		Replaces: &fsmpb.Replaced{Lease: old.Id, Holder: Holder(2), SeatNumbers: old.SeatNumbers},

@@ -138,8 +138,8 @@ func (s *State) overrideHomeNodes(l *Lease) *Lease {
 	return s.dropHomeNodes(l, func(*fsmpb.Anchor) bool { return true })
 }
 
-// DropAllHomeNodes removes all home nodes from the leases of a restored backup. The nodes may belong to another
-// cluster, and what they have confirmed since the backup is on another lease clock.
+// DropAllHomeNodes removes all home nodes from the leases of a backup or a recovered state. The nodes may be lost or
+// belong to another cluster, and what they have confirmed since is unknown.
 func (s *State) DropAllHomeNodes() {
 	for _, k := range s.leasesByHomeNode.Keys.Items() {
 		if l, _ := s.LeaseTable.Get(k.id); l.HomeNodes != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -242,9 +243,10 @@ func TestDarkSite(t *testing.T) {
 	}
 }
 
-// S5: a backup's anchors may be nodes that will never confirm.
+// S5 in revision 7: a restore removes all home nodes.
 func TestRestoredLeasesHaveNoAnchors(t *testing.T) {
 	r := SmallReplica(t, ridingPool("p"))
+	r.SetRules(rules.Revision7)
 	takeVia(r, AtLyon, 1, 1)
 	r.Revoke(takeVia(r, AtLyon, 2, 1), "")
 	r.State = r.Restored(SnapshotBytes(t, r.State.View()))

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -249,8 +250,12 @@ func (t *Tables) leaseOfHolder(id uint64, holder []byte) (*Lease, *fsmpb.Refusal
 		return nil, refusals.BadInput(err)
 	}
 	l, refusal := t.FindLease(id)
+	otherHandle := refusal == nil && (l.IsExternal() || !bytes.Equal(l.HandleHash[:], holder))
 	switch {
-	case refusal == nil && (l.IsExternal() || !bytes.Equal(l.HandleHash[:], holder)):
+	case otherHandle && !l.Borrow && t.HasRule(rules.RestoresKeepLeases) && t.isForgotten(id):
+		// Another cluster's backup has replaced the caller's lease with one of the same id.
+		return nil, refusals.New(refusals.LeaseEnded, "lease", id, "cause", "forgotten")
+	case otherHandle:
 		return nil, refusals.New(refusals.NotHolder, "lease", id)
 	case refusal.GetCode() == string(refusals.LeaseEnded) && !t.isForgotten(id):
 		return nil, t.WhyEnded(id, holder)

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
@@ -246,9 +247,10 @@ func TestUnreportedStandbySeatBecomesUsage(t *testing.T) {
 	Equal(t, "the listed leases", len(r.State.Leases(seats.LeaseFilter{Limit: 9})), 1)
 }
 
-// K14: whoever has got one of the backup's standby seats checks out again, unless their lease was revoked.
+// K14 in revision 7: whoever has got one of the backup's standby seats checks out again, unless it was revoked.
 func TestRestoreForgetsStandbySeats(t *testing.T) {
 	r := standbyReplica(t)
+	r.SetRules(rules.Revision7)
 	own := r.State.StandbyAt(AtLyon)
 	backup := SnapshotBytes(t, r.State.View())
 	r.Must(OutageBody(r.OutageGrant(own[0], "ann"), r.OutageGrant(own[1], "bob")))

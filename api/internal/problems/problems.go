@@ -193,6 +193,7 @@ var StatusByCode = map[apiv1.Code]int{
 	apiv1.CodeUnsupported:        http.StatusNotImplemented,
 	apiv1.CodeLeaderOnly:         http.StatusConflict,
 	apiv1.CodeWrongCluster:       http.StatusConflict,
+	apiv1.CodeSeatsAtRisk:        http.StatusConflict,
 	apiv1.CodeBackupInvalid:      http.StatusUnprocessableEntity,
 	apiv1.CodeStorageFailed:      http.StatusServiceUnavailable,
 

@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/keys"
+	"github.com/licet/licet/cluster/internal/partitiongrace"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/cluster/internal/upgrade"
@@ -28,6 +29,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/internal/audit/auditdir"
@@ -43,6 +45,7 @@ type Archive struct {
 	timekeeper *timekeeper.Timekeeper
 	writer     *writer.Writer
 	keys       *keys.Keys
+	grace      *partitiongrace.Extender
 
 	// Trail writes the audit trail to this node's disk.
 	Trail     *history.Keeper
@@ -56,8 +59,9 @@ func New(
 	timekeeper *timekeeper.Timekeeper,
 	writer *writer.Writer,
 	keys *keys.Keys,
+	grace *partitiongrace.Extender,
 ) *Archive {
-	return &Archive{core: core, upgrade: upgrade, timekeeper: timekeeper, writer: writer, keys: keys}
+	return &Archive{core: core, upgrade: upgrade, timekeeper: timekeeper, writer: writer, keys: keys, grace: grace}
 }
 
 // OpenTrail opens the audit trail, and starts to write it.
@@ -192,13 +196,19 @@ type RestoreRequest struct {
 	SourceCluster string
 	// Actor and RequestID are for the audit trail.
 	Actor, RequestID string
+	// AcceptOverlap allows the restore to free seats that an unreachable home node may be extending (rule S5).
+	AcceptOverlap bool
+	// DryRun only checks the backup, and finds the seats at risk.
+	DryRun bool
 }
 
 // RestoreResult is the result of restoring a backup.
 type RestoreResult struct {
 	signed.BackupHeader
-	// View is the state after the restore.
+	// View is the state after the restore, or the unchanged state after a dry run.
 	View *fsm.View
+	// Risks lists the seats that the restore doesn't keep for their programs.
+	Risks []seats.Risk
 }
 
 // Restore replaces the cluster's contents with a backup. fsm.State.TakeOverFrom says which data is kept. This node
@@ -293,26 +303,27 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Re
 	if earlierResult != nil {
 		return earlierResult, nil
 	}
-	signingKey, fault := a.keys.ImportBackupKey(ctx, b, currentView)
+	trial, fault := a.tryRestore(b, currentView, nil)
 	if fault != nil {
 		return nil, fault
 	}
-	// Try the restore on a throwaway copy first. There is no point in replicating a backup that the state machine would
-	// reject.
-	err := b.State.View().Fork().TakeOverFrom(currentView, fsm.Restoration{
-		Index:      currentView.Index(),
-		Term:       term,
-		NowMs:      a.timekeeper.Wall().UnixMilli(),
-		Actor:      request.Actor,
-		RequestID:  request.RequestID,
-		SigningKey: signingKey,
-	})
-	if err != nil {
-		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
+	risks, fault := a.checkRisks(ctx, currentView, trial, request)
+	if fault != nil {
+		return nil, fault
+	}
+	if request.DryRun {
+		return &RestoreResult{BackupHeader: b.BackupHeader, View: currentView, Risks: risks}, nil
+	}
+	signingKey, fault := a.keys.ImportBackupKey(ctx, b, currentView)
+	if fault == nil && signingKey != nil {
+		_, fault = a.tryRestore(b, currentView, signingKey)
+	}
+	if fault != nil {
+		return nil, fault
 	}
 	a.core.Log.Warn("restoring a backup",
 		"cluster", b.Cluster, "index", b.Index, "digest", b.Digest, "written_by", b.Node,
-		"actor", request.Actor, "request_id", request.RequestID)
+		"actor", request.Actor, "request_id", request.RequestID, "leases_at_risk", len(risks))
 	completion, fault := a.stageAllParts(ctx, term, b)
 	if fault != nil {
 		return nil, fault
@@ -325,7 +336,42 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Re
 		return nil, fault
 	}
 	a.core.Log.Warn("backup restored", "index", restoredView.Index(), "digest", restoredView.Digest())
-	return &RestoreResult{BackupHeader: b.BackupHeader, View: restoredView}, nil
+	return &RestoreResult{BackupHeader: b.BackupHeader, View: restoredView, Risks: risks}, nil
+}
+
+// tryRestore restores a backup into a throwaway copy. There is no point in replicating a backup that the state machine
+// would reject.
+func (a *Archive) tryRestore(b *backup.Backup, present *fsm.View, key ed25519.PublicKey) (*fsm.View, *failure.Error) {
+	trial := b.State.View().Fork()
+	err := trial.TakeOverFrom(present, fsm.Restoration{
+		Index: present.Index(), Term: present.Term(), NowMs: a.timekeeper.Wall().UnixMilli(), SigningKey: key,
+	})
+	if err != nil {
+		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
+	}
+	return trial.View(), nil
+}
+
+// checkRisks returns the seats that a restore doesn't keep. It fails if an unreachable home node may be extending
+// any of them, unless the request accepts that.
+func (a *Archive) checkRisks(
+	ctx context.Context, present, restored *fsm.View, request RestoreRequest,
+) ([]seats.Risk, *failure.Error) {
+	isolated := map[string]bool{}
+	risks := present.RisksOfRestoring(&restored.Tables, func(homeNode string) bool {
+		if _, asked := isolated[homeNode]; !asked {
+			isolated[homeNode] = !a.grace.IsReachable(ctx, homeNode)
+		}
+		return isolated[homeNode]
+	})
+	atIsolatedSites := slices.DeleteFunc(slices.Clone(risks), func(risk seats.Risk) bool { return risk.Site == "" })
+	if len(atIsolatedSites) == 0 || request.AcceptOverlap {
+		return risks, nil
+	}
+	fault := failure.Errorf(failure.SeatsAtRisk,
+		"Nothing was changed: the restore would free seats that an unreachable site may be using.")
+	fault.Risks = atIsolatedSites
+	return nil, fault
 }
 
 // findEarlierResult returns the result if this request was already carried out, or else nil (rule E1). It finds out

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/fsm/seats"
 )
 
 // Code says why a request to a node failed. Codes are stable.
@@ -54,6 +55,8 @@ const (
 	// BackupInvalid means that a backup is damaged, too new or not signed by this cluster. Nothing
 	// was done.
 	BackupInvalid Code = "backup_invalid"
+	// SeatsAtRisk means that a restore would free seats that an unreachable site may be using. Nothing was done.
+	SeatsAtRisk Code = "seats_at_risk"
 	// IdempotencyMismatch means that the request id was used for a different request. Nothing was
 	// done.
 	IdempotencyMismatch Code = "idempotency_mismatch"
@@ -75,7 +78,7 @@ const (
 var Codes = []Code{
 	NoLeader, Overloaded, ClockSkew, NotReady, ShuttingDown, OutcomeUnknown, IndexTimeout, Timeout,
 	MemberNotFound, MemberRefused, GossipPlain, RotationIncomplete, SigningKeyLimitReached, Unsupported,
-	LeaderOnly, WrongCluster, BackupInvalid, IdempotencyMismatch, StorageFailed, Forbidden,
+	LeaderOnly, WrongCluster, BackupInvalid, SeatsAtRisk, IdempotencyMismatch, StorageFailed, Forbidden,
 }
 
 var defaultAdvice = map[Code]string{
@@ -106,6 +109,8 @@ var defaultAdvice = map[Code]string{
 		"To restore another cluster's backup, pass both --into and --from.",
 	BackupInvalid: "Inspect the file with `licet cluster debug backup FILE`. " +
 		"Use a backup that is intact, is not from a newer version of licet, and is not signed with a retired key.",
+	SeatsAtRisk: "Restore the backup once the site is reachable again; `licet status` shows when. " +
+		"To accept that these seats can be in use twice, add --accept-overlap.",
 	IdempotencyMismatch: "Send this request with a new Idempotency-Key.",
 	Forbidden: "Ask an operator to create a token with this permission (`licet token create`). " +
 		"`licet token self` shows what your token may do.",
@@ -122,6 +127,8 @@ type Error struct {
 	DataLost bool
 	// QuorumLost is set if the cluster can't elect a leader until it is recovered.
 	QuorumLost bool
+	// Risks is set for SeatsAtRisk.
+	Risks []seats.Risk
 	// site and isolatedFor are set if the node has known no leader for leaderwatch.IsolatedAfter.
 	site        string
 	isolatedFor time.Duration

@@ -300,7 +300,7 @@ func (h *HomeNode) viewAndDraftRecord() (*fsm.View, record) {
 	next := h.current
 	if view.Index() > next.Applied.Index {
 		if view.Clock().LeaseMs() < next.AppliedLeaseClockMs {
-			// Only a restored backup sets the lease clock back, and its leases have no home nodes.
+			// Only a restore that drops all home nodes sets the lease clock back.
 			next.EndedMs = 0
 		}
 		next.Applied = Entry{view.Term(), view.Index()}

@@ -17,9 +17,11 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/sheet"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/text"
 )
 
@@ -131,6 +133,13 @@ func (s *Session) PrintValue(value any, render func(*Page)) error {
 func (s *Session) Note(format string, args ...any) {
 	if !s.JSON() {
 		fmt.Fprintln(s.Err, "note: "+Sanitise(fmt.Sprintf(format, args...)))
+	}
+}
+
+// NoteRisks says which seats can be in use twice because of the command. risks may be nil.
+func (s *Session) NoteRisks(risks *apiv1.SeatsAtRisk) {
+	for _, line := range noun.DescribeRisks(risks, humanize.FormatTime) {
+		s.Note("%s", line)
 	}
 }
 

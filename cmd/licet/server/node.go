@@ -28,6 +28,8 @@ import (
 	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/audit/export"
 	"github.com/licet/licet/internal/console"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/metrics"
 	"github.com/licet/licet/internal/notify"
@@ -148,22 +150,18 @@ func (n Node) Leave(ctx context.Context, caller roles.Principal) error {
 }
 
 // Restore implements api.Node.
-func (n Node) Restore(
-	ctx context.Context,
-	backup io.Reader,
-	into, from, actor, requestID string,
-) (apiv1.Restored, error) {
-	r, err := n.Node.Restore(
-		ctx,
-		backup,
-		cluster.RestoreRequest{TargetCluster: into, SourceCluster: from, Actor: actor, RequestID: requestID},
-	)
+func (n Node) Restore(ctx context.Context, backup io.Reader, request api.RestoreRequest) (apiv1.Restored, error) {
+	r, err := n.Node.Restore(ctx, backup, cluster.RestoreRequest(request))
+	if fault, ok := errors.AsType[*cluster.Error](err); ok && fault.Risks != nil {
+		lines := noun.DescribeRisks(api.SeatsAtRisk(fault.Risks), humanize.FormatTime)
+		fault.Detail += " " + strings.Join(lines, " ")
+	}
 	if err != nil {
 		return apiv1.Restored{}, err
 	}
 	return apiv1.Restored{
 		Cluster: r.Cluster, Node: r.Node, Created: r.Created, Index: r.Index, Digest: r.Digest,
-		NowIndex: r.View.Index(), NowDigest: r.View.Digest().String(),
+		NowIndex: r.View.Index(), NowDigest: r.View.Digest().String(), AtRisk: api.SeatsAtRisk(r.Risks),
 	}, nil
 }
 

@@ -123,6 +123,8 @@ type dataSummary struct {
 	Tokens    []tokenSummary    `json:"tokens,omitempty"`
 	Entries   []entrySummary    `json:"entries"`
 	Broken    []entrySummary    `json:"broken_entries,omitempty"`
+	// AtRisk is set only before a recovery.
+	AtRisk *apiv1.SeatsAtRisk `json:"at_risk,omitempty"`
 }
 
 type memberSummary struct {

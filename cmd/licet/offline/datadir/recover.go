@@ -12,15 +12,18 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/api"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/internal/backup"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/transport"
 )
@@ -68,6 +71,10 @@ func runRecover(s *command.Session) error {
 		)
 	}
 	summary := summariseData(c.Node.DataDir, info)
+	summary.AtRisk = api.SeatsAtRisk(info.View.RisksOfDropping(func(homeNode string) bool {
+		_, node, _ := seats.SplitHomeNodeName(homeNode)
+		return node != info.Node
+	}))
 	if !s.Bool("accept-loss") {
 		if err := s.PrintValue(summary, func(p *command.Page) { showPossibleLoss(p, summary) }); err != nil {
 			return err
@@ -93,6 +100,11 @@ func recoverAsOnlyMember(s *command.Session, c config.Config, summary dataSummar
 			"the node could not be recovered: %v", err)
 	}
 	result := map[string]any{"node": summary.Node, "cluster": summary.Cluster, "dropped": dropped}
+	if summary.AtRisk != nil {
+		result["at_risk"] = summary.AtRisk
+		s.Note("if one of the other nodes is only isolated, its programs keep running:")
+		s.NoteRisks(summary.AtRisk)
+	}
 	return s.PrintValue(result, func(p *command.Page) {
 		showBrokenEntries(p, summary,
 			"Entry %d (%s) triggers a bug in this version of licet and was skipped. "+
@@ -166,6 +178,12 @@ func showPossibleLoss(p *command.Page, d dataSummary) {
 	showBrokenEntries(p, d, "- Entry %d (%s) triggers a bug in this version of licet and will be skipped.")
 	p.Line("- Seats that other nodes granted after that index count as free here. " +
 		"They may be in use twice until their programs and laptops reach this node.")
+	if d.AtRisk != nil {
+		p.Line("- If one of the other nodes is only isolated, it keeps extending its leases, which expire here:")
+		for _, line := range noun.DescribeRisks(d.AtRisk, humanize.FormatTime) {
+			p.Line("  - %s", command.Sanitise(line))
+		}
+	}
 	p.Line("- Don't start %s again before you have emptied their data directories. "+
 		"Then add each node back with `licet cluster replace`.", formatNodes(others))
 }

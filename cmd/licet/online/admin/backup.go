@@ -200,16 +200,22 @@ func Restore() *cli.Command {
 				Usage: "`FILE` from licet cluster recovery-file: " +
 					"restore a backup of that cluster, and use its signing key again",
 			},
+			&cli.BoolFlag{
+				Name:  "accept-overlap",
+				Usage: "continue even if the restore frees seats that an unreachable site may still be using",
+			},
+			command.DryRunFlag(),
 			command.RequestIDFlag(),
 		},
 		About: "Instances, named users, pools and settings return to their state in the backup, and later changes\n" +
 			"to them are lost. The cluster keeps its id, keys, clock, audit trail and later contracts.\n" +
-			"Programs that started later keep running, and check out again. No node needs a restart.\n" +
+			"Running programs keep their seats, also at an isolated site. No node needs a restart.\n" +
+			"Seats are lost if the backup lacks their pool, or is another cluster's. --dry-run lists them.\n" +
 			"FILE can be - for standard input, or a directory. From a directory, licet restores the cluster's\n" +
 			"newest intact backup; with --recovery-file, the newest one signed by a key in that file. It\n" +
 			"reports any newer backups that it skipped.\n" +
 			"Exit code 3: this is the wrong cluster, or the backup is damaged, too new or signed by somebody\n" +
-			"else. Nothing was changed.",
+			"else, or an unreachable site may be using seats that would be lost. Nothing was changed.",
 	}.Command()
 }
 
@@ -239,15 +245,24 @@ func restoreBackup(s *command.Session) error {
 		}
 	}
 	request := client.RestoreOf{Into: into, From: from, Bytes: int64(len(content))}
+	request.AcceptOverlap = s.Bool("accept-overlap")
 	answer, err := restoreThroughLeader(s, request, bytes.NewReader(content))
 	if err != nil {
 		return err
 	}
-	s.Note("programs that started after the backup check out again at their next renewal. " +
-		"If they use pools that the backup lacks, create those now")
+	if risks := answer.Value.AtRisk; risks != nil {
+		s.NoteRisks(risks)
+		s.Note("the programs that lose their seats check out again. " +
+			"If they use pools that the backup lacks, create those right after the restore")
+	}
 	s.Note("named users who were blocked or deleted after the backup can log in again. Block these leavers again, " +
 		"and restart provisioning at your identity provider or repeat your last sync")
 	return command.PrintAnswer(s, answer, func(p *command.Page, r apiv1.Restored) {
+		if answer.DryRun {
+			p.Confirm("restore", "cluster %s from the backup that node %s wrote at %s", into, r.Node,
+				humanize.FormatTime(r.Created))
+			return
+		}
 		p.Line("Cluster %s was restored from the backup that node %s wrote at %s.", command.Sanitise(into),
 			command.Sanitise(r.Node), humanize.FormatTime(r.Created))
 		p.Line("The cluster continues at index %d with digest %s.", r.NowIndex, r.NowDigest)

@@ -25,7 +25,7 @@ func markDownVerb() command.Verb {
 		About: "A pool with a partition grace period (ride_out) keeps the seats of an unreachable site in use;\n" +
 			"`licet status` shows them.\n" +
 			"Make sure that no program is running at the site. If the site is only isolated by a network\n" +
-			"partition, its seats could be used twice.\n" +
+			"partition, its seats could be used twice. --dry-run lists them.\n" +
 			"The command fails if a node at the site responds to the other nodes, or at one of the endpoints\n" +
 			"(site_answers).\n" +
 			"Marking a site as down is recorded in the audit trail, and appears in the vendor's signed usage\n" +
@@ -48,6 +48,10 @@ func markSiteDown(s *command.Session) error {
 	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
+	}
+	if risks := answer.Value.AtRisk; risks != nil {
+		s.Note("if the site is only isolated, its programs keep running:")
+		s.NoteRisks(risks)
 	}
 	return command.PrintAnswer(s, answer, func(p *command.Page, site apiv1.DarkSite) {
 		format := "Site %s is marked as down. This frees %s held by %s, as soon as each lease expires."

@@ -216,6 +216,7 @@ func personBlock(s *command.Session) error {
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, change apiv1.BlockChange) {
 		noun.BlockEffects(change, func(verb, what string) { p.Confirm(verb, "%s", what) })
+		s.NoteRisks(change.AtRisk)
 		printWarnings(p, change.Warnings)
 	})
 }

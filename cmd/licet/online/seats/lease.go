@@ -236,7 +236,7 @@ func revokeVerb() *cli.Command {
 			"reachable again, or the partition grace period is over. --force overrides that for a shared\n" +
 			"resource. A vendor's seats can only be freed earlier with `licet cluster mark-down`.\n" +
 			"A borrowed seat is free immediately, but the laptop that borrowed it can keep working until the\n" +
-			"borrowing period ends.",
+			"borrowing period ends. --dry-run lists the seats that could be in use twice.",
 	}.Command()
 }
 
@@ -270,7 +270,7 @@ func leaseRevoke(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	noteForce(s, answer)
+	noteRevocation(s, answer)
 	return nil
 }
 
@@ -295,9 +295,10 @@ func describeLease(s *command.Session, id uint64) string {
 	return "the lease of " + holder + " for " + lease.Product + " in pool " + lease.Pool
 }
 
-// noteForce says what --force did, could not do, or would do.
-func noteForce(s *command.Session, answer *client.Answer[apiv1.LeaseEnded]) {
+// noteRevocation says which seats a revocation puts at risk, and what --force could not do, or would do.
+func noteRevocation(s *command.Session, answer *client.Answer[apiv1.LeaseEnded]) {
 	result := answer.Value
+	s.NoteRisks(result.AtRisk)
 	force := s.Bool("force")
 	waitsForSite := result.EndsBy != nil // the seat may still be in use at an isolated site until then
 	switch {
@@ -358,7 +359,7 @@ func revokeUserLeases(s *command.Session) error {
 		}
 	})
 	for _, a := range answers {
-		noteForce(s, a)
+		noteRevocation(s, a)
 	}
 	return cmp.Or(revokeErr, printErr)
 }

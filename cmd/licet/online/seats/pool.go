@@ -185,6 +185,7 @@ func printPoolChange(s *command.Session, verb string, answer *client.Answer[apiv
 	if err != nil {
 		return err
 	}
+	s.NoteRisks(answer.Value.AtRisk)
 	defer noteMissingClientToken(s, answer.Value) // the note follows the answer
 	return command.PrintAnswer(s, answer, func(p *command.Page, change apiv1.PoolChange) {
 		switch {

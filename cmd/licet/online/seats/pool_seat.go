@@ -300,6 +300,7 @@ func noteOrRevokeLease(s *command.Session, reason string) error {
 		ended, err := c.Revoke(client.WithRequestID(ctx, rand.Text()), lease.ID, reason)
 		if err == nil {
 			s.Note("%s", describeLeaseEnd(ended))
+			s.NoteRisks(ended.Value.AtRisk)
 		}
 		return ended, err
 	}

@@ -197,6 +197,7 @@ func printUpdate(s *command.Session, u updateResult, err error, details func(*co
 		return err
 	}
 	s.NoteChanges(u.changes())
+	s.NoteRisks(u.Value.AtRisk)
 	return command.PrintAnswer(s, u.Answer, func(p *command.Page, change apiv1.PoolChange) {
 		if p.Brief {
 			showUpdate(p, u)

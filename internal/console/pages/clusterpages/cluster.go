@@ -252,13 +252,13 @@ func MarkSiteDownForm(req *web.Request) (*ui.Form, error) {
 			if err != nil {
 				return nil, err
 			}
-			return []string{
+			return append([]string{
 				fmt.Sprintf("Site %s will lose %s, which the other sites can then use.",
 					site, humanize.Plural(resp.Value.Seats, "seat")),
 				"Programs that are still running at the site won't be notified. " +
 					"More seats may then be in use than your contract allows.",
 				"This action is recorded in the audit trail, and the vendor sees it in the signed usage report.",
-			}, nil
+			}, noun.DescribeRisks(resp.Value.AtRisk, req.FormatTime)...), nil
 		},
 		Apply: func(ctx context.Context) (string, error) {
 			resp, err := req.Client.DeclareDark(ctx, site)
@@ -314,11 +314,34 @@ func RestoreForm(req *web.Request) (*ui.Form, error) {
 	form.AddUpload("File", &file).Require().ShowErrors(apiv1.CodeBackupInvalid).
 		SetHint("Up to 64 MB. If the file is larger than 4 MB, you have to select it again when you confirm.")
 
-	form.DryRun = func(context.Context) ([]string, error) { return describeBackup(req, file, node.Cluster) }
+	restore := func(ctx context.Context, acceptOverlap bool) (*client.Answer[apiv1.Restored], error) {
+		return req.Client.Restore(ctx, client.RestoreOf{
+			Into: node.Cluster, Backup: bytes.NewReader(file), Bytes: int64(len(file)), AcceptOverlap: acceptOverlap,
+		})
+	}
+	// By confirming a preview that names an isolated site's seats, the user accepts the overlap.
+	previewNamesSite := false
+
+	form.DryRun = func(ctx context.Context) ([]string, error) {
+		lines, err := describeBackup(req, file, node.Cluster)
+		if err != nil {
+			return nil, err
+		}
+		preview, err := restore(ctx, true)
+		if err != nil {
+			return nil, err
+		}
+		risks := preview.Value.AtRisk
+		if risks == nil {
+			return append(lines, "Running programs keep their seats."), nil
+		}
+		previewNamesSite = slices.ContainsFunc(risks.Leases, func(l apiv1.LeaseAtRisk) bool { return l.Site != "" })
+		lines = append(lines, "The backup has no place for the following seats. Their programs will check out again.")
+		return append(lines, noun.DescribeRisks(risks, req.FormatTime)...), nil
+	}
 
 	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := req.Client.Restore(ctx,
-			client.RestoreOf{Into: node.Cluster, Backup: bytes.NewReader(file), Bytes: int64(len(file))})
+		_, err := restore(ctx, previewNamesSite)
 		return "The backup was restored.", err
 	}
 	return form, nil
@@ -336,14 +359,13 @@ func describeBackup(req *web.Request, file []byte, clusterID string) ([]string, 
 	}
 	state := contents.State.View()
 	return []string{
-		fmt.Sprintf("Contracts, instances, users, pools, "+
-			"seats and settings will be rolled back to %s, when %s wrote this backup.",
+		fmt.Sprintf("Contracts, instances, users, pools "+
+			"and settings will be rolled back to %s, when %s wrote this backup.",
 			req.FormatTime(contents.Created), contents.Node),
 		fmt.Sprintf("The backup contains %s and %s.",
 			humanize.Plural(len(state.Instances("", 0, math.MaxInt)), "instance"),
 			humanize.Plural(len(state.Pools("", "", math.MaxInt)), "pool")),
-		"All later changes will be lost, and programs will lose the seats that they have checked out since then. " +
-			"The audit trail is kept.",
+		"All later changes will be lost. The audit trail is kept.",
 	}, nil
 }
 

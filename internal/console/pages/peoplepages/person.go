@@ -357,6 +357,7 @@ func BlockForm(req *web.Request) (*ui.Form, error) {
 		noun.BlockEffects(resp.Value, func(verb, what string) {
 			lines = append(lines, "licet will "+verb+" "+what+".")
 		})
+		lines = append(lines, noun.DescribeRisks(resp.Value.AtRisk, req.FormatTime)...)
 		return append(lines, ui.DropCommandAdvice(resp.Value.Warnings)...), nil
 	}
 	form.Apply = func(ctx context.Context) (string, error) {

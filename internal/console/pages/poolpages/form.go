@@ -218,7 +218,8 @@ func saveOnSubmit(req *web.Request, form *ui.Form, pool *apiv1.Pool, collect fun
 		}
 		excluded := describeAffected(resp.Value, "The new rules would no longer allow")
 		return slices.Concat(describeFollowing(pool.Definition, resp.Value),
-			noun.DescribeLosses(resp.Value.Losses), excluded), nil
+			noun.DescribeLosses(resp.Value.Losses), excluded,
+			noun.DescribeRisks(resp.Value.AtRisk, req.FormatTime)), nil
 	}
 	form.DryRun = replacePool
 	form.Apply = func(ctx context.Context) (string, error) {

@@ -507,7 +507,8 @@ func stateChangeForm(
 			if err != nil {
 				return nil, err
 			}
-			return append([]string{effect}, describeAffected(resp.Value, "This affects")...), nil
+			return slices.Concat([]string{effect}, describeAffected(resp.Value, "This affects"),
+				noun.DescribeRisks(resp.Value.AtRisk, req.FormatTime)), nil
 		},
 		Apply: func(ctx context.Context) (string, error) {
 			_, err := change(ctx, name)

@@ -236,7 +236,8 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 				"Other programs share the seat, so it stays in use.",
 			}, nil
 		}
-		return append(describeSeatLoss(req, lease), describeHeldSeat(req, lease, revocation.Value)...), nil
+		return slices.Concat(describeSeatLoss(req, lease), describeHeldSeat(req, lease, revocation.Value),
+			noun.DescribeRisks(revocation.Value.AtRisk, req.FormatTime)), nil
 	}
 
 	form.Apply = func(ctx context.Context) (string, error) {

@@ -1,0 +1,137 @@
+package seats
+
+import (
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// Before rules.RestoresKeepLeases, a restore kept the backup's leases, and forgot the later ones except for borrows.
+// The receiver s is the backup's state, and present is the state that it replaces.
+
+// CatchUpWith brings a backup of this same cluster up to date. It ends the leases and tickets that have ended since the
+// backup was taken, and adds the later borrows. Otherwise a restore would undo revocations, and programs that have
+// long since exited would occupy the seats of those that are running now.
+func (s *State) CatchUpWith(present *Tables) {
+	if !s.HasRule(rules.HoldersLearnOfRestores) {
+		return
+	}
+	for _, ending := range present.EndingTable.Rows.Values() {
+		if ending.LicenseEnded {
+			continue // the restore may bring the license back, so this ending may no longer apply
+		}
+		record := store.Clone(ending.EndingRecord)
+		// Each state has its own lease clock, and the ending must not lie in the future of this one.
+		record.EndedMs = min(record.EndedMs, s.Now.LeaseMs())
+		s.addEnding(record)
+	}
+	for _, l := range s.LeaseTable.Rows.Values() {
+		if l.Borrow {
+			s.updateRestoredBorrow(l, present)
+		} else {
+			s.updateRestoredLease(l.ID, present)
+		}
+	}
+	s.dropOutdatedTickets(present)
+	s.keepLaterBorrows(present)
+	s.ServeQueues()
+}
+
+// updateRestoredLease ends a lease of the backup if it has ended since, and extends it if it was renewed since.
+func (s *State) updateRestoredLease(id uint64, present *Tables) {
+	l, ok := s.LeaseTable.Get(id)
+	if !ok || l.IsExternal() {
+		return
+	}
+	current, stillExists := present.LeaseTable.Get(id)
+	_, hasEnding := s.EndingTable.Get(id)
+	switch {
+	case !hasEnding && (present.isForgotten(id) || !present.hasLivePool(l.PoolID)):
+		// Nobody ended the lease itself: it was lost in an earlier restore, or together with its pool. Keep it,
+		// because its program may still be running.
+	case !stillExists, current.Lingering && !l.Lingering:
+		// Since the backup, the lease has ended, or it was checked in and now only lingers.
+		s.EndLease(l, CauseReturned, ByHolder)
+	case current.Withdrawn() && !l.Withdrawn():
+		// The lease was taken from its holder since the backup, but keeps its seats until the nodes or the program that
+		// may still use it confirm the end.
+		s.EndLease(l, fsmpb.SeatCause(current.HomeNodes.Cause), ByOthers)
+	case current.Renewals > l.Renewals:
+		// Each state has its own lease clock, so carry over the remaining time instead of the end.
+		remainingMs := current.EndsMs - present.Now.LeaseMs()
+		next := store.Edit(l)
+		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+remainingMs)
+		s.ReplaceLease(l, next)
+	}
+}
+
+// dropOutdatedTickets drops the backup's tickets that have left the queue since. It also drops those in a pool with
+// forgotten leases, because they would be offered the seats of running programs.
+func (s *State) dropOutdatedTickets(present *Tables) {
+	poolsWithForgotten := map[uint64]bool{}
+	for _, l := range present.LeaseTable.Rows.Values() {
+		if _, known := s.LeaseTable.Get(l.ID); !known && !l.Borrow { // keepLaterBorrows restores the borrows
+			poolsWithForgotten[l.PoolID] = true
+		}
+	}
+	for _, ticket := range s.TicketTable.Rows.Values() {
+		_, waits := present.TicketTable.Get(ticket.ID)
+		// A ticket that has disappeared together with its pool didn't leave the queue, so it is restored.
+		leftQueue := !waits && present.hasLivePool(ticket.PoolID)
+		if poolsWithForgotten[ticket.PoolID] || leftQueue {
+			s.DropTicket(s.PoolByID(ticket.PoolID), ticket, CauseReturned)
+		}
+	}
+}
+
+// updateRestoredBorrow ends a borrow of a backup if it was revoked, moved or returned after the backup was taken. s is
+// the backup's state, and present is the state that the restore replaces.
+func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
+	if _, stillExists := present.LeaseTable.Get(l.ID); stillExists {
+		return
+	}
+	// The borrow may be missing from the present state because it was extended. Normally keepLaterBorrows then
+	// replaces it with the extension, which it matches by machine. A borrow whose machine is unknown can't be
+	// matched, so it must end here, or its seats would count twice.
+	machineUnknown := l.machineKey() == ""
+	mayCountTwice := machineUnknown && !present.isForgotten(l.ID) && present.hasLivePool(l.PoolID)
+	if mayCountTwice || s.endIsRecorded(l) {
+		// Any other cause would count as an early return, which the present usage statistics already include.
+		s.EndLease(l, CauseReplaced, ByHolder)
+	}
+}
+
+// keepLaterBorrows adds the borrows that were granted after a backup to the backup's state s, as if their machines had
+// presented the tokens. present is the state that the restore replaces. Without this step, each restore would let the
+// same seats be borrowed once more.
+func (s *State) keepLaterBorrows(present *Tables) {
+	for _, l := range present.LeaseTable.Rows.Values() {
+		if !l.Borrow || present.LeaseHasEnded(l) {
+			continue
+		}
+		record := l.Record(new(fsmpb.LeaseRecord))
+		token := BorrowToken("", &fsmpb.LeaseStatus{Lease: record, EndsMs: l.EndsMs})
+		ask := s.checkoutForBorrowRecord(token, record)
+		r := &Request{Tables: s.Tables, Ask: ask, forgottenBorrowID: l.ID, restoredLogins: record.OtherLogins}
+		if r.findSeatsForForgotten(token) {
+			s.grant(r)
+		}
+	}
+}
+
+// checkoutForBorrowRecord is like checkoutForToken, but takes the fields that the token lacks from its lease.
+func (s *State) checkoutForBorrowRecord(token *signed.Borrow, record *fsmpb.LeaseRecord) *fsmpb.Checkout {
+	ask := s.checkoutForToken(token, &fsmpb.Checkout{
+		Machine: record.SpelledClient, Holder: record.Holder, Groups: record.Groups, CostCentre: record.CostCentre,
+		Fingerprint: record.Fingerprint, Replaces: &fsmpb.Replaced{SeatNumbers: record.SeatNumbers},
+	})
+	ask.Portable = ask.Portable && !record.Locked
+	ask.Ip = record.Ip
+	ask.VouchedGroups = record.VouchedGroups
+	ask.SignIn = record.SignIn
+	ask.ReleasedMs = record.ReleasedMs
+	ask.Proof = record.Proof
+	ask.TrustedKeys = record.TrustedKeys
+	return ask
+}

@@ -1,0 +1,293 @@
+package seats_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
+)
+
+func backUp(r *Replica) []byte { return SnapshotBytes(r.T, r.State.View()) }
+
+// recoverFrom continues from a node that has missed everything since its snapshot.
+func recoverFrom(r *Replica, snapshot []byte) {
+	r.State = MustRestore(r.T, snapshot)
+	r.State.PrepareRecovery(r.Now.UnixMilli())
+}
+
+func deletePool(name string) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: name, Force: true}}}
+}
+
+func lyonIsIsolated(node string) bool { return node == AtLyon }
+
+func describeRisks(risks []seats.Risk) (list []string) {
+	for _, risk := range risks {
+		list = append(list, fmt.Sprintf("%d:%d@%s", risk.ID, risk.Seats, risk.Site))
+	}
+	return list
+}
+
+// restoreRisking restores a backup while Lyon is isolated, and checks the leases at risk, written as ID:SEATS@SITE.
+func restoreRisking(r *Replica, backup []byte, want ...string) {
+	r.T.Helper()
+	r.Must(ExpireBody())
+	before := r.State.View()
+	r.RestoreBackup(backup)
+	Equal(r.T, "the risks", describeRisks(before.RisksOfRestoring(&r.State.Tables, lyonIsIsolated)), want)
+}
+
+// K14, S3: the seats of an isolated site stay taken, whether the backup has their leases or not.
+func TestRestoreKeepsAnIsolatedSitesSeats(t *testing.T) {
+	r := SmallReplica(t, ridingPool("p"))
+	earlier, finished := takeVia(r, AtLyon, 1, 1), takeVia(r, AtLyon, 2, 1)
+	backup := backUp(r)
+	r.Must(CheckInBody(finished, Holder(2)))
+	advance(r, 20*time.Minute)
+	later, revoked := takeVia(r, AtLyon, 3, 2), takeVia(r, AtLyon, 4, 2)
+	confirmedIndex := r.State.LastIndex
+	r.Revoke(revoked, "")
+	ticket := r.Take("p", 5, 1).GetTicket().Ticket.Id
+	for range 2 {
+		clock := r.State.Now.LeaseMs()
+		restoreRisking(r, backup)
+		Equal(t, "the lease clock", r.State.Now.LeaseMs(), clock)
+		r.WantOffered(ticket, false)
+	}
+	r.Must(ConfirmBody(AtLyon, 0, confirmedIndex))
+	advance(r, 30*time.Minute)
+	wantUsed(r, 5)
+
+	r.MustVia(AtLyon, RenewalBody(earlier, Holder(1)))
+	r.MustVia(AtLyon, RenewalBody(later, Holder(3)))
+	wantCause(r, finished, 2, "")
+	wantCause(r, revoked, 4, "revoked")
+	confirmAll(r, AtLyon)
+	wantUsed(r, 3)
+	r.Must(CheckInBody(later, Holder(3)))
+	wantCause(r, later, 3, "")
+}
+
+// K14, S8: an isolated node may be granting its standby seats, and reports them after the restore.
+func TestRestoreKeepsStandbySeats(t *testing.T) {
+	r := SmallReplica(t, ridingPool("p"))
+	backup := backUp(r)
+	editPool(r, func(p *fsmpb.Pool) { p.Products[0].Standby = []*fsmpb.Quantity{{Name: "lyon", N: 3}} })
+	wantStandby(r, AtLyon, 3)
+	granted := r.State.StandbyAt(AtLyon)[0]
+	advance(r, time.Minute)
+	restoreRisking(r, backup)
+	advance(r, time.Minute)
+	wantUsed(r, 3)
+	r.Must(OutageBody(r.OutageGrant(granted, "ann")))
+	r.MustVia(AtLyon, RenewalBody(granted.ID, granted.HandleHash[:]))
+	wantStandby(r, AtLyon, 0)
+	wantUsed(r, 1)
+}
+
+// K14, H1: sessions keep their shared seats, even in a pool that the restore makes too small for them.
+func TestRestoreKeepsSharedSeats(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 3, Terms: signed.Terms{Seat: signed.SeatPerson, Sessions: 2}})
+	m.Open(&fsmpb.Pool{Size: 1, RideOut: 3600}, "a")
+	m.WantLease("ann", nil)
+	backup := backUp(m.Replica)
+	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.Size = 3 }))
+	for _, user := range []string{"ann", "ann", "bob"} {
+		m.WantLease(user, nil)
+	}
+	restoreRisking(m.Replica, backup)
+	m.WantUse("cad", 3)
+	for id := range uint64(4) {
+		m.Must(CheckInBody(id+1, Holder(1)))
+	}
+	m.WantUse("cad", 0)
+}
+
+// K14, P1: seats move off a contract that the backup's pool lacks, and are lost only if there is no room.
+func TestRestoreMovesSeatsToTheBackupsContracts(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 2}, Sale{Quantity: 3})
+	m.Open(&fsmpb.Pool{Size: 2}, "a")
+	backup := backUp(m.Replica)
+	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.Contract, p.Size = "b", 3 }))
+	for _, user := range []string{"ann", "bob", "cid"} {
+		m.WantLease(user, nil)
+	}
+	restoreRisking(m.Replica, backup, "3:1@")
+	m.WantUse("cad", 2, 0)
+	m.Must(RenewalBody(2, Holder(1)))
+	wantCause(m.Replica, 3, 1, "forgotten")
+}
+
+// K14: a lease whose pool the backup lacks is at risk, and its holder checks out again.
+func TestRestoreForgetsLeasesWithoutAPool(t *testing.T) {
+	r := SmallReplica(t, ridingPool("q"))
+	backup := backUp(r)
+	r.Must(PoolBody(ridingPool("p"), true))
+	r.Must(ActivatePoolBody("p", true))
+	atLyon, kept, atParis := takeVia(r, AtLyon, 1, 2), r.Take("q", 2, 1).GetLease().Lease.Id, takeVia(r, AtParis, 3, 1)
+	restoreRisking(r, backup, "1:2@lyon", "3:1@")
+	restoreRisking(r, backup)
+	wantCause(r, atLyon, 1, "forgotten")
+	wantCause(r, atParis, 3, "forgotten")
+	r.Must(CheckInBody(kept, Holder(2)))
+	wantCause(r, kept, 2, "")
+}
+
+// K14: restoring a deleted pool brings its leases back, unless their seats were granted again.
+func TestRestoreUndoesTheDeletionOfAPool(t *testing.T) {
+	r := SmallReplica(t, ridingPool("p"), ridingPool("q"))
+	atLyon := takeVia(r, AtLyon, 1, 1)
+	overtaken, spared := r.Take("p", 2, 2).GetLease().Lease.Id, r.Take("p", 3, 1).GetLease().Lease.Id
+	backup := backUp(r)
+	r.Must(deletePool("p"))
+	r.Take("q", 4, 3)
+	restoreRisking(r, backup)
+	wantUsed(r, 5)
+	wantCause(r, overtaken, 2, "forgotten")
+	r.Must(RenewalBody(spared, Holder(3)))
+	advance(r, 10*time.Minute)
+	r.MustVia(AtLyon, RenewalBody(atLyon, Holder(1)))
+}
+
+// K14, V5: a job keeps its rig, unless the backup has that rig under another number.
+func TestRestoreKeepsResources(t *testing.T) {
+	r := NewReplica(t)
+	rigs := func(create bool, names ...string) {
+		var list []*fsmpb.OwnSeat
+		for i, name := range names {
+			list = append(list, &fsmpb.OwnSeat{Number: uint32(i + 1), Name: name})
+		}
+		r.Must(LabPoolBody(uint64(len(names)), create, list...))
+	}
+	rigs(true, "a", "b", "c")
+	r.Must(ActivatePoolBody("lab", true))
+	backup := backUp(r)
+	rigs(false, "a", "c")
+	r.Must(LabCheckout("a", ""))
+	r.Must(LabCheckout("c", ""))
+	restoreRisking(r, backup, "2:1@")
+	if o := r.Must(LabCheckout("a", "")); o.GetTicket() == nil {
+		t.Errorf("a second job got rig a: %v", o)
+	}
+}
+
+// K14: after a recovery, a newer backup brings its leases and their ends, beside the leases granted since.
+func TestRestoreOfANewerBackup(t *testing.T) {
+	r := rigReplica(t, 4)
+	finished := takeRig(r, 1)
+	survivor := backUp(r)
+	r.Now = r.Now.Add(time.Minute)
+	displaced, running := takeRig(r, 2), takeRig(r, 3)
+	r.Must(CheckInBody(finished, Holder(1)))
+	backup := backUp(r)
+	recoverFrom(r, survivor)
+	afterRecovery := takeRig(r, 4)
+	r.RestoreBackup(backup)
+	wantCause(r, finished, 1, "")
+	wantCause(r, displaced, 2, "forgotten")
+	r.Must(RenewalBody(running, Holder(3)))
+	r.Must(RenewalBody(afterRecovery, Holder(4)))
+}
+
+// K14: another cluster's backup loses all leases, even one whose id it also has.
+func TestForeignBackupForgetsThePresentLeases(t *testing.T) {
+	other := SmallReplica(t, ridingPool("p"))
+	meta := store.Edit(other.State.Meta)
+	meta.ClusterID = "other"
+	other.State.SetMetaAndRules(meta)
+	takeVia(other, AtParis, 9, 1)
+	other.Must(CheckInBody(takeVia(other, AtParis, 8, 1), Holder(8)))
+
+	r := SmallReplica(t, ridingPool("p"))
+	first, second := takeVia(r, AtLyon, 1, 1), takeVia(r, AtLyon, 2, 1)
+	restoreRisking(r, backUp(other), "1:1@lyon", "2:1@lyon")
+	wantCause(r, first, 1, "forgotten")
+	wantCause(r, second, 2, "forgotten")
+	r.Must(RenewalBody(first, Holder(9)))
+}
+
+// S5: until the upgrade is finalised, a restore drops home nodes, which puts only an isolated site's seats at risk.
+func TestEarlierRestoreRisksIsolatedSeats(t *testing.T) {
+	r := SmallReplica(t, ridingPool("p"))
+	r.SetRules(rules.Revision7)
+	takeVia(r, AtLyon, 1, 1)
+	takeVia(r, AtParis, 2, 1)
+	restoreRisking(r, backUp(r), "1:1@lyon")
+}
+
+// K14, S5: a program that only its home node has kept running checks out again after a recovery.
+func TestRecoveryForgetsExtendedLeases(t *testing.T) {
+	r := SmallReplica(t, ridingPool("p"))
+	id := takeVia(r, AtLyon, 1, 1)
+	advance(r, 10*time.Minute)
+	Equal(t, "the risks", describeRisks(r.State.RisksOfDropping(lyonIsIsolated)), []string{"1:1@lyon"})
+	recoverFrom(r, backUp(r))
+	advance(r, 0)
+	wantCause(r, id, 1, "forgotten")
+}
+
+// R4: a restore repeats an erasure, but spares the lease that the person has got since.
+func TestRestoreSparesTheLeaseOfSomebodyWhoHasReturned(t *testing.T) {
+	r := SmallReplica(t, ridingPool("p"))
+	backup := backUp(r)
+	r.Must(ForgetBody("b"))
+	r.FinishErasure()
+	id := takeVia(r, AtLyon, 1, 1)
+	restoreRisking(r, backup)
+	r.Must(RenewalBody(id, Holder(1)))
+}
+
+// S4, S5, V8: each action names the seats that it frees too early, and no others.
+func TestActionsNameTheirRisks(t *testing.T) {
+	r := SmallReplica(t, ridingPool("p"))
+	takeVia(r, AtLyon, 1, 2)
+	takeVia(r, AtParis, 2, 1)
+	lab := ResourcePoolBody("lab", 1, true)
+	lab.GetPutPool().Pool.RideOut = 3600
+	r.Must(lab)
+	r.Must(ActivatePoolBody("lab", true))
+	r.MustVia(AtLyon, OwnCheckout("lab", 1))
+	revoke := func(id uint64, force bool) *fsmpb.Body {
+		return &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: id, Force: force}}}
+	}
+	expireIn := func(d time.Duration) *fsmpb.Body {
+		p := ridingPool("p")
+		p.ValidUntilMs = r.Now.Add(d).UnixMilli()
+		return PoolBody(p, false)
+	}
+	for name, c := range map[string]struct {
+		body *fsmpb.Body
+		want []string
+	}{
+		"revoking a running program":      {revoke(2, false), []string{"2:1@"}},
+		"revoking at an isolated site":    {revoke(1, true), nil},
+		"revoking a resource":             {revoke(3, false), nil},
+		"revoking a resource by force":    {revoke(3, true), []string{"3:1@lyon"}},
+		"deleting a pool":                 {deletePool("p"), []string{"2:1@"}},
+		"ending a pool now":               {expireIn(time.Second), []string{"2:1@"}},
+		"ending a pool tomorrow":          {expireIn(24 * time.Hour), nil},
+		"blocking a user":                 {BlockPersonBody(&fsmpb.BlockPerson{User: "c"}), []string{"2:1@"}},
+		"blocking a user who has no seat": {BlockPersonBody(&fsmpb.BlockPerson{User: "z"}), nil},
+		"marking a site as down":          {SiteDownBody("lyon"), []string{"1:2@lyon", "3:1@lyon"}},
+	} {
+		risks := r.State.View().RisksOf(MustCommand(t, "x", c.body), c.body, r.Now.UnixMilli(), lyonIsIsolated)
+		Equal(t, name, describeRisks(risks), c.want)
+	}
+}
+
+// K15: a borrowed seat is at risk until its period ends.
+func TestRevokedBorrowIsAtRiskUntilItsEnd(t *testing.T) {
+	r := openLab(t)
+	borrow, _ := activateLab(r, "ann")
+	l, _ := r.State.LeaseTable.Get(borrow.Id)
+	risks := r.State.RisksOfRevoking([]*seats.Lease{l}, false, lyonIsIsolated)
+	if len(risks) != 1 || risks[0].UntilMs != borrow.EndsMs {
+		t.Errorf("the risks are %+v; want one until %d", risks, borrow.EndsMs)
+	}
+}
