@@ -228,11 +228,7 @@ var mutations = []mutation{
 		},
 	}, test: "load cuts"},
 	{name: "an anchor extends after its site was dark", edits: []edit{
-		{
-			"cluster/internal/homenode/homenode.go",
-			"minDowntime > saved.LongestExtension {",
-			"minDowntime < 0 && saved.LongestExtension < 0 {",
-		},
+		{"cluster/internal/homenode/homenode.go", "max(next.EndedMs, h.clock.lapsedUntilMs())", "next.EndedMs"},
 	}, test: "load cuts"},
 	{name: "an anchor's successor confirms for it", edits: []edit{
 		{
