@@ -242,14 +242,8 @@ type Node interface {
 	IsHomeNodeReachable(ctx context.Context, name string) bool
 	// Extend answers a renewal that could not be committed, or returns nil if it may not (rule S2).
 	Extend(renewal *fsmpb.Renew) *fsmpb.Outcome
-	// MayResume reports whether this node may hand a lease back to its holder while isolated. The node must be
-	// sure that it didn't give the lease up before its last restart (rule S7).
-	MayResume(lease uint64) bool
-	// NextResumption returns the number for a program that resumes a lease with the handle in earlier. A retry, which
-	// has the same request, gets the same number.
-	NextResumption(earlier *fsmpb.Renew, request string) uint64
-	// IsResumedAfter reports whether this node has passed a lease on to a later program than the given resumption.
-	IsResumedAfter(lease uint64, holder []byte, resumption uint64) bool
+	// Resumptions returns what this node knows about resumed leases (rule S7).
+	Resumptions() Resumptions
 	// GrantStandby answers a checkout while the node is isolated. The outcome is nil if the request's pools keep no
 	// standby seats at this site (rule S10).
 	GrantStandby(origin *fsmpb.Command, checkout *fsmpb.Checkout) (outcome *fsmpb.Outcome, handle string)

@@ -78,7 +78,7 @@ func (s *service) renewOrExtend(c *call, renewal *fsmpb.Renew) (*fsmpb.Outcome, 
 	if err == nil || c.ctx.Err() != nil || !problems.IsUnreachable(err) {
 		return outcome, err
 	}
-	if c.hasLapsed && !s.Node.MayResume(renewal.Lease) {
+	if c.hasLapsed && !s.Node.Resumptions().MayResume(renewal.Lease) {
 		return nil, err
 	}
 	return c.localOutcome(s.Node.Extend(renewal), err)

@@ -140,7 +140,7 @@ func (s *service) returnLease(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	if !c.dryRun && s.Node.IsResumedAfter(id, command.Holder, command.Resumption) {
+	if !c.dryRun && s.Node.Resumptions().IsResumedAfter(id, command.Holder, command.Resumption) {
 		// Answer here, or the caller would go on to nodes that don't know of the later program yet.
 		c.omitLogIndex()
 		c.responseHeader.Set("Idempotency-Key", c.requestID)

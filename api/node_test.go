@@ -485,6 +485,8 @@ func (n *fakeNode) HomeNodeName() string { return seats.HomeNodeName("", n.ID(),
 
 func (n *fakeNode) IsHomeNodeReachable(context.Context, string) bool { return n.anchorsAnswer }
 
+func (n *fakeNode) Resumptions() api.Resumptions { return n }
+
 func (n *fakeNode) MayResume(uint64) bool { return true }
 
 func (n *fakeNode) NextResumption(earlier *fsmpb.Renew, _ string) uint64 {

@@ -17,6 +17,18 @@ import (
 // handle, behind the number of the resumption. As the number is in the handle, clients of every release send it with
 // each request, and a proof covers it.
 
+// Resumptions is the part of a Node that decides which program has a resumed lease. It is safe for concurrent use.
+type Resumptions interface {
+	// MayResume reports whether this node may hand a lease back to its holder while isolated. The node must be
+	// sure that it didn't give the lease up before its last restart (rule S7).
+	MayResume(lease uint64) bool
+	// NextResumption returns the number for a program that resumes a lease with the handle in earlier. A retry, which
+	// has the same request, gets the same number.
+	NextResumption(earlier *fsmpb.Renew, request string) uint64
+	// IsResumedAfter reports whether this node has passed a lease on to a later program than the given resumption.
+	IsResumedAfter(lease uint64, holder []byte, resumption uint64) bool
+}
+
 const resumeHeader = "Licet-Resume"
 
 // resumeOffer names an earlier lease that the caller wants to use again if the node is isolated. It is sent in a header
@@ -68,7 +80,7 @@ func splitHandle(handle string) (first string, resumption uint64) {
 // can't.
 func (s *service) resumeLease(c *call, checkout *fsmpb.Checkout) (_ *fsmpb.Outcome, handle string) {
 	// An attempt that its caller has abandoned must not take the lease from a program that has started since.
-	if !s.Node.MayResume(c.resumes.lease) || c.Context().Err() != nil {
+	if !s.Node.Resumptions().MayResume(c.resumes.lease) || c.Context().Err() != nil {
 		return nil, ""
 	}
 	v := s.Node.View()
@@ -79,7 +91,7 @@ func (s *service) resumeLease(c *call, checkout *fsmpb.Checkout) (_ *fsmpb.Outco
 	if v.HasRule(rules.LeasesFollowResumptions) {
 		start.Extend = func(renewal *fsmpb.Renew) *fsmpb.Outcome {
 			renewal.Resumption = offered
-			renewal.Resumption = s.Node.NextResumption(renewal, c.actor+" "+c.requestID)
+			renewal.Resumption = s.Node.Resumptions().NextResumption(renewal, c.actor+" "+c.requestID)
 			if renewal.Resumption > maxResumption {
 				return nil
 			}

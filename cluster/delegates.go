@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/homenode"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/inspection"
 	"github.com/licet/licet/cluster/internal/keys"
@@ -63,18 +64,8 @@ func (n *Node) HomeNodeName() string { return n.grace.HomeNodeName() }
 // Extend answers a renewal that could not be committed, from this node's own state (rule S2).
 func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.standby.Extend(renewal) }
 
-// MayResume reports whether a new program may start with an existing lease while this node is isolated (rule S7).
-func (n *Node) MayResume(lease uint64) bool { return n.grace.HomeNode.MayResume(lease) }
-
-// NextResumption returns the number for a program that resumes a lease at this node (rule S7).
-func (n *Node) NextResumption(earlier *fsmpb.Renew, request string) uint64 {
-	return n.grace.HomeNode.NextResumption(earlier, request)
-}
-
-// IsResumedAfter reports whether this node has passed a lease on to a later program (rule S7).
-func (n *Node) IsResumedAfter(lease uint64, holder []byte, resumption uint64) bool {
-	return n.grace.HomeNode.IsResumedAfter(lease, holder, resumption)
-}
+// Resumptions returns the part of the node that decides which program has a resumed lease (rule S7).
+func (n *Node) Resumptions() *homenode.HomeNode { return n.grace.HomeNode }
 
 // SpentStandby returns the standby leases of this node that it can't grant any more (rule S10).
 func (n *Node) SpentStandby() []uint64 { return n.standby.SpentLeases() }

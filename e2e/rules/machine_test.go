@@ -229,7 +229,11 @@ func (m *machine) Endpoints() (urls []string, digest string) { return nil, "" }
 
 func (m *machine) SpentStandby() []uint64 { return nil }
 
-func (m *machine) IsResumedAfter(uint64, []byte, uint64) bool { return false }
+func (m *machine) Resumptions() api.Resumptions { return noResumptions{} }
+
+type noResumptions struct{ api.Resumptions }
+
+func (noResumptions) IsResumedAfter(uint64, []byte, uint64) bool { return false }
 
 func (m *machine) ProposeFor(_ context.Context, _ roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
 	return m.propose(c)

@@ -518,3 +518,6 @@ func parseRoleMapping(text string) (oidc.Role, error) {
 	slices.Sort(scope.Pools)
 	return oidc.Role{Group: group, Role: parsedRole, Scope: scope, UserClaim: userClaim}, nil
 }
+
+// Resumptions implements api.Node.
+func (n Node) Resumptions() api.Resumptions { return n.Node.Resumptions() }
