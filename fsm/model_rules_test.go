@@ -222,8 +222,11 @@ func (x *mixedStep) hasRoom(out []seatsOfRow, p *seats.Pool, id string, ask *fsm
 func (x *mixedStep) charges() string {
 	for _, now := range x.after {
 		p, _ := x.now.PoolTable.Get(now.pool)
-		same := func(was seatsOfRow) bool { return was.row == now.row && was.contract == now.contract }
-		known := func(was seatsOfRow) bool { return was.row == now.row }
+		// A borrow's row changes its name when sessions cease to share it.
+		known := func(was seatsOfRow) bool {
+			return was.row == now.row || was.leases != nil && now.leases != nil && was.leases[0].ID == now.leases[0].ID
+		}
+		same := func(was seatsOfRow) bool { return known(was) && was.contract == now.contract }
 		claimed := x.body.GetClaimOffer() != nil
 		fresh, moved := !slices.ContainsFunc(x.before, same), slices.ContainsFunc(x.before, known) && x.ask == nil &&
 			x.body.GetConvertProject() == nil
