@@ -329,6 +329,27 @@ func (m *mixedRun) tryRestore(t *rapid.T) {
 			t.Fatalf("the restore has brought lease %d back; want it to stay ended", l.ID)
 		}
 	}
+	if present.HasRule(rules.RestoresKeepLeases) {
+		checkKeptSeats(t, present, s.View())
+	}
+}
+
+// checkKeptSeats checks that a restore keeps each lease that has home nodes, unless the lease's pool or its contracts
+// differ in the backup (K14, S3).
+func checkKeptSeats(t *rapid.T, present, restored *fsm.View) {
+	for _, l := range present.LeaseTable.Rows.Values() {
+		old := present.PoolByID(l.PoolID)
+		p := restored.PoolDefinition(l.Pool)
+		samePool := p != nil && p.ID == old.ID && slices.Equal(p.Contracts(), old.Contracts()) &&
+			slices.EqualFunc(p.Seats, old.Seats, func(a, b *fsmpb.OwnSeat) bool { return a.Name == b.Name })
+		if len(l.HomeNodes.GetAnchors()) == 0 || !samePool {
+			continue
+		}
+		kept, ok := restored.LeaseTable.Get(l.ID)
+		if !ok || len(kept.HomeNodes.GetAnchors()) != len(l.HomeNodes.Anchors) {
+			t.Fatalf("the restore has freed lease %d, which %v may be extending", l.ID, l.HomeNodes.Anchors)
+		}
+	}
 }
 
 func (m *mixedRun) wait(t *rapid.T) {

@@ -32,7 +32,6 @@ func TestRestoredContentsFollowOnThePresent(t *testing.T) {
 	r, lease := leased(t)
 	r.Must(PrepareInstance(t, r))
 	backup := SnapshotBytes(t, r.State.View())
-	before := r.State.View()
 	r.Now = r.Now.Add(3 * time.Hour)
 	r.Must(ExpireBody())
 	r.MustFail(refusals.LeaseEnded, RenewalBody(lease, Holder(1)))
@@ -43,8 +42,8 @@ func TestRestoredContentsFollowOnThePresent(t *testing.T) {
 	r.Now = r.Now.Add(time.Minute)
 	s := r.Restored(backup)
 	v := s.View()
-	if !v.Clock().Wall().Equal(r.Now) || v.Clock().LeaseMs() != before.Clock().LeaseMs() {
-		t.Errorf("the clock is %+v after %+v", v.Clock(), before.Clock())
+	if !v.Clock().Wall().Equal(r.Now) || v.Clock().LeaseMs() != present.Clock().LeaseMs() {
+		t.Errorf("the clock is %+v after %+v", v.Clock(), present.Clock())
 	}
 	if v.Index() != present.Index()+1000 || v.Term() != 2 {
 		t.Errorf("index %d, term %d", v.Index(), v.Term())
@@ -53,7 +52,7 @@ func TestRestoredContentsFollowOnThePresent(t *testing.T) {
 	if o := doInSecondTerm(r, RenewalBody(lease, Holder(1))); o.Refusal.GetCode() != string(refusals.LeaseEnded) {
 		t.Errorf("the backup's lease has expired since, but its renewal got %v; want lease_ended", o)
 	}
-	if o := doInSecondTerm(r, RenewalBody(later, Holder(2))); o.Refusal.GetCode() != string(refusals.LeaseEnded) {
+	if o := doInSecondTerm(r, RenewalBody(later, Holder(2))); o.Refusal != nil {
 		t.Errorf("a lease that came after the backup: %v", o.Refusal)
 	}
 	if o := doInSecondTerm(r, CheckoutBody(&fsmpb.Checkout{

@@ -225,6 +225,8 @@ func (m *machine) postNotices(ts *testscript.TestScript) {
 
 // What follows implements api.Node.
 
+func (m *machine) IsHomeNodeReachable(context.Context, string) bool { return false }
+
 func (m *machine) Endpoints() (urls []string, digest string) { return nil, "" }
 
 func (m *machine) SpentStandby() []uint64 { return nil }
