@@ -68,6 +68,10 @@ func TestRidingOutACut(t *testing.T) {
 	f.node.anchorsAnswer = true
 	f.do(request{method: "POST", path: "/v1/sites/lyon/dark"}).want(409).refused(apiv1.CodeSiteAnswers)
 	f.node.anchorsAnswer = false
+	preview := into[apiv1.DarkSite](f.do(request{method: "POST", path: "/v1/sites/lyon/dark?dry_run=true"}).want(200))
+	if x := preview.AtRisk; x == nil || x.Seats != 1 || x.Leases[0].Site != "lyon" || !x.Leases[0].Until.Equal(bound) {
+		t.Errorf("the seats at risk are %+v, want one at lyon until %s", x, bound)
+	}
 	if x := into[apiv1.DarkSite](f.do(request{method: "POST", path: "/v1/sites/lyon/dark"}).want(200)); x.Seats != 1 {
 		t.Errorf("site marked as down = %+v, want 1 seat freed", x)
 	}

@@ -291,3 +291,19 @@ func TestRevokedBorrowIsAtRiskUntilItsEnd(t *testing.T) {
 		t.Errorf("the risks are %+v; want one until %d", risks, borrow.EndsMs)
 	}
 }
+
+// S4, R7: a lease that the restore itself revokes waits for a new confirmation by its home node.
+func TestLeaseThatARestoreRevokesAwaitsItsHomeNode(t *testing.T) {
+	r := SmallReplica(t, ridingPool("p"))
+	editPool(r, func(p *fsmpb.Pool) { p.LoginDomain = "x.org" })
+	backup := backUp(r)
+	editPool(r, func(p *fsmpb.Pool) { p.LoginDomain = "y.org" })
+	r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "b@x.org"}))
+	id := takeVia(r, AtLyon, 1, 1)
+	confirmedIndex := r.State.LastIndex
+	restoreRisking(r, backup)
+	wantCause(r, id, 1, "revoked")
+	r.Must(ConfirmBody(AtLyon, 0, confirmedIndex))
+	advance(r, time.Second)
+	wantUsed(r, 1)
+}

@@ -17,7 +17,8 @@ func TestPagesOfACut(t *testing.T) {
 		"/v1/status": consoletest.Respond(200, lyonRides),
 		"/v1/sites/lyon/dark": func(w http.ResponseWriter, r *http.Request) {
 			declared = declared || !r.URL.Query().Has("dry_run")
-			consoletest.Respond(200, `{"site":"lyon","leases":12,"seats":14}`)(w, r)
+			consoletest.Respond(200, `{"site":"lyon","leases":12,"seats":14,"at_risk":{"seats":14,"leases_total":12,
+				"leases":[{"lease":7,"pool":"desk","product":"cad","seats":1,"user":"ann"}]}}`)(w, r)
 		},
 	})
 	for _, path := range []string{"/", "/cluster"} {
@@ -26,7 +27,7 @@ func TestPagesOfACut(t *testing.T) {
 			`href="/cluster/sites/lyon/dark"`)
 	}
 	w := send("POST", "/cluster/sites/lyon/dark", "")
-	consoletest.WantPage(t, w, 200, "will lose 14 seats",
+	consoletest.WantPage(t, w, 200, "will lose 14 seats", "(lease 7, ann) can be in use twice",
 		"More seats may then be in use than your contract allows", "the vendor sees it")
 	if declared {
 		t.Fatal("the site was marked as down without a question")
