@@ -77,7 +77,7 @@ func (x *mixedStep) followTokens() (signedFor *laptop) {
 		signedFor.tokens, signedFor.text = append(signedFor.tokens, token), text
 	}
 	for _, l := range x.laptops {
-		other := func(row seatsOfRow) bool { return row.row != fmt.Sprint("lease ", l.lease()) }
+		other := func(row seatsOfRow) bool { return row.leases == nil || row.leases[0].ID != l.lease() }
 		if rows := slices.DeleteFunc(slices.Clone(x.after), other); len(rows) > 0 {
 			l.seats = rows
 		}
@@ -235,18 +235,46 @@ func (m *mixedRun) amend(t *rapid.T) {
 	}
 }
 
+// changeExpiry ends a contract soon, or prolongs it.
+func (m *mixedRun) changeExpiry(t *rapid.T) {
+	doc := *m.docs[Pick(t, "contract", "a", "a", "b")]
+	doc.Revision++
+	doc.Expiry = m.Now.Add(Pick(t, "lasts", 9000*time.Hour, 20*time.Second, 9000*time.Hour, 8*time.Hour))
+	m.docs[doc.ID] = &doc
+	m.step(ContractBody(MustSign(t, &doc, VendorKey)))
+}
+
 func (m *mixedRun) travel(t *rapid.T) {
 	m.Now = m.Now.Add(Pick(t, "hours", 7*time.Hour, 30*time.Hour))
 	m.wait(t)
 }
 
-func playBorrows(t *rapid.T, met map[[2]string]bool) {
+// borrowBesideJob starts a program twice, and borrows the seat of the first.
+func (m *mixedRun) borrowBesideJob(t *rapid.T) {
+	p := m.drawPool(t)
+	if p == nil {
+		return
+	}
+	borrow := worldOf(t, m.Now).Borrow(p.Pool)
+	borrow.Holder = Holder(1)
+	for range 2 {
+		m.stepFrom(t, CheckoutBody(&fsmpb.Checkout{
+			Pool: p.Name, Product: borrow.Product, User: borrow.User, Client: borrow.Client, Holder: Holder(1),
+			ReleasedMs: worldOf(t, m.Now).Release(),
+		}))
+	}
+	borrow.Replaces = &fsmpb.Replaced{Lease: m.State.Counters.LastLease, Holder: Holder(1)}
+	m.step(CheckoutBody(borrow))
+}
+
+// playBorrows plays a history in which seat says what counts as one seat.
+func playBorrows(t *rapid.T, met map[[2]string]bool, seat signed.Terms) {
 	m := &mixedRun{Replica: NewReplica(t), docs: map[string]*signed.Contract{}, met: met}
 	m.SetRules(rules.Newest)
 	m.twin, m.asks = m.State.View().Fork(), map[uint64]*fsmpb.Checkout{}
 	w := worldOf(t, m.Now)
 	for _, id := range w.Contracts {
-		m.docs[id] = w.Contract(id, signed.Terms{})
+		m.docs[id] = w.Contract(id, seat)
 		m.step(ContractBody(MustSign(t, m.docs[id], VendorKey)))
 	}
 	for _, name := range []string{"p0", "p1"} {
@@ -262,6 +290,13 @@ func playBorrows(t *rapid.T, met map[[2]string]bool) {
 	for i := range 4 {
 		actions[fmt.Sprint("activate ", i)], actions[fmt.Sprint("amend ", i%3)] = m.activate, m.amend
 	}
+	if seat.Seat != signed.SeatSession {
+		actions["wait"], actions["ticket"], actions["return again"] = m.wait, m.touchTicket, m.giveBack
+		for i := range 4 {
+			actions[fmt.Sprint("beside a job ", i)] = m.borrowBesideJob
+			actions[fmt.Sprint("amend ", i%3)] = m.changeExpiry
+		}
+	}
 	for range 2 {
 		t.Repeat(actions)
 	}
@@ -272,16 +307,27 @@ func playBorrows(t *rapid.T, met map[[2]string]bool) {
 func TestMixedBorrows(t *testing.T) {
 	t.Parallel()
 	met := map[[2]string]bool{}
-	rapid.Check(t, func(t *rapid.T) { playBorrows(t, met) })
+	rapid.Check(t, func(t *rapid.T) { playBorrows(t, met, signed.Terms{}) })
 	for _, name := range []string{
 		"withdrawn borrow", "borrowed again without the handle", "borrow ends with extra seats",
 		"moved", "out of moves",
 	} {
 		for seed := 0; seed < 300 && !met[[2]string{name, ""}]; seed++ {
-			rapid.Custom(func(t *rapid.T) int { playBorrows(t, met); return 0 }).Example(seed)
+			rapid.Custom(func(t *rapid.T) int { playBorrows(t, met, signed.Terms{}); return 0 }).Example(seed)
 		}
 		if !met[[2]string{name, ""}] {
 			t.Errorf("this never happened: %s", name)
 		}
+	}
+}
+
+// H4: the same, while running programs share the borrowed seats.
+func TestMixedSharedBorrows(t *testing.T) {
+	t.Parallel()
+	met := map[[2]string]bool{}
+	shared := slices.DeleteFunc(slices.Clone(seatmix.Seats), func(x signed.Terms) bool { return x.Seat == "" })
+	rapid.Check(t, func(t *rapid.T) { playBorrows(t, met, Pick(t, "one seat", shared...)) })
+	if !met[[2]string{"outlasted a borrow", ""}] {
+		t.Error("no session outlasted a borrow")
 	}
 }

@@ -54,7 +54,7 @@ var mixedRules = []struct {
 var mixedMilestones = []string{
 	"borne by two", "borne by two, in units", "moved at an end", "moved by a renewal", "moved by a change of the pool", "cost changed",
 	"ended with its contract", "contract_in_use", "passed a ticket", "seat for a new release", "replaced",
-	"served among later jobs", "shared a borrow", "outlasted a borrow",
+	"served among later jobs", "shared a borrow",
 }
 
 // mixedStep is one command, with the state before and after it.
@@ -540,6 +540,8 @@ func (x *mixedStep) replaced() string {
 	next := x.outcome.GetLease()
 	x.reached("replaced", next != nil)
 	switch {
+	case !old.Borrow && x.ask.Fingerprint != "" && x.now.LoginsShare(next.GetLease().GetPool(), x.ask.Product):
+		// The request may be for its machine's borrow instead (K11). The program then checks its own lease in.
 	case stays != (next == nil):
 		return fmt.Sprintf("lease %d is there: %t", id, stays)
 	case next != nil && old.Borrow && next.Lease.EndsMs < old.EndsMs:
