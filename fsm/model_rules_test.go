@@ -305,6 +305,9 @@ func limitsOf(v *fsm.View, out []seatsOfRow) (used, most map[string]uint64) {
 		if x.offer != nil {
 			quotas = v.RequesterOf(p, x.offer.Ask).LimitCounters(x.product)
 		}
+		if x.leases != nil && x.leases[0].Borrow {
+			x.leases = x.leases[:1] // H4: limits count a borrowed seat for its borrower
+		}
 		for _, l := range x.leases {
 			quotas = append(quotas, v.HolderOf(p, l).LimitCounters(x.product)...)
 		}
@@ -341,6 +344,10 @@ func (x *mixedStep) growth() string {
 	}
 	if x.body.GetReportOutage() != nil {
 		return "" // an isolated node may have exceeded a limit (S10)
+	}
+	unshared := func(c *fsmpb.SeatChange) bool { return c.Event == fsmpb.SeatEvent_SEAT_EVENT_BORROW_UNSHARED }
+	if slices.ContainsFunc(x.outcome.SeatChanges, unshared) && (x.ask == nil || x.ask.BorrowDays > 0) {
+		return "" // sessions keep the seat of an ended borrow, even beyond a limit (H4)
 	}
 	// The limits and the groups are today's, for both counts.
 	before, _ := limitsOf(x.now, slices.DeleteFunc(slices.Clone(x.before), func(y seatsOfRow) bool { return !x.hasPool(y.pool) }))
