@@ -347,14 +347,21 @@ func (c *Client) Hold(ctx context.Context, checkout apiv1.Checkout, onTicket ...
 	checkoutClient := *c
 	checkoutClient.wantsHomeNode = true
 	checkoutClient.newSeatResume = new(resumeState)
-	lease, sent, err := checkoutClient.obtainLease(ctx, checkout, onTicket)
+	var (
+		lease *apiv1.Lease
+		sent  time.Duration
+		err   error
+	)
+	// A slow checkout must not count as sleep, or the program could outlast its lease by reconnectTimeout.
+	sleep := &sleepState{lastReading: c.clock()}
+	sleep.runWatching(c.clock, func() { lease, sent, err = checkoutClient.obtainLease(ctx, checkout, onTicket) })
 	if err != nil {
 		checkoutClient.newSeatResume.mark.RecordProgramStopped() // leave any resumable lease to the next program
 		return nil, err
 	}
 	s := c.newSeat(ctx, checkout, lease)
 	s.resume = checkoutClient.newSeatResume
-	s.sleep.lastReading = sent
+	s.sleep.lastReading, s.sleep.wokeAt = sleep.lastReading, sleep.wokeAt
 	s.adoptLease(sent, lease)
 	go s.run()
 	return s, nil
@@ -374,7 +381,10 @@ func (c *Client) Resume(ctx context.Context, checkout apiv1.Checkout, lease apiv
 	}
 	s := c.newSeat(ctx, checkout, &lease)
 	sent := c.clock()
-	answer, err := s.client.Renew(s.ctx, lease.ID, lease.Handle, 0)
+	s.sleep.lastReading = sent
+	var answer *Answer[apiv1.Renewed]
+	var err error
+	s.runWatchingClock(func() { answer, err = s.client.Renew(s.ctx, lease.ID, lease.Handle, 0) })
 	if err != nil {
 		s.cancel(err)
 		return nil, err
@@ -384,7 +394,6 @@ func (c *Client) Resume(ctx context.Context, checkout apiv1.Checkout, lease apiv
 	// start on the same lease.
 	const removeRecord = true
 	c.resumeStore.SuspendForCheckIn(lease.Handle).Finish(removeRecord)
-	s.sleep.lastReading = sent
 	s.applyRenewal(sent, answer.Value)
 	go s.run()
 	return s, nil

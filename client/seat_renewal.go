@@ -402,20 +402,23 @@ func (s *Seat) reportLapsed() {
 }
 
 // runWatchingClock runs f and keeps reading the clock, so that a slow f is not mistaken for sleep.
-func (s *Seat) runWatchingClock(f func()) {
+func (s *Seat) runWatchingClock(f func()) { s.sleep.runWatching(s.client.clock, f) }
+
+// runWatching runs f on the caller's goroutine, and reads the clock meanwhile.
+func (state *sleepState) runWatching(c clock, f func()) {
 	done := make(chan struct{})
 	go func() {
-		defer close(done)
-		f()
-	}()
-	for {
-		select {
-		case <-done:
-			return
-		case <-time.After(clockCheckInterval):
-			s.sleep.readClock(s.client.clock)
+		for {
+			select {
+			case <-done:
+				return
+			case <-time.After(clockCheckInterval):
+				state.readClock(c)
+			}
 		}
-	}
+	}()
+	defer func() { done <- struct{}{} }()
+	f()
 }
 
 // regainAfterSleep recovers a seat after the machine has slept past its end. It renews the lease if that

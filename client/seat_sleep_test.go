@@ -38,6 +38,26 @@ func TestSeatHasAMinuteAfterEachWaking(t *testing.T) {
 	}
 }
 
+// A node that is slow to grant a seat doesn't earn the program the minute that follows sleep.
+func TestSlowCheckoutIsNoSleep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := newOffice(30 * time.Second)
+		o.weather = func(_ http.ResponseWriter, r *http.Request) bool {
+			if strings.HasSuffix(r.URL.Path, "/checkouts") {
+				pass(3500 * time.Millisecond)
+			}
+			return false
+		}
+		c, _ := o.open(t)
+		s := o.hold(t, c)
+		o.set(func() { o.weather = dead })
+		pass(25 * time.Second)
+		if !errors.Is(s.Err(), client.ErrLost) {
+			t.Errorf("got %v at the end of the lease, want the seat to be lost", s.Err())
+		}
+	})
+}
+
 // Q2: a job that was suspended waits for its seat.
 func TestSeatWaitsAfterSleep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
