@@ -263,6 +263,9 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 		}
 		checkout := r.replacementFor(old)
 		checkout.Pool = r.bestPool(ctx, c, checkout)
+		if old.isResumedWithoutStore() {
+			continue // check this last, because only the request keeps a program from resuming the lease
+		}
 		lease, err := requestBorrow(ctx, c, checkout)
 		switch code := client.CodeOf(err); {
 		case isClusterTooOld(err): // the cluster's version can't replace leases

@@ -32,6 +32,10 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 	if err != nil {
 		return nil, err
 	}
+	if recovered {
+		// The borrow may have replaced the lease of any running program. Those that it has no room for never switch.
+		awaitSwitch(ctx, func() bool { return s.largestRunningCount(r) > 0 })
+	}
 	// A running program may be extending the borrow.
 	unlock := s.lockBorrowing(ctx)
 	defer unlock()

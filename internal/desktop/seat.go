@@ -172,7 +172,27 @@ func (e Entry) ReturnBorrow(ctx context.Context, c *client.Client) (*client.Answ
 			Next:   "Return the seat when the job has finished.",
 		}
 	}
+	// The predecessor can only learn from the stored borrow that its lease has ended.
+	if !awaitSwitch(ctx, func() bool { return e.reservedForPredecessor(Entry{}) > 0 }) {
+		return nil, &client.Error{
+			Code: apiv1.CodeSeatInUse, Status: http.StatusConflict,
+			Detail: "A program has not yet switched to your borrowed seat of " + e.Lease.Product + ".",
+			Next:   "Close the program, or let it continue if it is suspended. Then return the seat.",
+		}
+	}
 	return c.ReturnBorrow(ctx, e.Lease.Token)
+}
+
+// awaitSwitch gives running programs time to switch to a new borrow. It returns false if one is still pending then.
+func awaitSwitch(ctx context.Context, pending func() bool) bool {
+	ctx, cancel := context.WithTimeout(ctx, turnTimeout)
+	defer cancel()
+	for pending() {
+		if !sleep(ctx, lockRetryInterval) {
+			return false
+		}
+	}
+	return true
 }
 
 // usedMarkerPath names a file that exists while a resource is in use. Unlike the lock, it stays after a kill.

@@ -161,19 +161,19 @@ func (e Entry) isPredecessor(caller Entry) bool {
 	return e.Predecessor != nil && e.Predecessor.LockFileName == filepath.Base(caller.siblingPath(".lock"))
 }
 
-// currentSharers asks the cluster which programs still share a borrow online. Without a response there are none,
-// because they can't renew their leases either.
+// currentSharers asks the cluster which programs still share a borrow online. Without a response, it returns those that
+// run here and have a home node, which may be extending their leases (rule S2).
 func (r Request) currentSharers(ctx context.Context, e Entry) []uint64 {
-	if r.cluster == nil || r.NoConnectionFile {
-		return nil
+	if r.cluster != nil && !r.NoConnectionFile {
+		ctx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
+		defer cancel()
+		borrow, err := r.cluster.Lease(ctx, e.Lease.ID, client.WithHandle(e.Lease.Handle), client.Stale())
+		if err == nil {
+			return borrow.Value.SharedWith
+		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
-	defer cancel()
-	borrow, err := r.cluster.Lease(ctx, e.Lease.ID, client.WithHandle(e.Lease.Handle), client.Stale())
-	if err != nil {
-		return nil
-	}
-	return borrow.Value.SharedWith
+	hasStopped := func(lease uint64) bool { return !e.store().marks().IsRunning(e.Lease.Product, lease) }
+	return slices.DeleteFunc(slices.Clone(e.Lease.SharedWith), hasStopped)
 }
 
 // countUsedSeats adds up the seats of the programs on a borrow. It removes the files of programs that have died.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -183,6 +184,17 @@ func (e Entry) isAbandoned() bool {
 	dead := e.tryLock(lockExistingOnly)
 	e.unlock()
 	return dead
+}
+
+// isResumedWithoutStore reports whether a program that doesn't use the store, such as a job of `licet run`, has taken
+// over an abandoned lease at an isolated site (rule S7).
+func (e Entry) isResumedWithoutStore() bool {
+	return e.isAbandoned() && e.store().marks().IsRunning(e.Lease.Product, e.Lease.ID)
+}
+
+// marks returns the records that the user's programs keep of their leases, whether or not they use the store.
+func (s Store) marks() resume.Store {
+	return resume.Store{Dir: filepath.Dir(s.dir), BootID: resume.CurrentBootID()}
 }
 
 // This part gives a program a seat from a borrow: a lease that was checked out for offline use, and is kept as an Entry

@@ -218,13 +218,14 @@ func (s Store) SuspendForCheckout(checkout apiv1.Checkout) Ending {
 	if checkout.BorrowDays == 0 {
 		return e
 	}
-	// Several leases can share one seat, and a borrow that replaces one of them ends them all. The request has only one
-	// handle, so suspend every lease of the product that may share a seat. Suspend unreadable marks too, because their
-	// owners may just be writing them.
+	// Until a cluster has revision 8 of the rules, a borrow ends all leases that share the seat. The request has only
+	// one handle, so suspend every lease of the product that may share a seat. Suspend unreadable marks too, because
+	// their owners may just be writing them.
 	for _, m := range s.listMarks() {
 		readable := m.read()
 		mayShareSeat := m.Seat != "" && m.Product == checkout.Product
 		if !readable || mayShareSeat {
+			m.maySurvive = true
 			e.suspend(m)
 		}
 	}
@@ -246,12 +247,28 @@ func (e Ending) suspend(m *Mark) {
 // Finish records the result of the request. mayHaveEnded must be true unless every attempt has certainly failed.
 func (e Ending) Finish(mayHaveEnded bool) {
 	for file, m := range e {
-		if mayHaveEnded {
-			m.Remove()
-		} else {
+		switch {
+		case !mayHaveEnded:
 			_ = atomicfile.Remove(file)
+		case m.maySurvive && m.hasOwner():
+			// The mark stays suspended, and still shows that its program runs.
+		default:
+			m.Remove()
 		}
 	}
+}
+
+// IsRunning reports whether a program on this machine owns a lease of a product. Only leases with a home node count.
+func (s Store) IsRunning(product string, lease uint64) bool {
+	return slices.ContainsFunc(s.listMarks(), func(m *Mark) bool {
+		return m.read() && m.Product == product && m.ID == lease && m.hasOwner()
+	})
+}
+
+// hasOwner reports whether a process has locked the mark.
+func (m *Mark) hasOwner() bool {
+	defer m.Unlock()
+	return errors.Is(m.tryLock(mustExist), ErrInUse)
 }
 
 // ErrInUse means that another program owns a lease's handle.
@@ -270,6 +287,8 @@ type Mark struct {
 	store Store
 	dir   string
 	lock  *flock.Flock
+	// maySurvive is true if the lease only shares a seat with the one that a request ends.
+	maySurvive bool
 }
 
 // record is the content of lease.json.

@@ -102,6 +102,23 @@ func TestBorrowEndsTheSessionsOfASharedSeat(t *testing.T) {
 	}
 }
 
+func TestRunningSessionOutlastsBorrow(t *testing.T) {
+	s, _ := newStore(t)
+	job := leaseOf("job")
+	job.ID, job.Seat = 7, "person"
+	mark := s.CreateMark(job, nodes, 0)
+	borrow := apiv1.Checkout{Product: "cad", BorrowDays: 1, Replaces: &apiv1.Replaced{Handle: "h"}}
+	s.SuspendForCheckout(borrow).Finish(true)
+	if !s.IsRunning("cad", 7) || s.IsRunning("cad", 8) || s.IsRunning("cam", 7) {
+		t.Error("want only lease 7 of cad to run")
+	}
+	mark.RecordProgramStopped()
+	if s.IsRunning("cad", 7) {
+		t.Error("want the job to have stopped")
+	}
+	wantResumable(t, s, false, "after a borrow that may have ended the lease")
+}
+
 func TestProgramMustHaveStopped(t *testing.T) {
 	s, now := newStore(t)
 	s.CreateMark(leaseOf("h"), nodes, 11*time.Second).Unlock()
