@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -25,8 +26,9 @@ const (
 // purchase is what a company has bought, and how many of the seats are standby seats at its branch.
 type purchase struct {
 	seats, standby uint64
-	// perUser is true if all programs of a user share one seat (rule H1).
-	perUser bool
+	// sharing says which programs share a seat, and sessions how many at most, or 0 for any number (rule H1).
+	sharing  signed.SeatKind
+	sessions uint32
 }
 
 // company has users at a branch, whose link fails, and at the head office. It counts their running programs.
@@ -45,13 +47,19 @@ type company struct {
 	allowed uint64
 	// used has the leases with which programs have started.
 	used map[uint64]bool
+	// launched has every program that has asked for a seat.
+	launched []*program
+	// blocked says when the cluster confirmed each user's block. The time is never while the block is under way.
+	blocked map[string]time.Time
+	// troubled is when a link or the branch's node was last seen down, and connected when all links were last up.
+	troubled, connected time.Time
 }
 
 // newCompany starts the cluster, and returns once the branch has its standby seats.
 func newCompany(w *world, bought purchase) *company {
 	c := &company{
 		world: w, purchase: bought, branch: w.sites[0], head: w.sites[1],
-		allowed: bought.seats, used: map[uint64]bool{},
+		allowed: bought.seats, used: map[uint64]bool{}, blocked: map[string]time.Time{},
 	}
 	w.company = c
 	uptime.Read = func() (time.Duration, bool) { return time.Hour + time.Since(w.began), true }
@@ -88,8 +96,9 @@ func (c *company) must(err error) {
 
 func (c *company) revision(number, quantity uint64) *fsmpb.Body {
 	o := &outage{world: c.world}
-	if c.perUser {
-		o.terms.Seat = signed.SeatPerson
+	// A limit on moves locks each borrowed seat to its machine, as if the desks were real hosts (rule K12).
+	o.terms = signed.Terms{
+		Seat: c.sharing, Sessions: c.sessions, Borrow: &signed.BorrowTerms{Days: 2, Moves: new(uint32(1000))},
 	}
 	return o.contract("r", number, quantity, never)
 }
@@ -105,7 +114,8 @@ func (c *company) shrink(to uint64) {
 // hire adds desks at a site. The link must be up.
 func (c *company) hire(s *site, n int) (added []*desk) {
 	for range n {
-		d := &desk{company: c, user: fmt.Sprint(s.id, "-user", len(c.desks)), site: s}
+		user := fmt.Sprint(s.id, "-user", len(c.desks))
+		d := &desk{company: c, user: user, host: user + "-pc", profile: user, site: s}
 		c.desks = append(c.desks, d)
 		added = append(added, d)
 	}
@@ -148,6 +158,7 @@ func (c *company) isolate(links []network.Link) {
 func (c *company) reconnect() {
 	c.note("the links are back")
 	c.network.SetBlocked(false, c.siteLinks(true, true)...)
+	c.change(func() { c.connected = time.Now() })
 }
 
 // copyDisk copies the disk of the branch's node, and returns a function that restarts the node from that copy.
@@ -203,48 +214,54 @@ func (c *company) stopped(p *program) {
 	}
 }
 
-// mayLose reports whether a program has no node at its own site that could extend its lease.
-func (c *company) mayLose(p *program) bool {
-	return !p.wire.hasHome.Load() || p.desk.site == c.branch && c.rolledBack.Load()
+// block blocks a desk's user, by the address of their sign-in if they have one. Their programs are left running.
+func (c *company) block(d *desk) {
+	c.setBlocked(d, never)
+	c.must(c.changeBlock(d, &fsmpb.BlockPerson{}))
+	c.setBlocked(d, time.Now())
 }
 
-// check compares the running programs with the contract, and with what the committed log has granted.
-func (c *company) check() {
+func (c *company) setBlocked(d *desk, since time.Time) {
 	c.counting.Lock()
 	defer c.counting.Unlock()
-	var users []string
-	for _, p := range c.running {
-		d := p.desk
-		shares := (c.perUser || d.borrows.Load()) && slices.Contains(users, d.user)
-		switch {
-		case p.isLost() && !c.mayLose(p):
-			c.violate("want the program of %s to keep running: %v", d.user, p.seat.Err())
-		case p.isLost():
-			c.count("programs lost without a home node")
-			go p.kill()
-		case !shares:
-			users = append(users, d.user)
-		}
-	}
-	granted := c.granted()
-	c.allowed = max(c.seats, min(c.allowed, granted))
-	if uint64(len(users)) > min(c.allowed, granted) && !c.over() {
-		c.violate("programs use %d seats, but the contract allows %d and the quorum has granted %d: %v",
-			len(users), c.allowed, granted, users)
-	}
+	c.blocked[d.user] = since
 }
 
-// granted returns the seats that are taken according to the committed log, including offers and standby seats.
-func (c *company) granted() uint64 {
-	x := c.witness
-	x.look()
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	n := uint64(x.view.StandbyCount())
-	for _, p := range x.view.Pools("", "", 1) {
-		n += p.Use.Used
+func (d *desk) isBlocked() bool {
+	d.counting.Lock()
+	defer d.counting.Unlock()
+	return !d.blocked[d.user].IsZero()
+}
+
+func (c *company) changeBlock(d *desk, change *fsmpb.BlockPerson) error {
+	change.User = cmp.Or(d.signIn, d.user)
+	c.note("the block of %s changes: %v", d.user, change)
+	administrator := newClient(c.world, fmt.Sprint("administrator-", c.processes.Add(1)))
+	return administrator.carryOut([]*fsmpb.Body{{Kind: &fsmpb.Body_BlockPerson{BlockPerson: change}}})
+}
+
+// backUp takes a backup, and returns a function that restores it, without accepting any overlap.
+func (c *company) backUp() (restore func()) {
+	var backup []byte
+	c.atLeader(func(*site) (err error) {
+		backup, err = c.backup()
+		return err
+	})
+	id := fmt.Sprint("restoration-", c.processes.Add(1))
+	return func() { c.atLeader(func(s *site) error { return c.restoreAt(s, backup, id) }) }
+}
+
+// atLeader repeats an operator's request through an election.
+func (c *company) atLeader(request func(*site) error) {
+	err := errDown
+	for end := time.Now().Add(3 * recovery); time.Now().Before(end) && !c.over(); c.wait(time.Second) {
+		if s := c.leader(); s != nil {
+			if err = request(s); err == nil {
+				return
+			}
+		}
 	}
-	return n
+	c.must(err)
 }
 
 // mustStart starts a program at each desk.
@@ -277,6 +294,10 @@ func (c *company) closeDown() {
 		c.must(p.close())
 	}
 	for _, d := range c.desks {
+		if d.borrows.Load() && d.isBlocked() {
+			c.must(c.changeBlock(d, &fsmpb.BlockPerson{Lift: true}))
+			c.agree()
+		}
 		if d.borrows.Load() {
 			c.must(d.returnBorrow())
 		}

@@ -2,6 +2,8 @@ package sim
 
 import (
 	"context"
+	"encoding/hex"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -11,13 +13,34 @@ import (
 
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/cmd/licet/server"
+	"github.com/licet/licet/fsm/roles"
 )
 
 const (
-	deskToken = "the-token-that-all-simulated-desks-share"
+	deskToken    = "the-token-that-all-simulated-desks-share"
+	signInPrefix = "signed.in."
 	// betweenSites is how much longer a request to another site takes.
 	betweenSites = 30 * time.Millisecond
 )
+
+// token is the desk's bearer token. A sign-in has three parts, like a JWT.
+func (d *desk) token() string {
+	if d.signIn == "" {
+		return deskToken
+	}
+	return signInPrefix + hex.EncodeToString([]byte(d.signIn))
+}
+
+// verifySignIn stands in for the company's identity provider.
+func verifySignIn(_ context.Context, token string) (roles.Principal, error) {
+	subject := strings.TrimPrefix(token, signInPrefix)
+	address, err := hex.DecodeString(subject)
+	id, idErr := roles.IssuedID("https://id.acme.example", subject)
+	return roles.Principal{
+		Kind: roles.ByIssuer, ID: id, Person: string(address),
+		Role: roles.Client, Scope: roles.Scope{Pools: []string{deskPool}},
+	}, errors.Join(err, idErr)
+}
 
 // apiHost is the name of a node's HTTP port in the simulated network.
 func (s *site) apiHost() string { return s.id + ":80" }
@@ -28,7 +51,7 @@ func (s *site) serveAPI(p *process) {
 	handler, err := api.New(api.Options{
 		Node:           server.Node{Node: p.node, OnLeave: func() {}},
 		Tokens:         []api.Token{api.NewRootToken("desks", deskToken)},
-		RequestTimeout: timeout,
+		RequestTimeout: timeout, VerifyOIDCToken: verifySignIn,
 	})
 	if err != nil {
 		s.world.violate("the API of %s: %v", s.id, err)
@@ -55,19 +78,29 @@ type wire struct {
 	deaf, deafAtHome atomic.Bool
 	// hasHome is true once the node at the desk's own site has granted or renewed the lease (rule S1).
 	hasHome atomic.Bool
+	// extended is when an isolated node last granted or extended the lease. The company's lock guards it.
+	extended time.Time
+	// viaVPN is true if no partition affects the process.
+	viaVPN bool
 }
 
 func newWire(alive context.Context, d *desk) *wire {
+	x := &wire{desk: d, alive: alive}
 	dial := func(_ context.Context, _, address string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(alive, 5*time.Second)
 		defer cancel()
-		conn, err := d.network.Dial(ctx, d.user, address)
+		from := d.user
+		if x.viaVPN {
+			from += "-vpn"
+		}
+		conn, err := d.network.Dial(ctx, from, address)
 		if err == nil {
 			context.AfterFunc(alive, func() { _ = conn.Close() })
 		}
 		return conn, err
 	}
-	return &wire{Transport: &http.Transport{DialContext: dial}, desk: d, alive: alive}
+	x.Transport = &http.Transport{DialContext: dial}
+	return x
 }
 
 func (x *wire) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -100,6 +133,9 @@ func (x *wire) RoundTrip(r *http.Request) (*http.Response, error) {
 		response.StatusCode == http.StatusOK && strings.HasSuffix(r.URL.Path, "/renew")
 	if isLease && r.URL.Host == x.desk.site.id {
 		x.hasHome.Store(true)
+	}
+	if isLease && response.Header.Get("Licet-Index") == "0" {
+		x.desk.change(func() { x.extended = time.Now() })
 	}
 	return response, nil
 }

@@ -13,20 +13,30 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	licet "github.com/licet/licet/client"
+	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/desktop"
 )
 
-// desk is a user's machine. Its programs run the real client, with real files and locks.
+// desk is a user's login on a machine. Its programs run the real client, with real files and locks.
 type desk struct {
 	*company
-	user string
-	site *site
+	// profile names the user's directory on this host.
+	user, host, profile string
+	// signIn is the address of the user's company sign-in, or "" if they use the token that all desks share.
+	signIn string
+	site   *site
 	// plain is true if the programs call Client.Hold. Otherwise they use the desktop's store, as licet-seat does.
 	plain bool
 	// queues is true if the programs wait for a seat.
 	queues bool
-	// borrows is true while the user may have a borrowed seat, which serves all their programs.
-	borrows atomic.Bool
+	// hasVPN is true if borrowing and returning reach all nodes, even while the programs can't.
+	hasVPN bool
+	// borrows is true while the user may have a borrowed seat, and hasBorrow while they certainly have one.
+	borrows, hasBorrow atomic.Bool
+	// borrowEnds is never from an attempt to borrow until a return has succeeded, and then the time of that return.
+	// returns is true from an attempt to return until the next borrow. The company's lock guards both.
+	borrowEnds time.Time
+	returns    bool
 }
 
 // program is a process at a desk.
@@ -42,13 +52,17 @@ type program struct {
 	seat *desktop.Seat
 	// note is nil at a plain desk.
 	note *desktop.Tracker
+	// began is when the program asked for a seat. The company's lock guards released, which is when the program
+	// ended, and left, which is true if it may have left a lease or a ticket behind.
+	began, released time.Time
+	left            bool
 }
 
 // spawn creates a process that has no seat yet.
 func (d *desk) spawn() *program {
 	p := &program{desk: d, home: filepath.Join(d.dir, fmt.Sprint("process-", d.processes.Add(1)))}
-	d.must(os.MkdirAll(filepath.Join(d.dir, d.user), 0o700))
-	d.must(os.Symlink(d.user, p.home))
+	d.must(os.MkdirAll(filepath.Join(d.dir, d.profile), 0o700))
+	d.must(os.Symlink(d.profile, p.home))
 	getenv := func(string) string { return p.home }
 	alive, die := context.WithCancel(d.ctx)
 	p.wire, p.die, p.store = newWire(alive, d), die, desktop.Open(getenv)
@@ -60,21 +74,22 @@ func (d *desk) spawn() *program {
 	}
 	var err error
 	p.client, err = licet.New(licet.Options{
-		Endpoints: endpoints, Token: deskToken,
-		ResumeDir: p.home, HTTPClient: &http.Client{Transport: p.wire},
+		Endpoints: endpoints, Token: d.token(),
+		ResumeDir: connection.UserDirectory(getenv), HTTPClient: &http.Client{Transport: p.wire},
 	})
 	d.must(err)
 	return p
 }
 
 func (p *program) request() desktop.Request {
-	ask := apiv1.Checkout{Pool: deskPool, Product: "f", User: p.desk.user, Client: p.desk.user + "-pc"}
+	ask := apiv1.Checkout{Pool: deskPool, Product: "f", User: p.desk.user, Client: p.desk.host}
 	return desktop.Request{Checkout: ask, Endpoints: p.client.Endpoints(), ForApplication: true}
 }
 
 // start starts a program. The user kills it if it has no seat within a time.
 func (d *desk) start(within time.Duration) (*program, error) {
 	p := d.spawn()
+	d.launch(p)
 	impatience := time.AfterFunc(within, p.exit)
 	err := p.take()
 	if !impatience.Stop() {
@@ -82,6 +97,7 @@ func (d *desk) start(within time.Duration) (*program, error) {
 	}
 	if err != nil {
 		d.note("%s gets no seat: %v", d.user, err)
+		d.judgeDenial(p, err)
 		p.kill()
 		return nil, err
 	}
@@ -123,6 +139,7 @@ func (p *program) close() error {
 	}
 	p.desk.stopped(p)
 	err := p.seat.Close()
+	p.desk.release(p, err != nil || p.isLost())
 	if p.note != nil {
 		p.note.Stop(err)
 	}
@@ -153,33 +170,69 @@ func (d *desk) closeAll() {
 	}
 }
 
+// spawnCommand creates a process that borrows or returns a seat.
+func (d *desk) spawnCommand() *program {
+	p := d.spawn()
+	p.wire.viaVPN = d.hasVPN
+	return p
+}
+
 // borrow does what `licet-seat borrow` does.
 func (d *desk) borrow() error {
-	p := d.spawn()
+	p := d.spawnCommand()
 	defer p.exit()
 	r := p.request()
 	r.Checkout.BorrowDays = 1
 	d.borrows.Store(true)
+	d.change(func() { d.borrowEnds, d.returns = never, false })
 	lease, err := p.store.Borrow(p.wire.alive, p.client, r)
-	d.note("%s borrows lease %d: %v", d.user, lease.ID, err)
-	if err == nil {
-		d.count("borrows")
+	d.note("%s borrows lease %d: %v", d.profile, lease.ID, err)
+	if err != nil {
+		return err
 	}
-	return err
+	d.hasBorrow.Store(true)
+	d.count("borrows")
+	if len(d.programs()) > 1 {
+		d.count("borrows beside other programs")
+	}
+	return nil
 }
 
-// returnBorrow closes the user's programs, and does what `licet-seat return` does.
+// returnBorrow closes the user's programs, and returns their borrowed seat.
 func (d *desk) returnBorrow() error {
 	d.closeAll()
-	p := d.spawn()
+	return d.returnWhileWorking()
+}
+
+// returnWhileWorking does what `licet-seat return` does.
+func (d *desk) returnWhileWorking() error {
+	p := d.spawnCommand()
 	defer p.exit()
+	d.hasBorrow.Store(false)
+	d.change(func() { d.returns = true })
 	_, err := p.store.Return(p.wire.alive, p.client, p.request())
-	d.note("%s returns the borrowed seat: %v", d.user, err)
+	d.note("%s returns the borrowed seat: %v", d.profile, err)
 	if err != nil && licet.CodeOf(err) != desktop.CodeNotBorrowed {
 		return err
 	}
+	if err == nil {
+		d.count("returns")
+	}
 	d.borrows.Store(false)
+	d.change(func() { d.borrowEnds = time.Now() })
+	d.wait(returnWithin)
 	return nil
 }
 
 func (p *program) isLost() bool { return errors.Is(p.seat.Err(), licet.ErrLost) }
+
+// loss returns why the program must stop, or nil.
+func (p *program) loss() error {
+	switch {
+	case p.isLost():
+		return p.seat.Err()
+	case p.note != nil && p.note.WasReturned():
+		return desktop.BorrowEndedError(desktop.ErrReturned)
+	}
+	return nil
+}

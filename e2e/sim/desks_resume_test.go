@@ -34,6 +34,7 @@ func checkoutOf(user string) apiv1.Checkout {
 // passed that lease off as a stopped program's.
 func (d *desk) hold(t *testing.T, copied ...apiv1.Lease) *licet.Seat {
 	t.Helper()
+	d.launch(&program{desk: d}) // it explains the denials of others
 	client, dir := d.clientAt(d.site)
 	for _, l := range copied {
 		resume.Store{Dir: dir, BootID: resume.CurrentBootID()}.CreateMark(l, client.Nodes(), 0).RecordProgramStopped()

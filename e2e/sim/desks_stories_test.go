@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/licet/licet/fsm/signed"
 )
 
 // inCompany plays a story at a company, and then closes the company down. want has the exact counts of some events.
@@ -50,7 +52,7 @@ func TestBranchKeepsWorking(t *testing.T) {
 	want := map[string]int{"standby grants": 3, "resumptions": 10, "local starts that outlived the partition": 5}
 	for _, lost := range []string{"both", "in", "out"} {
 		t.Run(lost, func(t *testing.T) {
-			inCompany(t, purchase{seats: 6, standby: 3, perUser: true}, want, func(c *company) {
+			inCompany(t, purchase{seats: 6, standby: 3, sharing: signed.SeatPerson}, want, func(c *company) {
 				branch, head := c.hire(c.branch, 6), c.hire(c.head, 3)
 				branch[0].plain = true
 				branch[2].plain = true
@@ -93,9 +95,10 @@ func TestLostCheckInIsNotResumed(t *testing.T) {
 	}
 }
 
-// S7, K9: a borrow also ends the session of a crashed program that shares the seat, and the node misses that.
-func TestSessionEndedByBorrowIsNotResumed(t *testing.T) {
-	inCompany(t, purchase{seats: 1, perUser: true}, nil, func(c *company) {
+// S7, H4: the session of a crashed program outlasts a borrow and its return, both of which the node misses.
+func TestCrashedSessionOutlastsBorrow(t *testing.T) {
+	want := map[string]int{"denials in a full pool": 2}
+	inCompany(t, purchase{seats: 1, sharing: signed.SeatPerson}, want, func(c *company) {
 		ann, bob := c.hire(c.branch, 1)[0], c.hire(c.head, 1)[0]
 		c.mustStart(ann, ann)
 		c.wait(time.Second)
@@ -104,8 +107,7 @@ func TestSessionEndedByBorrowIsNotResumed(t *testing.T) {
 		c.must(ann.borrow())
 		c.must(ann.returnBorrow())
 		c.isolate(c.siteLinks(true, true))
-		c.mustStart(bob)
-		c.tryStart(ann)
+		c.tryStart(bob, ann)
 	})
 }
 

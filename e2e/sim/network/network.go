@@ -77,6 +77,13 @@ func (n *Network) SetBlocked(blocked bool, links ...Link) {
 	}
 }
 
+// AnyBlocked reports whether any link is blocked.
+func (n *Network) AnyBlocked() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return len(n.blocked) > 0
+}
+
 // resendHeldPackets lets the packets of an unblocked link arrive after a random delay. The caller holds the lock.
 func (n *Network) resendHeldPackets(l Link) {
 	for _, c := range n.conns {

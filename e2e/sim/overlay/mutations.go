@@ -13,7 +13,7 @@ const inRaft = "github.com/hashicorp/raft "
 
 // without takes a named change out of today's rules.
 func without(change string) []edit {
-	return []edit{{"fsm/rules/rules.go", change + " Change = Revision5", change + " Change = Newest + 1"}}
+	return []edit{{"fsm/rules/rules.go", change + " Change = ", change + " Change = Newest + 1 // "}}
 }
 
 var mutations = []mutation{
@@ -561,7 +561,7 @@ var mutations = []mutation{
 	}, test: "./e2e/sim TestLostCheckInIsNotResumed"},
 	{name: "isolated: a session is resumed although a borrow has ended it", edits: []edit{
 		{"internal/desktop/resume/store.go", "if checkout.BorrowDays == 0 {", "if e != nil {"},
-	}, test: "./e2e/sim TestSessionEndedByBorrowIsNotResumed"},
+	}, test: "./internal/desktop/resume TestBorrowEndsTheSessionsOfASharedSeat"},
 	{name: "isolated: a node extends every resumption", edits: []edit{
 		{"cluster/internal/homenode/homenode.go", "\th.trackResumption(renewal)\n", ""},
 	}, test: "./e2e/sim TestOnlyTheLatestResumptionRuns"},
@@ -581,6 +581,22 @@ var mutations = []mutation{
 		},
 		{"fsm/seats/standby.go", "s.storeLease(r.pool, l)\n\treturn true", "s.ReplaceLease(session, l)\n\treturn true"},
 	}, test: "./e2e/sim TestBranchKeepsWorking"},
+	// Borrows, restores and blocks during a partition.
+	{name: "desks: a borrow ends the other sessions", edits: without("SessionsShareBorrows"), test: "load desks"},
+	{name: "desks: a restore frees an isolated site's seats", edits: without("RestoresKeepLeases"), test: "load desks"},
+	{name: "desks: a block misses sign-ins and renewals", edits: without("BlocksHoldAtRenewals"), test: "load desks"},
+	{name: "desks: a restarted node forgets who has its standby seats", edits: []edit{
+		{"cluster/internal/standby/standby.go", "\tk.loadGrants()\n", ""},
+	}, test: "load desks"},
+	{name: "desks: a borrow is returned before its program has switched", edits: []edit{
+		{"internal/desktop/seat.go", "return e.reservedForPredecessor(Entry{}) > 0", "return false"},
+	}, test: "./e2e/sim TestBorrowIsReturnedAtOnce"},
+	{name: "desks: isolated sessions don't count on a borrowed seat", edits: []edit{
+		{"internal/desktop/slot.go", "return !e.store().marks()", "return true || !e.store().marks()"},
+	}, test: "./e2e/sim TestJobOutlivesBorrowAndReturn"},
+	{name: "desks: a borrow replaces a lease that a job has resumed", edits: []edit{
+		{"internal/desktop/borrow.go", "if old.isResumedWithoutStore() {", "if false {"},
+	}, test: "./e2e/sim TestBorrowSparesResumedJob"},
 	// Raft and its store.
 	{name: "heartbeats overtake votes", edits: []edit{
 		{
