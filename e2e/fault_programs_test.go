@@ -102,6 +102,17 @@ func (p *programs) nextName(pool string) string { return fmt.Sprint(pool, "-", l
 
 // launch starts licet run on a host, and returns at once.
 func (p *programs) launch(on host, pool string, flags ...string) *runningJob {
+	p.c.t.Helper()
+	return p.launchBy(launcher{program, jobScript, p.env}, on, pool, flags...)
+}
+
+// launcher is licet or licet-seat, with the script that it runs and its environment.
+type launcher struct {
+	program, script string
+	env             []string
+}
+
+func (p *programs) launchBy(by launcher, on host, pool string, flags ...string) *runningJob {
 	t := p.c.t
 	t.Helper()
 	j := &runningJob{name: p.nextName(pool)}
@@ -110,12 +121,12 @@ func (p *programs) launch(on host, pool string, flags ...string) *runningJob {
 		t.Fatal(err)
 	}
 	defer errs.Close()
-	args := slices.Concat(on.enter, []string{program, "run", pool, pool}, flags)
-	args = append(args, "--", "sh", "-c", jobScript, j.name)
+	args := slices.Concat(on.enter, []string{by.program, "run", pool, pool}, flags)
+	args = append(args, "--", "sh", "-c", by.script, j.name)
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
 	cmd.Dir = p.c.dir
 	cmd.Stderr = errs
-	j.process, err = start(j.name, cmd, p.env...)
+	j.process, err = start(j.name, cmd, by.env...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -96,10 +96,14 @@ func (s *twoSites) links() [3][]loss {
 	}
 }
 
-// submit starts a job at a site. The job tries all nodes, beginning with that site's.
+// endpointsAt lists all nodes, beginning with a site's own.
+func (s *twoSites) endpointsAt(at *Node) string {
+	return at.URL() + "," + strings.Join(endpointsBut(s.c, at), ",")
+}
+
+// submit starts a job at a site.
 func (s *twoSites) submit(at *Node, pool, user string, flags ...string) *runningJob {
-	endpoints := at.URL() + "," + strings.Join(endpointsBut(s.c, at), ",")
-	return s.launch(at.host, pool, append(flags, "--user", user, "--endpoints", endpoints)...)
+	return s.launch(at.host, pool, append(flags, "--user", user, "--endpoints", s.endpointsAt(at))...)
 }
 
 func (s *twoSites) mustStart(at *Node, pool, user string) *runningJob {
@@ -109,15 +113,20 @@ func (s *twoSites) mustStart(at *Node, pool, user string) *runningJob {
 	return j
 }
 
-func (s *twoSites) mustBeDenied(at *Node, pool, user string) {
+func (s *twoSites) awaitDecision(j *runningJob) {
 	s.t.Helper()
-	j := s.submit(at, pool, user, "--wait", "0")
 	eventually(s.t, j.name+" starts or ends", func() error {
 		if j.alive() {
 			return s.hasStarted(j)
 		}
 		return nil
 	})
+}
+
+func (s *twoSites) mustBeDenied(at *Node, pool, user string) {
+	s.t.Helper()
+	j := s.submit(at, pool, user, "--wait", "0")
+	s.awaitDecision(j)
 	// Status 3 is a denial by the quorum, and 6 one by an isolated node.
 	if want := map[*Node]int{s.paris: 3, s.lyon: 6}[at]; j.alive() || j.exitCode() != want {
 		s.t.Fatalf("want %s at %s to be denied with status %d:\n%s", user, at.id, want, s.said(j))
