@@ -477,7 +477,8 @@ func (n *fakeNode) Restore(ctx context.Context, backup io.Reader, r api.RestoreR
 	if err != nil {
 		return apiv1.Restored{}, err
 	}
-	n.restored = fmt.Sprintf("%s into %s from %s by %s as %s", text, r.TargetCluster, r.SourceCluster, r.Actor, r.RequestID)
+	n.restored = fmt.Sprintf("%s into %s from %s by %s as %s",
+		text, r.TargetCluster, r.SourceCluster, r.Actor, r.RequestID)
 	return apiv1.Restored{Cluster: r.SourceCluster, Node: "lyon", Created: epoch, Digest: "d", NowDigest: "e"}, nil
 }
 

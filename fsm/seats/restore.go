@@ -133,11 +133,8 @@ func (r *restore) clearBackup() (revived []uint64) {
 		if !stored {
 			continue
 		}
-		_, inPresent := r.present.LeaseTable.Get(id)
-		unseen := id > r.present.Counters.LastLease || r.present.isForgotten(id) || !r.present.hasLivePool(l.PoolID)
-		_, hasEnding := r.EndingTable.Get(id)
 		switch {
-		case inPresent || !unseen || hasEnding && !l.Withdrawn() || l.Borrow && r.endIsRecorded(l):
+		case r.isOutdated(l):
 			r.EndLease(l, CauseReplaced, ByHolder)
 		case l.Standby() != nil || l.Borrow && borrowers[l.borrowerHash()] || r.collides(l):
 			r.lose(l)
@@ -146,6 +143,14 @@ func (r *restore) clearBackup() (revived []uint64) {
 		}
 	}
 	return revived
+}
+
+// isOutdated reports whether the present state has a later version of a lease of the backup, or has seen it end.
+func (r *restore) isOutdated(l *Lease) bool {
+	_, inPresent := r.present.LeaseTable.Get(l.ID)
+	unseen := l.ID > r.present.Counters.LastLease || r.present.isForgotten(l.ID) || !r.present.hasLivePool(l.PoolID)
+	_, hasEnding := r.EndingTable.Get(l.ID)
+	return inPresent || !unseen || hasEnding && !l.Withdrawn() || l.Borrow && r.endIsRecorded(l)
 }
 
 // collides reports whether the present state uses the shared seat or one of the resources of a lease of the backup.
