@@ -302,9 +302,6 @@ func totalsResponse(list []accounts.Totals, refusal *fsmpb.Refusal) (*response, 
 	return okResponse(out), nil
 }
 
-// This part reads and writes lists of named users (accounts) as CSV. The users belong to an instance, which is one
-// installation of an application and is identified by its serial number.
-
 // maxRejectedRows is the maximum number of rejected rows that an error response lists.
 const maxRejectedRows = 1000
 
@@ -441,8 +438,6 @@ func writeAccounts(w io.Writer, v *fsm.View, serial uint64) error {
 		after = page[len(page)-1].Name
 	}
 }
-
-// This part blocks dormant named users, who haven't logged in for some days, either once or by a standing rule.
 
 // blockDormant handles POST /v1/instances/{serial}/dormant/block. It blocks the named users who haven't logged in
 // for a given number of days.

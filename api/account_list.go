@@ -20,9 +20,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This part imports and synchronises lists of named users (accounts). A list that is too long for one request is
-// first uploaded in parts, which is called staging.
-
 // importAccounts handles POST /v1/instances/{serial}/imports. It imports named users from a CSV file.
 func (s *service) importAccounts(c *call) (*response, error) {
 	serial := c.pathNumber("serial")

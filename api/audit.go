@@ -131,8 +131,6 @@ func entryFact(seq uint64) apiv1.Fact {
 	return apiv1.Number(int64(seq)) //nolint:gosec // G115: the audit trail never comes near 2^63 entries
 }
 
-// This part selects the audit entries that a query asks for.
-
 // auditFilter selects audit entries. An empty field matches every entry.
 type auditFilter struct {
 	actor, kind, outcome, requestID string

@@ -303,10 +303,6 @@ func isJWT(token string) bool { return strings.Count(token, ".") == 2 }
 
 func isCompanySignIn(p roles.Principal) bool { return p.Kind == roles.ByIssuer }
 
-// This part checks what an authenticated caller (the principal) may do. A principal's role gives it rights, such as
-// reading pools. Its scope can limit those rights to certain objects, such as one pool or the seats of one user.
-// Checking a scope needs a view, which is a snapshot of the cluster's state.
-
 // authorise checks that the caller has the route's right. For a read by a scoped principal, it also
 // sets c.scopeTarget, which is checked once there is a view.
 func (s *service) authorise(c *call, rt *route) error {
@@ -391,9 +387,6 @@ func (s *service) authoriseLocally(c *call, body *fsmpb.Body) error {
 
 func hasRight(p roles.Principal, right roles.Right) bool { return p.DenialReason(right) == "" }
 
-// This part serves `licet login`. The node relays requests to the company's OpenID Connect provider, and turns its
-// tokens into a bearer token.
-
 // SignIns is the part of an [oidc.Issuer] that serves `licet login`.
 type SignIns interface {
 	Relay(context.Context, oidc.Endpoint, url.Values) (oidc.Reply, error)
@@ -475,8 +468,6 @@ func (s *service) completeLogin(c *call) (*response, error) {
 	}
 	return okResponse(out), nil
 }
-
-// This part records sensitive reads, such as backups and exports, in the audit trail.
 
 // accessEntryTimeout is how long a read waits for its audit entry to be written.
 const accessEntryTimeout = 2 * time.Second

@@ -16,8 +16,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This part confirms borrowed seats, which work offline, and explains how a user can move one to another host.
-
 // confirmBorrow handles POST /v1/borrows/confirm. It reports the state of a borrowed seat, and counts the seat
 // again if a restore has lost it (rule K15).
 func (s *service) confirmBorrow(c *call) (*response, error) {
@@ -118,9 +116,6 @@ func (s *service) describeMove(c *call, checkout *fsmpb.Checkout, outcome *fsmpb
 		lease.OtherMachines = s.movableHosts(c, checkout, *lease)
 	}
 }
-
-// This part serves the requests with which an application activates its instance and reports how many users it
-// has.
 
 // activate handles POST /v1/activations. It activates an instance with its license key.
 func (s *service) activate(c *call) (*response, error) {

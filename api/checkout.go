@@ -409,8 +409,6 @@ func (s *service) bulkResult(
 	return result, err
 }
 
-// This part serves project tokens: seats that belong to an open project, to which users connect with leases.
-
 // listProjects handles GET /v1/pools/{pool}/projects. It lists the open projects of a pool, sorted by name.
 func (s *service) listProjects(c *call) (*response, error) {
 	after := c.query.Text("after", plain.CheckLine)

@@ -27,8 +27,6 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// This part serves the routes about the cluster itself: members, leadership, gossip keys, status and health.
-
 // listMembers handles GET /v1/cluster/members. It lists the members of the cluster.
 func (s *service) listMembers(c *call) (*response, error) {
 	list, err := s.Node.Members(c.ctx)
@@ -332,8 +330,6 @@ type ReadConsistency struct {
 // NodeError is a Node error that is shown to API clients, with a problem code and advice.
 type NodeError = problems.NodeError
 
-// This part lets clients follow changes of the cluster's members, through headers on ordinary requests.
-
 // readClusterHeader returns the header in which the caller says what it knows of the cluster, in the form
 // "CLUSTER-ID/DIGEST-OF-MEMBERS". It returns "" if the caller doesn't track the members.
 func readClusterHeader(c *call) string {
@@ -467,8 +463,6 @@ func (s *service) clusterSupports(c *call, change rules.Change) (bool, error) {
 	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
 	return err == nil && v.HasRule(change), err
 }
-
-// This part manages the keys with which the cluster signs license keys, borrow tokens and proofs.
 
 // listSigningKeys handles GET /v1/cluster/signing-key. It lists the cluster's signing keys, and which members can
 // sign with the current one.

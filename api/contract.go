@@ -400,8 +400,6 @@ func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractS
 	return byContract
 }
 
-// This part finds problems with a contract's named users, which responses report as hints.
-
 // unlicensedUsers returns how many of today's active users have no license once a loaded revision starts (rule C4).
 func unlicensedUsers(v *fsm.View, revision *contracts.Contract) map[string]uint64 {
 	// A group is a set of contracts whose named users add up.

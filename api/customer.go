@@ -179,8 +179,6 @@ var customerStates = map[fsmpb.CustomerState]apiv1.CustomerState{
 	contracts.Removed:   apiv1.CustomerRemoved,
 }
 
-// This part lists hosted customers in the order of their next renewal, with statistics for the vendor.
-
 // recentDenialHours is how far back the list of customers counts denials.
 const recentDenialHours = 30 * 24
 
@@ -310,8 +308,6 @@ func countRecentDenials(v *fsm.View, hour int64) (count uint64) {
 	}
 	return count
 }
-
-// This part exports a hosted customer's data as one JSON document.
 
 // exportCustomer streams all that a customer has, with its usage by day (rule M9).
 func (s *service) exportCustomer(c *call) (*response, error) {

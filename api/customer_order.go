@@ -370,8 +370,6 @@ func (o *order) nameTakenProblem() error {
 		o.contract.Doc.Customer).WithFact("customer", apiv1.Text(o.customer))
 }
 
-// This part checks and shows the pools of an order, the request that sets up a hosted customer.
-
 // pools returns the pools of the order's contract.
 func (o *order) pools() []seats.PoolStatus {
 	return o.plannedState.Pools(o.contract.Key(), "", math.MaxInt)
@@ -419,8 +417,6 @@ func withoutAccessRules(status seats.PoolStatus) seats.PoolStatus {
 	status.Pool = &pool
 	return status
 }
-
-// This part builds the response to an order, with which a vendor's shop sets up a hosted customer.
 
 // buildResponse describes the customer's pools and tokens after the order.
 func (o *order) buildResponse() (resp *response, err error) {

@@ -137,10 +137,6 @@ func (o *order) unpooledProducts() []string {
 	}
 }
 
-// This part builds the warnings about named users for an order, the request that sets up a hosted customer.
-// Contracts whose named users add up form a group. A binding is a signed document that ties a contract to this
-// cluster.
-
 // userWarnings warns if the order's named users may not be available to the instance that they were bought for
 // (rule I8).
 func (o *order) userWarnings() (warnings []string) {

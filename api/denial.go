@@ -14,8 +14,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This file lists recently denied checkouts, and counts the people who still have no seat.
-
 // unavoidableDenials are the classes of denial, besides a lack of seats, that a person can't avoid by changing
 // their request.
 const unavoidableDenials = refusals.NotNow | refusals.NotYet | refusals.NotForYou | refusals.NotAnyMore

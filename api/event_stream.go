@@ -24,9 +24,6 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// This part selects the audit entries that an event stream sends. A reference is a pool, user, lease or ticket that
-// an entry affects.
-
 // eventFilter selects the events to send. An empty field matches every event.
 type eventFilter struct {
 	auditFilter
@@ -124,8 +121,6 @@ func (o *seatOwners) addOwner(ref subject.Reference) subject.Reference {
 	}
 	return ref
 }
-
-// This part streams the audit trail as server-sent events.
 
 const (
 	eventMediaType = "text/event-stream"

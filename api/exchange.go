@@ -30,8 +30,6 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This part writes responses, and logs and measures each request.
-
 // exchange records one request and its response for the log, the metrics and the trace.
 type exchange struct {
 	http.ResponseWriter
@@ -277,8 +275,6 @@ func (h *headerWriter) Set(name, value string) {
 
 // Del removes a header.
 func (h *headerWriter) Del(name string) { delete(h.headers, name) }
-
-// This part has the paging and searching that the routes for lists share.
 
 // buildPage converts up to limit rows into a page. Callers fetch limit+1 rows. If the extra row
 // exists, next is the key of the page's last row.

@@ -19,8 +19,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This part searches for people, hosts, pools and products by part of their name, within what the caller may see.
-
 // nameSearch is one search for people, hosts, pools and products, with the best matches so far.
 type nameSearch struct {
 	// visibility says what the caller may see.

@@ -242,9 +242,6 @@ func (s *service) localStart(c *call, checkout *fsmpb.Checkout) seats.LocalStart
 	return seats.LocalStart{Ask: checkout, Origin: origin, Extend: s.Node.Extend}
 }
 
-// This part handles standby seats: free seats that a site's node keeps, so that it can grant them during a network
-// partition.
-
 // maxRecalls is how often one request may recall standby seats, which means asking their node to release them. One
 // recall may not be enough, because concurrent requests can take the released seats.
 const maxRecalls = 8

@@ -18,9 +18,6 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// This part serves instances. An instance is one installation of an application, with a license key and an
-// allocation of named users.
-
 // listInstances handles GET /v1/instances. It lists instances, sorted by serial number.
 func (s *service) listInstances(c *call) (*response, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)

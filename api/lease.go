@@ -19,9 +19,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file reads, renews and ends leases. A lease is a user's right to seats for a limited time. Its handle is
-// the secret with which the holder proves that the lease is theirs. The cluster stores only a hash of the handle.
-
 // listLeases handles GET /v1/leases. It lists leases, sorted by id.
 func (s *service) listLeases(c *call) (*response, error) {
 	filter := seats.LeaseFilter{

@@ -17,8 +17,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This file serves license requests, with which a customer asks the vendor for more seats or named users.
-
 // listRequests handles GET /v1/requests. It lists license requests, oldest first (rule A7).
 func (s *service) listRequests(c *call) (*response, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)

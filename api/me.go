@@ -19,8 +19,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file serves the routes with which a person sees and releases their own seats.
-
 // maxItemsPerPerson limits the listed leases of one person, and also their listed tickets.
 const maxItemsPerPerson = 1000
 

@@ -115,8 +115,6 @@ func (s *service) runSetContact(c *call, id, address string) (*response, error) 
 	}), nil
 }
 
-// This part serves deliveries. A delivery tracks the sending of one notification to one e-mail address or webhook.
-
 // deliveryStates maps the values of the "state" parameter to delivery states.
 var deliveryStates = map[string]fsmpb.DeliveryState{
 	"waiting":   notices.DeliveryWaiting,
@@ -161,8 +159,6 @@ func (s *service) resendDelivery(c *call) (*response, error) {
 	}
 	return okResponse(convert.Delivery(notices.DeliveryFromProto(outcome.GetDelivery()), s.Node.View())), nil
 }
-
-// This part manages webhooks, the URLs to which licet posts notifications.
 
 // listWebhooks handles GET /v1/webhooks. It lists the webhooks that receive notifications.
 func (s *service) listWebhooks(c *call) (*response, error) {

@@ -13,8 +13,6 @@ import (
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
-// This file receives observations: reports on the use of another vendor's license server that licet monitors.
-
 // observeServer handles POST /v1/observations. It reports the current state of another license server that licet
 // monitors.
 func (s *service) observeServer(c *call) (*response, error) {

@@ -13,9 +13,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file adds to a checkout where it came from: the caller's address and verified groups, which a pool's rules
-// can test.
-
 // verifiedGroups returns the caller's verified groups (rule W2). They come from the identity provider at which the
 // caller signed in (Groups), or else from the caller's API token (Scope.Groups). A person's groups count only if all
 // checkouts are for that person.

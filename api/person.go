@@ -221,8 +221,6 @@ func noteKeptHosts(v *fsm.View, hosts []string, out *apiv1.PersonForgotten) {
 	})
 }
 
-// This part blocks and unblocks a person in all pools and instances, for example when they leave the company.
-
 var errDomainBlock = errors.New("name: a block is for one person; to exclude a domain, use a pool's access rules")
 
 // blockPerson handles POST /v1/people/block. It blocks a person in all pools and instances, or in those of one
@@ -315,8 +313,6 @@ func (s *service) listBlocks(c *call) (*response, error) {
 	page.Blocks, page.Next = buildPage(found, limit, toAPI, lastKey)
 	return okResponse(page), nil
 }
-
-// This part supports the search for a person's data within one hosted customer.
 
 // ownerHistory collects from the audit trail which customer owned each pool and instance (rule R4).
 type ownerHistory struct {

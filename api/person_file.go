@@ -162,9 +162,6 @@ func (f *personFile) isPerson(name string) bool {
 	return slices.Contains(f.spellings, names.LowerASCII(name))
 }
 
-// This part writes the history in the export of one person's data: the audit entries about that person, without other
-// people's data. If the caller is one of several customers on a vendor's cluster, it gets only its own entries.
-
 // writeHistory adds the audit entries about the person. It returns the ranges of entries that this node
 // doesn't have.
 func (f *personFile) writeHistory() []apiv1.AuditRange {

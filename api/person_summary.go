@@ -22,9 +22,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This part answers a help desk's questions about one person: which seats they have, what happened recently, and
-// whether they would get a seat now.
-
 // summary gathers what a caller may see of one person.
 type summary struct {
 	*visibility

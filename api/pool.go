@@ -24,8 +24,6 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// This part serves pools. A pool makes the seats of a contract available for checkout, under its own rules.
-
 // listPools handles GET /v1/pools. It lists pools, sorted by name.
 func (s *service) listPools(c *call) (*response, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
@@ -250,8 +248,6 @@ func (s *service) convertPoolChange(c *call, outcome *fsmpb.Outcome, put *fsmpb.
 	}
 }
 
-// This part creates or replaces several pools in one command.
-
 // applyPools handles POST /v1/pool-changes. It creates or replaces several pools in one step.
 func (s *service) applyPools(c *call) (*response, error) {
 	puts := readPoolBatch(c.form)
@@ -353,8 +349,6 @@ func (p poolCache) getOrEncode(
 	}
 	return encoded, err
 }
-
-// This part supports checkouts that name no pool, for which licet chooses one.
 
 // readPoolChoice reads a checkout's vendor and vendor keys, or returns nil if it has neither. Until
 // preparePoolChoice has run, Vendor holds a name and not an id.

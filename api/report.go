@@ -24,8 +24,6 @@ import (
 	"github.com/licet/licet/internal/report/core"
 )
 
-// This part serves the reports that package report calculates from the audit trail, as a stream of JSON lines.
-
 // reportChunkSize is the number of report rows in one line of the response.
 const reportChunkSize = 500
 
@@ -191,8 +189,6 @@ func unpooledSeatCounter(v *fsm.View) func(contract, product string) uint64 {
 		return 0
 	}
 }
-
-// This part decides whether a report shows real names or pseudonyms.
 
 // newReportNamer returns the function that gives a person or machine its name in a report: the real name or
 // a pseudonym (rule R5). what is "person" or "machine", and at is the time of the event.

@@ -19,8 +19,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This part defines routes, and matches a request to its route.
-
 // routeKind says whether a route is a read or a write, which determines its standard parameters. A route
 // that is neither calls the node directly, and has none.
 type routeKind int
@@ -231,9 +229,6 @@ func (c *call) extendWriteDeadline(d time.Duration) error {
 	}
 	return err
 }
-
-// This part serves a request whose route is known. It runs the checks that all routes share, collects their results in
-// a call, and passes that to the route's handler.
 
 const maxStreamDuration = time.Hour
 

@@ -17,8 +17,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This file connects package scim, through which identity providers manage named users, to the API's routes.
-
 // scimHandler adapts a handler from package scim to a route handler.
 func scimHandler(handle func(*scim.Request) (*scim.Response, error)) func(*service, *call) (*response, error) {
 	return func(s *service, c *call) (*response, error) {

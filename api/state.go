@@ -189,8 +189,6 @@ func (s *service) proposeCommand(c *call, command *fsmpb.Command) (*fsmpb.Outcom
 	return outcome, problems.AsUnknownOutcome(err, problems.DefaultAdvice[apiv1.CodeOutcomeUnknown])
 }
 
-// This part gives handlers a view, which is a read-only copy of the replicated state at one index of the Raft log.
-
 // readView returns the state at the requested consistency, and sets the headers that describe it. It
 // fails if a query parameter is malformed or the object is outside the caller's scope.
 func (s *service) readView(c *call) (*fsm.View, error) {

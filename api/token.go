@@ -27,8 +27,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This part serves API tokens. Each has a role, and a scope that can limit it to a site, a customer or some pools.
-
 // listTokens handles GET /v1/tokens. It lists API tokens, sorted by id.
 func (s *service) listTokens(c *call) (*response, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
@@ -194,8 +192,6 @@ func (s *service) tokenWithCounts(v *fsm.View, x *tokens.Token) apiv1.Token {
 	out.Leases, out.Tickets = v.HeldByToken(x.ID)
 	return out
 }
-
-// This part creates API tokens. Each has a role, and a scope that can limit it to a site, a customer or some pools.
 
 // defaultBootstrapName is the default name of the first token.
 const defaultBootstrapName = "bootstrap"

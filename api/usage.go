@@ -22,8 +22,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This part serves a pool's peak use and denials for each recent hour.
-
 const (
 	// maxUsageHours and defaultUsageHours are the maximum and default number of hours in one response.
 	maxUsageHours, defaultUsageHours = 1000, 24
@@ -164,8 +162,6 @@ func usedNow(pool seats.PoolStatus, product string) uint64 {
 	}
 	return 0
 }
-
-// This part serves signed usage reports, which a vendor can verify and use for billing.
 
 const monthLayout = "2006-01"
 

@@ -17,8 +17,6 @@ import (
 	"github.com/licet/licet/internal/input/keyfile"
 )
 
-// This part manages the vendors whose contracts the cluster accepts.
-
 const maxKeyTextBytes = 16 << 10
 
 // listVendors handles GET /v1/vendors. It lists the vendors, including removed ones.

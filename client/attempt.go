@@ -21,8 +21,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// A call of the API consists of one or more attempts, possibly at different nodes. This file makes a single attempt.
-
 // The most bytes that the client reads of a successful answer and of an error.
 const (
 	maxResponseBytes = 64 << 20

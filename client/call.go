@@ -183,10 +183,6 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// This part tracks the failed attempts of one API call, to decide whether another attempt is worthwhile and which error
-// the caller gets. An attempt is "in doubt" if it has failed for the client, but the cluster may have applied it, for
-// example because only the response was lost.
-
 // callHistory records the results of a call's attempts.
 type callHistory struct {
 	startedAt                time.Time

@@ -495,9 +495,6 @@ func (inst *Installation) storePermit(p *permit) error {
 	return errors.Join(err, inst.verifier.Trust(inst.verifier.Now()))
 }
 
-// This part reports an Installation's license from its offline permit, the signed document that lets the application
-// work without the cluster.
-
 // Purchase says whether the license is a trial, and has the vendor's custom values, such as the edition (rule I11).
 // It comes from the offline permit, and is empty while the nodes run licet 0.5.0 or earlier.
 func (inst *Installation) Purchase() (purchase signed.Purchase) {

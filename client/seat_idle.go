@@ -10,8 +10,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// This part tracks whether somebody is using the program that holds a Seat.
-
 const (
 	// maxIdleTime is the longest idle time that a renewal can report.
 	maxIdleTime = 366 * 24 * time.Hour
@@ -289,10 +287,6 @@ func (s *Seat) awaitUse() bool {
 	}
 	return s.leaseCtx.Err() == nil
 }
-
-// This part applies the cluster's response to the renewal of a Seat's lease. The response normally moves the deadline,
-// but can also warn that the seat is idle and will be reclaimed. Times are readings of the client's clock, which are
-// Durations.
 
 // applyRenewal updates the Seat from the response to a renewal that was sent at the given time.
 func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {

@@ -233,8 +233,6 @@ func (v *View) soleVendor(p roles.Principal) (id string, ok bool) {
 	return "", false
 }
 
-// This part puts a revision of a contract into force, and updates the pools and requests that depend on the contract.
-
 // replaceContract puts next into force in place of old, which is nil for a new contract. next is a new revision, or the
 // same revision with a new signature.
 //

@@ -170,8 +170,6 @@ func (v *View) OwnerOfPoolName(pool string) string {
 	return ""
 }
 
-// This part tells a vendor what each of the customers that it hosts has to renew next.
-
 // overduePeriodMs is how long an expired pool is shown as overdue. Only a customer's most urgent renewal is shown, so a
 // pool that stayed overdue for ever would hide all others.
 const overduePeriodMs = 30 * 24 * base.HourMs

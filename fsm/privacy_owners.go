@@ -172,9 +172,6 @@ func definesPools(row *trail.Write) bool {
 	return row.KindName() == "put_pool" || row.KindName() == "put_pools"
 }
 
-// A person's name can be erased from the records of one customer only (rule R4). This file works out to which customer
-// a record belongs.
-
 // locationOwner returns the customer to whom a location belongs, or "" if there is not exactly one. A location says
 // where a name was found: in the records of a customer, a contract, an instance or some pools.
 func (x *Owners) locationOwner(location *trail.Location) string {

@@ -305,8 +305,6 @@ func (p *filterParser) normalise(kind valueType, operator string, value any) (wa
 	return sortableTime(at), true, nil
 }
 
-// This part splits a SCIM filter, such as `userName eq "ann"`, into tokens, and lets the parser step through them.
-
 // newFilterParser splits text into tokens: words, quoted strings and brackets.
 func newFilterParser(scimType, field, text string) (*filterParser, error) {
 	p := &filterParser{errorType: scimType, inputName: field}

@@ -12,9 +12,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file edits a user's profile: the full name, e-mail addresses and external id that licet stores for the
-// provider.
-
 const (
 	// maxEmails limits the stored e-mail addresses of a user. maxProfileTextBytes limits the length of a
 	// string, in bytes. Further addresses and longer strings are ignored.

@@ -15,8 +15,6 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This part converts accounts to the users in SCIM responses.
-
 func userLocation(a *accounts.Account, area string) string {
 	return baseURL(strconv.FormatUint(a.Serial, 10), area) + "/Users/" + a.DirectoryID()
 }
@@ -180,8 +178,6 @@ func (d *directory) deletePreviousNameHolder(requested *userChange, target *acco
 	}
 	return d.Cluster.RunPrerequisite(d.stepID("vacate"), d.deleteCommand(earlier.Name, ""))
 }
-
-// This part names the attributes of a SCIM user, and says how filters read and compare them.
 
 // attributeName is the name of an attribute, in lower case.
 type attributeName struct {

@@ -10,8 +10,6 @@ import (
 	"strings"
 )
 
-// This part defines how the YAML files describe a route.
-
 // kind is a set of route properties that works like a mixin. The YAML files define named kinds for what several routes
 // share. A route lists them under `kinds`, and adds properties of its own.
 type kind struct {
@@ -222,9 +220,6 @@ func (c content) expand(mediaType string) object {
 	}
 	return object{entry(cmp.Or(c.MediaType, mediaType), o)}
 }
-
-// This part turns the routes in the YAML files into the route table of package api. A kind is a set of route properties
-// that works like a mixin; resolveKinds merges all kinds of a route into one.
 
 // generateRouteTable generates the Go source of the routes that package api serves.
 func (s *source) generateRouteTable() ([]byte, error) {

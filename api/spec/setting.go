@@ -200,8 +200,6 @@ func (s *setting) allowsValue(value any) bool {
 	return isNumber && s.minimum <= n && n <= s.maximum
 }
 
-// This part generates the code for the plain settings of pools: numbers with fixed bounds, and booleans.
-
 // exampleTemplate is the hand-written part of the example pool file. A line {{NAME}} stands for a plain setting. The
 // plain settings that it doesn't name follow at the end.
 const exampleTemplate = "pool_example.txt"

@@ -345,9 +345,6 @@ func (t *Tables) Shortage(serial uint64, area string) Shortage {
 	return shortage
 }
 
-// Contracts whose named users (accounts) add up form a group. The installations of an application (instances) share the
-// group's licenses. This file finds a group's instances, and adds up their numbers for each area (class of users).
-
 // InstancesOf returns up to limit instances of a group of contracts, oldest first.
 func (t *Tables) InstancesOf(g contracts.Group, limit int) []*Instance {
 	return store.RowsOwned(t.InstanceTable, t.InstancesByContract, g.Keys(), 0, limit)

@@ -12,9 +12,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// If a cluster hosts customers, each may have only so many instances (installations of an application) and accounts
-// (named users). This file checks these quotas (rule M6).
-
 // instancesInQuota returns all instances of the contract's customer, or none if that customer has no quotas (rule M6).
 func (s *State) instancesInQuota(contract string) []*Instance {
 	keys := s.contracts().QuotaContracts(contract)

@@ -508,9 +508,6 @@ func (t *Tables) CountCustomerRef(d store.Direction, scope roles.Scope) {
 	}
 }
 
-// A vendor can host licet for its customers. This file tells where such a hosted customer stands: whether the vendor
-// has suspended or removed them, and whether they have gone from a trial to a purchase.
-
 // InactiveCustomer returns a contract's customer if it is suspended or removed, and otherwise nil.
 func (t *Tables) InactiveCustomer(contract string) *Customer {
 	if t.stoppedCustomers == 0 {

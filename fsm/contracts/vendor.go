@@ -344,9 +344,6 @@ func (s *State) restoreVendorContracts(vendor string) (n uint64) {
 	return n
 }
 
-// A cluster can hold the contracts of several vendors. This file works out which vendor is meant by a principal (an
-// authenticated caller), by a contract id, or by a request for an API token.
-
 // VendorOfPrincipal returns the vendor that a principal of the role Vendor acts for. It returns false
 // for other roles, and if that vendor is unknown or removed.
 func (t *Tables) VendorOfPrincipal(p roles.Principal) (id string, ok bool) {

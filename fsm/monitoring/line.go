@@ -308,9 +308,6 @@ func (s *State) matchLeftoverLines(p *seats.Pool, jobs []*job, all []*statusLine
 	matchByUser(jobs, leftover)
 }
 
-// A job is a program that has both a lease from licet and seats on a monitored license server, where it appears as
-// lines in the server's status. This file finds the job that a line belongs to, by the names of its user and host.
-
 // maxNameWords is how many words a user's name can have, and still be found at the start of a line.
 const maxNameWords = 6
 

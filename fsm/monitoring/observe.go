@@ -230,9 +230,6 @@ func (s *State) ignorePool(p *seats.Pool) {
 	s.UpdateMonitoredPool(p, p.Size, &fsmpb.Watch{Server: p.Monitoring.Server, Stale: true, Ignored: true})
 }
 
-// This part validates the Observe command, which reports the status of another license server, such as FlexNet. The
-// status lists that server's features (products). Each feature has a line for each holder of its seats.
-
 // RulesForObserve returns the oldest revision of the state machine's rules that supports all the fields that the
 // command uses. cmd may be nil.
 func RulesForObserve(cmd *fsmpb.Observe) uint32 {

@@ -121,8 +121,6 @@ func (u *poolUpdate) recordChange(p *seats.Pool) {
 
 func productNames(p *seats.Pool) []string { return lists.Map(p.Products, (*fsmpb.PoolProduct).GetName) }
 
-// This part adjusts a pool's size and its list of contracts after those contracts have changed (rule P11).
-
 // resizeFollowing resizes those of the named pools that exist and follow their contracts.
 func (u *poolUpdate) resizeFollowing(pools []string) {
 	for _, name := range lists.SortedSet(pools) {

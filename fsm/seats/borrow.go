@@ -158,8 +158,6 @@ func (t *Tables) borrowWithoutRoom(p *Pool, to *contracts.Contract) *Lease {
 	return nil
 }
 
-// A user can ask to borrow a seat for offline use for as long as possible. This file turns that into a number of days.
-
 // chooseBorrowDays handles a request for MaxCheckoutDays, which means "as long as possible". It replaces ask.BorrowDays
 // by the number that gets the best answer in the pool (rule K4), and reports whether it has done so. It tries each
 // contract's limit, because the most generous contract may have no free seat.

@@ -167,9 +167,6 @@ func (s *State) ExplainPoolChoice(cmd *fsmpb.Checkout, actor string, nowMs int64
 	return list, nil
 }
 
-// A checkout that names no pool has a Choice, which describes the pools that the caller may use. This file lists these
-// pools in the order in which licet tries them.
-
 // candidatePools returns the pools of a choice that have the product of a request, in the order of trying.
 func (t *Tables) candidatePools(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*Pool) {
 	switch {

@@ -309,9 +309,6 @@ func (r *Request) checkSessionQuota() *fsmpb.Refusal {
 		"asked", r.joinedHolding.Connections+1, "max", uint64(contracts.MaxCustomerSessions))
 }
 
-// This part checks whether the terms of a pool and its contract allow a checkout (Request.Ask), however many seats are
-// free. Each check returns a denial, or nil.
-
 // resolvePool checks that the pool exists, and sets r.pool and r.contract.
 func (r *Request) resolvePool() (refusal *fsmpb.Refusal) {
 	r.pool, refusal = r.Tables.findPool(r.Ask.Pool)

@@ -281,9 +281,6 @@ func (t *Tables) tokenListsPool(pool string) bool {
 	return slices.ContainsFunc(listing, func(x *tokens.Token) bool { return !x.Expired(t.Now.WallMs) })
 }
 
-// A cluster can host several customers. This file finds out which of them owns a pool or an API token. A pool belongs
-// to the customer of its first contract.
-
 // CustomerPools returns a customer's pools, sorted by name.
 func (t *Tables) CustomerPools(customer string) (list []*Pool) {
 	for _, key := range store.NamesOwnedBy(t.ContractsByCustomer, customer) {

@@ -206,10 +206,6 @@ func (s *State) KeepDenialsOf(present *Tables) {
 	}
 }
 
-// licet lists the people who were recently denied a seat (rule K16). This file updates a person's entries when they get
-// a seat after all, or join a queue. A hosted customer is one of several companies that a vendor serves from this
-// cluster.
-
 // markDenialsServed records in the list of denials that a person has got a seat.
 func (s *State) markDenialsServed(p *Pool, product, user string, atMs int64) {
 	for _, d := range s.unservedDenials(p, product, user) {

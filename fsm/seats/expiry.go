@@ -12,9 +12,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// The leader's Expire commands end leases and tickets (places in a queue) whose time is up, and clean up pools that
-// have ended. This file has the steps of that work.
-
 // PoolDeadline returns the entry of Deadlines for a pool's valid_until.
 func PoolDeadline(p *Pool) base.Deadline {
 	return base.Deadline{Ms: p.ValidUntilMs, Kind: base.PoolEnds, Name: p.Name}

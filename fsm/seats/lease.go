@@ -410,8 +410,6 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 	return l
 }
 
-// This part builds what a successful checkout returns. A borrow is a lease for offline use.
-
 // grantResult is the result for the new lease of a request. HasValues says whether a contract may have custom
 // values for the program (rule C8). If it is false, the API saves looking them up.
 func (r *Request) grantResult(l *Lease) fsmpb.Result {

@@ -15,9 +15,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This part looks up and lists leases. A withdrawn lease has been ended, but keeps its seats because its program may
-// still be running. Leases run on the lease clock, which pauses while there is no leader.
-
 // Lease looks up a lease by its id. It returns a refusal if the lease has ended or never existed.
 func (t *Tables) Lease(id uint64) (*fsmpb.LeaseStatus, *fsmpb.Refusal) {
 	l, refusal := t.FindLease(id)
@@ -86,8 +83,6 @@ func (t *Tables) needsDraining(p *Pool) bool {
 	hasLeasesToEnd := len(first) > 0 && !first[0].isDrained(p)
 	return hasLeasesToEnd || t.HasTickets(p)
 }
-
-// This part has the index that finds leases by the name of their user or project.
 
 // leaseNameKey is the key of Tables.leaseTerms, which finds a lease by the name of its user or project. Hashes can
 // collide, so a search must also compare the lease.
@@ -378,9 +373,6 @@ func (t *Tables) HandleHash(leaseID, ticketID uint64) []byte {
 	}
 	return nil
 }
-
-// This part visits leases and tickets (places in a queue) in the order of their ids. Tables can be a view that is
-// limited to one customer (OnlyCustomer). PoolDefinitions then returns only that customer's pools.
 
 // ascendLeases visits in id order the view's leases that match the filter, until visit returns false.
 func (t *Tables) ascendLeases(f *LeaseFilter, visit func(*Lease) bool) {

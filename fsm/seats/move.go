@@ -322,9 +322,6 @@ func (s *State) swapSeats(p *Pool, a, b *Holding) {
 	}
 }
 
-// Seats in use are charged to contracts of their pool, and can move to others. This file lets a move treat
-// everything that has seats alike, as an occupant.
-
 // occupant is a lease, a holding (a seat that several leases share), or an offer to a queued request. Exactly one of
 // the last three fields is set.
 type occupant struct {

@@ -344,8 +344,6 @@ func (t *Tables) findPool(name string) (*Pool, *fsmpb.Refusal) {
 	return nil, refusals.New(refusals.PoolNotFound, "pool", name)
 }
 
-// This part fills in PoolChanged, the result of a command that changes a pool.
-
 func (s *State) poolResult(p *Pool, changed *fsmpb.PoolChanged) fsmpb.Result {
 	changed.Pool = p.Proto()
 	changed.Use = s.poolUseProto(p)

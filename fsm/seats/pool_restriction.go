@@ -137,9 +137,6 @@ func matchDomain(list []string, domain string) bool {
 	}
 }
 
-// A restriction says who may use a pool or a product, with lists that include and exclude users, domains, groups, hosts
-// and networks. This file applies restrictions to a request, and explains their denials.
-
 // checkRestriction denies a user who is blocked, or whom the pool or the product excludes (rules P5, R7).
 func (r *Request) checkRestriction() *fsmpb.Refusal {
 	if refusal := r.checkBlocks(); refusal != nil {

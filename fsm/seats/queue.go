@@ -228,9 +228,6 @@ func (t *Tables) freeInReservation(p *Pool, claimant Claimant) uint64 {
 	return contracts.Excess(reserved, used)
 }
 
-// A ticket is a request that waits in a pool's queue until it is offered seats. This file defines the order of the
-// tickets, and checks the priorities that change it.
-
 // turn is a ticket's place in every queue in which it waits. A priority (HeadStart) is a number of seconds: a ticket
 // with priority 60 is placed as if it had arrived a minute earlier. Later requests can thus get ahead of a ticket only
 // for a limited time, and nobody starves (rule Q8).
@@ -289,9 +286,6 @@ func (t *Tables) priorityRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
 	r := &Request{Tables: t, Ask: ticket.Ask, pool: p, apiToken: token}
 	return r.checkPriority()
 }
-
-// A ticket is a request that waits in a pool's queue until it is offered seats. This file estimates how long that
-// takes.
 
 // paceWeight is roughly the number of intervals between offers that a pace averages.
 const paceWeight = 8

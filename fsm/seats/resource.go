@@ -351,9 +351,6 @@ func (s *State) dropBuiltInContract(p *Pool) {
 	}
 }
 
-// This part validates one seat (OwnSeat) of a pool of shared resources, such as test rigs. The seat's values, such as
-// the rig's address, are passed to the job that gets it.
-
 // normaliseResource validates a seat, and sorts its values in place.
 func normaliseResource(seat *fsmpb.OwnSeat) error {
 	if seat.Name == "" && seat.Number == 0 {

@@ -214,9 +214,6 @@ func (t *Tables) HomeNodesToMarkDown(name string) []string {
 	return all
 }
 
-// This part finds the site of a host by its IP address. The networks of the site "lyon" are the members of the group
-// "site-lyon".
-
 // SiteGroupPrefix is the prefix of the name of a group that lists the networks of a site (rule S6).
 const SiteGroupPrefix = "site-"
 

@@ -332,9 +332,6 @@ func (t *Tables) IsOverdrawn(l *fsmpb.LeaseRecord) bool {
 	return false
 }
 
-// Standby seats are leases that a node checks out in advance, to grant them while a network partition isolates its site
-// (rule S8). This file reads and validates how many of them a pool's definition asks for at each site.
-
 func hasStandby(x *fsmpb.PoolProduct) bool { return len(x.GetStandby()) > 0 }
 
 // standbyFor returns how many standby seats of a product a site should have. x may be nil.
@@ -372,9 +369,6 @@ func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
 	}
 	return nil
 }
-
-// Standby seats are leases that a node checks out in advance, to grant them while a network partition isolates its site
-// (rule S8). This file finds seats for them that nobody else needs.
 
 // requestForSpareSeat looks for a purchased seat that nobody has reserved or is waiting for, and returns a checkout
 // request that is ready to take it. It returns nil if there is no such seat, or if the site needs no further standby

@@ -382,8 +382,6 @@ func PublicAsk(ask *fsmpb.Checkout) *fsmpb.Checkout {
 	}
 }
 
-// This part converts a Ticket, which is a place in a pool's queue, to and from its stored form.
-
 // Message returns the ticket's record for snapshots and the checksum. The record is stored in e.
 func (t *Ticket) Message(e *store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindTicket, t.record(&e.TicketRecord)
@@ -435,9 +433,6 @@ func ticketFromProto(r *fsmpb.TicketRecord, p *Pool) *Ticket {
 	}
 	return ticket
 }
-
-// A ticket is a place in a pool's queue, and has an offer once seats are kept for it. This file takes offers back after
-// a pool or its contracts have changed.
 
 // withdrawOffers turns a pool's offers back into waiting tickets, which keep their places (rule
 // P6). It deletes expired offers.

@@ -14,8 +14,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This part records the hourly usage statistics of pools.
-
 // Usage is the use of one product or a whole pool during one hour. Hours without a change have no
 // row; their use equals Open in the next row. It is immutable.
 type Usage struct {

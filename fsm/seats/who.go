@@ -213,9 +213,6 @@ func leaseDetailsOf(r *Request) *LeaseDetails {
 	return NewLeaseDetails(details)
 }
 
-// This part summarises a pool's access rules: its restrictions, reservations and limits. Each rule has a Who, which
-// lists the users, groups and hosts to which it applies.
-
 // RestrictionsOf returns all restrictions of a pool. Some may be nil.
 func RestrictionsOf(p *fsmpb.Pool) []*fsmpb.Restriction {
 	list := []*fsmpb.Restriction{p.Restriction}
@@ -473,9 +470,6 @@ func (t *Tables) ReservationFor(p *Pool, product *fsmpb.PoolProduct, ask *fsmpb.
 
 // TrustsCaller reports whether the pool accepts the groups that a request claims, as it does by default (rule W2).
 func (p *Pool) TrustsCaller() bool { return p.TrustCallerGroups == nil || *p.TrustCallerGroups }
-
-// This part has the queries that search for a person: in leases, in tickets (places in a queue), in the rules of pools,
-// and in groups.
 
 // SeatUser says who has a lease or a ticket, and where.
 type SeatUser struct {

@@ -150,9 +150,6 @@ func (g *Group) Revision() uint64 {
 	return store.AsRevision(g.RowHash()[0])
 }
 
-// This part creates, changes and deletes the groups that pools can name in their rules. A group belongs to one of the
-// customers that the cluster hosts, or to the whole cluster if its Customer is empty. A Who holds a group's members.
-
 // ChangeGroup creates, changes or deletes a group. Holders keep their seats, which from then on
 // count for the limits of their new groups.
 func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusal) {

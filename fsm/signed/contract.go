@@ -128,8 +128,6 @@ func (c *Contract) ExtraAt(at time.Time) map[string]uint64 {
 	return seats
 }
 
-// This part has the checks of single fields, which contracts share with other documents.
-
 // MaxName is the maximum length of the name of a contract, instance, area, product or actor, in
 // bytes.
 const MaxName = 64
@@ -250,8 +248,6 @@ func checkOptionalTime(field string, t *time.Time) error {
 	}
 	return checkTime(field, *t)
 }
-
-// This part converts between a Contract and its signed document, whose payload is JSON.
 
 // A signed document begins with a prefix, its kind, which names its format. Each contract format extends the one
 // before it.

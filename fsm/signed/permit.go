@@ -134,9 +134,6 @@ func (p *Permit) Validate() error {
 	)
 }
 
-// A Permit is the signed document that tells an application who may log in. This file has the texts that the
-// application shows about it: to a person whose login is denied, and to the application's administrator.
-
 // Denial is a stable code for the reason why a login is denied (rule A8).
 type Denial string
 

@@ -286,8 +286,6 @@ func (t *Tables) CopyTokensTo(backup *State, otherCluster bool) bool {
 	return true
 }
 
-// A vendor can host many customers on one cluster. This file keeps such hosted customers from affecting each other.
-
 // CheckTokenQuota refuses a new token if the cluster or the customer has too many. customer is empty for a token of
 // the vendor.
 func (s *State) CheckTokenQuota(customer string) *fsmpb.Refusal {

@@ -329,9 +329,6 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 	return err
 }
 
-// This part classifies the errors of getting a seat, and explains them to the user. A borrow is a seat that is stored
-// on this machine for offline use.
-
 // AddBorrowProblem adds to the cluster's error why a stored borrow was unusable. If the cluster was unreachable, it
 // reports only the borrow's problem, because a user who has borrowed expects to be offline.
 func AddBorrowProblem(err, borrowErr error) error {

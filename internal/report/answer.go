@@ -127,9 +127,6 @@ func (s Source) withQuestionDefaults(question Question) Question {
 	return question
 }
 
-// This part makes the reports that are based on a pool's demand: its individual requests, which are stored by day. Each
-// method fills in the Answer that the reportRun embeds.
-
 // answerDenials makes the report "denials".
 func (r *reportRun) answerDenials() error {
 	groupings := map[string]func(*events.Event) string{

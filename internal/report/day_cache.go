@@ -121,9 +121,6 @@ func (h *HourlyStats) WarmCaches(source Source, view *fsm.View) {
 	}
 }
 
-// A day record summarises one day's audit entries for reports. This file caches the newest records. That matters most
-// where a vendor hosts many customers on one cluster, whose reports all read the same audit trail.
-
 // currentDays caches the records of the last day or two, which are not stored yet. Each report continues where the
 // previous one stopped, so that a node reads today's audit entries only once.
 type currentDays struct {

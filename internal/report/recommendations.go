@@ -25,9 +25,6 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This part gathers the data for recommendations. One of its steps is a replay, which simulates a pool's recorded
-// requests with other numbers of seats.
-
 // answerRecommendations makes the report "verdict", which says how many seats of each product to buy, move or drop.
 // It reads the hourly statistics, replays each pool's requests, and leaves the decision to package recommend.
 func (r *reportRun) answerRecommendations() error {

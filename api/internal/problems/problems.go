@@ -235,8 +235,6 @@ func StatusOf(code apiv1.Code) int {
 	return cmp.Or(StatusByCode[code], refusals.Status(refusals.Code(code)))
 }
 
-// This part turns the errors of the cluster node, such as a missing leader or a timeout, into problems.
-
 // NodeError is an error of the cluster node that is shown to API clients. Its text says what happened, with
 // numbers, and contains no secrets.
 type NodeError interface {

@@ -381,8 +381,6 @@ func (f *Form) fillList(field *noun.Field, list protoreflect.List) {
 	}
 }
 
-// This part reads the objects and arrays within a request body.
-
 // ParseObject reads a nested object with a form of its own, and adds that form's faults to f.
 // field is the field of f that contains the object, such as "products". path names the object in messages, such as
 // "products.cad".

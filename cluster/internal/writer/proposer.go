@@ -306,9 +306,6 @@ func (w *Writer) submitToRaft(entry *fsmpb.Entry) (raft.ApplyFuture, *failure.Er
 	return w.core.Raft.Apply(data, w.core.Options.RequestTimeout), nil
 }
 
-// This part has the caller's side of a write on the leader: the checks before a command (a proposal) is queued for the
-// Raft log, and the wait for its outcome. A principal is the authenticated caller.
-
 // enqueue hands a command to one of the leader's batchers. It never forwards.
 func (w *Writer) enqueue(p *proposal) *failure.Error {
 	if p.mayWait && w.core.IsServingLeader() {

@@ -16,8 +16,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This part has helpers that define and parse the flags which several commands share.
-
 // FieldFlags returns the flags that set the fields of an API object, and appends the flags in more.
 func FieldFlags(fields noun.Fields, more ...cli.Flag) (flags []cli.Flag) {
 	for _, f := range fields {

@@ -149,9 +149,6 @@ func (s *Session) checkOutputForm() error {
 	return nil
 }
 
-// This part has the flags that the commands for reading and changing the cluster's state share, and sends requests
-// according to those flags.
-
 // ReadFlags adds the flags of commands that read the cluster's state: --stale and --min-index.
 func ReadFlags(more ...cli.Flag) []cli.Flag {
 	return append(

@@ -25,9 +25,6 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// This part prints a command's results in the form that --output selects. Commands collect their text and tables in a
-// Page.
-
 // Forms of output.
 const (
 	OutputTable = "table"

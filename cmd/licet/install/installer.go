@@ -243,8 +243,6 @@ func (inst *installer) explainFileError(err error) error {
 	return command.Failf(command.ExitInternal, next, "%s: %v", inst.Name(), command.ShortenPathError(err))
 }
 
-// This part chooses the addresses on which a new node listens, and those that it advertises to other nodes and clients.
-
 // chooseAddresses sets the listen and advertise addresses of the node port and of the API.
 func (inst *installer) chooseAddresses() error {
 	host, err := inst.chooseAdvertisedHost()

@@ -333,9 +333,6 @@ func (r *revocation) dropOldCAs() error {
 	return r.broadcastSecrets(secrets)
 }
 
-// This part has the steps of `licet cluster revoke-node` that replace the secrets which a stolen node knew, on all
-// remaining members.
-
 // switchToNewCA switches to a new CA in three steps: trust both CAs, use the new key, and trust only the new CA.
 // Each step completes on all members before the next, so they can still connect after an interruption. Another run
 // starts over with another CA.

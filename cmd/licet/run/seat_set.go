@@ -315,8 +315,6 @@ func (set *seatSet) forwardEvent(ctx context.Context, e client.SeatEvent) {
 	}
 }
 
-// This part implements heldSeats for a seatSet, which has one request for each of a job's products.
-
 // heldSeats is a running job's view of its seats. A job is the program that `licet run` starts.
 type heldSeats interface {
 	// Lost is closed when a seat is lost for good, and Err then says why.

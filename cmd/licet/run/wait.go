@@ -208,8 +208,6 @@ func (set *seatSet) watchSeat(
 
 func isSharedResourceLease(lease apiv1.Lease) bool { return lease.SeatNumbers != nil }
 
-// This part releases the seats of the job that `licet run` has started.
-
 // checkIn releases a seat. If that fails, it prints a note and returns the error.
 func (set *seatSet) checkIn(seat *desktop.Seat) error {
 	err := seat.Close()
@@ -248,9 +246,6 @@ func (set *seatSet) noteFailedCheckIn(seat *desktop.Seat, err error) {
 		next,
 	)
 }
-
-// This part checks out one seat for the job that `licet run` starts. If no seat is free, the request gets a ticket,
-// which is a place in the queue. On a desktop, a seat that the user has borrowed for offline use can serve instead.
 
 // acquireSeat checks out a seat for log.request, and waits in the queue if necessary. It fails if the job would wait
 // for its own seats. log tells the user about the wait, and send tells the seatSet's event loop.

@@ -22,8 +22,6 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// This part loads and checks a node's configuration and certificates, for the server and for `licet cluster config`.
-
 // Config is `licet cluster config`.
 func Config() *cli.Command {
 	return command.Group(

@@ -11,8 +11,6 @@ import (
 	"github.com/licet/licet/internal/metrics"
 )
 
-// This part converts what package cluster knows about this node into the types of the API and of the metrics.
-
 // Status implements api.Node.
 func (n Node) Status(context.Context) apiv1.NodeStatus {
 	s := n.Node.Status()
@@ -172,8 +170,6 @@ func (n Node) apiCertificateExpiry() time.Time {
 	}
 	return n.APICertificateNotAfter()
 }
-
-// This part converts what package cluster knows about the cluster's members into the types of the API.
 
 // unhealthyAfter is how long a healthy member can be without contact to the leader.
 const unhealthyAfter = 2 * time.Second

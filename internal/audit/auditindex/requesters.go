@@ -285,9 +285,6 @@ func decodeCommands(entry *trail.Write) []*fsmpb.Body {
 	return body.GetBulk().Items
 }
 
-// A requester is a user on a host who has asked a pool for seats. This file stores the numbers (Seq) of the latest
-// audit entries in which each requester appears.
-
 // poolRequesters holds the requesters of one pool. The map has only indexes, so that it stays in the processor's cache.
 type poolRequesters struct {
 	records    []requesterRecord

@@ -15,8 +15,6 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// This file has helpers with which tests create, read and damage the files of an audit trail.
-
 // SmallFileOptions returns options with which a few entries fill a file.
 func SmallFileOptions(dir string) auditdir.Options {
 	return auditdir.Options{Dir: dir, Node: "lyon", MaxFileBytes: 4 << 10, MaxTotalBytes: 1 << 20}

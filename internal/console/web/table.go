@@ -215,9 +215,6 @@ func pagingLinks[K comparable](req *Request, name string, next K) (links []ui.Li
 	return links
 }
 
-// This part has the helpers for the content of the console's lists: formatting a row, the search field, and shortening
-// a list of notes.
-
 // AddRow adds a row, with times in the user's time zone and people as links. It returns the first cell, so that the
 // caller can make it a link.
 func (req *Request) AddRow(table *ui.Section, values []any) *ui.Cell {

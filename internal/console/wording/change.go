@@ -16,8 +16,6 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This part puts the changes in an audit entry into words, such as "cap of cad from 5 to 10".
-
 var (
 	// listFieldPattern matches the fields that hold lists. A change to a list records the removed and the added
 	// entries.
@@ -147,8 +145,6 @@ func parseMillisOrRFC3339(value string) (time.Time, error) {
 	}
 	return time.Parse(time.RFC3339, value)
 }
-
-// This part turns the path of a changed field in an audit entry into a label for the console.
 
 // describeField returns the label for a field path, and the name of the field, which decides how values are formatted.
 // For example, "products.cad.cap" gives "cap of cad" and "cap". In a contract or a quota, a product has no fields, and

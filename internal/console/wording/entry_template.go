@@ -383,8 +383,6 @@ func (e *Entry) SpreadsheetRows() (lines [][]string) {
 	return lines
 }
 
-// This part looks up values in the JSON of an audit entry, and formats them for the sentences that describe the entry.
-
 // decodeValues returns the fields of an entry's request (its Subject), with those of its result below "result".
 func decodeValues(row apiv1.AuditRow) map[string]any {
 	values := decodeObject(row.Subject)

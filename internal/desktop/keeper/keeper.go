@@ -224,9 +224,6 @@ func asSentence(err error) string {
 	return strings.ToUpper(text[:1]) + strings.TrimSuffix(text[1:], ".") + "."
 }
 
-// The keeper is a child process that holds a seat for an application. This file encodes, parses and sends the lines of
-// text that the two exchange on a pipe.
-
 // maxLineBytes bounds a line in either direction, in bytes.
 const maxLineBytes = 64 << 10
 

@@ -166,9 +166,6 @@ func endedOnPurpose(cause error) bool {
 	return client.CodeOf(cause) == apiv1.CodeLeaseEnded && !client.IsForgotten(cause)
 }
 
-// This part makes one attempt to get a seat for the keeper's application. If an earlier seat came with shared
-// resources, such as test rigs, the new one must have the same.
-
 // acquireSeat tries three sources in turn: a seat that is borrowed on this computer, the lease of the lost seat old,
 // and a new checkout. In the first attempt, old is empty.
 func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSeat) (*heldSeat, error) {
@@ -223,9 +220,6 @@ func (k *keeper) newHeldSeat(seat *desktop.Seat, c *client.Client) *heldSeat {
 	}
 	return h
 }
-
-// This part replaces the seat of the keeper's application after its lease was lost, or its borrow (a seat for offline
-// use) has ended.
 
 // regainSeat reports a loss and gets a seat again. It fails only when ctx ends. It normally retries by itself,
 // with growing pauses. After a final loss, such as a revocation, it tries only when the application asks.

@@ -236,8 +236,6 @@ func (t *timeline) extendCapacityLine(left, right Percent, y float64) {
 	t.Lines = append(t.Lines, Line{Class: "limit", X1: left, X2: right, Y1: y, Y2: y})
 }
 
-// This part divides time into the columns of a usage chart: hours, days, weeks or months.
-
 // Step is the time that a column stands for, in the reader's calendar.
 type Step string
 

@@ -153,8 +153,6 @@ func AuditCoverage(node string, coverage *apiv1.HistoryReach) (summary, next str
 	return fmt.Sprintf("%s, which is less than the target of %s", summary, target), next
 }
 
-// This part has the messages that follow the erasure of a person's name from the cluster.
-
 // ScheduledBackupsNote says where an erased name remains, besides the backups that the cluster lists. The current
 // settings can't rule these out, because a node may have had different settings earlier.
 const ScheduledBackupsNote = "Scheduled backups still contain the name, on each node and in the directory that " +

@@ -12,9 +12,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// A vendor can host its customers' licenses on its own cluster. This file describes these customers, for the command
-// line and the console.
-
 type customer = apiv1.Customer
 
 // CustomerColumns defines how the customers that a vendor hosts on its cluster are displayed. Each [Column] has a

@@ -10,8 +10,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This part defines how the command line and the console display leases, which are checked-out seats.
-
 type lease = apiv1.Lease
 
 // homeNodeOf names the node that can keep a lease alive during a network partition.

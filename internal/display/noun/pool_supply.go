@@ -12,8 +12,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// A pool gets its seats from one or more contracts, which together are its supply. This file displays the supply.
-
 // ContractsOf lists the contracts of a pool, in the order in which it draws on them.
 func ContractsOf(d apiv1.PoolDefinition) []string {
 	return append([]string{d.Contract}, d.MoreContracts...)
@@ -197,9 +195,6 @@ func QualifyContract(key, input string) string {
 	}
 	return input
 }
-
-// This part warns of problems with the contracts that supply a pool with seats, and with pools that count units. In
-// such a pool, a seat of each product costs a certain number of units.
 
 // WarnAhead is how long in advance licet warns that a pool will shrink. The first notification is sent at
 // the same time.

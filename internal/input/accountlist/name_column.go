@@ -274,9 +274,6 @@ func isGuest(name string) bool {
 	return strings.Contains(name, "#") && strings.Contains(names.LowerASCII(name), guestMark)
 }
 
-// This part finds the logins and e-mail addresses in text that an administrator has typed or pasted, such as
-// "To: Ann Adler <ann@acme.example>; bob@acme.example". names.Person normalises the text of a name.
-
 var (
 	// recipientLabel matches the label before an e-mail's recipients, such as "To: ".
 	recipientLabel = lazy.Regexp(`^\s*(?i:to|b?cc|from|an|von|à|a|de|para|aan)\s?:\s`)

@@ -21,8 +21,6 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This part reads a list of accounts from CSV text, such as an export of a directory or a spreadsheet.
-
 const (
 	// separators are the characters that may separate columns. The header decides which one is used. Excel's line
 	// "sep=;" above the header is skipped like a title.

@@ -275,9 +275,6 @@ func (l *Ledger) SortedLeases() []*Lease {
 	})
 }
 
-// A Ledger replays the audit trail, and emits the events from which reports are made. This file tracks the pools'
-// queues during that replay.
-
 // ticket is a request in a pool's queue. When its turn comes, it gets an offer: seats that are held for it until it
 // claims them.
 type ticket struct {

@@ -135,9 +135,6 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 	return "", ""
 }
 
-// A feature is a product in the log of another vendor's license server. This file collects its requests. A logPlayer
-// supplies them, by turning the log's lines into events like those of licet's own audit trail.
-
 // collectDemand collects the year's requests for a replay, which simulates them with other numbers of seats. If there
 // are too many, it collects only the latest.
 func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Demand {
@@ -193,9 +190,6 @@ func flushOpenGrants(demand *replay.Demand, pending map[uint64]events.Event) {
 	}
 	clear(pending)
 }
-
-// A feature is a product in the log of another vendor's license server. This file computes its usage statistics with
-// the same code that reports on licet's own pools.
 
 // computeStatistics counts the feature's lines in the log, its use of seats, and its true denials: the requests that
 // got no seat soon afterwards either.

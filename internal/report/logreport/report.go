@@ -348,9 +348,6 @@ func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature,
 	return slices.DeleteFunc(features, func(f *loggedFeature) bool { return len(f.entryIndexes) == 0 }), daemons
 }
 
-// A license server's log shows which features (products) were used. An OwnedFeature says how many seats of a feature
-// the company has. This file matches the two by name and by daemon, the process that serves one vendor's features.
-
 // mergeOwnedFeatures merges the features that the company owns into the list of features from the log. It sets their
 // seats and display names, and adds the owned features that nobody used. absent names the owned features whose usage is
 // unknown, because this log doesn't mention them and their daemon may write to another log.

@@ -14,8 +14,6 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This part sums up hourly statistics for each pool and product, as the input for recommending a number of seats.
-
 // DailyUsage has the peak and the size of a pool or product for each day.
 type DailyUsage struct {
 	days []stats.Point
@@ -228,9 +226,6 @@ func nthHighestPeak(days []stats.Point, n int) uint64 {
 	slices.Sort(peaks)
 	return peaks[len(peaks)-n]
 }
-
-// This part adds the trend of demand to the reasons of a recommendation. Each reason is a sentence for the reader, and
-// says how certain the recommendation can be.
 
 // Demand that has changed by these factors, in either direction, lowers the certainty to medium and to low.
 const moderateChangeFactor, largeChangeFactor = 1.1, 1.5

@@ -13,8 +13,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This part converts the users, hosts and groups that a FlexNet options file names to entries in the rules of a pool.
-
 // entryKind says which of a pool's lists an entry goes into.
 type entryKind int
 
@@ -256,8 +254,6 @@ func (c *converter) groupOf(set *entrySet) *group {
 	}
 	return c.usedGroups[names.Key(set.entries[0].name)]
 }
-
-// This part converts the user names in a FlexNet options file to the names in a pool's rules.
 
 // resolveUser returns the pool's name for a user, which is an e-mail address with --domain. It returns "" if the name
 // can't be converted.

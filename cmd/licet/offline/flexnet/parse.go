@@ -288,10 +288,6 @@ func (c *converter) restrictIfInclude(l optionLine, keyword string) {
 	}
 }
 
-// This part converts the lines of a FlexNet options file that reserve or limit the seats of a feature, such as "RESERVE
-// 2 cad GROUP design". A feature is a product in licet. An entry is a user, group, host or network that an option
-// applies to.
-
 // seatRule is a reservation (RESERVE) or a limit (MAX). Without entries, it applies to everybody.
 type seatRule struct {
 	entrySet

@@ -277,8 +277,6 @@ func checkCaseCollisions(s *command.Session, groups []string) error {
 	return nil
 }
 
-// This part reads the members that are passed to `licet group create`, `add` and `remove`.
-
 // memberFlags returns the flags that name a group's members.
 func memberFlags() []cli.Flag {
 	return command.ReplaceFlags(append([]cli.Flag{

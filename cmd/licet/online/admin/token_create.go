@@ -22,8 +22,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This part has `licet token create` and `licet token bootstrap`.
-
 func tokenCreateVerb() command.Verb {
 	return command.Verb{
 		Name: "create", Usage: "create a token with a role", Args: []string{"NAME"}, Run: tokenCreate,

@@ -407,9 +407,6 @@ func showDormant(p *command.Page, dormant apiv1.DormantAccounts) {
 	}
 }
 
-// This part shows, lists and counts accounts. An account is a named user of an instance: one installation of an
-// application, identified by its serial number. Each user belongs to an area, which is a category of users.
-
 func accountShow(s *command.Session) error {
 	serial, err := readSerial(s)
 	if err != nil {
@@ -527,10 +524,6 @@ func showTotals(p *command.Page, areas map[string]apiv1.AreaTotals) {
 	}
 	p.Table([]string{"AREA", "MAXIMUM", "ACTIVE", "BLOCKED"}, rows)
 }
-
-// This part has `licet account import` and `licet account export`. An account is a named user of an instance: one
-// installation of an application, identified by its serial number. Each user belongs to an area, which is a category of
-// users.
 
 func accountImportVerb() command.Verb {
 	return command.Verb{

@@ -312,10 +312,6 @@ func syncAreaFlag() cli.Flag {
 	}
 }
 
-// This part handles the user lists of `licet account`: it reads them from CSV or Excel files, converts them for the
-// API, explains rejected rows, and formats exports. An account is a named user of an instance, which a serial number
-// identifies.
-
 const (
 	// maxUnstagedBytes is the size of the largest list that is sent in one request. A longer list is staged: it is
 	// uploaded in parts, and then applied at once.

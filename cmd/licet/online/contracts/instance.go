@@ -349,9 +349,6 @@ func showInstance(p *command.Page, instance apiv1.Instance) {
 	}
 }
 
-// This part has `licet instance activate`. An instance is one installation of an application, and an area is a category
-// of its named users.
-
 func activateVerb() command.Verb {
 	return command.Verb{
 		Name: "activate", Usage: "activate an instance with its license key, and report its active users",

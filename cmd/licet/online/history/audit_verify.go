@@ -371,9 +371,6 @@ func (n *nodeChain) lastUncompacted(s *command.Session, seq uint64) uint64 {
 	return answer.Value.Rows[0].Seq
 }
 
-// This part prints the result of `licet audit verify`. A checkpoint is a node's signature of the audit trail up to an
-// entry.
-
 // reportVerification prints the result. Unless the audit trail is intact, it returns an error with the exit
 // status.
 func reportVerification(s *command.Session, v *verification) error {

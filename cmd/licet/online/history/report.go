@@ -270,9 +270,6 @@ func writeChartFile(s *command.Session, picture chart.Picture, format chart.Form
 	return file.Commit()
 }
 
-// This part has the steps that all `licet report` commands share: reading the query from the flags, running it on the
-// cluster or on local audit files, and printing the result.
-
 // The bounds of --within and --idle.
 const (
 	minFlagDuration = time.Nanosecond

@@ -24,9 +24,6 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
-// This part has the subcommands of `licet report` that help to prepare a contract's renewal: recommend, renewal, week
-// and seat-hours.
-
 func recommendCommand() *cli.Command {
 	const hasChart = false
 	flags := reportFlags(hasChart,

@@ -168,8 +168,6 @@ func explainInterruptedWait(s *command.Session, err error, ticketID uint64) erro
 	return failure
 }
 
-// This part prints the result of a checkout: a lease, or a ticket if the request waits in the queue.
-
 // printCheckout prints the lease or the ticket that a checkout got. With --out, it saves the secret to that file.
 func printCheckout(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]) error {
 	secret, kind := checkoutSecret(s, answer.Value)

@@ -18,9 +18,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This part has the commands borrow and return of licet-seat, the program for end users. Borrowed seats work offline,
-// so they are stored on this host, where desktop.Open gives access to them.
-
 func connectionFileFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name: "vendor", Usage: "use the connection file `NAME`.licet, if there is one, instead of default.licet",

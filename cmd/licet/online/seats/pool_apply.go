@@ -390,8 +390,6 @@ func annotateBatchError(steps []*applyStep, err error) error {
 	return addRetryAdvice(err, noFilesLeft)
 }
 
-// This part finds and reads the pool files of `licet pool apply`.
-
 // expandPoolFiles replaces directories by their files.
 func expandPoolFiles(s *command.Session, names []string) (files []string, err error) {
 	if len(names) == 0 {

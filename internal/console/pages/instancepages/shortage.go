@@ -121,9 +121,6 @@ func describeShortage(req *web.Request, instance apiv1.Instance, area noun.Insta
 	return text + "Nobody can be added or unblocked there."
 }
 
-// An instance is one installation of an application, and has an allocation of named-user licenses for each area (a
-// class of users). This file has the form that raises the allocation of a full area.
-
 // AllocateMoreForm allocates more named users to an area, and activates waiting users.
 func AllocateMoreForm(req *web.Request) (*ui.Form, error) {
 	instance, err := instanceInPath(req)

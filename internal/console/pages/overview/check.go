@@ -222,9 +222,6 @@ func (b *builder) collectDenials() error {
 	return nil
 }
 
-// This part adds the cluster's own problems to the overview page: urgent ones to b.clusterAlarms, and the others to
-// b.dueSoon.
-
 // collectClusterHealth reports a network partition, the essential health checks, and failed notifications. A hosted
 // customer sees none of these, because their vendor runs the cluster.
 func (b *builder) collectClusterHealth() error {

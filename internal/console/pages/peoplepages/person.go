@@ -269,9 +269,6 @@ func DownloadPerson(req *web.Request) (*ui.Page, error) {
 	return nil, err
 }
 
-// This part has the part of a person's page that says whether they would get a seat now. The API makes one prediction
-// for each product, and calls it a chance.
-
 // addPredictionTable shows for each product whether a checkout would succeed now.
 func (v *personView) addPredictionTable() {
 	title := "Would they get a seat now?"

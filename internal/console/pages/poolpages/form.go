@@ -463,9 +463,6 @@ func (in *poolInputs) addProductFields(product *productInputs) {
 	}
 }
 
-// This part checks the submitted form that creates or edits a pool. A pool that "follows" its contracts takes its size
-// from them.
-
 // validate finds errors that involve two fields. The API would report them too, but with the field names of a pool
 // file.
 func (in *poolInputs) validate() error {

@@ -18,9 +18,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This part has the console's tables of seats in use (leases), queued requests (tickets) and open projects, and the
-// form that converts a project.
-
 // untitledButtonColumn is the heading of a table's last column, which has each row's button.
 const untitledButtonColumn = ""
 

@@ -210,9 +210,6 @@ func (h *productHistory) recommendationsForPeriod() []recommend.Recommendation {
 	return result.Recommendations
 }
 
-// This part adds the chargeback table to a product's page. It divides the usage among payers: cost centres, sites,
-// groups or users.
-
 // addSeatHoursTable lists the seat hours for chargeback, the largest share first.
 func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 	hoursHeading := h.hoursLabel()

@@ -208,9 +208,6 @@ func (p *productInfo) findPool(name string) *apiv1.Pool {
 	return nil
 }
 
-// This part builds the callout, which is the highlighted box at the top of a product's page. It says whether to buy,
-// drop or move seats, and has the buttons for doing so.
-
 // addRecommendation begins a product's page with its recommendation, and with what the user may do about it.
 func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) {
 	level, text := product.recommendationSummary()

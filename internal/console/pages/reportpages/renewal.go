@@ -166,9 +166,6 @@ func isFromEarlierVersion(recommendation recommend.Recommendation) bool {
 	return !hasTarget && len(reportnoun.PoolSentences(recommendation)) == 0
 }
 
-// The renewal page says what to order when contracts are renewed. This file limits the page to one vendor, one
-// contract, or one monitored server (another license server whose usage licet records).
-
 // RenewalSelection chooses the products of a renewal. Any field may be empty.
 type RenewalSelection struct{ Vendor, Contract, Server string }
 
@@ -267,8 +264,6 @@ func monitoredServerOf(x apiv1.Pool) string {
 	}
 	return x.Watch.Server
 }
-
-// This part builds the renewal page's table of how many seats to order of each product, and what they will cost.
 
 // addOrderTable adds and returns the table of what to order. It also adds the total costs to the page, and names the
 // products that have no price.
