@@ -138,24 +138,14 @@ func (w *workday) restoreAfterRevocation() {
 	w.replace("rigs", 1)
 }
 
-// restoreWithNewcomer provokes the documented overlap, which must end with the job that had the rig.
+// restoreWithNewcomer asks for the seats of the jobs that the backup lacks.
 func (w *workday) restoreWithNewcomer() {
-	t := w.c.t
 	restore := w.c.backUp()
 	w.moveOn()
-	var newcomer *client.Seat
-	w.stopsAs("Denied after a restore", func(apiv1.Lease) {
-		restore()
-		var err error
-		newcomer, err = w.c.http.Hold(t.Context(), apiv1.Checkout{Product: "rigs", User: "new", Client: "ws"})
-		if err != nil {
-			t.Fatal(err)
-		}
-	})
-	if err := newcomer.Close(); err != nil {
-		t.Fatal(err)
+	restore()
+	for pool := range w.jobs {
+		w.c.fails(3, "checkout", pool, pool, "--user", "new", "--client", "ws")
 	}
-	w.replace("rigs", 1)
 }
 
 // recoverOutdatedNode continues with a node that has missed the latest checkouts.
