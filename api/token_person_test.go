@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -38,7 +39,7 @@ func TestRoleForACompanyAccount(t *testing.T) {
 	give(`"role":"operator"`).want(409).refused(apiv1.CodePersonHasRole)
 	as(ann, leases).want(200)
 	as(ann, all["getSettings"]).want(403)
-	as(ann, all["checkout"]).want(201)
+	granted := into[apiv1.CheckoutDone](as(ann, all["checkout"]).want(201))
 	as(f.signedIn("zoe@acme.example", roles.Client, roles.Scope{Pools: []string{"tokens"}}), leases).want(403)
 	as(connection.TokenText(2, make([]byte, 32)), leases).want(401)
 
@@ -49,6 +50,8 @@ func TestRoleForACompanyAccount(t *testing.T) {
 	give(`"role":"operator"`).want(201)
 	f.do(all["bootstrapTokens"]).want(201)
 	f.do(request{method: "DELETE", path: "/v1/tokens/4"}).want(409).refused(apiv1.CodeLastOperatorToken)
+	// R7: the lease remembers her sign-in, so it must end first.
+	f.do(request{method: "DELETE", path: fmt.Sprint("/v1/leases/", granted.Lease.ID)}).want(200)
 	f.send("POST", "/v1/people/forget", apiv1.PersonName{Name: "zoë@acme.example"}).want(200)
 	as(ann, leases).want(403)
 	list := into[apiv1.TokenList](f.get("/v1/tokens?revoked=true")).Tokens
