@@ -88,6 +88,7 @@ func TestJobKeepsItsPartOfABorrow(t *testing.T) {
 func TestMovedBorrowLeavesItsSeatToTheJob(t *testing.T) {
 	m := NewPurchases(t, Sale{Quantity: 2, Terms: signed.Terms{Seat: signed.SeatPersonMachine}})
 	m.Open(&fsmpb.Pool{Size: 2}, "a")
+	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.Products[0].LowWater = 1 }))
 	borrowBesideJob(m, 1)
 	bob := m.WantLease("bob", nil).GetLease().Lease.Id
 	move := func() *fsmpb.Checkout {
@@ -137,7 +138,8 @@ func TestJobOutlastsTheContractOfABorrow(t *testing.T) {
 func TestBorrowKeepsTheJobCovered(t *testing.T) {
 	noBorrowing := perPerson
 	noBorrowing.Borrow = &signed.BorrowTerms{}
-	m := NewPurchases(t, Sale{Quantity: 1, Terms: noBorrowing}, Sale{Quantity: 1, Terms: perPerson, OldVersionsOnly: true})
+	m := NewPurchases(t, Sale{Quantity: 1, Terms: noBorrowing},
+		Sale{Quantity: 1, Terms: perPerson, OldVersionsOnly: true})
 	m.Open(&fsmpb.Pool{Size: 2}, "a", "b")
 	m.WantLease("ann", nil)
 	m.WantLease("ann", &fsmpb.Checkout{ReleasedMs: newRelease})

@@ -121,6 +121,13 @@ func (r *Request) checkLowWater() *fsmpb.Refusal {
 	if r.replacedLeases != nil {
 		r.countReusedSeats(store.Remove)
 		defer r.countReusedSeats(store.Add)
+		old := r.replacedLeases[0]
+		if r.reusedLease == nil && old.PoolID == r.pool.ID && r.Tables.holdingOn(old) != nil {
+			// The borrow's seats stay with the sessions that share it, but are no longer borrowed.
+			borrowed := useDelta{borrowed: old.useDelta().borrowed}
+			r.Tables.addUse(r.pool, old.Product, borrowed.negative())
+			defer r.Tables.addUse(r.pool, old.Product, borrowed)
+		}
 	}
 	if r.Ask.BorrowDays == 0 || !r.Tables.belowLowWater(r.pool, r.claimant()) {
 		return nil
