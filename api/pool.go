@@ -259,6 +259,7 @@ func (s *service) applyPools(c *call) (*response, error) {
 		return nil, err
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_PutPools{PutPools: &fsmpb.PutPools{Pools: puts}}}
+	before := s.Node.View()
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
@@ -269,7 +270,9 @@ func (s *service) applyPools(c *call) (*response, error) {
 	}
 	var result apiv1.PoolBatchResult
 	for _, put := range puts {
-		result.Pools = append(result.Pools, s.convertPoolChange(c, changed[put.Pool.Name], put))
+		change := s.convertPoolChange(c, changed[put.Pool.Name], put)
+		change.AtRisk = s.seatsAtRisk(c, before, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: put}})
+		result.Pools = append(result.Pools, change)
 	}
 	for _, loss := range s.previewLosses(c, body) {
 		if i := slices.IndexFunc(puts, func(put *fsmpb.PutPool) bool { return put.Pool.Name == loss.Pool }); i >= 0 {

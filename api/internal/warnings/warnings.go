@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/api/internal/traces"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -60,8 +61,12 @@ func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChang
 			l.Product, l.Client, l.Ends.UTC().Format(timeLayout), l.ID)
 		list.addIf(!l.Borrow, "Only the monitored server can end their seat of %s on %s.", l.Product, l.Client)
 	}
-	list.addIf(change.GetWithdrawn() > 0, "The seats of %s stay in use until the program has stopped. At an isolated site, "+
-		"that can take until the end of the partition grace period.", humanize.Plural(change.GetWithdrawn(), "lease"))
+	kept := change.GetWithdrawn()
+	if out.AtRisk != nil { // those leases wait only for a home node that is about to confirm
+		kept = min(kept, contracts.Excess(change.GetLeases(), out.AtRisk.LeasesTotal))
+	}
+	list.addIf(kept > 0, "The seats of %s stay in use until the program has stopped. At an isolated site, "+
+		"that can take until the end of the partition grace period.", humanize.Plural(kept, "lease"))
 	list.addIfAny(unnamedLeases(v), "licet doesn't know who has these leases, which an isolated site granted: %s. "+
 		"If the person may have one, end it with `licet lease revoke`.")
 	offline := time.Duration(v.Settings().OfflineHours) * time.Hour //nolint:gosec // G115: the setting is bounded
@@ -108,6 +113,8 @@ func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list Sent
 		"Nobody with this name has a seat, a named-user license, a token or a "+
 			"reservation at present. If you expected one, check the spelling.")
 	coversAllCustomers := v.Customer() == ""
+	list.addIf(changedNothing && coversAllCustomers && v.StandbyCount() > 0,
+		"If an isolated site has given them a standby seat, the block ends it when the link is back.")
 	list.addIf(coversAllCustomers && !v.IsOnePerson(name),
 		"This login may be a different person's at each hosted customer. Use --customer to block it for only one.")
 	isAlsoBlocked := func(other string) bool {

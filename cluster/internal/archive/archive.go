@@ -364,13 +364,13 @@ func (a *Archive) checkRisks(
 		}
 		return isolated[homeNode]
 	})
-	atIsolatedSites := slices.DeleteFunc(slices.Clone(risks), func(risk seats.Risk) bool { return risk.Site == "" })
-	if len(atIsolatedSites) == 0 || request.AcceptOverlap {
+	atIsolatedSite := func(risk seats.Risk) bool { return risk.Site != "" }
+	if request.AcceptOverlap || !slices.ContainsFunc(risks, atIsolatedSite) {
 		return risks, nil
 	}
 	fault := failure.Errorf(failure.SeatsAtRisk,
 		"Nothing was changed: the restore would free seats that an unreachable site may be using.")
-	fault.Risks = atIsolatedSites
+	fault.Risks = risks // the flag accepts all of them
 	return nil, fault
 }
 

@@ -53,8 +53,8 @@ func DesktopBorrow() *cli.Command {
 			&cli.StringFlag{Name: "for", Usage: "on a connected computer: send the request in `FILE`"},
 			&cli.StringFlag{Name: "out", Usage: "with --for: write the response to `FILE`"},
 			&cli.StringFlag{Name: "load", Usage: "on the offline computer: load the response from `FILE`"}),
-		About: "The borrowed seat is stored in your user directory. Applications and `licet run` use it until\n" +
-			"it expires or you return it.\n" +
+		About: "The borrowed seat is stored in your user directory. Applications and `licet-seat run` use it\n" +
+			"until it expires or you return it.\n" +
 			"If one of your programs already has a seat on this machine, that seat becomes the borrowed\n" +
 			"seat. If you have already borrowed the product, the borrowing period is extended.\n" +
 			"PRODUCT and --days are required, except with --for and --load.",
@@ -212,7 +212,7 @@ func adviseMove(err error, format string) error {
 // printBorrow describes a new borrow. next says what to do with it, or is empty.
 func printBorrow(s *command.Session, lease apiv1.Lease, next string) error {
 	if lease.MovedFrom != "" {
-		s.Note("%s has given up its seat", lease.MovedFrom)
+		s.Note("%s has given up its seat, so stop any program that still uses it there", lease.MovedFrom)
 	}
 	if lease.OtherMachines != "" {
 		s.Note("you also have a seat on: %s. If you meant one of those, borrow again on %s with --move-from HOST",

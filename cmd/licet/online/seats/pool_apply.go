@@ -474,6 +474,7 @@ func printSteps(s *command.Session, steps []*applyStep, losses ...apiv1.PoolLoss
 			output.Action = "update"
 			output.Changes = updateResult{step.result, step.current.Definition}.changes()
 			output.Warnings = step.result.Value.Warnings
+			s.NoteRisks(step.result.Value.AtRisk)
 		}
 		list = append(list, output)
 	}
