@@ -183,7 +183,6 @@ func (s *service) returnBorrow(c *call) (*response, error) {
 // the response names that site.
 func (s *service) endLease(c *call, body *fsmpb.Body) (*response, error) {
 	before := s.Node.View()
-	revoked, found := before.LeaseTable.Get(body.GetRevoke().GetLease())
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
@@ -195,8 +194,10 @@ func (s *service) endLease(c *call, body *fsmpb.Body) (*response, error) {
 	}
 	s.addAwaitedSite(c, outcome, &out)
 	// Other sessions or an isolated site may keep the seat taken, but a borrow's token works in any case.
-	if found && (revoked.Borrow || !out.Kept && out.WaitsFor == "") {
-		out.AtRisk = s.seatsAtRisk(c, before, body)
+	if revoke := body.GetRevoke(); revoke != nil {
+		if revoked, _ := before.Lease(revoke.Lease); revoked.GetLease().GetBorrow() || !out.Kept && out.WaitsFor == "" {
+			out.AtRisk = s.seatsAtRisk(c, before, body)
+		}
 	}
 	return okResponse(out), nil
 }

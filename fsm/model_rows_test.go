@@ -30,7 +30,8 @@ func rowsOut(v *fsm.View) (list []seatsOfRow) {
 		}
 	}
 	sessionsOf := func(h *seats.Holding) []*seats.Lease {
-		return slices.DeleteFunc(v.LeaseTable.Rows.Values(), func(l *seats.Lease) bool { return l.HoldingKey() != h.Key() })
+		elsewhere := func(l *seats.Lease) bool { return l.HoldingKey() != h.Key() }
+		return slices.DeleteFunc(v.LeaseTable.Rows.Values(), elsewhere)
 	}
 	holdings := v.HoldingTable.Rows.Values()
 	for _, l := range v.LeaseTable.Rows.Values() {

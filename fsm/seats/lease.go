@@ -304,7 +304,8 @@ type LeaseDetails struct {
 func NewLeaseDetails(x LeaseDetails) *LeaseDetails {
 	noTexts := x.CostCentre == "" && x.Job == "" && x.ip == "" && x.machine == "" && x.fingerprint == ""
 	noLists := len(x.Groups) == 0 && len(x.vouchedGroups) == 0 && len(x.resourceNumbers) == 0 && len(x.statusLines) == 0
-	if noTexts && noLists && x.signIn == "" && x.standby == nil && x.releasedMs == 0 && !x.needsProof && x.resumption == 0 {
+	noNumbers := x.releasedMs == 0 && x.resumption == 0
+	if noTexts && noLists && noNumbers && x.signIn == "" && x.standby == nil && !x.needsProof {
 		return nil
 	}
 	return new(x)

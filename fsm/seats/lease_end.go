@@ -147,11 +147,7 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 	case !cmd.ByPerson && s.isResumedAfter(cmd.Lease, cmd.Holder, cmd.Resumption):
 		return alreadyEndedResult(cmd.Lease), nil
 	case refusal.GetCode() == string(refusals.LeaseEnded):
-		// Only the program's own check-in shows that it has stopped using the seats of a withdrawn lease.
-		stored, ok := s.LeaseTable.Get(cmd.Lease)
-		if ok && stored.Withdrawn() && !stored.Borrow && !cmd.ByPerson && bytes.Equal(stored.HandleHash[:], cmd.Holder) {
-			s.endWithdrawn(stored)
-		}
+		s.checkInWithdrawn(cmd)
 		return alreadyEndedResult(cmd.Lease), nil
 	case refusal != nil:
 		// If only a monitored server can end the lease, report that instead of a wrong handle.
@@ -174,6 +170,14 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 		return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: l.ID}}, nil
 	}
 	return s.endForCaller(l, CauseReturned, ByHolder), nil
+}
+
+// checkInWithdrawn frees a withdrawn lease's seats if its program checks it in, and so has stopped using them.
+func (s *State) checkInWithdrawn(cmd *fsmpb.CheckIn) {
+	l, ok := s.LeaseTable.Get(cmd.Lease)
+	if ok && l.Withdrawn() && !l.Borrow && !cmd.ByPerson && bytes.Equal(l.HandleHash[:], cmd.Holder) {
+		s.endWithdrawn(l)
+	}
 }
 
 // Revoke ends a lease without its handle (rule K6).

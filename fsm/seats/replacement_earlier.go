@@ -2,8 +2,8 @@ package seats
 
 import "slices"
 
-// replaceAllSessions lets a borrow end all sessions of a seat, as before rules.SessionsShareBorrows, and reports whether
-// it can.
+// replaceAllSessions lets a borrow end all sessions of a seat, as before rules.SessionsShareBorrows, and reports
+// whether it can.
 func (r *Request) replaceAllSessions(holding *Holding) bool {
 	const maxSessions = 64
 	sessions := r.Tables.sessionsOf(holding.Key(), maxSessions+1)

@@ -127,6 +127,8 @@ type Tables struct {
 }
 
 // Each visits all tables and indexes, beginning with those of the embedded accounts.Tables.
+//
+//nolint:funlen // it is a list, with one line for each field
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
 	visit(store.PrimaryTable("poolTable", &t.PoolTable))

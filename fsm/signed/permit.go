@@ -263,7 +263,8 @@ func (a PermitArea) String() string {
 	case a.Active == a.Allocation+1:
 		return fmt.Sprintf("1 user must be blocked (%d active, %d allowed)", a.Active, a.Allocation)
 	}
-	return fmt.Sprintf("%d users must be blocked (%d active, %d allowed)", a.Active-a.Allocation, a.Active, a.Allocation)
+	return fmt.Sprintf("%d users must be blocked (%d active, %d allowed)",
+		a.Active-a.Allocation, a.Active, a.Allocation)
 }
 
 // LicenseKeyKind is the prefix of a license key.

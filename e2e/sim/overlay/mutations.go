@@ -107,7 +107,10 @@ var mutations = []mutation{
 		{"fsm/trail/record.go", "until != 0 && t.Now.LeaseMs() < until", "until < 0"},
 	}},
 	{name: "the leader's next stamp undoes a setback", edits: []edit{
-		{"cluster/internal/writer/leader_commands.go", "\tw.core.Clock.ContinueFrom(applied.View.Clock().WallMs)\n", ""},
+		{
+			"cluster/internal/writer/leader_commands.go",
+			"\tw.core.Clock.ContinueFrom(applied.View.Clock().WallMs)\n", "",
+		},
 	}},
 	{name: "a setback takes the lease clock along", edits: []edit{
 		{"fsm/clock_set.go", "PauseMs: toMs - wrongClock.LeaseMs()", "PauseMs: wrongClock.PauseMs"},
