@@ -368,7 +368,9 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 	if l.Borrow {
 		s.rememberEnding(l, CauseReturned, "") // so that a restore doesn't bring the borrow back
 	}
-	return s.endForCaller(l, CauseReturned, ByHolder), nil
+	ended := &fsmpb.LeaseEnded{Lease: l.ID, Kept: s.holdingOn(l) != nil}
+	s.EndAndWake(l, CauseReturned)
+	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: ended}, nil
 }
 
 // returnPolicyOf returns the strictest rule on early returns among the contracts of a borrow.
