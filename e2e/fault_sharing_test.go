@@ -128,7 +128,8 @@ func TestFaultSiteSharesSeats(t *testing.T) {
 	for len(stories) > 0 {
 		i := draw.IntN(len(stories))
 		stories[i][0]()
-		if stories[i] = stories[i][1:]; len(stories[i]) == 0 {
+		stories[i] = stories[i][1:]
+		if len(stories[i]) == 0 {
 			stories = slices.Delete(stories, i, i+1)
 		}
 		s.mustBeDenied(s.paris, "desks", "bob")

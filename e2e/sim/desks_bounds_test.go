@@ -33,7 +33,8 @@ func TestManualListsLossReasons(t *testing.T) {
 	}
 	for _, r := range []lossReason{lostByBlock, lostUnrenewed, lostByRelease, lostByReturn} {
 		_, row, _ := strings.Cut(string(page), "\n| "+r.name+" |")
-		if row, _, _ = strings.Cut(row, "\n"); !strings.Contains(row, `"`+r.phrase+`"`) {
+		row, _, _ = strings.Cut(row, "\n")
+		if !strings.Contains(row, `"`+r.phrase+`"`) {
 			t.Errorf("want the manual to list %q with the phrase %q", r.name, r.phrase)
 		}
 	}
@@ -117,7 +118,8 @@ func (c *company) seatsOf(programs []*program) (seats []string) {
 	onLastSeat := map[string]int{}
 	for _, p := range programs {
 		owner := p.desk.owner()
-		if onLastSeat[owner]++; onLastSeat[owner] == 1 || !c.fit(onLastSeat[owner]) {
+		onLastSeat[owner]++
+		if onLastSeat[owner] == 1 || !c.fit(onLastSeat[owner]) {
 			onLastSeat[owner] = 1
 			seats = append(seats, owner)
 		}

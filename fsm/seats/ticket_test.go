@@ -19,7 +19,7 @@ func TestTicketIsShownWhole(t *testing.T) {
 		Proof: true, TrustedKeys: []string{"k"}, Apart: true,
 		HeadStart:   5,
 		Fingerprint: "f", Portable: true, Move: true, MayRevoke: true, Replaces: new(fsmpb.Replaced),
-		Seat: "rig", Job: "j", MoveFrom: "old",
+		Seat: "rig", Job: "j", MoveFrom: "old", SignIn: "s",
 	}
 	fields, set := ask.ProtoReflect().Descriptor().Fields(), 0
 	for i := range fields.Len() {
@@ -35,6 +35,7 @@ func TestTicketIsShownWhole(t *testing.T) {
 	want.Holder, want.Choice, want.Replaces = nil, nil, nil
 	// What the node observed is nobody else's business.
 	want.Ip, want.VouchedGroups, want.TrustedKeys = "", nil, nil
+	want.SignIn = ""
 	want.Logins, want.Proof, want.Apart = false, false, false
 	if got := seats.PublicTicket(&seats.Ticket{Ask: ask}).Ask; !proto.Equal(got, want) {
 		t.Errorf("%v instead of %v", got, want)
