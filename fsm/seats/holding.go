@@ -284,7 +284,7 @@ func (s *State) endSharingSession(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	// the key's sessions may run, so swap a seat of a running contract back in.
 	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), false)
 	s.recordLease(LeaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
-	s.markInvitationsOfLease(p, l)
+	s.markInvitationsOfLease(p, l, freed)
 }
 
 // leaveHolding subtracts a session from a key's newest holding, and closes the holding if that leaves it empty. It

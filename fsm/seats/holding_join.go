@@ -366,8 +366,8 @@ func (t *Tables) ticketCanJoin(p *Pool, holding *Holding, ref holdingRef, ticket
 }
 
 // markInvitationsOfLease schedules an update of the invitations to the holding of a lease that was checked in or has
-// ended.
-func (s *State) markInvitationsOfLease(p *Pool, l *Lease) {
+// ended. freed is the number of seats that became free.
+func (s *State) markInvitationsOfLease(p *Pool, l *Lease, freed uint64) {
 	// markInvitationsStale identifies a holding by a request for it, so rebuild the lease's request.
 	ask := &fsmpb.Checkout{Product: l.Product, User: l.User, Client: l.Client, Project: l.Project}
 	if l.Project == "" {
@@ -376,7 +376,7 @@ func (s *State) markInvitationsOfLease(p *Pool, l *Lease) {
 	}
 	// Invitations change if the holding is gone, or if the session has made room for another. Room doesn't matter to a
 	// holding that takes any number of sessions, as a project's does.
-	holdingEnded := s.Holding(l.HoldingKey()) == nil
+	holdingEnded := freed > 0 || s.Holding(l.HoldingKey()) == nil // a holding on a borrow frees no seats
 	limitsSessions := func() bool { return l.Project == "" && s.sharingOf(p, l.Product).sessionsPerSeat != 0 }
 	if holdingEnded || limitsSessions() {
 		s.markInvitationsStale(p, ask)

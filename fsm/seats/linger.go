@@ -30,7 +30,7 @@ func (s *State) linger(p *Pool, l *Lease) {
 	s.MarkPoolChanged(p)
 	s.recordLease(LeaseLingers, CauseReturned, next, 0)
 	if wasLastSession := l.Held.Count == 0; wasLastSession {
-		s.markInvitationsOfLease(p, l) // a ticket may now be able to join the seat
+		s.markInvitationsOfLease(p, l, 0) // a ticket may now be able to join the seat
 		s.WakePool(p)
 	}
 }
