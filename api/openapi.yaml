@@ -10423,7 +10423,6 @@ components:
           type: array
           items: {type: integer, format: uint64}
           description: For a running program's lease, the id of the borrowed seat that it shares (rule H4). For a borrowed seat whose contract limits `sessions`, the ids of those leases, which count towards that limit.
-          x-go-type-skip-optional-pointer: true
         moved: {type: boolean, description: True if the lease in `replaced` was on another machine., x-go-type-skip-optional-pointer: true}
         moved_from: {type: string, description: The host name of the machine that gave up its seat., x-go-type-skip-optional-pointer: true}
         other_machines: {type: string, description: "The other machines that a move without `move_from` could have chosen, separated by commas.", x-go-type-skip-optional-pointer: true}

@@ -2875,7 +2875,7 @@ type Lease struct {
 	SeatNumbers *[]uint32 `json:"seat_numbers,omitempty"`
 
 	// SharedWith For a running program's lease, the id of the borrowed seat that it shares (rule H4). For a borrowed seat whose contract limits `sessions`, the ids of those leases, which count towards that limit.
-	SharedWith []uint64 `json:"shared_with,omitempty"`
+	SharedWith *[]uint64 `json:"shared_with,omitempty"`
 
 	// SignedValidity Signed documents to store with a borrowed seat's token, separated by a space. They are the seat's `validity`, if you sent `Licet-Proof-Version: 2`, and its machine lock, if the seat is `locked`.
 	SignedValidity string `json:"signed_validity,omitempty"`

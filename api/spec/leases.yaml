@@ -288,6 +288,7 @@ schemas:
           by the checkout.
       shared_with:
         type: array
+        pointer: true
         items: {type: integer, format: uint64}
         description: >-
           For a running program's lease, the id of the borrowed seat that it shares (rule H4). For a borrowed seat whose

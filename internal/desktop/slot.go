@@ -74,8 +74,8 @@ func (e Entry) acquireSlot(
 	// The predecessor takes its slot before it releases its lock, so counting in this order never misses it.
 	used := e.reservedForPredecessor(previous) + countUsedSeats(dir, e.slotKeys())
 	// Programs that share the borrow online count too, except when one of them, or the predecessor, only changes over.
-	if !slices.Contains(e.Lease.SharedWith, previous.Lease.ID) && !e.isPredecessor(previous) {
-		used += uint64(len(e.Lease.SharedWith)) * count
+	if sharers := sharersOf(e.Lease); !slices.Contains(sharers, previous.Lease.ID) && !e.isPredecessor(previous) {
+		used += uint64(len(sharers)) * count
 	}
 	if e.Lease.AllLogins {
 		// The slots of other logins count too, and the new slot must be where those logins can see it.
@@ -169,11 +169,18 @@ func (r Request) currentSharers(ctx context.Context, e Entry) []uint64 {
 		defer cancel()
 		borrow, err := r.cluster.Lease(ctx, e.Lease.ID, client.WithHandle(e.Lease.Handle), client.Stale())
 		if err == nil {
-			return borrow.Value.SharedWith
+			return sharersOf(borrow.Value)
 		}
 	}
 	hasStopped := func(lease uint64) bool { return !e.store().marks().IsRunning(e.Lease.Product, lease) }
-	return slices.DeleteFunc(slices.Clone(e.Lease.SharedWith), hasStopped)
+	return slices.DeleteFunc(slices.Clone(sharersOf(e.Lease)), hasStopped)
+}
+
+func sharersOf(borrow apiv1.Lease) []uint64 {
+	if borrow.SharedWith == nil {
+		return nil
+	}
+	return *borrow.SharedWith
 }
 
 // countUsedSeats adds up the seats of the programs on a borrow. It removes the files of programs that have died.

@@ -321,8 +321,8 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 	}
 	// Slots limit how many programs share a borrow. This program is new, so it has no previous entry or slot.
 	slot, err := e.acquireSlot(ctx, r.Checkout.Count, Entry{}, nil)
-	if err != nil && len(e.Lease.SharedWith) > 0 {
-		e.Lease.SharedWith = r.currentSharers(ctx, e)
+	if err != nil && e.Lease.SharedWith != nil {
+		e.Lease.SharedWith = new(r.currentSharers(ctx, e))
 		slot, err = e.acquireSlot(ctx, r.Checkout.Count, Entry{}, nil)
 	}
 	seat.slot.Store(slot)

@@ -204,6 +204,10 @@ func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 	if len(lease.GetSeatNumbers()) > 0 {
 		numbers = &lease.SeatNumbers
 	}
+	var sharedWith *[]uint64
+	if len(status.GetSharedWith()) > 0 {
+		sharedWith = &status.SharedWith
+	}
 	return apiv1.Lease{
 		SeatNumbers: numbers,
 		OwnSeats:    namedSeats(status),
@@ -230,7 +234,7 @@ func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 		Contracts:   contractsOfCharge(lease.GetCharge()),
 		Locked:      lease.GetLocked(),
 		Replaced:    status.GetReplaced(),
-		SharedWith:  status.GetSharedWith(),
+		SharedWith:  sharedWith,
 		Moved:       status.GetMoved(),
 		Seat:        lease.GetSeat(),
 		Idle:        lease.GetIdle(),

@@ -202,8 +202,8 @@ func leaseEnd(x lease) any {
 		return Until{"idle, will be released at ", x.Ends}
 	case isIdle(x):
 		return "idle; when the program closes or somebody else needs the seat"
-	case len(x.SharedWith) > 0:
-		return "when the program closes; it shares the borrowed seat " + humanize.FormatUint(x.SharedWith[0])
+	case x.SharedWith != nil && len(*x.SharedWith) > 0:
+		return "when the program closes; it shares the borrowed seat " + humanize.FormatUint((*x.SharedWith)[0])
 	case x.Seat != "":
 		return "when the last program that shares the seat closes"
 	}
