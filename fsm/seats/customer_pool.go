@@ -16,62 +16,31 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// A cluster's operator, such as a vendor, can host several customers, who manage their own pools. This file checks a
-// pool's new definition, so that a customer gains no access to the contracts or groups of others. Command.Customer is
-// the customer who sent the current command, or empty.
+// A cluster's operator, such as a vendor, can host several customers, who manage their own pools and must gain no
+// access to the contracts, groups or pool names of others. A pool belongs to the customer of its first contract.
 
-// checkAndResolveOwnership checks a pool's new definition, next: it must not take another customer's contract or pool
-// name, or exceed the customer's quota. old is nil for a new pool. A pool belongs to the customer of its first
-// contract.
-//
-// It also fills in next.privateGroups and next.Fixed. An operator marks a pool as fixed so that the customer can't
-// change its size, end or contracts, and resolveFixed refuses such changes (rule M5).
+// checkAndResolveOwnership checks that a pool's new definition takes no contract or pool name of another customer, and
+// stays within the customer's quota of pools. It also fills in next.privateGroups and next.Fixed.
 func (s *State) checkAndResolveOwnership(old, next *Pool) *fsmpb.Refusal {
-	ownersContract := next.Contract
-	if old != nil {
-		ownersContract = old.Contract
+	owner := s.CustomerOf(cmp.Or(old, next).Contract)
+	for i, key := range next.Contracts() {
+		// A pool that already has another customer's contract may keep it, but not as its first one.
+		mayKeep := i > 0 && old != nil && old.DrawsOn(key)
+		if customer := s.CustomerOf(key); customer != "" && !mayKeep && s.tokens().SeparatesCustomers(owner, customer) {
+			return refusals.New(refusals.CustomerDiffers, "what", "Pool "+next.Name)
+		}
 	}
-	owner := s.CustomerOf(ownersContract)
-	if s.takesForeignContract(owner, old, next) {
-		return refusals.New(refusals.CustomerDiffers, "what", "Pool "+next.Name)
+	if old == nil && s.nameIsTaken(next) {
+		return PoolNameTaken(next.Name)
 	}
-	if old == nil {
-		if refusal := s.newCustomerPoolRefusal(owner, next); refusal != nil {
+	if old == nil && s.Command.GetCustomer() != "" {
+		count := len(s.CustomerPools(owner))
+		refusal := s.contracts().CustomerQuotaRefusal("pools", count, count+1, contracts.MaxCustomerPools)
+		if refusal != nil {
 			return refusal
 		}
 	}
 	return cmp.Or(s.resolveFixed(old, next), s.resolvePrivateGroups(old, next))
-}
-
-// takesForeignContract reports whether a pool's new definition takes a contract of a customer who must be kept apart
-// from the pool's owner. Two customers are kept apart if either is or was hosted here, or if a customer sent the
-// command. Otherwise an operator may combine contracts that were issued to different names.
-func (s *State) takesForeignContract(owner string, old, next *Pool) bool {
-	for i, key := range next.Contracts() {
-		// Earlier versions let a pool have the contracts of several customers. It may keep them, but not as its
-		// first contract, which decides who owns the pool.
-		mayKeep := i > 0 && old != nil && old.DrawsOn(key)
-		customer := s.CustomerOf(key)
-		if customer != "" && !mayKeep && s.tokens().SeparatesCustomers(owner, customer) {
-			return true
-		}
-	}
-	return false
-}
-
-// newCustomerPoolRefusal checks that a new pool's name is available. If a customer creates the pool, it also checks
-// their quota of pools.
-func (s *State) newCustomerPoolRefusal(owner string, p *Pool) *fsmpb.Refusal {
-	// A deleted pool of another customer or site may have had the name. Its API tokens and history would then apply to
-	// the new pool.
-	if s.nameIsTaken(p) {
-		return PoolNameTaken(p.Name)
-	}
-	if s.Command.GetCustomer() == "" {
-		return nil
-	}
-	poolCount := len(s.CustomerPools(owner))
-	return s.contracts().CustomerQuotaRefusal("pools", poolCount, poolCount+1, contracts.MaxCustomerPools)
 }
 
 // resolvePrivateGroups fills in next.privateGroups: the group names in the pool's rules that can only mean the
@@ -84,16 +53,13 @@ func (s *State) newCustomerPoolRefusal(owner string, p *Pool) *fsmpb.Refusal {
 func (s *State) resolvePrivateGroups(old, next *Pool) *fsmpb.Refusal {
 	sentByCustomer := s.Command.GetCustomer() != ""
 	for _, name := range newPoolLookup(next.Pool).groups {
-		alreadyInPool := old != nil && sortedContains(old.lookup.groups, name)
 		switch {
-		case alreadyInPool:
+		case old != nil && sortedContains(old.lookup.groups, name):
 			if sortedContains(old.privateGroups, name) {
 				next.privateGroups = append(next.privateGroups, name)
 			}
 		case sentByCustomer:
-			group := s.GroupIn(next, name)
-			isClusterWide := group != nil && group.Customer == ""
-			if isClusterWide {
+			if group := s.GroupIn(next, name); group != nil && group.Customer == "" {
 				return refusals.New(refusals.GroupNotFound, "group", name)
 			}
 			next.privateGroups = append(next.privateGroups, name)
@@ -105,15 +71,10 @@ func (s *State) resolvePrivateGroups(old, next *Pool) *fsmpb.Refusal {
 // RematchForNewCustomer updates a contract's pools if it has a new customer, because their group names now refer
 // to that customer's groups. old may be nil.
 func (s *State) RematchForNewCustomer(old, next *contracts.Contract) {
-	customerChanged := old != nil && old.Customer() != next.Customer()
-	anyCustomerHasGroups := s.customerGroups.groups > 0
-	if customerChanged && anyCustomerHasGroups {
+	if old != nil && old.Customer() != next.Customer() && s.customerGroups.groups > 0 {
 		s.RematchGroups(s.ContractPools(next.Key()), new(fsmpb.PoolChanged))
 	}
 }
-
-// A cluster's operator, such as a vendor, can host customers who manage their own pools. The operator can mark a pool
-// as "fixed", so that its customer can't change its size, expiry or contracts. This file enforces that.
 
 // resolveFixed fills in whether a pool is fixed. Only operators may change that, or the size, the end or the
 // contracts of a fixed pool (rule M5).
@@ -127,33 +88,20 @@ func (s *State) resolveFixed(old, next *Pool) *fsmpb.Refusal {
 	if s.contracts().SentByOperator() {
 		return nil
 	}
-	if fixed != wasFixed {
+	if fixed != wasFixed || (wasFixed && (hasMoreThan(next, old) || hasMoreThan(old, next))) {
 		return refusals.New(refusals.PoolFixed, "pool", next.Name)
 	}
-	if wasFixed && fixedSettingsDiffer(next, old) {
-		return refusals.New(refusals.PoolFixed, "pool", next.Name)
-	}
-	sentByCustomer := s.Command.GetCustomer() != ""
-	if sentByCustomer && (old == nil || hasMoreThan(next, old)) {
-		return s.fixedSiblingRefusal(next)
-	}
-	return nil
-}
-
-// fixedSiblingRefusal refuses a new or enlarged pool that shares a contract with a fixed pool. Otherwise a customer
-// whose pool is fixed at 10 seats could put the rest of the contract's seats into a second pool.
-func (s *State) fixedSiblingRefusal(p *Pool) *fsmpb.Refusal {
-	for _, key := range p.Contracts() {
-		pools := s.ContractPools(key)
-		if i := slices.IndexFunc(pools, (*Pool).GetFixed); i >= 0 {
-			return refusals.New(refusals.PoolFixed, "pool", pools[i].Name)
+	if s.Command.GetCustomer() != "" && (old == nil || hasMoreThan(next, old)) {
+		// A customer whose pool is fixed at 10 seats must not put the rest of the contract's seats into a second pool.
+		for _, key := range next.Contracts() {
+			pools := s.ContractPools(key)
+			if i := slices.IndexFunc(pools, (*Pool).GetFixed); i >= 0 {
+				return refusals.New(refusals.PoolFixed, "pool", pools[i].Name)
+			}
 		}
 	}
 	return nil
 }
-
-// fixedSettingsDiffer reports whether two definitions of a pool differ in size, expiry or contracts.
-func fixedSettingsDiffer(a, b *Pool) bool { return hasMoreThan(a, b) || hasMoreThan(b, a) }
 
 // hasMoreThan reports whether pool a has seats, time or a contract that b lacks.
 func hasMoreThan(a, b *Pool) bool {
@@ -166,15 +114,12 @@ func hasMoreThan(a, b *Pool) bool {
 	return a.Size > b.Size || endsLater || slices.ContainsFunc(a.Contracts(), missingInB)
 }
 
-// This part decides who may reuse the name of a deleted pool, in a cluster that hosts several customers or sites. For
-// example, if Acme deletes its pool "design" and another customer could create a pool of that name, Acme's API tokens
-// would give access to the new pool, and the new owner would see Acme's history.
-
 // MaxFormerPools is how many names of deleted pools each customer keeps.
 const MaxFormerPools = 200
 
 // formerPool keeps the name of a deleted pool for its owner, because tokens, certificates, borrows and history know a
-// pool only by its name (rule M2). It is immutable.
+// pool only by its name (rule M2). If another customer could create Acme's deleted pool "design", Acme's API tokens
+// would give access to the new pool, and the new owner would see Acme's history. It is immutable.
 type formerPool struct {
 	*fsmpb.FormerPoolRecord
 	store.Hashed
@@ -192,7 +137,11 @@ func (s *State) retirePoolName(p *Pool) {
 	customer := s.CustomerOf(p.Contract)
 	s.freePoolName(p.Name)
 	if names := store.NamesOwnedBy(s.formerPoolsOf, customer); len(names) >= MaxFormerPools {
-		oldest := s.earliestDeletedPool(names)
+		deletedAtRow := func(name string) uint64 {
+			former, _ := s.FormerPoolTable.Get(name)
+			return former.Row
+		}
+		oldest := slices.MinFunc(names, func(a, b string) int { return cmp.Compare(deletedAtRow(a), deletedAtRow(b)) })
 		s.freePoolName(oldest)
 		s.deletePoolUsage(oldest)
 	}
@@ -202,23 +151,12 @@ func (s *State) retirePoolName(p *Pool) {
 	})
 }
 
-func (s *State) earliestDeletedPool(names []string) string {
-	deletedAtRow := func(name string) uint64 {
-		former, _ := s.FormerPoolTable.Get(name)
-		return former.Row
-	}
-	return slices.MinFunc(names, func(a, b string) int { return cmp.Compare(deletedAtRow(a), deletedAtRow(b)) })
-}
-
 // claimPoolName gives a new pool its name. It drops any usage that another owner's pool left under that name.
 func (s *State) claimPoolName(p *Pool) {
 	former, known := s.FormerPoolTable.Get(p.Name)
 	s.freePoolName(p.Name)
-	if !s.HasRule(rules.CustomersAreApart) {
-		return
-	}
 	sameOwner := known && former.Customer == s.CustomerOf(p.Contract) && former.Site == p.Site
-	if !sameOwner {
+	if !sameOwner && s.HasRule(rules.CustomersAreApart) {
 		s.deletePoolUsage(p.Name)
 	}
 }
@@ -229,7 +167,6 @@ func (s *State) SetFormerPool(r *fsmpb.FormerPoolRecord) {
 	s.formerPoolsOf.Keys.Set(store.OwnedName{Owner: r.Customer, Name: r.Name})
 }
 
-// freePoolName forgets which customer had a deleted pool of this name.
 func (s *State) freePoolName(name string) {
 	if former, ok := s.FormerPoolTable.Get(name); ok {
 		s.FormerPoolTable.Delete(&s.Checksum, name)
@@ -263,11 +200,8 @@ func (s *State) nameIsTaken(p *Pool) bool {
 		callerIsRestricted := s.Command.GetCustomer() != "" || callerSite != ""
 		return callerIsRestricted && s.tokenListsPool(p.Name)
 	}
-	if s.tokens().SeparatesCustomers(former.Customer, customer) {
-		return true // the customers differ, and one is hosted or has sent the command
-	}
-	if callerSite != "" && callerSite != former.Site {
-		return true // the caller is restricted to another site
+	if s.tokens().SeparatesCustomers(former.Customer, customer) || (callerSite != "" && callerSite != former.Site) {
+		return true
 	}
 	// A pool that merely gains or loses a site doesn't pass from one site to another.
 	otherSite := former.Site != p.Site && former.Site != "" && p.Site != ""
@@ -281,10 +215,9 @@ func (t *Tables) tokenListsPool(pool string) bool {
 	return slices.ContainsFunc(listing, func(x *tokens.Token) bool { return !x.Expired(t.Now.WallMs) })
 }
 
-// CustomerPools returns a customer's pools, sorted by name.
+// CustomerPools returns the pools whose first contract is a customer's, sorted by name.
 func (t *Tables) CustomerPools(customer string) (list []*Pool) {
 	for _, key := range store.NamesOwnedBy(t.ContractsByCustomer, customer) {
-		// A pool can have several contracts. List it only under its first, p.Contract.
 		list = append(list, slices.DeleteFunc(t.ContractPools(key), func(p *Pool) bool { return p.Contract != key })...)
 	}
 	slices.SortFunc(list, func(a, b *Pool) int { return strings.Compare(a.Name, b.Name) })
@@ -294,11 +227,10 @@ func (t *Tables) CustomerPools(customer string) (list []*Pool) {
 // CustomerOfPool returns the customer who has or last had a pool's name, or "".
 func (t *Tables) CustomerOfPool(name string) string {
 	if p, exists := t.PoolTable.Get(name); exists {
-		c, ok := t.ContractOrShelved(p.Contract)
-		if !ok {
-			return ""
+		if c, ok := t.ContractOrShelved(p.Contract); ok {
+			return c.Customer()
 		}
-		return c.Customer()
+		return ""
 	}
 	if former, ok := t.FormerPoolTable.Get(name); ok {
 		return former.Customer
@@ -321,18 +253,14 @@ func (t *Tables) customerOfPools(names []string) (customer string) {
 // CallerQuotaCustomer returns the customer whose quota a caller uses, or "" if there is none (rule M6).
 func (t *Tables) CallerQuotaCustomer(scope roles.Scope) string {
 	customer := scope.Customer
-	if customer == "" && t.hostsAnyCustomer() {
+	hostsAnyCustomer := t.CustomerRefs.Len() > 0 || t.CustomerTable.Len() > 0
+	if customer == "" && hostsAnyCustomer {
 		customer = t.CustomerOfScope(scope)
 	}
 	if !t.QuotasApplyTo(customer, scope) {
 		return ""
 	}
 	return customer
-}
-
-// hostsAnyCustomer reports whether any customer has a token, a group or a customer record.
-func (t *Tables) hostsAnyCustomer() bool {
-	return t.CustomerRefs.Len() > 0 || t.CustomerTable.Len() > 0
 }
 
 // TokensForCustomer returns a customer's tokens, and other tokens that give access only to the customer's pools

@@ -10,22 +10,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This part maintains the indexes over leases and tickets. A ticket is a queued request: its Ask is the checkout that
-// waits, and its turn is its place in the queue. A function with a store.Direction either adds entries or removes them.
-//
-// The indexes answer these questions without a scan:
-//
-//	leasesByPool, TicketsByPool           Which leases or tickets does a pool have?
-//	leaseTerms                            Which leases match a search term, which is a user or a project?
-//	ticketUsers, ticketPlaces   What is this user, project or host waiting for?
-//	WaitingTickets                        Which tickets have no offer of seats yet?
-//	TokenLeases, tokenTickets             How close is an API token to its limits?
-//	LeaseDue                              Which lease or ticket expires next?
-//	Deadlines                             Which borrow (a lease for offline use) expires next?
-//	LingeringLeases                       Which seats are still kept for a user after a check-in?
-//	lingerWaits                           Who has both such a seat and a ticket that might use it?
-//	standby, standbyCounts                Which seats are set aside to be granted during a network partition?
-//
 // To add an index over leases or tickets, add a field to Tables, list it in Tables.Each, and fill it in indexLease or
 // indexTicket. Loading, copying and checking then need no further code.
 
@@ -43,7 +27,6 @@ func (t *Tables) indexLease(d store.Direction, l *Lease) {
 	if l.apiToken != 0 {
 		store.UpdateCount(t.TokenLeases, d, l.apiToken, 1)
 	}
-	// The tallies count seats towards the limits that pools set. They are kept only while some pool has a limit.
 	if t.LimitCount > 0 {
 		t.tallyLease(d, l)
 	}
@@ -55,11 +38,9 @@ func (t *Tables) indexLease(d store.Direction, l *Lease) {
 	t.indexLeaseEnd(d, l)
 }
 
-// indexLeaseEnd is the part of indexLease for all the fields that can change during a lease: its end, whether it
-// lingers, its home nodes (which may extend it during a network partition), and whether it is a standby seat.
+// indexLeaseEnd is the part of indexLease for all the fields that can change during a lease.
 func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
-	// A borrow ends on a date. Other leases, and tickets, expire by a clock that stops while the cluster has no leader.
-	// Times on the two clocks can't be compared, so each clock has its own index.
+	// The wall clock and the lease clock can't be compared, so each has its own index.
 	if l.Borrow {
 		store.UpdateIndex(&t.Deadlines, d, borrowDeadline(l))
 		t.indexBorrow(d, l)
@@ -90,7 +71,7 @@ func (t *Tables) indexTicket(d store.Direction, ticket *Ticket) {
 		store.UpdateCount(t.tokenTickets, d, ticket.apiToken, 1)
 	}
 	if ticket.choice != nil {
-		t.indexChoice(d, ticket) // the request leaves the choice of a pool to licet
+		t.indexChoice(d, ticket)
 	}
 }
 
@@ -104,9 +85,8 @@ func (t *Tables) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticke
 	t.updateLingerWaits(pool, user)
 }
 
-// reindexTicket updates the indexes when next replaces old. Either may be nil; otherwise both have
-// the same id, pool and user. It touches only the entries that differ, and does not change the seat
-// counts.
+// reindexTicket updates the indexes, but not the seat counts, when next replaces old. Either may be nil; otherwise both
+// have the same id, pool and user. It touches only the entries that differ.
 func (t *Tables) reindexTicket(p *Pool, old, next *Ticket) {
 	if t.LimitCount > 0 {
 		t.tallyOffer(store.Remove, old)
@@ -125,11 +105,8 @@ func (t *Tables) reindexTicket(p *Pool, old, next *Ticket) {
 		store.UpdateIndex(&t.LeaseDue, store.Remove, old.deadline())
 		store.UpdateIndex(&t.LeaseDue, store.Add, next.deadline())
 	}
-	// A ticket that is nil or has an offer is not waiting.
-	if old.IsWaiting() == next.IsWaiting() {
-		return
-	}
 	switch {
+	case old.IsWaiting() == next.IsWaiting(): // a ticket that is nil or has an offer is not waiting
 	case next == nil:
 		t.indexWaiting(store.Remove, p, old)
 	case next.IsWaiting():
@@ -139,8 +116,7 @@ func (t *Tables) reindexTicket(p *Pool, old, next *Ticket) {
 	}
 }
 
-// indexWaiting adds or removes the entries that a ticket has only while it waits for an offer. Its lane is the part of
-// the queue that competes for the same seats: the tickets with the same product, reservation and kind of request.
+// indexWaiting adds or removes the entries that a ticket has only while it waits for an offer.
 func (t *Tables) indexWaiting(d store.Direction, p *Pool, ticket *Ticket) {
 	t.indexLane(d, p, ticket)
 	store.UpdateIndex(&t.WaitingTickets, d, ticketKey{pool: p.ID, turn: ticket.turn()})
@@ -178,24 +154,18 @@ func (a ticketKey) less(b ticketKey) bool {
 	return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.nameHash, b.nameHash), a.compare(b.turn)) < 0
 }
 
-// This part groups a pool's waiting tickets (queued requests) into lanes. The tickets of a lane compete for the same
-// seats, and are ordered by their turns, which are their places in the queue. For example, tickets for cad and for sim
-// are in different lanes, so a free seat of sim can be offered without reading all tickets for cad.
-
-// indexLane adds a ticket to its lane, or removes it.
 func (t *Tables) indexLane(d store.Direction, p *Pool, ticket *Ticket) {
 	w := t.waiterKeyOf(p, ticket)
 	store.UpdateIndex(&t.waiters, d, w)
 	if p.PassFor > 0 {
-		// If the first ticket wants 8 seats and 2 are free, this pool lets smaller requests pass it (rule Q6). To find
-		// them, a second index, WaiterCounts, has the same lanes, each sorted by the number of requested seats.
+		// If the first ticket wants 8 seats and 2 are free, this pool lets smaller requests pass it (rule Q6).
 		w.count = ticket.Ask.Count
 		store.UpdateIndex(&t.WaiterCounts, d, w)
 	}
 }
 
 // waiterKey is a waiting ticket's key in the index of lanes. The tickets of a lane have the same pool, product,
-// reservation and kind.
+// reservation and kind, and so compete for the same seats. A free seat of sim is offered without reading those for cad.
 type waiterKey struct {
 	pool                 uint64
 	product, reservation string
@@ -249,12 +219,10 @@ type askKind struct {
 // kindOfAsk returns what separates a request's lane from others for the same product and reservation. It is empty if
 // the pool can serve all such requests from the same seats.
 func kindOfAsk(p *Pool, ask *fsmpb.Checkout) askKind {
-	// ask.Seat is the name of the wanted resource, such as "rig-1", or empty if any will do.
 	if ask.Seat != "" || len(p.lookup.outOfService) > 0 {
 		return askKind{seats: ask.Count, resourceName: ask.Seat}
 	}
-	// In a pool with several contracts, tickets that different contracts would serve get different lanes (rule Q1).
-	// Apart turns this on. It is false only in tickets from before revision 5 of the rules.
+	// With Apart, tickets that different contracts would serve get different lanes (rule Q1).
 	if len(p.MoreContracts) == 0 || !ask.Apart {
 		return askKind{}
 	}
@@ -265,7 +233,6 @@ func kindOfAsk(p *Pool, ask *fsmpb.Checkout) askKind {
 	return kind
 }
 
-// waiterKeyOf returns a ticket's key in the index of lanes.
 func (t *Tables) waiterKeyOf(p *Pool, ticket *Ticket) waiterKey {
 	w := waiterKey{pool: p.ID, product: ticket.Ask.Product, kind: kindOfAsk(p, ticket.Ask), turn: ticket.turn()}
 	if product := p.Product(ticket.Ask.Product); product != nil {

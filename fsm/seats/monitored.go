@@ -19,8 +19,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A monitored pool mirrors a feature of a FlexNet or RLM server. An observer regularly reports the server's status,
-// which has a status line for each checkout.
+// A monitored pool mirrors a feature of a FlexNet or RLM server (rules O1 to O10). It has a built-in contract of the
+// feature's size, so that counts, queues and reports work as in any pool. An observer regularly sends an observation:
+// the server's status, which has a status line for each checkout, the new events in its log, and a cursor that says how
+// far it has read. Package monitoring applies them. In protobuf, an observation is a Sighting, and monitoring is Watch.
 //
 // The pool has two kinds of lease (rules O2, O4):
 //
@@ -133,13 +135,6 @@ func SeatsOfLines(lines []*fsmpb.LineSeats) uint64 {
 	return lists.Sum(lines, (*fsmpb.LineSeats).GetSeats)
 }
 
-// A monitored pool mirrors a feature of a FlexNet or RLM server. An observer regularly sends an observation: the new
-// events in that server's log, and a cursor that says how far it has read. SightingTable has what each pool keeps of
-// its last observation. This file records the logged requests that got no seat, and keeps events from counting twice.
-//
-// A job is a program that checks out from licet first, and then from the server. An external lease stands for a
-// checkout that went only to the server.
-
 // Substituted is the reason for a monitored server's denial after which the program got another feature.
 const Substituted refusals.Code = "got_another_feature"
 
@@ -152,7 +147,6 @@ func (s *State) RecordLoggedRequest(p *Pool, logged *fsmpb.LogEvent, kind fsmpb.
 	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
 		s.noteDenial(p, ask, refusals.New(code), min(logged.AtMs, s.Now.WallMs))
 	case fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:
-		// Show in the user's earlier denials that they are now waiting for a seat.
 		s.markDenialsQueued(p, ask.Product, ask.User)
 	}
 	if s.Recorder.Outcome == nil {
@@ -190,9 +184,8 @@ func (s *State) SetLogCursor(p *Pool, cursor *fsmpb.LogCursor) {
 	s.SetObservation(p, next)
 }
 
-// ClearLogCursors deletes the log cursors of a restored backup. If Monday's backup is restored on Friday, its cursors
-// would ask for four days of events that the audit trail may already have. Without a cursor, recording starts afresh at
-// the present time.
+// ClearLogCursors deletes the log cursors of a restored backup, so that recording starts afresh. If Monday's backup is
+// restored on Friday, its cursors would ask for four days of events that the audit trail may already have.
 func (s *State) ClearLogCursors() {
 	for _, last := range s.SightingTable.Rows.Values() {
 		if last.Cursor != nil {
@@ -208,8 +201,7 @@ const maxEndedJobs = 1000
 // has counted its lease, and the next observation brings the same checkout from the log. The lease is gone by then, so
 // Jobs keeps a hash of her login, by which that observation recognises the checkout as a job's.
 func (s *State) rememberEndedJob(p *Pool, l *Lease) {
-	logIsRead := p.Monitoring.Logged
-	if !logIsRead || l.IsExternal() {
+	if !p.Monitoring.Logged || l.IsExternal() {
 		return
 	}
 	last := s.LastObservation(p)
@@ -221,12 +213,6 @@ func (s *State) rememberEndedJob(p *Pool, l *Lease) {
 	}
 }
 
-// A monitored pool mirrors a feature of another license server (rules O1 to O10). licet makes up a built-in contract of
-// the feature's size, and a lease for each of the other server's holders. So counts, queues and reports work as in any
-// pool. Package monitoring keeps the pool up to date.
-//
-// Pool.Monitoring, whose protobuf type is Watch, names the server and has the feature's other properties.
-
 // PoolsOfServer yields the monitored pools of a server, by name.
 func (t *Tables) PoolsOfServer(server string) iter.Seq[*Pool] {
 	withPrefix := store.RowsWithPrefix(t.PoolTable, MonitoredPoolName(server, ""))
@@ -236,7 +222,6 @@ func (t *Tables) PoolsOfServer(server string) iter.Seq[*Pool] {
 // AddMonitoredPool creates and stores the pool for a server's feature. The caller must have validated f.
 func (s *State) AddMonitoredPool(server string, f *fsmpb.ObservedFeature, watch *fsmpb.Watch) *Pool {
 	name := MonitoredPoolName(server, f.Name)
-	// Package monitoring has checked all that can be wrong here.
 	spec, _ := NormalisePool(&fsmpb.Pool{
 		Name:              name,
 		Contract:          contracts.ResourceContractKey(name),
@@ -254,7 +239,6 @@ func (s *State) AddMonitoredPool(server string, f *fsmpb.ObservedFeature, watch 
 		Revision:   s.Counters.LastAuditRow + 1, // the number of this command's audit entry
 		Monitoring: watch,
 	}
-	// nil means that there is no earlier contract or pool to replace.
 	s.swapContract(nil, builtInContractOf(spec))
 	s.ReplacePool(nil, p)
 	s.recordMonitoredPool(p.Proto())
@@ -283,7 +267,6 @@ func (s *State) UpdateMonitoredPool(old *Pool, size uint64, watch *fsmpb.Watch) 
 	return p
 }
 
-// recordMonitoredPool adds a new or changed monitored pool to the command's outcome.
 func (s *State) recordMonitoredPool(x *fsmpb.PoolRecord) {
 	if o := s.Recorder.Outcome; o != nil {
 		o.Watched = append(o.Watched, x)
@@ -293,8 +276,9 @@ func (s *State) recordMonitoredPool(x *fsmpb.PoolRecord) {
 // checkMonitoredChange rejects settings that only the monitored server can decide.
 func checkMonitoredChange(old *Pool, next *fsmpb.Pool) error {
 	product := next.Products[0] // a monitored pool has one product: the feature
-	setsIdleTime := next.IdleAfter+product.IdleAfter != 0
 	switch {
+	case hasStandby(product):
+		return errors.New("standby: a monitored pool can't have standby seats, because another server grants its seats")
 	case old.Product(product.Name) == nil || len(next.Seats) > 0:
 		return fmt.Errorf("products, seats: the pool mirrors server %s, so you can't change its product "+
 			"or name its seats", old.Monitoring.Server)
@@ -303,7 +287,7 @@ func checkMonitoredChange(old *Pool, next *fsmpb.Pool) error {
 			old.Monitoring.Server, old.Size)
 	case product.MaxCheckoutDays != 0:
 		return errors.New("the seats of a monitored pool can only be borrowed from the monitored server")
-	case product.Seat != "" || setsIdleTime:
+	case product.Seat != "" || next.IdleAfter+product.IdleAfter != 0:
 		return errors.New("in a monitored pool, the monitored server decides which sessions share a seat, " +
 			"and when an idle seat is reclaimed")
 	}
@@ -313,19 +297,13 @@ func checkMonitoredChange(old *Pool, next *fsmpb.Pool) error {
 // MonitoredPoolName returns the name of the pool for a server's feature.
 func MonitoredPoolName(server, feature string) string { return server + "." + feature }
 
-// A monitored pool mirrors a feature of another license server, and grants seats only while its last observation of
-// that server is valid. Afterwards the pool is stale.
-//
-// An observation is stored as a SightingRecord. It is valid until UntilMs, a reading of the clock by which leases
-// expire. UntilMs is set to 0 when the pool is marked as stale.
-
-// observation is the last observation of a monitored pool. It is immutable.
+// observation is the last observation of a monitored pool. It is immutable. The pool grants seats only until UntilMs on
+// the lease clock, and is stale afterwards. MarkPoolStale sets UntilMs to 0.
 type observation struct {
 	*fsmpb.SightingRecord
 	store.Hashed
 }
 
-// Message returns the row's record for snapshots and the checksum.
 func (x *observation) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindSighting, x.SightingRecord
 }
@@ -340,14 +318,14 @@ func (t *Tables) LastObservation(p *Pool) *fsmpb.SightingRecord {
 
 // SetObservation replaces a pool's observation, or removes it if next is nil.
 func (s *State) SetObservation(p *Pool, next *fsmpb.SightingRecord) {
-	s.StaleDue.Keys.Delete(staleDueKey(p, s.LastObservation(p).GetUntilMs()))
+	s.StaleDue.Keys.Delete(base.LeaseDeadline{Ms: s.LastObservation(p).GetUntilMs(), TaggedID: p.ID})
 	if next == nil {
 		s.SightingTable.Delete(&s.Checksum, p.ID)
 		return
 	}
 	s.SightingTable.Set(&s.Checksum, p.ID, &observation{SightingRecord: next})
 	if next.UntilMs != 0 {
-		s.StaleDue.Keys.Set(staleDueKey(p, next.UntilMs))
+		s.StaleDue.Keys.Set(base.LeaseDeadline{Ms: next.UntilMs, TaggedID: p.ID})
 	}
 }
 
@@ -398,12 +376,6 @@ func (s *State) ExpireObservations(ms int64) {
 		if !ok || next.Ms > ms {
 			return
 		}
-		poolID := next.TaggedID
-		s.MarkPoolStale(s.PoolByID(poolID)) // also removes the key from StaleDue
+		s.MarkPoolStale(s.PoolByID(next.TaggedID)) // also removes the key from StaleDue
 	}
-}
-
-// staleDueKey returns a pool's key in the index StaleDue, which orders the pools by when their observations expire.
-func staleDueKey(p *Pool, untilMs int64) base.LeaseDeadline {
-	return base.LeaseDeadline{Ms: untilMs, TaggedID: p.ID}
 }

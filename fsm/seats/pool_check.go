@@ -19,17 +19,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This part checks that a pool's contracts can supply what an administrator defines. next is the new definition, and
-// old is the stored pool, or nil for a new pool.
-//
-// A simple pool has one contract. If the contract has 10 seats and the pool's size is 6, the pool "promises" 6 seats to
-// its users, and other pools can promise only 4. A shared pool promises nothing, and uses what is left.
-//
-// Other pools need a "stock", a record of how much each contract supplies, such as 4 seats from contract A and 2 from
-// B. These are mainly pools with several contracts, or whose seats are paid for from a quantity of units.
+// A pool's new definition is first validated on its own (NormalisePool), and then checked against its contracts and its
+// site's quota. This file has the latter checks for a simple pool, which has one contract and no stock.
 
-// checkAndCompletePool checks a pool's new definition. It also fills in the fields of next that depend on the state,
-// such as its stock.
+// checkAndCompletePool checks a pool's new definition, and fills in what depends on the state, such as next.Stock.
 func (s *State) checkAndCompletePool(cmd *fsmpb.PutPool, old, next *Pool) *fsmpb.Refusal {
 	spec := next.Pool
 	c, ok := s.ContractTable.Get(spec.Contract)
@@ -43,8 +36,7 @@ func (s *State) checkAndCompletePool(cmd *fsmpb.PutPool, old, next *Pool) *fsmpb
 	case old != nil && cmd.Expected != 0 && cmd.Expected != old.Revision:
 		return refusals.New(refusals.PoolChanged, "pool", spec.Name, "revision", old.Revision, "expected", cmd.Expected)
 	}
-	// resolveFollow sets next.Follow, which makes the pool's size track its contracts. It needs the definition as it
-	// was sent (cmd.Pool), to see whether that gives a size. The second call checks which customer owns the pool.
+	// resolveFollow needs the definition as it was sent, to see whether that gives a size.
 	if refusal := cmp.Or(s.resolveFollow(cmd.Pool, old, next), s.checkAndResolveOwnership(old, next)); refusal != nil {
 		return refusal
 	}
@@ -58,28 +50,22 @@ func (s *State) existsRefusal(p *Pool) *fsmpb.Refusal {
 	case customer != "" && customer != s.CustomerOf(p.Contract):
 		return PoolNameTaken(p.Name)
 	case p.Deleting && contracts.IsResourceContract(p.Contract) && s.HasRule(rules.ResourcesAwaitHolders):
-		// A deleted pool of shared resources, such as test rigs, remains until the jobs on them have stopped.
+		// A deleted resource pool remains until its jobs have stopped.
 		return refusals.New(refusals.PoolExists, "pool", p.Name, "contract", p.Contract, "stopping", s.UseOf(p).Used)
 	}
 	return refusals.New(refusals.PoolExists, "pool", p.Name, "contract", p.Contract)
 }
 
-// checkAndAssignSupply checks that the contracts can supply a pool, and that the pool stays within quota. It checks a
-// simple pool itself, and leaves all of that to checkAndAssignStock for the others. c is the first contract of next.
+// checkAndAssignSupply checks that the contracts can supply a pool within its quota. c is the first contract of next.
 func (s *State) checkAndAssignSupply(c *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
 	switch {
 	case old != nil && contracts.VendorOf(old.Contract) != c.Vendor:
 		// Another vendor's products are different ones, even if their names are the same (rule V2).
 		return refusals.New(refusals.VendorDiffers, "pool", old.Name, "contract", c.Key())
-	case old != nil && (old.Stock != nil || s.moveChangesCustomValues(old, c)):
-		// Even if next looks simple, its leases may have to move to c one by one, which checkAndAssignStock checks.
-		// With a stock, they may be charged to other contracts. And if c has other vendor settings for the programs
-		// (custom values), each lease must be marked as moved, so that its next renewal delivers them.
-		return s.checkAndAssignStock(old, next)
-	case s.NeedsStock(old, next):
+	case old != nil && (old.Stock != nil || s.moveChangesCustomValues(old, c)), s.NeedsStock(old, next):
+		// Even if next looks simple, its leases may have to move to c one by one.
 		return s.checkAndAssignStock(old, next)
 	case old != nil && old.Contract != next.Contract:
-		// A simple pool moves to another contract as a whole, with its seats in use.
 		return cmp.Or(s.contractSwitchRefusal(c, old, next), s.poolQuotaRefusal(old, next))
 	case old == nil && c.HasEnded(s.Now):
 		return c.EndedRefusal()
@@ -109,81 +95,52 @@ func (s *State) promiseRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Re
 	return nil
 }
 
-// An administrator switches a pool from one contract to another while 6 of its 10 seats are in use. Nobody may lose a
-// seat, so the new contract must pass three checks. Each returns nil if it has no objection.
-//
-//	productMoveRefusal  Has it room for the 6 seats in use?
-//	promiseRefusal      Can it set aside 10 seats for the pool, besides those of its other pools?
-//	takeoverRefusal     Would its terms allow each of the 6 checkouts?
-//
-// Only simple pools get here, which have one contract and count plain seats. checkAndAssignStock handles the others,
-// such as those whose products are priced in units.
-//
-// old is the stored pool, and next is its new definition. A line is the part of a contract that grants one product.
-
-// contractSwitchRefusal checks that another contract can take over a pool with all its seats in use, so that
-// nobody loses a seat (rule P1).
+// contractSwitchRefusal checks that another contract can take over a simple pool, so that nobody loses a seat (rule
+// P1). If 6 of 10 seats are in use, it must have room for 6, be able to promise 10, and allow each of the 6 checkouts.
 func (s *State) contractSwitchRefusal(to *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
 	if s.Meta.Rules == 0 {
-		// Under the original rules, a pool can't change its contract.
 		return refusals.New(refusals.PoolExists, "pool", old.Name, "contract", old.Contract)
 	}
 	if _, refusal := s.contracts().StartedContract(to.Key()); refusal != nil {
 		return refusal
 	}
-	from, _ := s.ContractTable.Get(old.Contract)
+	from := s.ContractNamed(old.Contract)
 	// All nodes must refuse the same product, so sort by name. The list's own order differs after loading a snapshot.
 	byName := func(a, b *productUse) int { return strings.Compare(a.Product, b.Product) }
 	for _, counts := range slices.SortedFunc(slices.Values(s.UseOf(old).Products), byName) {
 		if counts.Used == 0 {
 			continue
 		}
-		if refusal := s.productMoveRefusal(to, from, counts); refusal != nil {
-			return refusal
+		line, granted := to.ProductLine(counts.Product)
+		oldModel := from.Doc.Products[counts.Product].Model
+		if !granted || (oldModel != "" && oldModel != line.Model) {
+			return refusals.New(refusals.ProductNotGranted, "contract", to.Key(), "product", counts.Product)
+		}
+		taken := s.UseOfLine(to.Key(), counts.Product).Used
+		if limit := line.Quantity + line.Overdraft; taken+counts.Used > limit {
+			return refusals.New(refusals.ContractExhausted, "contract", to.Key(),
+				"of", "product", "line", counts.Product, "product", counts.Product,
+				"asked", counts.Used, "free", contracts.Excess(limit, taken), "allocated", taken, "max", limit)
 		}
 	}
 	// None of the new contract's seats are set aside for the pool yet, so promiseRefusal checks it like a new pool.
 	return cmp.Or(s.promiseRefusal(to, nil, next), s.takeoverRefusal(to, from, old))
 }
 
-// productMoveRefusal checks that the new contract grants a product under the same license model as the old one, and
-// has room for the seats that the pool has in use.
-func (s *State) productMoveRefusal(to, from *contracts.Contract, counts *productUse) *fsmpb.Refusal {
-	line, granted := to.ProductLine(counts.Product)
-	oldModel := from.Doc.Products[counts.Product].Model
-	modelDiffers := oldModel != "" && oldModel != line.Model
-	if !granted || modelDiffers {
-		return refusals.New(refusals.ProductNotGranted, "contract", to.Key(), "product", counts.Product)
-	}
-	taken := s.UseOfLine(to.Key(), counts.Product).Used
-	limit := line.Quantity + line.Overdraft
-	if taken+counts.Used > limit {
-		return refusals.New(refusals.ContractExhausted, "contract", to.Key(),
-			"of", "product", "line", counts.Product, "product", counts.Product,
-			"asked", counts.Used, "free", contracts.Excess(limit, taken), "allocated", taken, "max", limit)
-	}
-	return nil
-}
-
 // takeoverRefusal checks that a contract would grant each request that has seats in a pool.
 func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.Refusal {
 	if !t.HasRule(rules.SeatsMoveAsRequests) {
-		return nil // only for replaying old log entries, from before this check existed
+		return nil
 	}
 	inUse := func(product string) *fsmpb.Refusal {
 		used := t.UseOf(p).ofProduct(product).Used
 		return refusals.New(refusals.ContractInUse, "pool", p.Name, "contract", from.Key(), "line", product,
 			"used", used)
 	}
-	anyContract := func(*contracts.Contract) bool { return true }
-	definingContract := to // the contract that will define what counts as one seat
-	const noUnits = ""     // a simple pool counts plain seats
-	// An occupant is whatever has seats: a lease, several leases that share a seat, or an offer to a queued request.
-	for _, holder := range t.occupants(p, anyContract) {
-		granted := t.wouldGrant(to, definingContract, t.requestOf(holder))
-		// A borrow works offline and can't be stopped, so it must not outlast the new contract (endsBy). Both contracts
-		// must also mean the same by a seat, such as one per host (canTakeOver).
-		if !granted || !holder.endsBy(to.EndsMs()) || !canTakeOver(to, from, holder.product, noUnits) {
+	for _, holder := range t.occupants(p, func(*contracts.Contract) bool { return true }) {
+		granted := t.wouldGrant(to, to, t.requestOf(holder))
+		// A borrow works offline and can't be stopped, so it must not outlast the new contract.
+		if !granted || !holder.endsBy(to.EndsMs()) || !canTakeOver(to, from, holder.product, "") {
 			return inUse(holder.product)
 		}
 	}
@@ -194,10 +151,8 @@ func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.R
 	return nil
 }
 
-// This part validates and normalises the definition of a pool. It also works out which revision of the state machine's
-// rules a definition needs, because a cluster with older rules doesn't know the newer settings.
-
-// NormalisePool validates a pool definition and returns a copy with the defaults filled in.
+// NormalisePool validates a pool definition and returns a copy with the defaults filled in. The functions whose names
+// begin with normalise do the same for its parts, in place.
 func NormalisePool(definition *fsmpb.Pool) (*fsmpb.Pool, error) {
 	if definition == nil {
 		return nil, fmt.Errorf("pool: the value is missing")
@@ -207,9 +162,7 @@ func NormalisePool(definition *fsmpb.Pool) (*fsmpb.Pool, error) {
 	p.TtlMax = cmp.Or(p.TtlMax, DefaultTTLMax)
 	p.OfferTtl = cmp.Or(p.OfferTtl, DefaultOfferTTL)
 	p.TicketTtl = cmp.Or(p.TicketTtl, DefaultTicketTTL)
-	if p.TtlDefault == 0 {
-		p.TtlDefault = min(max(DefaultTTL, p.TtlMin), p.TtlMax)
-	}
+	p.TtlDefault = cmp.Or(p.TtlDefault, min(max(DefaultTTL, p.TtlMin), p.TtlMax))
 	if err := cmp.Or(
 		signed.CheckName("name", p.Name),
 		signed.CheckContractName("contract", p.Contract),
@@ -236,8 +189,7 @@ func NormalisePool(definition *fsmpb.Pool) (*fsmpb.Pool, error) {
 	return p, cmp.Or(restrictionErr, normaliseLoginDomain(p), normaliseProducts(p), normaliseLimits(p))
 }
 
-// poolField is a plain setting of a pool: a number or a boolean. The list of them, poolFields, is generated from
-// api/spec/pools.yaml.
+// poolField is a setting of a pool that is a number or a boolean. poolFields is generated from api/spec/pools.yaml.
 type poolField struct {
 	name protoreflect.Name
 	// least and most are its bounds. A boolean counts as 0 or 1.
@@ -246,7 +198,6 @@ type poolField struct {
 	since uint32
 }
 
-// value returns the setting's value in a pool, which may be nil.
 func (f poolField) value(p *fsmpb.Pool) uint64 {
 	m := p.ProtoReflect()
 	field := m.Descriptor().Fields().ByName(f.name)
@@ -259,7 +210,6 @@ func (f poolField) value(p *fsmpb.Pool) uint64 {
 	return m.Get(field).Uint()
 }
 
-// checkPoolFields returns an error for the first plain setting that is out of bounds.
 func checkPoolFields(p *fsmpb.Pool) error {
 	for _, f := range poolFields {
 		if err := plain.CheckRange(string(f.name), f.value(p), f.least, f.most); err != nil {
@@ -269,18 +219,6 @@ func checkPoolFields(p *fsmpb.Pool) error {
 	return nil
 }
 
-// rulesForPoolFields returns the revision of the rules that a pool's plain settings need.
-func rulesForPoolFields(p *fsmpb.Pool) uint32 {
-	var revision uint32
-	for _, f := range poolFields {
-		if f.since > revision && f.value(p) != 0 {
-			revision = f.since
-		}
-	}
-	return revision
-}
-
-// normaliseProducts sorts, normalises and validates a pool's products in place.
 func normaliseProducts(p *fsmpb.Pool) error {
 	slices.SortFunc(p.Products, func(a, b *fsmpb.PoolProduct) int { return strings.Compare(a.Name, b.Name) })
 	reserved := uint64(0)
@@ -302,7 +240,6 @@ func normaliseProducts(p *fsmpb.Pool) error {
 		reserved, p.Size)
 }
 
-// normaliseProduct normalises and validates a product in place, and returns the number of its reserved seats.
 func normaliseProduct(field string, product *fsmpb.PoolProduct) (reserved uint64, err error) {
 	var usersErr, borrowersErr error
 	product.Restriction, usersErr = normalRestriction(field+".restriction", product.Restriction)
@@ -319,21 +256,18 @@ func normaliseProduct(field string, product *fsmpb.PoolProduct) (reserved uint64
 	); err != nil {
 		return 0, err
 	}
-	names := make([]string, 0, len(product.Reservations))
-	for _, r := range product.Reservations {
+	for i, r := range product.Reservations {
 		if err := normaliseReservation(field+".reservations."+r.GetName(), r); err != nil {
 			return 0, err
 		}
-		if slices.Contains(names, r.Name) {
+		if slices.ContainsFunc(product.Reservations[:i], func(x *fsmpb.Reservation) bool { return x.Name == r.Name }) {
 			return 0, fmt.Errorf("%s.reservations: %s appears twice", field, r.Name)
 		}
-		names = append(names, r.Name)
 		reserved += r.Seats
 	}
 	return reserved, nil
 }
 
-// normaliseReservation normalises and validates a reservation in place, including the lists of who may use it.
 func normaliseReservation(field string, r *fsmpb.Reservation) error {
 	who, whoErr := WhoOf(r).normalised(field + ".")
 	r.Users = who.Users
@@ -371,25 +305,27 @@ func Reserved(p *fsmpb.Pool) (w Who) {
 	return w
 }
 
-// normaliseLoginDomain converts a pool's optional login domain to lower case, and validates it.
 func normaliseLoginDomain(p *fsmpb.Pool) error {
 	p.LoginDomain = plain.Lower(p.LoginDomain)
-	if p.LoginDomain == "" {
-		return nil
-	}
 	isWildcard := strings.HasPrefix(p.LoginDomain, "*") // checkDomain would accept *.example.org
-	if checkDomain("login_domain", p.LoginDomain) != nil || isWildcard {
+	if p.LoginDomain != "" && (checkDomain("login_domain", p.LoginDomain) != nil || isWildcard) {
 		return fmt.Errorf("login_domain: %.80q is not a domain, such as example.org", p.LoginDomain)
 	}
 	return nil
 }
 
-// RulesForPool returns the oldest revision of the state machine's rules that supports all of a pool's definition. p may
-// be nil.
-func RulesForPool(p *fsmpb.Pool) uint32 {
-	revision := rulesForPoolFields(p)
+// RulesForPool returns the oldest revision of the rules that supports all of a pool's definition. p may be nil.
+func RulesForPool(p *fsmpb.Pool) (revision uint32) {
 	if p == nil {
-		return revision
+		return 0
+	}
+	for _, f := range poolFields {
+		if f.since > revision && f.value(p) != 0 {
+			revision = f.since
+		}
+	}
+	setsSharingOrIdleLimit := func(product *fsmpb.PoolProduct) bool {
+		return product.GetSeat() != "" || product.GetIdleAfter() != 0 || product.GetSessions() != 0
 	}
 	// Each case lists the other settings that a revision introduced. The newest revision comes first.
 	switch {
@@ -403,14 +339,6 @@ func RulesForPool(p *fsmpb.Pool) uint32 {
 	}
 	return revision
 }
-
-// setsSharingOrIdleLimit reports whether a product says how sessions share a seat, or when a seat counts as idle.
-func setsSharingOrIdleLimit(product *fsmpb.PoolProduct) bool {
-	return product.GetSeat() != "" || product.GetIdleAfter() != 0 || product.GetSessions() != 0
-}
-
-// A quota (contracts.Share) limits how much of a contract one site may use. A line is one product of a contract, and
-// a pool's allotment is the most that the pool could grant of a line.
 
 // UsedOfQuota returns how much of a site's quota is taken: named users by area, and seats by product. A pool counts
 // with its allotment, or with its seats in use if those are more, and likewise an instance. Otherwise a site could fill
@@ -428,24 +356,16 @@ func (t *Tables) usedOfQuotaByPool(quota *contracts.SiteQuota, p *Pool) (total b
 	if p == nil || !p.DrawsOn(quota.Contract) || p.Site != quota.Site {
 		return nil
 	}
-	for key, n := range p.allotments {
-		if key.contract == quota.Contract {
-			total = total.Plus(base.Quantities{{Name: key.line, N: n}})
-		}
-	}
+	total = p.allottedByLine(quota.Contract)
 	stored, exists := t.PoolTable.Get(p.Name)
 	if !exists {
 		return total // a new pool has no seats in use
 	}
-	// p may be a proposed definition that switches the stored pool from another contract to the quota's. If p has a
-	// single contract and no Stock (a division among contracts), the seats in use would switch too, so they all count.
-	allSeatsCount := p.Stock == nil
 	t.UseOf(stored).eachUsedLine(func(contract, line string, used uint64) {
-		if contract == quota.Contract || allSeatsCount {
-			// Raise the line's total to the number in use, if that is higher.
+		// If p has no stock, and switches the stored pool to the quota's contract, all seats in use would switch too.
+		if contract == quota.Contract || p.Stock == nil {
 			inUse := base.Quantities{{Name: line, N: used}}
-			beyondAllotment := inUse.ExcessOver(total)
-			total = total.Plus(beyondAllotment)
+			total = total.Plus(inUse.ExcessOver(total))
 		}
 	})
 	return total
@@ -456,9 +376,7 @@ func (t *Tables) poolQuotaRefusal(old, next *Pool) *fsmpb.Refusal {
 	for _, key := range next.Contracts() {
 		if quota, ok := t.ShareTable.Get(store.NameKey(key, next.Site)); ok {
 			_, taken := t.UsedOfQuota(quota)
-			after := t.usedOfQuotaByPool(quota, next)
-			before := t.usedOfQuotaByPool(quota, old)
-			growth := after.ExcessOver(before)
+			growth := t.usedOfQuotaByPool(quota, next).ExcessOver(t.usedOfQuotaByPool(quota, old))
 			if refusal := quota.ExceededRefusal(quota.Products, taken, growth); refusal != nil {
 				return refusal
 			}

@@ -1,24 +1,21 @@
 package seats
 
 import (
+	"cmp"
 	"math"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
-// A pool that has ended or is being deleted is drained: its leases and tickets (queued requests) are ended. One command
-// handles only a batch, and the leader sends Expire commands for the rest while the pool is in EndingPools.
+// A pool that has ended or is being deleted is drained: its leases and tickets are ended. One command handles only a
+// batch, and the leader sends Expire commands for the rest while the pool is in EndingPools.
 //
 // A lease whose program may still be running, for example at an isolated site, is only withdrawn: it keeps its seats
 // until it runs out. A deleted pool waits for such leases outside EndingPools. It returns there once it is empty, and a
 // last call of DrainPool removes it.
-//
-// The parameter done collects the ids of what has ended: Leases, waiting Tickets, and Offers, which are the tickets
-// that had already been offered seats.
 
 // endWithLicense ends a lease whose pool or contract has ended, and reports whether its seats are free at once.
 func (s *State) endWithLicense(l *Lease, done *fsmpb.Expired) (freed bool) {
@@ -34,28 +31,20 @@ func (s *State) endWithLicense(l *Lease, done *fsmpb.Expired) (freed bool) {
 
 // isDrained reports whether draining the pool has nothing more to do for this lease.
 func (l *Lease) isDrained(p *Pool) bool {
-	if !l.Withdrawn() {
-		return false
-	}
 	mustBeRevoked := l.Borrow && p.Deleting
-	return !mustBeRevoked
+	return l.Withdrawn() && !mustBeRevoked
 }
 
 // poolKey returns a lease's key in leasesByPool. The leases that still have to be drained sort first: the active
 // leases, and then the withdrawn borrows, which end only if the pool is deleted.
 func (l *Lease) poolKey() PoolKey {
-	const (
-		activeLeases     = 0
-		withdrawnBorrows = math.MaxUint64 - 1
-		otherWithdrawn   = math.MaxUint64
-	)
 	switch {
 	case !l.Withdrawn():
-		return PoolKey{Pool: l.PoolID, group: activeLeases, ID: l.ID}
+		return PoolKey{Pool: l.PoolID, ID: l.ID}
 	case l.Borrow:
-		return PoolKey{Pool: l.PoolID, group: withdrawnBorrows, ID: l.ID}
+		return PoolKey{Pool: l.PoolID, group: math.MaxUint64 - 1, ID: l.ID}
 	}
-	return PoolKey{Pool: l.PoolID, group: otherWithdrawn, ID: l.ID}
+	return PoolKey{Pool: l.PoolID, group: math.MaxUint64, ID: l.ID}
 }
 
 // PoolIsDeleting reports whether a pool was deleted but still has leases or tickets.
@@ -85,59 +74,29 @@ func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal)
 	}}, nil
 }
 
-// poolDeletionRefusal checks that the sender of the current command may delete a pool now.
 func (s *State) poolDeletionRefusal(p *Pool, force bool) *fsmpb.Refusal {
-	// An operator can mark a pool as fixed, so that its customer can't resize or delete it (rule M5).
-	if p.GetFixed() && !s.contracts().SentByOperator() {
+	if p.GetFixed() && !s.contracts().SentByOperator() { // rule M5
 		return refusals.New(refusals.PoolFixed, "pool", p.Name)
 	}
-	inUse := s.hasLeases(p) || s.HasTickets(p)
-	if inUse && !force {
-		return s.poolInUseRefusal(p)
+	if !force && (s.hasLeases(p) || s.HasTickets(p)) {
+		total := s.UseOf(p)
+		used := cmp.Or(total.InUse(), total.Used) // the standby seats, if no program has a seat
+		facts := []any{"pool", p.Name, "used", used, "offered", total.Offered, "waiting", total.Waiting}
+		if p.Monitoring != nil {
+			facts = append(facts, "server", p.Monitoring.Server)
+		}
+		return refusals.New(refusals.PoolInUse, facts...)
 	}
-	// Even force can't end a borrow (a lease for offline use) that may not be returned early. Check the deletion like a
-	// new expiry date that is so early that it would cut every borrow short.
-	const earliestExpiryMs = 0
-	return s.poolEndBorrowRefusal(p, earliestExpiryMs)
-}
-
-func (s *State) poolInUseRefusal(p *Pool) *fsmpb.Refusal {
-	total := s.UseOf(p)
-	used := total.InUse() // total.Used without the standby seats
-	if used == 0 {
-		// No program has a seat. Report the standby seats, which nodes keep ready for a network partition.
-		used = total.Used
-	}
-	facts := []any{"pool", p.Name, "used", used, "offered", total.Offered, "waiting", total.Waiting}
-	if p.Monitoring != nil {
-		facts = append(facts, "server", p.Monitoring.Server)
-	}
-	return refusals.New(refusals.PoolInUse, facts...)
+	// Even force can't end a borrow that may not be returned early. An end at the time 0 would cut every borrow short.
+	return s.poolEndBorrowRefusal(p, 0)
 }
 
 // DrainPool ends up to limit tickets and leases of an ended pool, and removes a Deleting pool once that is empty. It
 // returns the ids of the leases that it could only withdraw (rules S4, V8).
 func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint64) {
-	ticketCount := s.drainPoolTickets(p, done, limit)
-	withdrawn = s.drainPoolLeases(p, done, limit-ticketCount)
-	if !s.needsDraining(p) {
-		s.EndingPools.Delete(p.Name)
-		if p.Deleting && !s.hasLeases(p) {
-			s.removeDrainedPool(p)
-		}
-	}
-	s.WakeContracts(p.Contracts()...) // other pools may be waiting for the freed seats
-	// A pool of shared resources, such as test rigs, has its own contract. This does nothing while the pool exists.
-	s.dropBuiltInContract(p)
-	return withdrawn
-}
-
-// drainPoolTickets takes up to limit tickets out of a pool's queue, and returns how many it took.
-func (s *State) drainPoolTickets(p *Pool, done *fsmpb.Expired, limit int) (count int) {
-	for _, ticket := range s.PoolTickets(p, limit) {
-		count++
-		ended := s.rejectTicket(p, ticket, CausePoolEnded)
-		switch {
+	tickets := s.PoolTickets(p, limit)
+	for _, ticket := range tickets {
+		switch ended := s.rejectTicket(p, ticket, CausePoolEnded); {
 		case !ended:
 			// The ticket keeps waiting in other pools.
 		case ticket.Offered:
@@ -146,33 +105,28 @@ func (s *State) drainPoolTickets(p *Pool, done *fsmpb.Expired, limit int) (count
 			done.Tickets = append(done.Tickets, ticket.ID)
 		}
 	}
-	return count
-}
-
-// drainPoolLeases ends or withdraws up to limit leases of a pool. It returns the ids of the withdrawn leases, apart
-// from standby seats, which no program holds.
-func (s *State) drainPoolLeases(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint64) {
-	leases := s.PoolLeases(p, limit)
-	if !s.HasRule(rules.PoolsDrainByAge) {
-		// Earlier rules end the same number of leases, but in the order of their users.
-		leases = s.leasesByUser(p)[:len(leases)]
-	}
-	for _, l := range leases {
+	for _, l := range s.leasesToDrain(p, limit-len(tickets)) {
 		if l.isDrained(p) {
-			continue // it was withdrawn earlier, and only has to run out
+			continue
 		}
-		freed := s.endWithLicense(l, done)
-		if !freed && l.Standby() == nil {
+		if freed := s.endWithLicense(l, done); !freed && l.Standby() == nil { // no program holds a standby seat
 			withdrawn = append(withdrawn, l.ID)
 		}
 	}
+	if !s.needsDraining(p) {
+		s.EndingPools.Delete(p.Name)
+		if p.Deleting && !s.hasLeases(p) {
+			s.removeDrainedPool(p)
+		}
+	}
+	s.WakeContracts(p.Contracts()...) // other pools may be waiting for the freed seats
+	s.dropBuiltInContract(p)
 	return withdrawn
 }
 
-// removeDrainedPool removes an empty pool from all tables and indexes.
 func (s *State) removeDrainedPool(p *Pool) {
 	s.MarkContractsChanged(p.Contracts()...)
-	s.unindexPool(p)
+	s.indexPool(store.Remove, p)
 	s.markPoolsForResize(p)
 	s.retirePoolName(p)
 	s.PoolTable.Delete(&s.Checksum, p.Name)
@@ -181,9 +135,8 @@ func (s *State) removeDrainedPool(p *Pool) {
 	s.SetObservation(p, nil)
 }
 
-// DrainFully ends all remaining leases and tickets of an ended pool before the pool is extended, so
-// that none of them becomes valid again (rule K2). It has no limit, but Expire has usually drained
-// most of the pool already.
+// DrainFully ends all remaining leases and tickets of an ended pool before the pool is extended, so that none of them
+// becomes valid again (rule K2). It has no limit, but Expire has usually drained most of the pool already.
 func (s *State) DrainFully(p *Pool, changed *fsmpb.PoolChanged) {
 	done := new(fsmpb.Expired)
 	withdrawn := s.DrainPool(p, done, math.MaxInt)

@@ -1,6 +1,7 @@
 package seats
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -14,33 +15,16 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A pool that follows its contracts grows and shrinks automatically as seats are bought or expire (rule P11). This file
-// works out which seats such a pool gets from its contracts.
-//
-// Throughout, old is the stored pool, or nil if there is none, and next is the pool that will replace it. A line is one
-// product of a contract.
+// A pool that follows its contracts is resized automatically (rule P11): if it has 10 seats and the customer buys 5
+// more, it grows to 15. A command only marks what has changed. At its end, package pooling works out the new pools, and
+// stores them with RedefinePool.
 
 // FollowedSize returns how many seats the contracts of next grant the pool, and how many seats are still in use beyond
 // what their lines grant. The pool's size must include both. For example, if product A has expired with 3 seats in use,
 // those seats must not take the room of product B, which is paid for.
 func (t *Tables) FollowedSize(old, next *Pool) (granted, excess uint64) {
-	current, upcoming := t.seatsAvailableToFollower(old, next)
-	if old != nil {
-		inUse := t.UseOf(old).usedByLine()
-		excess = inUse.ExcessOver(current).Sum()
-	}
-	granted = current.Sum()
-	if granted == 0 {
-		// No contract gives seats today, so use those that start later. A pool's size is at least 1.
-		granted = max(upcoming, 1)
-	}
-	return min(granted, signed.MaxQuantity), excess
-}
-
-// seatsAvailableToFollower returns the most seats that next can get. current has the seats of the contracts that have
-// started, by line. upcoming is the total of the contracts that start later.
-func (t *Tables) seatsAvailableToFollower(old, next *Pool) (current base.Quantities, upcoming uint64) {
-	// A demand has one line that the pool needs, and the contracts that can supply it.
+	var current base.Quantities // the seats of the contracts that have started, by line
+	var upcoming uint64
 	for _, lineDemand := range t.demands(next) {
 		lineDemand.wanted = signed.MaxQuantity // ask for all that the contracts have, whatever the pool's size
 		for _, c := range lineDemand.contracts {
@@ -52,14 +36,17 @@ func (t *Tables) seatsAvailableToFollower(old, next *Pool) (current base.Quantit
 			}
 		}
 	}
-	return current, upcoming
+	if old != nil {
+		excess = t.UseOf(old).usedByLine().ExcessOver(current).Sum()
+	}
+	// If no contract gives seats today, use those that start later. A pool's size is at least 1.
+	return min(cmp.Or(current.Sum(), upcoming, 1), signed.MaxQuantity), excess
 }
 
 // countsProductsApart reports whether a pool's size is only the sum of its products' seats. A reservation then counts
 // against its own product, so that buying or dropping one product changes nothing for the others (rule P7).
 func (p *Pool) countsProductsApart() bool {
-	pricedInUnits := p.Stock.GetUnits() != ""
-	return p.GetFollow() && len(p.Products) > 1 && !pricedInUnits
+	return p.GetFollow() && len(p.Products) > 1 && p.Stock.GetUnits() == ""
 }
 
 // productCapacity returns the most seats of a product that a pool's contracts give it, and how many it has left.
@@ -73,9 +60,7 @@ func (t *Tables) productCapacity(p *Pool, product string) (capacity, left uint64
 	return capacity, left
 }
 
-// TakesProductFrom reports whether a pool takes seats of a product from contract c, while c is valid. The pool takes
-// none if c counts seats differently from the pool's lead contract for the product, for example by machine instead of
-// by session.
+// TakesProductFrom reports whether a pool takes seats of a product from contract c, while c is valid.
 func (t *Tables) TakesProductFrom(p *Pool, c *contracts.Contract, product string) bool {
 	_, granted := c.Doc.Products[product]
 	listed := granted && !p.Deleting && p.DrawsOn(c.Key()) && p.Product(product) != nil
@@ -88,17 +73,11 @@ func (t *Tables) UsesContract(p *Pool, key string) (found bool) {
 	return found
 }
 
-// A pool that follows its contracts grows and shrinks automatically as seats are bought or expire (rule P11). This file
-// interprets the setting `follow` when a caller creates or replaces a pool.
-//
-// Throughout, given is the definition as the caller sent it, old is the stored pool, or nil if there is none, and next
-// is the pool that will replace it.
-
 // withFollowedSize fills in the size of a definition that asks to follow its contracts, and has no size. The
 // definition may have been written before the last purchase, so a pool that is already following keeps its
 // contracts and products.
 func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
-	if !given.GetFollow() || given.Size != 0 {
+	if !takesTheRest(given) {
 		return given
 	}
 	next := &Pool{Pool: store.Clone(given)}
@@ -108,7 +87,17 @@ func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 		return next.Pool // checkAndCompletePool rejects the definition later, and names the contract
 	}
 	if exists && old.GetFollow() {
-		t.mergeStoredFollower(old, next)
+		added := slices.DeleteFunc(next.Contracts(), func(key string) bool {
+			return old.DrawsOn(key) || t.ContractNamed(key).HasEnded(t.Now)
+		})
+		next.Contract = old.Contract
+		next.MoreContracts = slices.Concat(old.MoreContracts, added)
+		next.Size = old.Size
+		for _, product := range old.Products {
+			if next.Product(product.Name) == nil {
+				next.Products = append(next.Products, product)
+			}
+		}
 	}
 	granted, _ := t.FollowedSize(old, next)
 	next.Size = max(next.Size, granted)
@@ -117,22 +106,6 @@ func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 
 func (t *Tables) namesUnknownContract(p *Pool) bool {
 	return slices.Contains(t.ContractsOfPool(p), nil)
-}
-
-// mergeStoredFollower gives a new definition the stored pool's size, contracts and products. The definition can add
-// products, and contracts that have not ended.
-func (t *Tables) mergeStoredFollower(old, next *Pool) {
-	added := slices.DeleteFunc(next.Contracts(), func(key string) bool {
-		return old.DrawsOn(key) || t.ContractNamed(key).HasEnded(t.Now)
-	})
-	next.Contract = old.Contract
-	next.MoreContracts = slices.Concat(old.MoreContracts, added)
-	next.Size = old.Size
-	for _, product := range old.Products {
-		if next.Product(product.Name) == nil {
-			next.Products = append(next.Products, product)
-		}
-	}
 }
 
 // resolveFollow sets next.Follow. A definition that has both `follow` and a size is handled as follows:
@@ -150,8 +123,7 @@ func (t *Tables) resolveFollow(given *fsmpb.Pool, old, next *Pool) *fsmpb.Refusa
 	if old != nil && old.GetFollow() {
 		sameName := func(a, b *fsmpb.PoolProduct) bool { return a.Name == b.Name }
 		sameProducts := slices.EqualFunc(old.Products, next.Products, sameName)
-		unchanged := old.Size == next.Size && sameProducts && old.HasContractsOf(next)
-		next.Follow = &unchanged
+		next.Follow = new(old.Size == next.Size && sameProducts && old.HasContractsOf(next))
 		return nil
 	}
 	if granted, _ := t.FollowedSize(old, next); granted != next.Size {
@@ -166,11 +138,7 @@ func (p *Pool) HasContractsOf(other *Pool) bool {
 	return slices.Equal(lists.SortedSet(p.Contracts()), lists.SortedSet(other.Contracts()))
 }
 
-// A pool with the setting Follow is resized automatically (rule P11): if it has 10 seats and the customer buys 5 more,
-// it grows to 15. A command first only marks what has changed. At the end of the command, package pooling works out the
-// new pools, and stores them with RedefinePool.
-
-// FollowMark is a reminder to resize such pools at the end of the current command. It names either a contract that has
+// FollowMark is a reminder to resize the pools that follow their contracts. It names either a contract that has
 // changed, or a single pool whose size may be out of date.
 type FollowMark struct {
 	Contract, Pool string
@@ -184,16 +152,13 @@ type FollowMark struct {
 
 // SchedulePoolUpdate keeps a mark for the end of the command.
 func (s *State) SchedulePoolUpdate(m FollowMark) {
-	// s.HasRule is unrelated to the pool's setting. It is true today, and false for log entries from before this
-	// feature.
 	if s.HasRule(rules.PoolsFollowContracts) {
 		s.FollowMarks = append(s.FollowMarks, m)
 	}
 }
 
-// markPoolsForResize marks the automatically resized pools that use a contract of a changed pool. If that pool has
-// shrunk from 10 seats to 6, they can have the other 4. A pool with the setting Shared has no seats allocated to it, so
-// it neither gives nor gets any.
+// markPoolsForResize marks the following pools that share a contract with a changed pool. If that pool has shrunk from
+// 10 seats to 6, they can have the other 4. A shared pool neither gives nor gets any.
 func (s *State) markPoolsForResize(changed *Pool) {
 	if changed.Shared {
 		return
@@ -206,28 +171,23 @@ func (s *State) markPoolsForResize(changed *Pool) {
 }
 
 // RedefinePool stores a pool that the state machine itself has changed. next is an edited copy of old, and must keep
-// every contract that has seats in use. If the contracts can't cover the pool's size, the pool gets the seats that they
-// have.
+// every contract that has seats in use. If the contracts can't cover the pool's size, the pool gets what they have.
 func (s *State) RedefinePool(old, next *Pool) {
 	next.Ended = next.ValidUntilMs != 0 && s.Now.WallMs >= next.ValidUntilMs
 	if s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
-		// The pool is being extended after its end. Its old leases and tickets must not become valid again.
 		s.DrainFully(old, new(fsmpb.PoolChanged))
 	}
-	// A stock records how many seats each contract gives the pool. A pool without one counts as taking its whole size
-	// from its only contract. So keep the stock where that may be wrong: the pool is more complex (NeedsStock), it
-	// wants 15 seats but gets 12 (fallsShort), or a quota limits what its site may take.
-	stock, wantedAndAllotted := s.allot(old, next)
+	stock, demands := s.allot(old, next)
+	// Without a stock, the pool would count as having its whole size, which a site's quota may not allow either.
 	next.Stock = nil
-	if s.NeedsStock(old, next) || fallsShort(next, wantedAndAllotted) || s.HasSiteQuota(next.Contract, next.Site) {
+	if s.NeedsStock(old, next) || fallsShort(next, demands) || s.HasSiteQuota(next.Contract, next.Site) {
 		next.Stock = stock
 	}
 	s.ReplacePool(old, next)
-	s.noteContractsHavePool(next) // so that a repeated order doesn't put the same seats into a pool again
+	s.noteContractsHavePool(next)
 }
 
-// DropImpossibleTicketsAround is called after a pool has changed. It drops the tickets (queued requests) that can now
-// never be served, in that pool and in the other pools of its contracts.
+// DropImpossibleTicketsAround is DropImpossibleTickets for a changed pool and the pools that compete with it.
 func (s *State) DropImpossibleTicketsAround(p *Pool) {
 	for _, pool := range append(s.competingPoolsWithQueue(p), p) {
 		s.DropImpossibleTickets(pool, new(fsmpb.PoolChanged))

@@ -13,9 +13,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// A restriction says who may use a pool or a product, with lists that include and exclude users, domains, groups, hosts
-// and networks. A Who holds five such lists. A restriction also has two lists of e-mail addresses, which are matched
-// like its lists of users. This file validates and normalises restrictions, and matches domains.
+// A restriction says who may use a pool or a product. It includes one Who and excludes another, and has two lists of
+// e-mail addresses, which are matched like its lists of users.
 
 // Included returns whom a restriction includes, apart from its e-mail addresses.
 func Included(r *fsmpb.Restriction) Who {
@@ -51,10 +50,8 @@ func normalRestriction(field string, r *fsmpb.Restriction) (*fsmpb.Restriction, 
 	}
 	if err := cmp.Or(includeErr, excludeErr,
 		plain.CheckList(field+".include_emails", next.IncludeEmails, signed.CheckEmail),
-		plain.CheckList(field+".exclude_emails", next.ExcludeEmails, signed.CheckEmail)); err != nil {
-		return nil, err
-	}
-	if err := checkIncludedNotExcluded(field, next); err != nil {
+		plain.CheckList(field+".exclude_emails", next.ExcludeEmails, signed.CheckEmail),
+		checkIncludedNotExcluded(field, next)); err != nil {
 		return nil, err
 	}
 	if in.Len()+out.Len()+len(next.IncludeEmails)+len(next.ExcludeEmails) == 0 {
@@ -116,25 +113,17 @@ func domainOf(user string) string {
 	return strings.TrimSuffix(user[at+1:], ".")
 }
 
-// matchDomain reports whether a sorted list contains the domain, or a "*." entry for one of its
-// parents.
+// matchDomain reports whether a sorted list contains the domain, or a "*." entry for one of its parents.
 func matchDomain(list []string, domain string) bool {
 	if domain == "" || len(list) == 0 {
 		return false
 	}
-	if sortedContains(list, domain) {
-		return true
+	found := sortedContains(list, domain)
+	for !found && strings.Contains(domain, ".") {
+		_, domain, _ = strings.Cut(domain, ".")
+		found = sortedContains(list, "*."+domain)
 	}
-	for {
-		_, parent, ok := strings.Cut(domain, ".")
-		if !ok {
-			return false
-		}
-		if sortedContains(list, "*."+parent) {
-			return true
-		}
-		domain = parent
-	}
+	return found
 }
 
 // checkRestriction denies a user who is blocked, or whom the pool or the product excludes (rules P5, R7).
@@ -162,16 +151,27 @@ func (r *Request) checkBorrower() *fsmpb.Refusal {
 		"user", r.Ask.User, "pool", r.pool.Name, "product", r.product.Name)
 }
 
-// exclusionRefusal returns a denial if a restriction excludes the requester, or else nil. facts are the denial's
-// details, as pairs of a name and a value; the excluding rule is added to them. The denial's Hint is not part of the
-// replicated state, so its wording may change between releases.
+// exclusionRefusal returns a denial with these facts if a restriction excludes the requester, or else nil. The denial's
+// Hint is not part of the replicated state, so its wording may change between releases.
 func (r *Requester) exclusionRefusal(restriction *fsmpb.Restriction, code refusals.Code, facts ...any) *fsmpb.Refusal {
 	rule := r.ExcludedBy(restriction)
 	if rule == "" {
 		return nil
 	}
 	refusal := refusals.New(code, append(facts, "rule", rule)...)
-	refusal.Hint = r.whyExcluded(restriction, rule)
+	switch { // a name or a domain needs no hint
+	case rule == "exclude_machines":
+		refusal.Hint = "machine " + r.machine + " is excluded"
+	case rule == "exclude_networks" && r.ip == "":
+		refusal.Hint = "some networks are excluded, and this machine's address is unknown"
+	case rule == "exclude_networks":
+		refusal.Hint = "the address " + r.ip + " is in an excluded network"
+	case rule == "exclude_groups":
+		i := slices.IndexFunc(restriction.ExcludeGroups, r.InGroup)
+		refusal.Hint = "group " + restriction.ExcludeGroups[i] + " is excluded"
+	case rule == "not_included":
+		refusal.Hint = r.whyNotIncluded(restriction)
+	}
 	return refusal
 }
 
@@ -203,24 +203,6 @@ func (r *Requester) ExcludedBy(restriction *fsmpb.Restriction) string {
 	return ""
 }
 
-// whyExcluded says why the user is excluded, unless the reason is simply their name or domain.
-func (r *Requester) whyExcluded(restriction *fsmpb.Restriction, rule string) string {
-	switch {
-	case rule == "exclude_machines":
-		return "machine " + r.machine + " is excluded"
-	case rule == "exclude_networks" && r.ip == "":
-		return "some networks are excluded, and this machine's address is unknown"
-	case rule == "exclude_networks":
-		return "the address " + r.ip + " is in an excluded network"
-	case rule == "exclude_groups":
-		i := slices.IndexFunc(restriction.ExcludeGroups, r.InGroup)
-		return "group " + restriction.ExcludeGroups[i] + " is excluded"
-	case rule == "not_included":
-		return r.whyNotIncluded(restriction)
-	}
-	return ""
-}
-
 // whyNotIncluded returns a hint such as "access is limited to certain groups or machines, and this machine is ws-17".
 // It never names the entries of the lists, which a client must not see. It returns "" if the reason is simply the
 // user's name or domain.
@@ -231,23 +213,22 @@ func (r *Requester) whyNotIncluded(restriction *fsmpb.Restriction) string {
 		return ""
 	}
 	var kinds, facts []string
-	for _, list := range []struct {
-		entries    int
-		kind, fact string
-	}{
-		{len(included.Users) + len(restriction.IncludeEmails), "users", ""},
-		{len(included.domains), "domains", ""},
-		{len(included.Groups), "groups", ""},
-		{len(included.Machines), "machines", "this machine is " + r.machine},
-		{len(included.networks), "networks", "this machine's address is " + cmp.Or(r.ip, "unknown")},
-	} {
-		if list.entries == 0 {
-			continue
-		}
-		kinds = append(kinds, list.kind)
-		if list.fact != "" {
-			facts = append(facts, list.fact)
-		}
+	if len(included.Users)+len(restriction.IncludeEmails) > 0 {
+		kinds = append(kinds, "users")
+	}
+	if len(included.domains) > 0 {
+		kinds = append(kinds, "domains")
+	}
+	if len(included.Groups) > 0 {
+		kinds = append(kinds, "groups")
+	}
+	if len(included.Machines) > 0 {
+		kinds = append(kinds, "machines")
+		facts = append(facts, "this machine is "+r.machine)
+	}
+	if len(included.networks) > 0 {
+		kinds = append(kinds, "networks")
+		facts = append(facts, "this machine's address is "+cmp.Or(r.ip, "unknown"))
 	}
 	if lacksEmail {
 		facts = append(facts, r.User+" is not an e-mail address")

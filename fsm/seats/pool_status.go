@@ -62,14 +62,10 @@ func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 	return status
 }
 
-// contractsDroppedProduct reports whether a pool that takes its size from its contracts (Follow) is still running,
-// although none of the contracts grants the product any more.
+// contractsDroppedProduct reports whether a running pool follows contracts that no longer grant a product or its units.
 func (t *Tables) contractsDroppedProduct(p *Pool, product string) bool {
 	grants := func(c *contracts.Contract) bool {
-		// A product can be priced in units of another product: a seat of "solver" may cost 5 "credits". The contract
-		// must then grant the credits.
-		unitProduct := c.Doc.Terms[product].Uses
-		line, _ := c.ProductLine(cmp.Or(unitProduct, product))
+		line, _ := c.ProductLine(cmp.Or(c.Doc.Terms[product].Uses, product))
 		return line.Quantity+line.Overdraft > 0 && !c.HasEnded(t.Now)
 	}
 	return p.GetFollow() && !t.PoolHasEnded(p) && !slices.ContainsFunc(t.ContractsOfPool(p), grants)
@@ -82,10 +78,7 @@ func Full(used, seats uint64) bool { return seats > 0 && used >= seats }
 // UnderPressure reports whether the pool is full, has waiting requests, or is active and has no free seat of
 // one of its products (rule P9).
 func (x PoolStatus) UnderPressure() bool {
-	if x.Monitoring.GetQueued() > 0 {
-		return true // requests wait at the monitored license server
-	}
-	if x.Use.GetUsed() >= x.Size || x.Use.GetWaiting() > 0 {
+	if x.Use.GetUsed() >= x.Size || x.Use.GetWaiting() > 0 || x.Monitoring.GetQueued() > 0 {
 		return true
 	}
 	return x.Active && !x.HasEnded && slices.ContainsFunc(x.Free, Free.isShortage)
@@ -94,8 +87,7 @@ func (x PoolStatus) UnderPressure() bool {
 // isShortage reports whether the product lacks free seats. It is no shortage if the contracts have dropped the product
 // or have not started yet, or if the status of a monitored server is out of date.
 func (f Free) isShortage() bool {
-	noneFree := f.Why != "" // Why is the reason why no seat is free
-	return noneFree && !f.Dropped && f.Why != refusals.NoneNotStarted && f.Why != refusals.NoneStale
+	return f.Why != "" && !f.Dropped && f.Why != refusals.NoneNotStarted && f.Why != refusals.NoneStale
 }
 
 // ProductStatus is a product of a contract, with totals over the contract's pools.
@@ -113,7 +105,6 @@ type ProductStatus struct {
 // has dropped while pools still promise or use them (rule C4).
 func (t *Tables) Products(c *contracts.Contract) []ProductStatus {
 	names := slices.Sorted(maps.Keys(c.Doc.Products))
-	// Add the dropped products from Draws, which counts the promised and used seats by contract and product.
 	prefix := store.NameKey(c.Key(), "")
 	t.Draws.Ascend(prefix, func(key string, _ *LineUse) bool {
 		product, ofContract := strings.CutPrefix(key, prefix)
@@ -150,9 +141,6 @@ func UsableSeats(p *fsmpb.Pool, product string) uint64 {
 	return size
 }
 
-// This part looks up and lists pools. If the cluster hosts several customers, Tables.OnlyCustomer can name the one
-// whose pools the reader may see.
-
 // Pool looks up a pool by name. It returns a refusal if there is none.
 func (t *Tables) Pool(name string) (PoolStatus, *fsmpb.Refusal) {
 	p, refusal := t.findPool(name)
@@ -185,7 +173,6 @@ func (t *Tables) ContractOfPool(name string) string {
 func (t *Tables) Pools(contract, after string, limit int) []PoolStatus {
 	all := func(yield func(*Pool) bool) { t.ascendPools(after, yield) }
 	if contract != "" {
-		// The index poolsOf is sorted by contract (Owner) and pool name. Read it while the keys belong to the contract.
 		start := store.OwnedName{Owner: contract, Name: after + "\x00"} // the lowest name greater than after
 		poolName := func(k store.OwnedName) (name string, ofContract bool) { return k.Name, k.Owner == contract }
 		all = store.RowsBy(t.PoolTable, t.poolsOf, start, poolName)
@@ -219,11 +206,6 @@ func (t *Tables) VisiblePoolNames() []string {
 // ascendPools visits in name order the pools that come after a name, until visit returns false. If OnlyCustomer is set,
 // it visits only that customer's pools.
 func (t *Tables) ascendPools(after string, visit func(*Pool) bool) {
-	visitLater := func(p *Pool) bool {
-		if p.Name <= after {
-			return true
-		}
-		return visit(p)
-	}
+	visitLater := func(p *Pool) bool { return p.Name <= after || visit(p) }
 	contracts.AscendForCustomer(t.PoolTable, t.OnlyCustomer, t.CustomerPools, after, visitLater)
 }

@@ -2,21 +2,26 @@ package seats
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
-// A pool with several contracts has a stock, which divides its size among them. For example, a pool of 30 may be
-// allotted 20 seats of one contract and 10 of another. Each allotment is of one line, which is one product of a
-// contract. A pool also needs a stock if its products are priced in units, such as 5 credits per seat.
+// A stock divides a pool's size among the lines of its contracts. Suppose that a pool of 30 has contracts A and B, with
+// 20 seats each. It is allotted 20 of A and 10 of B, which it promises. If it is shared, it is allotted 20 of each, the
+// most that it could grant, and promises nothing. A pool without a stock has its whole size from its only contract.
 //
-// A pool normally "promises" its allotments, so that no other pool can have them. A shared pool promises nothing, and
-// competes with other pools for the remaining seats.
+// Work that can't be done at once, such as applying the start of a contract, is left to the leader's Expire command,
+// which runs when the stock is due.
 
 // MaxMoreContracts is how many contracts a pool can have beside its first (rule U1).
 const MaxMoreContracts = 15
@@ -46,7 +51,6 @@ func (t *Tables) LastContract(p *Pool) *contracts.Contract {
 }
 
 // allotments yields how much of each line of each contract a pool promises or, if it is shared, could grant.
-// A pool without a stock has all of it from its one contract.
 func (p *Pool) allotments(yield func(contractLine, uint64) bool) {
 	if p.Stock == nil {
 		for _, product := range p.Products {
@@ -63,10 +67,8 @@ func (p *Pool) allotments(yield func(contractLine, uint64) bool) {
 	}
 }
 
-// contractLine names a product of a contract to which seats or units are charged.
 type contractLine struct{ contract, line string }
 
-// allotted returns one of a pool's allotments.
 func (p *Pool) allotted(contract, line string) uint64 {
 	for key, n := range p.allotments {
 		if key == (contractLine{contract, line}) {
@@ -91,40 +93,22 @@ func (t *Tables) indexQueueByContract(p *Pool, hasQueue bool) {
 	}
 }
 
-// NeedsStock reports whether a pool needs a stock, which divides its size among its contracts. It does if it has
-// several contracts or counts units. old is the stored pool of that name, or nil.
+// NeedsStock reports whether a pool needs a stock, as it does with several contracts or with units. old may be nil.
 func (t *Tables) NeedsStock(old, next *Pool) bool {
-	if len(next.MoreContracts) > 0 {
+	switch {
+	case len(next.MoreContracts) > 0:
 		return true
-	}
-	if old != nil && len(t.UseOf(old).chargedByLine) > 0 {
-		// Seats in use are still charged to particular contracts, and only a stock can count them.
-		return true
-	}
-	// Allotments limit other pools if they are promised, or if they count against a site's quota.
-	limitsOtherPools := !next.Shared || next.Site != ""
-	if next.GetFollow() && limitsOtherPools {
-		// The pool's size follows what the customer has bought (rule P11): 10 seats of A and 5 of B give the size 15.
-		// Without a stock, it would be allotted 15 of each product.
+	case old != nil && len(t.UseOf(old).chargedByLine) > 0:
+		return true // seats in use are still charged to particular contracts, and only a stock can count them
+	case next.GetFollow() && (!next.Shared || next.Site != ""):
+		// 10 seats of A and 5 of B give the size 15 (rule P11). Without a stock, it would be allotted 15 of each, and
+		// keep them from other pools by its promise, or through its site's quota.
 		return true
 	}
 	c, ok := t.ContractTable.Get(next.Contract)
 	usesUnits := func(x *fsmpb.PoolProduct) bool { return c.Doc.Terms[x.Name].Uses != "" }
 	return ok && len(c.Doc.Terms) > 0 && slices.ContainsFunc(next.Products, usesUnits)
 }
-
-// This part computes a pool's stock, which says how many seats the pool gets of each of its contracts. Suppose that a
-// pool of 30 has contracts A and B, with 20 seats each:
-//
-//	pool      A   B   meaning of the allotments
-//	unshared  20  10  the pool "promises" these seats, so that no other pool can have them
-//	shared    20  20  the most that the pool could grant of each contract; nothing is set aside
-//
-// Each allotment is of one line of a contract. The line is normally the product itself. If a product is priced in
-// units, such as 5 credits per seat, the line is that of the credits, and the pool's size and all amounts are credits.
-//
-// A pool with one contract and no units normally stores no stock, and its whole size counts towards that contract. In
-// all functions, old is the pool before a change, or nil for a new pool, and next is the pool afterwards.
 
 // allot returns the stock for next, and the demands, which tell the caller whether the contracts have enough seats. The
 // promises of old count as free.
@@ -134,12 +118,15 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 	for _, d := range demands {
 		t.allotDemand(stock, old, next, d)
 	}
-	t.setUnitCosts(stock, next)
-	// When a contract starts or ends, the leader's Expire command recomputes the stock, and moves leases off ended
-	// contracts. DueMs schedules that work.
+	for _, product := range next.Products {
+		if terms := t.definingContract(next, product.Name).Doc.Terms[product.Name]; terms.Uses != "" {
+			stock.Units = terms.Uses
+			stock.Costs = append(stock.Costs, &fsmpb.Quantity{Name: product.Name, N: terms.Cost})
+		}
+	}
 	stock.DueMs = t.nextContractStartMs(next)
 	if old != nil && (t.usesEndedContract(old) || t.stockIsDue(old)) {
-		// That work is still outstanding for the old pool, and editing the pool must not postpone it.
+		// Expire has yet to restock the pool or to move its leases, and editing the pool must not postpone that.
 		stock.DueMs = t.Now.WallMs
 	}
 	return stock, demands
@@ -149,7 +136,7 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 //
 //	                               wanted  covered  allotted
 //	unshared                       30      20 + 10  20 + 10
-//	unshared, B later reduced to 5 30      20 + 5   20 + 10 (see keepEarlierPromises)
+//	unshared, B later reduced to 5 30      20 + 5   20 + 10
 //	shared                         30      20 + 20  20 + 20
 type demand struct {
 	line   string
@@ -164,38 +151,28 @@ type demand struct {
 	exceededQuota *contracts.SiteQuota
 }
 
-// demands returns what a pool wants of each line, in the order of its products. Products with the same
-// units have one line.
+// demands returns what a pool wants of each line, in the order of its products. Products with the same units share one.
 func (t *Tables) demands(p *Pool) (list []*demand) {
 	for _, product := range p.Products {
 		defining := t.definingContract(p, product.Name)
-		units := defining.Doc.Terms[product.Name].Uses // empty unless the product is priced in units
-		line := cmp.Or(units, product.Name)
+		line := cmp.Or(defining.Doc.Terms[product.Name].Uses, product.Name)
 		i := slices.IndexFunc(list, func(d *demand) bool { return d.line == line })
 		if i < 0 {
 			i = len(list)
 			list = append(list, &demand{line: line})
 		}
 		d := list[i]
-		productLimit := cmp.Or(product.Cap, p.Size)
-		d.wanted = min(p.Size, d.wanted+productLimit)
-		t.addContractsToDemand(d, p, product.Name, defining)
-	}
-	return list
-}
-
-// addContractsToDemand adds the pool's contracts that grant a product now, and then those that will grant it later.
-// defining is the contract that says what a seat of the product is. Contracts with another kind of seat are left out.
-func (t *Tables) addContractsToDemand(d *demand, p *Pool, product string, defining *contracts.Contract) {
-	request := &fsmpb.Checkout{Product: product}
-	for _, requiredFitness := range []fitness{servesRequest, hasNotBegun} {
-		for _, c := range t.ContractsOfPool(p) {
-			suitable := t.fitness(c, request) == requiredFitness && SameSeatDefinition(c, defining, product)
-			if suitable && !slices.Contains(d.contracts, c) {
-				d.contracts = append(d.contracts, c)
+		d.wanted = min(p.Size, d.wanted+cmp.Or(product.Cap, p.Size))
+		ask := &fsmpb.Checkout{Product: product.Name}
+		for _, required := range []fitness{servesRequest, hasNotBegun} {
+			for _, c := range t.ContractsOfPool(p) {
+				if t.fitness(c, ask) == required && SameSeatDefinition(c, defining, product.Name) {
+					lists.AddOnce(&d.contracts, c)
+				}
 			}
 		}
 	}
+	return list
 }
 
 // allotDemand adds to the stock one allotment from each of a demand's contracts, and sets d.covered and d.allotted.
@@ -207,27 +184,12 @@ func (t *Tables) allotDemand(stock *fsmpb.Stock, old, next *Pool, d *demand) {
 		d.covered += available
 	}
 	d.allotted = d.covered
-	// A shared pool has no promises to keep, and a pool with Follow set shrinks with its contracts (rule P11).
-	if !next.Shared && !next.GetFollow() {
-		d.keepEarlierPromises(old, stock.Allotments[firstAdded:])
+	if next.Shared || next.GetFollow() {
+		return // it has no promises to keep, or shrinks with its contracts (rule P11)
 	}
-}
-
-// setUnitCosts records in the stock which units a pool counts, if any, and how many a seat of each product costs.
-func (t *Tables) setUnitCosts(stock *fsmpb.Stock, p *Pool) {
-	for _, product := range p.Products {
-		if terms := t.definingContract(p, product.Name).Doc.Terms[product.Name]; terms.Uses != "" {
-			stock.Units = terms.Uses
-			stock.Costs = append(stock.Costs, &fsmpb.Quantity{Name: product.Name, N: terms.Cost})
-		}
-	}
-}
-
-// keepEarlierPromises raises the demand's allotments to what the old pool promised, as far as the seats are still
-// wanted. If a vendor reduces a contract from 20 seats to 15, a pool of 20 thus goes on promising 20, and the
-// contract's status shows that 5 too many are promised (rule C4).
-func (d *demand) keepEarlierPromises(old *Pool, allotments []*fsmpb.Allotment) {
-	for _, allotment := range allotments {
+	// Keep the old promises, as far as the seats are still wanted. If a vendor reduces a contract from 20 seats to 15,
+	// a pool of 20 goes on promising 20, and the contract's status shows that 5 too many are promised (rule C4).
+	for _, allotment := range stock.Allotments[firstAdded:] {
 		uncovered := contracts.Excess(old.PromiseIn(allotment.Contract, allotment.Line), allotment.N)
 		more := min(uncovered, d.wanted-d.allotted)
 		allotment.N += more
@@ -252,18 +214,16 @@ func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand)
 	// A shared pool sets nothing aside, so it may use the whole line, and the overdraft that is allowed beyond it.
 	available := min(d.wanted, line.Quantity+line.Overdraft)
 	if !next.Shared {
-		// An unshared pool takes only what it still lacks (10 of B), from the seats that no other pool has promised. An
-		// overdraft can't be promised (rule P7).
+		// An unshared pool takes only what it still lacks, and can't promise an overdraft (rule P7).
 		promisedByOthers := t.UseOfLine(c.Key(), d.line).promised - old.PromiseIn(c.Key(), d.line)
 		available = min(d.wanted-d.covered, contracts.Excess(line.Quantity, promisedByOthers))
 	}
-	// A site's quota limits all its pools together. With a quota of 25, of which this pool has 10 and others 12, this
-	// pool is allowed 10 + 3. ShareTable has the quotas, and is unrelated to shared pools.
+	// With a quota of 25, of which this pool has 10 and the site's other pools 12, this pool is allowed 10 + 3.
 	quota, limited := t.ShareTable.Get(store.NameKey(c.Key(), next.Site))
 	if !limited {
 		return available
 	}
-	_, taken := t.UsedOfQuota(quota) // the first result counts named users
+	_, taken := t.UsedOfQuota(quota)
 	unused := contracts.Excess(quota.Products.Get(d.line), taken.Get(d.line))
 	ownPart := t.usedOfQuotaByPool(quota, old).Get(d.line) // the pool can have again what it has now
 	if allowed := ownPart + unused; allowed < available {
@@ -279,48 +239,29 @@ func fallsShort(p *Pool, demands []*demand) bool {
 	return !p.Shared && slices.ContainsFunc(demands, func(d *demand) bool { return d.allotted < d.wanted })
 }
 
-// A pool's stock divides its size among its contracts, in allotments: a pool of 15 may have 10 seats from contract A
-// and 5 from B. A simple pool has a nil stock, and claims its whole size from its only contract. NeedsStock says when
-// that won't do, for example with several contracts.
-//
-// This part updates the stock after a change. Work that can't be done at once, such as applying the start of a
-// contract, is left to the leader's Expire command, which runs when the stock is "due".
-
 // Restock computes a pool's stock again after one of its contracts has changed. It returns the updated pool.
 func (s *State) Restock(old *Pool) *Pool {
-	// With Follow, the pool's size depends on what the customer has bought (rule P11).
 	if old.GetFollow() {
 		s.SchedulePoolUpdate(FollowMark{Pool: old.Name}) // the pool is resized at the end of the command
 	}
-	// NeedsStock takes the stored pool and its new definition. The definition doesn't change here, so both are alike.
 	if old.Stock == nil && !s.NeedsStock(old, old) {
 		return old
 	}
 	next := store.Edit(old)
-	stock, demands := s.allot(old, next) // demands say what the pool wants of each product, and what it got
-	if s.restockAffectsQueues(old, stock) {
-		// Have Expire check the queues at once. The pool has several contracts, so this stock is kept below.
+	stock, demands := s.allot(old, next)
+	// With other allotments, tickets in any pool of the contracts may get seats, or lose all chance of them. So have
+	// Expire check the queues at once.
+	same := func(a, b *fsmpb.Allotment) bool { return a.Contract == b.Contract && a.Line == b.Line && a.N == b.N }
+	ticketsWait := s.queues.Keys.Len() > 0
+	if len(old.MoreContracts) > 0 && ticketsWait && !slices.EqualFunc(old.Stock.Allotments, stock.Allotments, same) {
 		stock.DueMs = s.Now.WallMs
 	}
-	// Drop a stock that is no longer needed, unless the contract falls short: a pool of 15 that was allotted only 10
-	// would claim all 15 without it.
 	next.Stock = nil
 	if s.NeedsStock(old, next) || fallsShort(next, demands) {
 		next.Stock = stock
 	}
 	s.ReplacePool(old, next)
 	return next
-}
-
-// restockAffectsQueues reports whether a new stock changes the allotments of a pool with several contracts while
-// tickets wait. Tickets in any pool of those contracts may then get seats, or lose all chance of them.
-func (t *Tables) restockAffectsQueues(old *Pool, stock *fsmpb.Stock) bool {
-	ticketsWait := t.queues.Keys.Len() > 0
-	if len(old.MoreContracts) == 0 || !ticketsWait {
-		return false
-	}
-	same := func(a, b *fsmpb.Allotment) bool { return a.Contract == b.Contract && a.Line == b.Line && a.N == b.N }
-	return !slices.EqualFunc(old.Stock.Allotments, stock.Allotments, same)
 }
 
 // setStockDue sets when Expire next applies changes of a pool's contracts, and returns the pool as it is stored then.
@@ -354,8 +295,7 @@ func (s *State) RestockSite(quota *contracts.SiteQuota) {
 	}
 }
 
-// RestockAll restocks all pools after the clock was set back, because contracts may be waiting for
-// their start again (rule D5).
+// RestockAll restocks all pools after the clock was set back, because contracts may have to start again (rule D5).
 func (s *State) RestockAll() {
 	for _, name := range s.PoolTable.Rows.Keys() {
 		if p, _ := s.PoolTable.Get(name); p.Stock != nil {
@@ -364,4 +304,235 @@ func (s *State) RestockAll() {
 			s.WakeContracts(p.Contracts()...)
 		}
 	}
+}
+
+// checkAndAssignStock checks the definition of a pool that may need a stock, and sets next.Stock if it does (rules P1,
+// P8, U1, U2). The contracts must agree on what a seat is, have enough seats within the site's quota, and have room for
+// the seats in use of any contract that the pool gives up.
+func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
+	if refusal := s.contractsRefusal(old, next); refusal != nil {
+		return refusal
+	}
+	if refusal := s.CountingRefusal(old, next); refusal != nil {
+		return refusal
+	}
+	stock, demands := s.allot(old, next)
+	// If a contract has shrunk, the pool may keep what it promised, but may not grow. It loses that right if it
+	// replaces all its contracts, or switches Shared on or off.
+	var oldDemands []*demand
+	if keepsAnyContract(old, next) && old.Shared == next.Shared {
+		oldDemands = s.demands(old)
+	}
+	for _, newDemand := range demands {
+		if refusal := s.demandRefusal(old, next, newDemand, oldDemands); refusal != nil {
+			return refusal
+		}
+	}
+	// Without a stock, leases that came from another contract would count towards the new first one.
+	changesFirstContractInUse := old != nil && old.Contract != next.Contract && s.UseOf(old).Used > 0
+	if s.NeedsStock(old, next) || fallsShort(next, demands) || changesFirstContractInUse {
+		next.Stock = stock
+	}
+	if refusal := s.poolQuotaRefusal(old, next); refusal != nil {
+		return refusal
+	}
+	return s.droppedContractsRefusal(old, next)
+}
+
+func keepsAnyContract(old, next *Pool) bool {
+	return old != nil && slices.ContainsFunc(old.Contracts(), next.DrawsOn)
+}
+
+// contractsRefusal checks that a pool's contracts exist, and that those which it gains have not ended.
+func (s *State) contractsRefusal(old, next *Pool) *fsmpb.Refusal {
+	for _, key := range next.Contracts() {
+		c, ok := s.ContractTable.Get(key)
+		switch {
+		case !ok:
+			return refusals.New(refusals.ContractNotFound, "contract", key)
+		case c.HasEnded(s.Now) && (old == nil || !old.DrawsOn(key)):
+			return c.EndedRefusal()
+		}
+	}
+	return nil
+}
+
+func checkMoreContracts(p *fsmpb.Pool) error {
+	if err := plain.CheckRange("number of more_contracts", uint64(len(p.MoreContracts)), 0,
+		MaxMoreContracts); err != nil {
+		return fmt.Errorf("%w; remove the expired contracts", err)
+	}
+	for i, key := range p.MoreContracts {
+		switch err := signed.CheckContractName("more_contracts", key); {
+		case err != nil:
+			return err
+		case key == p.Contract || slices.Contains(p.MoreContracts[:i], key):
+			return fmt.Errorf("more_contracts: the pool has contract %s twice", key)
+		case contracts.VendorOf(key) != contracts.VendorOf(p.Contract):
+			return fmt.Errorf("more_contracts: %s and %s belong to different vendors; give each vendor its own pool",
+				p.Contract, key)
+		}
+	}
+	return nil
+}
+
+// CountingRefusal checks that one size can count all the products and contracts of a pool. A pool can't combine a
+// contract that counts users with one that counts hosts, or a product that costs units with one that doesn't. Only what
+// the pool gains is checked, so it may keep the combinations that it already had.
+func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
+	var units []string // for each product, the units in which its seats are paid, or ""
+	gainsProduct := old == nil
+	for _, product := range next.Products {
+		lead := s.definingContract(next, product.Name)
+		hadProduct := keepsAnyContract(old, next) && old.Product(product.Name) != nil
+		if refusal := s.productCountingRefusal(old, next, lead, product.Name, hadProduct); refusal != nil {
+			return refusal
+		}
+		units = append(units, lead.Doc.Terms[product.Name].Uses)
+		gainsProduct = gainsProduct || !hadProduct
+	}
+	if refusal := mixedUnitsRefusal(next, units); gainsProduct && refusal != nil {
+		return refusal
+	}
+	for _, c := range s.ContractsOfPool(next) {
+		grants := func(x *fsmpb.PoolProduct) bool { _, ok := c.Doc.Products[x.Name]; return ok }
+		if (old == nil || !old.DrawsOn(c.Key())) && !slices.ContainsFunc(next.Products, grants) {
+			return refusals.New(refusals.ProductNotGranted, "contract", c.Key(), "product", next.Products[0].Name)
+		}
+	}
+	return nil
+}
+
+// productCountingRefusal checks that the lead contract grants a product, and that the pool's other contracts count the
+// product's seats in the same way. hadProduct is true if the product is not new to the pool.
+func (s *State) productCountingRefusal(
+	old, next *Pool, lead *contracts.Contract, product string, hadProduct bool,
+) *fsmpb.Refusal {
+	if _, granted := lead.Doc.Products[product]; !granted && !hadProduct {
+		return refusals.New(refusals.ProductNotGranted, "contract", strings.Join(next.Contracts(), " or "),
+			"product", product)
+	}
+	for _, c := range s.ContractsOfPool(next) {
+		alreadyCombined := hadProduct && old.DrawsOn(c.Key()) && old.DrawsOn(lead.Key())
+		if !alreadyCombined && s.conflictingLead(next, c, product) != nil {
+			return refusals.BadInput(fmt.Errorf(
+				"more_contracts: product %s has a different model, seat, sessions or units "+
+					"in %s and %s; give each contract its own pool", product, lead.Key(), c.Key()))
+		}
+	}
+	return nil
+}
+
+// mixedUnitsRefusal refuses a pool whose products don't all count in the same units. units[i] names the units that
+// next.Products[i] costs, or is "". The units are themselves a product, which may be in the pool too.
+func mixedUnitsRefusal(next *Pool, units []string) *fsmpb.Refusal {
+	firstWithUnits := slices.IndexFunc(units, func(name string) bool { return name != "" })
+	if firstWithUnits < 0 {
+		return nil
+	}
+	poolUnits := units[firstWithUnits]
+	for i, product := range next.Products {
+		if units[i] != poolUnits && product.Name != poolUnits {
+			return refusals.BadInput(fmt.Errorf(
+				"products: %s costs units of %s and %s does not, so they can't share a pool size; "+
+					"give each its own pool", next.Products[firstWithUnits].Name, poolUnits, product.Name))
+		}
+	}
+	return nil
+}
+
+// demandRefusal refuses a pool that wants more of a line than its contracts or its site's quota have, or that gives up
+// a contract without which it can't keep its promise. A reduction always passes.
+func (s *State) demandRefusal(old, next *Pool, d *demand, oldDemands []*demand) *fsmpb.Refusal {
+	if next.GetFollow() {
+		return nil // its size follows its contracts, so it can't want too much
+	}
+	var oldWanted, oldPromise uint64
+	if i := slices.IndexFunc(oldDemands, func(x *demand) bool { return x.line == d.line }); i >= 0 {
+		oldWanted = oldDemands[i].wanted
+		promiseIn := func(c *contracts.Contract) uint64 { return old.PromiseIn(c.Key(), d.line) }
+		oldPromise = lists.Sum(oldDemands[i].contracts, promiseIn)
+	}
+	keepsPromise := d.allotted >= min(d.wanted, oldPromise)
+	if d.covered >= d.wanted || (keepsPromise && d.wanted <= oldWanted) {
+		return nil
+	}
+	if quota := d.exceededQuota; quota != nil {
+		_, taken := s.UsedOfQuota(quota)
+		limit := quota.Products.Get(d.line)
+		missing := d.wanted - d.covered
+		asked := max(taken.Get(d.line), limit) + missing // the quota that the site would need
+		return refusals.New(refusals.ShareExceeded, "contract", quota.Contract, "site", quota.Site,
+			"line", d.line, "asked", asked, "max", limit)
+	}
+	if next.Shared {
+		return nil // it promises nothing, so it may want more than its contracts have
+	}
+	var promised, quantity uint64
+	for _, c := range d.contracts {
+		line, _ := c.ProductLine(d.line)
+		promised += s.UseOfLine(c.Key(), d.line).promised
+		quantity += line.Quantity
+	}
+	return refusals.New(refusals.ContractExhausted, "contract", strings.Join(next.Contracts(), " + "),
+		"of", "product", "line", d.line, "product", d.line,
+		"asked", d.wanted, "free", d.covered, "allocated", promised, "max", quantity)
+}
+
+// droppedContractsRefusal checks that all seats in use can move off the contracts that a pool gives up. It finds out
+// by moving them in a copy of the state.
+func (s *State) droppedContractsRefusal(old, next *Pool) *fsmpb.Refusal {
+	dropped := func(key string) bool { return !next.DrawsOn(key) }
+	if old == nil || !slices.ContainsFunc(old.Contracts(), dropped) {
+		return nil
+	}
+	stateCopy := s.fork()
+	poolCopy := store.Edit(next)
+	stateCopy.ReplacePool(old, poolCopy)
+	return stateCopy.leaveDroppedContracts(old, poolCopy)
+}
+
+// leaveDroppedContracts moves the seats of the contracts that a pool has just given up. It stops with a refusal if some
+// find no room in the other contracts, even as overdraft (rule P1).
+func (s *State) leaveDroppedContracts(old, next *Pool) *fsmpb.Refusal {
+	dropped := func(c *contracts.Contract) bool { return !next.DrawsOn(c.Key()) }
+	if old == nil || !slices.ContainsFunc(s.ContractsOfPool(old), dropped) {
+		return nil
+	}
+	for _, occ := range s.occupants(next, dropped) {
+		if occ.lease != nil {
+			// Moving a borrow counts as ending it early, because its token keeps working offline while somebody else
+			// gets its seats. The contract must allow that (rule C8).
+			if refusal := s.earlyEndRefusal(occ.lease, true); refusal != nil { // the whole pool changes
+				return refusal
+			}
+		}
+		if !s.tryMoveOccupant(next, occ, dropped, overdraftTier) {
+			from := s.contractsOfCharge(next, occ.held.Charge)
+			key := from[slices.IndexFunc(from, dropped)].Key()
+			line := cmp.Or(occ.held.Charge.GetUnits(), occ.product)
+			return refusals.New(refusals.ContractInUse, "pool", next.Name, "contract", key, "line", line,
+				"used", s.UseOf(next).usedOfLine(key, line))
+		}
+	}
+	return nil
+}
+
+// chargeAllToFirstContract gives a charge to all seats that have none, before the pool's first contract changes. Seats
+// without a charge count as the first contract's, and would otherwise change their contract unnoticed.
+func (s *State) chargeAllToFirstContract(p *Pool) {
+	for _, occ := range s.occupants(p, func(c *contracts.Contract) bool { return c.Key() == p.Contract }) {
+		if held := occ.held; held.Charge == nil {
+			held.Charge = &fsmpb.Charge{Contracts: p.ChargedTo(nil, held.Count)}
+			s.setHeld(occ, held)
+		}
+	}
+	u := store.Edit(s.UseOf(p))
+	u.chargedByLine = u.usedByLine() // the use of each contract, now including the seats that had no charge
+	u.Products = slices.Clone(u.Products)
+	for i, counts := range u.Products {
+		u.Products[i] = store.Edit(counts)
+		u.Products[i].usedWithCharge = counts.Used
+	}
+	s.PoolUses.Set(p.ID, u)
 }

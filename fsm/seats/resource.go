@@ -18,13 +18,15 @@ import (
 )
 
 // A resource pool grants shared resources, such as test rigs. Each of its seats (OwnSeat) has a number, and may have a
-// name, values for the job's environment, and a note that it is out of service. A pool needs a list of seats only
-// for such details. Without a list, it has the seats from 1 to its size.
+// name, values for the job's environment, and a note that it is out of service. Without a list of such details, a pool
+// has the seats from 1 to its size. It has a built-in, unsigned contract, and so does a monitored pool.
 
-// Limits for a resource pool that lists its seats (rule V6).
+// Limits for a resource pool (rule V6).
 const (
 	MaxListedSeats    = plain.MaxListedSeats
 	maxResourceValues = 32
+	// MaxSharedResources limits the size of any resource pool, because a lease lists the number of each of its seats.
+	MaxSharedResources = plain.MaxSharedResources
 )
 
 // findResource returns the seat of a resource pool that has this name or number, or nil. The caller must not change it.
@@ -40,7 +42,6 @@ func (p *Pool) findResource(name string) *fsmpb.OwnSeat {
 	return p.resourceNumbered(uint32(n))
 }
 
-// resourceNumbered returns a seat by its number, or nil. A pool without a list has the seats from 1 to its size.
 func (p *Pool) resourceNumbered(n uint32) *fsmpb.OwnSeat {
 	byNumber := func(x *fsmpb.OwnSeat, n uint32) int { return cmp.Compare(x.Number, n) }
 	if i, found := slices.BinarySearchFunc(p.Seats, n, byNumber); found {
@@ -60,7 +61,6 @@ func (t *Tables) SeatValues(pool string, number uint32) []*fsmpb.SeatValue {
 	return nil
 }
 
-// resourceTitle returns a seat's name, or else its number.
 func resourceTitle(x *fsmpb.OwnSeat) string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
 
 // indexResources returns the seats by name, and those that are out of service.
@@ -100,25 +100,15 @@ func (t *Tables) withAllResources(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Re
 	if err := t.normaliseResources(next.Pool, old); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	if refusal := t.checkUsedResourcesKeepNames(old, next); refusal != nil {
-		return nil, refusal
-	}
-	return cmd, nil
-}
-
-// checkUsedResourcesKeepNames refuses to rename, renumber or remove a named seat that is in use. Its job knows the seat
-// by name, but the lease holds the number, so a second job could get the same resource under a new number.
-func (t *Tables) checkUsedResourcesKeepNames(old, next *Pool) *fsmpb.Refusal {
+	// A named seat that is in use must keep its name and number. Its job knows the seat by name, but the lease holds
+	// the number, so a second job could get the same resource under a new number.
 	for _, oldSeat := range old.Seats {
 		leaseID, _ := t.holderOfResource(old.ID, oldSeat.Number)
-		if leaseID == 0 || oldSeat.Name == "" {
-			continue
-		}
-		if next.resourceNumbered(oldSeat.Number).GetName() != oldSeat.Name {
-			return refusals.New(refusals.SeatNameInUse, "pool", old.Name, "seat", oldSeat.Name, "lease", leaseID)
+		if leaseID != 0 && oldSeat.Name != "" && next.resourceNumbered(oldSeat.Number).GetName() != oldSeat.Name {
+			return nil, refusals.New(refusals.SeatNameInUse, "pool", old.Name, "seat", oldSeat.Name, "lease", leaseID)
 		}
 	}
-	return nil
+	return cmd, nil
 }
 
 // normaliseResources validates a pool's list of seats, makes it as long as the pool's size, and sorts it by number. It
@@ -157,12 +147,18 @@ func (t *Tables) normaliseResources(p *fsmpb.Pool, old *Pool) error {
 	return plain.CheckRange("size of a pool that lists its seats", p.Size, 1, MaxListedSeats)
 }
 
-// inheritResources fills in what a list leaves out: each seat's number, and whether it is out of service. A new seat
-// gets the lowest free number.
+// inheritResources fills in what a list leaves out: each seat's number, and whether it is out of service. A seat gets
+// the number of the stored seat with its name, or else the lowest free number.
 func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
-	taken := map[string]bool{}
-	if err := inheritResourceNumbers(list, old, taken); err != nil {
-		return err
+	taken := map[string]bool{} // names and numbers, which can't collide, because no name consists only of digits
+	for _, seat := range list {
+		seat.Number = cmp.Or(seat.Number, old.lookup.resources[seat.Name].GetNumber())
+		for _, key := range []string{seat.Name, fmt.Sprint(seat.Number)} {
+			if taken[key] {
+				return fmt.Errorf("seats: %s appears twice", key)
+			}
+			taken[key] = key != "" && key != "0" // any number of seats may lack a name or a number
+		}
 	}
 	nextNumber := uint32(1)
 	for _, seat := range list {
@@ -174,28 +170,6 @@ func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
 			nextNumber++
 		}
 		t.inheritOutOfService(seat, old)
-	}
-	return nil
-}
-
-// inheritResourceNumbers gives each seat without a number that of the stored seat with the same name, if there is one.
-// It adds all names and numbers of the list to taken, and returns an error if one appears twice. A name can't collide
-// with a number, because it never consists only of digits.
-func inheritResourceNumbers(list []*fsmpb.OwnSeat, old *Pool, taken map[string]bool) error {
-	const noName, noNumber = "", "0"
-	for _, seat := range list {
-		if seat.Number == 0 {
-			seat.Number = old.lookup.resources[seat.Name].GetNumber()
-		}
-		for _, key := range []string{seat.Name, fmt.Sprint(seat.Number)} {
-			if key == noName || key == noNumber {
-				continue
-			}
-			if taken[key] {
-				return fmt.Errorf("seats: %s appears twice", key)
-			}
-			taken[key] = true
-		}
 	}
 	return nil
 }
@@ -215,24 +189,12 @@ func (t *Tables) inheritOutOfService(seat *fsmpb.OwnSeat, old *Pool) {
 	}
 }
 
-// This part defines resource pools. A resource pool hands out things that the organisation owns, such as test rigs,
-// instead of a vendor's seats. Every pool needs a contract, so a resource pool gets a built-in, unsigned one
-// (contracts.NewResourceContract).
-//
-// A monitored pool, which mirrors another license server, has a built-in contract too. Changes to its definition
-// therefore take the same path.
-
-// MaxSharedResources is the size of the largest resource pool. It is limited because a lease lists the number of each
-// of its seats.
-const MaxSharedResources = plain.MaxSharedResources
-
 // PutAnyPool creates or changes a pool of a vendor's seats, or a resource pool.
 func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
-	supportsResourcePools := s.HasRule(rules.VendorsAreMany)
 	switch {
 	case cmd.Pool.GetFollow() && contracts.IsResourceContract(cmd.Pool.Contract):
 		o.Refusal = refusals.BadInput(errors.New("follow: this pool has no vendor's contract; give it a size"))
-	case supportsResourcePools && contracts.IsResourceContract(cmd.Pool.GetContract()):
+	case contracts.IsResourceContract(cmd.Pool.GetContract()) && s.HasRule(rules.VendorsAreMany):
 		s.putResourcePool(o, cmd)
 	case len(cmd.Pool.GetSeats()) > 0:
 		o.Refusal = refusals.BadInput(errors.New("seats: only a resource pool can list its seats, " +
@@ -242,26 +204,21 @@ func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	}
 }
 
-// putResourcePool creates or changes a resource pool together with its built-in contract. A new pool is
-// active at once.
+// putResourcePool creates or changes a resource pool together with its built-in contract. A new pool is active at once.
 func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
+	var monitored *Pool // the stored pool, if the command changes a monitored one
+	if stored, exists := s.PoolTable.Get(cmd.Pool.Name); exists && stored.Monitoring != nil && !cmd.Create {
+		monitored = stored
+	}
 	spec, err := NormalisePool(cmd.Pool)
-	if err != nil {
-		o.Refusal = refusals.BadInput(err)
-		return
-	}
-	stored, exists := s.PoolTable.Get(cmd.Pool.Name)
-	changesMonitoredPool := exists && stored.Monitoring != nil && !cmd.Create
-	if changesMonitoredPool {
-		err = checkMonitoredDefinition(stored, spec)
-	} else {
-		err = checkResourcePool(spec)
+	if err == nil {
+		err = checkResourcePool(spec, monitored)
 	}
 	if err != nil {
 		o.Refusal = refusals.BadInput(err)
 		return
 	}
-	cmd, o.Refusal = s.withAllResources(cmd) // completes the list of seats from the stored pool
+	cmd, o.Refusal = s.withAllResources(cmd)
 	if o.Refusal != nil {
 		return
 	}
@@ -275,11 +232,11 @@ func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 		s.swapContract(next, old)
 	case cmd.Create:
 		o.Result, o.Refusal = s.ActivatePool(&fsmpb.ActivatePool{Pool: spec.Name, Active: true})
-	case changesMonitoredPool && s.PoolHasEnded(stored):
+	case monitored != nil && s.PoolHasEnded(monitored):
 		// The pool had ended before this change, and so had the leases that mirror the other server's checkouts. Mark
 		// its data as out of date, or it would look as if no seats were in use there.
-		s.MarkPoolStale(s.PoolByID(stored.ID))
-		o.GetPool().Pool = s.PoolByID(stored.ID).Proto()
+		s.MarkPoolStale(s.PoolByID(monitored.ID))
+		o.GetPool().Pool = s.PoolByID(monitored.ID).Proto()
 	}
 }
 
@@ -287,48 +244,28 @@ func builtInContractOf(p *fsmpb.Pool) *contracts.Contract {
 	return contracts.NewResourceContract(&fsmpb.OwnSeats{Pool: p.Name, Product: p.Products[0].Name, Seats: p.Size})
 }
 
-// checkBuiltInContractAndProduct checks that a definition has only its built-in contract, and exactly one product.
-func checkBuiltInContractAndProduct(p *fsmpb.Pool) error {
-	switch {
+// checkResourcePool checks the definition of a pool with a built-in contract. monitored is the stored pool, if that is
+// a monitored one.
+func checkResourcePool(p *fsmpb.Pool, monitored *Pool) error {
+	switch product := p.Products[0]; {
 	case p.Contract != contracts.ResourceContractKey(p.Name) || len(p.MoreContracts) > 0:
 		return fmt.Errorf("contract: resource pool %s can only use its built-in contract %s",
 			p.Name, contracts.ResourceContractKey(p.Name))
 	case len(p.Products) != 1:
 		return errors.New("products: a resource pool has exactly one product; create a separate pool for each product")
-	}
-	return nil
-}
-
-// checkMonitoredDefinition checks p, the new definition of a stored monitored pool.
-func checkMonitoredDefinition(stored *Pool, p *fsmpb.Pool) error {
-	if err := checkBuiltInContractAndProduct(p); err != nil {
-		return err
-	}
-	if hasStandby(p.Products[0]) {
-		return errors.New("standby: a monitored pool can't have standby seats, because another server grants its seats")
-	}
-	return checkMonitoredChange(stored, p)
-}
-
-func checkResourcePool(p *fsmpb.Pool) error {
-	if err := checkBuiltInContractAndProduct(p); err != nil {
-		return err
-	}
-	product := p.Products[0]
-	setsIdleAfter := p.IdleAfter+product.IdleAfter != 0 // on the pool or on its product
-	switch {
+	case monitored != nil:
+		return checkMonitoredChange(monitored, p)
 	case hasStandby(product):
 		return errors.New("standby: a resource pool can't have standby seats, " +
 			"because licet doesn't know which resources a site can reach")
-	case product.Seat != "" || setsIdleAfter:
+	case product.Seat != "" || p.IdleAfter+product.IdleAfter != 0:
 		return errors.New("seat, idle_after: a resource pool can't set these, because a job has its resource " +
 			"to itself until it finishes")
 	}
 	return plain.CheckRange("size", p.Size, 1, MaxSharedResources)
 }
 
-// swapContract replaces a contract's row without any effect on its pools. old is nil to create the row, and next is
-// nil to delete it.
+// swapContract replaces a contract's row without any effect on its pools. Either old or next may be nil.
 func (s *State) swapContract(old, next *contracts.Contract) {
 	if old != nil {
 		s.IndexContract(store.Remove, old)
@@ -351,7 +288,6 @@ func (s *State) dropBuiltInContract(p *Pool) {
 	}
 }
 
-// normaliseResource validates a seat, and sorts its values in place.
 func normaliseResource(seat *fsmpb.OwnSeat) error {
 	if seat.Name == "" && seat.Number == 0 {
 		return errors.New("seats: each needs a name or a number")
@@ -360,18 +296,16 @@ func normaliseResource(seat *fsmpb.OwnSeat) error {
 		if err := signed.CheckName("seats", seat.Name); err != nil {
 			return err
 		}
-		onlyDigits := strings.Trim(seat.Name, "0123456789") == ""
-		if onlyDigits {
+		if strings.Trim(seat.Name, "0123456789") == "" {
 			return fmt.Errorf("seats: the name %s would be mistaken for a number; add a letter", seat.Name)
 		}
 	}
 	field := "seats." + resourceTitle(seat)
-	err := cmp.Or(
+	if err := cmp.Or(
 		plain.CheckRange(field+".number", uint64(seat.Number), 0, MaxSharedResources),
 		plain.CheckNote(field+".out_of_service", seat.GetOutOfService()),
 		plain.CheckRange(field+": number of values", uint64(len(seat.Values)), 0, maxResourceValues),
-	)
-	if err != nil {
+	); err != nil {
 		return err
 	}
 	return normaliseResourceValues(field, seat.Values)

@@ -1,6 +1,7 @@
 package seats
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"strings"
@@ -13,17 +14,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This part reports which seats are kept for isolated sites, and which seats would survive a partition.
-//
-// A lease's home node (an Anchor in protobuf) keeps extending the lease while a network partition isolates the node's
-// site. So the cluster keeps the seats until the node confirms that it has stopped, even if the lease has been
-// withdrawn from its holder.
-//
-// The parameter leaseNowMs is the current reading of the clock by which leases expire.
-
-// confirmationTimeoutMs is the time after a lease's end by which its home node has confirmed the end, unless it is
-// isolated.
-const confirmationTimeoutMs = 2000
+// While a network partition isolates a site, the cluster keeps the seats of its home nodes until they confirm that they
+// have stopped extending the leases. A node that is lost never confirms anything. An operator can then free the seats
+// by marking its site as down ("dark" in protobuf names, where a home node is an Anchor).
 
 // IsolatedSite counts the seats that are kept for an isolated site (rule S2).
 type IsolatedSite struct {
@@ -78,15 +71,15 @@ func (t *Tables) FirstLossMs(node string, leaseNowMs int64) (first int64) {
 			continue
 		}
 		until := t.homeNodeStatus(t.PoolByID(l.PoolID), l).UntilMs
-		if first == 0 || until < first {
-			first = until
-		}
+		first = min(cmp.Or(first, until), until)
 	}
 	return first
 }
 
-// confirmationOverdue reports whether a home node should have confirmed the end of a lease by now.
+// confirmationOverdue reports whether a home node should have confirmed the end of a lease by now, as it does within 2
+// seconds unless it is isolated.
 func (t *Tables) confirmationOverdue(node string, leaseNowMs int64) bool {
+	const confirmationTimeoutMs = 2000
 	return t.homeNodeLeaseEndsBetween(node, 0, leaseNowMs-confirmationTimeoutMs)
 }
 
@@ -117,9 +110,9 @@ func (t *Tables) Exposure() (exposure Exposure) {
 		exposure.Sites = append(exposure.Sites, site)
 	}
 	counter := seatCounter{}
-	t.LeaseTable.Rows.Scan(func(_ uint64, l *Lease) bool {
+	for _, l := range t.LeaseTable.Rows.Scan {
 		if l.Borrow || l.Lingering || l.Withdrawn() || l.IsExternal() || l.Standby() != nil {
-			return true
+			continue
 		}
 		n := counter.addLease(t, l).seats()
 		switch {
@@ -132,17 +125,9 @@ func (t *Tables) Exposure() (exposure Exposure) {
 		default:
 			exposure.Safe += n
 		}
-		return true
-	})
+	}
 	return exposure
 }
-
-// A lease's home node (an Anchor in protobuf) keeps extending the lease while a network partition isolates the node's
-// site. So the cluster keeps the seats until the node confirms that it has stopped, even if the lease has been
-// withdrawn from its holder.
-//
-// A node that is lost never confirms anything. An operator can then free the seats by marking its site as down ("dark"
-// in protobuf names).
 
 // MarkSiteDown marks a site as down. It removes the site's nodes from their leases, as if they had confirmed that they
 // no longer extend them (rule S5).
@@ -166,31 +151,20 @@ func (s *State) MarkSiteDown(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refus
 			held := counter.addLease(s.Tables, l)
 			done.Leases++
 			done.Seats += held.seats()
-			s.meterFreedBySiteDown(l, held)
+			if held.Count > 0 && !contracts.IsResourceContract(s.PoolByID(l.PoolID).Contract) { // it has a vendor
+				s.meterSeats(l, held, func(row *Meter, n uint64) { row.FreedSiteDown += n })
+			}
 			if l.keptUntilMs() <= s.Now.LeaseMs() && len(expired) < base.ExpireLimit {
 				expired = append(expired, l.ID)
 			}
 		}
 	}
-	s.expireLeasesOfDownSite(expired)
-	return &fsmpb.Outcome_Dark{Dark: done}, nil
-}
-
-// meterFreedBySiteDown records in the vendor's usage meter that MarkSiteDown has freed a lease's seats. It skips the
-// company's shared resources, such as test rigs, which have no vendor.
-func (s *State) meterFreedBySiteDown(l *Lease, held SeatCount) {
-	if held.Count > 0 && !contracts.IsResourceContract(s.PoolByID(l.PoolID).Contract) {
-		s.meterSeats(l, held, func(row *Meter, n uint64) { row.FreedSiteDown += n })
-	}
-}
-
-// expireLeasesOfDownSite ends the given leases, as long as the command's audit entry has room to record them.
-func (s *State) expireLeasesOfDownSite(ids []uint64) {
-	for _, id := range ids {
-		if l, ok := s.LeaseTable.Get(id); ok && !s.Recorder.NearlyFull() {
+	for _, id := range expired {
+		if l, ok := s.LeaseTable.Get(id); ok && !s.Recorder.NearlyFull() { // the audit entry must have room for it
 			s.ExpireLeaseOrTicket(l.deadline(), new(fsmpb.Expired))
 		}
 	}
+	return &fsmpb.Outcome_Dark{Dark: done}, nil
 }
 
 // HomeNodesToMarkDown returns the home nodes that MarkSiteDown would remove for the name of a site or node. If the
@@ -225,10 +199,7 @@ func (t *Tables) sites(yield func(site string, networks []string) bool) {
 			return false // the groups are sorted by name, so no more sites follow
 		}
 		networks := group.Who().networks
-		if len(networks) == 0 {
-			return true
-		}
-		return yield(site, networks)
+		return len(networks) == 0 || yield(site, networks)
 	})
 }
 
@@ -248,8 +219,7 @@ func (t *Tables) SiteOf(address func() netip.Addr) (found string) {
 	return found
 }
 
-// seatCounter helps to add up the seats of leases without counting a shared seat twice. The leases that share seats
-// are the sessions of one holding. The map counts the sessions seen so far, by holding.
+// seatCounter adds up the seats of leases without counting a shared seat twice. It has the sessions seen, by holding.
 type seatCounter map[string]uint32
 
 // addLease records a lease, and returns the seats that it adds to the total. For example, if a seat allows two
@@ -264,11 +234,8 @@ func (c seatCounter) addLease(t *Tables, l *Lease) SeatCount {
 	if t.sharesBorrow(l) {
 		return SeatCount{} // the borrow keeps the seats
 	}
-	var sessionsPerSeat uint32 // 0 means any number
-	if l.session != nil {
-		sessionsPerSeat = l.session.sessionsPerSeat
-	}
-	seatsAreFull := sessionsPerSeat != 0 && earlierSessions%sessionsPerSeat == 0
+	isLimited := l.session != nil && l.session.sessionsPerSeat != 0
+	seatsAreFull := isLimited && earlierSessions%l.session.sessionsPerSeat == 0
 	if earlierSessions == 0 || seatsAreFull {
 		return t.occupantOf(l).held
 	}

@@ -18,12 +18,12 @@ type Tables struct {
 	PoolTable       store.Table[string, *Pool]
 	FormerPoolTable store.Table[string, *formerPool] // the names of deleted pools
 	GroupTable      store.Table[string, *Group]
-	LeaseTable      store.Table[uint64, *Lease]   // grants of seats
-	HoldingTable    store.Table[string, *Holding] // seats that several leases share
-	EndingTable     store.Table[uint64, *ending]  // why leases have ended
-	TicketTable     store.Table[uint64, *Ticket]  // requests that wait in a queue
-	UsageTable      store.Table[string, *Usage]   // the hourly usage of pools
-	MeterTable      store.Table[string, *Meter]   // the monthly usage of contracts
+	LeaseTable      store.Table[uint64, *Lease]
+	HoldingTable    store.Table[string, *Holding]
+	EndingTable     store.Table[uint64, *ending] // why leases have ended
+	TicketTable     store.Table[uint64, *Ticket]
+	UsageTable      store.Table[string, *Usage] // the hourly usage of pools
+	MeterTable      store.Table[string, *Meter] // the monthly usage of contracts
 	DenialTable     store.Table[string, *Denial]
 	ShortageTable   store.Table[string, *ProductShortage]
 	// SightingTable and PaceTable are keyed by pool id.
@@ -32,97 +32,65 @@ type Tables struct {
 
 	// The remaining fields are derived from the tables above. The first group is about pools.
 
-	// poolsOf lists the pools of each contract, and formerPoolsOf the former pool names of each customer.
-	poolsOf, formerPoolsOf store.Index[store.OwnedName]
-	// PoolUses counts the seats in use, by pool id.
-	PoolUses store.Ordered[uint64, *PoolUse]
-	// Draws counts the seats that are charged to each contract and product, by their NameKey.
-	Draws store.Ordered[string, *LineUse]
+	poolsOf        store.Index[store.OwnedName]    // the pools of each contract
+	formerPoolsOf  store.Index[store.OwnedName]    // the former pool names of each customer
+	byProduct      store.Index[store.OwnedName]    // the pools of each product
+	standbyPools   store.Index[store.OwnedName]    // the pools that want standby seats at each site
+	queues         store.Index[store.OwnedName]    // each contract's pools with waiting tickets
+	EndingPools    store.Ordered[string, struct{}] // the pools that have ended but still have leases or tickets
+	StaleDue       store.Index[base.LeaseDeadline] // monitored pools, by the time at which they become stale
+	PoolUses       store.Ordered[uint64, *PoolUse] // the seats in use, by pool id
+	Draws          store.Ordered[string, *LineUse] // the seats charged to each contract and product, by NameKey
+	usageRows      store.Ordered[string, uint64]   // the number of usage rows of each pool
+	usageAge       store.Index[usageAge]
+	denialAge      store.Index[denialAge]
+	groupPools     store.Index[store.OwnedID]   // the pools that name a group, by that name in lower case
+	groupSpellings store.Index[store.OwnedName] // the names of the stored groups, by groupKey in lower case
+	// clusterGroups counts the cluster's own groups, and customerGroups those of all customers.
+	clusterGroups, customerGroups groupCount
 	// Tallies counts the seats in use under each limit, such as "two seats for each person". It also counts each
 	// holding's leases under a limit, so that the seat which they share is counted only once.
 	Tallies store.Ordered[string, uint64]
-	// LimitCount counts the limits of all pools.
+	// LimitCount counts the limits of all pools. Tallies are kept only while there are any.
 	LimitCount int
-	// queues holds the pools with waiting tickets.
-	queues store.Index[store.OwnedName]
-	// EndingPools holds the pools that have ended but still have leases or tickets.
-	EndingPools store.Ordered[string, struct{}]
-	// StaleDue has the ids of monitored pools, by the time at which they become stale.
-	StaleDue store.Index[base.LeaseDeadline]
-	// usageRows counts the usage rows of each pool.
-	usageRows store.Ordered[string, uint64]
-	// usageAge orders the usage rows by their age.
-	usageAge store.Index[usageAge]
-	// denialAge orders the list of denials by time.
-	denialAge store.Index[denialAge]
-	// groupPools lists the ids of the pools that name a group, by that name in lower case.
-	groupPools store.Index[store.OwnedID]
-	// groupSpellings lists the names of the stored groups by their groupKey in lower case.
-	groupSpellings store.Index[store.OwnedName]
-	// clusterGroups counts the cluster's own groups, and customerGroups those of all customers.
-	clusterGroups, customerGroups groupCount
 
 	// The second group is about leases and tickets.
 
-	// OpenProjects counts the holdings of projects.
-	OpenProjects int
+	// LeaseDue orders leases and tickets by their ends on the lease clock, which stops while there is no leader.
+	// Borrows end by the wall clock, and are in Deadlines instead.
+	LeaseDue         store.Index[base.LeaseDeadline]
+	leasesByPool     store.Index[PoolKey]
+	leaseTerms       store.Index[leaseNameKey] // leases by user or project
+	leasesByHomeNode store.Index[homeNodeKey]
+	LingeringLeases  store.Index[lingerKey]
+	lingerWaits      store.Index[PoolKey]          // the people who have a lingering lease and a ticket in one pool
+	idlers           store.Index[PoolKey]          // leases that are idle for too long, those with a warning first
+	members          store.Index[sessionKey]       // the leases of each holding
+	OpenProjects     int                           // the number of holdings of projects
+	borrows          store.Index[PoolKey]          // the borrows of each pool, by their ends
+	Borrowers        store.Index[PoolKey]          // the borrows of each pool, by user and machine
+	sharedBorrows    store.Ordered[uint64, string] // the key of the holding that shares a borrow, by the borrow's id
+	standby          store.Index[PoolKey]
+	standbyCounts    store.Ordered[string, uint64] // the standby leases that are not abandoned, by standbyKey
+	endingAge        store.Index[base.LeaseDeadline]
+	endingsOf        store.Index[customerEnding] // the endings of each customer, by their time
+	endedBorrows     store.Index[PoolKey]        // the endings of borrows, by borrower
+
+	TicketsByPool  store.Index[PoolKey]
+	ticketUsers    store.Index[ticketKey]     // tickets by user
+	ticketPlaces   store.Index[ticketKey]     // tickets by project or machine
+	choosers       store.Index[store.OwnedID] // the tickets that named no pool, by vendor and product
+	WaitingTickets store.Index[ticketKey]     // the tickets that have no offer yet
+	waiters        store.Index[waiterKey]     // the same, in lanes
+	// WaiterCounts has the lanes of the pools that let small requests overtake, ordered by the seats requested.
+	WaiterCounts store.Index[waiterKey]
 	// A ticket can wait in several pools. ExtraQueueEntries counts the additional entries in WaitingTickets.
 	ExtraQueueEntries int
-	// endingsOf orders the endings of each customer by their time.
-	endingsOf store.Index[customerEnding]
-	// endedBorrows groups the endings of borrows by their borrowers.
-	endedBorrows store.Index[PoolKey]
-	// LeaseDue orders leases and tickets by their ends on the lease clock, which stops while there is no leader.
-	// Borrows (leases for offline use) end by the wall clock, and are in Deadlines instead.
-	LeaseDue     store.Index[base.LeaseDeadline]
-	leasesByPool store.Index[PoolKey]
-	// leaseTerms finds leases by user or project.
-	leaseTerms store.Index[leaseNameKey]
-	// LingeringLeases holds the leases that were checked in, but whose seats are still kept for their users.
-	LingeringLeases store.Index[lingerKey]
-	// lingerWaits has an entry for each person who has a lingering lease and a ticket in the same pool.
-	lingerWaits store.Index[PoolKey]
-	// members holds the leases of each holding.
-	members store.Index[sessionKey]
-	// sharedBorrows has the key of the holding that shares a borrow, by the borrow's id.
-	sharedBorrows store.Ordered[uint64, string]
-	// idlers holds the leases that have been idle for too long. Those whose holders have been warned come first.
-	idlers store.Index[PoolKey]
-	// borrows orders the borrows of each pool by their ends, and Borrowers groups them by user and machine.
-	borrows, Borrowers store.Index[PoolKey]
-	// leasesByHomeNode holds the leases that each node may extend during a network partition.
-	leasesByHomeNode store.Index[homeNodeKey]
-	// standby holds the standby leases, which nodes take in advance to grant them during a network partition.
-	standby store.Index[PoolKey]
-	// standbyCounts counts the standby leases that are not abandoned, by standbyKey.
-	standbyCounts store.Ordered[string, uint64]
-	// standbyPools lists the pools that want standby seats at each site.
-	standbyPools store.Index[store.OwnedName]
-	// endingAge orders the endings by their time.
-	endingAge store.Index[base.LeaseDeadline]
-	// ticketPlaces finds tickets by project or machine.
-	ticketPlaces store.Index[ticketKey]
-	// TicketsByPool holds all tickets.
-	TicketsByPool store.Index[PoolKey]
-	// WaitingTickets holds the tickets that have no offer of seats yet.
-	WaitingTickets store.Index[ticketKey]
-	// ticketUsers finds tickets by user.
-	ticketUsers store.Index[ticketKey]
-	// waiters groups the waiting tickets that compete for the same seats.
-	waiters store.Index[waiterKey]
-	// WaiterCounts is like waiters, but orders each group by the number of seats requested. It covers the pools that
-	// let small requests overtake large ones.
-	WaiterCounts store.Index[waiterKey]
-	// choosers lists the tickets that named no pool, by vendor and product.
-	choosers store.Index[store.OwnedID]
-	// byProduct lists each product's pools.
-	byProduct store.Index[store.OwnedName]
-	// TakenSeatNumbers holds the numbers of the shared resources, such as test rigs, that leases and offers have.
+	// TakenSeatNumbers holds the numbers of the shared resources that leases and offers have.
 	TakenSeatNumbers store.Index[resourceKey]
 	// SeatNumberGaps holds each free number that follows a taken one, to find the lowest free number quickly.
 	SeatNumberGaps store.Index[resourceKey]
-	// TokenLeases and tokenTickets count the leases and tickets of each API token with limits, by
-	// token id. They include lingering leases and offers.
+	// TokenLeases and tokenTickets count what each API token with limits has, including lingering leases and offers.
 	TokenLeases, tokenTickets store.Ordered[uint64, uint64]
 }
 
@@ -199,8 +167,7 @@ type State struct {
 	*base.Current
 	// marks records what the current command has changed, so that the affected queues are served at its end.
 	marks
-	// FollowMarks lists the current command's changes that matter to pools whose size and products follow their
-	// contracts. It is empty between commands.
+	// FollowMarks is empty between commands.
 	FollowMarks []FollowMark
 	// Recorder collects what the current command does to seats. It is not replicated.
 	Recorder ChangeRecorder
@@ -238,7 +205,6 @@ func (s *State) LoadPool(r *fsmpb.PoolRecord) error {
 	if _, ok := s.ContractTable.Get(p.GetContract()); !ok {
 		return store.Damaged(fmt.Errorf("pool %q of an unknown contract %q", p.GetName(), p.GetContract()))
 	}
-	// A pool with several contracts needs a stock, which divides its size among them.
 	for _, key := range p.MoreContracts {
 		if _, ok := s.ContractTable.Get(key); !ok || p.Stock == nil {
 			return store.Damaged(fmt.Errorf("pool %q of an unknown contract %q, or without a stock", p.Name, key))
@@ -253,7 +219,7 @@ func (s *State) LoadPool(r *fsmpb.PoolRecord) error {
 		return store.Damaged(fmt.Errorf("pool %s has the number %d, which is 0 or already in use", p.Name, p.ID))
 	}
 	s.SetPool(p)
-	s.indexPool(p)
+	s.indexPool(store.Add, p)
 	return nil
 }
 
@@ -293,8 +259,7 @@ func (t *Tables) CountLease(p *Pool, l *Lease) {
 	}
 }
 
-// LoadHolding adds a holding from a snapshot. A holding has the seats that the leases of one project, person or host
-// share. All three kinds are stored as a ProjectRecord. Its pool must be loaded already.
+// LoadHolding adds a holding of any kind from a snapshot. Its pool must be loaded already.
 func (s *State) LoadHolding(r *fsmpb.ProjectRecord) error {
 	p, err := s.PoolOfRecord("project", r.Project, r.Pool)
 	if err != nil {
@@ -330,8 +295,7 @@ func (s *State) LoadTicket(r *fsmpb.TicketRecord) error {
 	return nil
 }
 
-// LoadPace adds from a snapshot how fast a pool's queue moves, from which waits are estimated. The pool must be loaded
-// already.
+// LoadPace adds the speed of a queue from a snapshot. Its pool must be loaded already.
 func (s *State) LoadPace(r *fsmpb.PaceRecord) error {
 	if _, ok := s.PoolUses.Get(r.Pool); !ok {
 		return store.Damaged(fmt.Errorf("the pace of an unknown pool %d", r.Pool))

@@ -17,7 +17,7 @@ import (
 )
 
 // A contract's terms say which sessions may share a seat, and how soon an idle seat may be reclaimed. A pool has
-// settings for both, which may be stricter than the terms, but not more generous. This file checks and combines them.
+// settings for both, which may be stricter than the terms, but not more generous.
 
 // The shortest and the longest time after which a pool takes an idle seat back, in seconds.
 const (
@@ -31,9 +31,8 @@ const eachSession = "session"
 
 // sharing says which sessions share a seat (rule H1). The zero value gives each its own.
 type sharing struct {
-	kind signed.SeatKind
-	// sessionsPerSeat is 0 for any number.
-	sessionsPerSeat uint32
+	kind            signed.SeatKind
+	sessionsPerSeat uint32 // 0 for any number
 }
 
 // stricter returns the sharing that both x and y allow.
@@ -46,14 +45,9 @@ func (x sharing) stricter(y sharing) sharing {
 		// Sharing by person and sharing by machine both allow one person on one machine to share a seat.
 		kind = signed.SeatPersonMachine
 	}
-	const unlimited = 0
-	switch {
-	case x.sessionsPerSeat == unlimited:
-		return sharing{kind, y.sessionsPerSeat}
-	case y.sessionsPerSeat == unlimited:
-		return sharing{kind, x.sessionsPerSeat}
-	}
-	return sharing{kind, min(x.sessionsPerSeat, y.sessionsPerSeat)}
+	// 0 is unlimited, so each limit stands in for the other.
+	sessions := min(cmp.Or(x.sessionsPerSeat, y.sessionsPerSeat), cmp.Or(y.sessionsPerSeat, x.sessionsPerSeat))
+	return sharing{kind, sessions}
 }
 
 func (x sharing) String() string {
@@ -122,7 +116,7 @@ func (t *Tables) termsRefusal(old, next *Pool) *fsmpb.Refusal {
 	for _, product := range next.Products {
 		terms := t.terms(next, product.Name)
 		idle := next.configuredIdle(product.Name)
-		oldProduct := new(fsmpb.PoolProduct)
+		var oldProduct *fsmpb.PoolProduct
 		var oldIdle uint32
 		if old != nil {
 			oldProduct = old.Product(product.Name)
@@ -135,13 +129,10 @@ func (t *Tables) termsRefusal(old, next *Pool) *fsmpb.Refusal {
 		configured := configuredSharing(terms, product)
 		allowed := sharing{terms.Seat, terms.Sessions}
 		sharingChanged := product.Seat != oldProduct.GetSeat() || product.Sessions != oldProduct.GetSessions()
-		tooGenerous := allowed.stricter(configured) != configured
-		if sharingChanged && tooGenerous {
+		if sharingChanged && allowed.stricter(configured) != configured {
 			return refusal("seat and sessions", configured.String(), allowed.String())
 		}
-		minimum := terms.IdleMinutes * 60
-		tooShort := idle != 0 && idle < minimum
-		if idle != oldIdle && tooShort {
+		if minimum := terms.IdleMinutes * 60; idle != oldIdle && idle != 0 && idle < minimum {
 			asked := fmt.Sprintf("an idle time of %d s", idle)
 			return refusal("idle_after", asked, fmt.Sprintf("no less than %d s", minimum))
 		}
@@ -149,7 +140,6 @@ func (t *Tables) termsRefusal(old, next *Pool) *fsmpb.Refusal {
 	return nil
 }
 
-// checkSeatTerms validates what a pool says about shared and idle seats.
 func checkSeatTerms(p *fsmpb.Pool) error {
 	if err := checkIdleSetting("idle_after", p.IdleAfter); err != nil {
 		return err
@@ -165,13 +155,12 @@ func checkSeatTerms(p *fsmpb.Pool) error {
 		"idle_always: it requires idle_after, the time that a seat may be idle")
 }
 
-// checkProductSeatTerms is checkSeatTerms for the settings of one product.
 func checkProductSeatTerms(product *fsmpb.PoolProduct) error {
 	field := "products." + product.GetName()
-	if err := checkIdleSetting(field+".idle_after", product.GetIdleAfter()); err != nil {
-		return err
-	}
-	if err := plain.CheckRange(field+".sessions", uint64(product.GetSessions()), 0, signed.MaxSessions); err != nil {
+	if err := cmp.Or(
+		checkIdleSetting(field+".idle_after", product.GetIdleAfter()),
+		plain.CheckRange(field+".sessions", uint64(product.GetSessions()), 0, signed.MaxSessions),
+	); err != nil {
 		return err
 	}
 	switch signed.SeatKind(product.GetSeat()) {
@@ -200,8 +189,7 @@ func (t *Tables) Grant(l *fsmpb.LeaseRecord) *signed.Grant {
 	grant := new(signed.Grant)
 	for i, c := range t.findContractsOfCharge(l.GetPool(), l.GetCharge()) {
 		until, limited := c.Doc.Updates[l.Product]
-		earliestSoFar := grant.UpdatesUntil == nil || until.Before(*grant.UpdatesUntil)
-		if limited && earliestSoFar {
+		if limited && (grant.UpdatesUntil == nil || until.Before(*grant.UpdatesUntil)) {
 			grant.UpdatesUntil = &until
 		}
 		values := c.Doc.Terms[l.Product].Values
@@ -219,7 +207,7 @@ func (t *Tables) Grant(l *fsmpb.LeaseRecord) *signed.Grant {
 // returns nil if the pool or a contract no longer exists. As in Grant, SHA256 stays empty.
 func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
 	pool := l.GetPool()
-	charge := l.GetCharge() // says which contracts the seats come from
+	charge := l.GetCharge()
 	if stored, ok := t.LeaseTable.Get(l.GetId()); ok && pool == "" {
 		// The outcome of a renewal omits the pool and the contracts, so take them from the stored lease.
 		pool = stored.Pool
@@ -251,6 +239,5 @@ func (t *Tables) moveChangesCustomValues(p *Pool, to *contracts.Contract) bool {
 		product := counts.Product
 		return counts.Used > 0 && !maps.Equal(from.Doc.Terms[product].Values, to.Doc.Terms[product].Values)
 	}
-	// A cluster that still applies older rules ignores changed values.
 	return t.HasRule(rules.SeatsMoveAsRequests) && slices.ContainsFunc(t.UseOf(p).Products, differs)
 }

@@ -14,8 +14,9 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// An API token can be limited to a number of leases and tickets (places in a queue). To enforce that, each lease and
-// ticket records the token that created it.
+// An API token can be limited to a number of leases and tickets, each of which records the token that created it, and
+// to a list of pools. Each entry of that list is a pool's name, the wildcard "*" for all pools, or a wildcard such as
+// "acme:*" for all pools of one vendor. The cluster's first vendor has an empty id.
 
 // ClearAPITokens removes the API token ids from all leases and tickets. After restoring another
 // cluster's backup, those ids would name the wrong tokens.
@@ -38,28 +39,27 @@ func (s *State) ClearAPITokens() {
 	}
 }
 
-// HeldByToken returns the number of leases and tickets that an API token holds. licet counts them only for tokens with
-// limits.
+// HeldByToken returns the number of leases and tickets that an API token with limits holds.
 func (t *Tables) HeldByToken(token uint64) (leases, tickets uint64) {
 	leases, _ = t.TokenLeases.Get(token)
 	tickets, _ = t.tokenTickets.Get(token)
 	return leases, tickets
 }
 
-// An API token can be limited to a list of pools. Each entry of that list is a pool's name, the wildcard "*" for all
-// pools, or a wildcard such as "acme:*" for all pools of one vendor.
-//
-// The first vendor is the one with whose keys the cluster was created. Its id is empty.
-
 // ScopeCoversPool reports whether a client token's scope covers a pool. A scope with a customer covers only that
-// customer's pools (rule M4).
+// customer's pools (rule M4). Otherwise "*" covers even a misspelt name, so that the caller is told that the pool
+// doesn't exist, rather than that access is denied.
 func (t *Tables) ScopeCoversPool(scope roles.Scope, name string) bool {
 	if scope.Customer != "" {
 		if p, ok := t.PoolTable.Get(name); !ok || t.CustomerOf(p.Contract) != scope.Customer {
 			return false
 		}
 	}
-	return t.coversPoolName(scope.Pools, name)
+	if slices.Contains(scope.Pools, name) || slices.Contains(scope.Pools, roles.AllPools) {
+		return true
+	}
+	p, exists := t.PoolTable.Get(name)
+	return exists && t.coversPool(scope.Pools, p.Pool)
 }
 
 // coversPool reports whether a client token's list of pools has a pool's name, or a wildcard that matches it.
@@ -77,28 +77,13 @@ func (t *Tables) coversPool(pools []string, p *fsmpb.Pool) bool {
 	})
 }
 
-// coversPoolName is like coversPool, but takes the name of a pool that need not exist. The wildcard "*" covers even a
-// misspelt name, so that the caller is told that the pool doesn't exist, rather than that access is denied.
-func (t *Tables) coversPoolName(pools []string, name string) bool {
-	if slices.Contains(pools, name) || slices.Contains(pools, roles.AllPools) {
-		return true
-	}
-	p, exists := t.PoolTable.Get(name)
-	return exists && t.coversPool(pools, p.Pool)
-}
-
 // ExpandTokenPools expands the wildcards in a token's list of pools. It returns at most MaxTokenPools names.
 func (t *Tables) ExpandTokenPools(pools []string) []string {
 	if !roles.HasWildcard(pools) {
 		return pools
 	}
 	coveredNames := func(yield func(string) bool) {
-		t.ascendPools("", func(p *Pool) bool {
-			if !t.coversPool(pools, p.Pool) {
-				return true // skip the pool, and continue
-			}
-			return yield(p.Name)
-		})
+		t.ascendPools("", func(p *Pool) bool { return !t.coversPool(pools, p.Pool) || yield(p.Name) })
 	}
 	return lists.UpTo(roles.MaxTokenPools, coveredNames)
 }
@@ -117,44 +102,30 @@ func (t *Tables) HasClientToken(p *fsmpb.Pool) bool {
 func (t *Tables) ResolveTokenPools(pools []string) ([]string, *fsmpb.Refusal) {
 	pools = slices.Clone(pools)
 	for i, entry := range pools {
-		resolved, refusal := t.resolveTokenPoolEntry(entry)
+		if !roles.IsWildcard(entry) && t.PoolDefinition(entry) == nil {
+			return nil, refusals.New(refusals.PoolNotFound, "pool", entry)
+		}
+		name, isVendorWildcard := strings.CutSuffix(entry, roles.AllOfVendor)
+		if !isVendorWildcard || name == contracts.OwnVendor {
+			continue
+		}
+		vendor, refusal := t.ActiveVendor(name)
 		if refusal != nil {
 			return nil, refusal
 		}
-		pools[i] = resolved
+		if vendor.ID == "" {
+			// The first vendor can be renamed, and another vendor can then take its name. So store "first:*" instead.
+			pools[i] = contracts.FirstVendor + roles.AllOfVendor
+		}
 	}
 	slices.Sort(pools)
 	return slices.Compact(pools), nil
 }
 
-// resolveTokenPoolEntry checks one entry of a token's list of pools, and returns the form in which it is stored.
-func (t *Tables) resolveTokenPoolEntry(entry string) (string, *fsmpb.Refusal) {
-	if !roles.IsWildcard(entry) {
-		if _, exists := t.PoolTable.Get(entry); !exists {
-			return "", refusals.New(refusals.PoolNotFound, "pool", entry)
-		}
-		return entry, nil
-	}
-	name, isVendorWildcard := strings.CutSuffix(entry, roles.AllOfVendor)
-	if !isVendorWildcard || name == contracts.OwnVendor {
-		return entry, nil // the wildcards for all pools and for the company's shared resources are always valid
-	}
-	vendor, refusal := t.ActiveVendor(name)
-	if refusal != nil {
-		return "", refusal
-	}
-	if isFirstVendor := vendor.ID == ""; isFirstVendor {
-		// The first vendor can be renamed, and another vendor can then take its name. So store "first:*" instead.
-		return contracts.FirstVendor + roles.AllOfVendor, nil
-	}
-	return entry, nil
-}
-
 // TokenPoolsForDisplay returns a token's list of pools for display. It replaces "first:*" with a wildcard that has the
 // first vendor's present name, unless that would be longer than a name may be.
 func (t *Tables) TokenPoolsForDisplay(pools []string) []string {
-	const firstVendorID = ""
-	shown := t.VendorName(firstVendorID) + roles.AllOfVendor
+	shown := t.VendorName("") + roles.AllOfVendor
 	i := slices.Index(pools, contracts.FirstVendor+roles.AllOfVendor)
 	if i < 0 || len(shown) > signed.MaxName {
 		return pools

@@ -69,7 +69,7 @@ var mutations = []mutation{
 	}},
 	// The state machine.
 	{name: "a pool change looks at no more tickets than may wait", edits: []edit{
-		{"fsm/seats/pool.go", "\tlimit := math.MaxInt\n", "\tlimit := min(math.MaxInt, MaxQueue)\n"},
+		{"fsm/seats/pool_earlier.go", "\treturn math.MaxInt\n", "\treturn min(math.MaxInt, MaxQueue)\n"},
 	}, test: "./fsm TestSmallBounds"},
 	{name: "the state depends on when it is stepped", edits: []edit{
 		{"fsm/base/clock.go", "PauseMs: c.PauseMs + pause}", "PauseMs: c.PauseMs + pause*(time.Now().UnixNano()%2)}"},
