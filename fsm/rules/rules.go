@@ -353,3 +353,7 @@ const SessionsShareBorrows Change = Revision8
 // RestoresKeepLeases keeps the present leases, tickets and lease clock when a cluster restores its own backup. The
 // holders of leases that a restore or a recovery can't keep check out again (K14, S5).
 const RestoresKeepLeases Change = Revision8
+
+// ReturnsCoverExtendedBorrows applies when a borrow that a restore or a recovery has lost is returned. The borrow that
+// it extended ends too, and so do the machine's earlier tokens (K15).
+const ReturnsCoverExtendedBorrows Change = Revision8

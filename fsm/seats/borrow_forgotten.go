@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -245,14 +246,16 @@ func (r *Request) canKeepResources() bool {
 //	EndingTable    by lease id, which matches only the token of 9
 //	endedBorrows   by borrower, a hash of pool, product, user and machine, which also matches the token of 7
 //
-// If several users (logins) of a machine share one borrow, the hash has anyLogin in place of the user.
+// If several users (logins) of a machine share one borrow, the hash has anyLogin in place of the user. A forgotten
+// borrow is returned without its fingerprint, so its hash has only the machine's name (asInToken).
 
 // endIsRecorded reports whether the state has an ending for a borrow, or for a later one that has extended it.
 func (t *Tables) endIsRecorded(l *Lease) bool {
 	_, hasOwnEnding := t.EndingTable.Get(l.ID)
-	endedForUser := t.borrowerHasEndingSince(l, l.User)
-	endedForAllLogins := t.borrowerHasEndingSince(l, anyLogin)
-	return hasOwnEnding || endedForUser || endedForAllLogins
+	endedOn := func(l *Lease) bool {
+		return t.borrowerHasEndingSince(l, l.User) || t.borrowerHasEndingSince(l, anyLogin)
+	}
+	return hasOwnEnding || endedOn(l) || l.machineKey() != "" && endedOn(l.asInToken())
 }
 
 // tokenHasEnding is endIsRecorded for a token whose lease is not stored.
@@ -294,20 +297,74 @@ func (l *Lease) borrowerHash() uint64 {
 	}
 }
 
-// returnForgotten records the return of a forgotten borrow. The return frees no seat, so it doesn't count towards the
-// contract's limit on early returns.
+// asInToken returns what a token without its lock says about a borrow that has a fingerprint: the client's name, and
+// whether it is locked.
+func (l *Lease) asInToken() *Lease {
+	return &Lease{
+		ID: l.ID, Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Borrow: true,
+		Details: &LeaseDetails{fingerprint: "unknown", locked: l.Details.locked},
+	}
+}
+
+// returnForgotten records the return of a forgotten borrow. If the backup has the borrow that it extended, that one
+// ends. Otherwise the return frees no seat, and so doesn't count towards the contract's limit on early returns.
 func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refusal) {
 	if s.Now.WallMs >= token.Expiry.UnixMilli() {
 		return alreadyEndedResult(token.Lease), nil
 	}
 	r := &Request{Tables: s.Tables, Ask: s.checkoutForToken(token, nil)}
-	// resolvePool returns a refusal, so nil means that it has found the pool and set r.contract. If the pool is lost
-	// too, there is no contract to forbid the return.
+	// If the pool is lost too, there is no contract to forbid the return.
 	if r.resolvePool() == nil && r.contract.ReturnPolicy(token.Product) == contracts.ReturnsNever {
 		return nil, refusals.New(refusals.BorrowNotReturnable, "lease", token.Lease,
 			"until", token.Expiry.Format(time.RFC3339), "contract", r.contract.Key(), "product", token.Product)
 	}
-	// This lease names no machine, so its ending is found only by id, and doesn't cover the machine's earlier tokens.
-	s.rememberEnding(&Lease{ID: token.Lease, Pool: token.Pool, Borrow: true}, CauseReturned, "")
-	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: token.Lease}}, nil
+	lost := &Lease{ID: token.Lease, Pool: token.Pool, Borrow: true} // it names no machine, and so covers no other token
+	if s.HasRule(rules.ReturnsCoverExtendedBorrows) {
+		lost = s.leaseInToken(*token)
+	}
+	ended := &fsmpb.LeaseEnded{Lease: token.Lease}
+	if earlier := s.borrowExtendedBy(lost); earlier != nil {
+		if refusal := s.returnRefusal(earlier); refusal != nil {
+			return nil, refusal
+		}
+		ended = &fsmpb.LeaseEnded{Lease: earlier.ID, Kept: s.holdingOn(earlier) != nil}
+		s.rememberEnding(earlier, CauseReturned, "")
+		s.EndAndWake(earlier, CauseReturned)
+	}
+	s.rememberEnding(lost, CauseReturned, "")
+	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: ended}, nil
+}
+
+// leaseInToken returns the lease that a token describes. Its user is anyLogin if the machine's logins share it.
+func (t *Tables) leaseInToken(token signed.Borrow) *Lease {
+	token.Attach(nil)
+	locked := !token.AttachLock(nil)
+	l := (&Lease{
+		ID: token.Lease, Pool: token.Pool, Product: token.Product, User: token.User, Client: token.Client,
+		Details: &LeaseDetails{locked: locked},
+	}).asInToken()
+	l.EndsMs = token.Expiry.UnixMilli()
+	if locked && t.LoginsShare(token.Pool, token.Product) {
+		l.User = anyLogin
+	}
+	return l
+}
+
+// borrowExtendedBy returns the stored borrow that a lost one has extended, or nil. A token has no fingerprint, so if
+// several machines of its name qualify, they all keep their seats.
+func (t *Tables) borrowExtendedBy(lost *Lease) *Lease {
+	p := t.PoolDefinition(lost.Pool)
+	if p == nil || lost.machineKey() == "" {
+		return nil
+	}
+	found := lists.UpTo(2, lists.Where(t.borrowsAfter(p, t.Now.WallMs), func(l *Lease) bool {
+		sameUser := lost.User == anyLogin || t.personIn(p, l.User) == t.personIn(p, lost.User)
+		// An extension never ends sooner. Tokens have whole seconds.
+		return l.ID < lost.ID && l.EndsMs/1000 <= lost.EndsMs/1000 && l.Product == lost.Product && sameUser &&
+			l.machineKey() != "" && l.asInToken().machineKey() == lost.machineKey()
+	}))
+	if len(found) != 1 {
+		return nil
+	}
+	return found[0]
 }

@@ -13,9 +13,11 @@ import (
 )
 
 // openLab returns a cluster with three seats that are counted per machine.
-func openLab(t *testing.T) *Replica {
+func openLab(t *testing.T) *Replica { return openLabUnder(t, rules.Newest) }
+
+func openLabUnder(t *testing.T, revision uint32) *Replica {
 	r := NewReplica(t)
-	r.SetRules(rules.Newest)
+	r.SetRules(revision)
 	doc := SeatContract("acme", map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 3}})
 	doc.Terms = map[string]signed.Terms{"cad": {Seat: signed.SeatMachine}}
 	r.Must(ContractBody(MustSign(t, doc, VendorKey)))
@@ -28,9 +30,14 @@ func openLab(t *testing.T) *Replica {
 // activateLab borrows on the lab's computer. It returns the lease, and the command that presents its token.
 func activateLab(r *Replica, user string) (*fsmpb.LeaseRecord, *fsmpb.Body) {
 	r.T.Helper()
+	return activateOn(r, user, "pc", "pc")
+}
+
+func activateOn(r *Replica, user, host, machineID string) (*fsmpb.LeaseRecord, *fsmpb.Body) {
+	r.T.Helper()
 	status := r.Must(CheckoutBody(&fsmpb.Checkout{
-		Pool: "lab", Product: "cad", User: user, Client: "pc", Holder: Holder(1), BorrowDays: 3,
-		Fingerprint: signed.Sum([]byte("pc")),
+		Pool: "lab", Product: "cad", User: user, Client: host, Holder: Holder(1), BorrowDays: 3,
+		Fingerprint: signed.Sum([]byte(machineID)),
 	})).GetLease()
 	b, lock := seats.BorrowToken(ClusterID, status), r.State.View().BorrowLock(status.Lease)
 	b.RequireLock()
@@ -73,6 +80,47 @@ func TestForgottenBorrowCountsOnce(t *testing.T) {
 	r.Revoke(was.Id, "")
 	wants(bob, "ended", 0)
 	wants(ann, "ended", 0)
+}
+
+// K15: the newest token returns the machine's seat, although a recovery has lost its lease.
+func TestReturnOfForgottenExtension(t *testing.T) {
+	type machine struct{ host, id string }
+	for name, x := range map[string]struct {
+		revision uint32
+		backedUp []machine
+		left     int
+		earlier  string // the state of the token that the returned one has extended
+	}{
+		"extended":        {rules.Newest, []machine{{"pc", "pc"}, {"other", "other"}}, 1, "ended"},
+		"borrowed since":  {rules.Newest, []machine{{"other", "other"}}, 1, "ended"},
+		"two of one name": {rules.Newest, []machine{{"pc", "pc"}, {"pc", "twin"}}, 2, "ended"},
+		"earlier rules":   {rules.Revision7, []machine{{"pc", "pc"}}, 1, ""}, // it is counted again
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := openLabUnder(t, x.revision)
+			for _, m := range x.backedUp {
+				activateOn(r, "ann", m.host, m.id)
+			}
+			survivor := SnapshotBytes(t, r.State.View())
+			_, earlier := activateLab(r, "ann")
+			_, newest := activateLab(r, "bob")
+			r.Now = r.Now.Add(time.Hour)
+			r.State = MustRestore(t, survivor)
+			r.State.PrepareRecovery(r.Now.UnixMilli())
+
+			giveBack := &fsmpb.ReturnBorrow{Token: newest.GetConfirmBorrow().Token}
+			for range 2 { // a repeated return frees nothing more
+				r.Must(&fsmpb.Body{Kind: &fsmpb.Body_ReturnBorrow{ReturnBorrow: giveBack}})
+				if got := r.State.LeaseTable.Len(); got != x.left {
+					t.Errorf("%d leases are left, want %d", got, x.left)
+				}
+			}
+			if got := r.Must(earlier).GetBorrow().GetState(); got != x.earlier {
+				t.Errorf("the earlier token is %q, want %q", got, x.earlier)
+			}
+			CheckState(t, r.State)
+		})
+	}
 }
 
 // An erased user leaves no name in the seat of their machine, which the other logins keep.
