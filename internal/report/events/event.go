@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/licet/licet/fsm"
@@ -17,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Event is something that happened in a pool, such as a checkout, a denial or a new definition. Its Kind decides
@@ -105,13 +105,15 @@ func (e *Event) PauseSince(last time.Time) time.Duration {
 }
 
 // LowerUser converts the ASCII letters of a user name to lower case, as the state machine does.
-func LowerUser(user string) string {
-	return strings.Map(func(r rune) rune {
-		if 'A' <= r && r <= 'Z' {
-			return r + 'a' - 'A'
-		}
-		return r
-	}, user)
+func LowerUser(user string) string { return names.LowerASCII(user) }
+
+// Person is whom reports count as one: a user on a host. Many people may share a login, such as "student" in a
+// classroom, and many logins may share a terminal server.
+type Person struct{ User, Host string }
+
+// PersonOf returns who made a request.
+func PersonOf(checkout *fsmpb.Checkout) Person {
+	return Person{LowerUser(checkout.User), cmp.Or(checkout.Machine, names.LowerASCII(checkout.Client))}
 }
 
 // EssentialFields copies the fields of a checkout that a replay needs. Most of a user's checkouts are then identical,

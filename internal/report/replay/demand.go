@@ -388,10 +388,8 @@ func asInSnapshot(event *events.Event) *fsmpb.Checkout {
 // requesterKeyOf returns who made an event's request.
 func (d *Demand) requesterKeyOf(event *events.Event) requesterKey {
 	key := requesterKey{event.Product, event.User, event.Checkout.Project, event.Checkout.Seat, event.Checkout.Job}
-	if key.job == "" && !d.OnlyDenied {
-		// Not all jobs have names, so tell them apart by host. Otherwise a replay would mistake a compute farm's jobs
-		// for one user's retries, and lose demand. For a count of denials, Ann is the same requester on any host.
-		key.job = event.Host
+	if key.job == "" {
+		key.job = events.PersonOf(event.Checkout).Host // a classroom's PCs and a farm's hosts are not retries
 	}
 	return key
 }

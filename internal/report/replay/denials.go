@@ -45,9 +45,9 @@ type DenialCount struct {
 	// Jobs counts the requests of batch jobs, which are meant to wait.
 	Jobs uint64 `json:"jobs"`
 
-	// Users is the number of names in seenUsers.
-	Users     int `json:"users"`
-	seenUsers map[string]struct{}
+	// Users counts the people, so a login counts once for each of its hosts.
+	Users  int `json:"users"`
+	people map[events.Person]bool
 }
 
 // DenialCounter counts the requests that got no seat at once, by group and reason, and whether they were served
@@ -112,7 +112,7 @@ func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *
 		setting:    events.SettingByDenial[attempt.denialCode],
 		isShortage: events.IsShortage(attempt.denialCode),
 	}
-	user := events.LowerUser(attempt.checkout.User)
+	person := events.PersonOf(attempt.checkout)
 	if attempt.wasQueued {
 		key.reason = Queueing
 	}
@@ -122,7 +122,7 @@ func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *
 			Pool:    demand.Pool,
 			Product: attempt.checkout.Product,
 			Site:    request.site,
-			User:    user,
+			User:    person.User,
 		})
 	}
 	if c.counts == nil {
@@ -135,14 +135,14 @@ func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *
 			Reason:     key.reason,
 			IsShortage: key.isShortage,
 			Setting:    key.setting,
-			seenUsers:  map[string]struct{}{},
+			people:     map[events.Person]bool{},
 		}
 		c.counts[key] = count
 	}
-	count.seenUsers[user] = struct{}{}
+	count.people[person] = true
 	// The audit trail compacts identical denials into one entry, which has the number of repeats.
 	count.Attempts += 1 + uint64(max(attempt.repeats, 0))
-	count.Users = len(count.seenUsers)
+	count.Users = len(count.people)
 	return count
 }
 

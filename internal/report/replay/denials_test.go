@@ -92,3 +92,20 @@ func TestTrueDenials(t *testing.T) {
 		t.Errorf("before the time of the report: %+v", counts[0])
 	}
 }
+
+// Eight PCs with one login are eight people, however a PC spells its name.
+func TestASharedLoginIsSeveralPeople(t *testing.T) {
+	t.Parallel()
+	d := &replay.Demand{Span: core.Span{Pool: "design"}, AllowedWait: time.Minute, OnlyDenied: true}
+	c, _ := reporttest.NewOffice(t, 1, d.Add)
+	c.Request("teacher", "cad")
+	for _, host := range []string{"a", "b", "c", "d", "e", "f", "g", "h", "A", "b"} {
+		request := reporttest.Checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: "student"})
+		request.GetCheckout().Client = "lab-" + host
+		c.Do(request)
+	}
+	got := countDenials(t, d, c.Now.Add(time.Hour))[0]
+	if got.Attempts != 10 || got.TrueDenials != 8 || got.Users != 8 {
+		t.Errorf("got %+v, want 10 attempts, and 8 true denials of 8 people", got)
+	}
+}
