@@ -1471,16 +1471,16 @@ paths:
           schema: {$ref: "#/components/schemas/Time"}
         - name: by
           in: query
-          description: "How to group the results. For `usage`: day, hour or all. For `denials`: reason, user, pool, product, site, hour or day. For `seat-hours`: site, group, user or cost-centre."
+          description: "How to group the results. For `usage`: day, hour, month or all. For `denials`: reason, user, pool, product, site, hour or day. For `seat-hours`: site, group, user, cost-centre or reservation."
           schema:
             type: string
-            enum: [day, hour, all, reason, user, pool, product, site, group, cost-centre]
+            enum: [day, hour, month, all, reason, user, pool, product, site, group, cost-centre, reservation]
         - name: per
           in: query
-          description: What `usage` reports separately; `total` adds up all pools. `forecast` accepts only `pool` or `product`.
+          description: What `usage` reports separately. `product` covers all of a product's pools, and `pool-product` each of them. `forecast` accepts only `pool` or `product`, and always reports on single pools.
           schema:
             type: string
-            enum: [pool, product, site, total]
+            enum: [pool, product, pool-product, site, total]
         - name: within
           in: query
           description: The time in seconds within which a request must get a seat to count as served. Defaults to 600.

@@ -144,7 +144,7 @@ func TestReportsAreTheUsageOfTheState(t *testing.T) {
 func (c *Cluster) compareUsage(n *Node, source string) {
 	c.t.Helper()
 	compared, denials := 0, uint64(0)
-	for _, per := range []string{"pool", "product"} {
+	for _, per := range []string{"pool", "pool-product"} {
 		args := []string{"report", "usage", "--by=hour", "--per=" + per, "-o", "json"}
 		if source != "" {
 			args = append(args, source)

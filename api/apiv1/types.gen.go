@@ -1024,16 +1024,18 @@ func (e ListCustomersParamsOnly) Valid() bool {
 
 // Defines values for GetReportParamsBy.
 const (
-	GetReportParamsByAll        GetReportParamsBy = "all"
-	GetReportParamsByCostCentre GetReportParamsBy = "cost-centre"
-	GetReportParamsByDay        GetReportParamsBy = "day"
-	GetReportParamsByGroup      GetReportParamsBy = "group"
-	GetReportParamsByHour       GetReportParamsBy = "hour"
-	GetReportParamsByPool       GetReportParamsBy = "pool"
-	GetReportParamsByProduct    GetReportParamsBy = "product"
-	GetReportParamsByReason     GetReportParamsBy = "reason"
-	GetReportParamsBySite       GetReportParamsBy = "site"
-	GetReportParamsByUser       GetReportParamsBy = "user"
+	GetReportParamsByAll         GetReportParamsBy = "all"
+	GetReportParamsByCostCentre  GetReportParamsBy = "cost-centre"
+	GetReportParamsByDay         GetReportParamsBy = "day"
+	GetReportParamsByGroup       GetReportParamsBy = "group"
+	GetReportParamsByHour        GetReportParamsBy = "hour"
+	GetReportParamsByMonth       GetReportParamsBy = "month"
+	GetReportParamsByPool        GetReportParamsBy = "pool"
+	GetReportParamsByProduct     GetReportParamsBy = "product"
+	GetReportParamsByReason      GetReportParamsBy = "reason"
+	GetReportParamsByReservation GetReportParamsBy = "reservation"
+	GetReportParamsBySite        GetReportParamsBy = "site"
+	GetReportParamsByUser        GetReportParamsBy = "user"
 )
 
 // Valid indicates whether the value is a known member of the GetReportParamsBy enum.
@@ -1049,11 +1051,15 @@ func (e GetReportParamsBy) Valid() bool {
 		return true
 	case GetReportParamsByHour:
 		return true
+	case GetReportParamsByMonth:
+		return true
 	case GetReportParamsByPool:
 		return true
 	case GetReportParamsByProduct:
 		return true
 	case GetReportParamsByReason:
+		return true
+	case GetReportParamsByReservation:
 		return true
 	case GetReportParamsBySite:
 		return true
@@ -1066,16 +1072,19 @@ func (e GetReportParamsBy) Valid() bool {
 
 // Defines values for GetReportParamsPer.
 const (
-	GetReportParamsPerPool    GetReportParamsPer = "pool"
-	GetReportParamsPerProduct GetReportParamsPer = "product"
-	GetReportParamsPerSite    GetReportParamsPer = "site"
-	GetReportParamsPerTotal   GetReportParamsPer = "total"
+	GetReportParamsPerPool        GetReportParamsPer = "pool"
+	GetReportParamsPerPoolProduct GetReportParamsPer = "pool-product"
+	GetReportParamsPerProduct     GetReportParamsPer = "product"
+	GetReportParamsPerSite        GetReportParamsPer = "site"
+	GetReportParamsPerTotal       GetReportParamsPer = "total"
 )
 
 // Valid indicates whether the value is a known member of the GetReportParamsPer enum.
 func (e GetReportParamsPer) Valid() bool {
 	switch e {
 	case GetReportParamsPerPool:
+		return true
+	case GetReportParamsPerPoolProduct:
 		return true
 	case GetReportParamsPerProduct:
 		return true
@@ -8088,10 +8097,10 @@ type GetReportParams struct {
 	// To The end of the period, exclusive.
 	To *Time `form:"to,omitempty" json:"to,omitempty"`
 
-	// By How to group the results. For `usage`: day, hour or all. For `denials`: reason, user, pool, product, site, hour or day. For `seat-hours`: site, group, user or cost-centre.
+	// By How to group the results. For `usage`: day, hour, month or all. For `denials`: reason, user, pool, product, site, hour or day. For `seat-hours`: site, group, user, cost-centre or reservation.
 	By *GetReportParamsBy `form:"by,omitempty" json:"by,omitempty"`
 
-	// Per What `usage` reports separately; `total` adds up all pools. `forecast` accepts only `pool` or `product`.
+	// Per What `usage` reports separately. `product` covers all of a product's pools, and `pool-product` each of them. `forecast` accepts only `pool` or `product`, and always reports on single pools.
 	Per *GetReportParamsPer `form:"per,omitempty" json:"per,omitempty"`
 
 	// Within The time in seconds within which a request must get a seat to count as served. Defaults to 600.

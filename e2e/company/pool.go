@@ -194,6 +194,8 @@ func (c *company) createPools() {
 			TtlMax:     base.MaxTTL,
 			TicketTtl:  base.MaxTTL,
 			QueueLimit: 1000,
+			// The programs name their groups, by which reports charge them.
+			TrustCallerGroups: new(true),
 		}}}})
 		c.sendAsOperator(
 			&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: p.Name, Active: true}}},

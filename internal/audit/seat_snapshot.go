@@ -18,13 +18,15 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// snapshotNameFormat is the format of a snapshot's file name, with its Seq and WallMs. The file has the pools, leases
-// and tickets as fsmpb.Outcome messages, the type in which audit entries describe them too. Each message follows its
-// length, and the whole file is compressed with gzip.
+// snapshotNameFormat is the format of a snapshot's file name, with its Seq and WallMs. The file has the groups, pools,
+// leases and tickets as fsmpb.Outcome messages, the type in which audit entries describe them too. Each message follows
+// its length, and the whole file is compressed with gzip.
 const snapshotNameFormat = "seats-%020d-%d.gz"
 
 // SeatSnapshot is a file with the pools, leases and tickets as they were after an audit entry. A report starts from a
@@ -76,6 +78,12 @@ func SaveSeatSnapshot(dir string, view *fsm.View, yield func() error) (SeatSnaps
 	snapshot.Seq, _, _ = view.Chain() // the number of the last audit entry
 	dropErr := dropOldSnapshots(dir)
 	writeErr := snapshot.write(func(put func(*fsmpb.Outcome) error) error {
+		for g := range store.RowsWhile(view.GroupTable, "", func(*seats.Group) bool { return true }) {
+			group := &fsmpb.GroupChanged{Customer: g.Customer, Group: g.Name, Size: g.Size(), Added: g.Members}
+			if err := cmp.Or(put(&fsmpb.Outcome{Result: &fsmpb.Outcome_Group{Group: group}}), yield()); err != nil {
+				return err
+			}
+		}
 		for outcome := range view.Seats {
 			if err := cmp.Or(put(outcome), yield()); err != nil {
 				return err
@@ -115,7 +123,7 @@ func encodeWithLength(buffer []byte, outcome *fsmpb.Outcome) ([]byte, error) {
 	return buffer, err
 }
 
-// Read visits the snapshot's pools, leases and tickets, in the form that fsm.View.Seats yields.
+// Read visits the snapshot's groups, and then its pools, leases and tickets, in the form that fsm.View.Seats yields.
 func (s SeatSnapshot) Read(visit func(*fsmpb.Outcome) error) error {
 	source, err := os.Open(s.path())
 	if err != nil {

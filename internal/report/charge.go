@@ -2,15 +2,14 @@ package report
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/events"
@@ -18,41 +17,40 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// Charge is how much of a product a site, a group, a person or a cost centre used.
+// Charge is how much of a product a site, a group, a person, a cost centre or a reservation used.
 type Charge struct {
 	// Payer is empty for seats without a site, group or cost centre.
 	Payer   string `json:"of"`
 	Product string `json:"product"`
-	// SeatHours includes offered and lingering seats. A seat of several groups is split evenly.
+	// SeatHours includes offered and lingering seats. A seat of several people or groups is split evenly.
 	SeatHours float64 `json:"seat_hours"`
-	// Percent is the share of the product's seat hours in this report.
+	// Percent is the share of the product's seat hours in this report, or of ReservedHours.
 	Percent float64 `json:"percent"`
 	// Amount is the payer's share of what each pool's seats cost in the report's time. It is 0 without a price.
 	Amount float64 `json:"amount,omitempty"`
+	// Pool and ReservedHours are set only for a reservation.
+	Pool          string  `json:"pool,omitempty"`
+	ReservedHours float64 `json:"reserved_hours,omitempty"`
 }
 
-// bill adds up seat time, in milliseconds, for each payer and product. A payer is a site, a group, a user or a cost
-// centre, as question.GroupBy selects. For privacy, people appear under a pseudonym in older data, and to readers who
-// may not see names (rule R5).
+// bill adds up seat time, in milliseconds, for each payer and product. People appear under a pseudonym in older data,
+// and to readers who may not see names (rule R5).
 type bill struct {
 	*reportRun
 	seatMs map[chargeKey]float64
-	// costCentreSpellings maps each cost centre in lower case to the spelling that the report shows: the first in
-	// alphabetical order.
-	costCentreSpellings map[string]string
-	// hasNames and hasPseudonyms say whether the bill has people by name, and by pseudonym.
+	// spellings maps each group or cost centre in lower case to its first spelling in alphabetical order.
+	spellings               map[string]string
 	hasNames, hasPseudonyms bool
 }
 
 type chargeKey struct {
 	payer, pool, product string
-	needsPseudonym       bool
+	// isReserved marks the time for which a reservation existed, as opposed to the time for which it was used.
+	needsPseudonym, isReserved bool
 }
 
-// answerSeatHours makes the report "seat-hours", which splits usage and cost between sites, groups, users or cost
-// centres.
 func (r *reportRun) answerSeatHours() error {
-	b := &bill{reportRun: r, seatMs: map[chargeKey]float64{}, costCentreSpellings: map[string]string{}}
+	b := &bill{reportRun: r, seatMs: map[chargeKey]float64{}, spellings: map[string]string{}}
 	var err error
 	if r.question.GroupBy == "" || r.question.GroupBy == "site" {
 		err = b.addFromStatistics()
@@ -72,7 +70,9 @@ func (r *reportRun) answerSeatHours() error {
 	}
 	rates, err := r.centsPerSeatMs()
 	r.Charges = b.charges(rates)
-	if len(r.Charges) == 0 && r.question.Product != "" {
+	if len(r.Charges) == 0 && r.question.GroupBy == "reservation" {
+		r.notef("no reservation was recorded in this period")
+	} else if len(r.Charges) == 0 && r.question.Product != "" {
 		r.notef("nobody used the product %s in this period", r.question.Product)
 	}
 	return err
@@ -89,119 +89,112 @@ func (b *bill) addFromStatistics() error {
 	})
 }
 
-// addFromDayRecords charges users, groups or cost centres. The hourly statistics lack their names, so it reads the day
-// records, which summarise the audit entries of each day.
 func (b *bill) addFromDayRecords(reader *dayReader) error {
 	type usage struct {
-		checkout    *fsmpb.Checkout
-		namesHidden bool
+		checkout                              *fsmpb.Checkout
+		namesHidden, trustsCaller, isReserved bool
 	}
-	namesHiddenOn := map[int64]bool{} // by date, in Unix seconds
+	// The answer is the same for everybody, so try whether DisplayName replaces an arbitrary name.
+	namesHiddenOn := map[int64]bool{}
 	for _, record := range reader.records {
-		namesHiddenOn[record.Date.Unix()] = b.hidesNamesAt(calc.Later(record.Date, b.From))
+		namesHiddenOn[record.Date.Unix()] = b.source.DisplayName("person", "", calc.Later(record.Date, b.From)) != ""
 	}
-	const onlyPoolsWithDenials = false
-	return reader.eachPool(onlyPoolsWithDenials, func(pool string) error {
+	return reader.eachPool(false, func(name string) error {
 		seatMs := map[usage]int64{}
-		err := reader.visitEvents(pool, func(event *events.Event) {
-			if event.Kind == events.SeatTimeUsed && b.question.Matches(event.Pool, event.Product) {
-				// In this kind of event, At is the record's date, and Seats is in seat-milliseconds.
-				key := usage{checkout: event.Checkout, namesHidden: namesHiddenOn[event.At.Unix()]}
-				seatMs[key] += event.Seats
+		trustsCaller := true
+		err := reader.visitEvents(name, func(event *events.Event) {
+			if event.Kind == events.PoolDefined {
+				trustsCaller = (&seats.Pool{Pool: event.Definition.Pool}).TrustsCaller()
+			}
+			wanted := (event.Kind != events.SeatTimeUsed) == (b.question.GroupBy == "reservation")
+			if event.Kind.IsSeatTime() && wanted && b.question.Matches(name, event.Product) {
+				hidden := namesHiddenOn[event.At.Unix()]
+				seatMs[usage{event.Checkout, hidden, trustsCaller, event.Kind == events.SeatsReserved}] += event.Seats
 			}
 		})
 		for used, ms := range seatMs {
-			b.addSeatTime(pool, used.checkout, ms, used.namesHidden)
+			payers := b.payersOf(used.checkout, used.trustsCaller)
+			for _, payer := range payers {
+				key := chargeKey{pool: name, product: used.checkout.Product, isReserved: used.isReserved}
+				key.payer, key.needsPseudonym = b.nameOf(payer, used.checkout.User, used.namesHidden)
+				b.seatMs[key] += float64(ms) / float64(len(payers))
+			}
 		}
 		return err
 	})
 }
 
-// hidesNamesAt reports whether people appear under pseudonyms for their usage at a time. The answer is the same for
-// everybody, so it tests whether source.DisplayName replaces an arbitrary name.
-func (b *bill) hidesNamesAt(at time.Time) bool {
-	const anyName = ""
-	return b.source.DisplayName("person", anyName, at) != anyName
-}
-
-// addSeatTime splits a checkout's seat time evenly between its payers.
-func (b *bill) addSeatTime(pool string, checkout *fsmpb.Checkout, ms int64, namesHidden bool) {
-	var payers []string
+// payersOf returns who pays for an entry of a seat time page.
+func (b *bill) payersOf(checkout *fsmpb.Checkout, trustsCaller bool) []string {
+	names := []string{checkout.CostCentre}
 	switch b.question.GroupBy {
 	case "user":
-		payers = []string{checkout.User}
+		return []string{checkout.User}
+	case "reservation":
+		return checkout.VouchedGroups
 	case "group":
-		payers = checkout.Groups
-	case "cost-centre":
-		payers = []string{checkout.CostCentre}
+		names = groupsIn(trustsCaller, checkout.VouchedGroups, checkout.Groups)
 	}
-	login, _, _ := strings.Cut(checkout.User, "@")
-	for _, payer := range payers {
-		key := chargeKey{payer: payer, pool: pool, product: checkout.Product}
-		// A group or cost centre can reveal a person too. Unix, for example, names a group after each user.
-		isPerson := payer != "" && (strings.EqualFold(payer, checkout.User) || strings.EqualFold(payer, login))
-		if isPerson && namesHidden {
-			b.hasPseudonyms = true
-			key.needsPseudonym = true
-			key.payer = checkout.User // charges replaces the name with its pseudonym
-		} else if isPerson {
-			b.hasNames = true
+	var payers []string
+	for _, name := range names {
+		lower := strings.ToLower(name)
+		b.spellings[lower] = min(cmp.Or(b.spellings[lower], name), name)
+		if name != "" && !slices.Contains(payers, lower) {
+			payers = append(payers, lower)
 		}
-		if !key.needsPseudonym && b.question.GroupBy == "cost-centre" {
-			key.payer = b.recordSpelling(payer)
-		}
-		b.seatMs[key] += float64(ms) / float64(len(payers))
 	}
+	if payers == nil {
+		return []string{""}
+	}
+	return payers
 }
 
-// recordSpelling adds a cost centre to b.costCentreSpellings, and returns its name in lower case.
-func (b *bill) recordSpelling(costCentre string) string {
-	lower := strings.ToLower(costCentre)
-	if shown, known := b.costCentreSpellings[lower]; !known || costCentre < shown {
-		b.costCentreSpellings[lower] = costCentre
+// nameOf returns the name under which a payer is billed. A group, a cost centre or a reservation can reveal a person
+// too: Unix, for example, names a group after each user.
+func (b *bill) nameOf(payer, user string, namesHidden bool) (name string, needsPseudonym bool) {
+	isPerson := user != "" && (b.question.GroupBy == "reservation" ||
+		strings.EqualFold(payer, user) || (payer != "" && strings.EqualFold(payer, seats.LoginOf(user))))
+	if isPerson && namesHidden {
+		b.hasPseudonyms = true
+		return user, true
 	}
-	return lower
+	b.hasNames = b.hasNames || isPerson
+	return payer, false
 }
 
-// charges lists the bill by payer and product.
+// charges lists the bill by payer and product. It adds up the pools, except for reservations.
 func (b *bill) charges(centsPerSeatMs map[poolProduct]float64) []Charge {
-	list := slices.AppendSeq([]Charge{}, maps.Values(b.mergeCharges(centsPerSeatMs)))
-	slices.SortFunc(list, func(a, b Charge) int {
-		return cmp.Or(cmp.Compare(a.Payer, b.Payer), cmp.Compare(a.Product, b.Product))
-	})
+	merged := map[Charge]Charge{}
 	hoursByProduct := map[string]float64{}
-	for _, charge := range list {
-		hoursByProduct[charge.Product] += charge.SeatHours
+	for key, ms := range b.seatMs {
+		row := Charge{Payer: cmp.Or(b.spellings[key.payer], key.payer), Product: key.product}
+		if key.needsPseudonym {
+			row.Payer = b.source.DisplayName("person", key.payer, b.From)
+		}
+		if b.question.GroupBy == "reservation" {
+			row.Pool = key.pool
+		}
+		charge := cmp.Or(merged[row], row)
+		if hours := ms / float64(calc.HourMs); key.isReserved {
+			charge.ReservedHours += hours
+		} else {
+			charge.SeatHours += hours
+			charge.Amount += ms * centsPerSeatMs[b.billedAs(key.pool, key.product)]
+			hoursByProduct[key.product] += hours
+		}
+		merged[row] = charge
 	}
-	for i, charge := range list {
-		list[i].Percent = 100 * charge.SeatHours / hoursByProduct[charge.Product]
-		list[i].Amount = math.Round(charge.Amount) / 100 // from cents to the currency
+	list := []Charge{}
+	for _, charge := range merged {
+		charge.Percent = 100 * charge.SeatHours / cmp.Or(charge.ReservedHours, hoursByProduct[charge.Product])
+		charge.Amount = math.Round(charge.Amount) / 100 // from cents to the currency
+		list = append(list, charge)
 	}
+	slices.SortFunc(list, func(a, b Charge) int {
+		return cmp.Or(cmp.Compare(a.Payer, b.Payer), cmp.Compare(a.Pool, b.Pool), cmp.Compare(a.Product, b.Product))
+	})
 	return list
 }
-
-// mergeCharges adds up the seat time that the report shows in one row: that of different pools, and of names with the
-// same pseudonym. In the result, Amount is in cents, and Percent is not set.
-func (b *bill) mergeCharges(centsPerSeatMs map[poolProduct]float64) map[chargeKey]Charge {
-	merged := make(map[chargeKey]Charge, len(b.seatMs))
-	for key, ms := range b.seatMs {
-		shown := chargeKey{payer: cmp.Or(b.costCentreSpellings[key.payer], key.payer), product: key.product}
-		if key.needsPseudonym {
-			shown.payer = b.source.DisplayName("person", key.payer, b.From)
-		}
-		merged[shown] = Charge{
-			Payer:     shown.payer,
-			Product:   shown.product,
-			SeatHours: merged[shown].SeatHours + ms/float64(calc.HourMs),
-			Amount:    merged[shown].Amount + ms*centsPerSeatMs[b.billedAs(key.pool, key.product)],
-		}
-	}
-	return merged
-}
-
-// This part works out what the use of a seat costs, so that a report can charge it to users. Most pools are priced by
-// product. In a pool of units, all products take their seats from one supply, such as credits, and only that supply has
-// a price.
 
 // loadPrices returns the prices that the user may see, and sets the answer's currency.
 func (r *reportRun) loadPrices() base.Quantities {
@@ -262,9 +255,7 @@ func (r *reportRun) sumPoolCosts() (map[poolProduct]*poolCost, error) {
 	scan.unitPools = r.unitPools
 	err := scan.visitHours(span.From, levels, func(hour *stats.Hour) {
 		// A pool of units is priced as a whole, and any other pool by product.
-		isWholePool := hour.Level == stats.PerPool
-		countsUnits := r.unitPools[hour.Pool] != nil
-		if isWholePool != countsUnits {
+		if (hour.Level == stats.PerPool) != (r.unitPools[hour.Pool] != nil) {
 			return
 		}
 		key := r.billedAs(hour.Pool, hour.Product)

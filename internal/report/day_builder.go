@@ -20,9 +20,6 @@ import (
 //	         RequestsPage                      SeatTimePage
 //	Monday   her grant                         Ann: 4 seat-hours
 //	Tuesday  her grant again, and her release  Ann: 2 seat-hours
-//
-// Requests are appended as they happen. Seat time is summed up in poolDay.consumers, and encodeSeatTime returns a copy
-// of the page with those sums appended.
 
 // dayBuilder reads audit entries, and sorts their events into one dayrecord.Record for each day.
 type dayBuilder struct {
@@ -36,15 +33,18 @@ type dayBuilder struct {
 	// seqBeforeLastEvent is such a number for the next day: 99 if the latest event came from entry 100.
 	seqBeforeLastEvent uint64
 	pools              map[string]*poolDay
+	groups             groupDirectory
 	onDayFinished      func(*dayrecord.Record) error
 	err                error
 }
 
 // poolDay has a pool's encoded events of the current day, and the state with which the next day must start.
 type poolDay struct {
+	// definition has only a name, and counts as deleted, until an audit entry defines the pool.
 	definition      *events.Event
 	leases, tickets map[uint64]*events.Event
 	consumers       map[consumer]*consumption
+	meters          map[account]*meter
 	pages           [dayrecord.PageKindCount][]byte
 	// products are the products that occur in the events. hasDenials is true if a request got no seat at once.
 	products   map[string]bool
@@ -53,10 +53,11 @@ type poolDay struct {
 
 // newDayBuilder returns a builder that starts where the report does. It calls onFinish with each finished day.
 func (r *reportRun) newDayBuilder(onFinish func(*dayrecord.Record) error) (*dayBuilder, error) {
-	// seek sets r.From, the start of the period: question.From, or later if the audit trail doesn't reach that far.
 	err := r.seek(r.question.From)
-	pools := map[string]*poolDay{}
-	return &dayBuilder{reportRun: r, seqBeforeLastEvent: r.startAfterSeq, pools: pools, onDayFinished: onFinish}, err
+	return &dayBuilder{
+		reportRun: r, seqBeforeLastEvent: r.startAfterSeq, onDayFinished: onFinish,
+		pools: map[string]*poolDay{}, groups: groupDirectory{},
+	}, err
 }
 
 // readNewEntries processes the audit entries that it has not seen yet.
@@ -70,6 +71,10 @@ func (b *dayBuilder) readNewEntries() error {
 
 // addEvent updates the state of an event's pool, and adds the event to the current day.
 func (b *dayBuilder) addEvent(event *events.Event) {
+	if event.Kind == events.GroupChanged {
+		b.advance(b.ledger.Now)
+		b.changeGroup(event.Group, event.At)
+	}
 	otherPool := b.question.Pool != "" && b.question.Pool != event.Pool
 	if event.Pool == "" || otherPool || !b.source.customerPools.Contains([]byte(event.Pool)) {
 		return
@@ -85,7 +90,7 @@ func (b *dayBuilder) addEvent(event *events.Event) {
 		// The pool may now belong to somebody else, so write the seat time so far under the old definition.
 		pool.pages[dayrecord.SeatTimePage] = b.encodeSeatTime(pool, event.At)
 		pool.definition = event
-		pool.resetSeatTime()
+		b.restartMeters(pool, event.At)
 	case events.Granted:
 		pool.leases[event.LeaseID] = event
 	case events.Released:
@@ -108,10 +113,12 @@ func (b *dayBuilder) findOrAddPool(name string) *poolDay {
 	pool := b.pools[name]
 	if pool == nil {
 		pool = &poolDay{
-			leases:    map[uint64]*events.Event{},
-			tickets:   map[uint64]*events.Event{},
-			consumers: map[consumer]*consumption{},
-			products:  map[string]bool{},
+			definition: &events.Event{PoolDeleted: true, Definition: &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: name}}},
+			meters:     map[account]*meter{},
+			leases:     map[uint64]*events.Event{},
+			tickets:    map[uint64]*events.Event{},
+			consumers:  map[consumer]*consumption{},
+			products:   map[string]bool{},
 		}
 		b.pools[name] = pool
 	}
@@ -156,11 +163,11 @@ func (b *dayBuilder) openDay(at time.Time) {
 	b.date = at.Truncate(calc.Day)
 	b.dayStartsAfterSeq = b.seqBeforeLastEvent
 	for name, pool := range b.pools {
-		pool.resetSeatTime()
+		b.restartMeters(pool, at)
 		pool.pages = [dayrecord.PageKindCount][]byte{}
 		pool.products = map[string]bool{}
 		pool.hasDenials = false
-		if pool.definition != nil && !pool.definition.PoolDeleted {
+		if !pool.definition.PoolDeleted {
 			pool.appendToPages(b.date, &events.Event{
 				Kind:       events.PoolDefined,
 				At:         at,
@@ -194,10 +201,8 @@ func (b *dayBuilder) buildRecord(until time.Time, reader *dayReader) *dayrecord.
 		if reader != nil && reader.question.Product != "" && !pool.products[reader.question.Product] {
 			continue
 		}
-		pages := [dayrecord.PageKindCount][]byte{
-			dayrecord.RequestsPage: pool.pages[dayrecord.RequestsPage],
-			dayrecord.SeatTimePage: b.encodeSeatTime(pool, until),
-		}
+		pages := pool.pages
+		pages[dayrecord.SeatTimePage] = b.encodeSeatTime(pool, until)
 		for kind, encoded := range pages {
 			// Each name has a space on both sides, so that a search can match whole names.
 			products := " " + strings.Join(slices.Sorted(maps.Keys(pool.products)), " ") + " "
@@ -209,84 +214,4 @@ func (b *dayBuilder) buildRecord(until time.Time, reader *dayReader) *dayrecord.
 		}
 	}
 	return record
-}
-
-// Seat time is the number of seats multiplied by the time for which they were in use. This file adds it up for each
-// consumer of a pool during one day, and encodes the sums as a section (a page) of that day's record.
-
-// consumer says who is charged for seat time. Its groups are joined into one string, so that it can be a map key.
-type consumer struct{ product, user, costCentre, groups string }
-
-const groupSeparator = "\n"
-
-// consumption is a consumer's seats in use, and its seat time up to a moment.
-type consumption struct {
-	seats, seatMs int64
-	countedUntil  time.Time
-}
-
-// addUsage applies a change of usage to its consumer.
-func (b *dayBuilder) addUsage(pool *poolDay, event *events.Event) {
-	groups := event.Groups
-	if len(groups) > 1 {
-		groups = slices.Compact(slices.Sorted(slices.Values(groups)))
-	}
-	key := consumer{event.Product, event.User, event.CostCentre, strings.Join(groups, groupSeparator)}
-	if pool.consumers[key] == nil {
-		pool.consumers[key] = new(consumption)
-	}
-	b.addSeatTimeUntil(pool.consumers[key], event.At)
-	pool.consumers[key].seats += event.Seats
-	pool.consumers[key].seatMs += int64(event.PartitionSeatMs) //nolint:gosec // G115: it is far below 2^63
-}
-
-// addSeatTimeUntil adds a consumer's seat time up to a moment, leaving out the gaps in the history.
-func (b *dayBuilder) addSeatTimeUntil(total *consumption, until time.Time) {
-	from := calc.Later(total.countedUntil, b.From)
-	total.countedUntil = calc.Later(total.countedUntil, until)
-	if total.seats <= 0 || !until.After(from) {
-		return
-	}
-	ms := until.UnixMilli() - from.UnixMilli()
-	for _, gap := range b.gaps {
-		gapStart, gapEnd := gap[0], gap[1]
-		overlapStart := max(gapStart.UnixMilli(), from.UnixMilli())
-		overlapEnd := min(gapEnd.UnixMilli(), until.UnixMilli())
-		ms -= max(0, overlapEnd-overlapStart)
-	}
-	total.seatMs += total.seats * max(ms, 0)
-}
-
-// encodeSeatTime returns a pool's seat time page, with the time that its consumers have used up to a moment.
-func (b *dayBuilder) encodeSeatTime(pool *poolDay, until time.Time) []byte {
-	encoded := slices.Clone(pool.pages[dayrecord.SeatTimePage])
-	for key, total := range pool.consumers {
-		b.addSeatTimeUntil(total, until)
-		if total.seatMs > 0 {
-			checkout := &fsmpb.Checkout{
-				Product:    key.product,
-				User:       key.user,
-				CostCentre: key.costCentre,
-				Groups:     strings.Split(key.groups, groupSeparator),
-			}
-			encoded = dayrecord.AppendEvent(encoded, b.date, &events.Event{
-				Kind:     events.SeatTimeUsed,
-				At:       b.date,
-				Seats:    total.seatMs, // this kind of event counts seat-milliseconds
-				Checkout: checkout,
-			})
-			pool.products[key.product] = true
-		}
-	}
-	return encoded
-}
-
-// resetSeatTime resets the seat time of all consumers, and drops those without seats.
-func (p *poolDay) resetSeatTime() {
-	for key, total := range p.consumers {
-		total.seatMs = 0
-		if total.seats == 0 {
-			delete(p.consumers, key)
-		}
-	}
 }

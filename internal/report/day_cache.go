@@ -20,10 +20,6 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// A day record summarises one day's audit entries for reports, and is normally stored in a file. This file caches the
-// records of past periods that have no such file. Where a vendor hosts many customers on one cluster, each customer's
-// report would otherwise read the same entries again.
-
 const (
 	// maxCachedSpan is the longest period whose records are cached together.
 	maxCachedSpan = 2 * calc.Day
@@ -58,12 +54,10 @@ type cachedPeriod struct {
 	until   time.Time
 }
 
-func (s Source) askedByHostedCustomer() bool { return s.customerPools != nil }
-
 // canCacheForCustomers reports whether the records of a period should be built once for all hosted customers.
 func (r *dayReader) canCacheForCustomers(from, to time.Time) bool {
 	source := r.source
-	if !source.askedByHostedCustomer() || source.Stats == nil {
+	if !r.askedByCustomer() || source.Stats == nil {
 		return false
 	}
 	hasCacheableLength := from.Before(to) && to.Sub(from) <= maxCachedSpan
@@ -99,6 +93,7 @@ func (s Source) unrestricted(pauseOrStop func() error) Source {
 		Now:           s.Now,
 		ClockSetbacks: s.ClockSetbacks,
 		Stats:         s.Stats,
+		State:         s.stateOfAllCustomers(),
 		OnProgress:    func(int) error { return pauseOrStop() },
 	}
 }
@@ -112,7 +107,7 @@ func (h *HourlyStats) WarmCaches(source Source, view *fsm.View) {
 	source.MaySeePool = func(*fsmpb.Pool, time.Time) bool { return false }
 	questions := []Question{
 		{Kind: "usage", SplitBy: string(stats.ByPool)},
-		{Kind: "usage", SplitBy: string(stats.ByProduct)},
+		{Kind: "usage", SplitBy: string(stats.ByPoolProduct)},
 		{Kind: "denials"},
 	}
 	for _, q := range questions {
@@ -148,7 +143,7 @@ func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
 	// If the cache is busy, a report normally reads the entries itself. A hosted customer's report waits instead,
 	// because it would have to read the entries of all customers.
 	waits := 0
-	if reader.source.askedByHostedCustomer() {
+	if reader.askedByCustomer() {
 		waits = lockAttempts
 	}
 	current := h.currentDaysFrom(from, reader.source)
@@ -179,7 +174,7 @@ func (r *dayReader) canUseCurrentDays(from time.Time) bool {
 	if from.Equal(from.Truncate(calc.Day)) {
 		return true
 	}
-	return r.source.askedByHostedCustomer() && from.Equal(r.clusterCreated)
+	return r.askedByCustomer() && from.Equal(r.clusterCreated)
 }
 
 // currentDaysFrom returns the cached records that start at a time, and replaces the cache if it has others.
@@ -201,8 +196,7 @@ func (h *HourlyStats) UpdateToday(source Source) {
 	if current == nil {
 		return // ClearCaches has run in between
 	}
-	isOutdated := current.setbackCount != len(source.ClockSetbacks) || source.Now.Sub(current.from) > maxCachedSpan
-	if isOutdated {
+	if current.setbackCount != len(source.ClockSetbacks) || source.Now.Sub(current.from) > maxCachedSpan {
 		return // the next report replaces the cache
 	}
 	if !current.tryLockNow() {
@@ -214,8 +208,7 @@ func (h *HourlyStats) UpdateToday(source Source) {
 	if current.lastUpdateFailed || !isBehind {
 		return
 	}
-	updated := current.update(source)
-	if updated {
+	if current.update(source) {
 		// Rows tells a report how many entries were read for it, and these were read for no report.
 		current.builder.Rows = 0
 	}
@@ -280,8 +273,6 @@ func (c *currentDays) tryLockNow() bool {
 
 func (c *currentDays) unlock() { <-c.semaphore }
 
-// This part maintains the stored day records, which save a report from reading the audit entries of whole days. Day
-// records contain names, so they are kept no longer than the audit entries. A missing or damaged one only costs time.
 const (
 	// dayRecordDir is the subdirectory with the records. An older release wrote files in another format there. Each
 	// version deletes the files that it can't read, so that no names stay behind.
@@ -291,8 +282,8 @@ const (
 )
 
 // UpdateDayRecords stores a record for each whole day that has none yet, and deletes the records whose audit entries
-// are gone. The files must have all entries up to source.LastSeq, and source.Now is that entry's time. It must not run
-// at the same time as EraseDayRecords or audit.Erase.
+// are gone, because they contain names. The files must have all entries up to source.LastSeq, and source.Now is that
+// entry's time. It must not run at the same time as EraseDayRecords or audit.Erase.
 func UpdateDayRecords(source Source) error {
 	today := source.Now.UTC().Truncate(calc.Day)
 	firstWholeDay, err := source.firstWholeDayOfTrail()
@@ -398,10 +389,6 @@ func (s Source) writeMissingDayRecords(from, today time.Time, stored map[string]
 	return builder.readNewEntries()
 }
 
-// A day record is a file with one day's events, in compressed pages for each pool. It saves reports from reading the
-// audit trail. When licet forgets a user, their name must be erased from these files too. Deleting a record is always
-// safe, because it can be rebuilt from the audit trail.
-
 // EraseDayRecords removes the names of forgotten users from the day records (rule R4), and deletes the records that
 // start before a time (rule R3). dir is the audit directory. pauseOrStop is called between steps; it may pause, and its
 // error ends the work.
@@ -420,9 +407,7 @@ func EraseDayRecords(dir string, eraser *trail.Eraser, beforeMs int64, pauseOrSt
 // can't be erased with certainty.
 func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, pauseOrStop func() error) error {
 	allPages := func(_, _ []byte, _ int) bool { return true }
-	allPools := dayrecord.GroupMask(nil)
-	scratch := new([]byte)
-	record, err := dayrecord.Open(path, scratch, allPools, allPages)
+	record, err := dayrecord.Open(path, new([]byte), dayrecord.GroupMask(nil), allPages)
 	if err != nil {
 		return os.Remove(path)
 	}
@@ -430,10 +415,8 @@ func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, pauseOrSt
 	if record.Date.UnixMilli() < beforeMs {
 		return os.Remove(path)
 	}
-	// Both are numbers of audit entries: one from before this day, and the last one that forgot a user.
-	forgottenSinceDayBegan := record.StartsAfterSeq < eraser.Last()
-	if !forgottenSinceDayBegan {
-		return nil
+	if record.StartsAfterSeq >= eraser.Last() {
+		return nil // nobody has been forgotten since the day began
 	}
 	changed := false
 	for key, page := range record.Pages {

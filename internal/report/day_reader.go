@@ -15,16 +15,6 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// Reading audit entries is slow, so reports read day records, which store one day's events. For each pool, a record has
-// two kinds of page: one with the requests, and one with the time for which seats were used.
-//
-// A reportRun is a report in the making, and its question has the user's parameters. For example:
-//
-//	r.question.From  10 May 14:00  the start that the user asked for
-//	wholeTrail.From   1 May 09:00  where the audit trail begins
-//	r.From           10 May 14:00  the report's start, the later of the two
-//	readFrom          9 May 00:00  where reading begins for requests; for the other pages, it is r.From
-
 // dayReader reads the events of a report's period pool by pool, from one kind of page. It uses the stored day
 // records, and builds the missing ones from the audit entries.
 type dayReader struct {
@@ -43,8 +33,6 @@ type dayReader struct {
 // withDayReader calls read with a reader for one kind of page. Requests are read from a day before the report starts,
 // because with a different number of seats, different people would hold them at the start.
 func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
-	// seek sets a run's From, and startAfterSeq, the number of the audit entry after which it starts reading.
-	// wholeTrail asks for no start, so its seek finds where the audit trail begins.
 	wholeTrail := &reportRun{source: r.source, question: Question{Span: core.Span{To: r.question.To}}}
 	if err := cmp.Or(r.seek(r.question.From), wholeTrail.seek(time.Time{})); err != nil {
 		return err
@@ -55,8 +43,7 @@ func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 		readFrom:       r.From,
 		productPattern: []byte(" " + r.question.Product + " "),
 	}
-	hasFirstEntry := wholeTrail.startAfterSeq == 0
-	if hasFirstEntry {
+	if wholeTrail.startAfterSeq == 0 {
 		reader.clusterCreated = wholeTrail.From
 	}
 	if kind == dayrecord.RequestsPage {
@@ -171,19 +158,6 @@ func (r *dayReader) readDemand(pool, product string, onlyDenied bool) (*replay.D
 	return demand, r.visitEvents(pool, demand.Add)
 }
 
-// This part collects the day records for a report's period. A day record has the events of one day of UTC, in sections
-// (pages) for each pool. A node stores the records of past days, and builds any others from the audit entries, which is
-// slower. For example, a report from Monday 22:00 until now, on Thursday, uses:
-//
-//	Monday from 22:00   built, because it is only part of a day
-//	Tuesday, Wednesday  stored
-//	Thursday so far     the cache of the current days (addCurrentDays), or else built
-//
-// If a cluster hosts many customers, their reports all need the same short periods of the past, such as that Monday
-// evening. A second cache (sharedDayRecords) builds those once for all customers.
-//
-// r.question.To is the end that the user asked for, or zero for none. r.Until is a result: how far the data reaches.
-
 // openRecords opens the stored records of the period, and builds the records for the time before, between and after
 // them.
 func (r *dayReader) openRecords() error {
@@ -218,13 +192,8 @@ func (r *dayReader) openRecords() error {
 	return r.addRemainingRecords(coveredUntil)
 }
 
-// addRemainingRecords adds the records for the time after the last stored one. Normally coveredUntil is a midnight, and
-// the cache of the current days has all the rest. But that cache can't start in the middle of a day. So a report from
-// Wednesday 22:00 until now, which has no stored day, uses:
-//
-//	asked by           Wednesday from 22:00  Thursday so far
-//	a hosted customer  the customers' cache  the cache of the current days
-//	anybody else       built                 built, because addCurrentDays returns false
+// addRemainingRecords adds the records for the time after the last stored one. The cache of the current days starts
+// only at midnight, so a hosted customer's report takes the time before that from the cache of past periods.
 func (r *dayReader) addRemainingRecords(coveredUntil time.Time) error {
 	midnight := coveredUntil.Add(calc.Day - time.Nanosecond).Truncate(calc.Day) // coveredUntil, rounded up
 	if !r.isPastEnd(midnight) && r.canCacheForCustomers(coveredUntil, midnight) {
@@ -235,13 +204,8 @@ func (r *dayReader) addRemainingRecords(coveredUntil time.Time) error {
 			return err
 		}
 	}
-	includesNow := !r.isPastEnd(r.source.Now)
-	if includesNow {
-		// On success, addCurrentDays appends to r.records and sets r.Until.
-		addedFromCache := r.source.Stats.addCurrentDays(r, coveredUntil)
-		if addedFromCache {
-			return r.stopErr // nil, unless the report was stopped meanwhile
-		}
+	if !r.isPastEnd(r.source.Now) && r.source.Stats.addCurrentDays(r, coveredUntil) {
+		return r.stopErr // nil, unless the report was stopped meanwhile
 	}
 	rest, err := r.buildRecords(coveredUntil, r.question.To)
 	r.records = append(r.records, rest...)
@@ -286,10 +250,8 @@ func (r *reportRun) buildDayRecords(reader *dayReader) (list []*dayrecord.Record
 	if err := builder.readNewEntries(); err != nil {
 		return list, err
 	}
-	// The builder has passed on only the finished days, and builder.date is the midnight at which its current day
-	// began. That day is empty if reading never reached the period (zero), or if the period ends at that very midnight.
-	hasUnfinishedDay := !builder.date.IsZero() && !builder.date.Equal(r.question.To)
-	if hasUnfinishedDay {
+	// The current day is empty if reading never reached the period, or if the period ends at its midnight.
+	if builder.periodHasBegun() && !builder.date.Equal(r.question.To) {
 		list = append(list, builder.buildRecord(r.Until, reader))
 	}
 	return list, nil

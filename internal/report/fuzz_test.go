@@ -78,7 +78,7 @@ func FuzzRow(f *testing.F) {
 			t.Fatal(err)
 		}
 		usage, denials, holders := reporttest.NewCounter(24*time.Hour,
-			stats.ByProduct), new(replay.DenialCounter), &report.HolderList{IdleAfter: time.Hour}
+			stats.ByPoolProduct), new(replay.DenialCounter), &report.HolderList{IdleAfter: time.Hour}
 		demand := &replay.Demand{Span: core.Span{Pool: "design"}, AllowedWait: time.Hour}
 		ledger := events.NewLedger(func(e *events.Event) {
 			usage.Add(e)

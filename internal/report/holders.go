@@ -10,9 +10,6 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This part builds the report on who has seats. The leases come from an events.Ledger, which is normally rebuilt from
-// the audit trail.
-
 // Holder is an active lease, with any signs that it is idle.
 type Holder struct {
 	Lease   uint64    `json:"lease"`
@@ -136,15 +133,6 @@ func (h *HolderList) setIdleness(holder *Holder, lease, newest *events.Lease, at
 		holder.Idle = Unbroken
 	}
 }
-
-// The report on who has seats lists the leases in a ledger, which is normally rebuilt from the audit trail. This file
-// adds what only the cluster's current state knows. The report also points out signs that a seat is idle, and two of
-// them need data from here:
-//
-//	Ann's program says that nobody is using it              markIdleLeases
-//	Ann has since checked out the product on another host   visitRecentCheckouts
-//
-// r.question.To is the end of the period that the user asked for, or zero for now. r.Until is where the data ends.
 
 // readCustomerSeats fills the ledger for one of the customers that a vendor hosts on its cluster. It avoids the audit
 // trail, which covers all customers. Instead, it takes the active leases from the state, and passes the recent

@@ -2,13 +2,12 @@ package report
 
 import (
 	"cmp"
-	"errors"
-	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/stats"
 )
@@ -20,26 +19,15 @@ import (
 //	Monday 9:30 to 10:00        fillUpTo computes it from the audit entries
 //	up to the last stored hour  visitDay reads it from the files
 //	the rest                    computeHoursUntil computes it from the recent changes
-//
-// canCompute says whether the recent changes or the audit entries reach back to a time, and entriesCover asks only
-// about the entries. A gap is a period that none of the three places covers. A note is a sentence for the user, and a
-// remark is a note about a certain period.
 
-// hourReader collects the hourly statistics for a report. It takes whole hours from the stored files, and computes
-// the rest from the recent changes in memory or from the audit entries.
+// hourReader collects the hourly statistics for a report. question.From and question.To are the period that the user
+// asked for, whereas From and Until are the period for which data has been found.
 type hourReader struct {
-	// reportRun is the report so far. question.From and question.To are the period that the user asked for, whereas
-	// From and Until are the period for which data has been found.
 	*reportRun
-	// A level is a way to group seats, such as by pool. Each is a bit, so a stats.Level can also hold a set.
-	// wantedLevels are those that the report shows. A filter can require a finer level: a report by pool for one
-	// product must read the level by pool and product. sourceLevel maps each wanted level to the one to read, and
-	// storedLevels is the set of those. The method emit gives each hour its wanted level again, and calls visit.
-	wantedLevels, storedLevels stats.Level
-	sourceLevel                [stats.PerSiteProduct + 1]stats.Level
-	visit                      func(*stats.Hour)
-	// relabelled is the buffer in which an hour gets its wanted level.
-	relabelled stats.Hour
+	levels stats.Level
+	visit  func(*stats.Hour)
+	// sums is flushed after each stored day and each computed hour. It is empty unless visit adds to it.
+	sums stats.Sums
 	// recent has the latest changes, which a running node keeps in memory. It may be nil.
 	recent *stats.RecentChanges
 	// visitedUntil is the reader's position. It begins at the report's start (Monday 9:30), and only moves forward.
@@ -48,33 +36,51 @@ type hourReader struct {
 	// been deleted. Both are valid once trailStartKnown is true.
 	entriesFrom                    time.Time
 	trailComplete, trailStartKnown bool
-	notedHiddenPools               bool
 	// checkedForUnits has the products that noteDeletedUnitPool has already looked up.
 	checkedForUnits map[poolProduct]bool
 }
 
 // visitHours visits the hourly statistics from a time to the report's end, except hours that overlap a gap. Each
-// series is visited in order of time. The Hour is valid only during the call.
+// series is visited in order of time. The Hour is valid only during the call. The stats.SumLevels include all pools,
+// so a report on only some of them needs visitSums.
 func (r *reportRun) visitHours(from time.Time, levels stats.Level, visit func(*stats.Hour)) error {
-	reader := &hourReader{reportRun: r, wantedLevels: levels, visit: visit, visitedUntil: from}
-	reader.checkedForUnits = map[poolProduct]bool{}
-	reader.recent = r.source.Stats.recentChangesOf(r.source, r.question.Pool)
-	for level := range levels.All {
-		reader.sourceLevel[level] = sourceLevelFor(level, r.question.Span)
-		reader.storedLevels |= reader.sourceLevel[level]
+	return (&hourReader{reportRun: r, levels: levels, visit: visit, visitedUntil: from}).read()
+}
+
+// visitSums adds up the hours of the report's pools, as labelOf groups them. Reports combine peaks in no other way. One
+// of the stats.SumLevels among levels supplies the peaks of the days that were stored without steps.
+func (r *reportRun) visitSums(
+	levels stats.Level, visit func(*stats.Hour), labelOf func(*stats.Hour) stats.Label,
+) error {
+	if r.askedByCustomer() {
+		levels &^= stats.SumLevels // they cover all customers
 	}
-	days := reader.usableDays()
+	reader := &hourReader{reportRun: r, levels: levels, visitedUntil: r.question.From}
+	reader.sums = stats.Sums{LabelOf: labelOf, Visit: visit}
+	reader.visit = reader.sums.Add
+	err := reader.read()
+	if until := reader.sums.InexactUntil; !until.IsZero() {
+		r.notef("before %s, a peak of several pools may be too high: some hours have only each pool's own peak",
+			calc.FormatTime(until))
+	}
+	return err
+}
+
+func (r *hourReader) read() error {
+	r.checkedForUnits = map[poolProduct]bool{}
+	r.recent = r.source.Stats.recentChangesOf(r.source, r.question.Pool)
+	days := r.usableDays()
 	for i, date := range days {
 		r.percentDone = 100 * i / len(days)
-		if err := cmp.Or(reader.visitDay(date), r.reportProgress()); err != nil {
+		if err := cmp.Or(r.visitDay(date), r.reportProgress()); err != nil {
 			return err
 		}
 	}
-	if r.isPastEnd(reader.visitedUntil) {
-		r.Until = reader.visitedUntil
+	if r.isPastEnd(r.visitedUntil) {
+		r.Until = r.visitedUntil
 		return nil
 	}
-	return reader.computeHoursUntil(r.question.To)
+	return r.computeHoursUntil(r.question.To)
 }
 
 // usableDays lists the stored days that the report can use.
@@ -102,7 +108,8 @@ func (r *hourReader) visitDay(date time.Time) error {
 	stored, err := r.readDay(date)
 	if err != nil {
 		if !r.entriesCover(date) {
-			r.noteOmittedDay(date, err)
+			r.notef("the statistics of %s can't be read%s", date.Format(time.DateOnly),
+				r.hideFromCustomer(": "+err.Error()))
 		}
 		return nil
 	}
@@ -116,23 +123,9 @@ func (r *hourReader) visitDay(date time.Time) error {
 	r.setStartOnce(from)
 	r.addRemarks(stored.Remarks, from, to)
 	stored.VisitHours(from, to, r.emit)
+	r.sums.Flush()
 	r.visitedUntil = to
 	return nil
-}
-
-// noteOmittedDay tells the user why the report leaves out a day. err is the error of readDay: either the file is
-// unreadable, or its totals include pools that this user may not see. The second reason is noted only once.
-func (r *hourReader) noteOmittedDay(date time.Time, err error) {
-	if !errors.Is(err, errSumHasHiddenPools) {
-		r.notef("the statistics of %s can't be read%s", date.Format(time.DateOnly),
-			r.hideFromCustomer(": "+err.Error()))
-		return
-	}
-	if !r.notedHiddenPools {
-		r.notedHiddenPools = true
-		r.notef("the report leaves out days whose audit entries were deleted%s; run it for each pool separately",
-			r.hideFromCustomer(" and whose totals include pools that you may not see"))
-	}
 }
 
 // usablePeriod returns the whole hours that the report takes from a day's file. If the report starts or ends within an
@@ -152,17 +145,14 @@ func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) 
 	}
 	from = stored.From
 	to = stored.To
-	startsThisDay := r.visitedUntil.After(from) && r.visitedUntil.Before(to)
-	if startsThisDay {
+	if r.visitedUntil.After(from) && r.visitedUntil.Before(to) {
 		from = calc.CeilHour(r.visitedUntil)
 		if from.After(r.visitedUntil) && !canComputePartHour(r.visitedUntil) {
 			from = calc.Later(stored.From, r.visitedUntil.Truncate(time.Hour))
 			r.notef(widenedNote, calc.FormatTime(r.visitedUntil))
 		}
 	}
-	end := r.question.To
-	endsThisDay := !end.IsZero() && end.Before(to) && end.After(from)
-	if endsThisDay {
+	if end := r.question.To; end.Before(to) && end.After(from) {
 		to = end.Truncate(time.Hour)
 		if to.Before(end) && !canComputePartHour(to) {
 			to = calc.CeilHour(end)
@@ -181,8 +171,7 @@ func (r *hourReader) fillUpTo(to time.Time) error {
 		return nil
 	}
 	// It is enough that the end of the period can be computed, because computeFromEntries reports a missing beginning.
-	lastMoment := to.Add(-time.Millisecond)
-	if r.canCompute(lastMoment) {
+	if r.canCompute(to.Add(-time.Millisecond)) {
 		return r.computeHoursUntil(to)
 	}
 	// The time before the report's first data is not a gap.
@@ -217,20 +206,6 @@ func (r *hourReader) addRemarks(list []core.Remark, from, to time.Time) {
 	}
 }
 
-// This part computes the hourly statistics that a report can't take from the stored files, beginning at r.visitedUntil.
-// It prefers the recent changes that a running node keeps in memory (r.recent), and otherwise replays the audit
-// entries. Either source feeds a stats.Aggregator, which adds the changes up by hour.
-//
-// For example, a user asks for 8:00 to 18:00, the cluster's history begins at 9:00, and the stored files end at 15:00.
-// The report r then computes the rest with a temporary report, part:
-//
-//	      asked for (question.From, question.To)  data found (From, Until)
-//	part  15:00 to 18:00                          15:00 to 18:00, set by seek and readEvents
-//	r     8:00 to 18:00                           9:00 to 18:00, once part is done
-//
-// r.visitedUntil is the cursor, which moves from 15:00 to 18:00: all earlier hours have been passed to r.emit. A zero
-// question.To means that the period has no end. Remarks tell the report's reader about missing data.
-
 // computeHoursUntil computes and emits the hours from the cursor up to a time, and advances the cursor. to is either
 // r.question.To, which may be zero, or the end of a hole in the stored files.
 func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
@@ -240,14 +215,16 @@ func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 	part.question.To = to
 	aggregator := &stats.Aggregator{
 		Span:         part.question.Span,
-		Levels:       r.storedLevels,
+		Levels:       r.levels,
 		IncludesPool: r.source.MaySeePool,
-		AfterHour:    func(time.Time) error { return r.reportProgress() },
+		AfterHour: func(time.Time) error {
+			r.sums.Flush()
+			return r.reportProgress()
+		},
 	}
 	// Memory must have every change since the cursor, and the period must end after the first of them. A period from
 	// 7:00 to 8:00, before the cluster existed, passes only the first test. computeFromEntries reports it as empty.
-	inRecentChanges := r.recent.Covers(r.visitedUntil) && !part.isPastEnd(r.recent.From)
-	if inRecentChanges {
+	if r.recent.Covers(r.visitedUntil) && !part.isPastEnd(r.recent.From) {
 		r.computeFromRecent(part, aggregator)
 	} else {
 		err = r.computeFromEntries(part, aggregator)
@@ -261,6 +238,7 @@ func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 	}
 	if err == nil {
 		err = aggregator.Finish(r.Until)
+		r.sums.Flush()
 	}
 	r.visitedUntil = r.Until
 	return err
@@ -278,21 +256,23 @@ func (r *hourReader) computeFromRecent(part *reportRun, aggregator *stats.Aggreg
 
 // computeFromEntries feeds the audit entries of part to the aggregator, and extends the report to the end of part.
 func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggregator) error {
-	// seek finds where to start reading. If the audit trail doesn't reach back to the cursor, part.From is later than
-	// the cursor.
 	if err := part.seek(r.visitedUntil); err != nil {
 		return err
 	}
 	if r.hasFoundData() {
-		// Say that the entries before 16:00 were deleted. seek's remark that the history begins then is wrong for r,
-		// which has data from 9:00. Report only the gap from 15:00 to 16:00.
+		// seek's remark that the history begins at part.From would be wrong. There is only a gap.
 		part.remarks = nil
 		if part.From.After(r.visitedUntil) {
 			r.addGapUpTo(part.From)
 		}
 	}
 	r.setStartOnce(part.From)
+	poolsChanged := false
 	aggregator.VisitHour = func(hour *stats.Hour) {
+		if poolsChanged {
+			part.noteUnitAndMonitoredPools(part.ledger) // a sum must not mix units and seats
+			poolsChanged = false
+		}
 		if !part.gaps.Overlap(hour.From, hour.To) {
 			r.emit(hour)
 		}
@@ -301,12 +281,13 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggre
 		r.percentDone = max(r.percentDone, percent)
 		return cmp.Or(r.reportProgress(), aggregator.Err)
 	}
-	err := part.readEvents(aggregator.AddEvent)
-	// Reading starts at a snapshot of the seats, say at 12:00, and may yield remarks about hours that r already has.
-	// Copy only those from the cursor's hour on, or from its day if the report's step is a day.
-	stepStart := r.visitedUntil.Truncate(r.question.Step())
-	var noEnd time.Time
-	r.addRemarks(part.remarks, stepStart, noEnd)
+	err := part.readEvents(func(event *events.Event) {
+		aggregator.AddEvent(event)
+		poolsChanged = poolsChanged || event.Kind == events.PoolDefined
+	})
+	// Reading starts at an earlier snapshot, and may yield remarks about hours that r already has.
+	stepStart, _ := stats.StepAround(r.visitedUntil, r.question.Step())
+	r.addRemarks(part.remarks, stepStart, time.Time{})
 	r.Rows += part.Rows
 	r.Until = part.Until
 	r.poolFound = r.poolFound || part.poolFound
@@ -323,10 +304,7 @@ func (r *hourReader) entriesCover(at time.Time) bool {
 	if !r.trailStartKnown {
 		r.findTrailStart()
 	}
-	if r.trailComplete {
-		return true
-	}
-	return !r.entriesFrom.IsZero() && !at.Before(r.entriesFrom)
+	return r.trailComplete || (!r.entriesFrom.IsZero() && !at.Before(r.entriesFrom))
 }
 
 // findTrailStart sets trailComplete and entriesFrom. If old entries have been deleted, the trail shows who had seats
@@ -342,140 +320,36 @@ func (r *hourReader) findTrailStart() {
 		return
 	}
 	for _, snapshot := range audit.ListSeatSnapshots(r.source.Path) {
-		nextEntryExists := snapshot.Seq+1 >= first.FirstSeq()
-		if nextEntryExists && r.entriesFrom.IsZero() {
+		if snapshot.Seq+1 >= first.FirstSeq() && r.entriesFrom.IsZero() {
 			r.entriesFrom = calc.TimeFromMs(snapshot.WithCorrectedTime(r.source.ClockSetbacks).WallMs)
 		}
 	}
 }
 
-// A level is a way to group the hourly statistics, such as by pool or by site. A report that is limited to one pool or
-// product must read a finer level than it shows. This file chooses that level, and relabels its hours for the report.
-
-// sourceLevelFor returns the stored level that has a level's statistics, once they are limited to a span's pool or
-// product. For example, the statistics by pool for one product are in the level by pool and product.
-func sourceLevelFor(level stats.Level, span core.Span) stats.Level {
-	switch {
-	case level == stats.PerPool && span.Product != "", level == stats.PerProduct && span.Pool != "":
-		return stats.PerPoolProduct
-	case level == stats.PerSite && span.Pool != "":
-		return sourceLevelFor(stats.PerPool, span)
-	case level == stats.PerSite && span.Product != "":
-		return stats.PerSiteProduct
-	}
-	return level
-}
-
-// emit visits an hour once for each wanted level that is read from the hour's level.
 func (r *hourReader) emit(hour *stats.Hour) {
 	if r.gaps.Overlap(hour.From, hour.To) {
 		return
 	}
-	r.monitored.add(hour)
+	if r.sums.Visit == nil || hour.Level&stats.SumLevels == 0 {
+		r.monitored.add(hour)
+	}
 	r.noteDeletedUnitPool(hour)
-	for level := range r.wantedLevels.All {
-		if r.sourceLevel[level] == hour.Level {
-			r.visit(r.relabel(hour, level))
-		}
-	}
+	r.visit(hour)
 }
 
-// relabel returns an hour with the label of the given level. The result is valid until the next call.
-func (r *hourReader) relabel(hour *stats.Hour, level stats.Level) *stats.Hour {
-	if level == hour.Level {
-		return hour
-	}
-	r.relabelled = *hour
-	r.relabelled.Level = level
-	switch level {
-	case stats.PerSite:
-		r.relabelled.Label = stats.Label{Level: level, Site: hour.Site, Product: hour.Product}
-	case stats.PerProduct:
-		r.relabelled.Label = stats.Label{Level: level, Product: hour.Product}
-	}
-	return &r.relabelled
-}
-
-// This part reads a day's stored statistics without revealing pools that the user may not see. The day has several
-// series of hours. Each has a label, whose Level is one bit that says what the series covers: a single pool (PerPool,
-// PerPoolProduct) or a sum of pools, such as a site (any bit of SumLevels).
-//
-// Suppose that the user may see pools A and B, but not X:
-//
-//	a site with  its sum
-//	A and B      is returned
-//	X            is dropped
-//	A and X      would reveal X's usage, so readDay fails, and the report leaves out the day
-//
-// A sum can be judged only after all pools. So readDay first accepts the sums, while noting the visibility of their
-// pools, and dropHiddenSums then applies the table.
-
-// errSumHasHiddenPools means that a stored sum over several pools, such as a site's, includes both pools that the user
-// may see and others.
-var errSumHasHiddenPools = errors.New("the sum includes other pools")
-
-// readDay reads a stored day's series that belong in the report. A user who may see only some pools gets a sum only
-// if they may see all pools in it.
+// readDay reads the series of a stored day that belong in the report. A stored sum is left to the caller to judge.
 func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
-	// r.storedLevels has the levels that the report needs. Any others are scanned only for their labels.
-	levelsToScan := r.storedLevels
-	maySeePool := r.source.MaySeePool   // nil if the user may see all pools
-	onlyPools := r.source.customerPools // nil reads all pools
-	if maySeePool != nil && levelsToScan&stats.SumLevels != 0 {
-		// A stored sum doesn't list its pools. To find them, also look at the label of every single pool, including the
-		// hidden ones.
-		levelsToScan |= stats.PerPool | stats.PerPoolProduct
-		onlyPools = nil
-	}
-	sums := sumVisibility{maySeePool: maySeePool, hasVisible: map[stats.Label]bool{}, hasHidden: map[stats.Label]bool{}}
-	// selectSeries sees the label of each series in the file. On the way, it fills in sums and r.poolFound.
-	selectSeries := func(label *stats.Label) bool {
+	return r.source.Stats.readDay(r.source.Path, date, r.levels, r.source.customerPools, func(label *stats.Label) bool {
 		if r.question.Pool != "" && label.Pool != r.question.Pool {
 			return false
 		}
-		accepted := sums.noteAndAccept(label)
-		r.poolFound = r.poolFound || accepted
-		levelWanted := label.Level&r.storedLevels != 0
-		productWanted := r.question.Product == "" || label.Product == r.question.Product
-		return accepted && levelWanted && productWanted
-	}
-	stored, err := r.source.Stats.readDay(r.source.Path, date, levelsToScan, onlyPools, selectSeries)
-	if err != nil || maySeePool == nil {
-		return stored, err
-	}
-	return sums.dropHiddenSums(stored)
-}
-
-// sumVisibility tracks which sums include pools that the user may see, and which include hidden pools.
-type sumVisibility struct {
-	maySeePool            func(*fsmpb.Pool, time.Time) bool
-	hasVisible, hasHidden map[stats.Label]bool
-}
-
-// noteAndAccept reports whether the user may see a label's pool, and notes that for the sums that include the pool.
-// It returns true for the label of a sum, which can be judged only after all pools.
-func (s sumVisibility) noteAndAccept(label *stats.Label) bool {
-	if s.maySeePool == nil || label.Level&stats.SumLevels != 0 {
-		return true
-	}
-	pool := &fsmpb.Pool{Name: label.Pool, Site: label.Site, Contract: label.Contract}
-	visible := s.maySeePool(pool, calc.TimeFromMs(label.CreatedMs))
-	sums := stats.LabelsOf(&fsmpb.PoolRecord{Pool: pool}, label.Product)[1:] // the first label is the pool's own
-	for _, sum := range sums {
-		s.hasVisible[sum] = s.hasVisible[sum] || visible
-		s.hasHidden[sum] = s.hasHidden[sum] || !visible
-	}
-	return visible
-}
-
-// dropHiddenSums removes from a day the sums that have only hidden pools. It returns errSumHasHiddenPools if a
-// remaining sum includes a hidden pool.
-func (s sumVisibility) dropHiddenSums(stored *stats.StoredDay) (*stats.StoredDay, error) {
-	stored.Series = slices.DeleteFunc(stored.Series, func(series stats.Series) bool {
-		return series.Level&stats.SumLevels != 0 && !s.hasVisible[series.Label]
+		if r.source.MaySeePool != nil && label.Level&stats.SumLevels == 0 {
+			pool := &fsmpb.Pool{Name: label.Pool, Site: label.Site, Contract: label.Contract}
+			if !r.source.MaySeePool(pool, calc.TimeFromMs(label.CreatedMs)) {
+				return false
+			}
+		}
+		r.poolFound = true
+		return r.question.Product == "" || label.Product == r.question.Product
 	})
-	if slices.ContainsFunc(stored.Series, func(series stats.Series) bool { return s.hasHidden[series.Label] }) {
-		return nil, errSumHasHiddenPools
-	}
-	return stored, nil
 }

@@ -24,18 +24,13 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This part caches the unpacked files of hourly statistics. Each day's file has several levels, such as by pool and by
-// site. With 30 pools, the level "by pool" has 30 series of hours. One entry of the cache is one level of one day.
-//
-// Small levels are always cached. A large one is cached only for the report of a hosted customer, one of many on a
-// vendor's cluster, because all these customers read their few series from the same large levels.
-
 const (
-	// maxCachedLevels is the capacity of h.levelCache, an LRU cache: two levels for each day of a year. A level is
-	// small if it has at most maxSeriesPerLevel series. A cache full of small levels takes 100 MB at most.
-	maxCachedLevels, maxSeriesPerLevel = 2 * 370, 400
-	// maxHostedSeries is the number of series in the whole cache (250 MB) beyond which no large level is added.
-	maxHostedSeries = 750_000
+	// maxCachedLevels is the capacity of HourlyStats.levelCache: two levels for each day of a year. A level of up to
+	// maxLevelBytes is always cached, which takes 100 MB at most.
+	maxCachedLevels, maxLevelBytes = 2 * 370, 135_000
+	// A larger level is cached only for hosted customers, who all read their few series from the same levels, and only
+	// while the whole cache is below maxHostedBytes.
+	maxHostedBytes = 250_000_000
 )
 
 // readDay returns the series that pass keep, from some levels of a stored day. customerPools is nil unless a hosted
@@ -84,15 +79,11 @@ func (h *HourlyStats) readCached(key levelKey, hosted bool) (*stats.StoredDay, e
 	if err != nil {
 		return stored, err
 	}
-	// At maxHostedSeries, skip a large level instead of making room for it. Reports read the days in order, so making
-	// room would evict the very day with which the next report begins.
-	hasRoom := h.cachedSeriesCount.Load()+int64(len(stored.Series)) <= maxHostedSeries
-	isSmall := len(stored.Series) <= maxSeriesPerLevel
-	mayCacheLarge := hosted && hasRoom
-	if isSmall || mayCacheLarge {
-		// At maxCachedLevels, this evicts an entry. The cache's callback then lowers cachedSeriesCount.
+	// Skip a large level instead of making room for it. Reports read the days in order, so making room would evict the
+	// very day with which the next report begins.
+	if stored.Bytes <= maxLevelBytes || (hosted && h.cachedBytes.Load()+stored.Bytes <= maxHostedBytes) {
 		if known, _ := h.levelCache.ContainsOrAdd(key, stored); !known {
-			h.cachedSeriesCount.Add(int64(len(stored.Series)))
+			h.cachedBytes.Add(stored.Bytes)
 		}
 	}
 	return stored, nil
@@ -116,10 +107,6 @@ const (
 // HourlyStats follows a node's audit trail, and stores its hourly statistics in one file for each day. It also holds
 // the caches that the node's reports share. Everything in memory can be rebuilt from the files. It is safe for
 // concurrent use.
-//
-// Counting starts at the cluster's first audit entry, or at a seat snapshot, which has all pools, leases and tickets as
-// of a later entry. From there, a reportRun reads the entries, its ledger tracks the seats and emits events, and the
-// aggregator sums the events up by the hour. A setback is a correction of the cluster's clock to an earlier time.
 type HourlyStats struct {
 	// Outcomes caches decoded outcomes. It may be set before the first update.
 	Outcomes *fold.OutcomeCache
@@ -128,10 +115,10 @@ type HourlyStats struct {
 	lastCountedSeq, neededSnapshotSeq atomic.Uint64
 
 	// The caches that reports share.
-	currentDays       atomic.Pointer[currentDays]
-	levelCache        *lru.Cache[levelKey, *stats.StoredDay]
-	cachedSeriesCount atomic.Int64
-	periodCache       atomic.Pointer[lru.Cache[periodKey, *cachedPeriod]]
+	currentDays atomic.Pointer[currentDays]
+	levelCache  *lru.Cache[levelKey, *stats.StoredDay]
+	cachedBytes atomic.Int64
+	periodCache atomic.Pointer[lru.Cache[periodKey, *cachedPeriod]]
 
 	firstEntryCache auditdir.FirstEntryCache
 
@@ -151,7 +138,7 @@ type HourlyStats struct {
 // NewHourlyStats returns the statistics of the audit trail in a directory.
 func NewHourlyStats(dir string) *HourlyStats {
 	h := &HourlyStats{dir: dir}
-	onEvict := func(_ levelKey, evicted *stats.StoredDay) { h.cachedSeriesCount.Add(-int64(len(evicted.Series))) }
+	onEvict := func(_ levelKey, evicted *stats.StoredDay) { h.cachedBytes.Add(-evicted.Bytes) }
 	h.levelCache, _ = lru.NewWithEvict(maxCachedLevels, onEvict) // it fails only for sizes below one
 	h.ClearCaches()
 	return h
@@ -176,25 +163,19 @@ func (h *HourlyStats) Update(view *fsm.View, last uint64, setbacks base.ClockSet
 		ClockSetbacks: setbacks,
 		OnProgress:    func(int) error { return pauseOrStop() },
 	}
-	if err := h.catchUp(source, view); err != nil {
+	var err error
+	if h.run == nil || h.setbackSeq != newestSetbackSeq(setbacks) {
+		err = h.startRun(source)
+	}
+	if err == nil && h.run != nil {
+		err = h.readNewEntries(source, view)
+	}
+	if err != nil {
 		h.run = nil
 		h.lastCountedSeq.Store(0)
 		return fmt.Errorf("hourly statistics: %w", err)
 	}
 	return nil
-}
-
-// catchUp counts the source's new entries. It first starts a run if there is none, or if the clock was set back.
-func (h *HourlyStats) catchUp(source Source, view *fsm.View) error {
-	if h.run == nil || h.setbackSeq != newestSetbackSeq(source.ClockSetbacks) {
-		if err := h.startRun(source); err != nil {
-			return err
-		}
-	}
-	if h.run == nil {
-		return nil // the run can't start yet
-	}
-	return h.readNewEntries(source, view)
 }
 
 // readNewEntries processes the new audit entries. It stops before an audit entry that needs a seat snapshot which
@@ -266,16 +247,6 @@ func (h *HourlyStats) recentChangesOf(source Source, pool string) *stats.RecentC
 	return recent
 }
 
-// This part stores a node's hourly statistics in one file for each day. The data passes through these fields:
-//
-//	h.run         reads the audit trail; its remarks describe flaws in the history, such as missing periods (gaps)
-//	h.aggregator  sums up the run's events by the hour
-//	h.today       collects the hours and remarks of one day, until saveToday writes them
-//
-// When the run passes 10:00, the aggregator calls addHour with the statistics from 9:00 of each series, such as one
-// pool's. It then calls finishHour once. Before a run starts, loadNewestDay reads back what has been counted already.
-
-// addHour puts an hour into its day.
 func (h *HourlyStats) addHour(hour *stats.Hour) {
 	h.switchDay(hour.From.Truncate(time.Hour))
 	h.today.Add(hour)
@@ -296,15 +267,13 @@ func (h *HourlyStats) finishHour(end time.Time) error {
 	h.today.To = end
 	h.todayUnsaved = true
 	h.copyRemarksToDay(end)
-	// The run goes on indefinitely, so free what it no longer needs. h.recent lists single changes of seats for
-	// detailed reports, and keeps only the net result of older ones. Only reports use the list of gaps.
+	// The run goes on indefinitely, so free what it no longer needs.
 	recentFrom := end.Add(-stats.RecentPeriod)
 	h.recent.CollapseBefore(recentFrom)
 	h.run.remarks = slices.DeleteFunc(h.run.remarks, func(r core.Remark) bool { return r.To.Before(recentFrom) })
 	h.run.gaps = nil
 	h.run.ledger.ForgetDeletedPools()
-	const percentDone = 0 // nobody shows the progress; OnProgress only lets the node pause or stop the run
-	return cmp.Or(h.aggregator.Err, h.run.source.OnProgress(percentDone))
+	return cmp.Or(h.aggregator.Err, h.run.source.OnProgress(0))
 }
 
 // copyRemarksToDay adds the run's remarks about the current day up to end, unless the day has them already.
@@ -322,9 +291,7 @@ func (h *HourlyStats) saveToday() error {
 	if !h.todayUnsaved {
 		return nil
 	}
-	// A setback corrects the cluster's clock to an earlier time. Record the latest one that the file allows for, so
-	// that loadNewestDay applies only later ones.
-	h.today.LastSetbackSeq = h.setbackSeq
+	h.today.LastSetbackSeq = h.setbackSeq // loadNewestDay applies only later setbacks
 	h.todayUnsaved = false
 	err := h.today.Write(h.dir)
 	days := stats.StoredDays(h.dir)
@@ -368,40 +335,19 @@ func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
 	return h.saveToday()
 }
 
-// HourlyStats sums up a node's audit trail by the hour, and stores one statistics file for each day. This file resumes
-// that work after a restart, an error, or a setback of the cluster's clock.
-//
-// A run reads the audit entries. It must know which seats are in use, so it begins either at the cluster's first entry
-// or at a seat snapshot, a file with all seats as of a later entry. Suppose that the stored statistics end at 14:00
-// (storedUntil). The run then begins at the last snapshot before 12:00, say at 9:30, and feeds two consumers:
-//
-//	h.aggregator   from 14:00   sums up the hours that are not stored yet
-//	h.recent       from 9:30    keeps recent changes in memory, for reports that need more detail than hours
-
-// startRun starts a run that continues where the stored statistics end. There are three cases:
-//
-//	there is a suitable snapshot             begin at the snapshot
-//	there is none, but the trail is whole    begin at the cluster's first entry
-//	there is none, and old entries are gone  ask for a snapshot, and leave h.run nil
-//
-// h.run also stays nil while the audit trail is empty.
+// startRun starts a run that continues where the stored statistics end. It begins at a seat snapshot or at the
+// cluster's first entry. If it has neither, it asks for a snapshot, and leaves h.run nil.
 func (h *HourlyStats) startRun(source Source) error {
 	h.run = nil
 	h.todayUnsaved = false
-	h.setbackSeq = newestSetbackSeq(source.ClockSetbacks) // lets the caller detect a further setback
-	// lastCountedSeq is the audit entry after which reading continues. It stays 0 unless a run starts.
+	h.setbackSeq = newestSetbackSeq(source.ClockSetbacks)
 	h.lastCountedSeq.Store(0)
 	if err := h.loadNewestDay(source.ClockSetbacks); err != nil {
 		return err
 	}
-	// loadNewestDay has put the newest stored day into h.today, so that counting continues in it.
 	storedUntil := h.today.To
 	run := &reportRun{source: source}
-	// Go back two hours, so that h.recent amply covers a report of the last hour. seek sets:
-	//
-	//	run.pendingSnapshot  the snapshot of 9:30, or nil
-	//	run.startAfterSeq    the last entry that is not read, because the snapshot includes it or it is gone
-	//	run.From             how far back the audit trail reaches, which may be months before the snapshot
+	// Go back two hours, so that h.recent amply covers a report of the last hour.
 	if err := run.seek(storedUntil.Add(-2 * time.Hour)); core.IsNoEntries(err) {
 		return nil
 	} else if err != nil {
@@ -414,17 +360,12 @@ func (h *HourlyStats) startRun(source Source) error {
 		h.neededSnapshotSeq.Store(run.startAfterSeq)
 		return nil
 	}
-	// Only the first two cases are left, so a run without a snapshot sees every change since the cluster was created.
-	coversWholeHistory := !hasSnapshot
-	h.recent = stats.NewRecentChanges(run.From, coversWholeHistory)
+	h.recent = stats.NewRecentChanges(run.From, !hasSnapshot)
 	if hasSnapshot {
-		// The run sees no changes up to 9:30, so h.recent is complete only after that time, and not from run.From.
 		h.recent.From = calc.TimeFromMs(run.pendingSnapshot.WallMs).Add(time.Millisecond)
 	}
-	if hasStoredDays := !storedUntil.IsZero(); hasStoredDays {
-		// Remarks tell a report's reader about missing data. Drop those from seek, because the statistics files cover
-		// the time up to storedUntil. There is a gap only if the audit trail begins later, say at 16:00, and has lost
-		// entries. If it still has the cluster's first entry, nothing is missing.
+	if !storedUntil.IsZero() {
+		// The files cover the time before, so seek's remarks don't apply. Only lost later entries are a gap.
 		run.remarks = nil
 		if run.From.After(storedUntil) && !startsAtFirstEntry {
 			run.addGapf(storedUntil, run.From,
@@ -433,7 +374,7 @@ func (h *HourlyStats) startRun(source Source) error {
 		}
 	}
 	h.attachRun(run, storedUntil)
-	return run.loadDueSnapshot(run.startAfterSeq) // loads run.pendingSnapshot, if there is one
+	return run.loadDueSnapshot(run.startAfterSeq)
 }
 
 // attachRun makes run the source of the statistics for the time after storedUntil.

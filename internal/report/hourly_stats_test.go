@@ -167,7 +167,11 @@ func TestStatisticsAreThoseOfTheEntries(t *testing.T) {
 
 func hoursOf(t reporttest.TB, s report.Source, span core.Span) (lines []string) {
 	t.Helper()
-	list, err := s.Hours(span, allLevels)
+	levels := allLevels
+	if span.Pool != "" {
+		levels &^= stats.SumLevels
+	}
+	list, err := s.Hours(span, levels)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -177,6 +181,8 @@ func hoursOf(t reporttest.TB, s report.Source, span core.Span) (lines []string) 
 	slices.Sort(lines)
 	return lines
 }
+
+func seatHoursOf(h *stats.Hour) float64 { return float64(h.SeatMs) / 3_600_000 }
 
 func TestStatisticsOfAnHour(t *testing.T) {
 	t.Parallel()
@@ -205,8 +211,8 @@ func TestStatisticsOfAnHour(t *testing.T) {
 	got := map[string]string{}
 	for _, h := range list {
 		if h.Peak > 0 {
-			got[fmt.Sprint(h.Pool, "/", h.Product, "/", h.Site)] = fmt.Sprint(h.Peak, h.Size, h.SeatHours(), h.Denials,
-				h.ShortageDenials, h.Queued, h.WaitMs)
+			got[fmt.Sprint(h.Pool, "/", h.Product, "/", h.Site)] = fmt.Sprint(h.Peak, h.Size, seatHoursOf(&h),
+				h.Denials, h.ShortageDenials, h.Queued, h.WaitMs)
 		}
 	}
 	want := map[string]string{
@@ -328,11 +334,11 @@ func TestStatisticsShowAReaderItsOwnPools(t *testing.T) {
 			t.Errorf("per %s: %+v", per, a)
 		}
 	}
-	// Without audit entries, the site's sum is there for the days on which it had no other pool.
+	// Without audit entries, the site's sum still has only the reader's pool.
 	n.loseRows()
 	a := answer(t, s, report.Question{SplitBy: "site", Span: core.Span{To: reporttest.Epoch.Add(7 * day)}})
-	if len(a.Points) != 3 || a.Points[2].Peak != 2 || !strings.Contains(fmt.Sprint(a.Notes), "may not see") {
-		t.Errorf("usage is %+v, want 3 points, the last with a peak of 2, and a note on hidden pools", a)
+	if len(a.Points) != 6 || a.Points[4].Peak != 2 || a.Notes != nil {
+		t.Errorf("usage is %+v, want 6 points with a peak of 2, and no note", a)
 	}
 }
 

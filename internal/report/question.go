@@ -57,11 +57,11 @@ type Question struct {
 func Choices(kind string) (by, per []string) {
 	switch kind {
 	case "usage":
-		return []string{"day", "hour", "all"}, []string{"pool", "product", "site", "total"}
+		return []string{"day", "hour", "month", "all"}, []string{"pool", "product", "pool-product", "site", "total"}
 	case "denials":
 		return []string{"reason", "user", "pool", "product", "site", "hour", "day"}, nil
 	case "seat-hours":
-		return []string{"site", "group", "user", "cost-centre"}, nil
+		return []string{"site", "group", "user", "cost-centre", "reservation"}, nil
 	case "forecast":
 		return nil, []string{"pool", "product"}
 	}
@@ -70,7 +70,7 @@ func Choices(kind string) (by, per []string) {
 
 // NamesPeople reports whether the answer can have people in it.
 func (q Question) NamesPeople() bool {
-	return q.Kind == "holders" || q.GroupBy == "user" || q.GroupBy == "group" || q.GroupBy == "cost-centre"
+	return q.Kind == "holders" || slices.Contains([]string{"user", "group", "cost-centre", "reservation"}, q.GroupBy)
 }
 
 // IsPseudonym reports whether a name in an answer only stands for a person (rule R5).
@@ -82,8 +82,11 @@ func IsPseudonym(name string) bool {
 
 // Step is the length of time that one point of usage covers. With GroupBy "all", hourly steps make up a single point.
 func (q Question) Step() time.Duration {
-	if q.GroupBy == "hour" || q.GroupBy == "all" {
+	switch q.GroupBy {
+	case "hour", "all":
 		return time.Hour
+	case "month":
+		return stats.Month
 	}
 	return calc.Day
 }
@@ -153,9 +156,6 @@ func Zone(name string) (*time.Location, error) {
 	return zone, nil
 }
 
-// This part decides which pools a report shows. r.question has the report's parameters, and r.source.MaySeePool the
-// user's access. r.source.State is the cluster's current state, and may be nil.
-
 // applyFilters hides the pools that don't match the question's vendor, server or product of units, in the same way as
 // pools that the user may not see. The history knows a product only by name, so these filters have to select pools.
 func (r *reportRun) applyFilters() {
@@ -198,8 +198,7 @@ func (r *reportRun) restrictToUnitPools() {
 			pools[name] = true
 		}
 	}
-	isRecommendationOrWhatIf := r.question.Kind == "verdict" || r.question.Kind == "what-if"
-	if len(pools) > 0 && !isRecommendationOrWhatIf {
+	if len(pools) > 0 && r.question.Kind != "verdict" && r.question.Kind != "what-if" {
 		r.question.Product = ""
 		r.unitsProduct = units
 		r.restrictTo(func(p *fsmpb.Pool) bool { return pools[p.Name] })
@@ -227,8 +226,7 @@ func (r *reportRun) matchesVendor(pool string) bool {
 func (r *reportRun) restrictTo(wanted func(*fsmpb.Pool) bool) {
 	wasVisible := r.source.MaySeePool
 	r.source.MaySeePool = func(p *fsmpb.Pool, at time.Time) bool {
-		return wanted(p) &&
-			(wasVisible == nil || wasVisible(p, at))
+		return wanted(p) && (wasVisible == nil || wasVisible(p, at))
 	}
 }
 
@@ -280,9 +278,6 @@ func (r *reportRun) onlyVisible(visit func(*events.Event)) func(*events.Event) {
 	}
 }
 
-// A vendor can host several customers on one cluster. This file keeps their reports from revealing anything about
-// each other (rule M1).
-
 // stateOfAllCustomers returns the state of all customers. Shared caches need it, because they must not depend on who
 // asked first.
 func (s Source) stateOfAllCustomers() *fsm.View {
@@ -292,7 +287,7 @@ func (s Source) stateOfAllCustomers() *fsm.View {
 	return s.State.ForCustomer("")
 }
 
-// askedByCustomer reports whether a hosted customer has asked for the report.
+// askedByCustomer reports whether a hosted customer has asked, who must learn nothing about the others (rule M1).
 func (r *reportRun) askedByCustomer() bool { return r.source.customerPools != nil }
 
 // hideFromCustomer returns text, or "" for a hosted customer. Use it for details that may reveal the node's files or

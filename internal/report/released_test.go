@@ -21,7 +21,7 @@ import (
 // three seats from midnight to 1:30, Bob was denied three times, and Cho queued. The last save has a seat of Dee's.
 type releasedTrail struct {
 	last uint64
-	// charges are the day's seat hours, by what they are charged to.
+	// charges are the day's seat hours, by what they are charged to. The pool doesn't trust Ann's claimed groups.
 	charges map[string]string
 	// saves is the number of saves, and saved lists the pools and users in the newest.
 	saves int
@@ -35,7 +35,7 @@ var releasedTrails = map[string]releasedTrail{
 	"552d427": {
 		last: 24,
 		charges: map[string]string{
-			"user": "ann=3", "group": "tails=1.5 wings=1.5", "cost-centre": "4711=3", "site": "lyon=3",
+			"user": "ann=3", "group": "=3", "cost-centre": "4711=3", "site": "lyon=3",
 		},
 		saves: 2, saved: []string{"design", "dee@acme.example"},
 		// Three levels have an hour for each of three products.
@@ -45,7 +45,7 @@ var releasedTrails = map[string]releasedTrail{
 	"a773668": {
 		last: 23,
 		charges: map[string]string{
-			"user": "ann=3 ci=0.5 eve=1", "group": "=1 =0.5 tails=1.5 wings=1.5",
+			"user": "ann=3 ci=0.5 eve=1", "group": "=3 =1 =0.5",
 			"cost-centre": "=1 =0.5 4711=3", "site": "=1 =0.5 lyon=3",
 		},
 		saves: 3, saved: []string{"cae.fem", "design", "rigs", "dee@acme.example"},
@@ -170,7 +170,7 @@ func (x releasedTrail) checkFigures(t *testing.T, s report.Source, span core.Spa
 // releasedHour describes an hour, and leaves out the groups of numbers that are all zero.
 func releasedHour(h *stats.Hour) string {
 	text := fmt.Sprintf("%s/%s/%s/%s %s to %s: %d of %d, %g hours", h.Pool, h.Product, h.Site, h.Contract,
-		h.From.Sub(releasedDay), h.To.Sub(releasedDay), h.Peak, h.Size, h.SeatHours())
+		h.From.Sub(releasedDay), h.To.Sub(releasedDay), h.Peak, h.Size, seatHoursOf(h))
 	if h.Denials+h.ShortageDenials+h.Queued+h.WaitMs > 0 {
 		text += fmt.Sprintf(
 			", %d denials, %d scarce, %d queued for %d ms",

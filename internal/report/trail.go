@@ -15,20 +15,6 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This part reads the audit trail into a report's ledger, which tracks who has seats and turns audit entries into
-// events. Entries are numbered by their Seq.
-//
-// A seat snapshot is a file with all pools, leases and tickets as of one entry. A report needs one to start in the
-// middle of the trail, or to recover from missing entries. It selects the snapshot as
-// r.pendingSnapshot, and loads it when reading reaches that entry. For a report that starts from a snapshot at entry
-// 500, and is half done:
-//
-//	r.startAfterSeq   500  where this call of readEvents began
-//	r.ledger.LastSeq  700  the last entry applied
-//	r.source.LastSeq  900  the last entry to read, or 0 to read all files
-//
-// If the cluster's clock ran ahead and was set back (a setback), the wrong times are corrected while reading.
-
 // readEvents reads the audit entries and visits the events of all pools, whether the user may see them or not. A
 // later call continues with the new entries.
 func (r *reportRun) readEvents(visit func(*events.Event)) error {
@@ -44,7 +30,7 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 		}
 		entry = auditdir.WithCorrectedTime(entry, r.source.ClockSetbacks)
 		entryTime := calc.TimeFromMs(entry.WallMs)
-		if followsCompactedEntries := entry.Fold != nil; followsCompactedEntries {
+		if entry.Fold != nil {
 			r.lastCompactedAt = entryTime
 		}
 		latestTime = calc.Later(latestTime, entryTime)
@@ -54,7 +40,6 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 		applyErr = r.applyEntry(entry)
 		return applyErr == nil
 	})
-	// Note which pools count units instead of seats, and whether any mirrors another license server.
 	r.noteUnitAndMonitoredPools(r.ledger)
 	r.Until = r.endTime(calc.Later(latestTime, r.ledger.Now))
 	r.poolFound = r.poolFound || r.ledger.Pools[r.question.Pool] != nil
@@ -118,9 +103,6 @@ func (s Source) endsBefore(seq uint64) bool { return !s.isOfflineReport() && seq
 // A report's ledger follows the audit entries to know who has seats. It loses track at a break in the history: missing
 // entries, an entry that doesn't list all its changes, or a restored backup. The report then adds a remark for its
 // reader, and recovers at the next seat snapshot, a file with all seats as of one entry.
-//
-// Entries are numbered by their Seq; messages call them rows. After compaction, an entry also stands for the dropped
-// entries just before it, beginning with its FirstSeq.
 
 // skipBreakBefore checks whether the ledger has lost track of the seats before an entry. If so, the report leaves out
 // the time until the next snapshot.
@@ -130,9 +112,8 @@ func (r *reportRun) skipBreakBefore(entry *trail.Write) {
 		lastMissing := entry.FirstSeq() - 1
 		r.skipToSnapshot(lastMissing, calc.TimeFromMs(entry.WallMs), why, ". Another node may have them")
 	} else if r.ledger.LastEntryOmitsChanges {
-		const noAdvice = ""
 		why := fmt.Sprintf("row %d changed more seats than it lists, so seats are unknown", r.ledger.LastSeq)
-		r.skipToSnapshot(r.ledger.LastSeq, r.ledger.Now, why, noAdvice)
+		r.skipToSnapshot(r.ledger.LastSeq, r.ledger.Now, why, "")
 	}
 }
 
@@ -203,10 +184,6 @@ func (r *reportRun) effectOfBreak(at time.Time) (until time.Time, caveat string)
 	return calc.TimeFromMs(calc.EndOfTimeMs), ", and seats that were out then may not be counted"
 }
 
-// This part finds where a report starts to read the audit trail. A seat snapshot, which has all pools, leases and
-// tickets as of one entry, lets it skip the earlier entries. Entries are numbered by their Seq; messages call them
-// rows.
-
 // seek prepares to read the events since neededFrom. It sets r.startAfterSeq so that reading starts at the last
 // snapshot before that time, or else at the first audit entry.
 //
@@ -235,7 +212,7 @@ func (r *reportRun) seek(neededFrom time.Time) error {
 	r.From = calc.Later(r.question.From, trailStart)
 	r.startAfterSeq = first.FirstSeq() - 1
 	r.listSnapshots()
-	if isTrimmed := r.startAfterSeq > 0; isTrimmed {
+	if r.startAfterSeq > 0 {
 		r.seekInTrimmedTrail(first, neededFrom)
 	}
 	if snapshot := r.lastSnapshotBefore(neededFrom); snapshot != nil {
@@ -264,9 +241,8 @@ func (r *reportRun) lastSnapshotBefore(at time.Time) (last *audit.SeatSnapshot) 
 // then.
 func (r *reportRun) seekInTrimmedTrail(first *trail.Write, neededFrom time.Time) {
 	r.pendingSnapshot = r.firstSnapshotFrom(r.startAfterSeq)
-	var beginningOfTime time.Time // a remark applies to the period between the two times that addRemarkf gets
 	if r.pendingSnapshot == nil {
-		r.addRemarkf(beginningOfTime, calc.TimeFromMs(calc.EndOfTimeMs),
+		r.addRemarkf(time.Time{}, calc.TimeFromMs(calc.EndOfTimeMs),
 			"the trail begins with row %d, at %s; seats that were taken before are not counted, "+
 				"so more may have been in use",
 			first.Seq, calc.FormatTime(calc.TimeFromMs(first.WallMs)))
@@ -276,7 +252,7 @@ func (r *reportRun) seekInTrimmedTrail(first *trail.Write, neededFrom time.Time)
 		// Nothing is known before the snapshot, so go on as if the user had asked for a period that starts there.
 		r.From = calc.Later(r.question.From, at)
 		r.question.From = r.From
-		r.addRemarkf(beginningOfTime, at,
+		r.addRemarkf(time.Time{}, at,
 			"the report knows nothing before %s: older history was deleted, or this node never had it",
 			calc.FormatTime(at))
 	}

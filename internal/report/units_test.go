@@ -140,7 +140,7 @@ func TestReportsFollowAChangeOfCost(t *testing.T) {
 		SplitBy: "product",
 		Span:    core.Span{From: reporttest.Epoch},
 	}, r.Files.LastSeq())
-	if len(a.Points) != 1 || a.Points[0].Peak != 30 {
+	if len(a.Points) != 2 || a.Points[0].Peak != 30 || a.Points[1].Peak != 30 {
 		t.Errorf("usage: %+v", a.Points)
 	}
 }

@@ -326,6 +326,7 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 		LastSeq:       lastEntry,
 		Now:           now,
 		ClockSetbacks: view.ClockSetbacks(),
+		State:         view,
 		OnProgress:    yieldOrStop,
 	}
 	if inputs == k.maintenance.lastDailyInputs {

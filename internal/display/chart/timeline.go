@@ -322,11 +322,11 @@ func (s Step) Sum(hours []stats.Point, zone *time.Location) (sums []stats.Point)
 // maxLines is the most lines in a chart. More would be hard to distinguish.
 const maxLines = 6
 
-// Usage draws the peaks over time. Each point covers one step, an hour or a day. split says whether there is a line for
+// Usage draws the peaks over time. Each point covers an hour, a day or a month. split says whether there is a line for
 // each pool, product or site. A single line also gets its size and its denials. Of several lines, only the busiest are
 // drawn.
 func Usage(points []stats.Point, step time.Duration, split stats.Split) Picture {
-	stepNames := map[time.Duration]string{time.Hour: "hour", day: "day"}
+	stepNames := map[time.Duration]string{time.Hour: "hour", day: "day", stats.Month: "month"}
 	chart := &chartdraw.Chart{Title: "Seats in use, peak per " + stepNames[step]}
 	lines := splitIntoLines(points)
 	if len(lines) == 0 {
@@ -383,7 +383,8 @@ func stepLine(
 			series = chartdraw.ContinuousSeries{Style: style} // no name, so that the legend has the line once
 		}
 		// Each point is a horizontal segment from the start to the end of its step.
-		series.XValues = append(series.XValues, float64(point.From.Unix()), float64(point.From.Add(step).Unix()))
+		_, end := stats.StepAround(point.From, step)
+		series.XValues = append(series.XValues, float64(point.From.Unix()), float64(end.Unix()))
 		series.YValues = append(series.YValues, float64(value(point)), float64(value(point)))
 	}
 	return append(parts, series)

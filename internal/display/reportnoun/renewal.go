@@ -154,6 +154,16 @@ func WeekGrid(week []stats.WeekHour) (header []string, rows [][]string) {
 
 // Charges has the columns of the report seat-hours. by says what the payers are, and names the first column.
 func Charges(by string) noun.Table[charge] {
+	if by == "reservation" {
+		return newTable([]column[charge]{
+			{by, inList, "", func(x charge) any { return x.Payer }},
+			{"pool", inList, "", func(x charge) any { return x.Pool }},
+			{"product", inList, "", func(x charge) any { return x.Product }},
+			{"reserved hours", inList, "", func(x charge) any { return twoDecimals(x.ReservedHours) }},
+			{"seat hours", inList, "", func(x charge) any { return twoDecimals(x.SeatHours) }},
+			{"percent used", inList, "", func(x charge) any { return twoDecimals(x.Percent) }},
+		})
+	}
 	return newTable([]column[charge]{
 		{strings.ReplaceAll(by, "-", " "), inList, "", func(x charge) any { return x.Payer }},
 		{"product", inList, "", func(x charge) any { return x.Product }},

@@ -38,13 +38,16 @@ type (
 	scenario = replay.Scenario
 )
 
-// Usage returns the columns of the usage report, whose rows are by "hour" or by "day". The console adds its own column
-// for the pool or the time.
+// Usage returns the columns of the usage report, whose rows are by "hour", "day" or "month". The console adds its own
+// column for the pool or the time.
 func Usage(split stats.Split, by string) noun.Table[point] {
 	return slices.Concat(subjectColumns(split, samePoint), newTable([]column[point]{
 		{by, inList, "", func(x point) any {
-			if by == "day" {
+			switch by {
+			case "day":
 				return noun.Day(x.From)
+			case "month":
+				return x.From.Format("2006-01")
 			}
 			return x.From
 		}},
@@ -70,7 +73,7 @@ func samePoint(x point) point { return x }
 // subjectColumns returns the columns that say which pool, product or site a row is about. split says which of them the
 // report distinguishes, and pointOf returns the point that has a row's pool, product and site.
 func subjectColumns[T any](split stats.Split, pointOf func(T) point) noun.Table[T] {
-	pool := column[T]{"pool", inList, "", func(x T) any { return pointOf(x).Pool }}
+	pool := column[T]{"pool", inList, "", func(x T) any { return cmp.Or(pointOf(x).Pool, "all") }}
 	switch split {
 	case stats.BySite:
 		return newTable([]column[T]{{"site", inList, "", func(x T) any { return pointOf(x).Site }}})
@@ -78,7 +81,7 @@ func subjectColumns[T any](split stats.Split, pointOf func(T) point) noun.Table[
 		return newTable([]column[T]{{"product", inList, "", func(x T) any {
 			return cmp.Or(pointOf(x).Product, "all")
 		}}})
-	case stats.ByProduct:
+	case stats.ByProduct, stats.ByPoolProduct:
 		return newTable([]column[T]{pool, {"product", inList, "", func(x T) any { return pointOf(x).Product }}})
 	}
 	return newTable([]column[T]{pool})

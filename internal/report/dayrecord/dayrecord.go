@@ -30,14 +30,6 @@ import (
 	"github.com/licet/licet/internal/report/internal/varint"
 )
 
-// A record stores one day's events, so that reports needn't read the audit trail again. Its file has three parts:
-//
-//	header  the index's length and checksum
-//	index   Date, StartsAfterSeq and HasRemarks, followed by 64 groups of index entries
-//	pages   the compressed events
-//
-// An index entry describes one page: its pool, products, kind, HasDenials, offset and size.
-
 // The kinds of pages. Files store these numbers.
 const (
 	// RequestsPage has a pool's checkouts, denials, tickets and check-ins.
@@ -241,17 +233,13 @@ func (r *Record) ReadPage(key PageKey, buffer []byte) ([]byte, error) {
 	return zstdDecoder().DecodeAll(page.Compressed, buffer)
 }
 
-// This part encodes and decodes the events that a day record keeps for a pool, such as grants and denials. An event has
-// two parts: numbers that differ each time, and details (its kind and its request), which recur whenever the same user
-// asks for the same product.
-
 // AppendEvent encodes an event of a day: its time, IDs and count, and then its details as one string. Many events
 // have the same details.
 func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
 	message, leaseMessage := marshalEventMessages(event)
 	//nolint:gosec // G115: a time before midnight wraps around here, and wraps back when it is decoded
 	sinceMs := uint64(event.At.UnixMilli() - date.UnixMilli())
-	// Only a SeatTimeUsed event stores Seats, and it has no Repeats, so the two share one number.
+	// Only seat time has Seats, and it has no Repeats, so the two share one number.
 	count := event.Repeats + uint64(max(event.Seats, 0))
 	b = varint.AppendNumbers(b, sinceMs, event.LeaseID, event.TicketID, count)
 	details := varint.AppendNumbers(nil, uint64(max(event.Kind, 0)), event.UnitsPerSeat)
@@ -267,7 +255,7 @@ func marshalEventMessages(event *events.Event) (message, leaseMessage []byte) {
 	switch event.Kind {
 	case events.PoolDefined:
 		message, _ = event.Definition.MarshalVTStrict()
-	case events.SeatTimeUsed:
+	case events.SeatTimeUsed, events.SeatsReserved, events.ReservationUsed:
 		message, _ = event.Checkout.MarshalVTStrict()
 	case events.Granted:
 		leaseMessage = marshalSeatSharing(event)
@@ -329,7 +317,7 @@ func (d *Decoder) Decode(data []byte, date time.Time, visit func(*events.Event))
 		event.At = calc.TimeFromMs(midnight + int64(ms)) //nolint:gosec // G115: see AppendEvent
 		event.LeaseID = lease
 		event.TicketID = ticket
-		if event.Kind == events.SeatTimeUsed {
+		if event.Kind.IsSeatTime() {
 			event.Seats = int64(count & math.MaxInt64)
 		} else {
 			event.Repeats = count

@@ -11,13 +11,6 @@ import (
 
 // Reports need to know when seats were taken and freed. Today's audit entries list those changes, but entries from
 // early revisions of the state machine's rules don't. This file infers the changes from each command and its outcome.
-//
-// For example, Ann has a pool's only seat, and Bob has a ticket (a place in the queue). An old entry says only that Ann
-// checked in. The Ledger ends her lease, and inferOffers concludes that Bob got an offer, which keeps the seat until he
-// claims it.
-//
-// A lease lingers if its seats stay reserved for its user for a while after the check-in. All users of a project share
-// one seat.
 
 // The command numbers, which identify a command if the audit trail omits its body.
 const (
@@ -223,10 +216,6 @@ func (l *Ledger) inferPool(body *fsmpb.Body, changed *fsmpb.PoolChanged) {
 	l.definePool(changed.Pool, changed.Deleted)
 }
 
-// A lease lingers if its seats stay reserved for its user for a while after the check-in. Audit entries from early
-// revisions of the state machine's rules don't say when a lease starts to linger, or when its user takes the seats
-// back. This file infers both.
-
 // inferCheckIn ends a lease, or lets it linger if its user checked it in and the pool has a linger time.
 func (l *Ledger) inferCheckIn(id uint64, checkedIn bool) {
 	lease := l.Leases[id]
@@ -261,10 +250,6 @@ func (s *inferenceState) forgetLingering(lease *Lease) {
 		delete(s.lingeringByUser, key)
 	}
 }
-
-// When seats become free, a pool offers them to a queued request (a ticket), and they count as in use from then on.
-// Audit entries from early revisions of the state machine's rules don't record these offers, so this file infers them
-// by going through the queue as the state machine did.
 
 // inferOffers holds free seats for waiting requests (rules Q1, Q2). The audit entries don't record who got an offer,
 // but one must have been made, because no request waits while seats are free. That inference doesn't hold for shared

@@ -1,14 +1,12 @@
 // Package events is the first stage of a report. Its Ledger reads the entries of the audit trail, tracks who has
 // which seats, and emits an Event for each checkout, denial, check-in and change of a pool.
-//
-// A pool is a set of seats. A granted checkout is a lease, and a queued one is a ticket. A lease lingers if its seats
-// are kept for its user for a while after the check-in. Rules such as "rule Q1" are those of the state machine.
 package events
 
 import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/fsm"
@@ -27,12 +25,13 @@ type Event struct {
 	// Pool, Product and Site say where it happened.
 	Pool, Product, Site string
 	User, Host          string
-	// CostCentre and Groups are set for UsageChanged. Seats are freed under the same names that checked them out.
-	CostCentre string
-	Groups     []string
+	// Payers share the seats, for UsageChanged. Seats are freed under the same payers that took them.
+	Payers []Payer
+	// Group is set for GroupChanged. nil means that a seat snapshot is about to list all groups.
+	Group *fsmpb.GroupChanged
 	// Repeats counts the identical denials that the audit trail has compacted into this one.
 	Repeats uint64
-	// Seats is the change in the seats in use, for UsageChanged.
+	// Seats is the change in the seats in use for UsageChanged, and seat-milliseconds for seat time.
 	Seats int64
 	// PartitionSeatMs is seat time from a network partition that has only now become known, for UsageChanged (rule
 	// S10).
@@ -82,7 +81,17 @@ const (
 	// ServerQueued and ServerDequeued: a request entered or left a monitored server's own queue. It has no ticket.
 	ServerQueued
 	ServerDequeued
+	// SeatsReserved and ReservationUsed are like SeatTimeUsed, for a reservation and for the part of it that was used.
+	SeatsReserved
+	ReservationUsed
+	// GroupChanged: a stored group got or lost members. It belongs to no pool.
+	GroupChanged
 )
+
+// IsSeatTime reports whether Event.Seats is in seat-milliseconds.
+func (k Kind) IsSeatTime() bool {
+	return k == SeatTimeUsed || k == SeatsReserved || k == ReservationUsed
+}
 
 // CodeMoved is the Reason of a Dequeued event whose ticket moves to another pool's queue.
 const CodeMoved refusals.Code = "moved"
@@ -114,6 +123,26 @@ type Person struct{ User, Host string }
 // PersonOf returns who made a request.
 func PersonOf(checkout *fsmpb.Checkout) Person {
 	return Person{LowerUser(checkout.User), cmp.Or(checkout.Machine, names.LowerASCII(checkout.Client))}
+}
+
+// Payer is a person who has seats, with all else that decides who is charged for them.
+type Payer struct {
+	Person
+	IP, CostCentre string
+	// ClaimedGroups come from the request, and VerifiedGroups from the caller's token or sign-in (rule W2).
+	ClaimedGroups, VerifiedGroups string
+}
+
+func payerOf(checkout *fsmpb.Checkout) Payer {
+	return Payer{
+		PersonOf(checkout), checkout.Ip, checkout.CostCentre,
+		JoinGroups(checkout.Groups), JoinGroups(checkout.VouchedGroups),
+	}
+}
+
+// JoinGroups returns a set of groups as one string that can be compared, with a line for each.
+func JoinGroups(groups []string) string {
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(groups))), "\n")
 }
 
 // EssentialFields copies the fields of a checkout that a replay needs. Most of a user's checkouts are then identical,
@@ -151,8 +180,7 @@ var notDenials = []refusals.Code{
 	refusals.TicketGone, refusals.TicketNotFound, refusals.NotTicketHolder, refusals.NotOffered,
 }
 
-// emitDenial emits a Denied event for a failed checkout, unless its error is one of notDenials. The state machine
-// calls any such error a refusal.
+// emitDenial emits a Denied event for a failed checkout, unless its error is one of notDenials.
 func (l *Ledger) emitDenial(checkout *fsmpb.Checkout, body *fsmpb.Body, refusal *fsmpb.Refusal) {
 	if !slices.Contains(notDenials, refusals.Code(refusal.Code)) {
 		l.emitRequest(Denied, checkout, &Event{
@@ -238,8 +266,7 @@ func (l *Ledger) correctTotals(view *fsm.View) {
 	}
 }
 
-// findOrAddTotal finds or adds the total of a product in a pool. A total is a holding, that is, a count of occupied
-// seats, without a user.
+// findOrAddTotal finds or adds the total of a product in a pool.
 func (l *Ledger) findOrAddTotal(pool, product string) *holding {
 	state := l.findOrAddPool(pool)
 	if state.totalsByProduct[product] == nil {

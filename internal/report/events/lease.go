@@ -2,7 +2,6 @@ package events
 
 import (
 	"cmp"
-	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -16,18 +15,13 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This part tracks leases for the Ledger, which replays the audit trail and emits an Event for each change.
-//
-// A lease normally has seats of its own. In two cases, several leases share seats: all connections to a project use one
-// seat, the project token, and a contract may let all sessions of one person or host use one seat.
-
 // holding is a number of occupied seats, and who is charged for them. It belongs to a lease, to several leases that
 // share it, or to a queued request that has been offered the seats.
 type holding struct {
-	pool, product    string
-	user, costCentre string
-	groups           []string
-	seats            int64
+	pool, product string
+	// payers is never changed in place, because events refer to it.
+	payers []Payer
+	seats  int64
 }
 
 // Lease is a lease that is active according to the audit entries.
@@ -50,17 +44,17 @@ type Lease struct {
 }
 
 // sharedHolding has seats that several leases share: a project token, or the seat of one person or host with several
-// sessions. The user of the first lease is charged.
+// sessions.
 type sharedHolding struct {
 	holding         holding
 	leaseCount      int
+	leasesByPayer   map[Payer]int
 	seatsPerSession int64
 }
 
 // SharedKey identifies a sharedHolding.
 type SharedKey struct{ pool, name string }
 
-// sharesSeats reports whether the lease's seats are in a sharedHolding.
 func (l *Lease) sharesSeats() bool { return l.SharedKey.pool != "" }
 
 // sharedKeyOf returns the key of a lease's shared seats, or zero if it has its own. The key's name is the project, or
@@ -99,35 +93,50 @@ func (l *Ledger) usageEvent(held *holding, seats int64) *Event {
 	}
 	return &Event{
 		Kind: UsageChanged, At: l.Now, Pool: held.pool, Product: held.product, Site: pool.Pool.Site,
-		User: held.user, CostCentre: held.costCentre, Groups: held.groups, Seats: seats,
+		Payers: held.payers, Seats: seats,
 	}
 }
 
-// holdings yields the holdings of a pool that have seats.
-func (l *Ledger) holdings(pool string) iter.Seq[*holding] {
-	return func(yield func(*holding) bool) {
-		if l.findOrAddPool(pool).seatsInUse == 0 {
-			return
-		}
-		more := true
-		visit := func(held *holding) {
-			if more && held.pool == pool && held.seats != 0 {
-				more = yield(held)
-			}
-		}
-		for _, lease := range l.Leases {
-			visit(&lease.ownHolding)
-		}
-		for _, shared := range l.sharedHoldings {
-			visit(&shared.holding)
-		}
-		for _, held := range l.findOrAddPool(pool).totalsByProduct {
-			visit(held)
-		}
-		for _, queued := range l.findOrAddPool(pool).queue {
-			visit(&queued.offer)
-		}
+// holdings returns the holdings of a pool that have seats.
+func (l *Ledger) holdings(pool *poolState) []*holding {
+	if pool.seatsInUse == 0 {
+		return nil
 	}
+	list := slices.Collect(maps.Values(pool.totalsByProduct))
+	for _, lease := range l.Leases {
+		list = append(list, &lease.ownHolding)
+	}
+	for _, shared := range l.sharedHoldings {
+		list = append(list, &shared.holding)
+	}
+	for _, queued := range pool.queue {
+		list = append(list, &queued.offer)
+	}
+	return slices.DeleteFunc(list, func(held *holding) bool { return held.pool != pool.Pool.Name || held.seats == 0 })
+}
+
+// countSharer adds a lease to its shared seats, or removes it if delta is -1. Seats are charged to those who have them
+// at the time.
+func (l *Ledger) countSharer(lease *Lease, delta int) {
+	shared := l.sharedHoldings[lease.SharedKey]
+	payer := lease.ownHolding.payers[0]
+	shared.leaseCount += delta
+	shared.leasesByPayer[payer] += delta
+	switch shared.leasesByPayer[payer] {
+	case 0:
+		delete(shared.leasesByPayer, payer)
+	case delta:
+	default:
+		return // the payer has further leases
+	}
+	seats := shared.holding.seats
+	l.setSeats(&shared.holding, 0)
+	if shared.leaseCount == 0 {
+		delete(l.sharedHoldings, lease.SharedKey)
+		return
+	}
+	shared.holding.payers = slices.Collect(maps.Keys(shared.leasesByPayer))
+	l.setSeats(&shared.holding, seats)
 }
 
 // beginLease adds a lease that raises the seats in use by addedSeats, which can be 0 if it shares them. checkout is the
@@ -151,26 +160,23 @@ func (l *Ledger) beginLease(
 		Borrowed:          record.Borrow,
 		AtMonitoredServer: record.Outside,
 		SharedKey:         sharedKeyOf(record),
-		ownHolding: holding{
-			pool:       record.Pool,
-			product:    record.Product,
-			user:       record.User,
-			costCentre: record.CostCentre,
-			groups:     record.Groups,
-		},
 	}
-	if lease.ownHolding.groups == nil {
-		// Earlier versions of licet recorded the groups only in the request.
-		lease.ownHolding.groups = checkout.Groups
+	payer := payerOf(&fsmpb.Checkout{
+		User: record.User, Client: record.Client, Machine: record.SpelledClient, Ip: record.Ip,
+		CostCentre: record.CostCentre, Groups: record.Groups, VouchedGroups: record.VouchedGroups,
+	})
+	if payer.ClaimedGroups == "" {
+		payer.ClaimedGroups = JoinGroups(checkout.Groups) // earlier versions recorded them only in the request
 	}
+	lease.ownHolding = holding{pool: record.Pool, product: record.Product, payers: []Payer{payer}}
 	l.endLease(record.Id) // if the ledger already has a lease with this id, the new one replaces it
 	l.Leases[record.Id] = lease
 	if lease.sharesSeats() {
 		key := lease.SharedKey
 		if l.sharedHoldings[key] == nil {
-			l.sharedHoldings[key] = &sharedHolding{holding: lease.ownHolding}
+			l.sharedHoldings[key] = &sharedHolding{holding: lease.ownHolding, leasesByPayer: map[Payer]int{}}
 		}
-		l.sharedHoldings[key].leaseCount++
+		l.countSharer(lease, 1)
 		//nolint:gosec // G115: a quantity is far below 2^63
 		l.sharedHoldings[key].seatsPerSession = int64(seats.Weight(record))
 	}
@@ -186,7 +192,6 @@ func (l *Ledger) beginLease(
 	return lease
 }
 
-// holdingOf returns the holding that has a lease's seats.
 func (l *Ledger) holdingOf(lease *Lease) *holding {
 	if lease.sharesSeats() {
 		return &l.sharedHoldings[lease.SharedKey].holding
@@ -225,13 +230,7 @@ func (l *Ledger) endLeaseAt(id uint64, at time.Time) {
 	delete(l.Leases, id)
 	l.setSeats(&lease.ownHolding, 0)
 	if lease.sharesSeats() {
-		key := lease.SharedKey
-		shared := l.sharedHoldings[key]
-		shared.leaseCount--
-		if shared.leaseCount == 0 {
-			delete(l.sharedHoldings, key)
-			l.setSeats(&shared.holding, 0)
-		}
+		l.countSharer(lease, -1)
 	}
 	if lease.Lingering {
 		l.forgetLingering(lease) // startLinger has already emitted the release
@@ -302,13 +301,7 @@ func (l *Ledger) enqueue(status *fsmpb.TicketStatus, reason refusals.Code) {
 	checkout := record.Ask
 	queued := &ticket{
 		id: record.Id, checkout: checkout, expiresAt: calc.TimeFromMs(status.EndsMs),
-		offer: holding{
-			pool:       checkout.Pool,
-			product:    checkout.Product,
-			user:       checkout.User,
-			costCentre: checkout.CostCentre,
-			groups:     checkout.Groups,
-		},
+		offer: holding{pool: checkout.Pool, product: checkout.Product, payers: []Payer{payerOf(checkout)}},
 	}
 	queued.waitReason = reason
 	if reason == "" {

@@ -23,9 +23,6 @@ const KindRestore = 10000
 // Ledger turns the audit trail into the events that reports count. It reads audit entries in order, tracks who has
 // which seats, and emits an Event for each change. It knows of seats that were checked out before its first entry only
 // from a seat snapshot.
-//
-// An entry has a command (its body) and the command's outcome. A checkout results in a lease, a denial, or a ticket,
-// which waits in a queue until it gets an offer of seats.
 type Ledger struct {
 	emit           func(*Event)
 	Pools          map[string]*poolState
@@ -87,8 +84,7 @@ func (l *Ledger) Apply(entry *trail.Write) error {
 	l.entriesListChanges = l.entriesListChanges || rules.OutcomesTellMore.In(outcome.Rules)
 	bulk := outcome.GetBulk()
 	var body *fsmpb.Body
-	needsBody := l.needsCheckoutDetails(outcome) || slices.ContainsFunc(bulk.GetOutcomes(), isRefusal)
-	if needsBody {
+	if l.needsCheckoutDetails(outcome) || slices.ContainsFunc(bulk.GetOutcomes(), isRefusal) {
 		// If this build doesn't know the command, or the audit trail omits its body, the outcome has to suffice.
 		body, _ = fsm.DecodeBody(entry.Body())
 	}
@@ -96,14 +92,8 @@ func (l *Ledger) Apply(entry *trail.Write) error {
 		l.applyOutcome(entry.Kind, body, outcome)
 		return nil
 	}
-	l.applyBulkOutcome(body, outcome)
-	return nil
-}
-
-// applyBulkOutcome applies each command of a bulk request. body may be nil.
-func (l *Ledger) applyBulkOutcome(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	items := body.GetBulk().GetItems()
-	for i, itemOutcome := range outcome.GetBulk().Outcomes {
+	for i, itemOutcome := range bulk.Outcomes {
 		var item *fsmpb.Body
 		if i < len(items) {
 			item = items[i]
@@ -111,6 +101,7 @@ func (l *Ledger) applyBulkOutcome(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 		l.applyOutcome(kindOfItem(item, itemOutcome), item, itemOutcome)
 	}
 	l.applyContractDrivenPools(outcome)
+	return nil
 }
 
 // needsCheckoutDetails reports whether the ledger must know who asked for what. For totals, that matters only in a
@@ -119,9 +110,15 @@ func (l *Ledger) needsCheckoutDetails(o *fsmpb.Outcome) bool { return !l.totalsO
 
 func isRefusal(o *fsmpb.Outcome) bool { return o.Refusal != nil }
 
-// applyOutcome applies the outcome of one command.
+func (l *Ledger) emitGroup(outcome *fsmpb.Outcome) {
+	if group := outcome.GetGroup(); group != nil {
+		l.emit(&Event{Kind: GroupChanged, At: l.Now, Group: group})
+	}
+}
+
 func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	l.applyLeaseRenewal(outcome.GetLease())
+	l.emitGroup(outcome)
 	if l.entriesListChanges {
 		l.applyListedChanges(body, outcome)
 	} else {
@@ -131,11 +128,8 @@ func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 
 // applyLeaseRenewal extends a lease if status is the result of a renewal.
 func (l *Ledger) applyLeaseRenewal(status *fsmpb.LeaseStatus) {
-	isRenewal := status.GetLease() != nil && status.Lease.Pool == "" // only a renewal omits the pool
-	if !isRenewal {
-		return
-	}
-	if known := l.Leases[status.Lease.Id]; known != nil {
+	// Only a renewal omits the pool.
+	if known := l.Leases[status.GetLease().GetId()]; known != nil && status.GetLease().GetPool() == "" {
 		known.RenewedAt = l.Now
 		known.ExpiresAt = calc.TimeFromMs(status.EndsMs)
 	}
@@ -170,13 +164,6 @@ func (l *Ledger) emitRequest(kind Kind, checkout *fsmpb.Checkout, event *Event) 
 // put it later.
 func (l *Ledger) clampTime(ms int64) time.Time { return calc.TimeFromMs(min(ms, l.Now.UnixMilli())) }
 
-// The outcome of a command in the audit trail lists what happened to leases and to queued requests (tickets). This file
-// applies these changes to the Ledger, which emits the events that reports count.
-//
-// A ledger has two modes. If a command ends three leases, a detailed ledger ends each of them with applyChange. A
-// ledger that keeps only totals adds them up with addToTotal, and FlushPendingChange later emits one event for all
-// three.
-
 // applyListedChanges applies an outcome that lists its changes of seats and pools, and emits its denial, if any.
 func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	changes := outcome.SeatChanges
@@ -187,16 +174,12 @@ func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 		changes = seats.SeatChanges(outcome) // the same changes, with their names filled in
 		checkout = l.checkoutOf(body, outcome)
 	}
-	// A monitored pool mirrors another license server. A new one must be defined before its seats. A changed one is
-	// updated after its seats, so that it isn't marked as up to date while it still has outdated users.
 	const newPools, changedPools = true, false
 	l.applyMonitoredPools(outcome, newPools)
-	// Define the pools that were created or resized because their contracts changed.
 	l.applyContractDrivenPools(outcome)
 	for _, change := range changes {
 		// Emit the pending sum before any change that is not part of it, so that the events stay in order.
-		addedToTotal := l.addToTotal(change, outcome)
-		if !addedToTotal {
+		if !l.addToTotal(change, outcome) {
 			l.FlushPendingChange()
 			l.applyChange(change, checkout, outcome)
 		}
@@ -217,7 +200,8 @@ func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 // an isolated node granted it during a network partition.
 func (l *Ledger) emitPartitionUsage(change *fsmpb.SeatChange) {
 	if change.EarlierSeatMs > 0 {
-		held := &holding{pool: change.Pool, product: change.Product, user: change.User, costCentre: change.CostCentre}
+		payer := payerOf(&fsmpb.Checkout{User: change.User, Client: change.Client, CostCentre: change.CostCentre})
+		held := &holding{pool: change.Pool, product: change.Product, payers: []Payer{payer}}
 		event := l.usageEvent(held, 0)
 		event.PartitionSeatMs = change.EarlierSeatMs
 		l.emit(event)
@@ -293,9 +277,6 @@ func (l *Ledger) applyTicketChange(change *fsmpb.SeatChange) {
 	}
 }
 
-// The audit trail that a Ledger reads can have gaps, so the ledger may never see the end of a lease. This file detects
-// gaps, and ends the leases that would otherwise stay active for ever.
-
 // advanceTo moves the ledger to an audit entry's number and time, and notes any gap before the entry. A compacted entry
 // stands for all numbers from FirstSeq to Seq, so those are not a gap.
 func (l *Ledger) advanceTo(entry *trail.Write) {
@@ -352,12 +333,8 @@ func (l *Ledger) resetAfterRestore() {
 	l.entriesListChanges = false
 }
 
-// LoadSnapshot makes the ledger continue from a seat snapshot, which lists all pools, leases and tickets (queued
-// requests) as of one audit entry. It calls pauseOrStop after each item, and stops if that returns an error.
-//
-// The ledger reads the audit trail, tracks who has which seats, and emits the events that reports count. A snapshot
-// supplies what the ledger hasn't read, such as checkouts before its first entry. If the ledger has leases 1 and 2, and
-// the snapshot has 2 and 3, then lease 1 ends, lease 2 continues, and lease 3 begins.
+// LoadSnapshot makes the ledger continue from a seat snapshot. If the ledger has leases 1 and 2, and the snapshot has 2
+// and 3, then lease 1 ends and lease 3 begins. It calls pauseOrStop after each item, and stops at its error.
 func (l *Ledger) LoadSnapshot(snapshot audit.SeatSnapshot, pauseOrStop func() error) error {
 	l.FlushPendingChange() // emits a buffered event while l.Now is still its time
 	l.Now = calc.TimeFromMs(snapshot.WallMs)
@@ -377,19 +354,19 @@ func (l *Ledger) LoadSnapshot(snapshot audit.SeatSnapshot, pauseOrStop func() er
 	if err := l.removeAbsent(snapshot, pauseOrStop); err != nil {
 		return err
 	}
+	l.emit(&Event{Kind: GroupChanged, At: l.Now})
 	return snapshot.Read(func(outcome *fsmpb.Outcome) error {
+		l.emitGroup(outcome)
 		l.AddSnapshotItem(outcome)
 		return pauseOrStop()
 	})
 }
 
-// AddSnapshotItem adds a pool, ticket or lease as fsm.View.Seats yields it. The item has the form of a command's
-// outcome, which wraps a stored record in a status. That is why the getters repeat, as in GetLease().GetLease().
+// AddSnapshotItem adds a pool, ticket or lease as fsm.View.Seats yields it.
 func (l *Ledger) AddSnapshotItem(outcome *fsmpb.Outcome) {
 	switch status := outcome.GetLease(); {
 	case outcome.GetPool().GetPool().GetPool() != nil:
-		const notDeleted = false
-		l.definePool(outcome.GetPool().Pool, notDeleted)
+		l.definePool(outcome.GetPool().Pool, false)
 	case outcome.GetTicket().GetTicket().GetAsk() != nil:
 		l.restoreTicket(outcome.GetTicket())
 	case status.GetLease().GetPool() != "" && l.Leases[status.Lease.Id] == nil:
@@ -402,8 +379,8 @@ func (l *Ledger) AddSnapshotItem(outcome *fsmpb.Outcome) {
 func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkout) {
 	record := status.Lease
 	added := l.addedSeats(record) * int64(max(record.Charge.GetCost(), 1)) //nolint:gosec // G115: far below 2^63
-	if sharesBorrow := !record.Borrow && len(status.SharedWith) > 0; sharesBorrow {
-		added = 0
+	if !record.Borrow && len(status.SharedWith) > 0 {
+		added = 0 // the seat is counted for the borrow (rule H4)
 	}
 	lease := l.beginLease(status, added, checkout, 0)
 	switch {
@@ -445,8 +422,7 @@ func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
 // restoreTicket adds or updates a ticket whose whole record is known.
 func (l *Ledger) restoreTicket(status *fsmpb.TicketStatus) {
 	if l.poolByTicket[status.Ticket.Id] == nil {
-		const unknownReason = ""
-		l.enqueue(status, unknownReason)
+		l.enqueue(status, "")
 	}
 	queued := l.findTicket(status.Ticket.Id)
 	if pool := status.Ticket.GetAsk().GetPool(); pool != "" && pool != queued.checkout.Pool {
@@ -493,8 +469,7 @@ func (l *Ledger) removeAbsent(snapshot audit.SeatSnapshot, pauseOrStop func() er
 	}
 	for _, name := range slices.Sorted(maps.Keys(pools)) {
 		if pool := pools[name]; !pool.Deleted {
-			const deleted = true
-			l.definePool(pool.PoolRecord, deleted)
+			l.definePool(pool.PoolRecord, true)
 		}
 	}
 	return err

@@ -12,9 +12,6 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// A Ledger reads the audit trail, tracks the seats in use, and emits events for reports. This file tracks its pools. A
-// ticket is a queued request, and a holding counts the seats that one lease, offer or project occupies.
-
 // poolState is a pool's latest definition, with its seats in use and its queue.
 type poolState struct {
 	*fsmpb.PoolRecord
@@ -36,12 +33,10 @@ func (l *Ledger) definePool(record *fsmpb.PoolRecord, deleted bool) {
 	// stale or fresh. So free the seats in use under the old definition, and take them again under the new one.
 	moved := map[*holding]int64{}
 	if pool.Pool.Site != record.Pool.Site || pool.Watch.GetStale() != record.Watch.GetStale() {
-		for held := range l.holdings(record.Pool.Name) {
+		for _, held := range l.holdings(pool) {
 			moved[held] = held.seats
+			l.setSeats(held, 0)
 		}
-	}
-	for held := range moved {
-		l.setSeats(held, 0)
 	}
 	pool.PoolRecord = record
 	pool.Deleted = deleted || record.Deleting || record.Watch.GetIgnored()
@@ -107,9 +102,6 @@ func (l *Ledger) applyContractDrivenPools(outcome *fsmpb.Outcome) {
 	}
 }
 
-// This part handles what happened outside the cluster and was recorded afterwards: at another license server that licet
-// monitors, or at a node that a network partition had isolated. The protobuf messages say "watch" for "monitor".
-
 // applyMonitoredPools applies either the new pools (wantNew) or the changed pools in an observation of a monitored
 // server. The ledger applies new pools before the observation's seats, which need them. It applies changed pools after
 // the seats, so that a pool isn't marked as up to date while it still has outdated holders.
@@ -120,8 +112,7 @@ func (l *Ledger) applyMonitoredPools(outcome *fsmpb.Outcome, wantNew bool) {
 			continue
 		}
 		if isNew {
-			const notDeleted = false
-			l.definePool(record, notDeleted)
+			l.definePool(record, false)
 		} else {
 			l.updateMonitoredPool(record)
 		}
@@ -164,8 +155,7 @@ func (l *Ledger) beginExternalLease(change *fsmpb.SeatChange) {
 		Client:  change.Client,
 		Count:   status.Lease.Count,
 	}
-	const noTicket = 0
-	l.beginLease(status, change.Seats, checkout, noTicket)
+	l.beginLease(status, change.Seats, checkout, 0)
 }
 
 // endTimeOf returns when a lease ended. A monitored server's log may give an earlier time than the audit entry.

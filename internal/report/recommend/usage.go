@@ -141,19 +141,8 @@ func (d *DailyUsage) AddHour(hour *stats.Hour) {
 	last.Size = hour.Size
 }
 
-// AddPool adds the peaks and sizes of a pool.
-func (d *DailyUsage) AddPool(pool DailyUsage) {
-	d.CoveredTime = max(d.CoveredTime, pool.CoveredTime)
-	d.staleTime = max(d.staleTime, pool.staleTime)
-	for _, point := range pool.days {
-		i, found := slices.BinarySearchFunc(d.days, point.From, comparePoint)
-		if !found {
-			d.days = slices.Insert(d.days, i, stats.Point{From: point.From})
-		}
-		d.days[i].Peak += point.Peak
-		d.days[i].Size += point.Size
-	}
-}
+// HighestPeak returns the most that was in use at once.
+func (d *DailyUsage) HighestPeak() uint64 { return nthHighestPeak(d.days, 1) }
 
 // AddHour adds an hour of the pool's statistics. Hours must come in order of time.
 func (p *PoolUsage) AddHour(hour *stats.Hour) {

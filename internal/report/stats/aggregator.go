@@ -12,9 +12,6 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This part computes the hourly statistics of seats in use, queues and denials. A pool has seats of one or more
-// products, and a ticket is a request in the pool's queue.
-
 // wholePool takes the place of a product's name where all products of a pool are meant together.
 const wholePool = ""
 
@@ -82,6 +79,7 @@ type Aggregator struct {
 	pools           map[string]*trackedPool
 	counters        map[Label]*hourCounter
 	orderedCounters []*hourCounter
+	turns           turns
 	// nowMs is the time of the last change. hourEndMs is the end of the current hour, or 0 before From.
 	nowMs, hourEndMs int64
 }
@@ -93,22 +91,14 @@ func (a *Aggregator) AddEvent(event *events.Event) {
 	}
 }
 
-// ignores reports whether a change is in another pool, or after the end of the period.
-func (a *Aggregator) ignores(c *Change) bool {
-	otherPool := a.Pool != "" && a.Pool != c.pool
-	afterEnd := !a.To.IsZero() && c.atMs >= a.To.UnixMilli()
-	return otherPool || afterEnd
-}
-
 // AddChange counts a change. Changes must come in order of time.
 func (a *Aggregator) AddChange(c *Change) {
-	if a.ignores(c) {
+	if (a.Pool != "" && a.Pool != c.pool) || (!a.To.IsZero() && c.atMs >= a.To.UnixMilli()) {
 		return
 	}
 	// A ticket with a time in the past comes from a snapshot of the seats. It lengthens the queue, but doesn't count
 	// as a newly queued request.
-	isOldTicket := c.ticketDelta != 0 && c.atMs < a.nowMs
-	queued := c.queuedForShortage && !isOldTicket
+	queued := c.queuedForShortage && (c.ticketDelta == 0 || c.atMs >= a.nowMs)
 	a.AdvanceTo(c.atMs)
 	if c.definition != nil {
 		a.definePool(c.pool, c.definition, c.poolDeleted, c.atMs)
@@ -134,7 +124,7 @@ func (a *Aggregator) addToCounters(part *contribution, c *Change, queued bool) {
 	part.seatsInUse += c.seatDelta
 	part.queueLength += c.ticketDelta
 	for _, counter := range part.counters {
-		counter.adjustUsage(a.nowMs, c.seatDelta, c.ticketDelta)
+		a.adjustUsage(counter, c.seatDelta, c.ticketDelta)
 		counter.SeatMs += c.partitionSeatMs
 		counter.Denials += c.denials
 		if c.deniedForShortage {
@@ -146,13 +136,17 @@ func (a *Aggregator) addToCounters(part *contribution, c *Change, queued bool) {
 	}
 }
 
-// hasStarted reports whether the first hour has been opened.
 func (a *Aggregator) hasStarted() bool { return a.hourEndMs != 0 }
 
 // AdvanceTo closes the hours that end at or before a time. It opens the first hour once the time has reached From.
 func (a *Aggregator) AdvanceTo(ms int64) {
 	if !a.hasStarted() && ms >= a.From.UnixMilli() {
-		a.openFirstHour(ms)
+		startMs := a.From.UnixMilli()
+		if a.pools == nil {
+			startMs = ms // the hours before the first pool have nothing to report
+		}
+		a.forgetDeleted()
+		a.openHour(max(startMs, a.nowMs))
 	}
 	for a.hasStarted() && a.hourEndMs <= ms && a.Err == nil {
 		end := a.hourEndMs
@@ -164,17 +158,6 @@ func (a *Aggregator) AdvanceTo(ms int64) {
 	a.nowMs = max(a.nowMs, ms)
 }
 
-// openFirstHour starts to count at From, now that the time has reached reachedMs. If no pool is known yet, the hours in
-// between have nothing to report, so counting starts at reachedMs instead.
-func (a *Aggregator) openFirstHour(reachedMs int64) {
-	startMs := a.From.UnixMilli()
-	if a.pools == nil {
-		startMs = reachedMs
-	}
-	a.forgetDeleted()
-	a.openHour(max(startMs, a.nowMs))
-}
-
 // SkipSilence skips a period without changes that ends at the time to, if the period is longer than limit. Otherwise
 // AdvanceTo would report each of its hours.
 func (a *Aggregator) SkipSilence(to time.Time, limit time.Duration) {
@@ -183,7 +166,7 @@ func (a *Aggregator) SkipSilence(to time.Time, limit time.Duration) {
 		a.AdvanceTo(a.hourEndMs) // close the current hour
 		a.openHour(to.Truncate(time.Hour).UnixMilli())
 	case !a.hasStarted() && a.pools != nil && to.Sub(a.From) > limit:
-		// Pools are known, so openFirstHour would start at From. Move From to the end of the silence.
+		// Pools are known, so AdvanceTo would start at From. Move From to the end of the silence.
 		a.From = to.Truncate(time.Hour)
 	}
 }
@@ -204,8 +187,8 @@ func (a *Aggregator) closeHour(at int64) {
 		counter.addElapsedTime(at)
 		counter.To = calc.TimeFromMs(at)
 		counter.Deleted = counter.liveCount == 0
-		hasDuration := counter.To.After(counter.From) // false if Finish closes an hour that has only just begun
-		if counter.changedThisHour || hasDuration {
+		counter.Steps = encodeSteps(counter.steps)
+		if counter.changedThisHour || counter.To.After(counter.From) { // Finish may close an hour that has just begun
 			a.VisitHour(&counter.Hour)
 		}
 	}
@@ -217,6 +200,7 @@ func (a *Aggregator) closeHour(at int64) {
 func (a *Aggregator) openHour(at int64) {
 	a.nowMs = at
 	a.hourEndMs = at - at%calc.HourMs + calc.HourMs
+	a.turns = turns{}
 	for _, counter := range a.orderedCounters {
 		counter.Hour = Hour{
 			Label: counter.Label,
@@ -226,12 +210,9 @@ func (a *Aggregator) openHour(at int64) {
 		}
 		counter.countedUntilMs = at
 		counter.changedThisHour = false
+		counter.steps = counter.steps[:0]
 	}
 }
-
-// This part accumulates one hour of statistics for one Label, such as a pool or a whole site. Each pool or product that
-// feeds a counter is a contribution. A monitored pool mirrors another license server, which grants the seats while
-// licet only observes it.
 
 // hourCounter counts the current hour of one Label.
 type hourCounter struct {
@@ -242,6 +223,7 @@ type hourCounter struct {
 	// last seat is free.
 	contributionCount, liveCount int
 	changedThisHour              bool
+	steps                        []step
 	// liveByOrigin counts the live contributions by where their data comes from: licet itself, a monitored server, or a
 	// monitored server whose data is out of date (stale).
 	liveByOrigin [OriginStale + 1]int
@@ -251,11 +233,13 @@ type hourCounter struct {
 	monitoring *fsmpb.Watch
 }
 
-// isSum reports whether the counter adds up several pools.
 func (c *hourCounter) isSum() bool { return c.Level&SumLevels != 0 }
 
-func (c *hourCounter) adjustUsage(now, seats, tickets int64) {
-	c.addElapsedTime(now)
+func (a *Aggregator) adjustUsage(c *hourCounter, seats, tickets int64) {
+	c.addElapsedTime(a.nowMs)
+	if seats != 0 && !c.isSum() {
+		c.steps = a.turns.record(c.steps, c.seatsInUse, c.seatsInUse+seats)
+	}
 	c.seatsInUse += seats
 	c.queueLength += tickets
 	c.changedThisHour = true
@@ -287,7 +271,7 @@ func (c *hourCounter) addMonitoredTime(ms uint64) {
 		c.StaleMs += ms
 		return
 	}
-	if allLogsAreRead := c.liveWithLog == c.countMonitoredPools(); allLogsAreRead {
+	if c.liveWithLog == c.countMonitoredPools() {
 		c.LoggedMs += ms
 	}
 	if !c.isSum() && c.isMonitoredPoolFull() {
@@ -310,19 +294,7 @@ func (c *hourCounter) adjustLiveCounts(part *contribution, delta int) {
 	}
 }
 
-// This part connects pools to the Aggregator's hourly counters. For example, the pool design at the site lyon feeds its
-// own counter and the sum for lyon. If the pool moves to paris, its seats are detached from those counters and attached
-// to new ones.
-
-// trackedPool is what the aggregator knows about a pool. The audit trail may begin after the pool was defined:
-//
-//	the trail has shown                  isUndefined  deleted
-//	its definition                       false        false
-//	its definition and its deletion      false        true
-//	only that it is in use               true         false
-//	only denials, so it may not exist    true         true
-//
-// Independently of that, a pool is excluded if the report leaves it out. It then feeds no counter.
+// trackedPool is what the aggregator knows about a pool. An excluded pool feeds no counter.
 type trackedPool struct {
 	// definition has only a name if no audit entry has defined the pool.
 	definition        *fsmpb.PoolRecord
@@ -334,21 +306,17 @@ type trackedPool struct {
 // isUndefined reports whether only the pool's name is known. Every real definition has a contract.
 func (p *trackedPool) isUndefined() bool { return p.definition.Pool.Contract == "" }
 
-// isKnownOnlyFromDenials reports whether nothing has shown yet that the pool exists. See findOrAddPool.
-func (p *trackedPool) isKnownOnlyFromDenials() bool { return p.deleted && p.isUndefined() }
-
 // hasProduct reports whether the pool's definition lists a product. An undefined pool may have any product.
 func (p *trackedPool) hasProduct(product string) bool {
 	if product == wholePool || p.isUndefined() {
 		return true
 	}
-	isProduct := func(listed *fsmpb.PoolProduct) bool { return listed.Name == product }
-	return slices.ContainsFunc(p.definition.Pool.Products, isProduct)
+	return (&seats.Pool{Pool: p.definition.Pool}).Product(product) != nil
 }
 
 // capacityFor returns how many of the pool's seats a product can use.
 func (p *trackedPool) capacityFor(product string) uint64 {
-	if isMonitored := p.definition.Watch != nil; isMonitored {
+	if p.definition.Watch != nil {
 		// The product's cap doesn't apply to the users of a monitored server.
 		return p.definition.Pool.Size
 	}
@@ -374,10 +342,8 @@ type contribution struct {
 // count, and it is forgotten at the end of the hour.
 func (a *Aggregator) findOrAddPool(name string, knownToExist bool, atMs int64) *trackedPool {
 	pool := a.pools[name]
-	if pool == nil || (knownToExist && pool.isKnownOnlyFromDenials()) {
-		nameOnly := &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: name}}
-		treatAsDeleted := !knownToExist
-		a.definePool(name, nameOnly, treatAsDeleted, atMs)
+	if pool == nil || (knownToExist && pool.deleted && pool.isUndefined()) {
+		a.definePool(name, &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: name}}, !knownToExist, atMs)
 	}
 	return a.pools[name]
 }
@@ -416,16 +382,15 @@ func (a *Aggregator) attachContribution(pool *trackedPool, product string) {
 	poolHasProduct := pool.hasProduct(product)
 	part.size = pool.capacityFor(product)
 	part.isLive = poolHasProduct && !pool.deleted
-	otherProduct := a.Product != "" && a.Product != product
-	if pool.excluded || otherProduct {
+	if pool.excluded || (a.Product != "" && a.Product != product) {
 		return
 	}
-	for _, label := range LabelsOf(pool.definition, product) {
-		if wanted := a.Levels&label.Level != 0; !wanted {
+	for _, label := range labelsOf(pool.definition, product) {
+		if a.Levels&label.Level == 0 {
 			continue
 		}
 		counter := a.findOrAddCounter(label)
-		counter.adjustUsage(a.nowMs, part.seatsInUse, part.queueLength)
+		a.adjustUsage(counter, part.seatsInUse, part.queueLength)
 		counter.contributionCount++
 		switch {
 		case counter.isSum() && part.isLive:
@@ -446,10 +411,9 @@ func (a *Aggregator) attachContribution(pool *trackedPool, product string) {
 	}
 }
 
-// detachContribution takes a contribution out of its counters.
 func (a *Aggregator) detachContribution(part *contribution) {
 	for _, counter := range part.counters {
-		counter.adjustUsage(a.nowMs, -part.seatsInUse, -part.queueLength)
+		a.adjustUsage(counter, -part.seatsInUse, -part.queueLength)
 		counter.contributionCount--
 		if part.isLive {
 			counter.adjustLiveCounts(part, -1)
@@ -461,9 +425,8 @@ func (a *Aggregator) detachContribution(part *contribution) {
 	part.counters = nil
 }
 
-// LabelsOf returns the labels under which a product of a pool counts, or the whole pool if product is empty. The
-// pool's own label is first, and the sums follow.
-func LabelsOf(record *fsmpb.PoolRecord, product string) []Label {
+// labelsOf returns the labels under which a product of a pool counts, or the whole pool if product is empty.
+func labelsOf(record *fsmpb.PoolRecord, product string) []Label {
 	site := record.Pool.Site
 	own := Label{
 		Level:     PerPool,
@@ -505,7 +468,7 @@ func (a *Aggregator) forgetDeleted() {
 				delete(pool.contributions, product)
 			}
 		}
-		if wholePoolGone := pool.contributions[wholePool] == nil; wholePoolGone {
+		if pool.contributions[wholePool] == nil {
 			for _, part := range pool.contributions {
 				a.detachContribution(part)
 			}

@@ -20,20 +20,20 @@ import (
 	"github.com/licet/licet/internal/report/internal/varint"
 )
 
-// The hourly usage statistics of a day are stored as a zip file. Its member "day.json" is a DayHeader. A Level is a way
-// to group seats, such as per pool or per site. Each level has a member of its own, so that a report unpacks only the
-// levels that it needs.
+// A day's file is a zip file. Its member "day.json" is a DayHeader. Each Level has a member of its own, so that a
+// report unpacks only the levels that it needs.
 //
-// A level's member is a list of series, such as one for each pool. A series consists of its Label (pool, product, site,
-// contract and CreatedMs) and its hours. Each string, and the block of hours, is prefixed with its length. An hour is a
-// bit mask of the fields that differ from the previous hour, followed by these fields. All numbers are unsigned
-// varints.
+// A level's member is a list of series, each with its Label and its hours. An hour is a bit mask of the fields that
+// differ from the previous hour, followed by these fields. The member "LEVEL.steps", which older versions neither write
+// nor read, has one string for each series, and in it the Steps of each hour. Numbers are unsigned varints, and each
+// string follows its length.
 
 const (
 	// Directory is the subdirectory of the audit trail that has the statistics.
 	Directory     = "figures"
 	dayFileLayout = time.DateOnly + ".zip"
 	headerMember  = "day.json"
+	stepsSuffix   = ".steps"
 	dayFormat     = 1
 )
 
@@ -101,18 +101,10 @@ const (
 	fieldCount
 )
 
-// skippedHoursMask bounds fieldSkippedHours, so that a damaged file can't make a time overflow. calc.Mask48 does the
-// same for milliseconds. Neither mask changes a valid value.
-const skippedHoursMask = 31
-
-func (f *hourFields) skippedHours() int64 { return int64(f[fieldSkippedHours] & skippedHoursMask) }
-func (f *hourFields) lateStartMs() int64  { return int64(f[fieldLateStartMs] & calc.Mask48) }
-func (f *hourFields) earlyEndMs() int64   { return int64(f[fieldEarlyEndMs] & calc.Mask48) }
-
 // Series has the encoded hours of one Label in one day.
 type Series struct {
 	Label
-	encodedHours []byte
+	encodedHours, encodedSteps []byte
 }
 
 // openSeries is a Series that is being written.
@@ -136,8 +128,7 @@ type DayWriter struct {
 // or if the series is already past that hour of the day.
 func (w *DayWriter) seriesFor(label Label, hourOfDay int64) *openSeries {
 	key := label
-	isSumOfPools := label.Level&SumLevels != 0
-	if !isSumOfPools {
+	if label.Level&SumLevels == 0 {
 		// A pool keeps its key when its site or contract changes.
 		key = Label{Level: label.Level, Pool: label.Pool, Product: label.Product}
 	}
@@ -177,6 +168,7 @@ func (w *DayWriter) Add(hour *Hour) {
 		fieldLoggedMs:        hour.LoggedMs,
 	}
 	series.appendChanges(values)
+	series.encodedSteps = varint.AppendText(series.encodedSteps, hour.Steps)
 	series.nextHour = hourOfDay + 1
 }
 
@@ -194,7 +186,7 @@ func (s *openSeries) appendChanges(values hourFields) {
 	s.previousHour = values
 }
 
-func (w *DayWriter) encodeLevel(level Level) (b []byte) {
+func (w *DayWriter) encodeLevel(level Level) (b, steps []byte) {
 	for _, series := range w.series {
 		if series.Level != level {
 			continue
@@ -204,8 +196,9 @@ func (w *DayWriter) encodeLevel(level Level) (b []byte) {
 		}
 		b = binary.AppendUvarint(b, uint64(max(series.CreatedMs, 0)))
 		b = varint.AppendText(b, series.encodedHours)
+		steps = varint.AppendText(steps, series.encodedSteps)
 	}
-	return b
+	return b, steps
 }
 
 // Write replaces the day's file in one step.
@@ -223,7 +216,11 @@ func (w *DayWriter) Write(trailDir string) error {
 	header, err := json.Marshal(w.DayHeader)
 	err = errors.Join(err, put(headerMember, header))
 	for level := range AllLevels.All {
-		err = errors.Join(err, put(levelMember(level), w.encodeLevel(level)))
+		series, steps := w.encodeLevel(level)
+		err = errors.Join(err, put(levelMember(level), series))
+		if level&SumLevels == 0 {
+			err = errors.Join(err, put(levelMember(level)+stepsSuffix, steps))
+		}
 	}
 	dir := filepath.Join(trailDir, Directory)
 	if err := errors.Join(err, archive.Close(), os.MkdirAll(dir, 0o700)); err != nil {
@@ -236,6 +233,8 @@ func (w *DayWriter) Write(trailDir string) error {
 type StoredDay struct {
 	DayHeader
 	Series []Series
+	// Bytes estimates the memory that the series take.
+	Bytes int64
 }
 
 // ReadLevel reads one level from a day's file. The series are sorted by pool.
@@ -263,16 +262,17 @@ func ReadLevel(dir string, date time.Time, level Level) (*StoredDay, error) {
 	if err != nil {
 		return stored, err
 	}
-	if stored.Series, err = decodeLevel(data, level); err != nil {
+	steps, err := readMember(archive, levelMember(level)+stepsSuffix)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
-	return stored, nil
+	return stored, stored.decodeLevel(level, data, steps)
 }
 
-// decodeLevel splits a level's member into its series, and sorts them by pool. Their hours stay encoded.
-func decodeLevel(data []byte, level Level) ([]Series, error) {
-	var list []Series
+// decodeLevel splits a level's members into their series, and sorts them by pool. Their hours stay encoded.
+func (d *StoredDay) decodeLevel(level Level, data, encodedSteps []byte) error {
 	in := varint.Reader{Data: data}
+	steps := varint.Reader{Data: encodedSteps}
 	for len(in.Data) > 0 {
 		label := Label{
 			Level:     level,
@@ -282,13 +282,15 @@ func decodeLevel(data []byte, level Level) ([]Series, error) {
 			Contract:  string(in.Bytes()),
 			CreatedMs: in.Int48(),
 		}
-		list = append(list, Series{label, in.Bytes()})
+		d.Series = append(d.Series, Series{label, in.Bytes(), steps.Bytes()})
 	}
 	if in.Damaged {
-		return nil, varint.ErrDamaged
+		return varint.ErrDamaged
 	}
-	slices.SortStableFunc(list, func(a, b Series) int { return strings.Compare(a.Pool, b.Pool) })
-	return list, nil
+	const bytesPerSeries = 180
+	d.Bytes = int64(len(data) + len(encodedSteps) + bytesPerSeries*len(d.Series))
+	slices.SortStableFunc(d.Series, func(a, b Series) int { return strings.Compare(a.Pool, b.Pool) })
+	return nil
 }
 
 // coversPartOf reports whether the header's period is not empty, and lies within the day that begins at date.
@@ -322,14 +324,16 @@ func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
 	for _, series := range d.Series {
 		var values hourFields
 		in := varint.Reader{Data: series.encodedHours}
+		steps := varint.Reader{Data: series.encodedSteps}
 		for start := midnight; len(in.Data) > 0; start += calc.HourMs {
 			values.readChanges(&in)
-			start += values.skippedHours() * calc.HourMs
-			fromMs := start + values.lateStartMs()
+			hour.Steps = steps.Bytes()
+			start += int64(values[fieldSkippedHours]&31) * calc.HourMs // masked, so that a damaged file can't overflow
+			fromMs := start + int64(values[fieldLateStartMs]&calc.Mask48)
 			if first <= fromMs && fromMs < end {
 				hour.Label = series.Label
 				hour.From = calc.TimeFromMs(fromMs)
-				hour.To = calc.TimeFromMs(start + calc.HourMs - values.earlyEndMs())
+				hour.To = calc.TimeFromMs(start + calc.HourMs - int64(values[fieldEarlyEndMs]&calc.Mask48))
 				values.copyCountsTo(&hour)
 				visit(&hour)
 			}

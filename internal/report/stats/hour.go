@@ -19,7 +19,7 @@ import (
 // Level says how an Hour groups seats: by pool, product or site. Levels can be combined with a bitwise or.
 type Level uint8
 
-// The levels. Peaks can't be added up afterwards, so each sum of pools is a level of its own.
+// The levels. The sums save a report on all pools from reading each of them.
 const (
 	// PerPool is all products of a pool.
 	PerPool Level = 1 << iota
@@ -63,6 +63,8 @@ type Hour struct {
 	From, To time.Time
 	// Peak is the most seats in use at once, including offers and lingering seats.
 	Peak uint64
+	// Steps lets Sums find the peak of several pools. It is empty for a sum, and if the seats in use didn't change.
+	Steps []byte
 	// Size is the pool's size or the product's cap at the end. For several pools it is their sum.
 	Size uint64
 	// SeatMs is the time for which seats were in use, and WaitMs the time that tickets spent in the
@@ -82,15 +84,11 @@ type Hour struct {
 
 // StaleTime is the time for which the usage of monitored pools is unknown.
 func (h *Hour) StaleTime() time.Duration {
-	// The mask changes no real value. It only makes the conversion to a signed number safe.
 	return time.Duration(h.StaleMs&calc.Mask48) * time.Millisecond
 }
 
 // CoveredTime is the length of time that the statistics cover.
 func (h *Hour) CoveredTime() time.Duration { return h.To.Sub(h.From) - h.StaleTime() }
-
-// SeatHours is SeatMs in hours.
-func (h *Hour) SeatHours() float64 { return float64(h.SeatMs) / float64(calc.HourMs) }
 
 // WasFull reports whether all seats were in use at some moment of the hour. A monitored pool is also full if a request
 // didn't fit, because its requests may take several tokens each.
@@ -126,9 +124,6 @@ func originOf(record *fsmpb.PoolRecord) Origin {
 func (h *Hour) OnlyPolled() bool {
 	return h.Origin != OriginLicet && h.LoggedMs == 0 && h.CoveredTime() > 0
 }
-
-// A Change gives a pool's new definition, or says by how much the seats in use or the queue of a product have grown or
-// shrunk. To save memory, old changes are "collapsed" into their sum: +3, +2 and -1 seats become one change of +4.
 
 const (
 	// RecentPeriod is how far back a node remembers single changes.
@@ -176,7 +171,7 @@ func (r *RecentChanges) Add(c *Change) {
 	}
 }
 
-// CollapseBefore collapses the changes before a time into the state at that time.
+// CollapseBefore replaces the changes before a time with their sums, to save memory.
 func (r *RecentChanges) CollapseBefore(before time.Time) {
 	if !before.After(r.From) {
 		return

@@ -18,15 +18,26 @@ type Split string
 
 // The ways to break usage down.
 const (
-	ByPool    Split = "pool"
-	ByProduct Split = "product"
-	BySite    Split = "site"
-	// Total adds up all pools. Its peak is exact for one product in all its pools. Otherwise it is the sum of the
-	// pools' peaks in an hour, which can be too high.
-	Total Split = "total"
+	ByPool        Split = "pool"
+	ByProduct     Split = "product"
+	ByPoolProduct Split = "pool-product"
+	BySite        Split = "site"
+	Total         Split = "total"
 )
 
-// Point is the usage of a pool, product or site in one hour or day.
+// Month stands for a calendar month of UTC as the length of a step.
+const Month = 31 * calc.Day
+
+// StepAround returns the start and the end of the hour, day or Month that contains a time.
+func StepAround(at time.Time, step time.Duration) (start, end time.Time) {
+	if step == Month {
+		start = at.UTC().Truncate(calc.Day).AddDate(0, 0, 1-at.UTC().Day())
+		return start, start.AddDate(0, 1, 0)
+	}
+	return at.Truncate(step), at.Truncate(step).Add(step)
+}
+
+// Point is the usage of a pool, product or site in one hour, day or month.
 type Point struct {
 	Pool    string    `json:"pool,omitempty"`
 	Product string    `json:"product,omitempty"`
@@ -44,15 +55,9 @@ type Point struct {
 	FullDays int `json:"full_days,omitempty"`
 }
 
-// Level returns the level of statistics that a split is read from. Total has none.
-func (s Split) Level() Level {
-	return map[Split]Level{ByPool: PerPool, ByProduct: PerPoolProduct, BySite: PerSite}[s]
-}
-
-// Usage builds the usage report. Call Add with the stored statistics of each hour, and then Points or WholeDays. The
-// report has a series of points for each pool, product or site, with one point for each hour or each day of UTC.
+// Usage turns Hours into a series of points for each pool, product or site.
 type Usage struct {
-	// Step is an hour or a day.
+	// Step is an hour, a day or a Month.
 	Step time.Duration
 	// SinglePoint asks for one point over the whole period for each pool, product or site.
 	SinglePoint bool
@@ -78,7 +83,7 @@ type pointSeries struct {
 	deleted                  bool
 	// pointStart and pointEnd are the period of the last point.
 	pointStart, pointEnd time.Time
-	// seatMs is the seat time of the last point. coveredTime is counted only if SinglePoint is set.
+	// seatMs is the seat time of the last point, and coveredTime the time for which it has statistics.
 	seatMs      uint64
 	coveredTime time.Duration
 	// staleTime is the time within the last point for which a monitored license server supplied no current data.
@@ -93,8 +98,7 @@ func (u *Usage) Add(hour *Hour) {
 	if series.deleted && hour.From.After(series.lastHourEnd) {
 		series.existsSince = hour.From // it was deleted, and later created again
 	}
-	pastLastPoint := !u.SinglePoint && !hour.From.Before(series.pointEnd)
-	if len(series.points) == 0 || pastLastPoint {
+	if len(series.points) == 0 || (!u.SinglePoint && !hour.From.Before(series.pointEnd)) {
 		u.pointCount++
 		if u.pointCount > MaxPoints {
 			return // CheckSize reports this
@@ -102,55 +106,41 @@ func (u *Usage) Add(hour *Hour) {
 		u.finishPoint(series, series.pointEnd)
 		series.startPoint(hour, u.Step)
 	}
-	u.addToLastPoint(series, hour)
+	series.addToLastPoint(hour)
 }
 
-// startPoint appends an empty point for the hour or day (step) that contains hour.
 func (series *pointSeries) startPoint(hour *Hour, step time.Duration) {
-	from := hour.From.Truncate(step)
-	series.points = append(series.points, Point{
-		Pool:    series.pool,
-		Product: series.product,
-		Site:    series.site,
-		From:    from,
-	})
+	from, to := StepAround(hour.From, step)
+	point := Point{Pool: series.pool, Product: series.product, Site: series.site, From: from}
+	series.points = append(series.points, point)
 	series.pointStart = hour.From
-	series.pointEnd = from.Add(step)
+	series.pointEnd = to
 	series.seatMs = 0
+	series.coveredTime = 0
 	series.staleTime = 0
 }
 
-// addToLastPoint adds the statistics of an hour to the point that is being summed up.
-func (u *Usage) addToLastPoint(series *pointSeries, hour *Hour) {
+func (series *pointSeries) addToLastPoint(hour *Hour) {
 	point := &series.points[len(series.points)-1]
 	point.Peak = max(point.Peak, hour.Peak)
 	point.Denials += hour.Denials
-	if hour.Level != PerSite {
+	if hour.Level&(PerSite|PerSiteProduct) == 0 {
 		point.Size = hour.Size
 	}
-	if hour.WasFull() && !series.hasCountedDayOf(hour, point) {
+	if hour.WasFull() && (point.FullDays == 0 || hour.From.Sub(series.lastFullDay) >= calc.Day) {
 		point.FullDays++
 		series.lastFullDay = hour.From.Truncate(calc.Day)
 	}
-	if u.SinglePoint {
-		// Don't count time twice if the hour overlaps the previous one.
-		fromMs := max(hour.From.UnixMilli(), series.lastHourEnd.UnixMilli())
-		series.coveredTime += time.Duration(hour.To.UnixMilli()-fromMs) * time.Millisecond
-	}
+	series.coveredTime += hour.To.Sub(calc.Later(hour.From, series.lastHourEnd)) // the two hours may overlap
 	series.seatMs += hour.SeatMs
 	series.lastHourEnd = hour.To
 	series.deleted = hour.Deleted
 	series.staleTime += hour.StaleTime()
 }
 
-// hasCountedDayOf reports whether point.FullDays already includes the day of an hour.
-func (series *pointSeries) hasCountedDayOf(hour *Hour, point *Point) bool {
-	return point.FullDays > 0 && hour.From.Sub(series.lastFullDay) < calc.Day
-}
-
 func (u *Usage) findOrAddSeries(hour *Hour) *pointSeries {
 	key := seriesKey{pool: hour.Pool, product: hour.Product}
-	if hour.Level == PerSite {
+	if hour.Level&(PerSite|PerSiteProduct) != 0 {
 		key = seriesKey{site: hour.Site}
 	}
 	if u.lastUsedSeries != nil && u.lastUsedSeries.seriesKey == key {
@@ -176,6 +166,9 @@ func (u *Usage) addSeries(key seriesKey, start time.Time) *pointSeries {
 	return series
 }
 
+// SpansGaps reports whether a point is long enough to be shown although some of its time is missing.
+func (u *Usage) SpansGaps() bool { return u.SinglePoint || u.Step == Month }
+
 // finishPoint computes the average of the last point of a series: its seat time, divided by the time for which there
 // was current data. It drops a point that had only stale data.
 func (u *Usage) finishPoint(series *pointSeries, end time.Time) {
@@ -183,7 +176,7 @@ func (u *Usage) finishPoint(series *pointSeries, end time.Time) {
 		return
 	}
 	length := series.coveredTime
-	if !u.SinglePoint {
+	if !u.SpansGaps() {
 		length = end.Sub(series.pointStart)
 	}
 	length -= series.staleTime
@@ -257,10 +250,8 @@ type WeekHour struct {
 	// Hours is how many such hours the report covers.
 	Hours   float64 `json:"hours"`
 	Average float64 `json:"average"`
-	// Peak is the most seats in use at once. For several products, or for a user who may see only some pools, it is a
-	// sum of peaks and can be too high.
-	Peak    uint64 `json:"peak"`
-	Denials uint64 `json:"denials"`
+	Peak    uint64  `json:"peak"`
+	Denials uint64  `json:"denials"`
 }
 
 // WeekSums adds up Hours by the 168 hours of the week, from Monday 0:00 on.

@@ -19,7 +19,8 @@ func TestUsageIsThatOfTheState(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		products := map[string][]string{"design": {"", "cad", "reven", "sim"}, "lab": {"", "cad"}}
-		whole, each := reporttest.NewCounter(time.Hour, stats.ByPool), reporttest.NewCounter(time.Hour, stats.ByProduct)
+		whole := reporttest.NewCounter(time.Hour, stats.ByPool)
+		each := reporttest.NewCounter(time.Hour, stats.ByPoolProduct)
 		var used map[[2]string]int64
 		ledger := events.NewLedger(func(e *events.Event) {
 			whole.Add(e)

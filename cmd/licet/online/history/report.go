@@ -44,13 +44,16 @@ func Report() *cli.Command {
 			Usage: "show how many seats were in use, and how many checkouts were denied",
 			Run:   reportAction(reportUsage),
 			Flags: reportFlags(withChart,
-				&cli.StringFlag{Name: "by", Usage: "one row for each `UNIT`: hour or day, in UTC (default: day)"},
+				&cli.StringFlag{
+					Name:  "by",
+					Usage: "one row for each `UNIT`: hour, day or month, in UTC (default: day)",
+				},
 				&cli.StringFlag{
 					Name:  "per",
-					Usage: "one row for each `UNIT`: pool, product or site; total adds up all pools (default: pool)",
+					Usage: "one row for each `UNIT`: pool, product, pool-product, site or total (default: pool)",
 				}),
 			About: "PEAK is the highest number of seats in use at the same time, including offered and lingering seats. AVERAGE is the\n" +
-				"average over the whole day or hour.",
+				"average around the clock. A product's row covers all its pools; pool-product shows them separately.",
 		}.Command(),
 		command.Verb{
 			Name: "denials", Usage: "show why checkouts were denied, and how many requests went unserved",
@@ -68,7 +71,7 @@ func Report() *cli.Command {
 				},
 				namesFlag(),
 			),
-			About: "A user's retries count as one request if they follow each other within the time of --within.\n" +
+			About: "A user's retries on one host count as one request if they follow each other within the time of --within.\n" +
 				"Checkouts that waited in the queue are listed with the reason queued. The columns, with their CSV names:\n" +
 				"  DENIALS (REQUESTS)      every checkout that got no seat at once, including retries\n" +
 				"  TRUE DENIALS (TRUE)     requests that got no seat in time\n" +

@@ -117,14 +117,14 @@ func seatHoursCommand() *cli.Command {
 			hasChart,
 			&cli.StringFlag{
 				Name:  "by",
-				Usage: "one row for each product and `UNIT`: site, group, user or cost-centre (default: site)",
+				Usage: "one row for each product and `UNIT`: site, group, user, cost-centre or reservation (default: site)",
 			},
 			namesFlag(),
 		),
-		About: "Offered and lingering seats count as in use. Groups and cost centres come from the checkout, and a seat with\n" +
-			"several groups is split evenly among them. A project token is charged to the user who opened the project.\n" +
-			"PERCENT is the share of the product's seat hours. AMOUNT is the share of the cost of each pool's seats, if the\n" +
-			"product has a price.",
+		About: "Offered and lingering seats count as in use. Groups are those of the access rules. A seat is split evenly\n" +
+			"among the people who share it at the time, and among each person's groups. PERCENT is the share of the\n" +
+			"product's seat hours. AMOUNT is the share of the cost of each pool's seats, if the product has a price.\n" +
+			"--by reservation shows how much of each reservation was used.",
 	}.Command()
 }
 

@@ -437,7 +437,7 @@ func tightestPools(ctx context.Context, req *web.Request, pools []apiv1.Pool) (c
 // tightest first. Products are included because one can reach its cap in a pool that is half empty.
 func totalsByTightness(ctx context.Context, req *web.Request) ([]stats.Point, error) {
 	var totals []stats.Point
-	for _, split := range []stats.Split{stats.ByPool, stats.ByProduct} {
+	for _, split := range []stats.Split{stats.ByPool, stats.ByPoolProduct} {
 		points, err := recentPoints(ctx, req, report.Question{GroupBy: "all", SplitBy: string(split)})
 		if err != nil {
 			return nil, err

@@ -19,7 +19,7 @@ func TestOverviewChartsTheTightestPools(t *testing.T) {
 		points := fmt.Sprintf(`{"from":%q,"peak":1,"size":1}`, time.Now().UTC().Format(time.RFC3339))
 		switch q := r.URL.Query(); {
 		case q.Get("by") == "hour":
-		case q.Get("per") == "product":
+		case q.Get("per") == "pool-product":
 			points = `{"pool":"suite","product":"cad","peak":3,"size":3,"full_days":2,"denials":8}`
 		default:
 			points = `{"pool":"big","peak":400,"size":900,"denials":50},

@@ -16,7 +16,8 @@ type Counter struct {
 // NewCounter returns a Counter for points of one hour or one day.
 func NewCounter(step time.Duration, split stats.Split) *Counter {
 	c := &Counter{usage: stats.Usage{Step: step}}
-	c.Levels = split.Level()
+	levels := map[stats.Split]stats.Level{stats.ByPool: stats.PerPool, stats.ByPoolProduct: stats.PerPoolProduct}
+	c.Levels = levels[split]
 	c.VisitHour = c.usage.Add
 	return c
 }

@@ -1,0 +1,258 @@
+package report
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/report/dayrecord"
+	"github.com/licet/licet/internal/report/events"
+	"github.com/licet/licet/internal/report/internal/calc"
+)
+
+// sharesPerSeat is the unit in which the people on a shared seat split it. It is divisible by all numbers up to 16.
+const sharesPerSeat = 720_720 << 10
+
+// consumer is a payer who uses a product.
+type consumer struct {
+	product string
+	events.Payer
+}
+
+// consumption is what a consumer has in use, and the meters that it runs.
+type consumption struct {
+	shares int64
+	meters []*meter
+}
+
+// account is an entry of a seat time page. For a reservation, groups is its name, and user is set if the reservation
+// is for a single person.
+type account struct {
+	kind                                             events.Kind
+	product, user, costCentre, groups, claimedGroups string
+}
+
+// meter adds up the seat time of an account. If limit is not 0, it ignores the shares above that.
+type meter struct {
+	shares, limit int64
+	seatMs        float64
+	countedUntil  time.Time
+}
+
+// addUsage splits a change of usage evenly among the people who share the seats.
+func (b *dayBuilder) addUsage(pool *poolDay, event *events.Event) {
+	payersOf := map[events.Person]int64{}
+	for _, payer := range event.Payers {
+		payersOf[payer.Person]++
+	}
+	for _, payer := range event.Payers {
+		who := consumer{event.Product, payer}
+		used := pool.consumers[who]
+		if used == nil {
+			used = &consumption{meters: b.metersOf(pool, who)}
+			pool.consumers[who] = used
+		}
+		shares := sharesPerSeat / int64(len(payersOf)) / payersOf[payer.Person] * event.Seats
+		used.shares += shares
+		used.meters[0].seatMs += float64(event.PartitionSeatMs)
+		b.addShares(used.meters, shares, event.At)
+	}
+}
+
+// addShares runs meters up to a moment, leaving out the gaps in the history, and then changes what they count.
+func (b *dayBuilder) addShares(meters []*meter, shares int64, at time.Time) {
+	for _, m := range meters {
+		from := calc.Later(m.countedUntil, b.From).UnixMilli()
+		ms := at.UnixMilli() - from
+		for _, gap := range b.gaps {
+			ms -= max(0, min(gap[1].UnixMilli(), at.UnixMilli())-max(gap[0].UnixMilli(), from))
+		}
+		counted := m.shares
+		if m.limit > 0 {
+			counted = min(counted, m.limit)
+		}
+		m.seatMs += float64(counted) / sharesPerSeat * float64(max(ms, 0))
+		m.countedUntil = calc.Later(m.countedUntil, at)
+		m.shares += shares
+	}
+}
+
+// metersOf returns the meter of a consumer's own account, and then that of their reservation, if they have one.
+func (b *dayBuilder) metersOf(pool *poolDay, who consumer) []*meter {
+	verified := slices.Concat(splitGroups(who.VerifiedGroups), b.storedGroupsOf(pool, who.Payer))
+	meters := []*meter{pool.meterOf(account{
+		events.SeatTimeUsed, who.product, who.User, who.CostCentre, events.JoinGroups(verified), who.ClaimedGroups,
+	})}
+	groups := groupsIn(pool.rules().TrustsCaller(), verified, splitGroups(who.ClaimedGroups))
+	isOwnGroup := func(name string) bool {
+		return slices.ContainsFunc(groups, func(own string) bool { return plain.Lower(own) == plain.Lower(name) })
+	}
+	for _, reservation := range pool.rules().Product(who.product).GetReservations() {
+		members := seats.WhoOf(reservation)
+		members.Groups = nil
+		if slices.ContainsFunc(reservation.Groups, isOwnGroup) || pool.requester(who.Payer).Matches(members) {
+			// Only the first reservation counts (rule P7).
+			return append(meters, pool.meterOf(accountOf(events.ReservationUsed, who.product, reservation)))
+		}
+	}
+	return meters
+}
+
+func accountOf(kind events.Kind, product string, reservation *fsmpb.Reservation) account {
+	key := account{kind: kind, product: product, groups: reservation.Name}
+	if len(reservation.Users) == 1 {
+		key.user = reservation.Users[0]
+	}
+	return key
+}
+
+func (p *poolDay) meterOf(key account) *meter {
+	if p.meters[key] == nil {
+		p.meters[key] = new(meter)
+	}
+	return p.meters[key]
+}
+
+// restartMeters begins to count anew, for another day or under another definition of the pool.
+func (b *dayBuilder) restartMeters(pool *poolDay, at time.Time) {
+	pool.meters = map[account]*meter{}
+	for _, product := range pool.rules().Products {
+		for _, reservation := range product.Reservations {
+			shares := int64(reservation.Seats&calc.Mask48) * sharesPerSeat
+			pool.meterOf(accountOf(events.ReservationUsed, product.Name, reservation)).limit = shares
+			if !pool.definition.PoolDeleted {
+				pool.meters[accountOf(events.SeatsReserved, product.Name, reservation)] =
+					&meter{shares: shares, countedUntil: at}
+			}
+		}
+	}
+	for who, used := range pool.consumers {
+		used.meters = nil
+		b.reassign(pool, who, at)
+	}
+}
+
+// reassign moves a consumer's seats to the meters that apply from a moment on.
+func (b *dayBuilder) reassign(pool *poolDay, who consumer, at time.Time) {
+	used := pool.consumers[who]
+	if used.shares == 0 {
+		delete(pool.consumers, who)
+		return
+	}
+	b.addShares(used.meters, -used.shares, at)
+	used.meters = b.metersOf(pool, who)
+	b.addShares(used.meters, used.shares, at)
+}
+
+// encodeSeatTime returns a copy of a pool's seat time page, with what its meters have counted up to a moment.
+func (b *dayBuilder) encodeSeatTime(pool *poolDay, until time.Time) []byte {
+	encoded := slices.Clone(pool.pages[dayrecord.SeatTimePage])
+	for key, m := range pool.meters {
+		b.addShares([]*meter{m}, 0, until)
+		if ms := int64(m.seatMs + 0.5); ms > 0 {
+			checkout := &fsmpb.Checkout{
+				Product: key.product, User: key.user, CostCentre: key.costCentre,
+				Groups: splitGroups(key.claimedGroups), VouchedGroups: splitGroups(key.groups),
+			}
+			event := &events.Event{Kind: key.kind, At: b.date, Seats: ms, Checkout: checkout}
+			encoded = dayrecord.AppendEvent(encoded, b.date, event)
+			pool.products[key.product] = true
+		}
+	}
+	return encoded
+}
+
+func splitGroups(joined string) []string {
+	return strings.FieldsFunc(joined, func(r rune) bool { return r == '\n' })
+}
+
+// groupsIn returns the groups that a pool's access rules accept for a caller (rule W2).
+func groupsIn(trustsCaller bool, verified, claimed []string) []string {
+	if trustsCaller {
+		return slices.Concat(verified, claimed)
+	}
+	return verified
+}
+
+func (p *poolDay) rules() *seats.Pool { return &seats.Pool{Pool: p.definition.Definition.Pool} }
+
+// requester returns a payer as the pool's access rules see them. It can't match a list of groups.
+func (p *poolDay) requester(payer events.Payer) *seats.Requester {
+	var noState *seats.Tables
+	checkout := &fsmpb.Checkout{User: payer.User, Machine: payer.Host, Ip: payer.IP, Logins: true}
+	return noState.RequesterOf(p.rules(), checkout)
+}
+
+// groupDirectory has the members of the cluster's stored groups, by customer and name.
+type groupDirectory map[string]map[string]seats.Who
+
+// storedGroupsOf returns the stored groups that list a payer. A hosted customer must not learn of the cluster's groups,
+// except those that the pool's rules refer to (rule M3).
+func (b *dayBuilder) storedGroupsOf(pool *poolDay, payer events.Payer) (list []string) {
+	requester := pool.requester(payer)
+	record := pool.definition.Definition
+	groups := b.groups[""]
+	if view := b.source.State; view != nil && view.IsHosted(view.CustomerOf(record.Pool.Contract)) {
+		groups = map[string]seats.Who{}
+		for _, who := range seats.WhosOf(record.Pool) {
+			for _, name := range who.Groups {
+				if !slices.Contains(record.PrivateGroups, name) {
+					groups[name] = b.groups[""][name]
+				}
+			}
+		}
+		maps.Copy(groups, b.groups[view.CustomerOf(record.Pool.Contract)])
+	}
+	for name, members := range groups {
+		if requester.Matches(members) {
+			list = append(list, name)
+		}
+	}
+	return list
+}
+
+// changeGroup updates a stored group, or forgets all groups if change is nil. The seats in use count for the new
+// groups from then on, as they do for limits.
+func (b *dayBuilder) changeGroup(change *fsmpb.GroupChanged, at time.Time) {
+	added := whoOf(change.GetAdded())
+	removed := whoOf(change.GetRemoved())
+	affectsAll := change == nil || max(change.AddedTotal, change.RemovedTotal) > base.NamedAtOnce
+	if change == nil {
+		clear(b.groups)
+	} else {
+		if b.groups[change.Customer] == nil {
+			b.groups[change.Customer] = map[string]seats.Who{}
+		}
+		groups := b.groups[change.Customer]
+		kept := groups[change.Group].Without(removed).Members(seats.MaxMembers)
+		merge := func(a, b []string) []string { return slices.Sorted(slices.Values(slices.Concat(a, b))) }
+		groups[change.Group] = whoOf(&fsmpb.Members{
+			Users:    merge(kept.Users, added.Users),
+			Machines: merge(kept.Machines, added.Machines),
+			Networks: merge(kept.Networks, change.Added.GetNetworks()),
+		})
+		if change.Size == 0 {
+			delete(groups, change.Group)
+		} else if affectsAll && b.source.State != nil {
+			// An audit entry lists only the first thousand members. Today's stand in until the next seat snapshot.
+			groups[change.Group] = b.source.State.FindGroup(change.Customer, change.Group).Who()
+		}
+	}
+	for _, pool := range b.pools {
+		for who := range pool.consumers {
+			requester := pool.requester(who.Payer)
+			if affectsAll || requester.Matches(added) || requester.Matches(removed) {
+				b.reassign(pool, who, at)
+			}
+		}
+	}
+}
+
+func whoOf(members *fsmpb.Members) seats.Who {
+	return (&seats.Group{GroupRecord: &fsmpb.GroupRecord{Members: members}}).Who()
+}

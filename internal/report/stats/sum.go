@@ -1,0 +1,178 @@
+package stats
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/internal/varint"
+)
+
+// A peak is the most that was in use at once, so the peak of several pools depends on the order of their changes. To
+// keep that order without the times, an hour is divided into turns. In a turn, seats are first freed and then taken, in
+// any pools, so every set of pools has its peak at the end of a turn. Hour.Steps has a pool's seats in use at the end
+// of each turn in which they changed.
+
+// maxSteps bounds the steps of a pool in an hour. A busier pool has none, like the pools in the files of 0.6.0.
+const maxSteps = 10_000
+
+type step struct{ turn, seats int64 }
+
+// turns numbers the turns of an hour.
+type turns struct {
+	number  int64
+	falling bool
+}
+
+// record adds a change of a pool's seats in use to its steps.
+func (t *turns) record(steps []step, before, after int64) []step {
+	if after < before && !t.falling {
+		t.number++
+	}
+	t.falling = after < before
+	if len(steps) == 0 {
+		steps = append(steps, step{0, before})
+	}
+	if last := &steps[len(steps)-1]; last.turn == t.number {
+		last.seats = after
+	} else if len(steps) <= maxSteps {
+		steps = append(steps, step{t.number, after})
+	}
+	return steps
+}
+
+func encodeSteps(steps []step) (encoded []byte) {
+	if len(steps) > maxSteps {
+		return nil
+	}
+	for _, x := range steps {
+		encoded = varint.AppendNumbers(encoded, uint64(max(x.turn, 0)), uint64(max(x.seats, 0)))
+	}
+	return encoded
+}
+
+// Sums adds up the Hours of any set of pools. The Hours between two calls of Flush must be of one day, and from one
+// file or one Aggregator, because each numbers its turns in its own way.
+type Sums struct {
+	// LabelOf returns the sum to which an hour of a pool belongs, or a zero Label for none.
+	LabelOf func(part *Hour) Label
+	// Visit is called with each sum, in order of time for each Label.
+	Visit func(*Hour)
+	// InexactUntil is the end of the last hour whose peak may be too high, because a pool had no steps.
+	InexactUntil time.Time
+
+	open map[Label]*[24]*sum
+	// counted has the peaks of the sums that an Aggregator has counted itself.
+	counted map[countedKey]uint64
+}
+
+// countedKey includes the seat time, which shows that a counted sum has no other pools in use than the chosen ones.
+type countedKey struct {
+	product, site string
+	hour          int
+	seatMs        uint64
+}
+
+// sum is an Hour whose Peak leaves out the parts with steps.
+type sum struct {
+	Hour
+	steps [][]byte
+	// unordered counts the parts that changed, but have no steps.
+	unordered int
+}
+
+// Add adds an hour of a pool to its sum. An hour of one of the SumLevels only stands in for missing steps.
+func (s *Sums) Add(part *Hour) {
+	if s.open == nil {
+		s.open = map[Label]*[24]*sum{}
+		s.counted = map[countedKey]uint64{}
+	}
+	if part.Level&SumLevels != 0 {
+		s.counted[part.countedKey()] = part.Peak
+		return
+	}
+	label := s.LabelOf(part)
+	if label.Level == 0 {
+		return
+	}
+	day := s.open[label]
+	if day == nil {
+		day = new([24]*sum)
+		s.open[label] = day
+	}
+	hour := part.From.Hour()
+	if day[hour] == nil {
+		day[hour] = &sum{Hour: Hour{Label: label, From: part.From, StaleMs: part.StaleMs, Deleted: true}}
+	}
+	day[hour].add(part)
+}
+
+func (h *Hour) countedKey() countedKey { return countedKey{h.Product, h.Site, h.From.Hour(), h.SeatMs} }
+
+func (x *sum) add(part *Hour) {
+	if part.From.Before(x.From) {
+		x.From = part.From
+	}
+	x.To = calc.Later(x.To, part.To)
+	if !part.Deleted {
+		x.Size += part.Size
+		x.Deleted = false
+	}
+	x.StaleMs = min(x.StaleMs, part.StaleMs) // a sum lacks data only while all of its parts do
+	x.SeatMs += part.SeatMs
+	x.Denials += part.Denials
+	if len(part.Steps) > 0 {
+		x.steps = append(x.steps, part.Steps)
+		return
+	}
+	x.Peak += part.Peak
+	if part.SeatMs < part.Peak*uint64(max(part.To.Sub(part.From).Milliseconds(), 0)) {
+		x.unordered++
+	}
+}
+
+// Flush visits the sums, and forgets them.
+func (s *Sums) Flush() {
+	for _, day := range s.open {
+		for _, x := range day {
+			if x == nil {
+				continue
+			}
+			x.Peak += peakOf(x.steps)
+			if x.unordered > 0 && x.unordered+len(x.steps) > 1 {
+				if peak, known := s.counted[x.countedKey()]; known {
+					x.Peak = min(x.Peak, peak)
+				} else {
+					s.InexactUntil = calc.Later(s.InexactUntil, x.To)
+				}
+			}
+			s.Visit(&x.Hour)
+		}
+	}
+	clear(s.open)
+	clear(s.counted)
+}
+
+// peakOf returns the most seats that some pools had in use at once, given the steps of each.
+func peakOf(pools [][]byte) uint64 {
+	var changes []step
+	for _, encoded := range pools {
+		var before int64
+		for in := (varint.Reader{Data: encoded}); len(in.Data) > 0; {
+			turn := in.Int48()
+			seats := in.Int48()
+			changes = append(changes, step{turn, seats - before})
+			before = seats
+		}
+	}
+	slices.SortFunc(changes, func(a, b step) int {
+		return cmp.Or(cmp.Compare(a.turn, b.turn), cmp.Compare(a.seats, b.seats))
+	})
+	var inUse, peak int64
+	for _, change := range changes {
+		inUse += change.seats
+		peak = max(peak, inUse)
+	}
+	return uint64(max(peak, 0))
+}

@@ -1,0 +1,131 @@
+package report
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+func (r *reportRun) answerUsage() error {
+	split := cmp.Or(stats.Split(r.question.SplitBy), stats.ByPool)
+	usage := r.newUsage()
+	visit := r.visitSplit
+	pools := map[string]string{}
+	if split == stats.ByProduct {
+		visit = func(_ stats.Split, add func(*stats.Hour)) error { return r.visitProducts(pools, add) }
+	}
+	if err := visit(split, usage.Add); err != nil {
+		return err
+	}
+	points, err := usage.Points(r.Until)
+	r.Points = slices.DeleteFunc(points, func(p stats.Point) bool {
+		return !usage.SpansGaps() && r.gaps.Overlap(calc.Later(p.From, r.question.From), p.From.Add(usage.Step))
+	})
+	if split == stats.ByProduct {
+		for i, point := range r.Points {
+			r.Points[i].Pool = pools[point.Product]
+		}
+	}
+	return err
+}
+
+// answerUsageForecast needs whole days, and a pool's own size, which a sum of pools doesn't have.
+func (r *reportRun) answerUsageForecast() error {
+	split := stats.ByPool
+	if r.question.SplitBy == string(stats.ByProduct) {
+		split = stats.ByPoolProduct
+	}
+	from := r.question.From
+	r.question.From = from.Truncate(calc.Day)
+	usage := r.newUsage()
+	if err := r.visitSplit(split, usage.Add); err != nil {
+		return err
+	}
+	points, err := usage.WholeDays(r.Until)
+	// A trend needs consecutive days, so only the days after the last gap in the audit trail are kept.
+	r.Points = slices.DeleteFunc(points, func(p stats.Point) bool {
+		return slices.ContainsFunc(r.gaps, func(gap [2]time.Time) bool { return p.From.Before(gap[1]) })
+	})
+	r.From = calc.Later(r.From, from)
+	r.Forecasts = stats.Forecasts(r.Points)
+	return err
+}
+
+// newUsage returns an empty usage report, which stops the run as soon as it has too many points.
+func (r *reportRun) newUsage() *stats.Usage {
+	usage := &stats.Usage{
+		Step:        r.question.Step(),
+		SinglePoint: r.question.GroupBy == "all",
+		Until:       r.endTime(r.source.Now),
+	}
+	onProgress := r.source.OnProgress
+	r.source.OnProgress = func(percent int) error { return cmp.Or(usage.CheckSize(), onProgress(percent)) }
+	return usage
+}
+
+func (r *reportRun) answerWeek() error {
+	zone := cmp.Or(r.question.Zone, time.UTC)
+	var hours stats.WeekSums
+	if err := r.visitSplit(stats.Total, func(hour *stats.Hour) { hours.Add(hour, zone) }); err != nil {
+		return err
+	}
+	r.Week = hours.List()
+	if minute := r.Until.Truncate(time.Hour).In(zone).Minute(); minute != 0 {
+		r.notef("licet counts in whole UTC hours, so in %s each hour begins %d minutes later than shown", zone, minute)
+	}
+	if hours == (stats.WeekSums{}) && r.question.Product != "" {
+		r.notef("there was no product %s in this period", r.question.Product)
+	}
+	return nil
+}
+
+// visitSplit visits the hours of each pool, of each product in a pool, of each site, or of all pools together.
+func (r *reportRun) visitSplit(split stats.Split, visit func(*stats.Hour)) error {
+	parts := stats.PerPool
+	stored := map[stats.Split]stats.Level{stats.BySite: stats.PerSite}[split]
+	if r.question.Product != "" || split == stats.ByPoolProduct {
+		parts = stats.PerPoolProduct
+		stored = map[stats.Split]stats.Level{stats.BySite: stats.PerSiteProduct, stats.Total: stats.PerProduct}[split]
+	}
+	switch {
+	case split == stats.ByPool || split == stats.ByPoolProduct:
+		return r.visitHours(r.question.From, parts, visit)
+	case stored != 0 && r.question.Pool == "" && r.source.MaySeePool == nil:
+		return r.visitHours(r.question.From, stored, visit)
+	}
+	return r.visitSums(parts|stored, visit, func(part *stats.Hour) stats.Label {
+		if split == stats.BySite {
+			return stats.Label{Level: stored, Product: part.Product, Site: part.Site}
+		}
+		return stats.Label{Level: stats.PerProduct, Product: cmp.Or(part.Product, r.unitsProduct)}
+	})
+}
+
+// visitProducts visits the hours of each product, and of each product that grants units, over all their pools. It
+// fills in pools with each product's pool, or "" if it has several.
+func (r *reportRun) visitProducts(pools map[string]string, visit func(*stats.Hour)) error {
+	labelOf := func(product, pool string) stats.Label {
+		if product == "" {
+			return stats.Label{}
+		}
+		if first, known := pools[product]; known && first != pool {
+			pool = ""
+		}
+		pools[product] = pool
+		return stats.Label{Level: stats.PerProduct, Product: product}
+	}
+	err := r.visitSums(stats.PerPoolProduct|stats.PerProduct, visit, func(part *stats.Hour) stats.Label {
+		return labelOf(part.Product, part.Pool)
+	})
+	if err != nil || r.question.Product != "" || len(r.unitPools) == 0 {
+		return err
+	}
+	return r.runSubreport(r.question.Span, r.percentDone, func(part *reportRun) error {
+		return part.visitSums(stats.PerPool, visit, func(pool *stats.Hour) stats.Label {
+			return labelOf(r.unitPools[pool.Pool].GetUnits(), pool.Pool)
+		})
+	})
+}
