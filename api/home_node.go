@@ -171,8 +171,7 @@ func (s *service) isSiteIsolated(c *call, site string) bool {
 // it.
 func (s *service) declareDark(c *call) (*response, error) {
 	site := c.PathValue("site")
-	before := s.Node.View()
-	for _, homeNode := range before.HomeNodesToMarkDown(site) {
+	for _, homeNode := range s.Node.View().HomeNodesToMarkDown(site) {
 		_, node, _ := seats.SplitHomeNodeName(homeNode)
 		if s.Node.IsHomeNodeReachable(c.ctx, homeNode) {
 			return nil, problems.Newf(apiv1.CodeSiteAnswers,
@@ -188,7 +187,7 @@ func (s *service) declareDark(c *call) (*response, error) {
 	result := outcome.GetDark()
 	return okResponse(apiv1.DarkSite{
 		Site: result.GetSite(), Leases: result.GetLeases(), Seats: result.GetSeats(),
-		AtRisk: s.seatsAtRisk(c, before, body),
+		AtRisk: SeatsAtRisk(seats.Risks(outcome.Risks, seats.AllIsolated)),
 	}), nil
 }
 

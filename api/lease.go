@@ -182,7 +182,6 @@ func (s *service) returnBorrow(c *call) (*response, error) {
 // endLease runs a command that ends a lease, and builds the response. If the seats stay in use at an isolated site,
 // the response names that site.
 func (s *service) endLease(c *call, body *fsmpb.Body) (*response, error) {
-	before := s.Node.View()
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
@@ -193,11 +192,8 @@ func (s *service) endLease(c *call, body *fsmpb.Body) (*response, error) {
 		out.HeldUntil = new(time.UnixMilli(ms).UTC())
 	}
 	s.addAwaitedSite(c, outcome, &out)
-	// Other sessions or an isolated site may keep the seat taken, but a borrow's token works in any case.
-	if revoke := body.GetRevoke(); revoke != nil {
-		if revoked, _ := before.Lease(revoke.Lease); revoked.GetLease().GetBorrow() || !out.Kept && out.WaitsFor == "" {
-			out.AtRisk = s.seatsAtRisk(c, before, body)
-		}
+	if out.WaitsFor == "" {
+		out.AtRisk = s.seatsAtRisk(c, outcome)
 	}
 	return okResponse(out), nil
 }

@@ -249,7 +249,6 @@ func (s *service) changeBlock(c *call, unblock bool) (*response, error) {
 	otherSpellings := names.Spellings(name)[1:]
 	cmd := &fsmpb.BlockPerson{User: name, Users: otherSpellings, Customer: c.customer, Lift: unblock}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: cmd}}
-	before := s.Node.View()
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
@@ -259,7 +258,7 @@ func (s *service) changeBlock(c *call, unblock bool) (*response, error) {
 	if unblock {
 		out.Warnings = warnings.AfterUnblock(outcome.GetBlock(), out)
 	} else {
-		out.AtRisk = s.seatsAtRisk(c, before, body)
+		out.AtRisk = s.seatsAtRisk(c, outcome)
 		out.Warnings = slices.Concat(namesakes, warnings.OfflineAccess(v, outcome.GetBlock(), out, s.Node.Wall()),
 			warnings.AfterBlock(v, outcome.GetBlock(), name))
 	}

@@ -255,6 +255,7 @@ func (f *personFile) trimOutcome(outcome *fsmpb.Outcome) {
 	for _, item := range append([]*fsmpb.Outcome{outcome}, outcome.GetBulk().GetOutcomes()...) {
 		isOtherPerson := func(c *fsmpb.SeatChange) bool { return !f.isPerson(c.User) }
 		item.SeatChanges = slices.DeleteFunc(seats.SeatChanges(item), isOtherPerson)
+		item.Risks = slices.DeleteFunc(item.Risks, func(r *fsmpb.RiskRecord) bool { return !f.isPerson(r.User) })
 	}
 }
 

@@ -205,7 +205,6 @@ func (s *service) deletePool(c *call) (*response, error) {
 
 // changePool runs a command that changes a pool, and builds the response.
 func (s *service) changePool(c *call, body *fsmpb.Body) (*response, error) {
-	before := s.Node.View()
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
@@ -220,7 +219,6 @@ func (s *service) changePool(c *call, body *fsmpb.Body) (*response, error) {
 	}
 	change := s.convertPoolChange(c, outcome, body.GetPutPool())
 	change.Losses = s.previewLosses(c, body)
-	change.AtRisk = s.seatsAtRisk(c, before, body)
 	return okResponse(change), nil
 }
 
@@ -236,6 +234,7 @@ func (s *service) convertPoolChange(c *call, outcome *fsmpb.Outcome, put *fsmpb.
 		LeasesTotal:  result.GetLeasesTotal(),
 		Users:        append([]string{}, result.GetUsers()...),
 		UsersTotal:   result.GetUsersTotal(),
+		AtRisk:       s.seatsAtRisk(c, outcome),
 		Warnings: slices.Concat(
 			warnings.FollowingEnded(put.GetPool(), outcome),
 			warnings.DomainAsUser(put.GetPool()),
@@ -259,7 +258,6 @@ func (s *service) applyPools(c *call) (*response, error) {
 		return nil, err
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_PutPools{PutPools: &fsmpb.PutPools{Pools: puts}}}
-	before := s.Node.View()
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
@@ -270,9 +268,7 @@ func (s *service) applyPools(c *call) (*response, error) {
 	}
 	var result apiv1.PoolBatchResult
 	for _, put := range puts {
-		change := s.convertPoolChange(c, changed[put.Pool.Name], put)
-		change.AtRisk = s.seatsAtRisk(c, before, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: put}})
-		result.Pools = append(result.Pools, change)
+		result.Pools = append(result.Pools, s.convertPoolChange(c, changed[put.Pool.Name], put))
 	}
 	for _, loss := range s.previewLosses(c, body) {
 		if i := slices.IndexFunc(puts, func(put *fsmpb.PutPool) bool { return put.Pool.Name == loss.Pool }); i >= 0 {

@@ -7,35 +7,29 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 )
-
-// maxListedRisks limits the leases that a response names as being at risk.
-const maxListedRisks = 100
 
 // SeatsAtRisk converts a list of risks for a response, the longest first. It returns nil for an empty list.
 func SeatsAtRisk(risks []seats.Risk) *apiv1.SeatsAtRisk {
 	if len(risks) == 0 {
 		return nil
 	}
-	out := &apiv1.SeatsAtRisk{LeasesTotal: uint64(len(risks))}
+	out := &apiv1.SeatsAtRisk{Leases: []apiv1.LeaseAtRisk{}}
 	longestFirst := func(a, b seats.Risk) int { return cmp.Compare(b.UntilMs, a.UntilMs) }
 	for _, risk := range slices.SortedStableFunc(slices.Values(risks), longestFirst) {
 		out.Seats += risk.Seats
-		if len(out.Leases) == maxListedRisks {
+		out.LeasesTotal += risk.Leases
+		if risk.Lease == 0 || len(out.Leases) == seats.MaxNamedRisks {
 			continue
 		}
 		lease := apiv1.LeaseAtRisk{
-			Lease: risk.ID, Pool: risk.Pool, Product: risk.Product, Seats: risk.Seats,
-			Site: risk.Site, Until: convert.OptionalTime(risk.UntilMs),
+			Lease: risk.Lease, Pool: risk.Pool, Product: risk.Product, Seats: risk.Seats,
+			User: risk.User, Client: risk.Client, Site: risk.Site, Until: convert.OptionalTime(risk.UntilMs),
 		}
 		if lease.Until != nil {
 			lease.Until = new(lease.Until.Truncate(time.Second))
-		}
-		if risk.Standby() == nil {
-			lease.User, lease.Client = risk.User, risk.Client
 		}
 		out.Leases = append(out.Leases, lease)
 	}
@@ -43,22 +37,17 @@ func SeatsAtRisk(risks []seats.Risk) *apiv1.SeatsAtRisk {
 }
 
 // seatsAtRisk names the seats that a successful command has freed, or in a dry run would free, while their programs may
-// still be running. before is the state before the command.
-func (s *service) seatsAtRisk(c *call, before *fsm.View, body *fsmpb.Body) *apiv1.SeatsAtRisk {
-	command, err := fsm.NewCommand(c.actor, c.requestID, body)
-	if err != nil {
-		return nil
-	}
-	command.Customer = c.customer
+// still be running.
+func (s *service) seatsAtRisk(c *call, outcome *fsmpb.Outcome) *apiv1.SeatsAtRisk {
+	// Only if the command has overridden a home node is it worth waiting for that node to respond.
+	overridden := slices.ContainsFunc(outcome.GetRisks(), func(r *fsmpb.RiskRecord) bool { return r.GraceEndsMs != 0 })
 	known := map[string]bool{}
 	isolated := func(homeNode string) bool {
 		if _, ok := known[homeNode]; !ok {
 			site, _, _ := seats.SplitHomeNodeName(homeNode)
-			// Only force overrides a home node, so only then is it worth waiting for that node to respond.
-			known[homeNode] = s.isSiteIsolated(c, site) ||
-				body.GetRevoke().GetForce() && !s.Node.IsHomeNodeReachable(c.ctx, homeNode)
+			known[homeNode] = s.isSiteIsolated(c, site) || overridden && !s.Node.IsHomeNodeReachable(c.ctx, homeNode)
 		}
 		return known[homeNode]
 	}
-	return SeatsAtRisk(before.RisksOf(command, body, s.Node.Wall().UnixMilli(), isolated))
+	return SeatsAtRisk(seats.Risks(outcome.GetRisks(), isolated))
 }

@@ -198,7 +198,7 @@ func TestRestoreRespectsAnUnreachableHomeNode(t *testing.T) {
 		away.stop()
 		_, err = restore(cluster.RestoreRequest{})
 		fault, _ := errors.AsType[*cluster.Error](err)
-		if codeOf(err) != cluster.SeatsAtRisk || len(fault.Risks) != 1 || fault.Risks[0].ID != lost {
+		if codeOf(err) != cluster.SeatsAtRisk || len(fault.Risks) != 1 || fault.Risks[0].Lease != lost {
 			t.Fatalf("the restore gives %v; want lease %d to be at risk", err, lost)
 		}
 		if _, refusal := leader.node.View().Lease(lost); refusal != nil {

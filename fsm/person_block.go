@@ -254,8 +254,15 @@ func (b *blockPass) endLeases() {
 	// Scan all leases. The index by user is no help, because the login jdoe matches jdoe@ at any domain.
 	isCovered := func(l *seats.Lease) bool { return b.coversSeat(b.PoolByID(l.PoolID), l.User, l.SignIn()) }
 	filter := seats.LeaseFilter{Selects: isCovered, Limit: math.MaxInt}
-	for _, status := range b.View().ForCustomer(b.customer).Leases(filter) {
-		if l, ok := b.LeaseTable.Get(status.Lease.Id); ok {
+	leases := lists.Map(b.View().ForCustomer(b.customer).Leases(filter), func(status *fsmpb.LeaseStatus) *seats.Lease {
+		l, _ := b.LeaseTable.Get(status.Lease.Id)
+		return l
+	})
+	revoked := slices.DeleteFunc(slices.Clone(leases), (*seats.Lease).OutlastsBlock)
+	b.seats().RecordRisks(revoked, seats.CauseRevoked, seats.ByOthers)
+	for _, before := range leases {
+		// Look the lease up again, because ending one session can change the others on its seat.
+		if l, ok := b.LeaseTable.Get(before.ID); ok {
 			b.endLease(l)
 		}
 	}

@@ -164,7 +164,11 @@ func (v *View) DryRun(c *fsmpb.Command, nowMs int64) (*fsmpb.Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := v.forkWithStandbyFree()
+	var recalled []*seats.Lease
+	if MayNeedStandby(body) {
+		recalled = v.RecallableStandby()
+	}
+	s := v.forkWithoutLeases(recalled)
 	s.base().Tick(nowMs, 0)
 	outcome := s.Step(c, body)
 	if outcome.Repeated {

@@ -1451,7 +1451,7 @@ type Block struct {
 //
 // Example: {"leases":1,"name":"zoe@acme.example","pools":["design"],"tickets":0}
 type BlockChange struct {
-	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none.
 	AtRisk *SeatsAtRisk `json:"at_risk,omitempty"`
 
 	// Customer The customer, if the block is limited to one.
@@ -2195,7 +2195,7 @@ type CustomerUpdate struct {
 //
 // Example: {"leases":12,"seats":14,"site":"lyon"}
 type DarkSite struct {
-	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none.
 	AtRisk *SeatsAtRisk `json:"at_risk,omitempty"`
 
 	// Leases The number of leases that end, either at once or when their last renewal expires.
@@ -2943,7 +2943,7 @@ type LeaseEnded struct {
 	// Already True if the lease had already ended.
 	Already bool `json:"already"`
 
-	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none.
 	AtRisk *SeatsAtRisk `json:"at_risk,omitempty"`
 
 	// EndsBy If `waits_for` is set, the latest time at which the seats are freed.
@@ -3969,7 +3969,7 @@ type PoolBatchResult struct {
 //
 // Example: {"deleted":false,"leases":[],"leases_total":0,"pool":{"created":"2026-09-01T08:00:00Z","definition":{"contract":"acme-2026","name":"design","products":{"cad":{"cap":3}},"size":10},"revision":1742,"state":"inactive","use":{"offered":0,"products":{"cad":{"borrowed":0,"offered":0,"used":0,"waiting":0}},"used":0,"waiting":0}},"tickets":[],"tickets_total":0,"users":[],"users_total":0}
 type PoolChange struct {
-	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none.
 	AtRisk *SeatsAtRisk `json:"at_risk,omitempty"`
 
 	// Deleted True if the pool was deleted.
@@ -4659,7 +4659,7 @@ type ResponsibleChange struct {
 
 // Restored Example: {"cluster":"01K4JQ2V9M4QH8M3T2W6R5E7YA","created":"2026-09-01T08:01:00Z","digest":"5f0c","index":1742,"node":"lyon","now_digest":"a3d1","now_index":9134}
 type Restored struct {
-	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none.
 	AtRisk *SeatsAtRisk `json:"at_risk,omitempty"`
 
 	// Cluster The cluster that wrote the backup.
@@ -4947,7 +4947,7 @@ type SeatMoves struct {
 	Product Name `json:"product"`
 }
 
-// SeatsAtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+// SeatsAtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none.
 type SeatsAtRisk struct {
 	// Leases Up to 100 leases, those with the latest `until` first.
 	Leases      []LeaseAtRisk `json:"leases"`

@@ -418,7 +418,7 @@ schemas:
   SeatsAtRisk:
     description: >-
       The seats that an operator's action frees although their programs may still be running, so that they can be in use
-      twice. A dry run shows them beforehand. The field is omitted if there are none, and from the response to a retry.
+      twice. A dry run shows them beforehand. The field is omitted if there are none.
     required: [seats, leases, leases_total]
     properties:
       seats: {type: integer, format: uint64, minimum: 0, description: The number of seats in all of the leases.}

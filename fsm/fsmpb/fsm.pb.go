@@ -2647,6 +2647,9 @@ type Outcome struct {
 	// its name, size, expiry, contracts and stock, and the products that it has gained.
 	// A pool that has lost the reservation of a blocked or erased person is here in full, with former_size (rule R7).
 	Followed []*PoolRecord `protobuf:"bytes,211,rep,name=followed,proto3" json:"followed,omitempty"`
+	// The leases whose seats an operator's command has freed early, from revision 8 of the rules on. Read them with
+	// seats.Risks.
+	Risks []*RiskRecord `protobuf:"bytes,212,rep,name=risks,proto3" json:"risks,omitempty"`
 	// Types that are valid to be assigned to Result:
 	//
 	//	*Outcome_Contract
@@ -2813,6 +2816,13 @@ func (x *Outcome) GetActorCustomer() string {
 func (x *Outcome) GetFollowed() []*PoolRecord {
 	if x != nil {
 		return x.Followed
+	}
+	return nil
+}
+
+func (x *Outcome) GetRisks() []*RiskRecord {
+	if x != nil {
+		return x.Risks
 	}
 	return nil
 }
@@ -6694,7 +6704,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x0f_pseudonym_daysB\x16\n" +
 	"\x14_missed_per_thousandB\x13\n" +
 	"\x11_job_wait_minutesB\v\n" +
-	"\t_currency\"\xa3\x14\n" +
+	"\t_currency\"\xd4\x14\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -6710,7 +6720,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05after\x18\xc9\x01 \x01(\v2\x15.licet.fsm.v1.VersionR\x05after\x123\n" +
 	"\awatched\x18\xca\x01 \x03(\v2\x18.licet.fsm.v1.PoolRecordR\awatched\x12&\n" +
 	"\x0eactor_customer\x18\xd2\x01 \x01(\tR\ractorCustomer\x125\n" +
-	"\bfollowed\x18\xd3\x01 \x03(\v2\x18.licet.fsm.v1.PoolRecordR\bfollowed\x12:\n" +
+	"\bfollowed\x18\xd3\x01 \x03(\v2\x18.licet.fsm.v1.PoolRecordR\bfollowed\x12/\n" +
+	"\x05risks\x18\xd4\x01 \x03(\v2\x18.licet.fsm.v1.RiskRecordR\x05risks\x12:\n" +
 	"\bcontract\x18\n" +
 	" \x01(\v2\x1c.licet.fsm.v1.ContractStatusH\x00R\bcontract\x12:\n" +
 	"\binstance\x18\v \x01(\v2\x1c.licet.fsm.v1.InstanceStatusH\x00R\binstance\x124\n" +
@@ -7165,61 +7176,62 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Quantity)(nil),              // 108: licet.fsm.v1.Quantity
 	(*SeatChange)(nil),            // 109: licet.fsm.v1.SeatChange
 	(*PoolRecord)(nil),            // 110: licet.fsm.v1.PoolRecord
-	(*AccountStatus)(nil),         // 111: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 112: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 113: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 114: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 115: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 116: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 117: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 118: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 119: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 120: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 121: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 122: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 123: licet.fsm.v1.BorrowStatus
-	(*BlockChanged)(nil),          // 124: licet.fsm.v1.BlockChanged
-	(*GroupChanged)(nil),          // 125: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 126: licet.fsm.v1.DarkSite
-	(*AnchorStatus)(nil),          // 127: licet.fsm.v1.AnchorStatus
-	(*StandbyRecalled)(nil),       // 128: licet.fsm.v1.StandbyRecalled
-	(*TokenRecord)(nil),           // 129: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 130: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 131: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 132: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 133: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 134: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 135: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 136: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 137: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 138: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 139: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 140: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 141: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 142: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 143: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 144: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 145: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 146: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 147: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 148: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 149: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 150: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 151: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 152: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 153: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 154: licet.fsm.v1.BlockRecord
-	(*ToldRecord)(nil),            // 155: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 156: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 157: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 158: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 159: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 160: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 161: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 162: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 163: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 164: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 165: licet.fsm.v1.OwnSeats
+	(*RiskRecord)(nil),            // 111: licet.fsm.v1.RiskRecord
+	(*AccountStatus)(nil),         // 112: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 113: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 114: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 115: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 116: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 117: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 118: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 119: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 120: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 121: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 122: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 123: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 124: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 125: licet.fsm.v1.BlockChanged
+	(*GroupChanged)(nil),          // 126: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 127: licet.fsm.v1.DarkSite
+	(*AnchorStatus)(nil),          // 128: licet.fsm.v1.AnchorStatus
+	(*StandbyRecalled)(nil),       // 129: licet.fsm.v1.StandbyRecalled
+	(*TokenRecord)(nil),           // 130: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 131: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 132: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 133: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 134: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 135: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 136: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 137: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 138: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 139: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 140: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 141: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 142: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 143: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 144: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 145: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 146: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 147: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 148: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 149: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 150: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 151: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 152: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 153: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 154: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 155: licet.fsm.v1.BlockRecord
+	(*ToldRecord)(nil),            // 156: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 157: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 158: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 159: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 160: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 161: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 162: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 163: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 164: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 165: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 166: licet.fsm.v1.OwnSeats
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -7316,128 +7328,129 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	20,  // 91: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
 	110, // 92: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
 	110, // 93: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	25,  // 94: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	26,  // 95: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	18,  // 96: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	27,  // 97: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	22,  // 98: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	111, // 99: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	112, // 100: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	113, // 101: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	114, // 102: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	115, // 103: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	116, // 104: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	117, // 105: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	118, // 106: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	119, // 107: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	120, // 108: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	121, // 109: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	122, // 110: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	123, // 111: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	124, // 112: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
-	125, // 113: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	126, // 114: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	127, // 115: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
-	128, // 116: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
-	129, // 117: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	130, // 118: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	131, // 119: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	132, // 120: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	133, // 121: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	134, // 122: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	135, // 123: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	136, // 124: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	137, // 125: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	138, // 126: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	139, // 127: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	140, // 128: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	110, // 129: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	38,  // 130: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	141, // 131: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	18,  // 132: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	21,  // 133: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	116, // 134: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	135, // 135: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	129, // 136: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	133, // 137: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	108, // 138: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	108, // 139: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	19,  // 140: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	24,  // 141: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	108, // 142: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	38,  // 143: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	108, // 144: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	108, // 145: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	108, // 146: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	138, // 147: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	138, // 148: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	138, // 149: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
-	29,  // 150: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	34,  // 151: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	38,  // 152: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	40,  // 153: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	33,  // 154: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	141, // 155: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	142, // 156: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	115, // 157: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	143, // 158: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	144, // 159: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	134, // 160: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	110, // 161: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	145, // 162: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	146, // 163: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	147, // 164: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	148, // 165: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	149, // 166: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	150, // 167: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	151, // 168: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	152, // 169: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	153, // 170: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	154, // 171: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	129, // 172: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	132, // 173: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	133, // 174: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	155, // 175: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	42,  // 176: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	156, // 177: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	157, // 178: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	135, // 179: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	129, // 180: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	158, // 181: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	159, // 182: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	160, // 183: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	161, // 184: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	34,  // 185: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	140, // 186: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	18,  // 187: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	162, // 188: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	32,  // 189: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	163, // 190: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	164, // 191: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	30,  // 192: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	31,  // 193: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	34,  // 194: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	165, // 195: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	37,  // 196: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	34,  // 197: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	35,  // 198: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	108, // 199: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	107, // 200: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	36,  // 201: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	36,  // 202: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	108, // 203: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	108, // 204: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	108, // 205: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	108, // 206: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	108, // 207: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	39,  // 208: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	108, // 209: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	23,  // 210: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	211, // [211:211] is the sub-list for method output_type
-	211, // [211:211] is the sub-list for method input_type
-	211, // [211:211] is the sub-list for extension type_name
-	211, // [211:211] is the sub-list for extension extendee
-	0,   // [0:211] is the sub-list for field type_name
+	111, // 94: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
+	25,  // 95: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	26,  // 96: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	18,  // 97: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	27,  // 98: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	22,  // 99: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	112, // 100: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	113, // 101: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	114, // 102: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	115, // 103: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	116, // 104: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	117, // 105: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	118, // 106: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	119, // 107: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	120, // 108: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	121, // 109: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	122, // 110: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	123, // 111: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	124, // 112: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	125, // 113: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	126, // 114: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	127, // 115: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	128, // 116: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
+	129, // 117: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
+	130, // 118: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	131, // 119: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	132, // 120: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	133, // 121: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	134, // 122: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	135, // 123: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	136, // 124: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	137, // 125: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	138, // 126: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	139, // 127: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	140, // 128: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	141, // 129: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	110, // 130: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	38,  // 131: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	142, // 132: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	18,  // 133: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	21,  // 134: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	117, // 135: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	136, // 136: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	130, // 137: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	134, // 138: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	108, // 139: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	108, // 140: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	19,  // 141: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	24,  // 142: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	108, // 143: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	38,  // 144: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	108, // 145: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	108, // 146: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	108, // 147: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	139, // 148: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	139, // 149: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	139, // 150: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
+	29,  // 151: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	34,  // 152: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	38,  // 153: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	40,  // 154: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	33,  // 155: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	142, // 156: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	143, // 157: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	116, // 158: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	144, // 159: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	145, // 160: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	135, // 161: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	110, // 162: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	146, // 163: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	147, // 164: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	148, // 165: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	149, // 166: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	150, // 167: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	151, // 168: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	152, // 169: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	153, // 170: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	154, // 171: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	155, // 172: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	130, // 173: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	133, // 174: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	134, // 175: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	156, // 176: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	42,  // 177: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	157, // 178: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	158, // 179: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	136, // 180: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	130, // 181: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	159, // 182: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	160, // 183: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	161, // 184: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	162, // 185: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	34,  // 186: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	141, // 187: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	18,  // 188: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	163, // 189: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	32,  // 190: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	164, // 191: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	165, // 192: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	30,  // 193: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	31,  // 194: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	34,  // 195: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	166, // 196: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	37,  // 197: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	34,  // 198: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	35,  // 199: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	108, // 200: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	107, // 201: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	36,  // 202: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	36,  // 203: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	108, // 204: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	108, // 205: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	108, // 206: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	108, // 207: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	108, // 208: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	39,  // 209: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	108, // 210: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	23,  // 211: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	212, // [212:212] is the sub-list for method output_type
+	212, // [212:212] is the sub-list for method input_type
+	212, // [212:212] is the sub-list for extension type_name
+	212, // [212:212] is the sub-list for extension extendee
+	0,   // [0:212] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }

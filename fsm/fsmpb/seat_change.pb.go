@@ -388,6 +388,146 @@ func (x *SeatChange) GetEarlierSeatMs() uint64 {
 	return 0
 }
 
+// RiskRecord describes seats that may be freed while their programs are running. Whether they are also depends on which
+// home nodes are isolated, which the state machine doesn't know.
+type RiskRecord struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The lease and its names. A record without them sums up leases for which the outcome had no room.
+	Lease   uint64 `protobuf:"varint,1,opt,name=lease,proto3" json:"lease,omitempty"`
+	Pool    string `protobuf:"bytes,2,opt,name=pool,proto3" json:"pool,omitempty"`
+	Product string `protobuf:"bytes,3,opt,name=product,proto3" json:"product,omitempty"`
+	User    string `protobuf:"bytes,4,opt,name=user,proto3" json:"user,omitempty"`
+	Client  string `protobuf:"bytes,5,opt,name=client,proto3" json:"client,omitempty"`
+	// The number of leases, and of the seats that they don't share with other records.
+	Leases uint64 `protobuf:"varint,6,opt,name=leases,proto3" json:"leases,omitempty"`
+	Seats  uint64 `protobuf:"varint,7,opt,name=seats,proto3" json:"seats,omitempty"`
+	// True if a program may be running even if no home node is isolated.
+	InUse bool `protobuf:"varint,8,opt,name=in_use,json=inUse,proto3" json:"in_use,omitempty"`
+	// The nodes that may be extending the lease.
+	HomeNodes []string `protobuf:"bytes,9,rep,name=home_nodes,json=homeNodes,proto3" json:"home_nodes,omitempty"`
+	// True if the seats stay taken until those nodes confirm the end (rule S4).
+	AwaitsHomeNodes bool `protobuf:"varint,10,opt,name=awaits_home_nodes,json=awaitsHomeNodes,proto3" json:"awaits_home_nodes,omitempty"`
+	// The wall times at which a borrow ends, and the grace period of home nodes that are not awaited.
+	BorrowEndsMs  int64 `protobuf:"varint,11,opt,name=borrow_ends_ms,json=borrowEndsMs,proto3" json:"borrow_ends_ms,omitempty"`
+	GraceEndsMs   int64 `protobuf:"varint,12,opt,name=grace_ends_ms,json=graceEndsMs,proto3" json:"grace_ends_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RiskRecord) Reset() {
+	*x = RiskRecord{}
+	mi := &file_fsm_fsmpb_seat_change_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RiskRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RiskRecord) ProtoMessage() {}
+
+func (x *RiskRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_seat_change_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RiskRecord.ProtoReflect.Descriptor instead.
+func (*RiskRecord) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_seat_change_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RiskRecord) GetLease() uint64 {
+	if x != nil {
+		return x.Lease
+	}
+	return 0
+}
+
+func (x *RiskRecord) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *RiskRecord) GetProduct() string {
+	if x != nil {
+		return x.Product
+	}
+	return ""
+}
+
+func (x *RiskRecord) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *RiskRecord) GetClient() string {
+	if x != nil {
+		return x.Client
+	}
+	return ""
+}
+
+func (x *RiskRecord) GetLeases() uint64 {
+	if x != nil {
+		return x.Leases
+	}
+	return 0
+}
+
+func (x *RiskRecord) GetSeats() uint64 {
+	if x != nil {
+		return x.Seats
+	}
+	return 0
+}
+
+func (x *RiskRecord) GetInUse() bool {
+	if x != nil {
+		return x.InUse
+	}
+	return false
+}
+
+func (x *RiskRecord) GetHomeNodes() []string {
+	if x != nil {
+		return x.HomeNodes
+	}
+	return nil
+}
+
+func (x *RiskRecord) GetAwaitsHomeNodes() bool {
+	if x != nil {
+		return x.AwaitsHomeNodes
+	}
+	return false
+}
+
+func (x *RiskRecord) GetBorrowEndsMs() int64 {
+	if x != nil {
+		return x.BorrowEndsMs
+	}
+	return 0
+}
+
+func (x *RiskRecord) GetGraceEndsMs() int64 {
+	if x != nil {
+		return x.GraceEndsMs
+	}
+	return 0
+}
+
 var File_fsm_fsmpb_seat_change_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
@@ -412,7 +552,23 @@ const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\bheard_ms\x18\r \x01(\x03R\aheardMs\x12\x14\n" +
 	"\x05lacks\x18\x0e \x01(\tR\x05lacks\x12\x14\n" +
 	"\x05asked\x18\x0f \x01(\x04R\x05asked\x12&\n" +
-	"\x0fearlier_seat_ms\x18\x10 \x01(\x04R\rearlierSeatMs*\xdf\x04\n" +
+	"\x0fearlier_seat_ms\x18\x10 \x01(\x04R\rearlierSeatMs\"\xd6\x02\n" +
+	"\n" +
+	"RiskRecord\x12\x14\n" +
+	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x12\n" +
+	"\x04pool\x18\x02 \x01(\tR\x04pool\x12\x18\n" +
+	"\aproduct\x18\x03 \x01(\tR\aproduct\x12\x12\n" +
+	"\x04user\x18\x04 \x01(\tR\x04user\x12\x16\n" +
+	"\x06client\x18\x05 \x01(\tR\x06client\x12\x16\n" +
+	"\x06leases\x18\x06 \x01(\x04R\x06leases\x12\x14\n" +
+	"\x05seats\x18\a \x01(\x04R\x05seats\x12\x15\n" +
+	"\x06in_use\x18\b \x01(\bR\x05inUse\x12\x1d\n" +
+	"\n" +
+	"home_nodes\x18\t \x03(\tR\thomeNodes\x12*\n" +
+	"\x11awaits_home_nodes\x18\n" +
+	" \x01(\bR\x0fawaitsHomeNodes\x12$\n" +
+	"\x0eborrow_ends_ms\x18\v \x01(\x03R\fborrowEndsMs\x12\"\n" +
+	"\rgrace_ends_ms\x18\f \x01(\x03R\vgraceEndsMs*\xdf\x04\n" +
 	"\tSeatEvent\x12\x1a\n" +
 	"\x16SEAT_EVENT_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SEAT_EVENT_LEASE_BEGAN\x10\x01\x12\x1c\n" +
@@ -459,11 +615,12 @@ func file_fsm_fsmpb_seat_change_proto_rawDescGZIP() []byte {
 }
 
 var file_fsm_fsmpb_seat_change_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_fsm_fsmpb_seat_change_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
+var file_fsm_fsmpb_seat_change_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
 var file_fsm_fsmpb_seat_change_proto_goTypes = []any{
 	(SeatEvent)(0),     // 0: licet.fsm.v1.SeatEvent
 	(SeatCause)(0),     // 1: licet.fsm.v1.SeatCause
 	(*SeatChange)(nil), // 2: licet.fsm.v1.SeatChange
+	(*RiskRecord)(nil), // 3: licet.fsm.v1.RiskRecord
 }
 var file_fsm_fsmpb_seat_change_proto_depIdxs = []int32{
 	0, // 0: licet.fsm.v1.SeatChange.event:type_name -> licet.fsm.v1.SeatEvent
@@ -486,7 +643,7 @@ func file_fsm_fsmpb_seat_change_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_seat_change_proto_rawDesc), len(file_fsm_fsmpb_seat_change_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   1,
+			NumMessages:   2,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

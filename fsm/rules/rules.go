@@ -357,3 +357,7 @@ const RestoresKeepLeases Change = Revision8
 // ReturnsCoverExtendedBorrows applies when a borrow that a restore or a recovery has lost is returned. The borrow that
 // it extended ends too, and so do the machine's earlier tokens (K15).
 const ReturnsCoverExtendedBorrows Change = Revision8
+
+// OutcomesNameRisks records in the outcome of an operator's command which seats it frees while their programs may still
+// be running (S5).
+const OutcomesNameRisks Change = Revision8

@@ -8,11 +8,9 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -121,21 +119,6 @@ func (s *State) dropHomeNodes(l *Lease, drops func(*fsmpb.Anchor) bool) *Lease {
 	}
 	s.ReplaceLease(l, next)
 	return next
-}
-
-// overrideHomeNodes lets a forced revocation free shared resources, such as test rigs, without waiting for
-// confirmations. It removes the lease's anchors, and returns the updated lease (rule S4). A lease of a vendor's seats
-// keeps its anchors: freeing those seats needs an operator's rights, and must appear in the signed usage report (rule
-// S5).
-func (s *State) overrideHomeNodes(l *Lease) *Lease {
-	if l.HomeNodes == nil || !s.HasRule(rules.ForceOverridesHomeNodes) {
-		return l
-	}
-	isResourcePool := contracts.IsResourceContract(s.PoolByID(l.PoolID).Contract)
-	if !isResourcePool {
-		return l
-	}
-	return s.dropHomeNodes(l, func(*fsmpb.Anchor) bool { return true })
 }
 
 // DropAllHomeNodes removes all home nodes from the leases of a backup or a recovered state. The nodes may be lost or

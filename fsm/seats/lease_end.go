@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
@@ -31,11 +32,10 @@ const (
 //
 // A lease may be ended again while it is withdrawn, as when an operator revokes a hung job's rig by force.
 func (s *State) EndLease(l *Lease, cause fsmpb.SeatCause, by Ender) (gone bool) {
-	if by == ByForce {
-		l = s.overrideHomeNodes(l)
+	if s.overridesHomeNodes(l, by) {
+		l = s.dropHomeNodes(l, func(*fsmpb.Anchor) bool { return true })
 	}
-	awaitsHomeNodes := by != ByHolder && len(l.HomeNodes.GetAnchors()) > 0
-	awaitsHolder := by == ByOthers && s.holderKeepsSeats(l, cause)
+	awaitsHomeNodes, awaitsHolder := s.awaitedAtEnd(l, cause, by)
 	switch {
 	case !awaitsHomeNodes && !awaitsHolder:
 		s.removeLease(l, cause)
@@ -49,6 +49,20 @@ func (s *State) EndLease(l *Lease, cause fsmpb.SeatCause, by Ender) (gone bool) 
 		s.ReplaceLease(l, next)
 	}
 	return false
+}
+
+// awaitedAtEnd says for whom a lease's seats would stay taken if the lease ended now.
+func (t *Tables) awaitedAtEnd(l *Lease, cause fsmpb.SeatCause, by Ender) (homeNodes, holder bool) {
+	homeNodes = by != ByHolder && len(l.HomeNodes.GetAnchors()) > 0 && !t.overridesHomeNodes(l, by)
+	return homeNodes, by == ByOthers && t.holderKeepsSeats(l, cause)
+}
+
+// overridesHomeNodes reports whether an end frees a lease's seats without its home nodes' confirmations. Force does so
+// only for shared resources (rule S4), because freeing a vendor's seats needs an operator's rights, and must appear in
+// the signed usage report (rule S5).
+func (t *Tables) overridesHomeNodes(l *Lease, by Ender) bool {
+	return by == ByForce && l.HomeNodes != nil && t.HasRule(rules.ForceOverridesHomeNodes) &&
+		contracts.IsResourceContract(t.PoolByID(l.PoolID).Contract)
 }
 
 // holderKeepsSeats reports whether the seats of a lease that others have ended must wait for its holder.
@@ -197,6 +211,9 @@ func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
 	by := ByOthers
 	if cmd.Force {
 		by = ByForce
+	}
+	if l.Borrow || !s.othersKeepSeats(l) { // a borrow's token works even if other sessions keep the seat taken
+		s.RecordRisks([]*Lease{l}, CauseRevoked, by)
 	}
 	result := s.endForCaller(l, CauseRevoked, by)
 	s.rememberEnding(l, CauseRevoked, cmd.Reason)

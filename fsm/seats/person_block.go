@@ -88,7 +88,8 @@ func (l *Lease) OutlastsBlock() bool { return l.Borrow || l.IsExternal() }
 // told of the block in either case.
 func (s *State) EndBlockedLease(l *Lease) {
 	if !l.Withdrawn() {
-		_, _ = s.Revoke(&fsmpb.Revoke{Lease: l.ID}) // it refuses only borrowed and external leases
+		s.endForCaller(l, CauseRevoked, ByOthers)
+		s.rememberEnding(l, CauseRevoked, "")
 	}
 	if x, ok := s.EndingTable.Get(l.ID); ok {
 		ending := store.Clone(x.EndingRecord)

@@ -80,6 +80,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	if exists && s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
 		s.DrainFully(old, changed)
 	}
+	s.recordRisksOfExpiry(old, next.ValidUntilMs)
 	s.ReplacePool(old, next)
 	_ = s.leaveDroppedContracts(old, next) // droppedContractsRefusal has tried it on a copy of the state
 	s.noteContractsHavePool(next)

@@ -65,6 +65,7 @@ func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal)
 	next := store.Edit(p)
 	next.Deleting = true
 	s.ReplacePool(p, next)
+	s.RecordRisks(s.PoolLeases(next, math.MaxInt), CausePoolEnded, ByOthers)
 	done := new(fsmpb.Expired)
 	withdrawn := s.DrainPool(next, done, base.NamedAtOnce)
 	done.Leases = append(done.Leases, withdrawn...)

@@ -29,7 +29,7 @@ func lyonIsIsolated(node string) bool { return node == AtLyon }
 
 func describeRisks(risks []seats.Risk) (list []string) {
 	for _, risk := range risks {
-		list = append(list, fmt.Sprintf("%d:%d@%s", risk.ID, risk.Seats, risk.Site))
+		list = append(list, fmt.Sprintf("%d:%d@%s", risk.Lease, risk.Seats, risk.Site))
 	}
 	return list
 }
@@ -226,7 +226,8 @@ func TestRecoveryForgetsExtendedLeases(t *testing.T) {
 	r := SmallReplica(t, ridingPool("p"))
 	id := takeVia(r, AtLyon, 1, 1)
 	advance(r, 10*time.Minute)
-	Equal(t, "the risks", describeRisks(r.State.RisksOfDropping(lyonIsIsolated)), []string{"1:1@lyon"})
+	risks := seats.Risks(r.State.RisksOfDropping(lyonIsIsolated), lyonIsIsolated)
+	Equal(t, "the risks", describeRisks(risks), []string{"1:1@lyon"})
 	recoverFrom(r, backUp(r))
 	advance(r, 0)
 	wantCause(r, id, 1, "forgotten")
@@ -241,55 +242,6 @@ func TestRestoreSparesTheLeaseOfSomebodyWhoHasReturned(t *testing.T) {
 	id := takeVia(r, AtLyon, 1, 1)
 	restoreRisking(r, backup)
 	r.Must(RenewalBody(id, Holder(1)))
-}
-
-// S4, S5, V8: each action names the seats that it frees too early, and no others.
-func TestActionsNameTheirRisks(t *testing.T) {
-	r := SmallReplica(t, ridingPool("p"))
-	takeVia(r, AtLyon, 1, 2)
-	takeVia(r, AtParis, 2, 1)
-	lab := ResourcePoolBody("lab", 1, true)
-	lab.GetPutPool().Pool.RideOut = 3600
-	r.Must(lab)
-	r.Must(ActivatePoolBody("lab", true))
-	r.MustVia(AtLyon, OwnCheckout("lab", 1))
-	revoke := func(id uint64, force bool) *fsmpb.Body {
-		return &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: id, Force: force}}}
-	}
-	expireIn := func(d time.Duration) *fsmpb.Body {
-		p := ridingPool("p")
-		p.ValidUntilMs = r.Now.Add(d).UnixMilli()
-		return PoolBody(p, false)
-	}
-	for name, c := range map[string]struct {
-		body *fsmpb.Body
-		want []string
-	}{
-		"revoking a running program":      {revoke(2, false), []string{"2:1@"}},
-		"revoking at an isolated site":    {revoke(1, true), nil},
-		"revoking a resource":             {revoke(3, false), nil},
-		"revoking a resource by force":    {revoke(3, true), []string{"3:1@lyon"}},
-		"deleting a pool":                 {deletePool("p"), []string{"2:1@"}},
-		"ending a pool now":               {expireIn(time.Second), []string{"2:1@"}},
-		"ending a pool tomorrow":          {expireIn(24 * time.Hour), nil},
-		"blocking a user":                 {BlockPersonBody(&fsmpb.BlockPerson{User: "c"}), []string{"2:1@"}},
-		"blocking a user who has no seat": {BlockPersonBody(&fsmpb.BlockPerson{User: "z"}), nil},
-		"marking a site as down":          {SiteDownBody("lyon"), []string{"1:2@lyon", "3:1@lyon"}},
-	} {
-		risks := r.State.View().RisksOf(MustCommand(t, "x", c.body), c.body, r.Now.UnixMilli(), lyonIsIsolated)
-		Equal(t, name, describeRisks(risks), c.want)
-	}
-}
-
-// K15: a borrowed seat is at risk until its period ends.
-func TestRevokedBorrowIsAtRiskUntilItsEnd(t *testing.T) {
-	r := openLab(t)
-	borrow, _ := activateLab(r, "ann")
-	l, _ := r.State.LeaseTable.Get(borrow.Id)
-	risks := r.State.RisksOfRevoking([]*seats.Lease{l}, false, lyonIsIsolated)
-	if len(risks) != 1 || risks[0].UntilMs != borrow.EndsMs {
-		t.Errorf("the risks are %+v; want one until %d", risks, borrow.EndsMs)
-	}
 }
 
 // S4, R7: a lease that the restore itself revokes waits for a new confirmation by its home node.

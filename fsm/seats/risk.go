@@ -1,22 +1,24 @@
 package seats
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/rules"
 )
 
-// Some actions of an operator free seats whose programs may still be running. The queries in this file name those
-// seats beforehand. Each takes the state before the action, and changes nothing.
+// Some actions of an operator free seats whose programs may still be running (rule S5). A command records those seats
+// in its outcome, so that its dry run, its response and a retry agree. Only a node knows which home nodes are isolated,
+// and it applies that knowledge to the records with Risks.
 
-// Risk is a lease whose seats can be in use twice after an operator's action.
+// MaxNamedRisks limits the leases that an outcome or a response names as being at risk.
+const MaxNamedRisks = 100
+
+// Risk describes seats that can be in use twice after an operator's action.
 type Risk struct {
-	*Lease
-	// Seats is 0 if the lease shares the seat of an earlier Risk in the same list.
-	Seats uint64
+	*fsmpb.RiskRecord
 	// Site is the site of a home node that can't be reached and may be extending the lease, or "".
 	Site string
 	// UntilMs is the wall time at which a borrow or the site's partition grace period ends. It is 0 for other
@@ -27,28 +29,50 @@ type Risk struct {
 // Isolated reports whether a home node can't be reached.
 type Isolated func(homeNode string) bool
 
-// risks describes those of the leases that a program may be using.
-func (t *Tables) risks(leases []*Lease, isolated Isolated) (list []Risk) {
-	counter := seatCounter{}
-	for _, l := range leases {
-		risk := Risk{Lease: l}
-		if anchor := t.isolatedHomeNode(l, isolated); anchor != nil {
-			risk.Site, _, _ = SplitHomeNodeName(anchor.Node)
-			risk.UntilMs = l.latestEndMs() + t.Now.PauseMs
-		} else if !t.mayBeInUse(l) {
-			continue
-		} else if l.Borrow {
-			risk.UntilMs = l.EndsMs
+// AllIsolated assumes that no home node can be reached.
+func AllIsolated(string) bool { return true }
+
+// Risks returns those of the records whose seats can be in use twice while the given home nodes are isolated.
+func Risks(records []*fsmpb.RiskRecord, isolated Isolated) (list []Risk) {
+	for _, r := range records {
+		i := slices.IndexFunc(r.HomeNodes, isolated)
+		switch {
+		case i >= 0 && !r.AwaitsHomeNodes:
+			site, _, _ := SplitHomeNodeName(r.HomeNodes[i])
+			list = append(list, Risk{RiskRecord: r, Site: site, UntilMs: r.GraceEndsMs})
+		case i < 0 && r.InUse:
+			list = append(list, Risk{RiskRecord: r, UntilMs: r.BorrowEndsMs})
 		}
-		risk.Seats = counter.addLease(t, l).seats()
-		list = append(list, risk)
 	}
 	return list
 }
 
-func (t *Tables) isolatedHomeNode(l *Lease, isolated Isolated) *fsmpb.Anchor {
-	mayExtend := func(a *fsmpb.Anchor) bool { return a.UntilMs > t.Now.LeaseMs() && isolated(a.Node) }
-	return lists.First(lists.Where(slices.Values(l.HomeNodes.GetAnchors()), mayExtend))
+// describeRisk describes a lease whose seats are freed now, or as soon as its home nodes confirm if they are awaited.
+func (t *Tables) describeRisk(l *Lease, counter seatCounter, homeNodes []string, awaited bool) *fsmpb.RiskRecord {
+	r := &fsmpb.RiskRecord{
+		Lease: l.ID, Pool: l.Pool, Product: l.Product, Leases: 1, Seats: counter.addLease(t, l).seats(),
+		InUse: t.mayBeInUse(l), HomeNodes: homeNodes, AwaitsHomeNodes: awaited,
+	}
+	if l.Standby() == nil {
+		r.User, r.Client = l.User, l.Client
+	}
+	if l.Borrow {
+		r.BorrowEndsMs = l.EndsMs
+	}
+	if len(homeNodes) > 0 && !awaited {
+		r.GraceEndsMs = l.latestEndMs() + t.Now.PauseMs
+	}
+	return r
+}
+
+// extendingNodes returns the isolated home nodes that may be extending a lease.
+func (t *Tables) extendingNodes(l *Lease, isolated Isolated) (nodes []string) {
+	for _, anchor := range l.HomeNodes.GetAnchors() {
+		if anchor.UntilMs > t.Now.LeaseMs() && isolated(anchor.Node) {
+			nodes = append(nodes, anchor.Node)
+		}
+	}
+	return nodes
 }
 
 // mayBeInUse reports whether a program may be using a lease that no isolated node extends.
@@ -59,42 +83,68 @@ func (t *Tables) mayBeInUse(l *Lease) bool {
 	return t.Now.WallMs < t.wallEndMs(l)
 }
 
-// RisksOfRevoking returns the seats that are freed too early if the given leases are revoked. The others stay taken
-// until their job or their home node confirms the end (rules S4, V8).
-func (t *Tables) RisksOfRevoking(leases []*Lease, force bool, isolated Isolated) []Risk {
-	staysTaken := func(l *Lease) bool {
-		isResource := contracts.IsResourceContract(t.PoolByID(l.PoolID).Contract)
-		if force && isResource {
-			return false
+// risksOfEnding describes the leases whose seats EndLease would free before their programs have stopped.
+func (t *Tables) risksOfEnding(leases []*Lease, cause fsmpb.SeatCause, by Ender) (records []*fsmpb.RiskRecord) {
+	counter := seatCounter{}
+	for _, l := range leases {
+		awaitsHomeNodes, awaitsHolder := t.awaitedAtEnd(l, cause, by)
+		nodes := t.extendingNodes(l, AllIsolated)
+		if !awaitsHolder && (t.mayBeInUse(l) || len(nodes) > 0 && !awaitsHomeNodes) {
+			records = append(records, t.describeRisk(l, counter, nodes, awaitsHomeNodes))
 		}
-		return t.holderKeepsSeats(l, CauseRevoked) || t.isolatedHomeNode(l, isolated) != nil
 	}
-	return t.risks(slices.DeleteFunc(slices.Clone(leases), staysTaken), isolated)
+	return records
 }
 
-// RisksOfDeleting returns the seats that are freed too early if a pool is deleted by force.
-func (t *Tables) RisksOfDeleting(pool string, isolated Isolated) []Risk {
-	p, refusal := t.findPool(pool)
-	if refusal != nil {
-		return nil
-	}
-	return t.RisksOfRevoking(t.PoolLeases(p, math.MaxInt), false, isolated)
+// RecordRisks records in the command's outcome the risks of ending leases. Call it before any of them ends.
+func (s *State) RecordRisks(leases []*Lease, cause fsmpb.SeatCause, by Ender) {
+	s.addRisks(s.risksOfEnding(leases, cause, by))
 }
 
-// RisksOfExpiry returns the seats that are freed too early if a pool's expiry is brought forward to a wall time. A
-// program that renews before then learns of it in time, and a borrow stays counted (rule K10).
-func (t *Tables) RisksOfExpiry(pool string, expiryMs int64, isolated Isolated) []Risk {
-	p, refusal := t.findPool(pool)
-	if refusal != nil || expiryMs == 0 || p.ValidUntilMs != 0 && p.ValidUntilMs <= expiryMs {
-		return nil
+// recordRisksOfExpiry records the risks if a pool's expiry is brought forward to a wall time. A program that renews
+// before then learns of it in time.
+func (s *State) recordRisksOfExpiry(old *Pool, expiryMs int64) {
+	if old == nil || expiryMs == 0 || old.ValidUntilMs != 0 && old.ValidUntilMs <= expiryMs {
+		return
 	}
-	endsInTime := func(l *Lease) bool { return l.Borrow || t.wallEndMs(l) <= expiryMs }
-	return t.RisksOfRevoking(slices.DeleteFunc(t.PoolLeases(p, math.MaxInt), endsInTime), false, isolated)
+	endsInTime := func(l *Lease) bool { return s.wallEndMs(l) <= expiryMs }
+	s.RecordRisks(slices.DeleteFunc(s.PoolLeases(old, math.MaxInt), endsInTime), CausePoolEnded, ByOthers)
 }
 
-// RisksOfDropping returns the seats that are freed too early if home nodes are removed from their leases although
-// they are still running, as marking a site as down and a recovery do (rule S5).
-func (t *Tables) RisksOfDropping(dropped Isolated) []Risk {
+// addRisks names the longest risks in the command's outcome. It sums up the others by their home nodes, so that a node
+// can still leave out an isolated site's. Beyond MaxNamedRisks sums, the last one takes the rest.
+func (s *State) addRisks(records []*fsmpb.RiskRecord) {
+	outcome := s.Recorder.Outcome
+	if outcome == nil || !s.HasRule(rules.OutcomesNameRisks) {
+		return
+	}
+	slices.SortStableFunc(records, func(a, b *fsmpb.RiskRecord) int {
+		return cmp.Compare(max(b.BorrowEndsMs, b.GraceEndsMs), max(a.BorrowEndsMs, a.GraceEndsMs))
+	})
+	var sums []*fsmpb.RiskRecord
+	for _, r := range records {
+		if len(outcome.Risks) < MaxNamedRisks && !s.Recorder.NearlyFull() {
+			outcome.Risks = append(outcome.Risks, r)
+			s.Recorder.Bytes += r.SizeVT()
+			continue
+		}
+		i := slices.IndexFunc(sums, func(sum *fsmpb.RiskRecord) bool { return slices.Equal(sum.HomeNodes, r.HomeNodes) })
+		if i < 0 {
+			if len(sums) < MaxNamedRisks {
+				sums = append(sums,
+					&fsmpb.RiskRecord{InUse: r.InUse, HomeNodes: r.HomeNodes, AwaitsHomeNodes: r.AwaitsHomeNodes})
+			}
+			i = len(sums) - 1
+		}
+		sums[i].Leases += r.Leases
+		sums[i].Seats += r.Seats
+	}
+	outcome.Risks = append(outcome.Risks, sums...)
+}
+
+// RisksOfDropping describes the leases that are freed too early if home nodes are removed from them although they are
+// still running, as marking a site as down and a recovery do.
+func (t *Tables) RisksOfDropping(dropped Isolated) (records []*fsmpb.RiskRecord) {
 	var leases []*Lease
 	for k := range t.firstHomeNodeKeys {
 		if dropped(k.node) {
@@ -102,8 +152,13 @@ func (t *Tables) RisksOfDropping(dropped Isolated) []Risk {
 		}
 	}
 	slices.SortFunc(leases, byAge)
-	leases = slices.DeleteFunc(leases, func(l *Lease) bool { return t.isolatedHomeNode(l, dropped) == nil })
-	return t.risks(slices.Compact(leases), dropped)
+	counter := seatCounter{}
+	for _, l := range slices.Compact(leases) {
+		if nodes := t.extendingNodes(l, dropped); len(nodes) > 0 {
+			records = append(records, t.describeRisk(l, counter, nodes, false))
+		}
+	}
+	return records
 }
 
 // RisksOfRestoring returns the seats that the restored state doesn't keep for their programs (rule K14).
@@ -114,12 +169,19 @@ func (t *Tables) RisksOfRestoring(restored *Tables, isolated Isolated) []Risk {
 			return false
 		}
 		dropsHomeNodes := len(same.HomeNodes.GetAnchors()) < len(l.HomeNodes.GetAnchors())
-		if dropsHomeNodes && t.isolatedHomeNode(l, isolated) != nil {
+		if dropsHomeNodes && len(t.extendingNodes(l, isolated)) > 0 {
 			return false
 		}
 		// The restore can also end the lease, for example if the backup's pool has expired.
 		ends := restored.LeaseHasEnded(same) && !t.LeaseHasEnded(l)
-		return !ends || l.Borrow || len(t.RisksOfRevoking([]*Lease{l}, false, isolated)) == 0
+		return !ends || l.Borrow || len(Risks(t.risksOfEnding([]*Lease{l}, CauseRevoked, ByOthers), isolated)) == 0
 	}
-	return t.risks(slices.DeleteFunc(t.LeaseTable.Rows.Values(), isKept), isolated)
+	var records []*fsmpb.RiskRecord
+	counter := seatCounter{}
+	for _, l := range slices.DeleteFunc(t.LeaseTable.Rows.Values(), isKept) {
+		if nodes := t.extendingNodes(l, isolated); len(nodes) > 0 || t.mayBeInUse(l) {
+			records = append(records, t.describeRisk(l, counter, nodes, false))
+		}
+	}
+	return Risks(records, isolated)
 }

@@ -139,6 +139,7 @@ func (s *State) MarkSiteDown(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refus
 	if len(nodes) == 0 {
 		return nil, refusals.New(refusals.NothingAnchored, "site", cmd.Site)
 	}
+	s.addRisks(s.RisksOfDropping(func(node string) bool { return slices.Contains(nodes, node) }))
 	done := &fsmpb.DarkSite{Site: cmd.Site}
 	counter := seatCounter{}
 	var expired []uint64 // as many as one command may end; a later Expire command ends the others

@@ -213,9 +213,9 @@ func itemLocations(row uint64, bodies []*fsmpb.Body, outcomes []*fsmpb.Outcome) 
 // partLocation returns the location of a nested message. One row can concern the seats and accounts of many customers.
 func (loc *Location) partLocation(part proto.Message) *Location {
 	switch x := part.(type) {
-	case *fsmpb.SeatChange:
-		if x.Pool != "" {
-			return &Location{Row: loc.Row, Pools: []string{x.Pool}}
+	case *fsmpb.SeatChange, *fsmpb.RiskRecord:
+		if pool := x.(interface{ GetPool() string }).GetPool(); pool != "" {
+			return &Location{Row: loc.Row, Pools: []string{pool}}
 		}
 	case *fsmpb.PoolRecord:
 		// The state machine creates pools in commands that name none (rule M11).

@@ -71,10 +71,11 @@ func runRecover(s *command.Session) error {
 		)
 	}
 	summary := summariseData(c.Node.DataDir, info)
-	summary.AtRisk = api.SeatsAtRisk(info.View.RisksOfDropping(func(homeNode string) bool {
+	isOtherNode := func(homeNode string) bool {
 		_, node, _ := seats.SplitHomeNodeName(homeNode)
 		return node != info.Node
-	}))
+	}
+	summary.AtRisk = api.SeatsAtRisk(seats.Risks(info.View.RisksOfDropping(isOtherNode), isOtherNode))
 	if !s.Bool("accept-loss") {
 		if err := s.PrintValue(summary, func(p *command.Page) { showPossibleLoss(p, summary) }); err != nil {
 			return err
