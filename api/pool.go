@@ -217,13 +217,25 @@ func (s *service) changePool(c *call, body *fsmpb.Body) (*response, error) {
 		// may do so (the leases' home nodes) have confirmed the deletion.
 		s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool { return v.PoolIsDeleting(pool.Name) })
 	}
-	change := s.convertPoolChange(c, outcome, body.GetPutPool())
+	change := s.convertPoolChange(c, outcome, body.GetPutPool(), s.viewWithNewPools(c, body))
 	change.Losses = s.previewLosses(c, body)
 	return okResponse(change), nil
 }
 
+// viewWithNewPools returns a view that has the pools which a successful command creates, even after a dry run, or if
+// this node has yet to apply the command. If it has, running the command again on a copy changes nothing.
+func (s *service) viewWithNewPools(c *call, body *fsmpb.Body) *fsm.View {
+	v := s.Node.View()
+	command, err := fsm.NewCommand(c.actor, c.requestID, body)
+	if err != nil || !slices.ContainsFunc(request.PutPoolCommands(body), (*fsmpb.PutPool).GetCreate) {
+		return v
+	}
+	command.Customer = c.customer
+	return v.After(command, body, s.Node.Wall().UnixMilli())
+}
+
 // convertPoolChange converts the result of a command about a pool. put is nil unless the command has defined the pool.
-func (s *service) convertPoolChange(c *call, outcome *fsmpb.Outcome, put *fsmpb.PutPool) apiv1.PoolChange {
+func (s *service) convertPoolChange(c *call, outcome *fsmpb.Outcome, put *fsmpb.PutPool, v *fsm.View) apiv1.PoolChange {
 	result := outcome.GetPool()
 	return apiv1.PoolChange{
 		Pool:         convert.Pool(result.GetPool(), result.GetUse()),
@@ -239,7 +251,8 @@ func (s *service) convertPoolChange(c *call, outcome *fsmpb.Outcome, put *fsmpb.
 			warnings.FollowingEnded(put.GetPool(), outcome),
 			warnings.DomainAsUser(put.GetPool()),
 			warnings.CapsBelowSize(outcome),
-			warnings.BlockedReservations(s.Node.View(), put.GetPool()),
+			warnings.NewPoolLacksSeats(v, put),
+			warnings.BlockedReservations(v, put.GetPool()),
 			s.standbyWarnings(c, put, result.GetPool().GetPool()),
 		),
 		// NoClient tells the creator of a pool that no client has access to it yet.
@@ -267,8 +280,9 @@ func (s *service) applyPools(c *call) (*response, error) {
 		changed[item.GetPool().GetPool().GetPool().GetName()] = item
 	}
 	var result apiv1.PoolBatchResult
+	v := s.viewWithNewPools(c, body)
 	for _, put := range puts {
-		result.Pools = append(result.Pools, s.convertPoolChange(c, changed[put.Pool.Name], put))
+		result.Pools = append(result.Pools, s.convertPoolChange(c, changed[put.Pool.Name], put, v))
 	}
 	for _, loss := range s.previewLosses(c, body) {
 		if i := slices.IndexFunc(puts, func(put *fsmpb.PutPool) bool { return put.Pool.Name == loss.Pool }); i >= 0 {

@@ -3,6 +3,7 @@ package api_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -133,4 +134,36 @@ func TestWhoWaitsInAnArea(t *testing.T) {
 	}
 	f.get("/v1/instances/1/accounts?waiting_in=primary&after=ann").want(400)
 	f.get("/v1/instances/2/accounts?waiting_in=primary").want(404)
+}
+
+// P9: a new pool that can't grant its seats says so, also in a dry run and in a batch.
+func TestNewPoolWarnsOfMissingSeats(t *testing.T) {
+	const advice = " Make another pool of the contract smaller, with `licet pool update POOL --size N`."
+	const spare = `{"name":"spare","contract":"site","size":5,"shared":true,"products":{"sim":{}}}`
+	for allocated, want := range map[int]string{ // of 10 seats
+		5:  "",
+		6:  "Pool spare can grant only 4 of its 5 seats: the rest is allocated to other pools." + advice,
+		10: "Pool spare can't grant seats of sim: all seats are allocated to other pools." + advice,
+	} {
+		f := newSeatsFixture(t)
+		f.send("POST", "/v1/contracts", simContract(t, 1, 10, epoch.AddDate(0, -1, 0))).want(200)
+		post := func(path, body string) *reply { return f.do(request{method: "POST", path: path, body: body}) }
+		check := func(how string, change apiv1.PoolChange) {
+			if got := strings.Join(change.Warnings, "\n"); got != want {
+				t.Errorf("with %d seats allocated, the %s warns %q instead of %q", allocated, how, got, want)
+			}
+		}
+		lyon := fmt.Sprintf(`{"name":"lyon","contract":"site","size":%d,"products":{"sim":{}}}`, allocated)
+		batch := `{"pools":[{"create":true,"definition":` + spare + `},{"create":true,"definition":` + lyon + `}]}`
+		check("batch", into[apiv1.PoolBatchResult](post("/v1/pool-changes?dry_run=true", batch).want(200)).Pools[0])
+		f.pool(lyon)
+		check("dry run", into[apiv1.PoolChange](post("/v1/pools?dry_run=true", spare).want(200)))
+		check("creation", into[apiv1.PoolChange](post("/v1/pools", spare).want(201)))
+
+		tooLarge := post("/v1/pools", `{"name":"paris","contract":"site","size":6,"products":{"sim":{}}}`)
+		next := into[apiv1.Problem](tooLarge).Next
+		if strings.Contains(next, "make the pool shared") != (allocated < 10) {
+			t.Errorf("with %d seats allocated, the next step for a pool that is too large is %q", allocated, next)
+		}
+	}
 }

@@ -214,6 +214,9 @@ func definitionFor(r *fsmpb.Refusal) definition {
 			"The pool would need {asked}."
 		def.Next = "Make this pool or another one smaller, cap the product, make the pool shared, " +
 			"or ask the vendor for more seats."
+		if factIsZero(r, "free") { // even a shared pool would get nothing
+			def.Next = "Make another pool of the contract smaller, or ask the vendor for more seats."
+		}
 	case code == QueueFull && factIsZero(r, "limit"):
 		def.Detail = "No seat is free for product {product} in pool {pool}, and the pool has no queue."
 		def.Next = "Try again later. An operator can enable the queue with `licet pool update {pool} --queue-limit N`."

@@ -5,6 +5,7 @@ package warnings
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -18,8 +19,10 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -261,6 +264,41 @@ func FollowingEnded(given *fsmpb.Pool, outcome *fsmpb.Outcome) []string {
 	}
 	return []string{fmt.Sprintf("With this change of its size, contracts or products, pool %[1]s no longer follows "+
 		"its contracts, so purchases won't enlarge it. To undo that, run `licet pool update %[1]s --follow`.", p.Name)}
+}
+
+// capacityAdvice has the next step for each reason for a low capacity that lasts until somebody acts (rule P9).
+var capacityAdvice = map[refusals.NoneFree]string{
+	refusals.NonePromised:   "Make another pool of the contract smaller, with `licet pool update POOL --size N`.",
+	refusals.NoneShare:      "Ask an operator to raise the quota.",
+	refusals.NoneNotGranted: "Ask the vendor if you need more seats.",
+}
+
+// NewPoolLacksSeats warns that a new pool can't grant all the seats of its size, or none of one of its products. licet
+// accepts such a pool if it is shared or follows its contracts. put may be nil.
+func NewPoolLacksSeats(v *fsm.View, put *fsmpb.PutPool) (list Sentences) {
+	if !put.GetCreate() {
+		return nil
+	}
+	status, refusal := v.Pool(put.Pool.Name)
+	if refusal != nil {
+		return nil
+	}
+	pool := convert.PoolStatus(status)
+	advice, lasts := capacityAdvice[refusals.NoneFree(pool.Use.LimitedBy)]
+	capacity := noun.PoolCapacity(pool)
+	list.addIf(lasts && capacity > 0, "Pool %s can grant only %d of its %s: %s. %s", status.Name, capacity,
+		humanize.Plural(status.Size, noun.UnitName(pool)), noun.CapacityReason(pool.Use.LimitedBy), advice)
+	for _, reason := range slices.Sorted(maps.Keys(capacityAdvice)) {
+		var empty []string
+		for _, product := range noun.CurrentProducts(pool) {
+			if product.LimitedBy == string(reason) && product.CurrentCapacity() == 0 {
+				empty = append(empty, product.Name)
+			}
+		}
+		list.addIf(len(empty) > 0, "Pool %s can't grant seats of %s: %s. %s",
+			status.Name, humanize.AbbreviateList(empty), noun.NoCapacityReason(string(reason)), capacityAdvice[reason])
+	}
+	return list
 }
 
 // poolDefinitionAfter returns the definition of the pool that a command has changed, or nil.

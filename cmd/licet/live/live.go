@@ -413,12 +413,14 @@ func (o *overview) showPools(p *command.Page) {
 			denied,
 			string(pool.State),
 			noun.FormatFreeSeats(pool),
+			noun.DescribeFreeSeats(pool),
 			noun.PoolNoneFreeReason(pool),
 		})
 	}
 	// If a heading has a "|", scripts see its left side and people its right.
 	header := []string{
-		"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE", "FREE", "WHY NONE|WHY NONE FREE",
+		"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE", "FREE|", "|FREE",
+		"WHY NONE|WHY NONE FREE",
 	}
 	p.Table(header, rows)
 	if dataFrom != nil {

@@ -44,7 +44,7 @@ var basePoolColumns = Table[pool]{
 		return showIf(PoolCapacity(x) < x.Definition.Size, capacity)
 	}},
 	{"used|in use", inList, "In use", func(x pool) any { return Usage{x.Use.Used, PoolCapacity(x)} }},
-	{"", inConsole, "Free", func(x pool) any { return FormatFreeSeats(x) }},
+	{"", inConsole, "Free", func(x pool) any { return DescribeFreeSeats(x) }},
 	{"offered", inList | wideOnly, "", func(x pool) any { return x.Use.Offered }},
 	{"waiting", inList, "Waiting", func(x pool) any { return x.Use.Waiting }},
 	{"products", inList, "Products", func(x pool) any { return productsAndCosts(x) }},
@@ -53,7 +53,8 @@ var basePoolColumns = Table[pool]{
 	{"valid until", inDetails, "", func(x pool) any { return valueOr(x.Definition.ValidUntil, nil) }},
 	{"ends", inBoth | wideOnly, "", poolEnds},
 	{"note", inBoth | wideOnly, "", func(x pool) any { return x.Definition.Note }},
-	{"free", inList, "", func(x pool) any { return FormatFreeSeats(x) }},
+	{"free|", inList, "", func(x pool) any { return FormatFreeSeats(x) }},
+	{"|free", inList, "", func(x pool) any { return DescribeFreeSeats(x) }},
 	{"why none|why none free", inList | wideOnly, "", func(x pool) any { return PoolNoneFreeReason(x) }},
 	{"order", inBoth | wideOnly, "Order", func(x pool) any {
 		return showIf(x.Definition.Order != 0, x.Definition.Order)

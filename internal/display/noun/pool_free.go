@@ -237,8 +237,28 @@ func PoolNoneFreeReason(pool apiv1.Pool) string {
 	return commonReason
 }
 
-// FormatFreeSeats formats the number of a pool's free seats. It returns "" if the API's response lacks the number.
+// FormatFreeSeats formats the largest number of free seats of any one product, which is what scripts get. It returns ""
+// if the API's response lacks the number.
 func FormatFreeSeats(pool apiv1.Pool) string { return formatFreeCount(pool.Use.Free, pool.Units != "") }
+
+// DescribeFreeSeats is FormatFreeSeats for people. If no single product can have all the room that the pool has left,
+// one number would hide free seats, so it lists those of each product, as in "17 cad, 7 cam".
+func DescribeFreeSeats(pool apiv1.Pool) string {
+	byProduct := map[string]uint64{}
+	taken := pool.Use.Used + pool.Use.Offered
+	var most uint64 // in units, if the pool counts units
+	for name, use := range pool.Use.Products {
+		taken += use.Reserved
+		if use.Free != nil && *use.Free > 0 {
+			byProduct[name] = *use.Free
+			most = max(most, *use.Free*cmp.Or(use.Cost, 1))
+		}
+	}
+	if len(byProduct) < 2 || taken+most >= PoolCapacity(pool) {
+		return FormatFreeSeats(pool)
+	}
+	return humanize.AbbreviateList(formatCounts(byProduct))
+}
 
 // formatFreeCount formats a number of free seats. It adds the word "seats" if the numbers beside it count units.
 func formatFreeCount(n *uint64, amongUnits bool) string {

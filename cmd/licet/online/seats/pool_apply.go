@@ -468,6 +468,9 @@ func printSteps(s *command.Session, steps []*applyStep, losses ...apiv1.PoolLoss
 		switch {
 		case step.createsPool():
 			output.Action = "create"
+			if step.result != nil { // it is nil if the pool can't be checked yet
+				output.Warnings = step.result.Value.Warnings
+			}
 		case step.shortageErr != nil:
 			output.Action = "update"
 		case step.result != nil:
