@@ -8,14 +8,8 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// This part records seat changes in a command's outcome, for the audit trail and for reports. A change says what
-// happened to a lease or a queued request (a ticket). Recording is off if s.Recorder.Outcome is nil.
-//
-// A change normally has the names of its pool, product, user and host. To save space, the change for a new lease or
-// ticket is abbreviated: it leaves them out, because the outcome's result has them too. SeatChanges fills them in.
-//
-// Recorder.add appends an empty change to the outcome, and addSize adds a change to the estimate of their size in
-// bytes. HasRule(rules.X) is true today, and false only when log entries from before change X are replayed.
+// A command's outcome lists what happened to leases and tickets, for the audit trail and for reports. To save space,
+// the change for a new lease or ticket is abbreviated: it leaves out the names that the outcome's result has too.
 
 // Short names for the events of a seat change, and for their causes.
 const (
@@ -65,7 +59,7 @@ func (s *State) recordGrant(r *Request, l *Lease) {
 }
 
 // recordLease records what happens to a lease after its grant. taken is the change in the seats in use, and is negative
-// if seats are freed. Leases that a node keeps on standby for a network partition are not usage, and are skipped.
+// if seats are freed. Standby seats are not usage, and are skipped.
 func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lease, taken int64) {
 	if s.Recorder.Outcome == nil || l.Standby() != nil {
 		return
@@ -76,9 +70,7 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lea
 		Lease: l.ID, Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Project: l.Project,
 		SinceMs: l.SinceMs,
 	}
-	// HeardMs is when the holder was last heard from. For a check-in that is now, unless licet has read the time
-	// (checkedInMs) from another license server's log.
-	if causedByHolder := cause == CauseReturned || cause == CauseReplaced; causedByHolder {
+	if cause == CauseReturned || cause == CauseReplaced {
 		c.HeardMs = cmp.Or(s.Recorder.checkedInMs, s.Now.WallMs)
 	} else {
 		c.HeardMs = s.lastHeardMs(l)
@@ -91,14 +83,10 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lea
 
 // recordTicketChange records a new ticket, or an offer that was made or withdrawn.
 func (s *State) recordTicketChange(old, next *Ticket, taken int64) {
-	if s.Recorder.Outcome == nil {
-		return
-	}
 	switch {
+	case s.Recorder.Outcome == nil:
 	case old == nil:
-		// The ticket's names are in the command's result.
-		c := s.Recorder.add()
-		*c = fsmpb.SeatChange{Event: TicketBegan, Lacks: s.Recorder.queueReason}
+		*s.Recorder.add() = fsmpb.SeatChange{Event: TicketBegan, Lacks: s.Recorder.queueReason}
 	case next.Offered && !old.Offered:
 		s.recordTicket(OfferMade, NoCause, next, taken)
 	case old.Offered && !next.Offered:
@@ -109,9 +97,7 @@ func (s *State) recordTicketChange(old, next *Ticket, taken int64) {
 func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticket *Ticket, taken int64) {
 	if s.Recorder.Outcome != nil {
 		c := s.Recorder.add()
-		c.Event = event
-		c.Cause = cause
-		c.Seats = taken
+		*c = fsmpb.SeatChange{Event: event, Cause: cause, Seats: taken}
 		describeTicket(c, ticket.ID, ticket.Ask, ticket.SinceMs)
 		s.Recorder.addSize(c)
 	}
@@ -120,8 +106,8 @@ func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticke
 // recordTicketMove records that a ticket belongs to another pool from now on.
 func (s *State) recordTicketMove(ticket *Ticket) {
 	if o := s.Recorder.Outcome; o.GetTicket() != nil && s.HasRule(rules.QueuesAreServedLast) {
-		// Queues are served at the end of a command, so a ticket can begin in pool A and move to B in one command. The
-		// result will then name B. Fill in the abbreviated change now, so that it still says A.
+		// A ticket can begin in pool A and move to B in one command, whose result then names B. Fill in the abbreviated
+		// change now, so that it still says A.
 		o.SeatChanges = SeatChanges(o)
 	}
 	s.recordTicket(TicketMoved, NoCause, ticket, 0)
@@ -150,14 +136,8 @@ func (s *State) recordConversion(r *Request, from *Holding) {
 	}
 }
 
-// This part reads the seat changes in a command's outcome. A change says what happened to a lease or a queued request
-// (a ticket), and normally has the names of its pool, product, user and host.
-//
-// To save space, the change for a new lease or ticket is abbreviated. Its names must be taken from the outcome's
-// result, which is that same lease or ticket.
-
-// SeatChanges returns what one command, or one item of a bulk command, did to leases, offers and tickets,
-// in order. Revisions before rules.Revision4 recorded nothing of this. The changes must not be modified.
+// SeatChanges returns in full what one command, or one item of a bulk command, did to leases, offers and tickets, in
+// order. Outcomes from before rules.Revision4 have none. The changes must not be modified.
 func SeatChanges(o *fsmpb.Outcome) []*fsmpb.SeatChange {
 	// An outcome has one result, and so at most one abbreviated change.
 	i := slices.IndexFunc(o.GetSeatChanges(), isAbbreviatedChange)
@@ -165,14 +145,7 @@ func SeatChanges(o *fsmpb.Outcome) []*fsmpb.SeatChange {
 		return o.GetSeatChanges()
 	}
 	list := slices.Clone(o.SeatChanges)
-	list[i] = completeSeatChange(list[i], o)
-	return list
-}
-
-func isAbbreviatedChange(c *fsmpb.SeatChange) bool { return c.Pool == "" }
-
-// completeSeatChange returns a copy of an abbreviated change, with the names of the lease or ticket in o's result.
-func completeSeatChange(c *fsmpb.SeatChange, o *fsmpb.Outcome) *fsmpb.SeatChange {
+	c := list[i]
 	full := &fsmpb.SeatChange{Event: c.Event, Seats: c.Seats, Ticket: c.Ticket, Lacks: c.Lacks}
 	if l := o.GetLease().GetLease(); l != nil {
 		full.Lease = l.Id
@@ -186,8 +159,11 @@ func completeSeatChange(c *fsmpb.SeatChange, o *fsmpb.Outcome) *fsmpb.SeatChange
 	} else if t := o.GetTicket().GetTicket(); t.GetAsk() != nil {
 		describeTicket(full, t.Id, t.Ask, t.SinceMs)
 	}
-	return full
+	list[i] = full
+	return list
 }
+
+func isAbbreviatedChange(c *fsmpb.SeatChange) bool { return c.Pool == "" }
 
 // SeatNames says whose seat a change is about.
 type SeatNames interface {
@@ -219,10 +195,6 @@ func describeTicket(c *fsmpb.SeatChange, id uint64, ask *fsmpb.Checkout, sinceMs
 	c.SinceMs = sinceMs
 }
 
-// A command's outcome lists its seat changes, such as a lease that began or ended, and is stored in an audit entry.
-// This part collects the changes, and limits their size. The limit matters for commands such as Expire, with which the
-// leader ends many overdue leases at once.
-
 const (
 	// maxChangeBytes limits the size of the seat changes in one audit entry, so that it fits into a record of a
 	// snapshot. Further changes are only counted.
@@ -232,8 +204,7 @@ const (
 	nearlyFullBytes = maxChangeBytes / 4
 )
 
-// ChangeRecorder adds what a command does to seats to its outcome, for the audit trail and for reports. The zero
-// value records nothing.
+// ChangeRecorder adds what a command does to seats to its outcome. The zero value records nothing.
 type ChangeRecorder struct {
 	// Outcome is the outcome of the command, or of the current item of a bulk command. It is nil if recording is off.
 	Outcome *fsmpb.Outcome
@@ -243,8 +214,7 @@ type ChangeRecorder struct {
 	CommandTooLong bool
 	// queueReason is the code of the denial for which a request is about to get a ticket.
 	queueReason string
-	// checkedInMs is set while a lease of a monitored license server is being ended. It is the time of the check-in
-	// according to that server's log, or 0.
+	// checkedInMs is set while a monitored server's lease ends, to the time of the check-in in that server's log.
 	checkedInMs int64
 }
 
@@ -258,9 +228,8 @@ func (x *ChangeRecorder) SwitchTo(item *fsmpb.Outcome) {
 // NearlyFull reports whether an Expire command should leave its remaining work to the next one.
 func (x *ChangeRecorder) NearlyFull() bool { return x.Bytes >= nearlyFullBytes }
 
-// add appends a change that is still empty. Its caller fills it in, and calls addSize if a command
-// can have many of its kind. If the audit entry is full, the change is only counted, and what the
-// caller fills in is discarded.
+// add appends an empty change. Its caller fills it in, and calls addSize if a command can have many of its kind. If the
+// audit entry is full, the change is only counted.
 func (x *ChangeRecorder) add() *fsmpb.SeatChange {
 	// Most commands have one change, so it shares an allocation with the list.
 	storage := new(struct {
@@ -300,45 +269,35 @@ func (x *ChangeRecorder) addSize(c *fsmpb.SeatChange) {
 	x.Bytes += fixedBytes + nameBytes
 }
 
-// Reports need to know what each checkout asked for. An audit entry has a command's body and its outcome, and the
-// request is normally in the body. If the body doesn't show it, for example because it is too long to keep, the request
-// is copied into the outcome's field Ask. This file writes that copy, and finds the request again.
-
-// AskOf returns the request for seats behind an audit entry, or nil if the entry doesn't have it. The entry is for a
-// checkout, the claim of an offer, or an item of a bulk command. body is nil if the entry didn't keep the command.
-//
-// The request may not be normalised: the user's name may have capitals, and a count of 0 means 1. It must not be
-// modified.
+// AskOf returns the request behind the audit entry of a checkout, a claim or an item of a bulk command, or nil if the
+// entry doesn't have it. body is nil if the entry didn't keep the command. The request must not be modified, and may
+// not be normalised: the user's name may have capitals, and a count of 0 means 1.
 func AskOf(body *fsmpb.Body, o *fsmpb.Outcome) *fsmpb.Checkout {
 	l := o.GetLease().GetLease()
 	switch {
 	case o.GetAsk() != nil:
-		// Prefer the request from recordRequest to the body, because it has the pool that licet chose.
-		return o.Ask
+		return o.Ask // unlike the body, it has the pool that licet chose
 	case body.GetCheckout() != nil:
 		return body.GetCheckout()
 	case l.GetPool() != "":
-		// Rebuild the request from the lease that it got.
 		return &fsmpb.Checkout{
 			Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: l.Count, Ttl: l.Ttl,
 			Project: l.Project, Groups: l.Groups, CostCentre: l.CostCentre, Machine: l.Machine,
 		}
 	case body.GetKind() == nil:
-		// The body was not kept, but if the request was queued, its ticket has a copy.
 		return o.GetTicket().GetTicket().GetAsk()
 	}
 	return nil
 }
 
-// recordRequest copies a request into the outcome. It is for requests that the audit entry's command doesn't show.
+// recordRequest copies into the outcome, for reports, a request that the audit entry's command doesn't show.
 func (s *State) recordRequest(ask *fsmpb.Checkout) {
 	if s.Recorder.Outcome != nil && s.Recorder.Outcome.Ask == nil {
 		s.Recorder.Outcome.Ask = PublicAsk(ask)
 	}
 }
 
-// recordLongRequest records a checkout whose body is too long for the audit entry. A granted one is left out if
-// its lease says all that it asked for.
+// recordLongRequest records a checkout whose body is too long for the audit entry, unless its lease says it all.
 func (s *State) recordLongRequest(ask *fsmpb.Checkout, granted bool) {
 	leaseShowsRequest := granted && !ask.GetQueue() && ask.GetBorrowDays() == 0
 	if s.Recorder.CommandTooLong && !leaseShowsRequest {
@@ -346,8 +305,8 @@ func (s *State) recordLongRequest(ask *fsmpb.Checkout, granted bool) {
 	}
 }
 
-// recordCustomer adds the customer to the outcome's copy of a request, if there is one. Normally a request's pool shows
-// which customer it belongs to. But a request that let licet choose among the pools in c, and got none, has no pool.
+// recordCustomer adds the customer to the outcome's copy of a request that got none of the pools in c, and so has no
+// pool to show whose it is.
 func (s *State) recordCustomer(o *fsmpb.Outcome, c *fsmpb.Choice) {
 	if o.Ask == nil || !s.HasRule(rules.CustomersAreApart) {
 		return

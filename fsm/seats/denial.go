@@ -14,9 +14,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This part keeps the list of the people who were recently denied a seat (rule K16). A shortage, or episode, is a
-// period in which a product lacks seats; notifications report how many people it has affected. A hosted customer is one
-// of several companies that a vendor serves from this cluster.
+// The state lists the people who were recently denied a seat (rule K16), and notifies a contract's contact address when
+// a pool is short of seats (rule K17).
 
 // The list of recent denials has up to maxDenials entries, and covers denialRetentionMs milliseconds.
 const (
@@ -35,8 +34,7 @@ func (d *Denial) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindDenial, d.DenialRecord
 }
 
-// Person returns the name under which the denial is listed. If the pool's login domain is example.com, then "ann" and
-// "ann@example.com" are both the person "ann" (rule W1).
+// Person returns the name under which the denial is listed: without the pool's login domain (rule W1).
 func (d *Denial) Person() string {
 	if d.AtLoginDomain {
 		return LoginOf(d.User)
@@ -47,12 +45,8 @@ func (d *Denial) Person() string {
 // LacksSeats reports whether the pool's seats were all taken, or it had none at all.
 func (d *Denial) LacksSeats() bool {
 	code := refusals.Code(d.Refusal.GetCode())
-	if code.Is(refusals.Scarce) {
-		return true
-	}
-	// CountAboveLimit means that the request is larger than the pool. If the pool has no seats at all, the refusal
-	// gives the reason in a fact called "why".
-	return code == refusals.CountAboveLimit && refusals.Fact(d.Refusal, "why") != nil
+	// A request that is larger than its pool has the fact "why" only if the pool has no seats at all.
+	return code.Is(refusals.Scarce) || code == refusals.CountAboveLimit && refusals.Fact(d.Refusal, "why") != nil
 }
 
 // denialPrefix returns the start of the table keys of a person's denials of a product, in all pools.
@@ -62,8 +56,8 @@ func (d *Denial) key() string {
 	return denialPrefix(d.Product, d.Person()) + store.NameKey(d.Pool, d.Customer)
 }
 
-// denialAge is the key of the index that orders denials by time. Every denial is indexed under the customer "", which
-// gives the order for the whole cluster. A customer's denial is indexed a second time under that customer.
+// denialAge orders denials by time. Every denial is indexed under the customer "", for the whole cluster, and a
+// customer's denial a second time under that customer.
 type denialAge struct {
 	customer string
 	ms       int64
@@ -128,10 +122,16 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 		d.Customer = s.CustomerOf(p.Contract)
 		d.AtLoginDomain = s.personIn(p, ask.User) != ask.User // personIn strips the pool's login domain
 	} else {
-		d.Customer = s.customerOfRequestWithoutPool(ask)
+		d.Customer = cmp.Or(s.Command.GetCustomer(), ask.Choice.GetCustomer(), s.CustomerOfPool(ask.Pool),
+			s.CustomerOfScope(roles.Scope{Pools: ask.Choice.GetPools()}))
 	}
 	if old, ok := s.DenialTable.Get(d.key()); ok {
-		d.continueFrom(old)
+		d.EpisodeMs = old.EpisodeMs // the shortage in which the person has already been counted
+		if old.ServedMs == 0 && d.LastMs-old.LastMs < denialRetentionMs {
+			d.FirstMs = min(d.FirstMs, old.FirstMs)
+			d.LastMs = max(d.LastMs, old.LastMs)
+			d.Times += old.Times
+		}
 	} else {
 		s.makeRoomForDenial(d.Customer)
 	}
@@ -139,24 +139,6 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 		s.countInShortage(d.DenialRecord)
 	}
 	s.SetDenial(d.DenialRecord)
-}
-
-// customerOfRequestWithoutPool returns the customer under whom a denial is listed if the request found no pool, or "".
-// It takes the first customer that the request points to. ask.Choice describes the pools that licet could choose from.
-func (s *State) customerOfRequestWithoutPool(ask *fsmpb.Checkout) string {
-	ownerOfChoicePools := s.CustomerOfScope(roles.Scope{Pools: ask.Choice.GetPools()})
-	return cmp.Or(s.Command.GetCustomer(), ask.Choice.GetCustomer(), s.CustomerOfPool(ask.Pool), ownerOfChoicePools)
-}
-
-// continueFrom adds a person's earlier denials to a new entry, unless they got a seat in between, or the earlier
-// denials are too old to be listed.
-func (d *Denial) continueFrom(old *Denial) {
-	d.EpisodeMs = old.EpisodeMs // identifies the shortage in which the person has already been counted
-	if old.ServedMs == 0 && d.LastMs-old.LastMs < denialRetentionMs {
-		d.FirstMs = min(d.FirstMs, old.FirstMs)
-		d.LastMs = max(d.LastMs, old.LastMs)
-		d.Times += old.Times
-	}
 }
 
 // makeRoomForDenial drops outdated entries. At a limit, it also drops the oldest entry: the customer's own if they
@@ -171,11 +153,7 @@ func (s *State) makeRoomForDenial(customer string) {
 	}
 	for range base.ForgetAtOnce { // limits the work of one command
 		oldest, ok := s.denialAge.Keys.Min()
-		if !ok {
-			return
-		}
-		isRecent := s.Now.WallMs-oldest.ms < denialRetentionMs
-		if isRecent && s.DenialTable.Len() < maxDenials {
+		if !ok || s.Now.WallMs-oldest.ms < denialRetentionMs && s.DenialTable.Len() < maxDenials {
 			return
 		}
 		s.dropDenial(oldest.key)
@@ -193,8 +171,7 @@ func (t *Tables) RecentDenials(nowMs int64) (list []*Denial) {
 	return list
 }
 
-// KeepDenialsOf replaces a restored backup's denials and shortages with the present ones, so that no shortage is
-// reported twice.
+// KeepDenialsOf gives a restored backup the present denials and shortages, so that none is reported twice.
 func (s *State) KeepDenialsOf(present *Tables) {
 	s.DropDenials(func(*Denial) bool { return true })
 	for _, d := range present.DenialTable.Rows.Values() {
@@ -209,31 +186,35 @@ func (s *State) KeepDenialsOf(present *Tables) {
 // markDenialsServed records in the list of denials that a person has got a seat.
 func (s *State) markDenialsServed(p *Pool, product, user string, atMs int64) {
 	for _, d := range s.unservedDenials(p, product, user) {
-		if servedAfterDenial := atMs >= d.LastMs; servedAfterDenial {
+		if atMs >= d.LastMs {
 			d.ServedMs = atMs
 			s.SetDenial(d)
 		}
 	}
 }
 
-// markDenialsQueued records in the list of denials that a person has joined a queue.
+// markDenialsQueued records that a person has joined a queue, and so no longer counts for a pending notification.
 func (s *State) markDenialsQueued(p *Pool, product, user string) {
 	for _, d := range s.unservedDenials(p, product, user) {
 		d.Queued = true
-		s.uncountFromShortage(d)
+		old, ok := s.ShortageTable.Get(store.NameKey(d.Pool, d.Product))
+		if ok && old.People > 0 && old.SinceMs == d.EpisodeMs {
+			shortage := store.Clone(old.ShortageRecord)
+			shortage.People--
+			d.EpisodeMs = 0
+			s.SetShortage(shortage)
+		}
 		s.SetDenial(d)
 	}
 }
 
-// unservedDenials returns copies of a user's entries for a product that are not yet marked as served. The entries may
-// be from any pool of the same company as p.
+// unservedDenials returns copies of a user's unserved entries for a product, in any pool of the same company as p.
 func (t *Tables) unservedDenials(p *Pool, product, user string) (list []*fsmpb.DenialRecord) {
 	if t.DenialTable.Len() == 0 {
 		return nil
 	}
 	// Depending on its pool, an entry has the user's name with or without the login domain.
-	spellings := slices.Compact([]string{user, t.personIn(p, user)})
-	for _, name := range spellings {
+	for _, name := range slices.Compact([]string{user, t.personIn(p, user)}) {
 		for d := range store.RowsWithPrefix(t.DenialTable, denialPrefix(product, name)) {
 			if d.ServedMs == 0 && !t.isOfOtherCompany(d, p) {
 				list = append(list, store.Clone(d.DenialRecord))
@@ -247,29 +228,12 @@ func (t *Tables) unservedDenials(p *Pool, product, user string) (list []*fsmpb.D
 // same name. Each hosted customer is a separate company, and all other customers together count as one.
 func (t *Tables) isOfOtherCompany(d *Denial, p *Pool) bool {
 	customer := t.CustomerOf(p.Contract)
-	switch {
-	case d.Customer == customer:
-		return false
-	case t.IsHosted(d.Customer):
-		return true
-	case d.Pool == "":
-		return false // the request found no pool, so it may have come from any company
-	}
-	return t.IsHosted(customer)
+	// A request that found no pool may have come from any company.
+	return d.Customer != customer && (t.IsHosted(d.Customer) || d.Pool != "" && t.IsHosted(customer))
 }
 
-// When users are denied because a pool is full, the contract's contact address gets a notification. A ShortageRecord
-// keeps these notifications rare. It goes through this cycle, which is called an episode:
-//
-//  1. The first denial sets SinceMs, and People begins to count the denied users.
-//  2. A notification reports them. People returns to 0, and while Reported is set, further denials are not counted.
-//  3. A seat becomes free. That clears Reported, so the next denial begins a new episode.
-//
-// After an hour without a denial, the shortage is over and its record is deleted.
-
 const (
-	// notificationDelayMs is how long a notification waits for further denials, and for people to join the queue
-	// instead.
+	// notificationDelayMs is how long a notification waits for further denials, and for people to join the queue.
 	notificationDelayMs = 30_000
 	// shortageQuietMs is the time without a denial after which a shortage is over.
 	shortageQuietMs = base.HourMs
@@ -279,7 +243,11 @@ const (
 // value repeats. Without pauses, a busy pool would send a notification each time that a seat changes hands.
 var shortagePausesMs = []int64{0, 60_000, 15 * 60_000, 4 * base.HourMs}
 
-// ProductShortage tracks the episodes in which a pool has no free seat of a product (rule K17). It is immutable.
+// ProductShortage keeps the notifications about a full pool rare. It is immutable. An episode has these steps:
+//
+//  1. The first denial sets SinceMs, and People begins to count the denied users.
+//  2. A notification reports them. People returns to 0, and while Reported is set, further denials are not counted.
+//  3. A seat becomes free. That clears Reported, so the next denial begins a new episode.
 type ProductShortage struct {
 	*fsmpb.ShortageRecord
 	store.Hashed
@@ -292,14 +260,10 @@ func (x *ProductShortage) Message(*store.Encoder) (store.RecordKind, store.Messa
 
 // IsDue reports whether the shortage needs a notification at wall time nowMs.
 func (x *ProductShortage) IsDue(nowMs int64) bool {
-	if x.People == 0 {
-		return false
-	}
-	alreadySent := int(x.Notices)
-	pauseMs := shortagePausesMs[min(alreadySent, len(shortagePausesMs)-1)]
+	pauseMs := shortagePausesMs[min(int(x.Notices), len(shortagePausesMs)-1)]
 	dueMs := max(x.SinceMs+notificationDelayMs, x.NotifiedMs+pauseMs)
 	// A shortage that is over is about to be deleted, so its last notification can't wait.
-	return nowMs >= dueMs || x.IsOver(nowMs)
+	return x.People > 0 && (nowMs >= dueMs || x.IsOver(nowMs))
 }
 
 // IsOver reports whether the denials have stopped at wall time nowMs.
@@ -310,8 +274,7 @@ func (s *State) SetShortage(r *fsmpb.ShortageRecord) {
 	s.ShortageTable.Set(&s.Checksum, store.NameKey(r.Pool, r.Product), &ProductShortage{ShortageRecord: r})
 }
 
-// countInShortage counts a denied person for the next notification. denial is the record of that person's repeated
-// denials. To count them only once, it sets denial.EpisodeMs to the start of the episode.
+// countInShortage counts a denied person for the next notification, and sets denial.EpisodeMs to count them only once.
 func (s *State) countInShortage(denial *fsmpb.DenialRecord) {
 	if s.Now.WallMs-denial.LastMs >= shortageQuietMs {
 		return // the denial happened long ago, and was only now read from another license server's log
@@ -325,28 +288,14 @@ func (s *State) countInShortage(denial *fsmpb.DenialRecord) {
 	if shortage.People == 0 {
 		shortage.SinceMs = s.Now.WallMs
 	}
-	alreadyCounted := denial.EpisodeMs == shortage.SinceMs
-	if !shortage.Reported && !alreadyCounted {
+	if !shortage.Reported && denial.EpisodeMs != shortage.SinceMs {
 		denial.EpisodeMs = shortage.SinceMs
 		shortage.People++
 	}
 	s.SetShortage(shortage)
 }
 
-// uncountFromShortage takes a person out of the count again, for example because they have joined the queue. It does
-// nothing if the notification has gone out.
-func (s *State) uncountFromShortage(denial *fsmpb.DenialRecord) {
-	old, ok := s.ShortageTable.Get(store.NameKey(denial.Pool, denial.Product))
-	if ok && old.People > 0 && old.SinceMs == denial.EpisodeMs {
-		shortage := store.Clone(old.ShortageRecord)
-		shortage.People--
-		denial.EpisodeMs = 0
-		s.SetShortage(shortage)
-	}
-}
-
-// endShortageEpisode lets the next denial begin a new episode. It is called when seats of the product are checked in or
-// out, since both show that a seat has become free.
+// endShortageEpisode follows each checkout and check-in, since both show that a seat has become free.
 func (s *State) endShortageEpisode(p *Pool, product string) {
 	if s.ShortageTable.Len() == 0 {
 		return // the usual case, which needs no lookup

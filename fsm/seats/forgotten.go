@@ -34,28 +34,21 @@ func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 	if lastKnown < s.Counters.LastLease {
 		ranges = append(ranges, &fsmpb.LeaseRange{After: lastKnown, Last: s.Counters.LastLease})
 	}
-	if excess := len(ranges) - maxForgottenRanges; excess > 0 {
-		ranges = ranges[excess:]
+	ranges = ranges[max(len(ranges)-maxForgottenRanges, 0):]
+	// Each standby lease may by now have a user whom the state doesn't know.
+	var standby []*fsmpb.LeaseRange
+	for _, l := range slices.Collect(s.standbyLeases()) {
+		s.EndLease(l, CauseReturned, ByHolder)
+		standby = append(standby, &fsmpb.LeaseRange{After: l.ID - 1, Last: l.ID})
 	}
-	// The standby leases may exceed the limit. They go to the front, so that the next restore drops them first.
-	standbyRanges := s.forgetStandby()
-	ranges = append(standbyRanges, ranges...)
+	if len(standby) > 0 {
+		s.ServeQueues()
+	}
+	// They may exceed the limit, and go to the front, so that the next restore drops them first.
+	ranges = append(standby, ranges...)
 	m := store.Edit(s.Meta)
 	m.LostLeases = &fsmpb.Forgotten{Leases: ranges, LastTicket: s.Counters.LastTicket, WallMs: nowMs}
 	s.BaseState(s.Current).SetMeta(m)
-}
-
-// forgetStandby ends all standby leases, and returns a range of one id for each. A node holds such leases to grant them
-// during a network partition, so each may by now have a user whom the state doesn't know.
-func (s *State) forgetStandby() (ranges []*fsmpb.LeaseRange) {
-	for _, l := range slices.Collect(s.standbyLeases()) {
-		s.EndLease(l, CauseReturned, ByHolder)
-		ranges = append(ranges, &fsmpb.LeaseRange{After: l.ID - 1, Last: l.ID})
-	}
-	if len(ranges) > 0 {
-		s.ServeQueues()
-	}
-	return ranges
 }
 
 // supersededLease returns a restored lease that must in fact have ended, or nil. It is for a request that replaces a
@@ -114,8 +107,7 @@ func (s *State) setForgotten(next *fsmpb.Forgotten, leases []uint64) {
 	s.BaseState(s.Current).SetMeta(m)
 }
 
-// ForgetLeasesOf marks the leases of the state that another cluster's backup replaces as forgotten. It follows
-// NoteForgotten.
+// ForgetLeasesOf follows NoteForgotten, and adds the leases of the state that another cluster's backup replaces.
 func (s *State) ForgetLeasesOf(present *Tables) {
 	var lost []uint64
 	for id, l := range present.LeaseTable.Rows.Scan {

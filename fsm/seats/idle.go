@@ -9,18 +9,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A pool reclaims an idle seat by no longer extending its leases. So a renewal never frees a seat, and a holder
-// always keeps its seat until the end that it was promised (rules K2, L1 to L3).
-//
-// Several leases can share a seat, such as those of one user on one host. The shared seat is called a holding, and its
-// leases are its sessions. A holding is idle only if all of its sessions are. A ticket is a request in the queue.
-//
-// A lease is overdue once it has been idle for longer than its pool allows. If licet then decides to reclaim the seat,
-// the lease is warned: its renewals no longer extend it.
+// A lease is overdue once it has been idle for longer than its pool allows, and a holding once all its sessions are. To
+// reclaim the seat, licet warns the lease: its renewals no longer extend it. So a renewal never frees a seat, and a
+// holder always keeps its seat until the end that it was promised (rules K2, L1 to L3).
 
 const (
-	// minWarningSeconds is the minimum time between a holder's first warning and the end of its lease, unless its
-	// TTL is shorter.
+	// minWarningSeconds is the time that a holder has to react to the first warning, unless its TTL is shorter.
 	minWarningSeconds = 60
 	// maxIdleExamined limits the idle leases that one renewal examines to find out what the queue needs.
 	maxIdleExamined = 128
@@ -42,37 +36,28 @@ func (l *Lease) Idleness() Idleness {
 	return l.session.Idleness
 }
 
-// updateIdleness runs at each renewal. next is the renewed copy of l, and already has its new end. updateIdleness
-// records in it for how many seconds the program has been idle, and undoes the extension if the seat is to be reclaimed
-// (rule L2). timeoutSeconds is 0 if the pool doesn't reclaim idle seats.
+// updateIdleness records a renewal's idle time in next, the renewed copy of l, and undoes the extension if the seat is
+// to be reclaimed (rule L2). timeoutSeconds is 0 if the pool doesn't reclaim idle seats.
 func (s *State) updateIdleness(p *Pool, l, next *Lease, seconds, timeoutSeconds uint32) {
 	if timeoutSeconds == 0 {
 		next.setIdleness(Idleness{})
 		return
 	}
-	// Time before the checkout doesn't count.
-	ageMs := max(s.Now.WallMs-l.SinceMs, 0)
-	ageSeconds := min(ageMs/1000, MaxIdle)
+	ageSeconds := min(max(s.Now.WallMs-l.SinceMs, 0)/1000, MaxIdle) // time before the checkout doesn't count
 	idleness := Idleness{seconds: min(seconds, uint32(ageSeconds))}
 	idleness.overdue = idleness.seconds >= timeoutSeconds
-	if idleness.overdue && s.otherSessionsAreIdle(l) {
-		// With IdleAlways, a pool reclaims idle seats even if nobody is waiting.
-		idleness.Warned = p.IdleAlways || s.queueNeedsSeats(p, l)
-	}
+	idleness.Warned = idleness.overdue && s.otherSessionsAreIdle(l) && (p.IdleAlways || s.queueNeedsSeats(p, l))
 	next.setIdleness(idleness)
 	switch {
 	case idleness.Warned && l.Idleness().Warned:
-		// The holder has been warned before, and the end stays as announced.
-		next.EndsMs = l.EndsMs
+		next.EndsMs = l.EndsMs // the end stays as announced
 	case idleness.Warned:
-		// This is the first warning, so leave the holder time to react.
 		warningMs := int64(min(next.TTL, minWarningSeconds)) * 1000
 		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+warningMs)
 	}
 }
 
-// otherSessionsAreIdle reports whether all other sessions of a lease's holding are overdue, and no new one is about to
-// join.
+// otherSessionsAreIdle reports whether all other sessions of a lease's holding are overdue, and none is about to join.
 func (t *Tables) otherSessionsAreIdle(l *Lease) bool {
 	key := l.HoldingKey()
 	if key == "" {
@@ -86,8 +71,7 @@ func (t *Tables) otherSessionsAreIdle(l *Lease) bool {
 	holding := t.Holding(key)
 	ref := holdingRef{key: key, user: holding.User, machine: holding.Machine}
 	tickets := t.holdingTickets(t.PoolByID(l.PoolID), ref, holding.Project)
-	aboutToJoin := lists.First(lists.Where(tickets, (*Ticket).IsInvited))
-	return aboutToJoin == nil
+	return lists.First(lists.Where(tickets, (*Ticket).IsInvited)) == nil
 }
 
 // setIdleness changes a lease that is not stored yet.
@@ -95,22 +79,17 @@ func (l *Lease) setIdleness(to Idleness) {
 	if to == l.Idleness() {
 		return
 	}
-	next := session{}
-	if l.session != nil {
-		next = *l.session
-	}
+	next := lists.ValueOr(l.session, session{})
 	next.Idleness = to
+	l.session = &next
 	if next == (session{}) {
 		l.session = nil // an empty value is not stored
-	} else {
-		l.session = &next
 	}
 }
 
 // indexSession updates the indexes that depend on a lease's holding and idleness.
 func (t *Tables) indexSession(d store.Direction, l *Lease) {
 	idleness := l.Idleness()
-	// members lists the sessions of each holding, and idlers the overdue leases of each pool.
 	if key := l.HoldingKey(); key != "" {
 		store.UpdateIndex(&t.members, d, sessionKey{key, idleness.overdue, l.ID})
 	}
@@ -128,11 +107,6 @@ func (t *Tables) secondsLeft(l *Lease) uint32 {
 	return uint32(min(max(seconds, 0), math.MaxUint32))
 }
 
-// A pool normally reclaims an idle seat only if that helps a ticket, which is a request in the queue. This file finds
-// out whether it would. A lease is warned once licet has decided to reclaim its seat.
-//
-// Several leases can use one seat. That seat is called a holding, and its leases are its sessions.
-
 // queueNeedsSeats reports whether ending the idle lease l would help to serve a waiting ticket (rule L3). It simulates
 // this on two copies of the state, one with l and one without, so that every rule about seats and queues applies.
 //
@@ -147,14 +121,12 @@ func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
 		return false // there are too many to simulate, so l keeps its seat for now
 	}
 	withLease := &idleSimulation{State: s.fork(), leaseBudget: maxIdleExamined}
-	// The leases that have been warned will end in any case.
-	for _, other := range warned {
+	for _, other := range warned { // these will end in any case
 		withLease.endSessions(other)
 	}
 	// The comparison starts here, so both copies begin with no tickets served and a full budget.
+	withLease = &idleSimulation{State: withLease.State, leaseBudget: maxIdleExamined}
 	withoutLease := &idleSimulation{State: withLease.fork(), leaseBudget: maxIdleExamined}
-	withLease.served = 0
-	withLease.leaseBudget = maxIdleExamined
 	withoutLease.endSessions(l)
 	for _, other := range unwarned {
 		if withoutLease.served > withLease.served || !withLease.ticketsAwaitSeatsOf(p) {
@@ -177,17 +149,15 @@ func (t *Tables) ticketsAwaitSeatsOf(p *Pool) bool {
 // tickets. unwarned has up to maxIdleExamined of those that have not been warned.
 func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, unwarned []*Lease) {
 	pools := []*Pool{p}
-	holdingKey := l.HoldingKey()
 	if p.Shared {
 		pools = t.sharedPoolsOf(p)
 	}
 	for _, pool := range pools {
 		idleLeases := rowsIn(t.LeaseTable, t.idlers, PoolKey{Pool: pool.ID})
 		for _, other := range lists.UpTo(maxIdleExamined+1, idleLeases) { // one more, because l may be among them
-			sameHolding := holdingKey != "" && other.HoldingKey() == holdingKey
+			sameHolding := l.HoldingKey() != "" && other.HoldingKey() == l.HoldingKey()
 			switch {
 			case other.ID == l.ID, sameHolding, !t.otherSessionsAreIdle(other):
-				// Skip l's own seat, and seats that another session is still using.
 			case other.Idleness().Warned:
 				warned = append(warned, other)
 			case len(unwarned) < maxIdleExamined:
@@ -198,20 +168,17 @@ func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, unwarned []*Lease) 
 	return warned, unwarned
 }
 
-// sharedPoolsOf returns the shared pools that compete with p for seats, including p. A shared pool has no seats set
-// aside, and uses what its contracts have left. The search is transitive: if p uses contract A, and another shared pool
-// uses A and B, then the shared pools of B count too.
+// sharedPoolsOf returns the shared pools that compete with p for seats, including p. The search is transitive: if p
+// uses contract A, and another shared pool uses A and B, then the shared pools of B count too.
 func (t *Tables) sharedPoolsOf(p *Pool) (list []*Pool) {
 	contracts := p.Contracts()
 	known := func(key string) bool { return slices.Contains(contracts, key) }
 	// contracts grows during the loop. A pool that draws on a visited contract is already in the list.
 	for i := 0; i < len(contracts); i++ {
-		visited := contracts[:i]
 		for _, pool := range t.ContractPools(contracts[i]) {
-			if pool.Shared && !slices.ContainsFunc(visited, pool.DrawsOn) {
+			if pool.Shared && !slices.ContainsFunc(contracts[:i], pool.DrawsOn) {
 				list = append(list, pool)
-				newContracts := slices.DeleteFunc(pool.Contracts(), known)
-				contracts = append(contracts, newContracts...)
+				contracts = append(contracts, slices.DeleteFunc(pool.Contracts(), known)...)
 			}
 		}
 	}
@@ -242,12 +209,7 @@ func (sim *idleSimulation) endSessions(l *Lease) {
 			sim.ServeQueues()
 		}
 	}
-	sim.claimRecordedOffers(outcome)
-}
-
-// claimRecordedOffers claims the offers in an outcome that are still open. The outcome grows meanwhile, because a claim
-// can open a holding, which other tickets are then offered to join.
-func (sim *idleSimulation) claimRecordedOffers(outcome *fsmpb.Outcome) {
+	// The outcome grows meanwhile, because a claim can open a holding, which other tickets are then offered to join.
 	seen := map[uint64]bool{}
 	for i := 0; i < len(outcome.SeatChanges); i++ {
 		ticket, ok := sim.TicketTable.Get(outcome.SeatChanges[i].Ticket)

@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"bytes"
 	"cmp"
 
 	"github.com/licet/licet/fsm/contracts"
@@ -110,19 +109,14 @@ func (l *Lease) Withdrawn() bool { return l.HomeNodes != nil && l.HomeNodes.With
 func (s *State) withdraw(l *Lease, cause fsmpb.SeatCause, awaitsHolder bool) {
 	next := store.Edit(l)
 	next.HomeNodes = &fsmpb.Anchorage{
-		Anchors:      l.HomeNodes.GetAnchors(),
-		Withdrawn:    s.LastIndex, // the index of the current log entry, which is never 0
-		Cause:        int32(cause),
-		AwaitsHolder: awaitsHolder,
+		Anchors: l.HomeNodes.GetAnchors(), Withdrawn: s.LastIndex, Cause: int32(cause), AwaitsHolder: awaitsHolder,
 	}
-	// A withdrawn lease has a different key in this index.
-	s.leasesByPool.Keys.Delete(l.poolKey())
+	s.leasesByPool.Keys.Delete(l.poolKey()) // a withdrawn lease has another key
 	s.leasesByPool.Keys.Set(next.poolKey())
 	s.ReplaceLease(l, next)
 	s.recordLease(LeaseWithdrawn, cause, next, 0)
 	if s.HasRule(rules.EndingFollowsWithdrawals) {
-		// If the pool has ended, this may have been the last lease that it had to end.
-		s.recheckEndingPool(s.PoolByID(l.PoolID))
+		s.recheckEndingPool(s.PoolByID(l.PoolID)) // this may have been the last lease that an ended pool had to end
 	}
 }
 
@@ -131,8 +125,7 @@ func (s *State) endWithdrawn(l *Lease) {
 	p := s.PoolByID(l.PoolID)
 	s.EndLease(l, fsmpb.SeatCause(l.HomeNodes.Cause), ByHolder)
 	if p.Deleting {
-		// With a limit of 0, DrainPool ends nothing, but removes the pool if this was its last lease.
-		s.DrainPool(p, new(fsmpb.Expired), 0)
+		s.DrainPool(p, new(fsmpb.Expired), 0) // ends nothing, but removes the pool if this was its last lease
 	} else {
 		s.WakeContracts(p.Contracts()...)
 	}
@@ -170,11 +163,9 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 	case l.Borrow:
 		return nil, refusals.New(refusals.BorrowTokenNeeded, "lease", l.ID)
 	}
-	if cmd.ByPerson && (l.HomeNodes != nil || s.holderKeepsSeats(l, CauseReturned)) {
+	switch p := s.PoolByID(l.PoolID); {
+	case cmd.ByPerson && (l.HomeNodes != nil || s.holderKeepsSeats(l, CauseReturned)):
 		return s.endForCaller(l, CauseReturned, ByOthers), nil
-	}
-	p := s.PoolByID(l.PoolID)
-	switch {
 	case l.Idleness().Warned:
 		result := s.endForCaller(l, causeIdle, ByHolder)
 		s.rememberEnding(l, causeIdle, "")
@@ -188,8 +179,7 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 
 // checkInWithdrawn frees a withdrawn lease's seats if its program checks it in, and so has stopped using them.
 func (s *State) checkInWithdrawn(cmd *fsmpb.CheckIn) {
-	l, ok := s.LeaseTable.Get(cmd.Lease)
-	if ok && l.Withdrawn() && !l.Borrow && !cmd.ByPerson && bytes.Equal(l.HandleHash[:], cmd.Holder) {
+	if l := s.StoredLease(cmd.Lease, cmd.Holder); l != nil && l.Withdrawn() && !l.Borrow && !cmd.ByPerson {
 		s.endWithdrawn(l)
 	}
 }

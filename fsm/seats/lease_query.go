@@ -30,8 +30,7 @@ func (t *Tables) LeaseLastsUntil(id uint64, leaseClockMs int64) bool {
 	return ok && l.EndsMs >= leaseClockMs
 }
 
-// LeaseOrTicketOwner returns the pool and user of a lease or ticket. Pass 0 for the other id. It also finds
-// one that has expired but has not been removed yet.
+// LeaseOrTicketOwner returns the pool and user of a stored lease or ticket, even an expired one. The other id is 0.
 func (t *Tables) LeaseOrTicketOwner(leaseID, ticketID uint64) (pool, user string, ok bool) {
 	if l, ok := t.LeaseTable.Get(leaseID); ok {
 		return l.Pool, l.User, true
@@ -49,15 +48,13 @@ func (t *Tables) PoolLeases(p *Pool, limit int) []*Lease {
 
 // leasesByUser returns all leases of a pool with those of each user together, and the withdrawn ones last.
 func (t *Tables) leasesByUser(p *Pool) []*Lease {
-	var keys []PoolKey
-	for _, l := range t.PoolLeases(p, math.MaxInt) {
+	keys := lists.Map(t.PoolLeases(p, math.MaxInt), func(l *Lease) PoolKey {
 		k := l.poolKey()
-		// k.group is the first sort criterion. poolKey gives withdrawn leases the highest values, so leave those alone.
-		if !l.Withdrawn() {
+		if !l.Withdrawn() { // poolKey gives withdrawn leases the highest groups
 			k.group = store.Hash64(l.User)
 		}
-		keys = append(keys, k)
-	}
+		return k
+	})
 	slices.SortFunc(keys, func(a, b PoolKey) int {
 		return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.ID, b.ID))
 	})
@@ -76,21 +73,18 @@ func byAge(a, b *Lease) int { return cmp.Compare(a.ID, b.ID) }
 
 func (t *Tables) hasLeases(p *Pool) bool { return len(t.PoolLeases(p, 1)) > 0 }
 
-// needsDraining reports whether emptying (draining) a pool still has tickets or leases to end.
+// needsDraining reports whether emptying a pool still has tickets or leases to end.
 func (t *Tables) needsDraining(p *Pool) bool {
-	// The leases that need no more work sort last, so it is enough to look at the first lease.
-	first := t.PoolLeases(p, 1)
-	hasLeasesToEnd := len(first) > 0 && !first[0].isDrained(p)
-	return hasLeasesToEnd || t.HasTickets(p)
+	first := t.PoolLeases(p, 1) // the leases that need no more work sort last
+	return len(first) > 0 && !first[0].isDrained(p) || t.HasTickets(p)
 }
 
 // leaseNameKey is the key of Tables.leaseTerms, which finds a lease by the name of its user or project. Hashes can
 // collide, so a search must also compare the lease.
 type leaseNameKey struct{ hash, id uint64 }
 
-// newLeaseNameKey returns the index key of a lease for a user's or project's name. It uses FNV-1a, which is cheaper
-// than store.Hash64. An attacker could slow a search down with colliding names, but could do the same by checking out
-// many leases under the name itself.
+// newLeaseNameKey uses FNV-1a, which is cheaper than store.Hash64. An attacker could slow a search down with colliding
+// names, but could do the same by checking out many leases under the name itself.
 func newLeaseNameKey(name string, id uint64) leaseNameKey {
 	hash := fnv.New64a()
 	_, _ = hash.Write([]byte(name)) // it never fails
@@ -103,20 +97,18 @@ func newLeaseNameKey(name string, id uint64) leaseNameKey {
 const idsPerRun = 2048
 
 func (a leaseNameKey) less(b leaseNameKey) bool {
-	sameRun := a.id/idsPerRun == b.id/idsPerRun
-	if sameRun && a.hash != b.hash {
+	if a.id/idsPerRun == b.id/idsPerRun && a.hash != b.hash {
 		return a.hash < b.hash
 	}
 	return a.id < b.id
 }
 
-// leasesByName yields the leases whose user or project has the same hash as name, in id order and starting after the
-// given id.
+// leasesByName yields in id order the leases after an id whose user or project has the same hash as name.
 func (t *Tables) leasesByName(name string, after uint64) iter.Seq[*Lease] {
 	return func(yield func(*Lease) bool) {
 		want := newLeaseNameKey(name, after+1)
 		for {
-			k, found := t.leaseTerms.FirstFrom(want) // the first key at or after want
+			k, found := t.leaseTerms.FirstFrom(want)
 			if !found {
 				return
 			}
@@ -128,19 +120,13 @@ func (t *Tables) leasesByName(name string, after uint64) iter.Seq[*Lease] {
 				}
 				want.id = k.id + 1
 			case k.hash < want.hash:
-				// The look-up has landed in a later run, before the name's place. Look for the name in that run.
-				want.id = runStart
+				want.id = runStart // the look-up has landed in a later run, before the name's place
 			default:
-				// The look-up has passed the name's place in k's run. Continue with the next run.
-				want.id = runStart + idsPerRun
+				want.id = runStart + idsPerRun // the look-up has passed the name's place in this run
 			}
 		}
 	}
 }
-
-// This part describes a lease for API responses. Leases run on the lease clock, which pauses while there is no leader,
-// but a status shows wall times. A withdrawn lease has been ended, but keeps its seats because its program may still be
-// running.
 
 // StatusOfLease describes a stored lease, even if it has ended.
 func (t *Tables) StatusOfLease(l *Lease) *fsmpb.LeaseStatus {
@@ -163,15 +149,21 @@ func (t *Tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {
 		status.IdleAfter = t.idleAfter(p, l.Product)
 	}
 	if l.HomeNodes != nil {
-		t.summariseHomeNodes(status, p, l)
+		status.Anchor = t.homeNodeStatus(p, l)
+		status.Lease.Anchorage = nil
 	}
-	if hasNamedSeats := len(p.Seats) > 0; hasNamedSeats {
+	if l.Withdrawn() {
+		status.Lease.Anchorage = &fsmpb.Anchorage{
+			Withdrawn: l.HomeNodes.Withdrawn, AwaitsHolder: l.HomeNodes.AwaitsHolder,
+		}
+		status.EndsMs = cmp.Or(t.awaitedUntilMs(l), status.EndsMs)
+	}
+	if len(p.Seats) > 0 {
 		for _, n := range l.ResourceNumbers() {
 			status.SeatNames = append(status.SeatNames, p.resourceNumbered(n).GetName())
 		}
 	}
 	status.Lease.Charge = t.chargeOf(p, l)
-	// Only the state machine needs these fields.
 	status.Lease.Holder = nil
 	status.Lease.Lines = nil
 	status.Lease.OtherLogins = nil
@@ -179,67 +171,45 @@ func (t *Tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {
 	return status
 }
 
-// summariseHomeNodes replaces the details of a lease's home nodes (Anchorage) with a summary (Anchor). A home node can
-// extend the lease during a network partition. Only the details about a withdrawal stay in the status.
-func (t *Tables) summariseHomeNodes(status *fsmpb.LeaseStatus, p *Pool, l *Lease) {
-	status.Anchor = t.homeNodeStatus(p, l)
-	if !l.Withdrawn() {
-		status.Lease.Anchorage = nil
-		return
-	}
-	status.Lease.Anchorage = &fsmpb.Anchorage{Withdrawn: l.HomeNodes.Withdrawn, AwaitsHolder: l.HomeNodes.AwaitsHolder}
-	// If the withdrawn lease waits for its program, show when that wait ends.
-	if untilMs := t.awaitedUntilMs(l); untilMs != 0 {
-		status.EndsMs = untilMs
-	}
-}
-
-// leaseEndsMs returns the wall time at which a lease ends unless it is renewed. The end of its pool or contracts can
-// cut it short.
+// leaseEndsMs returns the wall time at which a lease ends unless it is renewed, or at which its pool or contracts do.
 func (t *Tables) leaseEndsMs(p *Pool, l *Lease) int64 {
 	return min(t.wallEndMs(l), t.heldUntilMs(p, t.chargeOf(p, l)))
 }
 
-// wallEndMs returns a lease's own end on the wall clock.
+// wallEndMs returns a lease's own end on the wall clock. Only a borrow, which works offline, has its EndsMs on that
+// clock. Other leases run on the lease clock, which stands still while the cluster has no leader.
 func (t *Tables) wallEndMs(l *Lease) int64 {
 	if l.Borrow {
 		return l.EndsMs
 	}
-	// Except for a borrow, EndsMs is on the lease clock, which is PauseMs behind the wall clock.
 	return l.EndsMs + t.Now.PauseMs
 }
 
 // FindLease finds a lease that is in force. Otherwise it says whether the lease has ended, or never existed.
 func (t *Tables) FindLease(id uint64) (*Lease, *fsmpb.Refusal) {
 	l, ok := t.LeaseTable.Get(id)
-	wasIssued := id != 0 && id <= t.Counters.LastLease
 	switch {
 	case ok && !l.Lingering && !t.LeaseHasEnded(l):
 		return l, nil
 	case !ok && t.isForgotten(id):
-		// The lease was lost when the cluster was restored or recovered.
 		return nil, refusals.New(refusals.LeaseEnded, "lease", id, "cause", "forgotten")
-	case ok || wasIssued:
+	case ok || id != 0 && id <= t.Counters.LastLease:
 		return nil, refusals.New(refusals.LeaseEnded, "lease", id)
 	}
 	return nil, refusals.New(refusals.LeaseNotFound, "lease", id)
 }
 
-// LeaseHasEnded reports whether a lease has ended, even if no Expire command has removed it yet. An
-// ended lease never revives (rule K2).
+// LeaseHasEnded reports whether a lease has ended for good, even if no Expire command has removed it yet (rule K2).
 func (t *Tables) LeaseHasEnded(l *Lease) bool {
-	// The lease clock stands still while the cluster has no leader. A borrow works offline, so it uses the wall clock.
 	now := t.Now.LeaseMs()
 	if l.Borrow {
 		now = t.Now.WallMs
 	}
-	p := t.PoolByID(l.PoolID)
-	// A withdrawn lease was ended early, and keeps its seats only until that end is confirmed.
-	return now >= l.keptUntilMs() || l.Withdrawn() || t.PoolHasEnded(p)
+	return now >= l.keptUntilMs() || l.Withdrawn() || t.PoolHasEnded(t.PoolByID(l.PoolID))
 }
 
-// leaseOfHolder finds a lease that is in force, and checks that it is the caller's (rule K6). holder is the hash of the
-// secret handle that the caller has sent. No handle fits an external lease, which another license server granted.
+// leaseOfHolder finds a lease that is in force, and checks that holder is the hash of its handle (rule K6). No handle
+// fits an external lease, which another license server granted.
 func (t *Tables) leaseOfHolder(id uint64, holder []byte) (*Lease, *fsmpb.Refusal) {
 	if err := checkHandleHash(holder); err != nil {
 		return nil, refusals.BadInput(err)
@@ -258,9 +228,6 @@ func (t *Tables) leaseOfHolder(id uint64, holder []byte) (*Lease, *fsmpb.Refusal
 	return l, refusal
 }
 
-// This part lists leases, and tickets (places in a queue). Tables can be a view that is limited to one customer
-// (OnlyCustomer). PoolDefinitions then returns only that customer's pools.
-
 // LeaseFilter selects leases. An empty field matches every lease.
 type LeaseFilter struct {
 	// MatchesUserOrHost selects a lease if it returns true for the name of the lease's user or host.
@@ -277,8 +244,7 @@ type LeaseFilter struct {
 	Limit int
 }
 
-// matches reports whether the filter selects a lease. It never selects a standby lease, which has no user and only
-// sets a seat aside for a network partition.
+// matches reports whether the filter selects a lease. It never selects a standby lease, which has no user.
 func (f *LeaseFilter) matches(l *Lease) bool {
 	return (f.InPool == nil || f.InPool(l.Pool)) &&
 		l.ID > f.After && l.Standby() == nil &&
@@ -289,54 +255,48 @@ func (f *LeaseFilter) matches(l *Lease) bool {
 		(f.MatchesUserOrHost == nil || f.MatchesUserOrHost(l.User) || f.MatchesUserOrHost(l.Client))
 }
 
-// Leases returns the leases that match the filter in id order. It includes lingering leases, which have been checked in
-// but keep their seats for a while.
+// Leases returns the view's leases that match the filter in id order, including those that linger.
 func (t *Tables) Leases(f LeaseFilter) []*fsmpb.LeaseStatus {
 	f.Users = NormaliseList(f.Users)
-	// One index finds leases by the name of their user or of their project.
 	indexedNames := f.Users
 	if len(indexedNames) == 0 && f.Project != "" {
 		indexedNames = []string{f.Project}
 	}
-	// Many customers may use the same logins and project names, so reading one customer's leases is faster than
-	// using the index.
+	// Many customers may use the same names, so reading one customer's leases is faster than using the index by name.
 	if t.OnlyCustomer != "" || len(indexedNames) == 0 {
-		matching := func(yield func(*Lease) bool) { t.ascendLeases(&f, yield) }
-		return lists.Map(lists.UpTo(f.Limit, matching), t.StatusOfLease)
+		return lists.Map(lists.UpTo(f.Limit, t.matchingLeases(&f)), t.StatusOfLease)
 	}
-	// Read a page for each name, and merge the pages.
 	var list []*Lease
 	for _, name := range indexedNames {
 		matching := lists.Where(t.leasesByName(name, f.After), f.matches)
 		list = append(list, lists.UpTo(f.Limit, matching)...)
 	}
-	slices.SortFunc(list, byAge) // which is the order of ids
-	list = slices.Compact(list)
-	return lists.Map(lists.UpTo(f.Limit, slices.Values(list)), t.StatusOfLease)
+	slices.SortFunc(list, byAge)
+	return lists.Map(lists.UpTo(f.Limit, slices.Values(slices.Compact(list))), t.StatusOfLease)
 }
 
-// Seats yields all pools, then all leases, then all tickets. Reports replay the outcomes of commands from the audit
-// trail, so each item has the form of an outcome. A report can then start from the present state, without reading
-// earlier audit rows.
+// Seats yields all pools, then all leases, then all tickets. Each has the form of an outcome, so that a report that
+// replays the audit trail can start from the present state.
 func (t *Tables) Seats(yield func(*fsmpb.Outcome) bool) {
 	more := true // once yield has returned false, it must not be called again
 	t.ascendPools("", func(p *Pool) bool {
 		more = yield(&fsmpb.Outcome{Result: &fsmpb.Outcome_Pool{Pool: &fsmpb.PoolChanged{Pool: p.Proto()}}})
 		return more
 	})
-	t.ascendLeases(new(LeaseFilter), func(l *Lease) bool {
-		more = more && yield(&fsmpb.Outcome{Result: &fsmpb.Outcome_Lease{Lease: t.StatusOfLease(l)}})
-		return more
-	})
-	t.ascendTickets(func(ticket *Ticket) bool {
-		more = more && yield(&fsmpb.Outcome{Result: &fsmpb.Outcome_Ticket{Ticket: t.TicketStatus(ticket)}})
-		return more
-	})
+	for l := range t.matchingLeases(new(LeaseFilter)) {
+		if !more || !yield(&fsmpb.Outcome{Result: &fsmpb.Outcome_Lease{Lease: t.StatusOfLease(l)}}) {
+			return
+		}
+	}
+	for _, ticket := range t.viewTickets() {
+		if !more || !yield(&fsmpb.Outcome{Result: &fsmpb.Outcome_Ticket{Ticket: t.TicketStatus(ticket)}}) {
+			return
+		}
+	}
 }
 
-// SeatsOf returns up to limit leases and up to limit tickets of one person, in the pools that pass the filter.
-// users holds the spellings of the name (rule N1). It makes one lookup for each pool and does not scan other people's
-// leases.
+// SeatsOf returns up to limit leases and up to limit tickets of one person, in the pools that pass the filter. users
+// holds the spellings of the name (rule N1). It does not scan other people's leases.
 func (t *Tables) SeatsOf(users []string, inPool func(pool string) bool, limit int) (
 	leases []*fsmpb.LeaseStatus, tickets []*fsmpb.TicketStatus,
 ) {
@@ -346,8 +306,7 @@ func (t *Tables) SeatsOf(users []string, inPool func(pool string) bool, limit in
 		return refusal != nil
 	}
 	leases = slices.DeleteFunc(t.Leases(f), endedOrLingering)
-	pools := slices.DeleteFunc(t.PoolDefinitions(), func(p *Pool) bool { return !inPool(p.Name) })
-	for _, p := range pools {
+	for _, p := range slices.DeleteFunc(t.PoolDefinitions(), func(p *Pool) bool { return !inPool(p.Name) }) {
 		for _, user := range f.Users {
 			tickets = append(tickets, t.UserTicketStatuses(p, user, limit-len(tickets))...)
 		}
@@ -361,9 +320,8 @@ func (t *Tables) UserTicketStatuses(p *Pool, user string, limit int) []*fsmpb.Ti
 	return lists.Map(lists.UpTo(limit, lists.Where(t.ticketsOfUser(p, user), own)), t.TicketStatus)
 }
 
-// HandleHash returns the stored hash of a handle, the secret with which a holder proves that a lease or ticket is
-// theirs. It returns nil if neither id exists. A node uses the hash on behalf of callers who may act without the
-// handle.
+// HandleHash returns the hash of a lease's or ticket's handle, or nil if neither id exists. A node uses the hash on
+// behalf of callers who may act without the handle.
 func (t *Tables) HandleHash(leaseID, ticketID uint64) []byte {
 	if l, ok := t.LeaseTable.Get(leaseID); ok {
 		return l.HandleHash[:]
@@ -374,75 +332,58 @@ func (t *Tables) HandleHash(leaseID, ticketID uint64) []byte {
 	return nil
 }
 
-// ascendLeases visits in id order the view's leases that match the filter, until visit returns false.
-func (t *Tables) ascendLeases(f *LeaseFilter, visit func(*Lease) bool) {
-	ids, indexed := t.indexedLeaseIDs(f.Pool)
-	if !indexed {
-		t.LeaseTable.Rows.Ascend(f.After+1, func(_ uint64, l *Lease) bool {
-			if !f.matches(l) {
-				return true
-			}
-			return visit(l)
-		})
-		return
-	}
-	slices.Sort(ids)
-	for _, id := range ids {
-		if l, ok := t.LeaseTable.Get(id); ok && f.matches(l) && !visit(l) {
+// matchingLeases yields in id order the view's leases that match the filter.
+func (t *Tables) matchingLeases(f *LeaseFilter) iter.Seq[*Lease] {
+	return func(yield func(*Lease) bool) {
+		ids, indexed := t.indexedLeaseIDs(f.Pool)
+		if !indexed {
+			t.LeaseTable.Rows.Ascend(f.After+1, func(_ uint64, l *Lease) bool { return !f.matches(l) || yield(l) })
 			return
+		}
+		slices.Sort(ids)
+		for _, id := range ids {
+			if l, ok := t.LeaseTable.Get(id); ok && f.matches(l) && !yield(l) {
+				return
+			}
 		}
 	}
 }
 
-// MaxSortedLeases is the maximum number of a pool's leases that a listing collects and sorts. For a bigger pool, a scan
-// of all leases fills a page quickly.
+// MaxSortedLeases limits the leases of a pool that a listing sorts. For a bigger pool, a scan fills a page quickly.
 const MaxSortedLeases = 10_000
 
-// indexedLeaseIDs uses the index of leases by pool to find the unsorted ids of the leases that a listing must read.
-// pool may be empty. ok is false if the caller should scan all leases instead.
+// indexedLeaseIDs returns the unsorted ids of the leases that a listing must read, or false if it should scan them all.
 func (t *Tables) indexedLeaseIDs(pool string) (ids []uint64, ok bool) {
-	if pool == "" && t.OnlyCustomer == "" {
-		return nil, false
+	addUpTo := func(limit int, p *Pool) {
+		more := func(k PoolKey) bool { return k.Pool == p.ID && len(ids) < limit }
+		for k := range store.KeysWhile(t.leasesByPool, PoolKey{Pool: p.ID}, more) {
+			ids = append(ids, k.ID)
+		}
 	}
 	if p, found := t.PoolTable.Get(pool); found {
-		ids = t.appendPoolLeaseIDs(nil, p, MaxSortedLeases+1) // one more shows that there are too many
+		addUpTo(MaxSortedLeases+1, p) // one more shows that there are too many
 		return ids, len(ids) <= MaxSortedLeases
 	}
 	if t.OnlyCustomer == "" {
-		return nil, true // an unknown pool has no leases
+		return nil, pool != "" // an unknown pool has no leases
 	}
 	// A scan would include other customers' leases, so use the index however many leases there are.
 	for _, p := range t.PoolDefinitions() {
-		ids = t.appendPoolLeaseIDs(ids, p, math.MaxInt)
+		addUpTo(math.MaxInt, p)
 	}
 	return ids, true
 }
 
-// appendPoolLeaseIDs appends the ids of a pool's leases, until the list has maxLen ids.
-func (t *Tables) appendPoolLeaseIDs(ids []uint64, p *Pool, maxLen int) []uint64 {
-	more := func(k PoolKey) bool { return k.Pool == p.ID && len(ids) < maxLen }
-	for k := range store.KeysWhile(t.leasesByPool, PoolKey{Pool: p.ID}, more) {
-		ids = append(ids, k.ID)
-	}
-	return ids
-}
-
-// ascendTickets visits the view's tickets in id order.
-func (t *Tables) ascendTickets(visit func(*Ticket) bool) {
+// viewTickets returns the view's tickets in id order.
+func (t *Tables) viewTickets() (list []*Ticket) {
 	if t.OnlyCustomer == "" {
-		t.TicketTable.Rows.Scan(func(_ uint64, ticket *Ticket) bool { return visit(ticket) })
-		return
+		return t.TicketTable.Rows.Values()
 	}
-	var list []*Ticket
 	for _, p := range t.PoolDefinitions() {
 		// A ticket can wait in several pools. To list it only once, take it from the pool that its PoolID names.
 		ofOtherPool := func(ticket *Ticket) bool { return ticket.PoolID != p.ID }
 		list = append(list, slices.DeleteFunc(t.PoolTickets(p, math.MaxInt), ofOtherPool)...)
 	}
 	slices.SortFunc(list, func(a, b *Ticket) int { return cmp.Compare(a.ID, b.ID) })
-	for _, ticket := range list {
-		if !visit(ticket) {
-			return
-		}
-	}
+	return list
 }

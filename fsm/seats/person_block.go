@@ -5,14 +5,15 @@ import (
 
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file applies blocks to requests and leases (rule R7). Ann may sign in as ann@example.com and run her job as
-// asmith, so a seat has up to two names, and a block on either ends it. BlocksOnSeat matches both.
+// Ann may sign in as ann@example.com and run her job as asmith. So a seat has up to two names, and a block on either
+// ends it (rule R7).
 
 // SignIn returns the company account behind a lease, or "" if there is none or it is the lease's user.
 func (l *Lease) SignIn() string {
@@ -24,10 +25,7 @@ func (l *Lease) SignIn() string {
 
 // SetSignIn replaces a lease's sign-in. The lease must be new, or a copy.
 func (l *Lease) SetSignIn(name string) {
-	var details LeaseDetails
-	if l.Details != nil {
-		details = *l.Details
-	}
+	details := lists.ValueOr(l.Details, LeaseDetails{})
 	details.signIn = name
 	l.Details = NewLeaseDetails(details)
 }

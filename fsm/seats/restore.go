@@ -49,8 +49,7 @@ func (s *State) KeepSeatsOf(present *State, backup *Tables) {
 	r.noteLosses(lastLostTicket, len(revived) > 0)
 }
 
-// restoredPool returns the pool that takes over the seats of a present pool, or nil. A pool that was deleted and
-// created again has another id, so the name decides.
+// restoredPool returns the pool that takes over a present pool's seats, or nil. A recreated pool counts, by its name.
 func (r *restore) restoredPool(presentID uint64) *Pool {
 	old := r.present.PoolByID(presentID)
 	p, exists := r.PoolTable.Get(old.Name)
@@ -89,9 +88,9 @@ func (r *restore) repeatNewerEndings() {
 
 // copyEndings keeps the reasons why leases have ended, except for the end of a license, which the restore may undo.
 func (r *restore) copyEndings() {
-	shiftMs := r.present.Now.LeaseMs() - r.Now.LeaseMs()
-	for _, x := range r.EndingTable.Rows.Values() {
-		if shiftMs < 0 { // the backup is newer, and its endings must not lie in the future
+	// If the backup is newer, its endings must not lie in the future.
+	if shiftMs := r.present.Now.LeaseMs() - r.Now.LeaseMs(); shiftMs < 0 {
+		for _, x := range r.EndingTable.Rows.Values() {
 			record := store.Clone(x.EndingRecord)
 			record.EndedMs += shiftMs
 			r.dropEnding(record.Lease)
@@ -129,11 +128,8 @@ func (r *restore) clearBackup() (revived []uint64) {
 		}
 	}
 	for _, id := range r.LeaseTable.Rows.Keys() {
-		l, stored := r.LeaseTable.Get(id)
-		if !stored {
-			continue
-		}
-		switch {
+		switch l, stored := r.LeaseTable.Get(id); {
+		case !stored:
 		case r.isOutdated(l):
 			r.EndLease(l, CauseReplaced, ByHolder)
 		case l.Standby() != nil || l.Borrow && borrowers[l.borrowerHash()] || r.collides(l):
@@ -192,8 +188,7 @@ func (r *restore) switchLeaseClock(revived []uint64) {
 	}
 }
 
-// copyLeases copies the present leases and holdings through their records, as loading a snapshot does. Loading can't
-// fail, because the pools exist and the records come from a valid state.
+// copyLeases loads the present leases and holdings from their records. That can't fail, because their pools exist.
 func (r *restore) copyLeases() {
 	targets := map[uint64]*Pool{}
 	for _, old := range r.present.PoolTable.Rows.Scan {
@@ -208,7 +203,10 @@ func (r *restore) copyLeases() {
 		record := l.Record(new(fsmpb.LeaseRecord))
 		record.Charge = chargeIn(p, old, l.Held)
 		if r.regainsPool(l) {
-			record.Anchorage = l.homeNodesOnly()
+			record.Anchorage = nil
+			if anchors := store.Clone(l.HomeNodes).Anchors; len(anchors) > 0 {
+				record.Anchorage = &fsmpb.Anchorage{Anchors: anchors} // without the withdrawal
+			}
 		}
 		_ = r.LoadLease(record)
 	}
@@ -219,16 +217,6 @@ func (r *restore) copyLeases() {
 			_ = r.LoadHolding(record)
 		}
 	}
-}
-
-// homeNodesOnly returns the lease's HomeNodes without the withdrawal.
-func (l *Lease) homeNodesOnly() *fsmpb.Anchorage {
-	if len(l.HomeNodes.Anchors) == 0 {
-		return nil
-	}
-	next := store.Clone(l.HomeNodes)
-	next.Withdrawn, next.Cause, next.AwaitsHolder = 0, 0, false
-	return next
 }
 
 // renumbers reports whether the pool p has one of the given resources of old under another number.

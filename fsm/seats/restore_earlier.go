@@ -85,8 +85,7 @@ func (s *State) dropOutdatedTickets(present *Tables) {
 	}
 }
 
-// updateRestoredBorrow ends a borrow of a backup if it was revoked, moved or returned after the backup was taken. s is
-// the backup's state, and present is the state that the restore replaces.
+// updateRestoredBorrow ends a borrow of the backup if it was revoked, moved or returned since.
 func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
 	if _, stillExists := present.LeaseTable.Get(l.ID); stillExists {
 		return

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
@@ -52,10 +53,7 @@ func (s *State) noteResumption(next *Lease, number uint64) bool {
 	if number <= next.Resumption() || !s.HasRule(rules.LeasesFollowResumptions) {
 		return false
 	}
-	var details LeaseDetails
-	if next.Details != nil {
-		details = *next.Details
-	}
+	details := lists.ValueOr(next.Details, LeaseDetails{})
 	details.resumption = number
 	next.Details = &details
 	return true

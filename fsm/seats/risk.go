@@ -128,7 +128,7 @@ func (s *State) addRisks(records []*fsmpb.RiskRecord) {
 			s.Recorder.Bytes += r.SizeVT()
 			continue
 		}
-		i := slices.IndexFunc(sums, func(sum *fsmpb.RiskRecord) bool { return slices.Equal(sum.HomeNodes, r.HomeNodes) })
+		i := slices.IndexFunc(sums, func(x *fsmpb.RiskRecord) bool { return slices.Equal(x.HomeNodes, r.HomeNodes) })
 		if i < 0 {
 			if len(sums) < MaxNamedRisks {
 				sums = append(sums,
@@ -144,7 +144,7 @@ func (s *State) addRisks(records []*fsmpb.RiskRecord) {
 
 // RisksOfDropping describes the leases that are freed too early if home nodes are removed from them although they are
 // still running, as marking a site as down and a recovery do.
-func (t *Tables) RisksOfDropping(dropped Isolated) (records []*fsmpb.RiskRecord) {
+func (t *Tables) RisksOfDropping(dropped Isolated) []*fsmpb.RiskRecord {
 	var leases []*Lease
 	for k := range t.firstHomeNodeKeys {
 		if dropped(k.node) {
@@ -152,9 +152,15 @@ func (t *Tables) RisksOfDropping(dropped Isolated) (records []*fsmpb.RiskRecord)
 		}
 	}
 	slices.SortFunc(leases, byAge)
+	notExtended := func(l *Lease) bool { return len(t.extendingNodes(l, dropped)) == 0 }
+	return t.risksOfLosing(slices.DeleteFunc(slices.Compact(leases), notExtended), dropped)
+}
+
+// risksOfLosing describes the leases that may be in use, if their seats are freed without waiting for anybody.
+func (t *Tables) risksOfLosing(leases []*Lease, isolated Isolated) (records []*fsmpb.RiskRecord) {
 	counter := seatCounter{}
-	for _, l := range slices.Compact(leases) {
-		if nodes := t.extendingNodes(l, dropped); len(nodes) > 0 {
+	for _, l := range leases {
+		if nodes := t.extendingNodes(l, isolated); len(nodes) > 0 || t.mayBeInUse(l) {
 			records = append(records, t.describeRisk(l, counter, nodes, false))
 		}
 	}
@@ -176,12 +182,5 @@ func (t *Tables) RisksOfRestoring(restored *Tables, isolated Isolated) []Risk {
 		ends := restored.LeaseHasEnded(same) && !t.LeaseHasEnded(l)
 		return !ends || l.Borrow || len(Risks(t.risksOfEnding([]*Lease{l}, CauseRevoked, ByOthers), isolated)) == 0
 	}
-	var records []*fsmpb.RiskRecord
-	counter := seatCounter{}
-	for _, l := range slices.DeleteFunc(t.LeaseTable.Rows.Values(), isKept) {
-		if nodes := t.extendingNodes(l, isolated); len(nodes) > 0 || t.mayBeInUse(l) {
-			records = append(records, t.describeRisk(l, counter, nodes, false))
-		}
-	}
-	return Risks(records, isolated)
+	return Risks(t.risksOfLosing(slices.DeleteFunc(t.LeaseTable.Rows.Values(), isKept), isolated), isolated)
 }

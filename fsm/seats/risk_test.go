@@ -42,7 +42,7 @@ func TestActionsNameTheirRisks(t *testing.T) {
 		"ending a pool tomorrow":          {expireIn(24 * time.Hour), nil},
 		"blocking a user":                 {BlockPersonBody(&fsmpb.BlockPerson{User: "c"}), []string{"2:1@"}},
 		"blocking a user who has no seat": {BlockPersonBody(&fsmpb.BlockPerson{User: "z"}), nil},
-		"marking a site as down":          {SiteDownBody("lyon"), []string{"3:1@lyon", "1:2@lyon"}}, // the longest first
+		"marking a site as down":          {SiteDownBody("lyon"), []string{"3:1@lyon", "1:2@lyon"}}, // longest first
 	} {
 		Equal(t, name, describeRisks(previewRisks(r, c.body)), c.want)
 	}

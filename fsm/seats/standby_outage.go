@@ -12,19 +12,17 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A standby seat is a lease that a node takes in advance, to grant it during a network partition (an outage).
-//
-// An isolated node can't write to the log, so it reports afterwards who got its standby seats. The seats are taken all
-// along, so a lost report can't make the cluster grant too many (rule S10). Suppose that the node grants one to Ann at
-// 9:00, and the partition ends at 9:30. The cluster knows her lease in one of three states:
+// An isolated node can't write to the log. It checks each checkout against its own copy of the state, and reports
+// afterwards who got its standby seats. The seats are taken all along, so a lost report can't make the cluster grant
+// too many (rule S10). If the node grants one to Ann at 9:00, and the partition ends at 9:30, her lease is:
 //
 //	state        Standby()   User          counts as usage
 //	standby      not nil     UnnamedUser   no
 //	unreported   nil         UnnamedUser   yes; Ann's program renews the lease, but the report is late
 //	reported     nil         ann           yes
 //
-// Normally the lease goes straight from standby to reported. Ordinary metering (counting usage for billing) starts when
-// it leaves the first state, at 9:30. The report lets meterOutage add the half hour before that.
+// Normally the lease goes straight from standby to reported. Ordinary metering starts when it leaves the first state,
+// at 9:30, and the report lets meterOutage add the half hour before that.
 
 // MaxOutageRequests is the maximum number of requests in one ReportOutage.
 const MaxOutageRequests = 50
@@ -38,10 +36,14 @@ func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusals.BadInput(err)
 	}
 	for _, request := range cmd.Requests {
-		if request.Lease != 0 { // the node granted this standby lease
+		ask := request.Ask
+		if request.Lease != 0 {
 			s.AssignStandby(request)
-		} else {
-			s.recordOutageDenial(request)
+		} else if p := s.PoolDefinition(ask.Pool); p != nil {
+			denial := &fsmpb.LogEvent{
+				Feature: ask.Product, User: ask.User, Client: ask.Client, Seats: ask.Count, AtMs: request.AtMs,
+			}
+			s.RecordLoggedRequest(p, denial, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL, SiteIsolated)
 		}
 	}
 	s.recordResumptions(cmd.Resumptions)
@@ -63,48 +65,24 @@ func (s *State) checkOutageReport(cmd *fsmpb.ReportOutage) error {
 	return err
 }
 
-// recordOutageDenial records that an isolated node denied a request, unless the request's pool no longer exists.
-func (s *State) recordOutageDenial(request *fsmpb.OutageRequest) {
-	ask := request.Ask
-	p := s.PoolDefinition(ask.Pool)
-	if p == nil {
-		return
-	}
-	event := &fsmpb.LogEvent{
-		Feature: ask.Product, User: ask.User, Client: ask.Client, Seats: ask.Count, AtMs: request.AtMs,
-	}
-	s.RecordLoggedRequest(p, event, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL, SiteIsolated)
-}
-
-// AssignStandby gives a standby lease its user. If the lease has ended, it only records who had it.
+// AssignStandby gives a standby lease its user. If the lease has ended, it only records its grant, use and end.
 func (s *State) AssignStandby(request *fsmpb.OutageRequest) {
+	ask := request.Ask
 	old, exists := s.LeaseTable.Get(request.Lease)
-	if !exists {
-		if !request.Reloaded { // otherwise an earlier report may have counted this use
-			s.recordEndedStandby(request)
-		}
-		return
-	}
-	// An external lease, which mirrors a seat on another license server, can have UnnamedUser too.
-	awaitsReport := old.User == UnnamedUser && !old.IsExternal()
-	sameHandle := bytes.Equal(old.HandleHash[:], request.Ask.Holder)
-	if awaitsReport && sameHandle {
+	switch {
+	case !exists && !request.Reloaded: // after a reload, an earlier report may have counted this use
+		l := &Lease{ID: request.Lease, Pool: ask.Pool, Product: ask.Product}
+		l.Details = &LeaseDetails{CostCentre: ask.CostCentre}
+		s.copyReportedUse(l, request)
+		s.recordLease(StandbyGranted, NoCause, l, 0) // the lease is never stored, so it takes no seat
+		s.meterOutage(request, l, s.Now.WallMs)
+		s.recordLease(LeaseEnded, CauseRanOut, l, 0)
+	case !exists, old.IsExternal(): // an external lease can have UnnamedUser too
+	case old.User == UnnamedUser && bytes.Equal(old.HandleHash[:], ask.Holder):
 		next := store.Edit(old)
 		s.copyReportedUse(next, request)
 		s.storeReportedStandby(request, old, next)
 	}
-}
-
-// recordEndedStandby records the grant, the use and the end of a standby lease that ended before it was reported.
-func (s *State) recordEndedStandby(request *fsmpb.OutageRequest) {
-	ask := request.Ask
-	l := &Lease{ID: request.Lease, Pool: ask.Pool, Product: ask.Product}
-	l.Details = &LeaseDetails{CostCentre: ask.CostCentre}
-	s.copyReportedUse(l, request)
-	const changeInUse = 0 // the lease is never stored, so the number of seats in use stays the same
-	s.recordLease(StandbyGranted, NoCause, l, changeInUse)
-	s.meterOutage(request, l, s.Now.WallMs)
-	s.recordLease(LeaseEnded, CauseRanOut, l, changeInUse)
 }
 
 // copyReportedUse copies the reported user, host and times to a lease.
@@ -155,11 +133,7 @@ func (s *State) beginStandbyUse(p *Pool, old, next *Lease) {
 // stored. It waits for the second renewal, because the first may arrive just before the report. It doesn't wait if the
 // lease is Abandoned, because its node reports all that it knows before it gives a lease up.
 func (s *State) beginUnreportedStandbyUse(p *Pool, l *Lease) *Lease {
-	if l.Standby() == nil {
-		return l // it is an ordinary lease already
-	}
-	reportMayFollow := l.Renewals == 0 && !l.Standby().Abandoned
-	if reportMayFollow {
+	if l.Standby() == nil || l.Renewals == 0 && !l.Standby().Abandoned {
 		return l
 	}
 	next := store.Edit(l)
@@ -168,9 +142,6 @@ func (s *State) beginUnreportedStandbyUse(p *Pool, l *Lease) *Lease {
 	s.beginStandbyUse(p, l, next)
 	return next
 }
-
-// A standby seat is a lease that a node takes in advance, to grant it while a network partition isolates the node. Such
-// a node can't write to the log, so it checks each checkout against its own copy of the state (rule S10).
 
 // StandbyRequests tells an isolated node which pools could serve a checkout from their standby seats at a site. For
 // each such pool, it returns a copy of the checkout that names the pool. It returns a denial only if the checkout has a
@@ -205,10 +176,6 @@ func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb
 	return asks, nil
 }
 
-// During a network partition (an outage), an isolated node grants standby seats, which it has taken in advance. The
-// cluster learns of their use only afterwards. This file adds that past use to the meters, which sum up each contract's
-// usage by product and month.
-
 // meterOutage accounts for the time that a standby seat was used before countedFromMs, when normal metering took over.
 // It adds the time to the usage meters, and to the grant that the caller has just recorded for the audit trail.
 func (s *State) meterOutage(request *fsmpb.OutageRequest, l *Lease, countedFromMs int64) {
@@ -218,34 +185,25 @@ func (s *State) meterOutage(request *fsmpb.OutageRequest, l *Lease, countedFromM
 	p := s.PoolDefinition(l.Pool)
 	// The seat was in use for one more lease time after its last renewal. An isolated node limits that time.
 	ttlSeconds := min(cmp.Or(request.Ask.Ttl, p.TtlDefault), maxExtensionSeconds)
-	lastRenewalMs := max(l.SinceMs, l.HeardMs)
-	endMs := min(countedFromMs, lastRenewalMs+int64(ttlSeconds)*1000)
+	endMs := min(countedFromMs, max(l.SinceMs, l.HeardMs)+int64(ttlSeconds)*1000)
 	usedMs := uint64(max(endMs-l.SinceMs, 0))
-	const oneSeat = 1
-	// Each element has a contract's key (Name), and the seats or units that are charged to it (N).
-	for _, charged := range p.ChargedTo(request.Charge, oneSeat) {
-		contract := charged.Name
-		s.addPastUseToMeter(contract, l.Product, oneSeat, usedMs)
-		if unitsProduct := request.Charge.GetUnits(); unitsProduct != "" {
-			// The seat cost units. They are metered for the product that provides them, and for the one that used them.
-			s.addPastUseToMeter(contract, unitsProduct, charged.N, usedMs)
-			s.addPastUseToMeter(contract, l.Product+contracts.UnitsSuffix, charged.N, usedMs)
+	for _, charged := range p.ChargedTo(request.Charge, 1) {
+		// The use counts for the present month, because an earlier month's usage report may be signed already.
+		addUse := func(product string, amount uint64) {
+			line := &Meter{Contract: charged.Name, Product: product}
+			row := store.Edit(s.updateMeter(line, s.meteredUse(line), s.meteredUse(line)))
+			row.SeatMs += amount * usedMs
+			row.Peak = max(row.Peak, amount)
+			s.MeterTable.Set(&s.Checksum, row.Key(), row)
+		}
+		addUse(l.Product, 1)
+		// Units are metered for the product that provides them, and for the one that used them.
+		if units := request.Charge.GetUnits(); units != "" {
+			addUse(units, charged.N)
+			addUse(l.Product+contracts.UnitsSuffix, charged.N)
 		}
 	}
 	if changes := s.Recorder.Outcome.GetSeatChanges(); len(changes) > 0 {
-		grant := changes[len(changes)-1]
-		seatsOrUnits := max(request.Charge.GetCost(), oneSeat)
-		grant.EarlierSeatMs = seatsOrUnits * usedMs
+		changes[len(changes)-1].EarlierSeatMs = max(request.Charge.GetCost(), 1) * usedMs
 	}
-}
-
-// addPastUseToMeter records that an amount of seats or units was used for usedMs. The use counts for the present month,
-// because an earlier month's usage report may be signed already.
-func (s *State) addPastUseToMeter(contract, product string, amount, usedMs uint64) {
-	meter := &Meter{Contract: contract, Product: product}
-	// The current use is the same before and after, so this only brings the month's row up to date.
-	row := store.Edit(s.updateMeter(meter, s.meteredUse(meter), s.meteredUse(meter)))
-	row.SeatMs += amount * usedMs
-	row.Peak = max(row.Peak, amount)
-	s.MeterTable.Set(&s.Checksum, row.Key(), row)
 }

@@ -14,17 +14,16 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Usage is the use of one product or a whole pool during one hour. Hours without a change have no
-// row; their use equals Open in the next row. It is immutable.
+// Usage is the use of one product or a whole pool during one hour. It is immutable. Hours without a change have no row;
+// their use equals Open in the next row. The table's size is limited, so new rows evict old ones, and UsageFrom tells
+// readers where the complete statistics begin.
 type Usage struct {
 	Pool string
-	// Product is empty in a row for the whole pool. Such rows track use only if the pool has
-	// several products.
+	// Product is empty in a row for the whole pool. Such rows track use only if the pool has several products.
 	Product string
 	// Hour is the number of hours since 1970-01-01 UTC.
 	Hour int64
-	// HighWater is the peak number of seats in use. Open is the number in use before the hour's
-	// first change.
+	// HighWater is the peak number of seats in use. Open is the number in use before the hour's first change.
 	HighWater, Open uint64
 	// Denials counts the denied checkouts by refusal code.
 	Denials base.Quantities
@@ -73,22 +72,15 @@ type usageAge struct {
 	key  string
 }
 
-func (a usageAge) less(b usageAge) bool {
-	if a.hour != b.hour {
-		return a.hour < b.hour
-	}
-	return a.key < b.key
-}
+func (a usageAge) less(b usageAge) bool { return a.hour < b.hour || a.hour == b.hour && a.key < b.key }
 
 // CurrentHour returns the number of hours since 1970-01-01 UTC.
 func (s *State) CurrentHour() int64 { return s.Now.WallMs / base.HourMs }
 
-// updateHourlyUsage updates this hour's high-water mark. before is the number of seats in use before the
-// change.
+// updateHourlyUsage updates this hour's high-water mark. before is the number of seats in use before the change.
 func (s *State) updateHourlyUsage(p *Pool, product string, before uint64) {
 	counts := s.UseOf(p).countsOf(product)
-	withinCachedMark := counts.cachedHour == s.CurrentHour() && counts.InUse() <= counts.cachedHighWater
-	if withinCachedMark {
+	if counts.cachedHour == s.CurrentHour() && counts.InUse() <= counts.cachedHighWater {
 		return
 	}
 	key := UsageKey(p.Name, product, s.CurrentHour())
@@ -106,8 +98,7 @@ func (s *State) updateHourlyUsage(p *Pool, product string, before uint64) {
 	s.UsageTable.Set(&s.Checksum, key, row)
 }
 
-// CacheHighWater copies the hour's high-water mark into the seat counts, to save the next change a
-// lookup.
+// CacheHighWater copies the hour's high-water mark into the seat counts, to save the next change a lookup.
 func (t *Tables) CacheHighWater(p *Pool, product string, hour int64, highWater uint64) {
 	if product == "" {
 		u := store.Edit(t.UseOf(p))
@@ -122,8 +113,7 @@ func (t *Tables) CacheHighWater(p *Pool, product string, hour int64, highWater u
 	t.setUse(poolUse, productUse)
 }
 
-// newUsage returns a new row for this hour, starting with the given number of seats in use. The
-// caller stores it in UsageTable. newUsage evicts old rows to make room, and adds the new row to the indexes.
+// newUsage makes room for this hour's row, and indexes it. The caller stores it in UsageTable.
 func (s *State) newUsage(p *Pool, product string, used uint64) *Usage {
 	if customer := s.contracts().QuotaCustomer(p.Contract); customer != "" {
 		s.evictCustomerUsage(customer)
@@ -163,8 +153,7 @@ func (s *State) countDenial(p *Pool, product string, code string) {
 	s.UsageTable.Set(&s.Checksum, key, row)
 }
 
-// Usage returns up to limit rows of a pool's product for the hours in [from, to). An empty product
-// selects the whole pool.
+// Usage returns up to limit rows of a pool's product, or of the whole pool for "", for the hours in [from, to).
 func (t *Tables) Usage(pool, product string, from, to int64, limit int) []*Usage {
 	if from < 0 {
 		return nil
@@ -173,8 +162,7 @@ func (t *Tables) Usage(pool, product string, from, to int64, limit int) []*Usage
 	return lists.UpTo(limit, store.RowsWhile(t.UsageTable, UsageKey(pool, product, from), inRange))
 }
 
-// ProductsWithUsage returns the products that have usage rows in a pool. The empty name stands for
-// the whole pool.
+// ProductsWithUsage returns the products that have usage rows in a pool, with "" for the whole pool.
 func (t *Tables) ProductsWithUsage(pool string) []string {
 	return lists.Map(t.oldestUsagePerProduct(pool), func(row *Usage) string { return row.Product })
 }
@@ -191,22 +179,12 @@ func (t *Tables) oldestUsagePerProduct(pool string) (rows []*Usage) {
 	}
 }
 
-// UsageTable has a row for each hour in which the use of a pool's product changed. The table's size is limited, so each
-// new row first evicts old ones: those of a customer who has reached their quota, and then the oldest of the cluster.
-//
-// A missing row normally means that nothing changed in that hour. So evictions record how far they have got, and
-// UsageFrom tells readers where the complete statistics begin.
-
-// evictOldestUsage evicts the oldest usage rows while they exceed the age or count limit, and leaves room
-// for one more.
+// evictOldestUsage evicts the oldest rows while they exceed the age or count limit, and leaves room for one more.
 func (s *State) evictOldestUsage() {
-	limits := s.Meta.Settings
-	lastExpired := s.CurrentHour() - int64(limits.UsageHours) //nolint:gosec // G115: the setting is bounded
-	// ForgetAtOnce limits the work of one command.
+	lastExpired := s.CurrentHour() - int64(s.Meta.Settings.UsageHours) //nolint:gosec // G115: the setting is bounded
 	for range base.ForgetAtOnce {
 		oldest, ok := s.usageAge.Keys.Min()
-		mayStay := oldest.hour > lastExpired && !s.usageIsFull()
-		if !ok || mayStay {
+		if !ok || oldest.hour > lastExpired && !s.usageIsFull() {
 			return
 		}
 		row, _ := s.UsageTable.Get(oldest.key)
@@ -217,12 +195,10 @@ func (s *State) evictOldestUsage() {
 	}
 }
 
-// usageIsFull reports whether the usage table has as many rows as the settings allow.
 func (t *Tables) usageIsFull() bool {
 	return uint64(t.UsageTable.Len()) >= t.Meta.Settings.UsageLimit //nolint:gosec // G115: a length is not negative
 }
 
-// evictUsageRow deletes a row, and any cached copy of its high-water mark.
 func (s *State) evictUsageRow(row *Usage) {
 	s.DeleteUsage(row)
 	if p, ok := s.PoolTable.Get(row.Pool); ok && row.Hour == s.CurrentHour() {
@@ -230,8 +206,7 @@ func (s *State) evictUsageRow(row *Usage) {
 	}
 }
 
-// evictCustomerUsage evicts the oldest row of the customer's pool with the most rows, if the customer has used up
-// their quota of rows (rule M6).
+// evictCustomerUsage evicts the oldest row of a customer's largest pool, if they have used up their quota (rule M6).
 func (s *State) evictCustomerUsage(customer string) {
 	names := store.NamesOwnedBy(s.formerPoolsOf, customer) // deleted pools may still have rows
 	for _, p := range s.CustomerPools(customer) {
@@ -247,33 +222,21 @@ func (s *State) evictCustomerUsage(customer string) {
 			largestPool = name
 		}
 	}
-	quota := s.Meta.Settings.UsageLimit / contracts.CustomerUsageDivisor
-	if totalRows < quota {
+	if totalRows < s.Meta.Settings.UsageLimit/contracts.CustomerUsageDivisor {
 		return
 	}
 	byHour := func(a, b *Usage) int { return cmp.Compare(a.Hour, b.Hour) }
 	oldest := slices.MinFunc(s.oldestUsagePerProduct(largestPool), byHour)
 	s.evictUsageRow(oldest)
-	s.setEvictionMarker(largestPool, oldest.Hour)
-}
-
-// evictionMarkersPool is the pseudo-pool under which UsageTable stores eviction markers. A marker is a row that counts
-// no seats. Its Product names a real pool, and its Hour is the last one that evictCustomerUsage has evicted from that
-// pool. UsageFrom needs this hour to tell a missing row from an hour without changes. Markers expire like other rows.
-const evictionMarkersPool = ""
-
-func (s *State) setEvictionMarker(pool string, hour int64) {
-	s.DeleteUsage(s.evictionMarker(pool)...)
-	marker := &Usage{Pool: evictionMarkersPool, Product: pool, Hour: hour}
+	s.DeleteUsage(s.evictionMarker(largestPool)...)
+	marker := &Usage{Product: largestPool, Hour: oldest.Hour}
 	s.UsageTable.Set(&s.Checksum, marker.Key(), marker)
 	s.IndexUsage(store.Add, marker)
 }
 
-// evictionMarker returns a list with the row that setEvictionMarker has stored for a pool, or an empty list.
-func (t *Tables) evictionMarker(pool string) []*Usage {
-	const firstHour, endHour, maxRows = 0, math.MaxInt64, 1
-	return t.Usage(evictionMarkersPool, pool, firstHour, endHour, maxRows)
-}
+// evictionMarker returns a list with a pool's marker, if it has one. A marker is a row without a Pool, which expires
+// like other rows. Its Product names the pool, and its Hour is the last one that evictCustomerUsage has evicted there.
+func (t *Tables) evictionMarker(pool string) []*Usage { return t.Usage("", pool, 0, math.MaxInt64, 1) }
 
 // deletePoolUsage deletes all rows of a deleted pool, once its name is free again. Otherwise a customer
 // could fill the table, and evict everybody else's rows, by creating and deleting pools (rule M6).
@@ -284,14 +247,9 @@ func (s *State) deletePoolUsage(pool string) {
 	}
 }
 
-// UsageFrom returns the first hour from which a pool's usage rows are complete. Before it, a missing row
-// may have been evicted.
+// UsageFrom returns the first hour from which a pool's usage rows are complete, because none has been evicted.
 func (t *Tables) UsageFrom(pool string) int64 {
-	from := t.Counters.UsageFromHour
-	// Before rules.Revision3, evictions didn't set the counter. If the table is full, assume that there were some.
-	if oldest, ok := t.usageAge.Keys.Min(); ok && from == 0 && t.usageIsFull() {
-		from = oldest.hour + 1
-	}
+	from := cmp.Or(t.Counters.UsageFromHour, t.uncountedEvictionsEnd())
 	for _, marker := range t.evictionMarker(pool) {
 		from = max(from, marker.Hour+1)
 	}

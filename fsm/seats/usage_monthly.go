@@ -16,15 +16,18 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This part defines the monthly usage statistics of contracts. They count the seats of each product, and the named
-// users (accounts) in each area of an application.
+// The monthly usage statistics, for billing, count each line of a contract: a product's seats, the units that those
+// seats cost, or the named users of an area. A Meter called row has one line's statistics for one month, whereas one
+// called line only identifies the line.
+//
+// Say that a contract grants 10 seats. March begins with 8 in use, the use rises to 12 after an hour, and falls to 9
+// two hours later. March's row then has Open 8, Peak 12, Overdraft 2, and 8*1 + 12*2 = 32 seat hours so far.
 
 // afterAllMonths comes after the month of every row.
 const afterAllMonths = 1 << 40
 
-// Meter is the use of a product over all pools of a contract during one month, or that of an area
-// over all instances. Months without a change have no row; their use equals Open in the next row.
-// It is immutable.
+// Meter is the use of one line over all pools or instances of a contract during one month. It is immutable. Months
+// without a change have no row; their use equals Open in the next row.
 type Meter struct {
 	Contract, Product string
 	// Area is true if the row counts active accounts. Product then names their area.
@@ -64,11 +67,10 @@ func MeterFromProto(r *fsmpb.MeterRecord) *Meter {
 	}
 }
 
-// Key returns the row's key in MeterTable. The rows of one product or area sort by month.
+// Key returns the row's key in MeterTable. The rows of one line sort by month.
 func (m *Meter) Key() string { return m.keyOf(m.Month) }
 
-// keyOf returns the key of the same product's or area's row for a month. A zero byte ends each name, and
-// another one before an area's name keeps it apart from a product of the same name.
+// keyOf returns the key of the line's row for a month. An extra zero byte keeps an area apart from a product.
 func (m *Meter) keyOf(month int64) string {
 	b := make([]byte, 0, keyCapacity)
 	b = append(append(b, m.Contract...), 0)
@@ -84,45 +86,19 @@ func MonthBegins(month int64) time.Time {
 	return time.Date(int(month/12), time.Month(month%12+1), 1, 0, 0, 0, 0, time.UTC)
 }
 
-// metersBefore returns the rows of a product or area before a month, oldest first.
-func (t *Tables) metersBefore(meter *Meter, month int64) []*Meter {
-	end := meter.keyOf(month)
+// metersBefore returns a line's rows before a month, oldest first.
+func (t *Tables) metersBefore(line *Meter, month int64) []*Meter {
+	end := line.keyOf(month)
 	isEarlier := func(row *Meter) bool { return row.Key() < end }
-	return slices.Collect(store.RowsWhile(t.MeterTable, meter.keyOf(0), isEarlier))
+	return slices.Collect(store.RowsWhile(t.MeterTable, line.keyOf(0), isEarlier))
 }
 
-// meterPeakOnly updates a product's monthly statistics under the rules before rules.MetersHaveDetails. before is the
-// number of seats that were in use before the change.
-//
-// These rules record no seat hours, so only a new month or a new peak changes the month's row. To save looking up the
-// row, the month's end and peak are cached beside the product's counts of seats.
-func (s *State) meterPeakOnly(contract, product string, before uint64) {
-	counts := s.UseOfLine(contract, product)
-	if s.Now.WallMs < counts.CachedMonthEndMs && counts.inUse() <= counts.CachedPeak {
-		return
-	}
-	row := s.updateMeter(&Meter{Contract: contract, Product: product}, before, counts.inUse())
-	if counts.isZero() {
-		return // an unused product has no stored counts to hold the cache
-	}
-	counts = store.Edit(counts)
-	counts.CachedMonthEndMs = MonthBegins(row.Month + 1).UnixMilli()
-	counts.CachedPeak = row.Peak
-	s.setLineUse(contract, product, counts)
-}
-
-// This part reads the monthly usage statistics of contracts, for billing.
-//
-// A line of a contract is a product, whose seats are counted, or an area, whose named users (accounts) are counted. A
-// Meter called row holds one line's statistics for one month, whereas a Meter called meter only identifies the line.
-
-// Metered returns the use of each product and area of a contract in a month, even if that month has
-// no rows. Those that a revision has dropped come last, if they were used in that month. Seat hours
-// are counted up to the month's end, or up to until if that is earlier.
+// Metered returns the use of each line of a contract in a month. Lines that a revision has dropped come last, if they
+// were used in that month. Seat hours are counted up to the month's end, or up to until if that is earlier.
 func (t *Tables) Metered(c *contracts.Contract, month int64, until time.Time) (rows []*Meter) {
-	for _, meter := range t.meteredLines(c) {
-		row, closingUse := t.meterOfMonth(c, meter, month)
-		if row.Peak > 0 || meter.grantedBy(c) {
+	for _, line := range t.meteredLines(c) {
+		row, closingUse := t.meterOfMonth(c, line, month)
+		if row.Peak > 0 || line.grantedBy(c) {
 			t.CountSeatTime(row, closingUse, min(until.UnixMilli(), MonthBegins(month+1).UnixMilli()))
 			rows = append(rows, row)
 		}
@@ -130,24 +106,26 @@ func (t *Tables) Metered(c *contracts.Contract, month int64, until time.Time) (r
 	return rows
 }
 
-// meterOfMonth returns a copy of a month's row, or makes one up if the use did not change in that month.
-// closingUse is the use after the month's last change.
-func (t *Tables) meterOfMonth(c *contracts.Contract, meter *Meter, month int64) (row *Meter, closingUse uint64) {
+// meterOfMonth returns a copy of a month's row, or computes one if the use did not change in that month.
+func (t *Tables) meterOfMonth(c *contracts.Contract, line *Meter, month int64) (row *Meter, closingUse uint64) {
 	// A month closes with the use with which the next row opens. Without a later row, the use hasn't changed since.
-	closingUse = t.meteredUse(meter)
-	end := meter.keyOf(afterAllMonths)
-	later := store.RowsWhile(t.MeterTable, meter.keyOf(month+1), func(row *Meter) bool { return row.Key() < end })
+	closingUse = t.meteredUse(line)
+	end := line.keyOf(afterAllMonths)
+	later := store.RowsWhile(t.MeterTable, line.keyOf(month+1), func(row *Meter) bool { return row.Key() < end })
 	if next := lists.First(later); next != nil {
 		closingUse = next.Open
 	}
-	if stored, ok := t.MeterTable.Get(meter.keyOf(month)); ok {
+	if stored, ok := t.MeterTable.Get(line.keyOf(month)); ok {
 		return store.Edit(stored), closingUse
 	}
-	row = &Meter{Contract: meter.Contract, Product: meter.Product, Area: meter.Area, Month: month}
-	row.Peak = closingUse
-	row.Open = closingUse
-	row.Overdraft = t.openingOverdraft(c, meter, month, closingUse)
+	row = line.newRow(month, closingUse)
+	row.Overdraft = t.openingOverdraft(c, line, month, closingUse)
 	return row, closingUse
+}
+
+// newRow returns the line's row for a month that opens with the given use.
+func (m *Meter) newRow(month int64, used uint64) *Meter {
+	return &Meter{Contract: m.Contract, Product: m.Product, Area: m.Area, Month: month, Peak: used, Open: used}
 }
 
 // MeteredSince returns when the cluster began to record peaks, or false if it has not begun.
@@ -155,14 +133,11 @@ func (t *Tables) MeteredSince() (time.Time, bool) {
 	return time.UnixMilli(t.Meta.PeaksRecordedSinceMs).UTC(), t.Meta.PeaksRecordedSinceMs != 0
 }
 
-// DetailedSince returns when the cluster began to record seat hours and the peaks of accounts, or
-// false if it has not begun.
+// DetailedSince is like MeteredSince, for seat hours and the peaks of accounts.
 func (t *Tables) DetailedSince() (time.Time, bool) {
 	return time.UnixMilli(t.Meta.SeatHoursRecordedSinceMs).UTC(), t.HasRule(rules.MetersHaveDetails)
 }
 
-// grantedLines returns a meter for each product and area of a contract. If a product's seats cost units of another
-// product, a second meter counts the units that those seats take.
 func grantedLines(c *contracts.Contract) (lines []*Meter) {
 	for _, product := range slices.Sorted(maps.Keys(c.Doc.Products)) {
 		lines = append(lines, &Meter{Contract: c.Key(), Product: product})
@@ -176,27 +151,19 @@ func grantedLines(c *contracts.Contract) (lines []*Meter) {
 	return lines
 }
 
-// meteredUse returns the present use of a product or area.
-func (t *Tables) meteredUse(meter *Meter) uint64 {
-	if meter.Area {
-		return t.ActiveAccounts(meter.Contract).Get(meter.Product)
+// meteredUse returns a line's present use.
+func (t *Tables) meteredUse(line *Meter) uint64 {
+	if line.Area {
+		return t.ActiveAccounts(line.Contract).Get(line.Product)
 	}
-	if product, ok := meter.UnitsOf(); ok {
-		return t.UseOfLine(meter.Contract, product).unitsInUse
+	if product, ok := line.UnitsOf(); ok {
+		return t.UseOfLine(line.Contract, product).unitsInUse
 	}
-	return t.UseOfLine(meter.Contract, meter.Product).inUse()
+	return t.UseOfLine(line.Contract, line.Product).inUse()
 }
 
-// This part corrects the monthly usage statistics of contracts after a backup is restored, or the clock is set back.
-//
-// A line of a contract is a product, whose seats are counted, or an area, whose named users are counted. MeterTable has
-// a row (a Meter) for each line and month. An overdraft is use beyond what the contract grants.
-
-// MergeMeters keeps the use since a backup, which must still be billed. Suppose that a backup from 10 March (backupMs)
-// is restored in May. s is the backup, and replaced is May's state. April and May are copied from replaced, and the two
-// rows for March are merged.
-//
-// Each s.HasRule in this file is true today, and false only for log entries from older versions.
+// MergeMeters keeps the use since a backup, which must still be billed. If s is a backup from 10 March (backupMs) that
+// replaces May's state, April and May are copied from replaced, and the two rows for March are merged.
 func (s *State) MergeMeters(replaced *Tables, backupMs int64) {
 	if s.HasRule(rules.MetersFollowContracts) {
 		// An earlier step of the restore has applied May's contract revisions to s, which may have added rows for April
@@ -207,8 +174,7 @@ func (s *State) MergeMeters(replaced *Tables, backupMs int64) {
 	for _, replacedRow := range replaced.MeterTable.Rows.Values() {
 		next := store.Edit(replacedRow)
 		if backupRow, ok := s.MeterTable.Get(next.Key()); ok {
-			// Both rows include 1 to 10 March, so a sum would count those days twice. Take the higher of each
-			// statistic.
+			// Both rows include 1 to 10 March, so a sum would count those days twice.
 			next.Peak = max(next.Peak, backupRow.Peak)
 			next.Overdraft = max(next.Overdraft, backupRow.Overdraft)
 			next.SeatMs = max(next.SeatMs, backupRow.SeatMs)
@@ -224,23 +190,17 @@ func (s *State) MergeMeters(replaced *Tables, backupMs int64) {
 	}
 }
 
-// meterSwitchToBackup records the restore itself as a change of use: from 8 seats in May's state, say, to 5 in the
-// backup. A contract that both states have is visited twice. That is harmless, because updateMeter only raises peaks
-// and counts the time up to now.
+// meterSwitchToBackup records the restore itself as a change of use. Visiting a contract twice is harmless, because
+// updateMeter only raises peaks and counts the time up to now.
 func (s *State) meterSwitchToBackup(replaced *Tables) {
 	for _, c := range slices.Concat(replaced.ContractTable.Rows.Values(), s.ContractTable.Rows.Values()) {
-		lines := grantedLines(c)
-		if s.HasRule(rules.MetersFollowContracts) {
-			lines = s.meteredLines(c) // also the lines that a revision has dropped, but that still have rows
-		}
-		for _, line := range lines {
+		for _, line := range s.linesAtRestore(c) {
 			if oldUse, newUse := replaced.meteredUse(line), s.meteredUse(line); oldUse != newUse {
 				s.updateMeter(line, oldUse, newUse)
 			}
 		}
 	}
-	// May's revisions may grant less than the backup uses, so record any overdraft. nil adds no further contracts.
-	s.MeterRevised(nil)
+	s.MeterRevised(nil) // the present revisions may grant less than the backup uses
 }
 
 // RewindMeter returns a corrected copy of a row whose seat hours were counted beyond the present, by a clock that ran
@@ -254,7 +214,6 @@ func (s *State) RewindMeter(row *Meter) *Meter {
 	if from < s.Now.WallMs {
 		passedMs := uint64(s.Now.WallMs - from)   //nolint:gosec // G115: it is positive
 		countedMs := uint64(row.CountedMs - from) //nolint:gosec // G115: it is larger still
-		// Compute SeatMs * passedMs / countedMs. The multiplication needs 128 bits.
 		high, low := bits.Mul64(row.SeatMs, passedMs)
 		next.SeatMs, _ = bits.Div64(high, low, countedMs)
 	}
@@ -266,34 +225,13 @@ func (s *State) EarlierTime(a, b int64) int64 {
 	return min(cmp.Or(a, s.Now.WallMs), cmp.Or(b, s.Now.WallMs))
 }
 
-// This part keeps the monthly statistics of each line of a contract. A line is a product, whose seats are counted, or
-// an area, which is a category of named users (accounts).
-//
-// Say that a contract grants 10 seats. March begins with 8 in use, the use rises to 12 after an hour, and falls to 9
-// two hours later. March's row then has Open 8, Peak 12, Overdraft 2, and 8*1 + 12*2 = 32 seat hours so far.
-//
-// The type Meter has two roles:
-//
-//	row   one line's statistics for one month, created at the month's first change
-//	line  only identifies a line, by Contract and Product; if Area is true, Product is the area's name
-//
-// Today, every check of the rules (HasRule) in this file is true. The other branches replay old log entries, from
-// before seat hours (MetersHaveDetails), or before the statistics allowed for changed contracts
-// (MetersFollowContracts).
-
-// meterUse updates the month's row after a product's use has changed. before is the number of seats in
-// use before the change.
+// meterUse updates the month's row after a product's use has changed from before.
 func (s *State) meterUse(contract, product string, before uint64) {
-	meteringHasBegun := s.Meta.Rules != 0 // the oldest log entries are not metered
-	if !meteringHasBegun {
-		return
-	}
 	if !s.HasRule(rules.MetersHaveDetails) {
 		s.meterPeakOnly(contract, product, before)
 		return
 	}
-	after := s.UseOfLine(contract, product).inUse()
-	s.updateMeter(&Meter{Contract: contract, Product: product}, before, after)
+	s.updateMeter(&Meter{Contract: contract, Product: product}, before, s.UseOfLine(contract, product).inUse())
 }
 
 // updateMeter records in this month's row that a line's use has changed from before to after, and returns the row.
@@ -301,8 +239,7 @@ func (s *State) updateMeter(line *Meter, before, after uint64) *Meter {
 	month := base.MonthOf(s.Now.Wall())
 	key := line.keyOf(month)
 	row, hasRow := s.MeterTable.Get(key)
-	// The contract can be missing after a restore, if the backup doesn't have it. The new use then raises neither the
-	// peak nor the overdraft.
+	// After a restore, the contract can be missing. The new use then raises neither the peak nor the overdraft.
 	c, hasContract := s.ContractTable.Get(line.Contract)
 	var overdraft uint64
 	if hasContract {
@@ -310,13 +247,11 @@ func (s *State) updateMeter(line *Meter, before, after uint64) *Meter {
 	}
 	switch {
 	case !hasRow:
-		row = &Meter{
-			Contract: line.Contract, Product: line.Product, Area: line.Area, Month: month,
-			Peak: before, Open: before,
-		}
+		row = line.newRow(month, before)
 		s.pruneMeters(row)
-	case after <= row.Peak && overdraft <= row.Overdraft && !s.hasUncountedSeatTime(row):
-		return row // It is up to date.
+	case after <= row.Peak && overdraft <= row.Overdraft &&
+		(row.CountedMs == s.Now.WallMs || !s.HasRule(rules.MetersHaveDetails)):
+		return row
 	default:
 		row = store.Edit(row)
 	}
@@ -329,23 +264,13 @@ func (s *State) updateMeter(line *Meter, before, after uint64) *Meter {
 	return row
 }
 
-// overdraftAtChange returns the overdraft to record when a line's use changes, such as 2 for the rise from 8 to 12. row
-// is nil at the month's first change.
+// overdraftAtChange returns the overdraft to record when a line's use changes. row is nil at the month's first change.
 func (s *State) overdraftAtChange(c *contracts.Contract, line, row *Meter, month int64, before, after uint64) uint64 {
-	isFirstChange := row == nil
 	if !s.HasRule(rules.MetersFollowContracts) {
-		// The older rules measure the overdraft only at a new peak.
-		switch {
-		case isFirstChange:
-			return line.overdraftOf(c, max(before, after))
-		case after > row.Peak:
-			return line.overdraftOf(c, after)
-		}
-		return 0
+		return overdraftAtPeak(c, line, row, before, after)
 	}
 	var overdraft uint64
-	if isFirstChange {
-		// The month may have begun in overdraft, so compare its opening use with what the contract granted then.
+	if row == nil { // the month may have begun in overdraft
 		overdraft = s.openingOverdraft(c, line, month, before)
 	}
 	// A falling use causes no new overdraft. An unchanged use can, if the contract has just been reduced.
@@ -355,12 +280,7 @@ func (s *State) overdraftAtChange(c *contracts.Contract, line, row *Meter, month
 	return overdraft
 }
 
-// hasUncountedSeatTime reports whether a row's seat hours still have to be brought up to the present.
-func (s *State) hasUncountedSeatTime(row *Meter) bool {
-	return s.HasRule(rules.MetersHaveDetails) && row.CountedMs != s.Now.WallMs
-}
-
-// overdraftOf returns how far a use exceeds what the contract grants of m's product or area.
+// overdraftOf returns how far a use exceeds what the contract grants of the line.
 func (m *Meter) overdraftOf(c *contracts.Contract, used uint64) uint64 {
 	if m.Area {
 		return used - min(used, c.Users.Get(m.Product))
@@ -368,8 +288,7 @@ func (m *Meter) overdraftOf(c *contracts.Contract, used uint64) uint64 {
 	return c.Overdrawn(m.Product, used)
 }
 
-// CountSeatTime adds the time from a row's last change until ms to its seat hours. used is the number of seats
-// in use during that time. It changes the row, which must therefore be new or a copy.
+// CountSeatTime adds the use from a row's last change until ms to its seat hours. The row must be new, or a copy.
 func (t *Tables) CountSeatTime(row *Meter, used uint64, ms int64) {
 	if !t.HasRule(rules.MetersHaveDetails) {
 		return
@@ -388,7 +307,6 @@ func (t *Tables) seatTimeStartMs(month int64) int64 {
 // then removes another raises no peak. Only areas that the contract has or had get rows, because an application that
 // reports its own user counts can invent any number of others.
 func (s *State) MeterAccounts() {
-	// AccountCountsBefore has the earlier numbers of active accounts of each contract that the command has touched.
 	for _, before := range s.AccountCountsBefore {
 		c, _ := s.ContractTable.Get(before.Contract)
 		now := s.ActiveAccounts(before.Contract)
@@ -396,8 +314,7 @@ func (s *State) MeterAccounts() {
 		for _, areas := range [...]base.Quantities{before.Active, now} {
 			for _, area := range areas {
 				line := &Meter{Contract: before.Contract, Product: area.Name, Area: true}
-				oldUse := before.Active.Get(area.Name)
-				newUse := now.Get(area.Name)
+				oldUse, newUse := before.Active.Get(area.Name), now.Get(area.Name)
 				if oldUse != newUse && s.isMetered(c, line) {
 					s.updateMeter(line, oldUse, newUse)
 				}
@@ -408,10 +325,7 @@ func (s *State) MeterAccounts() {
 
 // isMetered reports whether an area gets rows: the contract grants it, or did so earlier and has left rows.
 func (t *Tables) isMetered(c *contracts.Contract, area *Meter) bool {
-	if area.grantedBy(c) {
-		return true
-	}
-	return t.HasRule(rules.MetersFollowContracts) && t.metersBefore(area, afterAllMonths) != nil
+	return area.grantedBy(c) || t.HasRule(rules.MetersFollowContracts) && t.metersBefore(area, afterAllMonths) != nil
 }
 
 // pruneMeters drops a product's rows that are at least MeteredMonths older than its new row.
@@ -421,22 +335,6 @@ func (s *State) pruneMeters(newest *Meter) {
 	}
 }
 
-// This part keeps the monthly usage report correct when a vendor revises a contract. Say a contract grants 10 seats of
-// cad, and 12 have been in use since January: an overdraft of 2. In April, a revision grants 15. February must still
-// show an overdraft of 2. But a month in which the use didn't change has no stored row, and is computed from the
-// current revision, which would give 0. So February's row is stored before the revision takes effect.
-//
-// A command that revises a contract therefore calls FreezePastOverdrafts before the change, to store such rows, and
-// MeterRevised afterwards, to record this month's overdraft under the new quantities.
-//
-// A line is something that a contract grants: a product's seats, the units that those seats cost, or the named users of
-// an area (a class of users). Variables of type Meter are named after their use:
-//
-//	line  says only what is counted: cad in this contract
-//	row   also has a month and its counts: cad in February, peak 12, overdraft 2
-//
-// HasRule(rules.MetersFollowContracts) is true today. It is false only for replaying old log entries.
-
 // grantedBy reports whether a contract has the line that m measures.
 func (m *Meter) grantedBy(c *contracts.Contract) bool {
 	if m.Area {
@@ -444,21 +342,14 @@ func (m *Meter) grantedBy(c *contracts.Contract) bool {
 	}
 	product, countsUnits := m.UnitsOf()
 	_, granted := c.Doc.Products[product]
-	if granted && countsUnits {
-		// m counts the units that the product's seats cost, so the contract must also price the product in units.
-		return c.Doc.Terms[product].Uses != ""
-	}
-	return granted
+	return granted && (!countsUnits || c.Doc.Terms[product].Uses != "")
 }
 
-// meteredLines returns the lines that a contract grants, followed by the lines that a revision has dropped but that
-// still have rows.
+// meteredLines returns the lines that a contract grants, and then the dropped lines that still have rows.
 func (t *Tables) meteredLines(c *contracts.Contract) []*Meter {
 	lines := grantedLines(c)
 	inContract := func(row *Meter) bool { return row.Contract == c.Key() }
-	// The rows are sorted by contract, line and month. Read only the first row of each line.
-	from := store.NameKey(c.Key(), "")
-	for {
+	for from := store.NameKey(c.Key(), ""); ; {
 		row := lists.First(store.RowsWhile(t.MeterTable, from, inContract))
 		if row == nil {
 			return lines
@@ -480,76 +371,52 @@ func (t *Tables) openingOverdraft(c *contracts.Contract, line *Meter, month int6
 	if used == 0 {
 		return 0
 	}
-	meteringBeganMs := t.Meta.PeaksRecordedSinceMs
-	startMs := max(MonthBegins(month).UnixMilli(), meteringBeganMs)
+	startMs := max(MonthBegins(month).UnixMilli(), t.Meta.PeaksRecordedSinceMs)
 	revision := c.RevisionAt(startMs)
 	if !line.grantedBy(revision) {
-		// There is no quantity to compare with. If April's revision dropped cad, February's 12 seats were not all
-		// overdraft. Carry January's recorded 2 forward, but never report more overdraft than use.
-		return min(used, t.lastOverdraftBefore(line, month))
+		// There is no quantity to compare with, and past use was not all overdraft. Carry the last record forward.
+		if rows := t.metersBefore(line, month); len(rows) > 0 {
+			return min(used, rows[len(rows)-1].Overdraft)
+		}
+		return 0
 	}
 	// If the contract had ended by then, count the extra seats of its last moment. Otherwise, extra seats that ended
 	// together with the contract would turn into overdraft.
-	lastValidMs := revision.Doc.Ends().UnixMilli() - 1
-	withExtras := store.Edit(revision) // a copy
-	withExtras.ApplyExtraSeats(min(startMs, lastValidMs))
+	withExtras := store.Edit(revision)
+	withExtras.ApplyExtraSeats(min(startMs, revision.Doc.Ends().UnixMilli()-1))
 	return line.overdraftOf(withExtras, used)
-}
-
-// lastOverdraftBefore returns the overdraft in a line's last row before a month, or 0 if there is no such row.
-func (t *Tables) lastOverdraftBefore(line *Meter, month int64) uint64 {
-	rows := t.metersBefore(line, month)
-	if len(rows) == 0 {
-		return 0
-	}
-	return rows[len(rows)-1].Overdraft
 }
 
 // FreezePastOverdrafts keeps a new revision of a contract from changing past overdrafts, and notes the contract for
 // MeterRevised. It must be called before incoming replaces outgoing.
+//
+// Say that 12 of 10 seats have been in use since January, and April's revision grants 15. February has no stored row,
+// and computing one from the new revision would lose its overdraft of 2. So the row is stored first.
 func (s *State) FreezePastOverdrafts(outgoing, incoming *contracts.Contract) {
 	if !s.HasRule(rules.MetersFollowContracts) {
 		return
 	}
 	s.RevisedContracts = append(s.RevisedContracts, incoming.Key())
 	thisMonth := base.MonthOf(s.Now.Wall())
-	s.storeAffectedMonths(outgoing, incoming, thisMonth)
-	s.startMeteringNewAreas(outgoing, incoming, thisMonth)
-}
-
-// storeAffectedMonths stores a row, as computed from the outgoing revision, for each month that the incoming one would
-// report differently.
-func (s *State) storeAffectedMonths(outgoing, incoming *contracts.Contract, thisMonth int64) {
-	oldestKeptMonth := thisMonth - base.MeteredMonths + 1
-	firstMeteredMonth := base.MonthOf(time.UnixMilli(s.Meta.PeaksRecordedSinceMs))
+	firstMonth := max(thisMonth-base.MeteredMonths+1, base.MonthOf(time.UnixMilli(s.Meta.PeaksRecordedSinceMs)))
 	for _, line := range s.meteredLines(outgoing) {
-		for month := max(oldestKeptMonth, firstMeteredMonth); month <= thisMonth; month++ {
-			// meterOfMonth returns the stored row, or else computes one. February gets overdraft 2 from outgoing, and 0
-			// from incoming.
+		for month := firstMonth; month <= thisMonth; month++ {
 			row, _ := s.meterOfMonth(outgoing, line, month)
-			// A dropped line stays in the usage report only if it has a row. It has none yet if its use hasn't changed
-			// since metering began.
-			droppedInUse := month == thisMonth && row.Peak > 0 && !line.grantedBy(incoming)
 			revised, _ := s.meterOfMonth(incoming, line, month)
+			// A dropped line stays in the usage report only if it has a row.
+			droppedInUse := month == thisMonth && row.Peak > 0 && !line.grantedBy(incoming)
 			if droppedInUse || revised.Overdraft != row.Overdraft {
-				s.pruneMeters(row) // drops the line's rows that are too old to keep
+				s.pruneMeters(row)
 				s.MeterTable.Set(&s.Checksum, row.Key(), row)
 			}
 		}
 	}
-}
-
-// startMeteringNewAreas stores a first row for each area that incoming adds, if the customer's applications have
-// already reported users in it. A month without a row takes its use from the next row's opening use (Open), or else
-// from today's use. The new row opens with 0, so the users don't count in earlier months.
-func (s *State) startMeteringNewAreas(outgoing, incoming *contracts.Contract, thisMonth int64) {
+	// Applications may already have reported users in a new area. A first row that opens with 0 keeps them from
+	// counting in earlier months.
 	for _, area := range incoming.Users {
 		row := &Meter{Contract: incoming.Key(), Product: area.Name, Area: true, Month: thisMonth}
 		row.Peak = s.meteredUse(row)
-		if row.Peak == 0 || row.grantedBy(outgoing) {
-			continue
-		}
-		if hasRows := s.metersBefore(row, afterAllMonths) != nil; !hasRows {
+		if row.Peak > 0 && !row.grantedBy(outgoing) && s.metersBefore(row, afterAllMonths) == nil {
 			s.MeterTable.Set(&s.Checksum, row.Key(), row)
 		}
 	}

@@ -15,10 +15,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A pool's access rules (restrictions, reservations and limits) each apply to certain users or hosts.
+// A pool's access rules (restrictions, reservations and limits) each apply to certain users or hosts. A user's name is
+// either a login (ann) or an e-mail address (ann@example.org). A client can claim any group, so the receiving node adds
+// the request's origin: the address that it saw (Ip), and the groups of the caller's token or login (VouchedGroups).
 
-// Who says whom a restriction, reservation, limit or group is about (rule W1). A request matches if
-// any entry does. All lists are sorted.
+// Who says whom a restriction, reservation, limit or group is about (rule W1). All lists are sorted.
 type Who struct{ Users, domains, Groups, Machines, networks []string }
 
 // WhoLists is a protobuf message with the five lists of a Who.
@@ -40,8 +41,7 @@ func (w Who) Len() int {
 	return len(w.Users) + len(w.domains) + len(w.Groups) + len(w.Machines) + len(w.networks)
 }
 
-// normalised returns a copy whose lists are sorted and normalised, and an error for the first invalid entry.
-// The names of the lists in an error begin with prefix.
+// normalised returns a normalised copy, and an error for the first invalid entry, whose field begins with prefix.
 func (w Who) normalised(prefix string) (Who, error) {
 	next := Who{
 		Users:    NormaliseList(w.Users),
@@ -64,8 +64,7 @@ func CheckMachine(field, name string) error {
 	if !isDomain {
 		rest = strings.TrimSuffix(name, "*")
 	}
-	badPattern := rest == "" || strings.ContainsAny(rest, "*?")
-	if name != "" && badPattern { // CheckLine reports an empty name
+	if name != "" && (rest == "" || strings.ContainsAny(rest, "*?")) { // CheckLine reports an empty name
 		return fmt.Errorf("%s: %.80q is not a machine (ws-17, lab-* or *.lab.example)", field, name)
 	}
 	return plain.CheckLine(field, name)
@@ -100,45 +99,26 @@ func normalNetworks(list []string) []string {
 	}))
 }
 
-// This part completes a checkout request (ask) before it is decided, and saves the parts that are needed afterwards.
-//
-// The main addition is the request's origin. A pool may admit only the network 10.1.0.0/16 or the group cad, and a
-// client can claim anything in ask.Groups. So the receiving node supplies the address that it saw (Ip), and the groups
-// of the caller's token or login (VouchedGroups).
-//
-//	AddObservedOrigin  adds the origin, and the other fields that the state machine sets
-//	recordOrigin       saves the origin in the command's outcome, for reports
-//	leaseDetailsOf     saves the origin, the host and the program's requirements in the lease, for later checks
-//
-// HasRule(rules.X) is true today. It is false only for log entries from before change X, which must replay as they ran.
-
 // MaxVouchedGroups bounds the groups that a node vouches for in one command.
 const MaxVouchedGroups = plain.MaxEntries
 
-// AddObservedOrigin fills in the fields of a normalised request that a command's body can't set: two compatibility
-// flags, the sign-in, the demand for a proof, and the origin (rule W1). The node puts the origin outside the body, so
-// that a retry from another address still counts as the same request (rule E1).
+// AddObservedOrigin fills in the fields of a normalised request that a command's body can't set (rule W1). The node
+// puts them outside the body, so that a retry from another address still counts as the same request (rule E1).
 func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 	if !s.HasRule(rules.PoolsKnowWhoAsks) {
 		return
 	}
-	// A queued request (a ticket) is stored with these two flags, so a ticket from before an upgrade lacks them and
-	// keeps its old behaviour. Logins lets the login ann match ann@example.org in access rules.
+	// Logins lets the login ann match ann@example.org. Apart keeps a ticket from waiting behind one that needs another
+	// contract (rule Q1). Both are stored with a ticket, so that an upgrade doesn't change how it is treated.
 	ask.Logins = true
-	// Apart is set today for every request that may queue. If Ann's ticket needs contract A and Bob's needs B, it keeps
-	// Bob from waiting behind Ann (rule Q1). QueuesAreServedLast only identifies the revision that added this.
-	ask.Apart = s.HasRule(rules.QueuesAreServedLast) && ask.Queue
-
+	ask.Apart = ask.Queue && s.HasRule(rules.QueuesAreServedLast)
 	ask.SignIn = s.signInBeside(ask.User)
-
 	c := s.Command
 	if s.HasRule(rules.ProofsGetBoundSeats) {
-		// A proof is a signed response which shows that a seat comes from the program's vendor. A caller asks for one
-		// explicitly, or by naming the vendor keys that they trust, and then gets only seats that have one (rule C6).
+		// A caller who asks for a proof, or names the vendor keys that they trust, gets only seats with one (rule C6).
 		ask.TrustedKeys = s.knownVendorKeys(slices.Concat(ask.Choice.GetVendorKeys(), c.GetTrustedKeys()))
 		ask.Proof = c.GetProof() || len(ask.TrustedKeys) > 0
 	}
-
 	const longestIP = len("ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff")
 	if len(c.GetIp()) <= longestIP {
 		ask.Ip = c.GetIp()
@@ -154,26 +134,21 @@ func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 	}
 }
 
-// prepareExplain prepares s, a temporary copy of the state, to explain whether a checkout would succeed at nowMs. cmd
-// is the checkout as it was received, and ask is its normalised form, which gets the origin from cmd.
+// prepareExplain prepares s, a copy of the state, to explain the checkout cmd at nowMs. ask is its normalised form.
 func (s *State) prepareExplain(ask, cmd *fsmpb.Checkout, nowMs int64) {
 	s.Now = s.Now.Tick(nowMs, 0)
-	// AddObservedOrigin reads the current command. An explanation has none, so make one up.
 	s.Command = &fsmpb.Command{Ip: cmd.Ip, Groups: cmd.VouchedGroups, TrustedKeys: cmd.TrustedKeys}
 	s.AddObservedOrigin(ask)
 }
 
-// recordOrigin adds to the outcome the address and the groups by which a pool judged a request, so that a
-// report can replay it. It records nothing for a pool whose rules use neither.
+// recordOrigin adds to the outcome the address and groups by which a pool judged a request, for reports to replay.
 func (s *State) recordOrigin(p *Pool, ask *fsmpb.Checkout) {
-	outcome := s.Recorder.Outcome // nil if the details of this command are not recorded
-	if p == nil || !p.lookup.needsOrigin || outcome == nil {
+	if p == nil || !p.lookup.needsOrigin || s.Recorder.Outcome == nil {
 		return
 	}
 	requester := s.RequesterOf(p, ask)
 	recorded := PublicAsk(ask) // a copy without secrets and without the fields that AddObservedOrigin sets
 	recorded.Ip = ask.Ip
-	// Of the groups that the pool's access rules mention, record those that the requester is in.
 	for _, name := range p.lookup.groups {
 		if requester.InGroup(name) && len(recorded.VouchedGroups) < MaxVouchedGroups {
 			recorded.VouchedGroups = append(recorded.VouchedGroups, name)
@@ -181,7 +156,7 @@ func (s *State) recordOrigin(p *Pool, ask *fsmpb.Checkout) {
 	}
 	// Without an address or groups, the command's body already says everything.
 	if recorded.Ip != "" || len(recorded.VouchedGroups) > 0 {
-		outcome.Ask = recorded
+		s.Recorder.Outcome.Ask = recorded
 	}
 }
 
@@ -222,8 +197,7 @@ func RestrictionsOf(p *fsmpb.Pool) []*fsmpb.Restriction {
 	return list
 }
 
-// WhosOf returns everybody whom a pool's restrictions, reservations and limits name. A restriction's separate lists of
-// e-mail addresses are not part of a Who, and are left out.
+// WhosOf returns everybody whom a pool's access rules name, apart from a restriction's lists of e-mail addresses.
 func WhosOf(p *fsmpb.Pool) []Who {
 	list := slices.Concat(lists.Map(RestrictionsOf(p), Included), lists.Map(RestrictionsOf(p), excluded))
 	for _, x := range p.Products {
@@ -241,8 +215,7 @@ func WhosOf(p *fsmpb.Pool) []Who {
 type poolLookup struct {
 	// groups is sorted.
 	groups []string
-	// needsOrigin is true if the IP address of a request can matter: the pool names a network, or a group, which
-	// may contain networks.
+	// needsOrigin is true if the pool names a network, or a group, which may contain networks.
 	needsOrigin bool
 	// resources finds a resource pool's seats by their names, and outOfService lists those that can't be used.
 	resources    map[string]*fsmpb.OwnSeat
@@ -259,16 +232,14 @@ func newPoolLookup(p *fsmpb.Pool) (lookup poolLookup) {
 	return lookup
 }
 
-// hasRevision4AccessRules reports whether a pool has access rules that need rules.Revision4.
+// hasRevision4AccessRules reports whether a pool has access rules that need rules.Revision4: any but restrictions by
+// domain or e-mail address, and reservations for users, domains or groups.
 func hasRevision4AccessRules(p *fsmpb.Pool) bool {
 	if p == nil {
 		return false
 	}
-	// Earlier rules restrict only by domain and e-mail address, and don't reserve for hosts or networks.
 	isNewerRestriction := func(r *fsmpb.Restriction) bool {
-		allEntries := Included(r).Len() + excluded(r).Len() // e-mail addresses are not counted
-		domainEntries := len(r.GetIncludeDomains()) + len(r.GetExcludeDomains())
-		return allEntries > domainEntries
+		return Included(r).Len()+excluded(r).Len() > len(r.GetIncludeDomains())+len(r.GetExcludeDomains())
 	}
 	isNewerReservation := func(r *fsmpb.Reservation) bool { return len(r.GetMachines())+len(r.GetNetworks()) > 0 }
 	hasNewerRules := func(product *fsmpb.PoolProduct) bool {
@@ -278,10 +249,6 @@ func hasRevision4AccessRules(p *fsmpb.Pool) bool {
 	return p.TrustCallerGroups != nil || p.LoginDomain != "" || len(p.Limits) > 0 ||
 		isNewerRestriction(p.Restriction) || slices.ContainsFunc(p.Products, hasNewerRules)
 }
-
-// This part decides whether a pool's access rules apply to a caller. Each rule has a Who, which is a set of sorted
-// lists of users, e-mail domains, groups, hosts and networks. A user's name is either a login (ann) or an e-mail
-// address (ann@example.org).
 
 // Requester describes a user who requests or holds seats, as a pool's access rules see them.
 type Requester struct {
@@ -293,8 +260,7 @@ type Requester struct {
 	// ip and vouchedGroups were observed or verified by the receiving node. ip is empty if the address is unknown.
 	ip            string
 	vouchedGroups []string
-	// LoginsMatchEmails is true if a login (ann) can match an e-mail address (ann@example.org). It is false before
-	// rules.Revision4.
+	// LoginsMatchEmails is true if a login can match an e-mail address.
 	LoginsMatchEmails bool
 }
 
@@ -309,10 +275,7 @@ func (t *Tables) RequesterOf(p *Pool, ask *fsmpb.Checkout) *Requester {
 // HolderOf returns who holds a lease, as far as the lease has recorded it.
 func (t *Tables) HolderOf(p *Pool, l *Lease) *Requester {
 	requester := &Requester{
-		Tables:            t,
-		Pool:              p,
-		User:              l.User,
-		machine:           plain.Lower(l.Client),
+		Tables: t, Pool: p, User: l.User, machine: plain.Lower(l.Client),
 		LoginsMatchEmails: t.HasRule(rules.PoolsKnowWhoAsks),
 	}
 	if details := l.Details; details != nil {
@@ -333,8 +296,7 @@ func (r *Requester) Matches(w Who) bool {
 		r.onMachine(w.Machines) || r.inNetwork(w.networks)
 }
 
-// emailAddress returns the user's e-mail address. If the pool's login domain is example.org, ann becomes
-// ann@example.org. Without a login domain, a login stays as it is.
+// emailAddress returns the user's name, with the pool's login domain added to a login.
 func (r *Requester) emailAddress() string {
 	if r.Pool.LoginDomain == "" || strings.Contains(r.User, "@") {
 		return r.User
@@ -342,8 +304,7 @@ func (r *Requester) emailAddress() string {
 	return r.User + "@" + r.Pool.LoginDomain
 }
 
-// personIn returns the name by which a pool identifies a user (rule W1). If the pool's login domain is example.org,
-// both ann and ann@example.org become ann.
+// personIn returns the name by which a pool identifies a user: without the pool's login domain (rule W1).
 func (t *Tables) personIn(p *Pool, user string) string {
 	login, domain, _ := strings.Cut(user, "@")
 	if login != "" && domain == p.LoginDomain && domain != "" && t.HasRule(rules.LoginIsThePerson) {
@@ -375,18 +336,14 @@ func (r *Requester) IsOneOf(users []string) bool {
 	}
 	loginDomain := r.Pool.LoginDomain
 	if at := strings.LastIndexByte(r.User, '@'); at >= 0 {
-		// The user is an address, so look for its login.
-		domainFits := loginDomain == "" || loginDomain == domainOf(r.User)
-		return domainFits && sortedContains(users, r.User[:at])
+		return (loginDomain == "" || loginDomain == domainOf(r.User)) && sortedContains(users, r.User[:at])
 	}
-	// The user is a login, so look for its address.
 	if loginDomain != "" {
 		return sortedContains(users, r.emailAddress())
 	}
 	return anyHasPrefix(users, r.User+"@")
 }
 
-// anyHasPrefix reports whether an entry of a sorted list begins with prefix.
 func anyHasPrefix(sorted []string, prefix string) bool {
 	i, _ := slices.BinarySearch(sorted, prefix)
 	return i < len(sorted) && strings.HasPrefix(sorted[i], prefix)
@@ -395,10 +352,7 @@ func anyHasPrefix(sorted []string, prefix string) bool {
 // InGroup reports whether the requester is in a group (rule W2). The node may vouch for that, the caller may claim
 // it if the pool trusts callers, or a stored group may list the requester.
 func (r *Requester) InGroup(name string) bool {
-	if r.listsGroup(r.vouchedGroups, name) {
-		return true
-	}
-	if r.Pool.TrustsCaller() && r.listsGroup(r.claimedGroups, name) {
+	if r.listsGroup(r.vouchedGroups, name) || r.Pool.TrustsCaller() && r.listsGroup(r.claimedGroups, name) {
 		return true
 	}
 	g := r.Tables.GroupIn(r.Pool, name)
@@ -414,8 +368,7 @@ func ShortHostName(machine string) string {
 	return short
 }
 
-// onMachine reports whether a list has the requester's host. A name without a domain matches that name in any domain,
-// so ws-17 and ws-17.lab.example match each other.
+// onMachine reports whether a list has the requester's host. A name without a domain matches in any domain.
 func (r *Requester) onMachine(machines []string) bool {
 	if len(machines) == 0 {
 		return false
@@ -449,8 +402,7 @@ func (r *Requester) inNetwork(networks []string) bool {
 	})
 }
 
-// reservationFor returns the name of the product's first reservation that matches the requester, or "" if none does
-// (rule P7).
+// reservationFor returns the name of the product's first reservation that matches the requester, or "" (rule P7).
 func (r *Requester) reservationFor(product *fsmpb.PoolProduct) string {
 	for _, reservation := range product.GetReservations() {
 		if r.Matches(WhoOf(reservation)) {
@@ -477,19 +429,16 @@ type SeatUser struct {
 	Waits              bool
 }
 
-// SeatUsers visits the users of all leases and tickets. It copies nothing, so that a search for a
-// part of a name is quick.
+// SeatUsers visits the users of all leases and tickets. It builds no statuses, so that searching is quick.
 func (t *Tables) SeatUsers(visit func(SeatUser)) {
-	t.ascendLeases(new(LeaseFilter), func(l *Lease) bool {
-		if !l.Lingering { // a lingering lease has been checked in already
+	for l := range t.matchingLeases(new(LeaseFilter)) {
+		if !l.Lingering {
 			visit(SeatUser{User: l.User, Client: l.Client, Pool: l.Pool})
 		}
-		return true
-	})
-	t.ascendTickets(func(ticket *Ticket) bool {
+	}
+	for _, ticket := range t.viewTickets() {
 		visit(SeatUser{User: ticket.Ask.User, Client: ticket.Ask.Client, Pool: ticket.Ask.Pool, Waits: true})
-		return true
-	})
+	}
 }
 
 // People returns the logins and addresses in a pool's restrictions, reservations and limits.
@@ -520,63 +469,33 @@ func (t *Tables) GroupsOf(spellings []string) (list []string) {
 	return list
 }
 
-// Older builds stored names as they were typed, so a pool's lists and its tickets may spell one person's name in
-// different ways. The state machine can't compute the possible spellings, because it must not depend on Unicode tables
-// (rules D1, N1). So the node that receives a request computes them, and uses the queries below to find the spelling
-// that is stored.
-
-// ListedSpelling picks the spelling of a user's name that matches the pool's lists. It prefers an excluded
-// spelling, then an allowed one with a reservation, then any allowed one. Otherwise it returns
-// the first spelling.
+// ListedSpelling picks the spelling of a user's name that matches the pool's lists, in which older builds stored names
+// as they were typed. It prefers an excluded spelling, then an allowed one with a reservation, then any allowed one,
+// and then the first. The node computes the spellings, because that needs Unicode tables (rules D1, N1).
 func (t *Tables) ListedSpelling(pool, product string, spellings []string) string {
 	p, _ := t.PoolTable.Get(pool)
 	if p == nil || len(spellings) < 2 {
 		return spellings[0]
 	}
 	poolProduct := p.Product(product)
-	best := spellings[0]
-	bestRank := spellingNotAllowed
-	for _, user := range spellings {
-		user = plain.Lower(user)
-		rank := rankSpelling(&Requester{Tables: t, Pool: p, User: user}, poolProduct)
-		if rank == spellingExcluded {
+	poolRules, productRules := p.Restriction, poolProduct.GetRestriction()
+	var reserved, allowed []string
+	for _, user := range lists.Map(spellings, plain.Lower) {
+		requester := &Requester{Tables: t, Pool: p, User: user}
+		switch {
+		case sortedContains(poolRules.GetExcludeEmails(), user), sortedContains(productRules.GetExcludeEmails(), user):
 			return user // another spelling must not get the user past an exclusion
-		}
-		if rank > bestRank {
-			best = user
-			bestRank = rank
+		case requester.ExcludedBy(poolRules) != "", requester.ExcludedBy(productRules) != "":
+		case requester.reservationFor(poolProduct) != "":
+			reserved = append(reserved, user)
+		default:
+			allowed = append(allowed, user)
 		}
 	}
-	return best
+	return slices.Concat(reserved, allowed, spellings)[0]
 }
 
-// The ranks of a spelling. ListedSpelling prefers the later ones.
-const (
-	spellingNotAllowed = iota // denied without being named, for example by an allow list that lacks it
-	spellingAllowed
-	spellingReserved // allowed, and has a reservation
-	spellingExcluded // named in a list of excluded users
-)
-
-// rankSpelling says how the rules of a pool and of one of its products treat the requester's name.
-func rankSpelling(requester *Requester, product *fsmpb.PoolProduct) int {
-	poolRules := requester.Pool.Restriction
-	productRules := product.GetRestriction()
-	user := requester.User
-	if sortedContains(poolRules.GetExcludeEmails(), user) || sortedContains(productRules.GetExcludeEmails(), user) {
-		return spellingExcluded
-	}
-	if requester.ExcludedBy(poolRules) != "" || requester.ExcludedBy(productRules) != "" {
-		return spellingNotAllowed
-	}
-	if reservation := requester.reservationFor(product); reservation != "" {
-		return spellingReserved
-	}
-	return spellingAllowed
-}
-
-// WaitingClient returns the host on which the user already waits for the pool's product, or "" if
-// the user has no such ticket (rule Q5).
+// WaitingClient returns the host on which the user already waits for the pool's product, or "" (rule Q5).
 func (t *Tables) WaitingClient(ask *fsmpb.Checkout) string {
 	onAnyHost := &fsmpb.Checkout{Pool: ask.Pool, Product: ask.Product, User: plain.Lower(ask.User)}
 	if ticket := t.firstTicketFor(onAnyHost); t.ticketAlive(ticket) {

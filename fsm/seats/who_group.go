@@ -18,9 +18,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A pool's restrictions, reservations and limits can name groups. A group belongs either to the whole cluster, in which
-// case its customer is empty, or to one of the customers that the cluster hosts. The type Who holds a group's members
-// as sorted lists.
+// A pool's access rules can name groups. A group belongs to a hosted customer, or to the whole cluster if its customer
+// is empty. Case doesn't matter in its name, but if a cluster has long stored both "CAD" and "cad", they stay separate.
 
 // The bounds of the groups that a cluster keeps.
 const (
@@ -41,8 +40,7 @@ func (g *Group) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindGroup, g.GroupRecord
 }
 
-// groupKey returns a group's key in GroupTable. The cluster's groups sort first, and then those of each customer (rule
-// M3). The prefix 0xff ensures that: the byte never occurs in UTF-8, so it sorts after every name.
+// groupKey returns a group's key in GroupTable. The cluster's groups sort first, because 0xff never occurs in UTF-8.
 func groupKey(customer, name string) string {
 	if customer == "" {
 		return name
@@ -72,8 +70,7 @@ func (c *groupCount) add(d store.Direction, group *Group) {
 	}
 }
 
-// groupTotals returns a running total and its limit. There are two totals: one for the cluster's own groups (if
-// customer is empty), and one for the groups of all customers together.
+// groupTotals returns the total and the limit of the cluster's own groups, or else of all customers' groups together.
 func (t *Tables) groupTotals(customer string) (count *groupCount, limit groupCount) {
 	if customer == "" {
 		return &t.clusterGroups, groupCount{MaxGroups, maxAllMembers}
@@ -89,11 +86,7 @@ func (g *Group) Who() Who {
 	if g == nil {
 		return Who{}
 	}
-	return whoOfMembers(g.Members)
-}
-
-func whoOfMembers(m *fsmpb.Members) Who {
-	return Who{Users: m.GetUsers(), Machines: m.GetMachines(), networks: m.GetNetworks()}
+	return Who{Users: g.Members.GetUsers(), Machines: g.Members.GetMachines(), networks: g.Members.GetNetworks()}
 }
 
 // Members returns up to limit entries of each list.
@@ -116,8 +109,7 @@ func (w Who) Without(others Who) Who {
 
 func memberCount(w Who) uint64 { return uint64(w.Len()) } //nolint:gosec // G115: a length is not negative
 
-// Group looks up a group of t.OnlyCustomer, or of the cluster if that is empty. It returns a refusal if there is
-// no such group.
+// Group looks up a group of t.OnlyCustomer, or of the cluster if that is empty.
 func (t *Tables) Group(name string) (*Group, *fsmpb.Refusal) {
 	if g := t.FindGroup(t.OnlyCustomer, name); g != nil {
 		return g, nil
@@ -125,8 +117,7 @@ func (t *Tables) Group(name string) (*Group, *fsmpb.Refusal) {
 	return nil, refusals.New(refusals.GroupNotFound, "group", fmt.Sprintf("%.64s", name))
 }
 
-// Groups returns up to limit groups of t.OnlyCustomer, or of the cluster if that is empty. They are in name
-// order, starting after the given name.
+// Groups returns up to limit groups of t.OnlyCustomer, or of the cluster, in name order after the given name.
 func (t *Tables) Groups(after string, limit int) []*Group {
 	return t.CustomerGroups(t.OnlyCustomer, after, limit)
 }
@@ -141,8 +132,7 @@ func (t *Tables) CustomerGroups(customer, after string, limit int) []*Group {
 // Size returns the number of members.
 func (g *Group) Size() uint64 { return memberCount(g.Who()) }
 
-// Revision returns a hash of the group, by which a caller can detect a concurrent change. A nil group has
-// store.AbsentRevision.
+// Revision returns a hash of the group, which may be nil, by which a caller can detect a concurrent change.
 func (g *Group) Revision() uint64 {
 	if g == nil {
 		return store.AbsentRevision
@@ -150,16 +140,20 @@ func (g *Group) Revision() uint64 {
 	return store.AsRevision(g.RowHash()[0])
 }
 
-// ChangeGroup creates, changes or deletes a group. Holders keep their seats, which from then on
-// count for the limits of their new groups.
+// ChangeGroup creates, changes or deletes a group. Holders keep their seats, which count for their new groups' limits.
 func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusal) {
 	name := cmd.Group
 	old := s.FindGroup(cmd.Customer, cmd.Group)
 	if old != nil {
 		name = old.Name // the command may spell the name in a different case
 	}
-	next, err := membersAfterChange(old, cmd)
-	if err != nil {
+	kept := old.Who()
+	if cmd.Replace || cmd.Delete {
+		kept = Who{}
+	}
+	toRemove, removeErr := mergeMembers(cmd.Remove, Who{})
+	next, addErr := mergeMembers(cmd.Add, kept.Without(toRemove))
+	if err := cmp.Or(plain.CheckGroup("group", cmd.Group), removeErr, addErr); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	if refusal := s.groupRefusal(cmd, old, next); refusal != nil {
@@ -175,11 +169,9 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 	}
 	added := next.Without(old.Who())
 	removed := old.Who().Without(next)
-	membersChanged := added.Len()+removed.Len() > 0
 	// A customer's new group affects pools even if it is empty, because it hides the cluster's group of that name.
-	newCustomerGroup := old == nil && cmd.Customer != ""
-	g, stored := s.GroupTable.Get(groupKey(cmd.Customer, name))
-	if stored && (membersChanged || newCustomerGroup) {
+	affectsPools := added.Len()+removed.Len() > 0 || old == nil && cmd.Customer != ""
+	if g, stored := s.GroupTable.Get(groupKey(cmd.Customer, name)); stored && affectsPools {
 		s.RematchGroups(s.poolsUsingGroup(g), changed)
 	}
 	return &fsmpb.Outcome_Group{Group: &fsmpb.GroupChanged{
@@ -188,18 +180,6 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 		Removed: removed.Members(base.NamedAtOnce), RemovedTotal: memberCount(removed),
 		Tickets: changed.Tickets, TicketsTotal: changed.TicketsTotal,
 	}}, nil
-}
-
-// membersAfterChange validates a command, and returns the members that the group would have afterwards. old is nil
-// for a new group.
-func membersAfterChange(old *Group, cmd *fsmpb.ChangeGroup) (Who, error) {
-	kept := old.Who()
-	if cmd.Replace || cmd.Delete {
-		kept = Who{}
-	}
-	toRemove, removeErr := mergeMembers(cmd.Remove, Who{}) // only validates and normalises the list
-	next, addErr := mergeMembers(cmd.Add, kept.Without(toRemove))
-	return next, cmp.Or(plain.CheckGroup("group", cmd.Group), removeErr, addErr)
 }
 
 // deleteGroup removes a group from the table, the indexes and the counts. It adds any tickets that it drops to changed.
@@ -231,8 +211,7 @@ func mergeMembers(m *fsmpb.Members, existing Who) (Who, error) {
 
 // groupRefusal checks that a group can be deleted, or that its next members are within all limits.
 func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmpb.Refusal {
-	mayCreate := cmd.Replace && !cmd.Delete
-	if old == nil && !mayCreate {
+	if old == nil && (!cmd.Replace || cmd.Delete) {
 		return refusals.New(refusals.GroupNotFound, "group", cmd.Group)
 	}
 	if cmd.Delete {
@@ -249,8 +228,7 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmp
 	return s.groupSizeRefusal(cmd, old, next)
 }
 
-// groupSizeRefusal checks a group's next members against the cluster's limits, and then against the customer's quotas.
-// old is nil for a new group.
+// groupSizeRefusal checks a group's next members against the cluster's limits, and then the customer's quotas.
 func (s *State) groupSizeRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmpb.Refusal {
 	growth := groupCount{members: next.Len() - old.Who().Len()}
 	if old == nil {
@@ -271,23 +249,16 @@ func (s *State) groupSizeRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *
 				"what", bound.what, "asked", int64(bound.asked), "max", int64(bound.limit))
 		}
 	}
-	return s.customerGroupQuotaRefusal(cmd.Customer, growth)
-}
-
-// customerGroupQuotaRefusal checks that a customer's quotas have room for additional groups and members.
-func (s *State) customerGroupQuotaRefusal(customer string, growth groupCount) *fsmpb.Refusal {
-	var total groupCount
-	if customer != "" {
-		for _, g := range s.CustomerGroups(customer, "", math.MaxInt) {
-			total.add(store.Add, g)
+	var own groupCount
+	if cmd.Customer != "" {
+		for _, g := range s.CustomerGroups(cmd.Customer, "", math.MaxInt) {
+			own.add(store.Add, g)
 		}
 	}
+	quota := s.contracts().CustomerQuotaRefusal
 	return cmp.Or(
-		s.contracts().CustomerQuotaRefusal("groups",
-			total.groups, total.groups+growth.groups, contracts.MaxCustomerGroups),
-		s.contracts().CustomerQuotaRefusal("members in all groups",
-			total.members, total.members+growth.members, contracts.MaxCustomerMembers),
-	)
+		quota("groups", own.groups, own.groups+growth.groups, contracts.MaxCustomerGroups),
+		quota("members in all groups", own.members, own.members+growth.members, contracts.MaxCustomerMembers))
 }
 
 // SetGroup stores and indexes a group. It doesn't update the pools that name it.
@@ -303,16 +274,10 @@ func (s *State) SetGroup(r *fsmpb.GroupRecord) {
 	store.UpdateIndex(&s.groupSpellings, store.Add, g.spellingKey())
 }
 
-// This part matches the names of user groups. Once a cluster has adopted rules.GroupsHaveDirectoryNames, names may
-// contain spaces and accents, and case doesn't matter: "CAD" and "cad" are the same group. But a cluster may have
-// stored both under earlier rules. Those two groups then stay separate.
-
-// RulesForGroupNames returns the revision of the state machine's rules that a command with these group names needs. It
-// returns 0 if the revision makes no difference, because each name is valid under the old rules, or invalid under both.
+// RulesForGroupNames returns the revision that a command with these group names needs, or 0 if any will do.
 func RulesForGroupNames(names ...string) uint32 {
 	for _, name := range names {
-		validUnderOldRules := signed.CheckName("group", name) == nil
-		if !validUnderOldRules && plain.CheckGroup("group", name) == nil {
+		if signed.CheckName("group", name) != nil && plain.CheckGroup("group", name) == nil {
 			return uint32(rules.GroupsHaveDirectoryNames)
 		}
 	}
@@ -327,8 +292,7 @@ func (t *Tables) AcceptsGroup(name string) bool {
 	return signed.CheckName("group", name) == nil
 }
 
-// spellingKey returns the group's entry in groupSpellings, the index that finds groups regardless of case. For a group
-// "CAD", Owner is the table key for "cad", and Name is "CAD".
+// spellingKey returns the group's entry in the index that finds groups regardless of case.
 func (g *Group) spellingKey() store.OwnedName {
 	return store.OwnedName{Owner: groupKey(g.Customer, plain.Lower(g.Name)), Name: g.Name}
 }
@@ -339,7 +303,7 @@ func (t *Tables) FindGroup(customer, name string) *Group {
 	if ok || !t.HasRule(rules.GroupsHaveDirectoryNames) {
 		return g
 	}
-	// No group has this exact spelling, so take the first one that differs only in case.
+	// Take the first group whose name differs only in case.
 	lowerKey := groupKey(customer, plain.Lower(name))
 	first, _ := t.groupSpellings.FirstFrom(store.OwnedName{Owner: lowerKey})
 	if first.Owner == lowerKey {
@@ -351,10 +315,8 @@ func (t *Tables) FindGroup(customer, name string) *Group {
 // listsGroup reports whether the requester's groups include the group that a rule of the pool names.
 func (r *Requester) listsGroup(userGroups []string, nameInRule string) bool {
 	return slices.ContainsFunc(userGroups, func(userGroup string) bool {
-		if userGroup == nameInRule {
-			return true
-		}
-		return equalFold(userGroup, nameInRule) && r.Tables.spellSameGroup(r.Pool, userGroup, nameInRule)
+		return userGroup == nameInRule ||
+			equalFold(userGroup, nameInRule) && r.Tables.spellSameGroup(r.Pool, userGroup, nameInRule)
 	})
 }
 
@@ -372,8 +334,7 @@ func (t *Tables) spellSameGroup(p *Pool, userGroup, nameInRule string) bool {
 		return true // no such group is stored, so there can't be two separate ones
 	}
 	exactMatch, stored := t.GroupTable.Get(groupKey(ruleGroup.Customer, userGroup))
-	areSeparate := stored && exactMatch != ruleGroup
-	return !areSeparate
+	return !stored || exactMatch == ruleGroup
 }
 
 // poolsNamingAnyCase returns the pools whose rules have a group's name, ignoring case.
@@ -386,9 +347,8 @@ func (t *Tables) poolsNamingAnyCase(name string) (pools []*Pool) {
 	return pools
 }
 
-// ReindexGroups works out again which reservations and limits apply to whom, in every pool that names a group. It runs
-// when the cluster adopts rules.GroupsHaveDirectoryNames. It changes only derived data, so if the adoption is rolled
-// back, a second call restores the earlier state.
+// ReindexGroups works out again which reservations and limits apply to whom, when the cluster adopts
+// rules.GroupsHaveDirectoryNames. It changes only derived data, so a second call undoes it after a rollback.
 func (t *Tables) ReindexGroups() {
 	for _, p := range t.PoolTable.Rows.Values() {
 		if len(p.lookup.groups) > 0 {
@@ -398,16 +358,9 @@ func (t *Tables) ReindexGroups() {
 	}
 }
 
-// A pool's restrictions, reservations and limits can name groups of users and hosts. If Ann moves from the group
-// "design" to "sales", her seats count towards other limits. Her ticket (queued request) may match another reservation,
-// or be excluded from the pool. This file finds the pools that use a group, and updates them after such a change. It
-// also sets the default for whether a request may name its own groups.
-
-// RematchGroups updates the limits, reservations and queues of pools after the members of their groups have changed. It
-// lists the tickets that it ends in result.
-//
-// It makes no offers of seats, but marks the contracts and pools whose queues are served at the end of the command.
-// Only in old log entries, from before rules.QueuesAreServedLast, does WakePool serve them at once.
+// RematchGroups updates pools after the members of their groups have changed, and lists the tickets that it ends in
+// result. If Ann moves from "design" to "sales", her seats count towards other limits, and her ticket may match another
+// reservation, or be excluded from the pool.
 func (s *State) RematchGroups(pools []*Pool, result *fsmpb.PoolChanged) {
 	// Pools can compete for seats, so all indexes must be right before any ticket is served.
 	for _, p := range pools {
@@ -427,17 +380,15 @@ func (s *State) RematchGroups(pools []*Pool, result *fsmpb.PoolChanged) {
 		}
 	}
 	for _, p := range pools {
-		s.WakePool(p) // does nothing under today's rules
+		s.WakePool(p)
 	}
 }
 
-// ResolveTrust fills in whether a pool believes a request that says "I am in design", if its new definition, spec,
-// doesn't say (rule W2). An existing pool (old) keeps its setting, and a new pool believes no such claim. In log
-// entries from before rules.PoolsKnowWhoAsks, the setting stays nil, which counts as true.
+// ResolveTrust fills in whether a pool believes the groups that a request claims, if its definition, spec, doesn't say
+// (rule W2). An existing pool keeps its setting, and a new pool believes no such claim.
 func (t *Tables) ResolveTrust(spec *fsmpb.Pool, old *Pool) {
 	switch {
 	case spec.TrustCallerGroups != nil:
-		// Keep the explicit setting.
 	case old != nil:
 		spec.TrustCallerGroups = old.TrustCallerGroups
 	case t.HasRule(rules.PoolsKnowWhoAsks):
@@ -445,8 +396,7 @@ func (t *Tables) ResolveTrust(spec *fsmpb.Pool, old *Pool) {
 	}
 }
 
-// indexAccessRules adds a pool to the index by group name and to the count of limits if d is 1, and removes it if d is
-// -1.
+// indexAccessRules adds a pool to the index by group name and to the count of limits, or removes it.
 func (t *Tables) indexAccessRules(d store.Direction, p *Pool) {
 	t.LimitCount += int(d) * len(p.Limits)
 	for _, name := range p.lookup.groups {
@@ -476,8 +426,6 @@ func (t *Tables) PoolsNaming(g *Group) []string {
 // GroupIsNamed reports whether the rules of any pool have a group of this name, ignoring case.
 func (t *Tables) GroupIsNamed(group string) bool {
 	group = plain.Lower(group)
-	// The index has a key for each group name (Owner) and pool. FirstFrom returns the first key at or after its
-	// argument.
 	first, _ := t.groupPools.FirstFrom(store.OwnedID{Owner: group})
 	return first.Owner == group
 }
