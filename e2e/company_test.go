@@ -228,11 +228,8 @@ func (a audited) week(zone *time.Location) {
 	of := func(_ company.Request, at time.Time) string { return at.In(zone).Format("Mon 15") }
 	sameFigures(a.t, "the week's averages", averages, a.averages(of))
 	sameFigures(a.t, "the week's denials", denials, a.denied(of, false))
-	// For several products, the report adds peaks up.
-	if a.Pool+a.Product != "" {
-		want, _ := a.use(of)
-		sameFigures(a.t, "the week's peaks", peaks, want)
-	}
+	want, _ := a.use(of)
+	sameFigures(a.t, "the week's peaks", peaks, want)
 }
 
 // verdict checks the figures of the verdicts, and returns them by product.

@@ -63,7 +63,6 @@ func (s Source) Answer(question Question) (*Answer, error) {
 	run := &reportRun{
 		source:            s,
 		question:          question,
-		visiblePools:      map[string]bool{},
 		unitPools:         unitPoolsOf(s.State),
 		seesOnlySomePools: s.MaySeePool != nil,
 		monitored:         new(monitoredSummary),
@@ -185,12 +184,17 @@ func (r *reportRun) answerHolders() error {
 		// Read a hosted customer's present seats from the state, because the audit entries cover all customers.
 		read = r.readCustomerSeats
 	}
-	if err := read(r.onlyVisible(holders.Add)); err != nil {
+	err := read(func(event *events.Event) {
+		if r.seesLedgerPool(event.Pool) {
+			holders.Add(event)
+		}
+	})
+	if err != nil {
 		return err
 	}
 	r.updateRenewals()
 	r.markIdleLeases()
-	isHidden := func(h Holder) bool { return !r.isVisible(h.Pool, h.Since) }
+	isHidden := func(h Holder) bool { return !r.seesLedgerPool(h.Pool) }
 	r.Holders = slices.DeleteFunc(holders.List(r.ledger, r.Until), isHidden)
 	for i := range r.Holders {
 		holder := &r.Holders[i]
@@ -213,9 +217,7 @@ type reportRun struct {
 	ledger *events.Ledger
 	// snapshots lists the seat snapshots beside the audit trail. A snapshot has all pools, leases and tickets as of
 	// one audit entry, so that reading can start there.
-	snapshots []audit.SeatSnapshot
-	// visiblePools says for each pool whether the user may see it under its current definition.
-	visiblePools      map[string]bool
+	snapshots         []audit.SeatSnapshot
 	seesOnlySomePools bool
 	// unitsProduct is the product that the user asked about, if it grants units. question.Product is empty in that
 	// case.
@@ -310,13 +312,7 @@ func (r *reportRun) noteRemarks() {
 // runSubreport calls read with a separate reportRun for one span, and adds that run's notes to this report. Meanwhile,
 // the progress moves from its current value to donePercent.
 func (r *reportRun) runSubreport(span core.Span, donePercent int, read func(*reportRun) error) error {
-	part := &reportRun{
-		source:       r.source,
-		question:     r.question,
-		visiblePools: map[string]bool{},
-		unitPools:    r.unitPools,
-		monitored:    r.monitored,
-	}
+	part := &reportRun{source: r.source, question: r.question, unitPools: r.unitPools, monitored: r.monitored}
 	startPercent := r.percentDone
 	part.question.Span = span
 	part.source.OnProgress = func(percent int) error {

@@ -278,6 +278,6 @@ func (r *reportRun) isShared(pool string) bool {
 	if r.source.State == nil {
 		return false
 	}
-	definition, refusal := r.source.State.Pool(pool)
-	return refusal == nil && definition.Shared
+	definition := r.source.State.PoolDefinition(pool)
+	return definition != nil && definition.Shared
 }

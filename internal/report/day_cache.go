@@ -56,12 +56,8 @@ type cachedPeriod struct {
 
 // canCacheForCustomers reports whether the records of a period should be built once for all hosted customers.
 func (r *dayReader) canCacheForCustomers(from, to time.Time) bool {
-	source := r.source
-	if !r.askedByCustomer() || source.Stats == nil {
-		return false
-	}
-	hasCacheableLength := from.Before(to) && to.Sub(from) <= maxCachedSpan
-	return hasCacheableLength && to.Before(source.State.Clock().Wall())
+	return r.askedByCustomer() && r.source.Stats != nil &&
+		from.Before(to) && to.Sub(from) <= maxCachedSpan && to.Before(r.source.State.Clock().Wall())
 }
 
 // sharedDayRecords returns the day records of a run's period, for the pools of all customers. It builds them only
@@ -72,7 +68,7 @@ func (h *HourlyStats) sharedDayRecords(run *reportRun) ([]*dayrecord.Record, err
 	cached, known := cache.Get(key)
 	if !known {
 		span := core.Span{From: run.question.From, To: run.question.To}
-		sharedRun := &reportRun{source: run.source.unrestricted(run.reportProgress), question: Question{Span: span}}
+		sharedRun := run.source.unrestricted(run.reportProgress).runFor(span)
 		list, err := sharedRun.buildDayRecords(nil)
 		if err != nil {
 			return nil, err
@@ -88,13 +84,8 @@ func (h *HourlyStats) sharedDayRecords(run *reportRun) ([]*dayrecord.Record, err
 // unrestricted returns the source without anything that depends on the user, for results that all users share.
 func (s Source) unrestricted(pauseOrStop func() error) Source {
 	return Source{
-		Path:          s.Path,
-		LastSeq:       s.LastSeq,
-		Now:           s.Now,
-		ClockSetbacks: s.ClockSetbacks,
-		Stats:         s.Stats,
-		State:         s.stateOfAllCustomers(),
-		OnProgress:    func(int) error { return pauseOrStop() },
+		Path: s.Path, LastSeq: s.LastSeq, Now: s.Now, ClockSetbacks: s.ClockSetbacks, Stats: s.Stats,
+		State: s.stateOfAllCustomers(), OnProgress: func(int) error { return pauseOrStop() },
 	}
 }
 
@@ -171,10 +162,7 @@ func (r *dayReader) canUseCurrentDays(from time.Time) bool {
 	if from.After(r.source.Now) || r.source.Now.Sub(from) > maxCachedSpan {
 		return false
 	}
-	if from.Equal(from.Truncate(calc.Day)) {
-		return true
-	}
-	return r.askedByCustomer() && from.Equal(r.clusterCreated)
+	return from.Equal(from.Truncate(calc.Day)) || (r.askedByCustomer() && from.Equal(r.clusterCreated))
 }
 
 // currentDaysFrom returns the cached records that start at a time, and replaces the cache if it has others.
@@ -229,7 +217,7 @@ func (c *currentDays) update(source Source) bool {
 // feedBuilder passes the new audit entries to the builder, which it first creates if necessary.
 func (c *currentDays) feedBuilder(source Source) (err error) {
 	if c.builder == nil {
-		run := &reportRun{source: source, question: Question{Span: core.Span{From: c.from}}}
+		run := source.runFor(core.Span{From: c.from})
 		c.builder, err = run.newDayBuilder(func(record *dayrecord.Record) error {
 			c.finishedDays = append(c.finishedDays, record)
 			return nil
@@ -286,14 +274,14 @@ const (
 // entry's time. It must not run at the same time as EraseDayRecords or audit.Erase.
 func UpdateDayRecords(source Source) error {
 	today := source.Now.UTC().Truncate(calc.Day)
-	firstWholeDay, err := source.firstWholeDayOfTrail()
+	trailStart, _, err := source.trailStart(time.Time{})
 	if core.IsNoEntries(err) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	from := calc.Later(firstWholeDay, today.Add(-maxDayRecords*calc.Day))
+	from := calc.Later(calc.CeilDay(trailStart), today.Add(-maxDayRecords*calc.Day))
 	stored, err := source.pruneDayRecords(from, today)
 	if err != nil {
 		return err
@@ -304,11 +292,8 @@ func UpdateDayRecords(source Source) error {
 // dayRecordPath returns the file of a day's record. The name includes how often the cluster's clock has been set
 // back. A setback can move audit entries to other days, so the records from before it must no longer be found.
 func (s Source) dayRecordPath(date time.Time) string {
-	return filepath.Join(
-		s.Path,
-		dayRecordDir,
-		fmt.Sprintf("%s.%d.sheet", date.Format(time.DateOnly), len(s.ClockSetbacks)),
-	)
+	name := fmt.Sprintf("%s.%d.sheet", date.Format(time.DateOnly), len(s.ClockSetbacks))
+	return filepath.Join(s.Path, dayRecordDir, name)
 }
 
 // daysWithRecord lists the days that have a stored record, the oldest first. A report without a running node uses
@@ -332,16 +317,6 @@ func dayRecordFiles(dir string) (paths []string) {
 		paths = append(paths, filepath.Join(dir, dayRecordDir, e.Name()))
 	}
 	return paths
-}
-
-// firstWholeDayOfTrail returns the first day that the audit trail covers from midnight on.
-func (s Source) firstWholeDayOfTrail() (time.Time, error) {
-	// Seeking to the zero time sets run.From to the earliest time that the audit trail covers.
-	run := &reportRun{source: s}
-	if err := run.seek(time.Time{}); err != nil {
-		return time.Time{}, err
-	}
-	return run.From.Add(calc.Day - time.Nanosecond).Truncate(calc.Day), nil // rounded up to midnight
 }
 
 // pruneDayRecords keeps the records of the days in [from, today), and deletes all other files. stored is true for the
@@ -374,8 +349,7 @@ func (s Source) writeMissingDayRecords(from, today time.Time, stored map[string]
 	if err := os.MkdirAll(filepath.Join(s.Path, dayRecordDir), 0o700); err != nil {
 		return err
 	}
-	question := Question{Span: core.Span{From: firstMissing}}
-	run := &reportRun{source: s, question: question, visiblePools: map[string]bool{}}
+	run := s.runFor(core.Span{From: firstMissing})
 	builder, err := run.newDayBuilder(func(record *dayrecord.Record) error {
 		isWholeDay := !record.Date.Before(run.From) && record.Date.Before(today)
 		if !isWholeDay || stored[s.dayRecordPath(record.Date)] {

@@ -33,8 +33,8 @@ type dayReader struct {
 // withDayReader calls read with a reader for one kind of page. Requests are read from a day before the report starts,
 // because with a different number of seats, different people would hold them at the start.
 func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
-	wholeTrail := &reportRun{source: r.source, question: Question{Span: core.Span{To: r.question.To}}}
-	if err := cmp.Or(r.seek(r.question.From), wholeTrail.seek(time.Time{})); err != nil {
+	trailStart, trailIsWhole, err := r.source.trailStart(r.question.To)
+	if err := cmp.Or(r.seek(r.question.From), err); err != nil {
 		return err
 	}
 	reader := &dayReader{
@@ -43,11 +43,11 @@ func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 		readFrom:       r.From,
 		productPattern: []byte(" " + r.question.Product + " "),
 	}
-	if wholeTrail.startAfterSeq == 0 {
-		reader.clusterCreated = wholeTrail.From
+	if trailIsWhole {
+		reader.clusterCreated = trailStart
 	}
 	if kind == dayrecord.RequestsPage {
-		reader.readFrom = calc.Later(r.From.Truncate(calc.Day).Add(-calc.Day), wholeTrail.From)
+		reader.readFrom = calc.Later(r.From.Truncate(calc.Day).Add(-calc.Day), trailStart)
 	}
 	defer func() {
 		for _, record := range reader.records {
@@ -97,13 +97,10 @@ func (r *dayReader) eachPool(onlyDenied bool, visit func(pool string) error) err
 // visitEvents visits a pool's events from the times at which the user may see the pool. That depends on the pool's
 // definition, such as its site, so each new definition can change it.
 func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) error {
-	isVisible := func(p *fsmpb.Pool, at time.Time) bool {
-		return r.source.MaySeePool == nil || r.source.MaySeePool(p, at)
-	}
 	pageDecoder := dayrecord.Decoder{Pool: pool}
 	key := dayrecord.PageKey{Pool: pool, Kind: r.pageKind}
 	site := ""
-	visible := isVisible(&fsmpb.Pool{Name: pool}, r.readFrom)
+	visible := r.source.maySee(&fsmpb.Pool{Name: pool}, r.readFrom)
 	for i := range r.records {
 		if err := r.loadPage(i, key); err != nil {
 			return err
@@ -111,7 +108,7 @@ func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) error {
 		decodeErr := pageDecoder.Decode(r.buffer, r.records[i].Date, func(event *events.Event) {
 			if event.Kind == events.PoolDefined {
 				site = event.Definition.Pool.Site
-				visible = isVisible(event.Definition.Pool, event.At)
+				visible = r.source.maySee(event.Definition.Pool, event.At)
 			}
 			event.Site = site
 			// To this user, a pool exists only if it was visible at some time.
@@ -195,7 +192,7 @@ func (r *dayReader) openRecords() error {
 // addRemainingRecords adds the records for the time after the last stored one. The cache of the current days starts
 // only at midnight, so a hosted customer's report takes the time before that from the cache of past periods.
 func (r *dayReader) addRemainingRecords(coveredUntil time.Time) error {
-	midnight := coveredUntil.Add(calc.Day - time.Nanosecond).Truncate(calc.Day) // coveredUntil, rounded up
+	midnight := calc.CeilDay(coveredUntil)
 	if !r.isPastEnd(midnight) && r.canCacheForCustomers(coveredUntil, midnight) {
 		before, err := r.buildRecords(coveredUntil, midnight)
 		r.records = append(r.records, before...)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/events"
@@ -153,13 +154,17 @@ func (r *reportRun) readCustomerSeats(visit func(*events.Event)) error {
 // longer than IdleAfter is presumed idle anyway.
 func (r *reportRun) visitRecentCheckouts(visit func(*events.Event)) error {
 	span := core.Span{Pool: r.question.Pool, Product: r.question.Product, From: r.Until.Add(-r.question.IdleAfter)}
-	const donePercent = 100    // the report's progress after this part
-	const needsDenials = false // visit every pool
-	return r.runSubreport(span, donePercent, func(part *reportRun) error {
+	return r.runSubreport(span, 100, func(part *reportRun) error {
 		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
-			return reader.eachPool(needsDenials, func(pool string) error { return reader.visitEvents(pool, visit) })
+			return reader.eachPool(false, func(pool string) error { return reader.visitEvents(pool, visit) })
 		})
 	})
+}
+
+// seesLedgerPool reports whether the user may see a pool as the ledger has it now.
+func (r *reportRun) seesLedgerPool(name string) bool {
+	pool := r.ledger.Pools[name]
+	return pool != nil && r.source.maySee(pool.Pool, r.ledger.Now)
 }
 
 // updateRenewals corrects the leases' times of renewal. Compaction drops renewals from the audit trail, so the ledger's
@@ -171,10 +176,11 @@ func (r *reportRun) updateRenewals() {
 		renews := !lease.Borrowed && !lease.Lingering && !lease.AtMonitoredServer
 		otherPool := r.question.Pool != "" && r.question.Pool != lease.Pool
 		mayLackRenewals := renews && lease.RenewedAt.Before(r.lastCompactedAt)
-		if !mayLackRenewals || otherPool || !r.isVisible(lease.Pool, lease.GrantedAt) {
+		if !mayLackRenewals || otherPool || !r.seesLedgerPool(lease.Pool) {
 			continue
 		}
-		if renewed, known := r.lastRenewal(lease.ID); known && !renewed.After(r.Until) {
+		record := r.leaseInState(lease.ID)
+		if renewed := calc.TimeFromMs(record.GetHeardMs()); record != nil && !renewed.After(r.Until) {
 			lease.RenewedAt = calc.Later(lease.RenewedAt, renewed)
 		} else {
 			missing = true
@@ -188,23 +194,18 @@ func (r *reportRun) updateRenewals() {
 // markIdleLeases marks the leases whose program said, at its last renewal, that it has been unused for longer than the
 // pool allows. The state calls that Overdue. A renewal after the report's period says nothing about that period.
 func (r *reportRun) markIdleLeases() {
-	if r.source.State == nil {
-		return
-	}
 	for _, lease := range r.ledger.Leases {
-		status, _ := r.source.State.Lease(lease.ID)
-		idleTooLong := status.GetLease().GetOverdue()
-		renewed := calc.TimeFromMs(status.GetLease().GetHeardMs())
-		renewedAfterPeriod := !r.question.To.IsZero() && renewed.After(r.question.To)
-		lease.ReportedIdle = idleTooLong && !renewedAfterPeriod
+		record := r.leaseInState(lease.ID)
+		renewedLater := !r.question.To.IsZero() && calc.TimeFromMs(record.GetHeardMs()).After(r.question.To)
+		lease.ReportedIdle = record.GetOverdue() && !renewedLater
 	}
 }
 
-// lastRenewal looks up in the state when a lease was last renewed.
-func (r *reportRun) lastRenewal(lease uint64) (at time.Time, known bool) {
+// leaseInState returns a lease as a running node has it now, or nil.
+func (r *reportRun) leaseInState(id uint64) *fsmpb.LeaseRecord {
 	if r.source.State == nil {
-		return at, false
+		return nil
 	}
-	status, refusal := r.source.State.Lease(lease)
-	return calc.TimeFromMs(status.GetLease().GetHeardMs()), refusal == nil
+	status, _ := r.source.State.Lease(id)
+	return status.GetLease()
 }

@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"sync"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -32,10 +33,8 @@ type hourReader struct {
 	recent *stats.RecentChanges
 	// visitedUntil is the reader's position. It begins at the report's start (Monday 9:30), and only moves forward.
 	visitedUntil time.Time
-	// entriesFrom is the time from which the audit entries show who had seats, and trailComplete is true if none has
-	// been deleted. Both are valid once trailStartKnown is true.
-	entriesFrom                    time.Time
-	trailComplete, trailStartKnown bool
+	// entriesFrom is the time from which the audit entries show who had seats. It is computed only if it is needed.
+	entriesFrom func() time.Time
 	// checkedForUnits has the products that noteDeletedUnitPool has already looked up.
 	checkedForUnits map[poolProduct]bool
 }
@@ -67,6 +66,7 @@ func (r *reportRun) visitSums(
 }
 
 func (r *hourReader) read() error {
+	r.entriesFrom = sync.OnceValue(r.findEntriesFrom)
 	r.checkedForUnits = map[poolProduct]bool{}
 	r.recent = r.source.Stats.recentChangesOf(r.source, r.question.Pool)
 	days := r.usableDays()
@@ -300,30 +300,21 @@ func (r *hourReader) canCompute(from time.Time) bool {
 }
 
 // entriesCover reports whether the audit entries show who had seats at a time.
-func (r *hourReader) entriesCover(at time.Time) bool {
-	if !r.trailStartKnown {
-		r.findTrailStart()
-	}
-	return r.trailComplete || (!r.entriesFrom.IsZero() && !at.Before(r.entriesFrom))
-}
+func (r *hourReader) entriesCover(at time.Time) bool { return !at.Before(r.entriesFrom()) }
 
-// findTrailStart sets trailComplete and entriesFrom. If old entries have been deleted, the trail shows who had seats
-// only from the first snapshot of the seats after which no entry is missing.
-func (r *hourReader) findTrailStart() {
-	r.trailStartKnown = true
+// findEntriesFrom returns zero for a whole audit trail. If old entries have been deleted, the trail shows who had seats
+// only from the first seat snapshot after which no entry is missing.
+func (r *hourReader) findEntriesFrom() time.Time {
 	first, _ := r.source.firstEntry() // whoever goes on to read the audit entries reports the error
-	if first == nil {
-		return
-	}
-	if first.FirstSeq() == 1 {
-		r.trailComplete = true
-		return
+	if first != nil && first.FirstSeq() == 1 {
+		return time.Time{}
 	}
 	for _, snapshot := range audit.ListSeatSnapshots(r.source.Path) {
-		if snapshot.Seq+1 >= first.FirstSeq() && r.entriesFrom.IsZero() {
-			r.entriesFrom = calc.TimeFromMs(snapshot.WithCorrectedTime(r.source.ClockSetbacks).WallMs)
+		if first != nil && snapshot.Seq+1 >= first.FirstSeq() {
+			return calc.TimeFromMs(snapshot.WithCorrectedTime(r.source.ClockSetbacks).WallMs)
 		}
 	}
+	return calc.TimeFromMs(calc.EndOfTimeMs)
 }
 
 func (r *hourReader) emit(hour *stats.Hour) {

@@ -346,7 +346,7 @@ func (h *HourlyStats) startRun(source Source) error {
 		return err
 	}
 	storedUntil := h.today.To
-	run := &reportRun{source: source}
+	run := source.runFor(core.Span{})
 	// Go back two hours, so that h.recent amply covers a report of the last hour.
 	if err := run.seek(storedUntil.Add(-2 * time.Hour)); core.IsNoEntries(err) {
 		return nil

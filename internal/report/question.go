@@ -15,7 +15,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
@@ -159,33 +158,26 @@ func Zone(name string) (*time.Location, error) {
 // applyFilters hides the pools that don't match the question's vendor, server or product of units, in the same way as
 // pools that the user may not see. The history knows a product only by name, so these filters have to select pools.
 func (r *reportRun) applyFilters() {
-	if r.question.Vendor != "" {
-		r.restrictToVendor(r.question.Vendor)
-	}
-	if r.question.Server != "" {
-		r.restrictToServer(r.question.Server)
-	}
-	r.restrictToUnitPools()
-}
-
-// restrictToVendor hides the pools of other vendors. Only a user who sees all pools is told if the vendor is unknown.
-func (r *reportRun) restrictToVendor(vendor string) {
-	id := r.vendorID(vendor)
-	r.restrictTo(func(p *fsmpb.Pool) bool { return contracts.VendorOf(p.Contract) == id })
-	if view := r.source.State; view != nil && !r.seesOnlySomePools {
-		if _, known := view.VendorIDByName(vendor); !known {
-			r.notef("there is no vendor %s", vendor)
+	// Only a user who sees all pools is told that a vendor or a server is unknown.
+	view := r.source.State
+	mayNote := view != nil && !r.seesOnlySomePools
+	if vendor := r.question.Vendor; vendor != "" {
+		id := r.vendorID(vendor)
+		r.restrictTo(func(p *fsmpb.Pool) bool { return contracts.VendorOf(p.Contract) == id })
+		if mayNote {
+			if _, known := view.VendorIDByName(vendor); !known {
+				r.notef("there is no vendor %s", vendor)
+			}
 		}
 	}
-}
-
-// restrictToServer is like restrictToVendor, for the pools of a monitored license server.
-func (r *reportRun) restrictToServer(server string) {
-	prefix := seats.MonitoredPoolName(server, "")
-	r.restrictTo(func(p *fsmpb.Pool) bool { return strings.HasPrefix(p.Name, prefix) })
-	if view := r.source.State; view != nil && !r.seesOnlySomePools && !isMonitored(view, server) {
-		r.notef("no server is monitored under the name %s", server)
+	if server := r.question.Server; server != "" {
+		prefix := seats.MonitoredPoolName(server, "")
+		r.restrictTo(func(p *fsmpb.Pool) bool { return strings.HasPrefix(p.Name, prefix) })
+		if mayNote && !isMonitored(view, server) {
+			r.notef("no server is monitored under the name %s", server)
+		}
 	}
+	r.restrictToUnitPools()
 }
 
 // restrictToUnitPools handles a question about a product such as "credits", in whose units the seats of other products
@@ -194,7 +186,8 @@ func (r *reportRun) restrictToUnitPools() {
 	units := r.question.Product
 	pools := map[string]bool{}
 	for name, stock := range r.unitPools {
-		if stock.Units == units && r.matchesVendor(name) {
+		vendor := contracts.VendorOf(r.source.State.PoolDefinition(name).Contract)
+		if stock.Units == units && (r.question.Vendor == "" || vendor == r.vendorID(r.question.Vendor)) {
 			pools[name] = true
 		}
 	}
@@ -215,19 +208,10 @@ func isMonitored(view *fsm.View, server string) bool {
 	return false
 }
 
-// matchesVendor reports whether a pool exists in the node's state, and passes the question's vendor filter.
-func (r *reportRun) matchesVendor(pool string) bool {
-	definition, refusal := r.source.State.Pool(pool)
-	return refusal == nil &&
-		(r.question.Vendor == "" || contracts.VendorOf(definition.Contract) == r.vendorID(r.question.Vendor))
-}
-
 // restrictTo hides all pools that wanted rejects.
 func (r *reportRun) restrictTo(wanted func(*fsmpb.Pool) bool) {
-	wasVisible := r.source.MaySeePool
-	r.source.MaySeePool = func(p *fsmpb.Pool, at time.Time) bool {
-		return wanted(p) && (wasVisible == nil || wasVisible(p, at))
-	}
+	before := r.source
+	r.source.MaySeePool = func(p *fsmpb.Pool, at time.Time) bool { return wanted(p) && before.maySee(p, at) }
 }
 
 // vendorID returns the prefix of a vendor's contract IDs (rule V2). The ID of the cluster's first vendor is "", and
@@ -254,28 +238,8 @@ func (r *reportRun) vendorName(id string) string {
 	return cmp.Or(r.source.State.VendorName(id), contracts.FirstVendor)
 }
 
-// isVisible reports whether the user may see a pool. The answer is cached, and is based on the name alone until
-// onlyVisible has seen the pool's definition.
-func (r *reportRun) isVisible(pool string, at time.Time) bool {
-	if r.source.MaySeePool == nil {
-		return true
-	}
-	if _, known := r.visiblePools[pool]; !known {
-		r.visiblePools[pool] = r.source.MaySeePool(&fsmpb.Pool{Name: pool}, at)
-	}
-	return r.visiblePools[pool]
-}
-
-// onlyVisible wraps visit, so that it gets only the events of pools that the user may see.
-func (r *reportRun) onlyVisible(visit func(*events.Event)) func(*events.Event) {
-	return func(event *events.Event) {
-		if event.Kind == events.PoolDefined && r.source.MaySeePool != nil {
-			r.visiblePools[event.Pool] = r.source.MaySeePool(event.Definition.Pool, event.At)
-		}
-		if r.isVisible(event.Pool, event.At) {
-			visit(event)
-		}
-	}
+func (s Source) maySee(pool *fsmpb.Pool, at time.Time) bool {
+	return s.MaySeePool == nil || s.MaySeePool(pool, at)
 }
 
 // stateOfAllCustomers returns the state of all customers. Shared caches need it, because they must not depend on who

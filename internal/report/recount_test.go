@@ -57,7 +57,7 @@ type books struct {
 
 type figures map[string]float64
 
-func newBooks(t *testing.T, rt *rapid.T) *books {
+func newBooks(t *testing.T, rt reporttest.TB) *books {
 	t.Helper()
 	b := &books{node: &node{Recorder: reporttest.NewCompany(t)}, members: map[string][]string{}}
 	b.T = rt

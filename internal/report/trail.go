@@ -46,9 +46,7 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 	return cmp.Or(applyErr, readErr)
 }
 
-// applyEntry passes an audit entry to the ledger. Two of its steps can select a snapshot, so each is followed by
-// loadDueSnapshot: skipBreakBefore if the history has a gap before the entry, and noteRestoreOrSetback if the entry
-// restores a backup. Both also add a remark to the report.
+// applyEntry passes an audit entry to the ledger. A gap before the entry and a restore each make a snapshot due.
 func (r *reportRun) applyEntry(entry *trail.Write) error {
 	r.skipBreakBefore(entry)
 	loadErr := r.loadDueSnapshot(entry.Seq - 1)
@@ -100,14 +98,10 @@ func (r *reportRun) firstSnapshotFrom(seq uint64) *audit.SeatSnapshot {
 // endsBefore reports whether an audit entry is newer than the last one that the report may read.
 func (s Source) endsBefore(seq uint64) bool { return !s.isOfflineReport() && seq > s.LastSeq }
 
-// A report's ledger follows the audit entries to know who has seats. It loses track at a break in the history: missing
-// entries, an entry that doesn't list all its changes, or a restored backup. The report then adds a remark for its
-// reader, and recovers at the next seat snapshot, a file with all seats as of one entry.
-
-// skipBreakBefore checks whether the ledger has lost track of the seats before an entry. If so, the report leaves out
-// the time until the next snapshot.
+// skipBreakBefore checks whether entries before this one are missing, or don't list all their changes. If so, the
+// report leaves out the time until the next seat snapshot.
 func (r *reportRun) skipBreakBefore(entry *trail.Write) {
-	if missing := r.countMissingBefore(entry); missing > 0 {
+	if missing := r.ledger.MissingBefore(entry); missing > 0 {
 		why := fmt.Sprintf("%d rows are missing", missing)
 		lastMissing := entry.FirstSeq() - 1
 		r.skipToSnapshot(lastMissing, calc.TimeFromMs(entry.WallMs), why, ". Another node may have them")
@@ -115,15 +109,6 @@ func (r *reportRun) skipBreakBefore(entry *trail.Write) {
 		why := fmt.Sprintf("row %d changed more seats than it lists, so seats are unknown", r.ledger.LastSeq)
 		r.skipToSnapshot(r.ledger.LastSeq, r.ledger.Now, why, "")
 	}
-}
-
-// countMissingBefore returns how many audit entries are missing between the ledger's last entry and this one.
-func (r *reportRun) countMissingBefore(entry *trail.Write) uint64 {
-	expected := r.ledger.LastSeq + 1
-	if r.ledger.LastSeq == 0 || entry.FirstSeq() <= expected {
-		return 0
-	}
-	return entry.FirstSeq() - expected
 }
 
 // neededSnapshotSeq looks for a break in the history at an entry that is about to be applied. It returns the number of
@@ -134,7 +119,7 @@ func (r *reportRun) neededSnapshotSeq(entry *trail.Write) uint64 {
 		return entry.Seq
 	case r.ledger.LastEntryOmitsChanges:
 		return r.ledger.LastSeq
-	case r.countMissingBefore(entry) > 0:
+	case r.ledger.MissingBefore(entry) > 0:
 		return entry.FirstSeq() - 1
 	}
 	return 0
@@ -265,4 +250,17 @@ func (s Source) firstEntry() (*trail.Write, error) {
 		return new(auditdir.FirstEntryCache).Entry(s.Path)
 	}
 	return s.Stats.firstEntryCache.Entry(s.Path)
+}
+
+// trailStart returns the earliest time that the audit entries before to cover.
+// whole is true if no entry has been deleted.
+func (s Source) trailStart(to time.Time) (start time.Time, whole bool, err error) {
+	run := s.runFor(core.Span{To: to})
+	err = run.seek(time.Time{})
+	return run.From, run.startAfterSeq == 0, err
+}
+
+// runFor returns a run that only reads, and whose notes nobody sees.
+func (s Source) runFor(span core.Span) *reportRun {
+	return &reportRun{source: s, question: Question{Span: span}}
 }

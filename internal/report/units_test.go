@@ -199,3 +199,29 @@ func TestDeletedPoolOfUnits(t *testing.T) {
 		}
 	}
 }
+
+// U2: a pool that replaces another within an hour doesn't double the peak, also once the audit entries are gone.
+func TestPeakOfUnitsAcrossAReplacedPool(t *testing.T) {
+	t.Parallel()
+	b := newBooks(t, t)
+	for _, pool := range []string{"east", "west"} {
+		checkout := &fsmpb.Checkout{Pool: pool, Product: "fem", User: "ann", Count: 2}
+		lease := b.Do(reporttest.Checkout(checkout)).GetLease().GetLease().GetId()
+		b.Wait(time.Minute)
+		b.Do(reporttest.CheckIn(lease))
+		b.Do(reporttest.DeletePool("east"))
+	}
+	for range 30 {
+		b.Wait(2 * time.Hour)
+		b.RequestSeats("nice", "bob", 9)
+	}
+	b.upkeep()
+	b.loseRows()
+	b.restart()
+	source := b.source()
+	source.State = b.State.View()
+	got := answer(t, source, report.Question{Kind: "verdict"}).Recommendations
+	if units := got[len(got)-1]; units.Product != "units" || units.Peak != 10 {
+		t.Errorf("want a peak of 10 units: %+v", units)
+	}
+}

@@ -12,22 +12,22 @@ import (
 func (r *reportRun) answerUsage() error {
 	split := cmp.Or(stats.Split(r.question.SplitBy), stats.ByPool)
 	usage := r.newUsage()
-	visit := r.visitSplit
 	pools := map[string]string{}
+	var err error
 	if split == stats.ByProduct {
-		visit = func(_ stats.Split, add func(*stats.Hour)) error { return r.visitProducts(pools, add) }
+		err = r.visitProducts(pools, usage.Add)
+	} else {
+		err = r.visitSplit(split, usage.Add)
 	}
-	if err := visit(split, usage.Add); err != nil {
+	if err != nil {
 		return err
 	}
 	points, err := usage.Points(r.Until)
 	r.Points = slices.DeleteFunc(points, func(p stats.Point) bool {
 		return !usage.SpansGaps() && r.gaps.Overlap(calc.Later(p.From, r.question.From), p.From.Add(usage.Step))
 	})
-	if split == stats.ByProduct {
-		for i, point := range r.Points {
-			r.Points[i].Pool = pools[point.Product]
-		}
+	for i, point := range r.Points {
+		r.Points[i].Pool = cmp.Or(point.Pool, pools[point.Product])
 	}
 	return err
 }

@@ -297,21 +297,27 @@ func (l *Ledger) enqueue(status *fsmpb.TicketStatus, reason refusals.Code) {
 	if record.GetAsk() == nil || l.poolByTicket[record.Id] != nil {
 		return
 	}
-	pool := l.findOrAddPool(record.Ask.Pool)
 	checkout := record.Ask
 	queued := &ticket{
-		id: record.Id, checkout: checkout, expiresAt: calc.TimeFromMs(status.EndsMs),
-		offer: holding{pool: checkout.Pool, product: checkout.Product, payers: []Payer{payerOf(checkout)}},
+		id: record.Id, checkout: checkout, expiresAt: calc.TimeFromMs(status.EndsMs), waitReason: reason,
+		offer: holding{payers: []Payer{payerOf(checkout)}, product: checkout.Product},
 	}
-	queued.waitReason = reason
 	if reason == "" {
-		queued.waitReason = pool.guessQueueReason(queued)
+		queued.waitReason = l.findOrAddPool(checkout.Pool).guessQueueReason(queued)
 	}
-	l.poolByTicket[record.Id] = pool
-	pool.queue = slices.Insert(pool.queue, pool.queueIndex(record.Id), queued)
+	l.joinQueue(queued, Queued, &Event{At: l.clampTime(record.SinceMs)})
+}
+
+// joinQueue puts a ticket into the queue of its checkout's pool, and completes and emits the event.
+func (l *Ledger) joinQueue(queued *ticket, kind Kind, event *Event) {
+	pool := l.findOrAddPool(queued.checkout.Pool)
+	queued.offer.pool = queued.checkout.Pool
+	l.poolByTicket[queued.id] = pool
+	pool.queue = slices.Insert(pool.queue, pool.queueIndex(queued.id), queued)
 	l.adjustWaitingCount(pool, queued, 1)
-	queuedAt := l.clampTime(record.SinceMs)
-	l.emitRequest(Queued, checkout, &Event{At: queuedAt, TicketID: record.Id, Reason: queued.waitReason})
+	event.TicketID = queued.id
+	event.Reason = queued.waitReason
+	l.emitRequest(kind, queued.checkout, event)
 }
 
 // guessQueueReason works out why a ticket had to wait, for audit entries that don't say. If its seats are free, a
@@ -385,13 +391,8 @@ func (l *Ledger) dequeue(id uint64, reason refusals.Code) {
 
 // moveTicket takes a ticket that named no pool into another pool's queue (rule Q7).
 func (l *Ledger) moveTicket(queued *ticket, pool string, since time.Time) {
-	state := l.findOrAddPool(pool)
 	l.dequeue(queued.id, CodeMoved)
 	queued.checkout = proto.CloneOf(queued.checkout)
 	queued.checkout.Pool = pool
-	queued.offer.pool = pool
-	l.poolByTicket[queued.id] = state
-	state.queue = slices.Insert(state.queue, state.queueIndex(queued.id), queued)
-	l.adjustWaitingCount(state, queued, 1)
-	l.emitRequest(TicketMoved, queued.checkout, &Event{TicketID: queued.id, Reason: queued.waitReason, queuedAt: since})
+	l.joinQueue(queued, TicketMoved, &Event{queuedAt: since})
 }

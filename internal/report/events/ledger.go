@@ -37,9 +37,9 @@ type Ledger struct {
 	// OutcomeCache may be nil.
 	OutcomeCache *fold.OutcomeCache
 
-	// FirstSeq and LastSeq number the first and the latest audit entry. StartTime and Now are their times.
-	FirstSeq, LastSeq, MissingEntries uint64
-	StartTime, Now                    time.Time
+	// LastSeq and Now are the number and the time of the latest audit entry.
+	LastSeq uint64
+	Now     time.Time
 	// lastGapEnd is the time of the first entry after the latest gap. It is zero if there was no gap, or a snapshot has
 	// been loaded since. lastOverdueSweep is when endOverdueLeases last ran.
 	lastGapEnd       time.Time
@@ -167,8 +167,6 @@ func (l *Ledger) clampTime(ms int64) time.Time { return calc.TimeFromMs(min(ms, 
 // applyListedChanges applies an outcome that lists its changes of seats and pools, and emits its denial, if any.
 func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	changes := outcome.SeatChanges
-	// checkout says who asked for what. It stays nil if the command decided no checkout. A ledger of totals needs it
-	// only for a denial.
 	var checkout *fsmpb.Checkout
 	if l.needsCheckoutDetails(outcome) {
 		changes = seats.SeatChanges(outcome) // the same changes, with their names filled in
@@ -258,43 +256,29 @@ func (l *Ledger) applySeatCount(lease *Lease, change *fsmpb.SeatChange) {
 
 func (l *Ledger) applyTicketChange(change *fsmpb.SeatChange) {
 	queued := l.findTicket(change.Ticket)
+	if queued == nil {
+		return
+	}
 	switch change.Event {
 	case fsmpb.SeatEvent_SEAT_EVENT_OFFER_MADE, fsmpb.SeatEvent_SEAT_EVENT_OFFER_WITHDRAWN:
-		if queued != nil {
-			l.setOffer(queued, max(change.Seats, 0))
-		}
+		l.setOffer(queued, max(change.Seats, 0))
 	case fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED:
-		if queued != nil {
-			l.setOffer(queued, max(queued.offer.seats+change.Seats, 0))
-		}
+		l.setOffer(queued, max(queued.offer.seats+change.Seats, 0))
 	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_MOVED:
-		if queued != nil {
-			l.moveTicket(queued, change.Pool, l.clampTime(change.SinceMs))
-		}
+		l.moveTicket(queued, change.Pool, l.clampTime(change.SinceMs))
 	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_ENDED:
 		l.removeTicket(change.Ticket)
 	default:
 	}
 }
 
-// advanceTo moves the ledger to an audit entry's number and time, and notes any gap before the entry. A compacted entry
-// stands for all numbers from FirstSeq to Seq, so those are not a gap.
+// advanceTo moves the ledger to an audit entry's number and time, and notes any gap before the entry.
 func (l *Ledger) advanceTo(entry *trail.Write) {
 	if entry.WallMs != l.Now.UnixMilli() {
 		l.FlushPendingChange()
 	}
 	l.Now = calc.TimeFromMs(entry.WallMs)
-	expectedSeq := l.LastSeq + 1
-	switch {
-	case l.FirstSeq == 0: // this is the first entry
-		l.FirstSeq = entry.Seq
-		l.StartTime = l.Now
-		l.lastOverdueSweep = l.Now
-	case entry.FirstSeq() > expectedSeq:
-		l.MissingEntries += entry.FirstSeq() - expectedSeq
-		l.lastGapEnd = l.Now
-	case l.LastEntryOmitsChanges:
-		// The changes that the previous entry omitted are a gap too.
+	if l.LastEntryOmitsChanges || l.MissingBefore(entry) > 0 {
 		l.lastGapEnd = l.Now
 	}
 	l.LastSeq = entry.Seq
@@ -303,6 +287,15 @@ func (l *Ledger) advanceTo(entry *trail.Write) {
 	if !l.lastGapEnd.IsZero() && l.Now.Sub(l.lastOverdueSweep) >= expiryGrace {
 		l.endOverdueLeases()
 	}
+}
+
+// MissingBefore returns how many audit entries are missing between the ledger's last entry and this one. A compacted
+// entry stands for all numbers from its FirstSeq on.
+func (l *Ledger) MissingBefore(entry *trail.Write) uint64 {
+	if l.LastSeq == 0 {
+		return 0
+	}
+	return calc.SubOrZero(entry.FirstSeq(), l.LastSeq+1)
 }
 
 // expiryGrace is how long after its expiry a lease is presumed to have ended, if audit entries are missing.
@@ -329,7 +322,6 @@ func (l *Ledger) resetAfterRestore() {
 	for id := range l.poolByTicket {
 		l.removeTicket(id)
 	}
-	l.MissingEntries++ // the history is incomplete, as if an entry were missing
 	l.entriesListChanges = false
 }
 
@@ -342,15 +334,7 @@ func (l *Ledger) LoadSnapshot(snapshot audit.SeatSnapshot, pauseOrStop func() er
 	// The snapshot is complete, so missing or abridged audit entries before it no longer matter.
 	l.lastGapEnd = time.Time{}
 	l.LastEntryOmitsChanges = false
-	if l.FirstSeq == 0 {
-		// The ledger has read nothing yet, so its history begins here.
-		l.FirstSeq = snapshot.Seq + 1
-		l.StartTime = l.Now
-		l.lastOverdueSweep = l.Now // starts the interval between searches for expired leases
-	}
-	// So far, the ledger may have tracked only a total for each pool and product. The snapshot's leases take the place
-	// of those totals, or their seats would count twice.
-	l.dropTotals()
+	l.dropTotals() // the snapshot's leases take their place
 	if err := l.removeAbsent(snapshot, pauseOrStop); err != nil {
 		return err
 	}
@@ -397,23 +381,13 @@ func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkou
 
 // addedSeats returns how many seats a new lease adds to those in use. Leases can share seats: those of one person or
 // host if the vendor allows it, and those of one project if the product is licensed per open project.
-//
-//	the lease                           first lease    further leases
-//	has seats of its own                record.Count   record.Count
-//	shares a person's or host's seats   record.Count   0 while those seats have room
-//	shares a project's seat             1              0, because record.Sessions is 0
 func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
 	shared := l.sharedHoldings[sharedKeyOf(record)]
-	if shared != nil {
-		// Sessions is how many leases can share a seat, or 0 for any number. With 3 for each seat, the seats are full
-		// at 3, 6 or 9 leases.
-		seatHasRoom := record.Sessions == 0 || shared.leaseCount%int(record.Sessions) != 0
-		if seatHasRoom {
-			return 0
-		}
+	// Sessions is how many leases can share a seat, or 0 for any number.
+	if shared != nil && (record.Sessions == 0 || shared.leaseCount%int(record.Sessions) != 0) {
+		return 0
 	}
-	// A project's first lease opens the project, which takes one seat.
-	if record.Project != "" && l.sharedHoldings[SharedKey{record.Pool, record.Project}] == nil {
+	if record.Project != "" && shared == nil {
 		return 1 // the seat belongs to the project, so the lease's own Count is 0
 	}
 	return int64(record.Count) //nolint:gosec // G115: a quantity is far below 2^63

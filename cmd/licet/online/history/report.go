@@ -71,7 +71,7 @@ func Report() *cli.Command {
 				},
 				namesFlag(),
 			),
-			About: "A user's retries on one host count as one request if they follow each other within the time of --within.\n" +
+			About: "A user's retries on one host count as one request if they follow each other within --within.\n" +
 				"Checkouts that waited in the queue are listed with the reason queued. The columns, with their CSV names:\n" +
 				"  DENIALS (REQUESTS)      every checkout that got no seat at once, including retries\n" +
 				"  TRUE DENIALS (TRUE)     requests that got no seat in time\n" +

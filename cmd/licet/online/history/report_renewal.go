@@ -116,15 +116,16 @@ func seatHoursCommand() *cli.Command {
 		Flags: reportFlags(
 			hasChart,
 			&cli.StringFlag{
-				Name:  "by",
-				Usage: "one row for each product and `UNIT`: site, group, user, cost-centre or reservation (default: site)",
+				Name: "by",
+				Usage: "one row for each product and `UNIT`: site, group, user, cost-centre or reservation " +
+					"(default: site)",
 			},
 			namesFlag(),
 		),
-		About: "Offered and lingering seats count as in use. Groups are those of the access rules. A seat is split evenly\n" +
-			"among the people who share it at the time, and among each person's groups. PERCENT is the share of the\n" +
-			"product's seat hours. AMOUNT is the share of the cost of each pool's seats, if the product has a price.\n" +
-			"--by reservation shows how much of each reservation was used.",
+		About: "Offered and lingering seats count as in use. Groups are those of the access rules. A seat is split\n" +
+			"evenly among the people who share it at the time, and among each person's groups. PERCENT is the\n" +
+			"share of the product's seat hours. AMOUNT is the share of the cost of each pool's seats, if the product\n" +
+			"has a price. --by reservation shows how much of each reservation was used.",
 	}.Command()
 }
 

@@ -35,6 +35,9 @@ const HourMs = int64(time.Hour / time.Millisecond)
 // CeilHour rounds a time up to a whole hour.
 func CeilHour(at time.Time) time.Time { return at.Add(time.Hour - 1).Truncate(time.Hour) }
 
+// CeilDay rounds a time up to a midnight of UTC.
+func CeilDay(at time.Time) time.Time { return at.Add(Day - 1).Truncate(Day) }
+
 // EndOfTimeMs is the end of the year 9900 in Unix milliseconds. No audit entry is later, so it also stands for
 // "never".
 const EndOfTimeMs = 250_271_596_800_000
