@@ -54,7 +54,7 @@ func (r *reportRun) visitSums(
 	if r.askedByCustomer() {
 		levels &^= stats.SumLevels // they cover all customers
 	}
-	reader := &hourReader{reportRun: r, levels: levels, visitedUntil: r.question.From}
+	reader := &hourReader{reportRun: r, levels: levels | stats.WithSteps, visitedUntil: r.question.From}
 	reader.sums = stats.Sums{LabelOf: labelOf, Visit: visit}
 	reader.visit = reader.sums.Add
 	err := reader.read()

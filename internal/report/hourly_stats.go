@@ -43,9 +43,10 @@ func (h *HourlyStats) readDay(
 		return nil, err
 	}
 	result := new(stats.StoredDay)
+	hosted := customerPools != nil
 	for level := range levels.All {
 		version := levelKey{dir, date.Unix(), info.ModTime().UnixNano(), info.Size(), level}
-		unpacked, err := h.readCached(version, customerPools != nil)
+		unpacked, err := h.readCached(version, hosted, hosted || levels&stats.WithSteps != 0)
 		if err != nil {
 			return nil, err
 		}
@@ -68,20 +69,21 @@ type levelKey struct {
 }
 
 // readCached reads a level through the cache, because a product's page in the console reads each day four times.
-func (h *HourlyStats) readCached(key levelKey, hosted bool) (*stats.StoredDay, error) {
+func (h *HourlyStats) readCached(key levelKey, hosted, withSteps bool) (*stats.StoredDay, error) {
 	if h == nil {
-		return key.read()
+		return key.read(withSteps)
 	}
-	if stored, cached := h.levelCache.Get(key); cached {
+	if stored, cached := h.levelCache.Get(key); cached && (stored.WithSteps || !withSteps) {
 		return stored, nil
 	}
-	stored, err := key.read()
+	stored, err := key.read(withSteps)
 	if err != nil {
 		return stored, err
 	}
 	// Skip a large level instead of making room for it. Reports read the days in order, so making room would evict the
 	// very day with which the next report begins.
 	if stored.Bytes <= maxLevelBytes || (hosted && h.cachedBytes.Load()+stored.Bytes <= maxHostedBytes) {
+		h.levelCache.Remove(key) // it may be there without steps
 		if known, _ := h.levelCache.ContainsOrAdd(key, stored); !known {
 			h.cachedBytes.Add(stored.Bytes)
 		}
@@ -89,8 +91,8 @@ func (h *HourlyStats) readCached(key levelKey, hosted bool) (*stats.StoredDay, e
 	return stored, nil
 }
 
-func (k levelKey) read() (*stats.StoredDay, error) {
-	return stats.ReadLevel(k.dir, time.Unix(k.date, 0), k.level)
+func (k levelKey) read(withSteps bool) (*stats.StoredDay, error) {
+	return stats.ReadLevel(k.dir, time.Unix(k.date, 0), k.level, withSteps)
 }
 
 const (
@@ -314,7 +316,7 @@ func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
 	}
 	allSeries := func(*stats.Label) bool { return true }
 	for _, date := range slices.Backward(stats.StoredDays(h.dir)) {
-		stored, err := h.readDay(h.dir, date, stats.AllLevels, nil, allSeries) // nil: the pools of all customers
+		stored, err := h.readDay(h.dir, date, stats.AllLevels|stats.WithSteps, nil, allSeries)
 		if err != nil {
 			continue // the day is counted again if its audit entries are still there
 		}

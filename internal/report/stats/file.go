@@ -234,17 +234,18 @@ type StoredDay struct {
 	DayHeader
 	Series []Series
 	// Bytes estimates the memory that the series take.
-	Bytes int64
+	Bytes     int64
+	WithSteps bool
 }
 
 // ReadLevel reads one level from a day's file. The series are sorted by pool.
-func ReadLevel(dir string, date time.Time, level Level) (*StoredDay, error) {
+func ReadLevel(dir string, date time.Time, level Level, withSteps bool) (*StoredDay, error) {
 	archive, err := zip.OpenReader(DayPath(dir, date))
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = archive.Close() }() // it was only read
-	stored := new(StoredDay)
+	stored := &StoredDay{WithSteps: withSteps}
 	header, err := readMember(archive, headerMember)
 	if err != nil {
 		return nil, err
@@ -262,7 +263,10 @@ func ReadLevel(dir string, date time.Time, level Level) (*StoredDay, error) {
 	if err != nil {
 		return stored, err
 	}
-	steps, err := readMember(archive, levelMember(level)+stepsSuffix)
+	var steps []byte
+	if withSteps {
+		steps, err = readMember(archive, levelMember(level)+stepsSuffix)
+	}
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}

@@ -32,6 +32,9 @@ const (
 	// PerSiteProduct stands in for PerSite if a report is about one product.
 	PerSiteProduct
 
+	// WithSteps is no level. It asks a file for the Steps of the hours too, which take longer to read than the rest.
+	WithSteps
+
 	// SumLevels are the levels that add up several pools.
 	SumLevels = PerProduct | PerSite | PerSiteProduct
 	// AllLevels combines every level.

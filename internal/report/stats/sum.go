@@ -1,7 +1,6 @@
 package stats
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -46,8 +45,10 @@ func encodeSteps(steps []step) (encoded []byte) {
 	if len(steps) > maxSteps {
 		return nil
 	}
+	var turn int64
 	for _, x := range steps {
-		encoded = varint.AppendNumbers(encoded, uint64(max(x.turn, 0)), uint64(max(x.seats, 0)))
+		encoded = varint.AppendNumbers(encoded, uint64(max(x.turn-turn, 0)), uint64(max(x.seats, 0)))
+		turn = x.turn
 	}
 	return encoded
 }
@@ -156,22 +157,22 @@ func (s *Sums) Flush() {
 
 // peakOf returns the most seats that some pools had in use at once, given the steps of each.
 func peakOf(pools [][]byte) uint64 {
-	var changes []step
+	// A year has millions of changes, so each is one number, which sorts by turn and then by the change in seats.
+	const seatBits, zeroSeats = 36, 1 << 35
+	var changes []int64
 	for _, encoded := range pools {
-		var before int64
+		var turn, before int64
 		for in := (varint.Reader{Data: encoded}); len(in.Data) > 0; {
-			turn := in.Int48()
+			turn += in.Int48()
 			seats := in.Int48()
-			changes = append(changes, step{turn, seats - before})
+			changes = append(changes, turn<<seatBits+zeroSeats+seats-before)
 			before = seats
 		}
 	}
-	slices.SortFunc(changes, func(a, b step) int {
-		return cmp.Or(cmp.Compare(a.turn, b.turn), cmp.Compare(a.seats, b.seats))
-	})
+	slices.Sort(changes)
 	var inUse, peak int64
 	for _, change := range changes {
-		inUse += change.seats
+		inUse += change&(1<<seatBits-1) - zeroSeats
 		peak = max(peak, inUse)
 	}
 	return uint64(max(peak, 0))
