@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,7 +20,6 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/audit/auditfile"
 )
@@ -78,7 +78,7 @@ func SaveSeatSnapshot(dir string, view *fsm.View, yield func() error) (SeatSnaps
 	snapshot.Seq, _, _ = view.Chain() // the number of the last audit entry
 	dropErr := dropOldSnapshots(dir)
 	writeErr := snapshot.write(func(put func(*fsmpb.Outcome) error) error {
-		for g := range store.RowsWhile(view.GroupTable, "", func(*seats.Group) bool { return true }) {
+		for _, g := range allGroups(view) {
 			group := &fsmpb.GroupChanged{Customer: g.Customer, Group: g.Name, Size: g.Size(), Added: g.Members}
 			if err := cmp.Or(put(&fsmpb.Outcome{Result: &fsmpb.Outcome_Group{Group: group}}), yield()); err != nil {
 				return err
@@ -92,6 +92,19 @@ func SaveSeatSnapshot(dir string, view *fsm.View, yield func() error) (SeatSnaps
 		return nil
 	})
 	return snapshot, errors.Join(dropErr, writeErr)
+}
+
+// allGroups returns the groups of the cluster, and of each customer that has a contract.
+func allGroups(view *fsm.View) (list []*seats.Group) {
+	owners := []string{""}
+	for _, contract := range view.Contracts("", math.MaxInt) {
+		owners = append(owners, contract.Customer())
+	}
+	slices.Sort(owners)
+	for _, owner := range slices.Compact(owners) {
+		list = append(list, view.CustomerGroups(owner, "", math.MaxInt)...)
+	}
+	return list
 }
 
 // write replaces the snapshot's file with the outcomes that produce passes to put.

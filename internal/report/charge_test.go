@@ -280,10 +280,12 @@ func TestSeatHoursOfHostedGroups(t *testing.T) {
 	putGroup(r, "Acme", "wings", "ann")
 	r.AddSite("lyon", 4, &fsmpb.Reservation{Name: "staff", Seats: 1, Groups: []string{"staff"}})
 	r.RequestSeats("lyon", "ann", 1)
-	r.Wait(2 * time.Hour)
+	r.Flush()
+	r.Wait(4 * time.Hour)
 	s := r.Source()
 	s.State = r.State.View().ForCustomer("Acme")
-	if got, _ := charged(t, s, "group", core.Span{}); got != "staff=1 wings=1" {
+	fromSnapshot := core.Span{From: reporttest.Epoch.Add(2 * time.Hour)}
+	if got, _ := charged(t, s, "group", fromSnapshot); got != "staff=1 wings=1" {
 		t.Errorf("the charges are %s", got)
 	}
 }

@@ -126,8 +126,8 @@ func (b *dayBuilder) restartMeters(pool *poolDay, at time.Time) {
 			shares := int64(reservation.Seats&calc.Mask48) * sharesPerSeat
 			pool.meterOf(accountOf(events.ReservationUsed, product.Name, reservation)).limit = shares
 			if !pool.definition.PoolDeleted {
-				pool.meters[accountOf(events.SeatsReserved, product.Name, reservation)] =
-					&meter{shares: shares, countedUntil: at}
+				reserved := accountOf(events.SeatsReserved, product.Name, reservation)
+				pool.meters[reserved] = &meter{shares: shares, countedUntil: at}
 			}
 		}
 	}
