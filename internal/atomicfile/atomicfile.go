@@ -6,7 +6,9 @@
 package atomicfile
 
 import (
+	"crypto/rand"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -29,6 +31,24 @@ func Create(target string) (*Pending, error) {
 		return nil, err
 	}
 	return &Pending{File: file, target: target}, nil
+}
+
+// probeSize is several times the size of a stored seat with all its signed documents.
+const probeSize = 32 << 10
+
+// Probe fails if a small file couldn't be written to the target now. It leaves the target as it is.
+func Probe(target string) error {
+	file, err := Create(target)
+	if err != nil {
+		return err
+	}
+	defer file.Discard()
+	// A full disk still creates empty files, a compressing one stores zeros in no space, and a file server may report
+	// an exceeded quota only at the sync.
+	if _, err := io.CopyN(file, rand.Reader, probeSize); err != nil {
+		return err
+	}
+	return file.Sync()
 }
 
 // SetMode sets the permissions of the new file. On Windows, a file gets the access rights of its directory instead.

@@ -90,26 +90,41 @@ func (f *OutputFile) StateAfterFailure() string {
 // resolveTarget follows symbolic links. For a regular or missing file, it returns the path. For a device, a pipe or
 // an inherited descriptor, it returns the open file.
 func resolveTarget(ctx context.Context, name string) (path string, special *os.File, err error) {
-	info, err := os.Stat(name)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", nil, err
-	}
-	if err == nil && info.IsDir() {
-		return "", nil, &fs.PathError{Op: "open", Path: name, Err: syscall.EISDIR}
-	}
-	isDeviceOrPipe := err == nil && !info.Mode().IsRegular()
-	path, isOwnDescriptor, err := followOutputLinks(name)
+	path, kind, err := classifyTarget(name)
 	switch {
-	case err != nil:
-		return "", nil, err
-	case isOwnDescriptor:
+	case err != nil || kind == regularTarget:
+	case kind == inheritedTarget:
 		special, err = openInherited(path)
-		return "", special, err
-	case isDeviceOrPipe:
+	default:
 		special, err = openSpecial(ctx, path)
-		return "", special, err
 	}
-	return path, nil, nil
+	return path, special, err
+}
+
+type targetKind int
+
+const (
+	regularTarget targetKind = iota // it may be missing
+	inheritedTarget
+	deviceOrPipeTarget
+)
+
+func classifyTarget(name string) (path string, kind targetKind, err error) {
+	info, err := os.Stat(name)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+	case err != nil:
+		return "", kind, err
+	case info.IsDir():
+		return "", kind, &fs.PathError{Op: "open", Path: name, Err: syscall.EISDIR}
+	case !info.Mode().IsRegular():
+		kind = deviceOrPipeTarget
+	}
+	path, isOwnDescriptor, err := followOutputLinks(name)
+	if isOwnDescriptor {
+		kind = inheritedTarget
+	}
+	return path, kind, err
 }
 
 // followOutputLinks returns the path at the end of a chain of symbolic links. Unlike filepath.EvalSymlinks, it accepts
@@ -206,6 +221,26 @@ func (s *Session) Save(name string, text []byte, mode fs.FileMode) error {
 		return SaveError(name, err)
 	}
 	return file.WriteAndCommit(name, text)
+}
+
+// CheckWritable fails if one of the files that the flags name can't be saved. A command calls it before it asks for a
+// seat. It doesn't open devices and pipes, whose readers would notice.
+func (s *Session) CheckWritable(flags ...string) error {
+	for _, flag := range flags {
+		name := s.String(flag)
+		if name == "" || name == "-" {
+			continue
+		}
+		path, kind, err := classifyTarget(name)
+		if err == nil && kind == regularTarget {
+			err = atomicfile.Probe(path)
+		}
+		if err != nil {
+			return Failf(ExitInternal, "Nothing was checked out. Pass a --"+flag+" that you can write to.",
+				"%.200s could not be written: %v", name, ShortenPathError(err))
+		}
+	}
+	return nil
 }
 
 // ErrorRecorder is a writer that records its errors, so that a download can tell a local disk error from a node's

@@ -89,6 +89,9 @@ func checkout(s *command.Session) error {
 	if err := prepareHandleFile(s, &request); err != nil {
 		return err
 	}
+	if err := s.CheckWritable("handle-file", "env-file", "out"); err != nil {
+		return err
+	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CheckoutDone], error) {
 		if waitLimit == 0 || s.Bool("dry-run") {
 			return c.Checkout(ctx, request)
@@ -170,13 +173,11 @@ func explainInterruptedWait(s *command.Session, err error, ticketID uint64) erro
 
 // printCheckout prints the lease or the ticket that a checkout got. With --out, it saves the secret to that file.
 func printCheckout(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]) error {
-	secret, kind := checkoutSecret(s, answer.Value)
+	secret, _ := checkoutSecret(s, answer.Value)
 	file := s.String("out")
 	if file != "" && secret != "" {
 		if err := s.Save(file, []byte(secret+"\n"), command.SecretMode); err != nil {
-			next := "The checkout itself succeeded. Fix --out, and run the command again with --request-id " +
-				answer.RequestID + " to get the " + kind + "."
-			return command.Failf(command.ExitInternal, next, "%v", err)
+			return undoCheckout(s, answer, err)
 		}
 	}
 	err := command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.CheckoutDone) {
@@ -186,9 +187,25 @@ func printCheckout(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]
 		}
 	})
 	if err != nil {
-		return err
+		return undoCheckout(s, answer, err)
 	}
 	return checkGranted(s, answer, cmp.Or(file, s.String("handle-file")))
+}
+
+// undoCheckout releases the lease or the ticket of a checkout whose result couldn't be written, and returns the error
+// to report. It keeps a borrowed seat, whose return may use up a move. It also keeps the result of a --request-id,
+// because a retry would get that lease again even after its end.
+func undoCheckout(s *command.Session, answer *client.Answer[apiv1.CheckoutDone], cause error) error {
+	if answer.DryRun {
+		return cause
+	}
+	next := "The checkout itself succeeded. Fix that, and run the command again with --request-id " +
+		answer.RequestID + " to get its result."
+	isBorrow := answer.Value.Lease != nil && answer.Value.Lease.Borrow
+	if !isBorrow && !s.IsSet("request-id") && release(s, handleOf(answer.Value)) == nil {
+		next = "The checkout was undone. Fix that, and check out again."
+	}
+	return command.Failf(command.ExitInternal, next, "%v", cause)
 }
 
 // checkoutSecret returns the secret of a checkout, and its kind. A borrowed seat has a signed "token", which works

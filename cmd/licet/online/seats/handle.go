@@ -1,6 +1,7 @@
 package seats
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -140,8 +141,7 @@ func withHandle(s *command.Session, o []client.ReadOption) ([]client.ReadOption,
 
 // prepareHandleFile checks the --handle-file of a checkout, and names the request after the CI job. The file stores
 // the lease's number and secret (its handle), so that a later step of a CI pipeline can check the seat in. A
-// placeholder is written before the request is sent. A wrong path then fails before a seat is taken, and the check-in
-// finds a file even after a denial.
+// placeholder is written before the request is sent, so that the check-in finds a file even after a denial.
 func prepareHandleFile(s *command.Session, request *apiv1.Checkout) error {
 	if !s.IsSet("handle-file") {
 		return nil
@@ -171,7 +171,8 @@ func prepareHandleFile(s *command.Session, request *apiv1.Checkout) error {
 	case previous.kind == kindLease:
 		return checkLeaseEnded(s, previous)
 	case previous.kind == kindTicket && !s.Bool("dry-run"):
-		return cancelEarlierTicket(s, previous)
+		// A retried step must not wait behind itself. After an error, the ticket expires by itself.
+		_ = release(s, previous)
 	}
 	return nil
 }
@@ -205,40 +206,45 @@ func checkLeaseEnded(s *command.Session, lease savedHandle) error {
 	return nil
 }
 
-// cancelEarlierTicket cancels the ticket of an earlier attempt, so that a retried step doesn't wait behind itself.
-func cancelEarlierTicket(s *command.Session, ticket savedHandle) error {
+// release checks a lease in or cancels a ticket, even if the command was interrupted.
+func release(s *command.Session, handle savedHandle) error {
 	c, err := s.Client()
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	_, _ = c.LeaveQueue(s.Ctx(), ticket.id, ticket.secret) // after an error, the ticket expires by itself
-	return nil
+	ctx := context.WithoutCancel(s.Ctx())
+	if handle.kind == kindTicket {
+		_, err = c.LeaveQueue(ctx, handle.id, handle.secret)
+	} else {
+		_, err = c.Return(ctx, handle.id, handle.secret)
+	}
+	return err
+}
+
+func handleOf(result apiv1.CheckoutDone) savedHandle {
+	switch {
+	case result.Lease != nil:
+		return savedHandle{kind: kindLease, id: result.Lease.ID, secret: result.Lease.Handle}
+	case result.Ticket != nil:
+		return savedHandle{kind: kindTicket, id: result.Ticket.ID, secret: result.Ticket.Handle}
+	}
+	return savedHandle{}
 }
 
 // savePipelineFiles writes the result of a checkout to --handle-file and --env-file, if they are set.
-func savePipelineFiles(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]) error {
+func savePipelineFiles(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]) (err error) {
 	if answer.DryRun {
 		return nil
 	}
-	lease := answer.Value.Lease
-	var handle savedHandle
-	if lease != nil {
-		handle = savedHandle{kind: kindLease, id: lease.ID, secret: lease.Handle}
-	} else if ticket := answer.Value.Ticket; ticket != nil {
-		handle = savedHandle{kind: kindTicket, id: ticket.ID, secret: ticket.Handle}
-	}
-	var err error
-	if s.IsSet("handle-file") && handle.secret != "" {
+	if handle := handleOf(answer.Value); s.IsSet("handle-file") && handle.secret != "" {
 		err = handle.save(s)
 	}
-	if err == nil && s.IsSet("env-file") && lease != nil {
+	if lease := answer.Value.Lease; err == nil && s.IsSet("env-file") && lease != nil {
 		err = s.Save(s.String("env-file"), exportVariables(*lease), command.PublicMode)
 	}
 	if err != nil {
-		return command.Failf(command.ExitInternal,
-			"Release it with `licet checkin` if you have its handle file. Otherwise it expires by itself.",
-			"the checkout got %s %d, but %v", handle.kind, handle.id, err)
+		return undoCheckout(s, answer, err)
 	}
 	return nil
 }

@@ -155,13 +155,21 @@ func queueKeep(s *command.Session) error {
 }
 
 func queueClaim(s *command.Session) error {
+	// The claim turns the ticket into a lease. If --handle-file holds the ticket, rewrite that file, so that the next
+	// commands of a script find the lease there.
+	rewritesHandle := peekHandleFile(s).kind == kindTicket
+	outputs := []string{"out"}
+	if rewritesHandle {
+		outputs = append(outputs, "handle-file")
+	}
+	if err := s.CheckWritable(outputs...); err != nil {
+		return err
+	}
 	answer, err := changeTicket(s, (*client.Client).ClaimOffer)
 	if err != nil {
 		return err
 	}
-	// The claim has turned the ticket into a lease. If --handle-file holds the ticket, rewrite that file, so that the
-	// next commands of a script find the lease there.
-	if peekHandleFile(s).kind == kindTicket {
+	if rewritesHandle {
 		if err := savePipelineFiles(s, answer); err != nil {
 			return err
 		}
