@@ -2,6 +2,7 @@ package api
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
@@ -11,6 +12,7 @@ import (
 	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -88,6 +90,9 @@ func (s *service) withMovableHosts(c *call, checkout *fsmpb.Checkout, err error)
 	if !suggestsMove && p.Code != apiv1.CodeBorrowNotMovable {
 		return err
 	}
+	if p.Facts["field"] == apiv1.Text("move_from") {
+		s.explainOtherLogin(checkout, p)
+	}
 	hosts := s.movableHosts(c, checkout, apiv1.Lease{}) // a denial has no lease to leave out
 	if hosts == "" {
 		return err
@@ -99,6 +104,35 @@ func (s *service) withMovableHosts(c *call, checkout *fsmpb.Checkout, err error)
 			"`licet-seat borrow " + checkout.Product + " --days longest --move-from HOST`."
 	}
 	return p.WithFact("machines", apiv1.Text(hosts))
+}
+
+// explainOtherLogin rewords the denial of a move if the named machine has a borrowed seat, but under another user's
+// name. It doesn't reveal that name.
+func (s *service) explainOtherLogin(checkout *fsmpb.Checkout, p *problems.Problem) {
+	view := s.Node.View()
+	pools := []string{checkout.Pool}
+	if checkout.Choice != nil {
+		pools = view.CandidatePoolNames(checkout)
+	}
+	host := func(name string) string { return seats.ShortHostName(plain.Lower(name)) }
+	from, user := host(checkout.MoveFrom), plain.Lower(checkout.User)
+	isOthers := func(l *seats.Lease) bool {
+		return l.Borrow && l.Product == checkout.Product && l.User != user && host(l.Client) == from
+	}
+	for _, pool := range pools {
+		found := view.Leases(seats.LeaseFilter{Pool: pool, Selects: isOthers, Limit: 1})
+		if len(found) == 0 {
+			continue
+		}
+		p.Detail = fmt.Sprintf("Another user has borrowed %s on the machine that you named, as lease %d.",
+			checkout.Product, found[0].Lease.Id)
+		p.Next = "Ask your license administrator to revoke that lease, and then borrow without a move."
+		if view.LoginsShare(pool, checkout.Product) {
+			p.Next = "If that was your earlier login, name it as the user of the move, and then borrow again as " +
+				"yourself. Otherwise, ask your license administrator to revoke that lease."
+		}
+		return
+	}
 }
 
 // describeMove adds to a moved lease which host has given up its seat, and which other hosts could have. The lease
