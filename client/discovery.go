@@ -90,6 +90,18 @@ func (d *discovery) updateMembers(target *url.URL, h http.Header) {
 // have left the cluster, and then those of the other members that it has learned of.
 func (c *Client) Nodes() []string { return slices.Clone(c.withCurrentMembers().endpoints) }
 
+// ClusterID returns the id of the cluster, or "" until the client has learned it. A client learns it together with the
+// members (see Options.Discover).
+func (c *Client) ClusterID() string {
+	if c.discovery == nil {
+		return ""
+	}
+	if id, _, known := strings.Cut(c.discovery.latest.Load().clusterHeader, "/"); known {
+		return id
+	}
+	return ""
+}
+
 // withCurrentMembers returns a copy of the client for one call. Its endpoints are the nodes that are known now.
 func (c *Client) withCurrentMembers() *Client {
 	if c.discovery == nil || c.members != nil {

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -178,10 +179,16 @@ func TestProgramRecoversTheBorrowThatReplacedIt(t *testing.T) {
 	s.fails(0, "pool", "apply", "-f", s.write("pool.yaml", pool))
 	program := s.pipe(s.online("ann"), "take ttl=10")
 	program.hears("held")
-	if err := os.CopyFS(s.path("copy"), os.DirFS(s.path("ann"))); err != nil {
+	// Links to the lease's files let the borrow replace it from another store.
+	files, _ := filepath.Glob(s.path("ann/licet/seats/1-*"))
+	err := os.MkdirAll(s.path("other/licet/seats"), 0o700)
+	for _, file := range files {
+		err = errors.Join(err, os.Symlink(file, s.path("other/licet/seats/"+filepath.Base(file))))
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
-	s.wants(s.online("copy"), 0, "has borrowed", "borrow cad --days 30")
+	s.wants(s.online("other"), 0, "has borrowed", "borrow cad --days 30")
 	program.hears("borrowed=1")
 }
 

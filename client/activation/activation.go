@@ -101,7 +101,7 @@ func (r Request) holdSeat(ctx context.Context, store desktop.Store, request *des
 		return nil, desktop.AddBorrowProblem(err, borrowErr)
 	}
 	defer c.Close()
-	request.Endpoints = c.Endpoints()
+	request.Cluster = store.Cluster(c)
 	return store.Activate(ctx, c, *request)
 }
 
@@ -195,7 +195,7 @@ func (r Request) withClient(step func(desktop.Store, *client.Client, desktop.Req
 		return err
 	}
 	defer c.Close()
-	request.Endpoints = c.Endpoints()
+	request.Cluster = store.Cluster(c)
 	return step(store, c, request)
 }
 

@@ -83,7 +83,7 @@ func (d *desk) spawn() *program {
 
 func (p *program) request() desktop.Request {
 	ask := apiv1.Checkout{Pool: deskPool, Product: "f", User: p.desk.user, Client: p.desk.host}
-	return desktop.Request{Checkout: ask, Endpoints: p.client.Endpoints(), ForApplication: true}
+	return desktop.Request{Checkout: ask, Cluster: p.store.Cluster(p.client), ForApplication: true}
 }
 
 // start starts a program. The user kills it if it has no seat within a time.

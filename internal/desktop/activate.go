@@ -78,9 +78,6 @@ func (s Store) Move(ctx context.Context, c *client.Client, r Request) (apiv1.Lea
 	return s.Borrow(ctx, c, r)
 }
 
-// An activated application runs on a borrow, which is a seat that works offline for a limited time. This file extends
-// the borrow in the background while the application runs, by borrowing the seat again.
-
 const (
 	// extendInterval is how often a running program extends its borrow. A trial is extended more often, so that the
 	// program soon notices a purchase.
@@ -201,7 +198,7 @@ func (x *extender) attempt(ctx context.Context) error {
 	x.clusterResponded.Store(true)
 	defer x.clusterResponded.Store(false)
 	r := x.request
-	r.Endpoints = c.Endpoints()
+	r.Cluster = x.store.Cluster(c)
 	if x.activationDecided {
 		if err := x.store.removeRevokedBorrows(ctx, c, r); err != nil {
 			return err

@@ -15,11 +15,7 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 )
 
-// Before a trip, a user borrows a seat: they get a lease that lasts for days, with a signed token that works offline.
-// If they already have a seat, the cluster swaps its lease for the borrow, and so needs no free seat.
-//
-// The Store has a file, an Entry, for each of the user's borrows and for the lease of each running program. A new
-// borrow can end an earlier entry in three ways:
+// A new borrow can end an earlier entry in three ways:
 //
 //	replaced    the one entry, called old, whose lease the cluster has swapped for the new borrow
 //	superseded  a borrow that the cluster no longer has or counts, so that only its file is left to delete
@@ -38,12 +34,9 @@ const day = 24 * time.Hour
 // else the lease of a program that they run here, so that they never tie up two seats. If a stored borrow already
 // covers the request, Borrow returns that one.
 func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.Lease, error) {
-	// The vendor may forbid an early return, so find out before the checkout whether the store is writable.
-	file, err := s.createTemp()
-	if err != nil {
-		return apiv1.Lease{}, storageError(err)
+	if err := s.checkWritable(); err != nil {
+		return apiv1.Lease{}, err
 	}
-	defer discardTemp(file)
 	// Take two locks: one against checkouts of the product on this computer, and one against other calls of Borrow.
 	unlockProduct := s.lockProductExclusive(ctx, r)
 	defer unlockProduct()
@@ -53,7 +46,6 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 		return apiv1.Lease{}, storageError(err)
 	}
 
-	// Find the stored borrows that this cluster has granted. This also fills in r's user, if it was omitted.
 	storedBorrows, err := s.findClusterBorrows(ctx, c, &r)
 	if err != nil {
 		return apiv1.Lease{}, err
@@ -69,7 +61,6 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	if existing := r.confirmBorrows(ctx, c, localBorrows); existing != nil {
 		return *existing, nil
 	}
-	// The candidates are the local borrows, and then the leases of running programs.
 	replaceable, err := s.candidatesForReplacement(ctx, c, r, localBorrows)
 	if err != nil {
 		return apiv1.Lease{}, err
@@ -81,22 +72,18 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	// Cancelling the checkout would release the new seats, and with them the replaced ones.
 	lease, old, err := r.borrowReplacing(context.WithoutCancel(ctx), c, replaceable)
 	if err != nil {
-		// Delete the borrows that have ended. If the cluster lacks the newest one, add to err whether it still works.
 		removeEndedAndExplain(err, localBorrows)
 		return apiv1.Lease{}, err
 	}
 
 	// Store the new borrow, and only then remove the entries that it makes obsolete.
-	entry := r.newBorrowEntry(*lease, old, c.Endpoints(), keys.Value.SigningKeys)
+	entry := r.newBorrowEntry(*lease, old, c.Endpoints(), keys.Value)
 	stillNeeded := func(other Entry) bool { return !entry.supersedes(other) }
 	superseded := slices.DeleteFunc(slices.Clone(localBorrows), stillNeeded)
 	// Each program on a borrow locks a file, its slot. The programs on these entries now count against the new one.
 	entry.inheritSlots(append(superseded, old))
-	if err := s.commitEntry(file, &entry); err != nil {
-		if len(localBorrows) == 0 && lease.Replaced == 0 {
-			// Undo only a first borrow. After a replacement, the earlier token still works and needs the seat.
-			_, _ = c.ReturnBorrow(context.WithoutCancel(ctx), entry.Lease.Token) // on failure, the borrow expires
-		}
+	if err := s.save(&entry); err != nil {
+		// The next attempt gets this seat again (rule K11), whereas returning it could use up a move.
 		return apiv1.Lease{}, storageError(err)
 	}
 	removeAll(superseded)
@@ -125,7 +112,7 @@ func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, 
 		case other.path == old.path: // it was removed above
 		case other.Lease.Pool != e.Lease.Pool: // the user keeps a borrow from another pool
 		case other.isMissingInCluster(): // there is nothing to return; Borrow has removed it if it is superseded
-		case other.Lease.ID == e.Lease.Replaced && other.IsFromCluster(e.Endpoints):
+		case other.Lease.ID == e.Lease.Replaced && e.hasSameClusterAs(other):
 			other.Remove() // the cluster has already ended this lease by replacing it
 		case !other.isTiedToOtherMachine():
 			_ = returnAndRemove(ctx, c, other) // on failure, the borrow expires
@@ -136,12 +123,14 @@ func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, 
 // newBorrowEntry makes the entry of a new borrow. old is the entry that it replaces, or empty. MachineDigest lets this
 // computer recognise the entry as its own. ForCurrentUser means that the user has borrowed for themselves, as they do
 // from within an application or by naming no user.
-func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string, keys []apiv1.PublicKey) Entry {
+func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string, keys apiv1.Keys) Entry {
 	e := Entry{
 		Endpoints:      endpoints,
+		ClusterID:      keys.Cluster,
+		ClusterKeysPEM: joinPEM(keys.SigningKeys),
 		Lease:          lease,
 		Vendor:         old.Vendor,
-		MachineDigest:  r.machineDigest(lease.Handle),
+		MachineDigest:  r.machineDigest(lease),
 		Groups:         r.replacementFor(old).Groups,
 		ForCurrentUser: r.ForApplication || r.UserOmitted || old.ForCurrentUser,
 	}
@@ -153,26 +142,11 @@ func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string
 		// The requested vendor can be trusted only here, because the cluster checks it only when it chooses the pool.
 		e.Vendor = cmp.Or(e.Vendor, r.Checkout.Vendor)
 	}
-	for _, key := range keys {
-		e.ClusterKeysPEM += key.Pem
-	}
 	return e
 }
 
-func storageError(err error) error {
-	return &client.Error{
-		Code: CodeStorage, Detail: fmt.Sprintf("The borrowed seat can't be saved: %v.", err),
-		Next: "Check that your home directory is writable and that the disk isn't full.",
-	}
-}
-
-// Before a user borrows a seat for offline use, this file finds the seats that they already have on this computer. The
-// Store has an Entry for each earlier borrow, and for the lease of each running program.
-
-// findClusterBorrows returns the request's borrows, including those that its cluster granted under other addresses.
-// If the request names no user, it fills one in.
+// findClusterBorrows returns the request's borrows. If the request names no user, it fills one in.
 func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Request) ([]Entry, error) {
-	s.updateBorrowEndpoints(ctx, c, *r)
 	if r.UserOmitted {
 		r.Checkout.User = s.defaultUser(*r)
 	}
@@ -184,27 +158,6 @@ func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Requ
 		return nil, r.notBorrowedError()
 	}
 	return found, r.checkSingleVendor(ctx, c, found)
-}
-
-// updateBorrowEndpoints finds the stored borrows that c's cluster granted under other addresses, and saves them with
-// the present addresses. It recognises the cluster by its signing keys.
-func (s Store) updateBorrowEndpoints(ctx context.Context, c *client.Client, r Request) {
-	anyCluster := r
-	anyCluster.Endpoints = nil
-	for _, e := range s.productEntries(anyCluster) {
-		if !e.Lease.Borrow || e.IsFromCluster(c.Endpoints()) || time.Now().After(e.Lease.Ends) {
-			continue
-		}
-		briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
-		keys, err := c.Keys(briefCtx)
-		cancel()
-		isKnown := func(k apiv1.PublicKey) bool { return strings.Contains(e.ClusterKeysPEM, k.Pem) }
-		if err == nil && slices.ContainsFunc(keys.Value.SigningKeys, isKnown) {
-			e.Endpoints = c.Endpoints()
-			const withLock = false
-			_ = s.save(&e, withLock) // on failure, the borrow still looks like another cluster's
-		}
-	}
 }
 
 // candidatesForReplacement lists the entries that a new borrow may replace, in order of preference: the given borrows,
@@ -245,10 +198,6 @@ func (r Request) isMetBy(e Entry) bool {
 func (r Request) IsLongEnough(lasts time.Duration) bool {
 	return lasts > time.Duration(r.Checkout.BorrowDays)*day-time.Hour
 }
-
-// A user who borrows a seat for offline use may already have one: an earlier borrow, or the lease of a running program.
-// Each of these has an Entry on this computer. This file chooses one for the cluster to swap for the new borrow, so
-// that the user needs no second seat.
 
 // borrowReplacing borrows in place of the first entry whose lease the cluster still has. It returns the new lease and
 // the replaced entry, which is empty if nothing was replaced.
@@ -387,9 +336,6 @@ func withNamesOf(checkout apiv1.Checkout, old Entry) apiv1.Checkout {
 	}
 	return checkout
 }
-
-// This part sends the checkout for a borrow, which is a lease that works offline. It has fallbacks for clusters whose
-// version can't lock a borrow to a computer, or can't swap an existing lease for the borrow.
 
 // requestBorrow sends the checkout for a borrow. Its fingerprint identifies the computer to lock the borrow to. If the
 // cluster is too old for fingerprints, it tries again without one, and the borrow is then bound to the host name.

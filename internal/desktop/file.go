@@ -95,8 +95,6 @@ func badFile(next, format string, args ...any) error {
 // A computer without a network borrows in three steps: it writes a request file, a connected machine sends the request
 // and writes a response file, and the computer loads the response. The request needs no signature, because the borrow
 // is locked to the computer's fingerprint.
-//
-// A borrow is a lease that works offline. The computer keeps each borrow as an Entry, which is a file in its Store.
 
 // requestFile is the content of a request file.
 type requestFile struct {
@@ -115,8 +113,8 @@ type responseFile struct {
 
 // WriteRequest returns the request file for a borrow on this machine. It extends the user's current borrow, if any.
 func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
-	if err := s.makeDirectory(); err != nil {
-		return nil, storageError(err)
+	if err := s.checkWritable(); err != nil {
+		return nil, err
 	}
 	unlock := s.lockBorrowing(ctx)
 	defer unlock()
@@ -173,8 +171,8 @@ func RespondToRequestFile(ctx context.Context, c *client.Client, file []byte) (a
 		return apiv1.Lease{}, nil, explainTooOld(err)
 	}
 	r := Request{Checkout: request.Checkout}
-	var noOldEntry Entry // only the offline computer has the replaced entry
-	response := responseFile{Entry: r.newBorrowEntry(*lease, noOldEntry, c.Endpoints(), keys.Value.SigningKeys)}
+	// Only the offline computer has the replaced entry.
+	response := responseFile{Entry: r.newBorrowEntry(*lease, Entry{}, c.Endpoints(), keys.Value)}
 	response.Entry.ForCurrentUser = request.ForCurrentUser
 	response.Entry.MachineDigest = "" // the entry is for the offline computer, not for this one
 	if old := request.Checkout.Replaces; old != nil {
@@ -204,9 +202,8 @@ func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1
 	if err != nil {
 		return apiv1.Lease{}, err
 	}
-	e.inheritSlots(replaced)  // programs that run on the replaced borrows now count towards this one
-	const withoutLock = false // the borrow doesn't depend on this process staying alive
-	if err := s.save(&e, withoutLock); err != nil {
+	e.inheritSlots(replaced)
+	if err := s.save(&e); err != nil {
 		return apiv1.Lease{}, storageError(err)
 	}
 	removeAll(replaced)
@@ -273,13 +270,6 @@ func (r Request) checkResponse(e Entry) error {
 	return nil
 }
 
-// hasSameClusterAs reports whether two borrows come from the same cluster: the keys of e verify the other's token.
-func (e Entry) hasSameClusterAs(other Entry) bool {
-	keys, _ := client.ParsePublicKeys([]byte(e.ClusterKeysPEM)) // without keys, nothing verifies
-	_, err := signed.VerifyBorrow(other.Lease.Token, keys)
-	return err == nil
-}
-
 // noClockMark replaces the clock mark, the file in which a Verifier records the latest time that it has seen. It stores
 // nothing, so that verifying a borrow doesn't change the store.
 type noClockMark struct{}
@@ -288,9 +278,8 @@ func (noClockMark) Load() ([]byte, error) { return nil, nil }
 
 func (noClockMark) Store([]byte) error { return nil }
 
-// A borrow is a lease that works offline, and is stored as an Entry: a file in the computer's Store. To return a borrow
-// early, a computer without a network stops using it and writes its token into a return file, which a connected machine
-// sends.
+// To return a borrow early, a computer without a network stops using it and writes its token into a return file, which
+// a connected machine sends.
 //
 // The entry is renamed to *.returned, and stays until it expires. A lost return file can thus be written again, and the
 // user can't get the seat back by loading the response file that granted it.

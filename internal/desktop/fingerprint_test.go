@@ -165,7 +165,7 @@ func TestOnlyAReturnStopsAProgram(t *testing.T) {
 	old := s.borrows(r)[0]
 	next := Entry{Lease: apiv1.Lease{ID: 2, Pool: "other", Borrow: true}}
 	next.inheritSlots([]Entry{old})
-	if err := s.save(&next, false); err != nil {
+	if err := s.save(&next); err != nil {
 		t.Fatal(err)
 	}
 	old.Remove()

@@ -15,7 +15,10 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/atomicfile"
+	"github.com/licet/licet/internal/desktop/resume"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/input/text"
 )
@@ -60,35 +63,65 @@ var stableMachineName = sync.OnceValue(func() string {
 	return cmp.Or(machineID(), label)
 })
 
-// machineDigest returns a hash that ties a lease to this machine, because a user's directory may roam. It is empty for
-// a request that names another host.
-func (r Request) machineDigest(handle string) string {
+// machineDigest returns a hash that ties a lease to this machine under any host name. It is empty for a request that
+// names another host. Machines from one image may share an id, so the hash of an ordinary lease includes the boot.
+func (r Request) machineDigest(l apiv1.Lease) string {
 	if r.Checkout.Client != Host() {
 		return ""
 	}
-	sum := sha256.Sum256([]byte(stableMachineName() + handle))
+	machine := stableMachineName()
+	if !l.Borrow {
+		machine += bootID()
+	}
+	sum := sha256.Sum256([]byte(machine + l.Handle))
 	return hex.EncodeToString(sum[:])
 }
 
-// matchesOwner reports whether an entry belongs to the request's user and machine, under current or earlier names.
-func (r Request) matchesOwner(e Entry) bool {
+// bootID is replaced in tests.
+var bootID = resume.CurrentBootID
+
+// fileIdentity returns a text that changes when the user's directory is copied, as a roaming profile is. It is empty
+// if copies can't or needn't be recognised. path is the entry's file.
+func (e Entry) fileIdentity(path string) string {
+	if e.Lease.Borrow {
+		if usesVolumeID() {
+			return "" // the seat follows its volume
+		}
+		// The number alone may miss a copy, but a change of permissions doesn't cost a traveller their seat.
+		number, _ := resume.FileNumber(path)
+		return number
+	}
+	number, changed := resume.FileNumber(e.siblingPath(".lock"))
+	return number + changed
+}
+
+// matchesOwner reports whether an entry belongs to the request's user and machine.
+func (r Request) matchesOwner(e Entry) bool { return r.isSamePerson(e) && r.isSameMachine(e) }
+
+// isSamePerson reports whether an entry has the request's user, or the name that earlier releases gave that user.
+func (r Request) isSamePerson(e Entry) bool {
 	login, account := loginAndAccount()
 	user := names.Key(e.Lease.User)
-	sameUser := user == names.Key(r.Checkout.User)
-	if !sameUser && r.Checkout.User == login {
-		sameUser = user == names.Key(account)
-	}
-	if !sameUser {
-		return false
-	}
+	return user == names.Key(r.Checkout.User) || r.Checkout.User == login && user == names.Key(account)
+}
+
+// isSameMachine reports whether an entry belongs to the request's machine. A host name may change, as a Mac's does,
+// and machines from one image may share an id. What tells a renamed machine from a clone is that the clone has a copy:
+//
+//	                        ordinary lease            borrow
+//	same name, original     yes                       yes
+//	same name, copy         no                        yes
+//	other name, original    if id and boot match      if the id matches
+//	other name, copy        no                        no
+//
+// The copy of a lock file is unlocked while its program still runs elsewhere, so such a lease is left to expire. The
+// Verifier also checks a borrow's fingerprint.
+func (r Request) isSameMachine(e Entry) bool {
 	if names.Machine(e.Lease.Client) == names.Machine(r.Checkout.Client) {
-		return true
+		return e.Lease.Borrow || !e.isCopy
 	}
-	// The host may have been renamed. Recognise it by its digest, or by the fingerprint in a borrow.
-	if e.MachineDigest != "" && e.MachineDigest == r.machineDigest(e.Lease.Handle) {
-		return true
-	}
-	return r.IsForThisMachine() && e.isTiedToThisMachine()
+	sameDigest := e.MachineDigest != "" && e.MachineDigest == r.machineDigest(e.Lease)
+	return !e.isCopy && (sameDigest || r.IsForThisMachine() && e.isTiedToThisMachine())
 }
 
 // machineIDComesFromImage reports whether /etc/machine-id comes from a container's image, and so changes with every
@@ -163,15 +196,10 @@ func (s Store) fingerprint(product string) string {
 // have called lockBorrowing.
 func (s Store) ensureFingerprint(r *Request) error {
 	if usesVolumeID() && s.volumeID() == "" {
-		file, err := s.createTemp()
-		if err != nil {
-			return err
-		}
 		// Prefer the system's id, which here comes from the container's image. The container then keeps a seat that an
 		// earlier release has borrowed, and can recover its seat if the volume is lost.
 		id := cmp.Or(systemID(), rand.Text())
-		const durable = true
-		if err := commitTemp(file, []byte(id+"\n"), s.volumeIDPath(), durable); err != nil {
+		if err := atomicfile.Write(s.volumeIDPath(), []byte(id+"\n")); err != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/connection"
 )
@@ -24,6 +25,15 @@ func releasedStore(t *testing.T, release string) Store {
 		t.Fatal(err)
 	}
 	return Open(getenv)
+}
+
+func clusterAt(t *testing.T, s Store, endpoints []string) *Cluster {
+	t.Helper()
+	c, err := client.New(client.Options{Endpoints: endpoints})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s.Cluster(c)
 }
 
 // atTime runs a test with the clock set to a time.
@@ -117,7 +127,7 @@ func checkReleasedBorrow(t *testing.T, release string, want releasedBorrow) {
 	store := releasedStore(t, release)
 	for _, keys := range [][]byte{vendor, nil} {
 		ask := apiv1.Checkout{Product: "cad", User: "ann", Client: "ws-1"}
-		r := Request{Checkout: ask, VendorKeys: keys, Endpoints: want.entry.Endpoints}
+		r := Request{Checkout: ask, VendorKeys: keys, Cluster: clusterAt(t, store, want.entry.Endpoints)}
 		found := store.borrows(r)
 		if len(found) != 1 {
 			t.Fatalf("with the keys %q, the borrows are %+v", keys, found)
@@ -134,7 +144,7 @@ func checkReleasedBorrow(t *testing.T, release string, want releasedBorrow) {
 }
 
 // A program of a773668 ended on ws-1 and left its lease and its lock file in the store. After an upgrade, the next
-// program finds the lease, even though the host has another name by then.
+// program finds the lease, but not under another host name, which may be a clone's.
 func TestAbandonedLeaseOfReleases(t *testing.T) {
 	ownHost, ownMachine := Host, stableMachineName
 	t.Cleanup(func() { Host, stableMachineName = ownHost, ownMachine })
@@ -153,8 +163,14 @@ func TestAbandonedLeaseOfReleases(t *testing.T) {
 		},
 	}
 	atTime(t, since, func(t *testing.T) {
-		r := Request{Checkout: apiv1.Checkout{Product: "sim", User: "ann", Client: Host()}, Endpoints: trialEndpoints}
-		found := releasedStore(t, "a773668").replaceableLeases(r)
+		store := releasedStore(t, "a773668")
+		r := Request{Checkout: apiv1.Checkout{Product: "sim", User: "ann", Client: Host()}}
+		r.Cluster = clusterAt(t, store, trialEndpoints)
+		if found := store.replaceableLeases(r); len(found) != 0 {
+			t.Errorf("a clone finds %+v", found)
+		}
+		r.Checkout.Client = "ws-1"
+		found := store.replaceableLeases(r)
 		if len(found) != 1 || !found[0].isAbandoned() {
 			t.Fatalf("the leases are %+v", found)
 		}

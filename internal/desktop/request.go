@@ -11,15 +11,7 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// A user who starts a program or borrows a seat may already have a seat on this desktop. This file looks for it in the
-// Store, a directory in which each Entry is either the ordinary lease of a running program, or a borrow: a seat with a
-// signed token that works offline.
-//
-// There are two kinds of program. A job is a command that `licet run` starts and holds a seat for. An application asks
-// for its seat itself, and may have a helper process hold it.
-//
-// An entry fits a request if it has the same product, vendor, cluster, pool and owner. The owner is a user on a host;
-// matchesOwner recognises them under other names too, for example after the host was renamed.
+// An entry fits a request if it has the same product, vendor, pool, cluster (see Cluster) and owner (matchesOwner).
 
 // Request describes the seats that a program or a user wants. It selects entries in the store, and has the checkout
 // that is sent to the cluster.
@@ -27,8 +19,8 @@ type Request struct {
 	Checkout apiv1.Checkout
 	// VendorKeys are as in client.Options. With them, only this vendor's seats count.
 	VendorKeys []byte
-	// Endpoints identify the cluster. For borrows, the vendor keys identify it too. Nil means any cluster.
-	Endpoints []string
+	// Cluster selects the seats of one cluster, apart from borrows that VendorKeys verify. Nil means any cluster.
+	Cluster *Cluster
 	// ForApplication is true for an application, which notices at once if the process that holds its seat dies. It is
 	// false for a job, which may keep running.
 	ForApplication bool
@@ -43,8 +35,6 @@ type Request struct {
 	// onlyExtend is set when a borrow is extended in the background. The request then fails if no borrow is stored, so
 	// that it doesn't borrow a seat again that the user has returned.
 	onlyExtend bool
-	// cluster, if set, is asked which programs share a borrow online.
-	cluster *client.Client
 }
 
 func (e Entry) borrowText() string { return client.BorrowText(e.Lease) }
@@ -60,14 +50,26 @@ func (r Request) verifier(e Entry) *client.Verifier {
 		Keys:   keys,
 		User:   r.Checkout.User,
 		Client: r.Checkout.Client,
-		Mark:   client.FileMark(e.clockMarkPath()), // the latest time seen, which reveals a clock that was set back
+		Mark:   optionalClockMark{client.FileMark(e.clockMarkPath())},
 	}
 	if r.matchesOwner(e) {
 		// The Verifier only compares names, so give it those under which this owner got the token.
 		v.User, v.Client = e.Lease.User, e.Lease.Client
 	}
-	v.Fingerprint = e.fingerprint(r.Checkout.Product)
+	// A clone has the same fingerprint. Without one, the Verifier compares the host names.
+	if !e.isCopy || r.isSameMachine(e) {
+		v.Fingerprint = e.fingerprint(r.Checkout.Product)
+	}
 	return v
+}
+
+// optionalClockMark lets a borrow work in a full or read-only directory. That weakens nothing, because a user who can
+// keep the mark from being written can also delete it.
+type optionalClockMark struct{ client.ClockMark }
+
+func (m optionalClockMark) Store(mark []byte) error {
+	_ = m.ClockMark.Store(mark)
+	return nil
 }
 
 // productEntries returns all users' entries for the request's product, the newest first. The borrows have valid
@@ -79,10 +81,8 @@ func (s Store) productEntries(r Request) []Entry { return r.filterByProduct(s.Al
 func (r Request) filterByProduct(entries []Entry) (found []Entry) {
 	for _, e := range slices.Backward(entries) {
 		otherVendor := r.Checkout.Vendor != "" && e.Vendor != "" && e.Vendor != r.Checkout.Vendor
-		// The vendor keys verify a borrow below, so its endpoints needn't match.
 		identifiedByKeys := r.VendorKeys != nil && e.Lease.Borrow
-		otherCluster := !identifiedByKeys && r.Endpoints != nil && !e.IsFromCluster(r.Endpoints)
-		if e.Lease.Product != r.Checkout.Product || otherVendor || otherCluster {
+		if e.Lease.Product != r.Checkout.Product || otherVendor || !identifiedByKeys && !r.Cluster.mayHaveGranted(e) {
 			continue
 		}
 		// A genuine token yields its content even with an error, such as that it has ended or is another user's.
@@ -251,8 +251,7 @@ func (s Store) lookUpAndSaveVendor(ctx context.Context, c *client.Client, r Requ
 	for vendor := range strings.SplitSeq(denial.Facts["vendors"].String(), ", ") {
 		e.Vendor = vendor
 		if pools, _ := poolsFor(ctx, c, r.Checkout, e.Vendor); slices.Contains(pools, e.Lease.Pool) {
-			const takeLock = false   // the lock would show that a running process holds the entry
-			_ = s.save(&e, takeLock) // the borrow also works without its vendor
+			_ = s.save(&e) // the borrow also works without its vendor
 			return
 		}
 	}

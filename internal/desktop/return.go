@@ -62,7 +62,7 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 func (s Store) FetchNewestBorrow(ctx context.Context, c *client.Client, e Entry) (Entry, error) {
 	l := e.Lease
 	checkout := apiv1.Checkout{Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client}
-	r := Request{Checkout: checkout, Endpoints: c.Endpoints()}
+	r := Request{Checkout: checkout, Cluster: s.Cluster(c)}
 	e.verifiedBorrow, _ = r.verifier(e).VerifyBorrow(e.borrowText()) // the cluster rejects an invalid token
 	recovered, err := s.recoverSuccessor(ctx, c, r, e)
 	if found := s.borrows(r); recovered && len(found) > 0 {
@@ -88,9 +88,6 @@ func returnAndRemove(ctx context.Context, c *client.Client, e Entry) error {
 	return nil
 }
 
-// This part checks the borrows on this machine against the cluster (rule K15). A borrow is a lease for offline use,
-// which the machine proves with a signed token.
-//
 // Ann's laptop has a token for lease 7, valid until Friday, but the cluster has no lease 7. Perhaps Ann has moved the
 // seat to another machine, and the token must be deleted. Or the cluster was restored from an older backup, and Ann may
 // go on working. To find out, the laptop presents the token ("confirms" it), which leads to one of five states:
@@ -129,7 +126,7 @@ func (e Entry) ConfirmWithCluster(ctx context.Context, c *client.Client) apiv1.B
 	}
 	// Without a confirmation, only the read can show that the lease is gone. It must come from the cluster that granted
 	// the borrow, because another cluster of the vendor may have had a lease of the same number.
-	leaseIsGone := client.CodeOf(readErr) == apiv1.CodeLeaseEnded && e.IsFromCluster(c.Endpoints())
+	leaseIsGone := client.CodeOf(readErr) == apiv1.CodeLeaseEnded && e.store().Cluster(c).Granted(e)
 	switch {
 	case !leaseIsGone:
 		return stateUnknown
@@ -221,9 +218,6 @@ func (e Entry) supersedes(old Entry) bool {
 	return e.hasSameClusterAs(old) && e.Lease.Count >= old.Lease.Count && !e.Lease.Ends.Before(old.Lease.Ends)
 }
 
-// A borrow is a seat that works offline, and is usually locked to one machine. The Store keeps an Entry with a signed
-// token for each of the user's borrows.
-//
 // The cluster may have a borrow for this machine that the store lacks, because a response was lost or the user's
 // directory was deleted. Borrowing again gets its token back, and takes no second seat (rule K11).
 

@@ -18,9 +18,6 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
-// A seat comes from the cluster, or from the store: a local directory of borrows, which this machine may use offline. A
-// borrow can include shared resources, such as test rigs. A job holds a lock file for each resource that it uses.
-
 // Seat is the seat of a job or an application.
 type Seat struct {
 	*client.Seat
@@ -71,8 +68,6 @@ func (s *Seat) Close() error {
 	return s.Seat.Close()
 }
 
-// A borrow is a seat that this machine may use offline. It is saved as an Entry in a local directory, the store.
-//
 // A borrow can include shared resources, such as test rigs (apiv1.LentSeat). The cluster can't stop two local jobs from
 // using the same one, so each resource has a lock file in the store. The lock belongs to the resource and not to the
 // entry, because a borrow may be extended while a job runs.
@@ -160,8 +155,12 @@ func (e Entry) hasUnlockedResources(candidates []apiv1.LentSeat, count uint64) b
 	return locks != nil
 }
 
-// ReturnBorrow checks the entry's borrow in, unless a job is running on one of its shared resources.
+// ReturnBorrow checks the entry's borrow in, unless its token would stay in use: a job is running on one of its shared
+// resources, or the entry can't be removed.
 func (e Entry) ReturnBorrow(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+	if err := e.checkRemovable(); err != nil {
+		return nil, err
+	}
 	all := rig.ResourcesOf(e.Lease)
 	resources, locks := e.lockResources(all, uint64(len(all)))
 	defer unlockAll(locks)

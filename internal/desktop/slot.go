@@ -23,13 +23,10 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This part limits how many programs run at once on a borrow, which is a lease for offline use. A borrow that is tied
-// to one machine allows only as many programs as its seats would online (rule K12).
+// A borrow that is tied to one machine allows only as many programs as its seats would online (rule K12).
 //
 // Each running program holds a slot: it locks a file named KEY-SEATS-RANDOM.lock. KEY, the slot key, is a hash that
 // says which borrow the program uses. A crash unlocks the file, and so frees the slot.
-//
-// An Entry is a lease or borrow that is saved on this machine.
 
 // turnTimeout is how long a program waits for others to finish counting the slots.
 const turnTimeout = 5 * time.Second
@@ -67,7 +64,7 @@ func (e Entry) acquireSlot(
 	if current != nil && slices.Contains(e.slotKeys(), current.slotKey) {
 		return current, nil // the slot already counts for this borrow
 	}
-	_ = os.Mkdir(dir, 0o700) // if the directory is unusable, all its slots count as free
+	_ = os.Mkdir(dir, 0o700) // tryCreateIn notices a failure
 	// Only one program at a time counts the slots and takes one.
 	unlock := awaitLock(ctx, filepath.Join(dir, "turn.lock"), turnTimeout)
 	defer unlock()
@@ -77,8 +74,9 @@ func (e Entry) acquireSlot(
 	if sharers := sharersOf(e.Lease); !slices.Contains(sharers, previous.Lease.ID) && !e.isPredecessor(previous) {
 		used += uint64(len(sharers)) * count
 	}
-	if e.Lease.AllLogins {
-		// The slots of other logins count too, and the new slot must be where those logins can see it.
+	if e.Lease.AllLogins || tryCreateIn(dir) != nil {
+		// The slots of other logins count too, and the new slot must be where those logins can see it. A full or
+		// read-only store has its slots there as well.
 		dir = machineDirectory()
 		unlockMachine := awaitMachineLock(ctx, filepath.Join(dir, slot.slotKey+".turn"))
 		defer unlockMachine()
@@ -164,10 +162,10 @@ func (e Entry) isPredecessor(caller Entry) bool {
 // currentSharers asks the cluster which programs still share a borrow online. Without a response, it returns those that
 // run here and have a home node, which may be extending their leases (rule S2).
 func (r Request) currentSharers(ctx context.Context, e Entry) []uint64 {
-	if r.cluster != nil && !r.NoConnectionFile {
+	if r.Cluster != nil && !r.NoConnectionFile {
 		ctx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
 		defer cancel()
-		borrow, err := r.cluster.Lease(ctx, e.Lease.ID, client.WithHandle(e.Lease.Handle), client.Stale())
+		borrow, err := r.Cluster.client.Lease(ctx, e.Lease.ID, client.WithHandle(e.Lease.Handle), client.Stale())
 		if err == nil {
 			return sharersOf(borrow.Value)
 		}

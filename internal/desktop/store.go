@@ -14,11 +14,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/gofrs/flock"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/connection"
@@ -42,8 +44,9 @@ func Open(getenv func(string) string) Store {
 // An entry is saved as NAME.json. Beside it may be NAME.lock, which the holder keeps locked while it is alive, and
 // NAME.mark (see clockMarkPath).
 type Entry struct {
-	// Endpoints are those of the cluster that granted the seat.
+	// Endpoints and ClusterID are those of the cluster that granted the seat. Releases up to 0.6.0 stored no id.
 	Endpoints []string `json:"endpoints"`
+	ClusterID string   `json:"cluster,omitempty"`
 	// Lease includes its secrets: the handle of an ordinary lease, or the signed token and the proof of a borrow.
 	Lease apiv1.Lease `json:"lease"`
 	// ClusterKeysPEM verifies a borrow if the program has no vendor's key.
@@ -52,6 +55,8 @@ type Entry struct {
 	Vendor string `json:"vendor,omitempty"`
 	// MachineDigest identifies the machine that checked the seat out for its own use.
 	MachineDigest string `json:"machine,omitempty"`
+	// Original tells the entry from its copies (see fileIdentity). Releases up to 0.6.0 didn't store it.
+	Original string `json:"original,omitempty"`
 	// CanSwitchToBorrow is true if the holder keeps running on the borrow when the user borrows its seat. A holder from
 	// an earlier release of licet can't do that.
 	CanSwitchToBorrow  bool       `json:"follows,omitempty"`
@@ -70,18 +75,11 @@ type Entry struct {
 
 	path       string
 	holderLock *flock.Flock
+	isCopy     bool
 	// verifiedBorrow is the content of a borrow's token, once filterByProduct has verified it.
 	verifiedBorrow *signed.Borrow
 	// stateInCluster is set by confirmBorrows.
 	stateInCluster apiv1.BorrowState
-}
-
-// IsFromCluster reports whether the seat is from the cluster with these addresses.
-func (e Entry) IsFromCluster(endpoints []string) bool {
-	return slices.ContainsFunc(
-		endpoints,
-		func(x string) bool { return slices.Contains(e.Endpoints, strings.TrimSuffix(x, "/")) },
-	)
 }
 
 // Exists reports whether the entry is still in the store.
@@ -153,6 +151,7 @@ func (s Store) entries(extension string) []Entry {
 		case e.isStale():
 			e.Remove()
 		default:
+			e.isCopy = e.Original != "" && e.Original != e.fileIdentity(e.path)
 			all = append(all, e)
 		}
 	}
@@ -162,8 +161,9 @@ func (s Store) entries(extension string) []Entry {
 	return all
 }
 
-// save writes an entry. With withLock, it also locks a file that shows others that this process is alive.
-func (s Store) save(e *Entry, withLock bool) error {
+// save writes an entry. If its holder can switch to a borrow, save also locks the file that shows others that this
+// process is alive.
+func (s Store) save(e *Entry) error {
 	file, err := s.createTemp()
 	if err != nil {
 		return err
@@ -171,11 +171,28 @@ func (s Store) save(e *Entry, withLock bool) error {
 	// Other processes take an unlocked lock file to mean that the holder has died. So take the lock before the entry
 	// appears.
 	e.path = s.pathOf(e.Lease)
-	if withLock && !e.tryLock(os.O_CREATE) {
-		// Locking has failed. Save the entry without a lock file, so that nobody takes this process for dead.
+	if e.CanSwitchToBorrow && !e.tryLock(os.O_CREATE) {
+		// Save the entry without a lock file, so that nobody takes this process for dead.
 		_ = os.Remove(e.siblingPath(".lock"))
 	}
-	return s.commitEntry(file, e)
+	e.Original = e.fileIdentity(file.Name())
+	content, err := json.Marshal(e)
+	if err != nil {
+		discardTemp(file)
+		return err
+	}
+	// Only a borrow has to survive a power cut, and an ordinary checkout should not wait for the disk.
+	_, err = file.Write(append(content, '\n'))
+	if err == nil && e.Lease.Borrow {
+		err = file.Sync()
+	}
+	if err = errors.Join(err, file.Close()); err == nil {
+		err = atomicfile.Rename(file.Name(), e.path)
+	}
+	if err != nil {
+		discardTemp(file)
+	}
+	return err
 }
 
 // tryLock tries to take the lock that shows that the entry's process is alive. flag is os.O_CREATE, or 0 to lock only
@@ -214,9 +231,7 @@ func (s Store) pathOf(l apiv1.Lease) string {
 	return filepath.Join(s.dir, fmt.Sprintf("%d-%x.json", l.ID, sum[:6]))
 }
 
-// createTemp creates a temporary file that only the user can read. It doesn't use atomicfile.Create, which needs the
-// final name and always syncs. The name of a borrow's file is not known before the checkout, and an ordinary checkout
-// should not wait for the disk.
+// createTemp creates a temporary file that only the user can read.
 func (s Store) createTemp() (*os.File, error) {
 	if err := s.makeDirectory(); err != nil {
 		return nil, err
@@ -231,28 +246,43 @@ func (s Store) makeDirectory() error {
 	return os.MkdirAll(s.dir, 0o700)
 }
 
-// commitEntry writes an entry into a file from createTemp, and gives the file its final name.
-func (s Store) commitEntry(file *os.File, e *Entry) error {
-	e.path = s.pathOf(e.Lease)
-	content, err := json.Marshal(e)
-	if err != nil {
-		discardTemp(file)
-		return err
+// checkWritable fails unless the store has room for a borrow. It must precede the request, because giving the seat
+// back would use up one of the contract's moves, or be forbidden.
+func (s Store) checkWritable() error {
+	err := s.makeDirectory()
+	if err == nil {
+		err = atomicfile.Probe(filepath.Join(s.dir, "new"))
 	}
-	durable := e.Lease.Borrow // only a borrow has to survive a power cut
-	return commitTemp(file, append(content, '\n'), e.path, durable)
+	if err != nil {
+		return storageError(err)
+	}
+	return nil
 }
 
-// commitTemp writes a file from createTemp, and renames it to path. With durable, it syncs the content first.
-func commitTemp(file *os.File, content []byte, path string, durable bool) error {
-	_, err := file.Write(content)
-	if err == nil && durable {
-		err = file.Sync()
+func storageError(err error) error {
+	return &client.Error{
+		Code: CodeStorage, Detail: fmt.Sprintf("The borrowed seat can't be saved: %v.", err),
+		Next: "Check that your home directory is writable and that the disk isn't full, and try again.",
 	}
-	if err = errors.Join(err, file.Close()); err == nil {
-		err = atomicfile.Rename(file.Name(), path)
+}
+
+// checkRemovable fails if the entry is in a read-only directory. A full one is no obstacle.
+func (e Entry) checkRemovable() error {
+	err := tryCreateIn(filepath.Dir(e.path))
+	if errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EROFS) {
+		return &client.Error{
+			Code:   CodeStorage,
+			Detail: fmt.Sprintf("The borrowed seat can't be removed from this computer: %v. Nothing was changed.", err),
+			Next:   "Check that your home directory is writable, and try again.",
+		}
 	}
-	if err != nil {
+	return nil
+}
+
+// tryCreateIn creates and removes an empty file.
+func tryCreateIn(dir string) error {
+	file, err := os.CreateTemp(dir, ".new-*")
+	if err == nil {
 		discardTemp(file)
 	}
 	return err

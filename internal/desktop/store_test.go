@@ -25,7 +25,7 @@ func TestProgramsShareTheStore(t *testing.T) {
 	}()
 	for range 40 {
 		returned := Entry{Lease: apiv1.Lease{ID: 2, Borrow: true}}
-		if err := errors.Join(s.save(&kept, false), s.save(&returned, false)); err != nil {
+		if err := errors.Join(s.save(&kept), s.save(&returned)); err != nil {
 			t.Fatal(err)
 		}
 		reader, err := os.Open(returned.path)
@@ -43,7 +43,7 @@ func TestProgramsShareTheStore(t *testing.T) {
 				e, mark := kept, client.FileMark(kept.clockMarkPath())
 				stored := mark.Store([]byte(time.Now().String()))
 				_, loaded := mark.Load()
-				if err := errors.Join(stored, loaded, s.save(&e, false)); err != nil {
+				if err := errors.Join(stored, loaded, s.save(&e)); err != nil {
 					t.Error(err)
 				}
 			})

@@ -16,10 +16,9 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
-// This part gets a seat for a job (`licet run`) or for an application (through its child process licet-seat). It tries
-// three sources in turn:
+// A job (a command that `licet run` starts) or an application gets its seat from one of three sources, in turn:
 //
-//  1. A borrow: a seat that was checked out for use offline, and is kept as an Entry in the Store.
+//  1. A stored borrow.
 //  2. An abandoned lease, whose process on this machine has died.
 //  3. An ordinary checkout from the cluster.
 
@@ -49,7 +48,6 @@ func (s Store) acquireSeat(
 	r Request,
 	onTicket ...func(apiv1.Ticket),
 ) (*Seat, error) {
-	r.cluster = c
 	var lastAttempt time.Time
 	for {
 		// If the user borrows a seat after this moment, checkoutWithLock sees its new file and returns errNewBorrow.
@@ -197,15 +195,6 @@ func (s Store) marks() resume.Store {
 	return resume.Store{Dir: filepath.Dir(s.dir), BootID: resume.CurrentBootID()}
 }
 
-// This part gives a program a seat from a borrow: a lease that was checked out for offline use, and is kept as an Entry
-// in the Store. Holding a borrow verifies its signed token and returns a seat. Closing that seat leaves the borrow in
-// place for the next program. Each of these functions leads to the next:
-//
-//	holdBorrowRepairingClock  tries again if the record of the local clock was wrong
-//	holdStoredBorrow          selects the stored borrows of the product
-//	holdFirstUsable           verifies their tokens, one by one
-//	attachToBorrow            takes this program's part of a borrow, which other programs may be using too
-
 // holdBorrowRepairingClock calls holdStoredBorrow, and tries once more if it could repair a clock mark.
 func (s Store) holdBorrowRepairingClock(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
 	seat, err := s.holdStoredBorrow(ctx, c, r)
@@ -241,9 +230,8 @@ func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request,
 	return anyReset
 }
 
-// holdStoredBorrow returns a seat from a stored borrow, with the same results as HoldOffline. For an application that
-// requests its own seat, it contacts no node. For a job, which is a command that `licet run` starts, it asks the
-// cluster up to two questions, and carries on if there is no quick answer:
+// holdStoredBorrow is HoldOffline for an application. For a job, it also asks the cluster up to two questions, and
+// carries on if there is no quick answer:
 //
 //	in filterByVendor    Is a borrow that names no vendor from the requested one? Product names can coincide.
 //	in acquireResources  May the borrow's shared resources, such as test rigs, still be used?
@@ -258,7 +246,7 @@ func (s Store) holdStoredBorrow(ctx context.Context, c *client.Client, r Request
 	return r.holdFirstUsable(ctx, c, entries)
 }
 
-// HoldOffline returns a seat from a stored borrow, and contacts no node. If no borrow is usable, the seat is nil. The
+// HoldOffline returns a seat from a stored borrow, and needs no node. If no borrow is usable, the seat is nil. The
 // error then gives the reason, or is nil if there is no borrow at all.
 func (s Store) HoldOffline(ctx context.Context, r Request) (*Seat, error) {
 	return r.holdFirstUsable(ctx, nil, s.productEntries(r))

@@ -13,10 +13,6 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
-// A running program's seat is based either on an ordinary lease, which it renews with the cluster, or on a borrow,
-// which is a lease for offline use. The store is a directory on this machine with a file (an Entry) for each lease and
-// borrow. Other processes add and remove borrows there.
-
 // pollInterval is how often a program looks for new borrows in the store.
 const pollInterval = 500 * time.Millisecond
 
@@ -132,36 +128,24 @@ func (t *Tracker) storeNewLease(lease apiv1.Lease) {
 			}
 		}
 	}
-	hasResources := lease.SeatNumbers != nil // the numbers identify shared resources, such as test rigs
-	// A job of `licet run` with resources never switches to a borrow, which could be returned while the job runs.
-	isJobWithResources := !t.request.ForApplication && hasResources
+	// A job with shared resources never switches to a borrow, which could be returned while the job runs. It gets no
+	// lock file either, because it may outlive this process, so the next job must wait until the lease expires.
+	isJobWithResources := !t.request.ForApplication && lease.SeatNumbers != nil
 	t.entry = Entry{
-		Endpoints:          t.request.Endpoints,
 		Lease:              lease,
 		Vendor:             t.request.Checkout.Vendor,
-		MachineDigest:      t.request.machineDigest(lease.Handle),
+		MachineDigest:      t.request.machineDigest(lease),
 		CanSwitchToBorrow:  !isJobWithResources,
 		ProgramReleaseDate: t.request.Checkout.Released,
 		Groups:             t.request.Checkout.Groups,
 		ForCurrentUser:     true,
 	}
-	// A lock file lets others see that this process has died. A job with resources gets none, because it may outlive
-	// this process, so the next job must wait until the lease expires.
-	withLock := !isJobWithResources
-	_ = t.store.save(&t.entry, withLock) // the seat works without its entry
+	if k := t.request.Cluster; k != nil {
+		t.entry.Endpoints = k.client.Endpoints()
+		t.entry.ClusterID = k.client.ClusterID()
+	}
+	_ = t.store.save(&t.entry) // the seat works without its entry
 }
-
-// Say Ann has cad open, and borrows its seat in another process before a flight. The borrow, a lease for offline use,
-// replaces cad's lease, so cad must switch to it to keep running. The same happens when she extends a borrow. The
-// processes communicate through the store, a local directory with a file (an Entry) for each lease and borrow.
-//
-// A Tracker watches the store for one running program:
-//
-//	t.request  what the program asked for
-//	t.seat     the program's seat, which stays the same across a switch
-//	t.entry    the stored lease or borrow that the seat uses now
-//
-// Every switch goes through syncWithStore, which calls reactToBorrowChanges unless t.returned is already closed.
 
 // reactToBorrowChanges switches to a better borrow if the store has changed. It closes t.returned if the current borrow
 // was returned, and no other can take its place. The caller holds t.mu.
@@ -186,8 +170,6 @@ func (t *Tracker) reactToBorrowChanges() {
 // borrowMissing means that the current borrow has left the store. It reports whether it has switched.
 func (t *Tracker) switchToBestBorrow(borrowMissing bool) bool {
 	current := t.entry.Lease
-	// CanSwitchToBorrow is false for a job of `licet run` with shared resources, such as test rigs, because the borrow
-	// could be returned while the job runs.
 	if !current.Borrow && !t.entry.CanSwitchToBorrow {
 		return false
 	}

@@ -32,6 +32,7 @@ import (
 type seatSet struct {
 	session *command.Session
 	client  *client.Client
+	cluster *desktop.Cluster
 	// requests are in checkout order. mainProduct is the PRODUCT argument, as opposed to those of --also.
 	requests    []*productRequest
 	mainProduct string
@@ -100,6 +101,7 @@ func startSeatSet(
 	set := &seatSet{
 		session:     s,
 		client:      c,
+		cluster:     desktop.Open(s.Getenv).Cluster(c),
 		requests:    requests,
 		mainProduct: s.Args[1],
 		onOutage:    onOutage,

@@ -159,7 +159,7 @@ func (set *seatSet) watchSeat(
 	var tracker *desktop.Tracker
 	var ticks <-chan time.Time
 	if set.session.Program.Desktop {
-		request := desktop.Request{Checkout: req.checkout, Endpoints: set.client.Endpoints()}
+		request := desktop.Request{Checkout: req.checkout, Cluster: set.cluster}
 		tracker = desktop.Open(set.session.Getenv).Track(seat, request)
 		ticks = time.Tick(pollInterval)
 	}
@@ -281,9 +281,9 @@ func (set *seatSet) acquireSeat(
 		log.noteBorrowBusy()
 		send(seatUpdate{request: log.request, ticket: new(apiv1.Ticket)}) // an empty ticket just means "waiting"
 	}
-	seat, err := holdSeat(ctx, set.session, set.client, checkout, onTicket, onBorrowBusy)
+	seat, err := set.holdSeat(ctx, checkout, onTicket, onBorrowBusy)
 	if compatible, retry := set.checkoutForOlderNode(checkout, log.request, err); retry {
-		seat, err = holdSeat(ctx, set.session, set.client, compatible, onTicket, onBorrowBusy)
+		seat, err = set.holdSeat(ctx, compatible, onTicket, onBorrowBusy)
 	}
 	if deadlock != nil {
 		if seat != nil {
@@ -323,10 +323,10 @@ func (set *seatSet) checkDeadlock(ctx context.Context, checkout apiv1.Checkout) 
 }
 
 // holdSeat checks out a seat. On a desktop, it prefers a seat that is already borrowed.
-func holdSeat(
-	ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout,
-	onTicket func(apiv1.Ticket), onBorrowBusy func(),
+func (set *seatSet) holdSeat(
+	ctx context.Context, checkout apiv1.Checkout, onTicket func(apiv1.Ticket), onBorrowBusy func(),
 ) (*desktop.Seat, error) {
+	s, c := set.session, set.client
 	if !s.Program.Desktop {
 		seat, err := c.Hold(ctx, checkout, onTicket)
 		if err != nil {
@@ -334,7 +334,7 @@ func holdSeat(
 		}
 		return &desktop.Seat{Seat: seat}, nil
 	}
-	request := desktop.Request{Checkout: checkout, Endpoints: c.Endpoints(), NoConnectionFile: isOffline(s)}
+	request := desktop.Request{Checkout: checkout, Cluster: set.cluster, NoConnectionFile: isOffline(s)}
 	// An enclosing job would never free the borrowed seat, so don't wait for it.
 	holdsProduct := func(o outerSeat) bool { return o.product == checkout.Product && processExists(o.pid) }
 	if !slices.ContainsFunc(parseOuterSeats(s), holdsProduct) {
@@ -348,7 +348,8 @@ func borrowedPool(s *command.Session, c *client.Client, checkout apiv1.Checkout)
 	if !s.Program.Desktop {
 		return ""
 	}
-	return desktop.Open(s.Getenv).BorrowedPool(s.Ctx(), desktop.Request{Checkout: checkout, Endpoints: c.Endpoints()})
+	store := desktop.Open(s.Getenv)
+	return store.BorrowedPool(s.Ctx(), desktop.Request{Checkout: checkout, Cluster: store.Cluster(c)})
 }
 
 // leases returns the job's current leases.

@@ -502,12 +502,11 @@ func (r *request) addVendorKey(key string) error {
 	return nil
 }
 
-// connect creates a client, and stores its endpoints in the request. This host may have stored seats from several
-// clusters, and the endpoints select those that the request is about.
-func (r *request) connect() (*client.Client, error) {
-	c, err := r.newClient()
+// connect creates a client, and limits the request to the stored seats of its cluster.
+func (k *keeper) connect() (*client.Client, error) {
+	c, err := k.newClient()
 	if err == nil {
-		r.Endpoints = c.Endpoints()
+		k.Cluster = k.store.Cluster(c)
 	}
 	return c, err
 }

@@ -171,6 +171,7 @@ func endedOnPurpose(cause error) bool {
 func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSeat) (*heldSeat, error) {
 	// A borrowed seat works without a connection, so this error only rules out the other two sources.
 	c, err := k.connect()
+	r.Cluster = k.Cluster
 	seat, borrowErr := k.requireSameResources(k.store.HoldOffline(ctx, r))
 	if seat == nil && err == nil && old.leaseMayStillExist {
 		seat, err = k.resumeLease(ctx, c, old)

@@ -16,3 +16,13 @@ func fileID(path string) string {
 	}
 	return fmt.Sprint(info.Dev, info.Ino, info.Ctim.Nano())
 }
+
+// FileNumber returns what distinguishes a file from its copies even after a restart, which may renumber the devices.
+// A rename alters only changed. Both are empty if the file is missing.
+func FileNumber(path string) (number, changed string) {
+	var info unix.Stat_t
+	if unix.Stat(path, &info) != nil {
+		return "", ""
+	}
+	return fmt.Sprint(info.Ino), fmt.Sprint(" ", info.Ctim.Nano())
+}

@@ -32,3 +32,6 @@ func fileID(path string) string {
 	}
 	return fmt.Sprint(info.VolumeSerialNumber, info.FileIndexHigh, info.FileIndexLow)
 }
+
+// FileNumber returns what distinguishes a file from its copies even after a restart. Windows needs no change time.
+func FileNumber(path string) (number, changed string) { return fileID(path), "" }

@@ -149,17 +149,17 @@ func desktopBorrow(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	request.Endpoints = c.Endpoints()
+	store := desktop.Open(s.Getenv)
+	request.Cluster = store.Cluster(c)
 	if err := checkMoveUnambiguous(s, c, request); err != nil {
 		return err
 	}
-	lease, err := desktop.Open(s.Getenv).Borrow(s.Ctx(), c, request)
+	lease, err := store.Borrow(s.Ctx(), c, request)
 	if err != nil {
 		return adviseMove(seatrequest.ForEndUser(err), "add %s to this command.")
 	}
 	noteBorrowRestrictions(s, request, lease)
-	const noNextStep = ""
-	return printBorrow(s, lease, noNextStep)
+	return printBorrow(s, lease, "")
 }
 
 // noteBorrowRestrictions warns if a borrowed seat ends sooner than requested, or won't work on the requested machine.
@@ -262,8 +262,9 @@ func desktopReturn(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	request.Endpoints = c.Endpoints()
-	leases, err := desktop.Open(s.Getenv).Return(s.Ctx(), c, request)
+	store := desktop.Open(s.Getenv)
+	request.Cluster = store.Cluster(c)
+	leases, err := store.Return(s.Ctx(), c, request)
 	if err != nil {
 		return seatrequest.ForEndUser(err)
 	}
@@ -352,17 +353,14 @@ func sendRequest(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	// A file that can't be written should fail before a seat is taken.
-	out, err := s.OpenOutput(name, transferFileMode)
-	if err != nil {
-		return command.SaveError(name, err)
+	if err := s.CheckWritable("out"); err != nil {
+		return err
 	}
-	defer out.Discard()
 	lease, response, err := desktop.RespondToRequestFile(s.Ctx(), c, request)
 	if err != nil {
 		return adviseMove(explainFileError(err), "write the request again, with %s added to that command.")
 	}
-	if err := out.WriteAndCommit(name, response); err != nil {
+	if err := s.Save(name, response, transferFileMode); err != nil {
 		return err
 	}
 	return printBorrow(s, lease, "Take "+name+" to that computer, and run `licet-seat borrow --load "+name+"` there.")

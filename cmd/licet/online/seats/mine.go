@@ -223,9 +223,10 @@ func desktopMineOffline(ctx context.Context, s *command.Session, connectErr erro
 // confirmBorrows presents this host's borrowed seats to the cluster, which counts them again if it has lost their
 // records. It warns of seats that have ended or remain uncounted.
 func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, entries []desktop.Entry) {
+	cluster := desktop.Open(s.Getenv).Cluster(c)
 	for _, entry := range entries {
 		lease := entry.Lease
-		if !lease.Borrow || !entry.IsFromCluster(c.Endpoints()) || time.Now().After(lease.Ends) {
+		if !lease.Borrow || time.Now().After(lease.Ends) || !cluster.Granted(entry) {
 			continue
 		}
 		switch entry.ConfirmWithCluster(ctx, c) {
@@ -241,8 +242,8 @@ func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, e
 
 // hasEndedInCluster asks the cluster whether a stored lease has ended. It doesn't ask about the leases of other
 // clusters, or about borrowed seats, which confirmBorrows checks.
-func hasEndedInCluster(ctx context.Context, c *client.Client, entry desktop.Entry) bool {
-	if !entry.IsFromCluster(c.Endpoints()) || entry.Lease.Borrow {
+func hasEndedInCluster(ctx context.Context, s *command.Session, c *client.Client, entry desktop.Entry) bool {
+	if entry.Lease.Borrow || !desktop.Open(s.Getenv).Cluster(c).Granted(entry) {
 		return false
 	}
 	_, err := c.Lease(ctx, entry.Lease.ID, client.WithHandle(entry.Lease.Handle))
@@ -259,7 +260,7 @@ func listLocalSeats(ctx context.Context, s *command.Session, c *client.Client, e
 		if lease.Borrow && time.Now().After(lease.Ends) {
 			continue
 		}
-		if c != nil && hasEndedInCluster(ctx, c, entry) {
+		if c != nil && hasEndedInCluster(ctx, s, c, entry) {
 			entry.Remove()
 			continue
 		}
@@ -282,7 +283,7 @@ func listLocalSeats(ctx context.Context, s *command.Session, c *client.Client, e
 // returnLocalSeat checks in the lease of --return, with the secret that is stored on this host.
 func returnLocalSeat(s *command.Session, c *client.Client, entries []desktop.Entry) error {
 	i := slices.IndexFunc(entries, func(e desktop.Entry) bool {
-		return e.IsFromCluster(c.Endpoints()) && strconv.FormatUint(e.Lease.ID, 10) == s.String("return")
+		return strconv.FormatUint(e.Lease.ID, 10) == s.String("return") && desktop.Open(s.Getenv).Cluster(c).Granted(e)
 	})
 	if i < 0 {
 		return s.Usagef("--return: %.40q is not one of the numbers that `licet lease mine` lists", s.String("return"))

@@ -1,0 +1,178 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/client"
+)
+
+// The shell commands that turn this machine into another desktop. All of them keep the machine's id.
+const (
+	onLab1     = "hostname lab-01"
+	onLab2     = "hostname lab-02"
+	homeIsFull = "ulimit -f 0"
+	homeIsRead = `mount --bind "$HOME" "$HOME" && mount -o remount,bind,ro "$HOME"`
+)
+
+// desktop returns the shop as it is seen from a desktop that a shell command sets up.
+func (s *shop) desktop(setUp string) *shop {
+	s.t.Helper()
+	const unshare = "unshare --uts --mount --map-root-user"
+	if out, err := exec.Command("sh", "-c", unshare+" true").CombinedOutput(); err != nil {
+		s.t.Skipf("this test needs user namespaces: %v: %s", err, out)
+	}
+	script := fmt.Sprintf("#!/bin/sh\nexec %s sh -c '%s && exec \"$0\" \"$@\"' %s \"$@\"\n", unshare, setUp, s.seat)
+	// Another process writes the script, because a parallel test's child could inherit an open file and keep it busy.
+	path := s.t.TempDir() + "/licet-seat"
+	source := s.write("script", script)
+	if out, err := exec.Command("install", source, path).CombinedOutput(); err != nil {
+		s.t.Fatalf("%v: %s", err, out)
+	}
+	return &shop{s.Cluster, path}
+}
+
+// home is the environment of a desktop's user, whose scripts need a path.
+func (s *shop) home(name string) []string {
+	return append(s.online(name), "PATH="+os.Getenv("PATH")+":/usr/sbin:/sbin")
+}
+
+func (s *shop) copyHome(from, to string) {
+	s.t.Helper()
+	if out, err := exec.Command("cp", "-a", s.path(from), s.path(to)).CombinedOutput(); err != nil {
+		s.t.Fatalf("%v: %s", err, out)
+	}
+}
+
+// openLabShop sells several seats.
+func openLabShop(t *testing.T) *shop {
+	s := openShop(t, "{days: 30, moves: 1}")
+	terms := "products:\n  cad: {model: floating, quantity: 5, borrow: {days: 30, moves: 1}}\n"
+	s.fails(0, "contract", "apply", s.write("acme.contract", s.sign(contractYAML("acme", 2, 1)+terms)))
+	s.fails(0, "pool", "update", "desk", "--size", "5")
+	return s
+}
+
+// Neither a start nor a borrow ends the program on the machine that a roaming profile was copied from.
+func TestCopiedHomeEndsNoProgram(t *testing.T) {
+	s := openLabShop(t)
+	s.desktop(onLab1).pipe(s.home("ann"), "take").hears("lease=1\t")
+	for i, setUp := range []string{onLab2, onLab1} {
+		pc := s.desktop(setUp)
+		job, app, trip := fmt.Sprint("job", i), fmt.Sprint("app", i), fmt.Sprint("trip", i)
+		for _, name := range []string{job, app, trip} {
+			s.copyHome("ann", name)
+		}
+		pc.wants(s.home(job), 0, "", "run cad --wait 0 -- true")
+		program := pc.pipe(s.home(app), "take")
+		program.hears("held")
+		program.end()
+		pc.wants(s.home(trip), 0, "has borrowed", "borrow cad --days 1")
+	}
+	s.wantsLeases(1, 4, 7)
+}
+
+// K12: a borrowed seat follows a renamed machine, but doesn't roam to a clone.
+func TestCopiedHomeBringsNoSeatToAClone(t *testing.T) {
+	s := openShop(t, "{days: 30, moves: 1}")
+	first, second := s.desktop(onLab1), s.desktop(onLab2)
+	first.wants(s.home("ann"), 0, "has borrowed", "borrow cad --days 30")
+	s.copyHome("ann", "copy")
+	second.wants(s.home("copy"), 3, "1 of 1", "run cad --wait 0 -- true")
+	second.pipe(s.home("copy"), "activate").hears("error")
+	second.wants(s.home("copy"), 4, "no borrowed seat", "return cad")
+	first.wants(s.home("copy"), 0, "", "run cad --wait 0 -- true")
+	second.wants(s.home("ann"), 0, "", "run cad --wait 0 -- true")
+	s.wantsLeases(1)
+}
+
+// A home that can't be written costs no seat and no move, and stops no program.
+func TestUnwritableHome(t *testing.T) {
+	t.Parallel()
+	for name, setUp := range map[string]string{"full": homeIsFull, "read-only": homeIsRead} {
+		t.Run(name, func(t *testing.T) {
+			s := openShop(t, "{days: 30, moves: 1}")
+			healthy, stuck, ann := s.desktop("true"), s.desktop(setUp), s.home("ann")
+			healthy.wants(ann, 0, "", "run cad -- true")
+			stuck.wants(ann, 1, "can't be saved", "borrow cad --days 30")
+			stuck.pipe(ann, "activate").hears("storage")
+			stuck.wants(ann, 0, "", "run cad --wait 0 -- true")
+			program := stuck.pipe(ann, "take")
+			program.hears("lease=3\t")
+			program.end()
+			s.wantsLeases()
+
+			// The only seat is borrowed, and serves one program at a time.
+			healthy.wants(ann, 0, "has borrowed", "borrow cad --days 30")
+			program = stuck.pipe(ann, "activate")
+			program.hears("borrowed=1")
+			stuck.wants(ann, 3, "covers 1 program", "run cad --wait 0 -- true")
+			program.end()
+			stuck.wants(ann, 0, "", "run cad --wait 0 -- true")
+			s.wantsLeases(4)
+
+			// The contract's one move is left. The seat is only returned where its token can be deleted.
+			if setUp == homeIsRead {
+				stuck.wants(ann, 1, "can't be removed", "return cad")
+				s.wantsLeases(4)
+				stuck = healthy
+			}
+			stuck.wants(ann, 0, "You have returned", "return cad")
+			s.wantsLeases()
+		})
+	}
+}
+
+// A new connection file with other addresses changes nothing, unless it is another cluster's.
+func TestNewConnectionFile(t *testing.T) {
+	s := openShop(t, "{days: 30, moves: 1}")
+	connectedBy := func(name, content string) []string {
+		return append(s.offline("ann"), "LICET_CONNECTION="+s.write(name, content))
+	}
+	renamed := func(name string) string { return strings.ReplaceAll(string(s.read("desk.licet")), "127.0.0.1", name) }
+	after, neverUsed := connectedBy("new.licet", renamed("localhost")), connectedBy("late.licet", renamed("LOCALHOST"))
+
+	// The only seat is that of a running program, and becomes the borrow.
+	program := s.pipe(s.online("ann"), "take")
+	program.hears("lease=1\t")
+	s.wants(after, 0, "has borrowed", "borrow cad --days 3")
+	program.hears("borrowed=1")
+	program.end()
+	s.wants(s.online("ann"), 0, "", "run cad --wait 0 -- true")
+	s.wants(s.online("ann"), 0, "Lease 2 has ended", "mine --return 2")
+	s.wants(s.online("ann"), 0, "has borrowed", "borrow cad --days 3")
+	s.wants(after, 0, "", "run cad --wait 0 -- true")
+	s.wantsLeases(3)
+
+	other := newShop(t, "{days: 30}")
+	elsewhere := connectedBy("other.licet", string(other.read("desk.licet")))
+	program = s.pipe(elsewhere, "take")
+	program.hears("lease=1\t")
+	if page, err := other.http.Leases(t.Context(), client.LeasePage{}); err != nil || len(page.Value.Leases) != 1 {
+		t.Errorf("the other cluster has not granted the seat: %+v, %v", page, err)
+	}
+	program.end()
+
+	s.Kill(s.nodes...)
+	other.Kill(other.nodes...)
+	const start = "run cad --wait 0 --timeout 1s -- true"
+	s.wants(after, 0, "", start)
+	s.wants(neverUsed, 0, "", start)
+	s.pipe(after, "activate").hears("lease=3\t")
+	s.wants(elsewhere, 6, "is not responding", start)
+}
+
+// K13: a user whose login has changed learns what is in the way of a move, and the advice works.
+func TestMoveToAnotherLogin(t *testing.T) {
+	s := openShop(t, "{days: 30, moves: 1}, seat: machine")
+	s.desktop(onLab1).wants(s.home("old"), 0, "has borrowed", "borrow cad --days 30 --user ann")
+	laptop, annlee := s.desktop(onLab2), s.home("new")
+	laptop.wants(annlee, 3, "Check the host name", "borrow cad --days 30 --user annlee --move-from lab-03")
+	laptop.wants(annlee, 3, "your earlier login", "borrow cad --days 30 --user annlee --move-from lab-01")
+	laptop.wants(annlee, 0, "The seat was moved", "borrow cad --days 30 --user ann --move-from lab-01")
+	laptop.wants(annlee, 0, "annlee has borrowed", "borrow cad --days 30 --user annlee")
+	s.wantsLeases(3)
+}
