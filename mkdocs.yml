@@ -32,6 +32,7 @@ nav:
       - docs/access-rules.md
       - docs/desktops.md
       - docs/projects.md
+      - docs/labs.md
       - docs/reports.md
       - docs/named-users.md
       - docs/sign-in.md
