@@ -66,7 +66,6 @@ func (s Store) Move(ctx context.Context, c *client.Client, r Request) (apiv1.Lea
 	r = r.forActivation()
 	r.Checkout.Move = true
 	if r.Checkout.MoveFrom == "" {
-		// MoveChoices lists the machines only if there are several.
 		if hosts := s.MoveChoices(ctx, c, r); hosts != "" {
 			return apiv1.Lease{}, &client.Error{
 				Code: CodeMoveAmbiguous, Next: "Name the machine that gives up its seat.",
@@ -143,7 +142,6 @@ func (x *extender) start() (stop func()) {
 
 // awaitLastAttempt waits for the goroutine to return, within the limits of firstResponseTimeout and finishTimeout.
 func (x *extender) awaitLastAttempt(goroutineCtx context.Context, started time.Time) {
-	// sleep returns false if its context ends first.
 	stillRunning := sleep(goroutineCtx, firstResponseTimeout-time.Since(started))
 	if stillRunning && x.clusterResponded.Load() {
 		sleep(goroutineCtx, finishTimeout)
@@ -217,9 +215,7 @@ func (s Store) removeRevokedBorrows(ctx context.Context, c *client.Client, r Req
 	borrowsOfThisMachine := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isTiedToOtherMachine)
 	for _, e := range borrowsOfThisMachine {
 		state := e.ConfirmWithCluster(ctx, c)
-		// stateMissing comes from an older cluster, which lacks the borrow but can't say whether it has ended.
-		isGone := state == apiv1.BorrowStateEnded || state == stateMissing
-		if !isGone {
+		if state != apiv1.BorrowStateEnded && state != stateMissing {
 			continue
 		}
 		// The cluster may still have a seat for this machine, if a response was lost or the license was restored.
@@ -236,10 +232,6 @@ func (s Store) removeRevokedBorrows(ctx context.Context, c *client.Client, r Req
 	}
 	return nil
 }
-
-// An application activates an offline computer by borrowing a seat through files. It saves a request file, which the
-// user sends to the cluster from a connected computer, and then loads the response file. These functions wrap the steps
-// in file.go. They take file paths, and accept only seats of the application's own product.
 
 // SaveRequest writes the request file that activates this machine.
 func (s Store) SaveRequest(ctx context.Context, r Request, path string) error {

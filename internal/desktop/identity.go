@@ -156,9 +156,6 @@ func hasImageID(root fs.FS, getenv func(string) string) bool {
 		getenv("container") != "" || getenv("KUBERNETES_SERVICE_HOST") != ""
 }
 
-// A borrow is locked to one machine by a fingerprint, which is derived from the machine's id and the product. A
-// container has no lasting id, so it keeps one in the store's directory, which is normally on a volume.
-
 // systemID is the id to which borrows are locked. It is empty if the system has none.
 var systemID = sync.OnceValue(func() string {
 	// systemd writes this word into images that have never booted.
@@ -169,9 +166,9 @@ var systemID = sync.OnceValue(func() string {
 })
 
 // usesVolumeID reports whether the store's directory identifies the machine, because the system has no lasting id.
+// In a container, that directory is normally on a volume.
 func usesVolumeID() bool { return systemID() == "" || machineIDComesFromImage() }
 
-// volumeIDPath returns the path of the file that holds the volume's id.
 func (s Store) volumeIDPath() string { return filepath.Join(s.dir, "machine-id") }
 
 // volumeID returns the id that is saved in the store's directory, or "" if there is none or the system's id applies.

@@ -159,18 +159,13 @@ func (s Store) defaultUser(r Request) string {
 	return slices.Collect(maps.Keys(otherNames))[0]
 }
 
-// Suppose that the vendors acme and globex both sell a product "cad". A request for acme's cad must not use or replace
-// a seat of globex's. This file tells such seats apart among the entries: the leases and borrowed seats (borrows) that
-// are stored on this desktop.
-//
-// A request can identify its vendor in two ways. Before entries get here, filterByProduct has dropped those that fail
-// an offline check, but it can't check them all:
+// Two vendors may both sell a product "cad". filterByProduct tells their seats apart as far as it can offline:
 //
 //	the request has                       already checked                  still in doubt
 //	Checkout.Vendor, the vendor's name    entries that record a vendor     entries that record none
 //	VendorKeys, the vendor's public keys  borrows, which have a signature  ordinary leases
 //
-// Every entry records its pool, and a pool has one vendor. So asking the cluster for acme's pools settles the doubt.
+// Every entry records its pool, and a pool has one vendor. So asking for the vendor's pools settles the doubt.
 
 // filterByVendor drops the entries of other vendors. It asks the cluster only if an entry is in doubt. If the cluster
 // doesn't respond or rejects the API token, it returns all entries with the error.

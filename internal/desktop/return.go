@@ -24,8 +24,7 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 	// it.
 	var recovered bool
 	if len(found) == 0 {
-		const noKnownLease = 0
-		recovered, err = s.recoverBorrow(ctx, c, r, noKnownLease)
+		recovered, err = s.recoverBorrow(ctx, c, r, 0)
 	} else {
 		recovered, err = s.recoverSuccessor(ctx, c, r, found[0])
 	}

@@ -87,12 +87,6 @@ func isTemporary(err error) bool {
 	return denied || IsUnanswered(err)
 }
 
-// A process keeps its lease as a locked Entry in the Store. If the process dies, the lease is abandoned, but takes up a
-// seat until it expires. This file lets the user's next checkout take over that seat.
-
-// lockExistingOnly is the flag with which Entry.tryLock doesn't create a missing lock file.
-const lockExistingOnly = 0
-
 // checkout asks the cluster for a seat. If one of the user's processes has died here with such a seat, the new lease
 // replaces the old one. Renewing the old lease would be unsafe, because the user can edit the store.
 func (s Store) checkout(
@@ -101,25 +95,21 @@ func (s Store) checkout(
 	if r.NoConnectionFile {
 		return nil, &client.Error{Code: client.CodeUnreachable, Detail: "This computer has no connection file."}
 	}
-	seat, err := s.replaceAbandonedThroughOutage(ctx, c, r)
+	var seat *client.Seat
+	replace := func() (err error) {
+		seat, err = s.replaceAbandoned(ctx, c, r)
+		return err
+	}
+	var err error
+	if r.Checkout.Queue {
+		err = c.RetryInOutage(ctx, replace) // a replacement never queues, so it doesn't wait for an outage by itself
+	} else {
+		err = replace()
+	}
 	if seat != nil || err != nil {
 		return seat, err
 	}
 	return c.Hold(ctx, r.Checkout, onTicket...)
-}
-
-// replaceAbandonedThroughOutage calls replaceAbandoned. A request that may queue also waits for an outage to end. The
-// checkouts of replaceAbandoned never queue, so they have to be retried here.
-func (s Store) replaceAbandonedThroughOutage(ctx context.Context, c *client.Client, r Request) (*client.Seat, error) {
-	if !r.Checkout.Queue {
-		return s.replaceAbandoned(ctx, c, r)
-	}
-	var seat *client.Seat
-	err := c.RetryInOutage(ctx, func() (err error) {
-		seat, err = s.replaceAbandoned(ctx, c, r)
-		return err
-	})
-	return seat, err
 }
 
 // replaceAbandoned gets a seat in place of a lease whose process has died. At an isolated site, the client resumes a
@@ -130,7 +120,7 @@ func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request
 		return nil, err
 	}
 	for _, e := range dead {
-		if !e.tryLock(lockExistingOnly) {
+		if !e.tryLock(0) {
 			continue // another program was quicker
 		}
 		checkout := r.Checkout
@@ -179,7 +169,7 @@ func (s Store) abandonedLeases(r Request) []Entry {
 
 // isAbandoned reports whether the entry's process has died, which leaves its lock file unlocked.
 func (e Entry) isAbandoned() bool {
-	dead := e.tryLock(lockExistingOnly)
+	dead := e.tryLock(0)
 	e.unlock()
 	return dead
 }
@@ -198,16 +188,14 @@ func (s Store) marks() resume.Store {
 // holdBorrowRepairingClock calls holdStoredBorrow, and tries once more if it could repair a clock mark.
 func (s Store) holdBorrowRepairingClock(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
 	seat, err := s.holdStoredBorrow(ctx, c, r)
-	anyReset := s.resetClockMarks(ctx, c, r, err)
-	if anyReset {
+	if s.resetClockMarks(ctx, c, r, err) {
 		return s.holdStoredBorrow(ctx, c, r)
 	}
 	return seat, err
 }
 
-// resetClockMarks repairs the clock marks of the request's valid borrows, if borrowErr blames a mark. A clock mark
-// records the latest time seen, to detect a clock that was set back. If the local clock was once ahead by mistake, the
-// mark blocks its borrow until that time, so resetClockMarks sets it to the cluster's time.
+// resetClockMarks repairs the clock marks of the request's valid borrows, if borrowErr blames a mark. If the local
+// clock was once ahead by mistake, the mark blocks its borrow until that time, so it is set to the cluster's time.
 func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request, borrowErr error) (anyReset bool) {
 	if !errors.Is(borrowErr, client.ErrClockTurnedBack) && !errors.Is(borrowErr, client.ErrMarkUnreadable) {
 		return false

@@ -50,7 +50,6 @@ func (s Store) Track(seat *Seat, r Request) *Tracker {
 	return t
 }
 
-// pollUntilSeatIsLost checks the store every pollInterval.
 func (t *Tracker) pollUntilSeatIsLost() {
 	for {
 		select {
@@ -85,11 +84,10 @@ func (t *Tracker) Stop(releaseErr error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	clusterMayHaveLease := releaseErr != nil && !isLeaseGone(releaseErr)
-	hasLockFile := t.entry.CanSwitchToBorrow // storeNewLease gives only these entries one
 	switch {
 	case t.stopped || t.entry.Lease.Borrow:
 		// There is nothing to remove.
-	case clusterMayHaveLease && hasLockFile:
+	case clusterMayHaveLease && t.entry.CanSwitchToBorrow:
 		// An entry whose file is unlocked counts as abandoned.
 		t.entry.unlock()
 	default:
@@ -175,10 +173,7 @@ func (t *Tracker) switchToBestBorrow(borrowMissing bool) bool {
 	}
 	for _, e := range t.store.borrows(t.request) { // the newest first
 		isBetter := !current.Borrow || borrowMissing || e.Lease.Ends.After(current.Ends)
-		if !isBetter || !t.isCompatible(e) {
-			continue
-		}
-		if switched := t.switchToBorrow(e); !switched {
+		if !isBetter || !t.isCompatible(e) || !t.switchToBorrow(e) {
 			continue
 		}
 		if !current.Borrow {
@@ -204,8 +199,7 @@ func (t *Tracker) isCompatible(e Entry) bool {
 	return t.request.isKnownToMatchVendor(e) && current.SeatNumbers == nil
 }
 
-// switchToBorrow switches the seat to a borrow, if the borrow covers the request and has room for the program. A
-// slot is the place of one program on a borrow that limits the number of programs.
+// switchToBorrow switches the seat to a borrow, if the borrow covers the request and has room for the program.
 func (t *Tracker) switchToBorrow(e Entry) bool {
 	currentSlot := t.seat.slot.Load()
 	// Pass the entry and slot used so far, so that the program's own seats don't count against it.

@@ -17,10 +17,6 @@ import (
 	"github.com/licet/licet/internal/desktop"
 )
 
-// The keeper is a child process that holds a seat for an application. A seat is either a lease that is renewed online,
-// or a borrow, which is stored on this computer for offline use. keepSeat is the main loop: it gets a seat,
-// reports its state, and replaces it after a loss.
-
 const (
 	// pollInterval is how soon the application hears of a renewal. The shortest TTL is ten seconds.
 	pollInterval = 500 * time.Millisecond

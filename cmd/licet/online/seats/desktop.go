@@ -288,10 +288,6 @@ func printReturned(s *command.Session, leases []apiv1.Lease) error {
 	})
 }
 
-// A computer without a network borrows a seat through files. It writes a request file (writeRequest), a connected
-// computer exchanges that for a response file (sendRequest), and the offline computer loads the response
-// (loadResponse). Returning the seat works likewise, with writeReturn and sendReturn.
-
 // transferFileMode keeps the files from other users, because their tokens can return a seat.
 const transferFileMode = 0o600
 
