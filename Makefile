@@ -52,7 +52,7 @@ SUITE_TAGS := faults,runbook,ldap,oidc,slurm,haproxy,upgrade,browser,docker,lang
 SUITE       = '$(BIN)/e2e.test' -program '$(CURDIR)/licet' -test.v -test.parallel $(PARALLEL) -test.timeout $(TIMEOUT)
 
 .DEFAULT_GOAL := build
-.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap oidc slurm haproxy browser languages console-picture upgrade \
+.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds differential sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap oidc slurm haproxy browser languages console-picture upgrade \
          image docker-up docker-down docker-test manifests generated-client dist dist-test release package package-test reproducible vagrant-up ci ahead-test suites clean
 
 help: ## list the targets
@@ -95,6 +95,13 @@ bounds: ## run the model, and SEEDS simulations (10), on a build whose state mac
 	go run ./e2e/sim/overlay -small $(BIN)/small
 	go test -overlay $(BIN)/small/overlay.json -tags $(TAGS),smallbounds -run '^TestSmallBounds$$' -count=1 -v -timeout 1h ./fsm
 	go test -overlay $(BIN)/small/overlay.json -run '^TestSim$$' -count=1 -v -timeout 0 ./e2e/sim -soak -load busy -seeds $(or $(SEEDS),10)
+
+differential: ## give the same random histories to this state machine and the latest release's, HISTORIES (300) at each revision of the rules
+	@rm -rf '$(BIN)/release' && mkdir -p '$(BIN)/release'
+	git archive "$$(RELEASES=latest .ci/releases)" go.mod go.sum fsm | tar -x -C '$(BIN)/release'
+	cp -r fsm/testdata/replay '$(BIN)/release/' && go -C '$(BIN)/release' build -o '$(BIN)/replay' ./replay
+	go test -tags $(TAGS),differential -run '^TestSameAsLatestRelease$$' -count=1 -v -timeout 1h ./fsm \
+		-replay '$(BIN)/replay' -rapid.checks $(or $(HISTORIES),300)
 
 sim-mutations: ## break licet and Raft in one way after the other, and fail unless simulations notice; prints a table
 	go test -run '^TestMutations$$' -count=1 -v -timeout 0 ./e2e/sim -mutations 100 $(SIMFLAGS)

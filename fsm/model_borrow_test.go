@@ -269,9 +269,10 @@ func (m *mixedRun) borrowBesideJob(t *rapid.T) {
 
 // playBorrows plays a history in which seat says what counts as one seat.
 func playBorrows(t *rapid.T, met map[[2]string]bool, seat signed.Terms) {
-	m := &mixedRun{Replica: NewReplica(t), docs: map[string]*signed.Contract{}, met: met}
-	m.SetRules(rules.Newest)
-	m.twin, m.asks = m.State.View().Fork(), map[uint64]*fsmpb.Checkout{}
+	newMixedRun(t, met, rules.Newest).playBorrows(t, seat)
+}
+
+func (m *mixedRun) playBorrows(t *rapid.T, seat signed.Terms) {
 	w := worldOf(t, m.Now)
 	for _, id := range w.Contracts {
 		m.docs[id] = w.Contract(id, seat)

@@ -42,6 +42,18 @@ type mixedRun struct {
 	laptops []*laptop
 	// returned holds the seats of the borrows that have ended early.
 	returned []seatsOfRow
+	// apply applies a command. It is applyAndCheck, unless another test only borrows the history.
+	apply func(*fsmpb.Command) *fsmpb.Outcome
+}
+
+func newMixedRun(t TB, met map[[2]string]bool, revision uint32) *mixedRun {
+	m := &mixedRun{Replica: NewReplica(t), docs: map[string]*signed.Contract{}, met: met}
+	m.SetRules(revision)
+	m.twin, m.apply = m.State.View().Fork(), m.applyAndCheck
+	if revision == rules.Newest {
+		m.asks = map[uint64]*fsmpb.Checkout{}
+	}
+	return m
 }
 
 func worldOf(t *rapid.T, now time.Time) seatmix.World {
@@ -386,10 +398,14 @@ func (m *mixedRun) step(body *fsmpb.Body) *fsmpb.Outcome {
 	return m.command(MustCommand(m.T, "", body))
 }
 
-// command applies a command to both replicas, and compares them.
 func (m *mixedRun) command(c *fsmpb.Command) *fsmpb.Outcome {
-	was := m.State.View()
 	c.RequestId = fmt.Sprint("q", m.State.LastIndex)
+	return m.apply(c)
+}
+
+// applyAndCheck applies a command to both replicas, and compares them.
+func (m *mixedRun) applyAndCheck(c *fsmpb.Command) *fsmpb.Outcome {
+	was := m.State.View()
 	data := MustEntry(m.T, 1, m.Now, c)
 	var outcomes []*fsmpb.Outcome
 	for _, s := range []*fsm.State{m.State, m.twin} {
@@ -448,12 +464,11 @@ func (m *mixedRun) meet(p *seats.Pool) {
 }
 
 func playMixed(t *rapid.T, met map[[2]string]bool) {
-	m := &mixedRun{Replica: NewReplica(t), docs: map[string]*signed.Contract{}, met: met}
-	m.SetRules(Pick[uint32](t, "rules", rules.Newest, rules.Newest, rules.Newest, rules.Newest, rules.Revision4))
-	m.twin = m.State.View().Fork()
-	if m.State.Meta.Rules == rules.Newest {
-		m.asks = map[uint64]*fsmpb.Checkout{}
-	}
+	revision := Pick[uint32](t, "rules", rules.Newest, rules.Newest, rules.Newest, rules.Newest, rules.Revision4)
+	newMixedRun(t, met, revision).playMixed(t)
+}
+
+func (m *mixedRun) playMixed(t *rapid.T) {
 	m.step(groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
 	if OneIn(t, 10, "begins with a rush") {
 		m.rushOnUnlikePurchases(t)
@@ -467,7 +482,7 @@ func playMixed(t *rapid.T, met map[[2]string]bool) {
 		actions[fmt.Sprint("checkout ", i)], actions[fmt.Sprint("lease ", i)] = m.checkout, m.touchLease
 		actions[fmt.Sprint("pool ", i%2)], actions[fmt.Sprint("ticket ", i%2)] = m.changePool, m.touchTicket
 	}
-	if m.asks != nil {
+	if m.State.HasRule(rules.SitesKeepStandbySeats) {
 		actions["activate"] = m.activate
 		actions["standby"] = m.tendStandby
 	}

@@ -189,9 +189,13 @@ func (m *mixedRun) endOwnLease(t *rapid.T) {
 }
 
 func playOwn(t *rapid.T, met map[[2]string]bool) {
-	m := &mixedRun{Replica: NewReplica(t), own: true, asks: map[uint64]*fsmpb.Checkout{}, met: met}
-	m.SetRules(rules.Newest)
-	m.twin = m.State.View().Fork()
+	m := newMixedRun(t, met, rules.Newest)
+	m.playOwn(t)
+	m.checkProgress(t)
+}
+
+func (m *mixedRun) playOwn(t *rapid.T) {
+	m.own = true
 	m.step(groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
 	actions := map[string]func(*rapid.T){"administer": m.administer, "wait": m.wait, "end": m.endOwnLease}
 	for i := range 4 {
@@ -201,7 +205,6 @@ func playOwn(t *rapid.T, met map[[2]string]bool) {
 	for range 3 {
 		t.Repeat(actions)
 	}
-	m.checkProgress(t)
 }
 
 // V5 to V8, Q1, D1, D6: mixedRules hold for own seats too, whichever of their settings meet.

@@ -121,12 +121,10 @@ func (x *mixedStep) mirrors() string {
 
 var watchedSettings = seatmix.Without("standby", "follow", "purchases", "stricter seat", "idle", "size", "borrowing")
 
-func playWatched(t *rapid.T, met map[[2]string]bool) {
-	m := &mixedRun{
-		Replica: NewReplica(t), asks: map[uint64]*fsmpb.Checkout{}, met: met, lines: map[string][]*fsmpb.ObservedLine{},
-	}
-	m.SetRules(rules.Newest)
-	m.twin = m.State.View().Fork()
+func playWatched(t *rapid.T, met map[[2]string]bool) { newMixedRun(t, met, rules.Newest).playWatched(t) }
+
+func (m *mixedRun) playWatched(t *rapid.T) {
+	m.lines = map[string][]*fsmpb.ObservedLine{}
 	m.step(groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
 	actions := map[string]func(*rapid.T){
 		"regain": m.regain, "administer": m.administer, "end": m.endOwnLease,
