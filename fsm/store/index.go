@@ -196,7 +196,62 @@ func copyOrdered[K cmp.Ordered, V any](x Ordered[K, V]) Ordered[K, V] {
 // LookUp is like x.Get, but can save an allocation. An argument of an interface method escapes to the heap. LookUp
 // calls the tree directly, so a key such as a+b can stay on the caller's stack.
 func LookUp[V any](x Ordered[string, V], key string) (V, bool) {
-	return x.(*btree.Map[string, V]).Get(key)
+	if tree, ok := x.(*btree.Map[string, V]); ok {
+		return tree.Get(key)
+	}
+	return x.Get(strings.Clone(key))
+}
+
+// Overlay returns a map that keeps its changes to itself, and never writes to x. It suits a few changes, because it
+// searches them one by one. Only Get sees them, and x must not change meanwhile.
+func Overlay[K cmp.Ordered, V any](x Ordered[K, V]) Ordered[K, V] {
+	if lower, ok := x.(*overlay[K, V]); ok {
+		return &overlay[K, V]{lower.Ordered, slices.Clone(lower.changes)}
+	}
+	return &overlay[K, V]{Ordered: x}
+}
+
+type overlay[K cmp.Ordered, V any] struct {
+	Ordered[K, V]
+	changes []change[K, V]
+}
+
+type change[K cmp.Ordered, V any] struct {
+	key    K
+	value  V
+	exists bool
+}
+
+func (x *overlay[K, V]) Get(k K) (V, bool) {
+	if i := slices.IndexFunc(x.changes, func(c change[K, V]) bool { return c.key == k }); i >= 0 {
+		return x.changes[i].value, x.changes[i].exists
+	}
+	return x.Ordered.Get(k)
+}
+
+func (x *overlay[K, V]) Set(k K, v V) (V, bool) { return x.apply(change[K, V]{k, v, true}) }
+
+func (x *overlay[K, V]) Delete(k K) (V, bool) { return x.apply(change[K, V]{key: k}) }
+
+func (x *overlay[K, V]) apply(next change[K, V]) (old V, existed bool) {
+	old, existed = x.Get(next.key)
+	x.changes = append(slices.DeleteFunc(x.changes, func(c change[K, V]) bool { return c.key == next.key }), next)
+	return old, existed
+}
+
+// Without returns an index for reading with Ascend, which skips one key of x.
+func Without[T comparable](x Index[T], key T) Index[T] {
+	x.Keys = withoutKey[T]{x.Keys, key}
+	return x
+}
+
+type withoutKey[T comparable] struct {
+	sortedSet[T]
+	key T
+}
+
+func (x withoutKey[T]) Ascend(from T, visit func(T) bool) {
+	x.sortedSet.Ascend(from, func(k T) bool { return k == x.key || visit(k) })
 }
 
 func newSorted[T any](less func(a, b T) bool) sortedSet[T] {
